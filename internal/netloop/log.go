@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+
+	"github.com/kamaitachi/kamaitachi/internal/fatal"
 )
 
 // gnetLogger passes on what gnet logs. Its information is logged as debug, since most of its errors
@@ -24,6 +26,6 @@ func (g gnetLogger) Errorf(format string, args ...any) { g.print(slog.LevelWarn,
 
 // Fatalf ends the process, as gnet expects.
 func (g gnetLogger) Fatalf(format string, args ...any) {
-	g.print(slog.LevelError, format, args)
+	fatal.Log(g.log, "gnet: "+fmt.Sprintf(format, args...))
 	os.Exit(1)
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/kamaitachi/kamaitachi/internal/fatal"
 	"github.com/kamaitachi/kamaitachi/internal/notifier"
 	"github.com/kamaitachi/kamaitachi/internal/sockets"
 	"github.com/kamaitachi/kamaitachi/internal/throttle"
@@ -343,7 +344,7 @@ func (r *Raft) notMaster() error {
 // fatal reports an error after which the node cannot continue.
 func (r *Raft) fatal(err error) {
 	r.failing.Do(func() {
-		r.o.Logger.Error("the node cannot go on", "error", err)
+		fatal.Log(r.o.Logger, "the node cannot go on", "error", err)
 		r.queue.fail(err)
 		r.o.Fatal(err)
 	})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/kamaitachi/kamaitachi/internal/fatal"
 	"github.com/kamaitachi/kamaitachi/internal/throttle"
 )
 
@@ -40,6 +41,6 @@ func (p pebbleLogger) Errorf(format string, args ...any) {
 // continue, for example when it cannot write the log or the manifest. If it returned, Pebble would
 // continue with a state that is not on disk.
 func (p pebbleLogger) Fatalf(format string, args ...any) {
-	p.log.Error("the store cannot go on, the process ends: " + fmt.Sprintf(format, args...))
+	fatal.Log(p.log, "the store cannot go on, the process ends: "+fmt.Sprintf(format, args...))
 	os.Exit(1)
 }

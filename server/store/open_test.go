@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -107,16 +108,16 @@ func TestHelper(t *testing.T) {
 		must(t, err)
 		must(t, s.Close())
 	case "fatal":
-		pebbleLogger{log: quiet()}.Fatalf("fatal")
+		pebbleLogger{log: slog.New(slog.DiscardHandler)}.Fatalf("no manifest")
 		os.Exit(0) // not reached: the caller expects status 1
 	}
 }
 
-func TestFatalfEndsTheProcess(t *testing.T) {
-	_, err := helper(t, "fatal", "-")
+func TestFatalfEndsTheProcessAndSaysWhyWithoutALog(t *testing.T) {
+	said, err := helper(t, "fatal", "-")
 	var exit *exec.ExitError
-	if !errors.As(err, &exit) || exit.ExitCode() != 1 {
-		t.Errorf("the process ended with %v, want exit status 1", err)
+	if !errors.As(err, &exit) || exit.ExitCode() != 1 || !strings.Contains(said, "no manifest") {
+		t.Errorf("the process ended with %v and said %q, want exit status 1 and the reason", err, said)
 	}
 }
 

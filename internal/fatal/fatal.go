@@ -1,0 +1,17 @@
+// Package fatal logs why a process ends, so that it never ends in silence.
+package fatal
+
+import (
+	"context"
+	"log/slog"
+	"os"
+)
+
+// Log logs an error after which the caller ends the process. It writes to standard error if log
+// discards errors, as the logger of a program that embeds a node may do.
+func Log(log *slog.Logger, message string, attrs ...any) {
+	if !log.Enabled(context.Background(), slog.LevelError) {
+		log = slog.New(slog.NewTextHandler(os.Stderr, nil))
+	}
+	log.Error(message, attrs...)
+}
