@@ -26,7 +26,7 @@ import (
 var keyDoubtful = []byte("kamaitachi/doubtful")
 
 // errDoubtful is why a node ends that has data which its cluster may not have.
-var errDoubtful = errors.New("the cluster has another master, and this node has taken over data that the others may not have; " +
+var errDoubtful = errors.New("the master lost the lead during a restore, and this node has data that the others may not have; " +
 	"started again it forgets them and gets those of the others")
 
 // noteDoubtful notes a snapshot that this node is about to take over without its cluster. Create

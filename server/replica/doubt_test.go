@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/server/replica"
+	"github.com/kamaitachi/kamaitachi/server/state"
 )
 
 // TestBackupThatAMajorityLacksIsForgotten has a master take over a backup that it cannot send to
@@ -60,4 +61,46 @@ func TestBackupThatAMajorityLacksIsForgotten(t *testing.T) {
 	c.same()
 	c.write(put("s", 3))
 	c.same()
+}
+
+// slowRestore is a machine that takes long to read a snapshot, as one with many reports does.
+type slowRestore struct {
+	*state.State
+	takes time.Duration
+}
+
+func (s slowRestore) Restore(dir string, index uint64) error {
+	time.Sleep(s.takes)
+	return s.State.Restore(dir, index)
+}
+
+// Slaves answer heartbeats while they take over a backup, or a large one would end the master.
+func TestRestoreMayTakeLongerThanTheLease(t *testing.T) {
+	t.Parallel()
+	o := options()
+	o.Heartbeat, o.Election, o.Lease = 2*time.Second, 2*time.Second, 2*time.Second
+	c := lone(t, o)
+	master := c.master()
+	o.ClusterID = master.ClusterID()
+	slave, err := openOver(t, t.TempDir(), o, func(s *state.State) replica.Machine { return slowRestore{s, 2 * o.Lease} })
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.join(slave)
+	c.nodes = append(c.nodes, slave)
+	c.voters(2)
+	c.write(createTable())
+	c.write(put("s", 1))
+	backup := filepath.Join(master.dir, "copy")
+	if err := master.state.Checkpoint(backup); err != nil {
+		t.Fatal(err)
+	}
+	c.write(put("s", 2))
+	if _, err := master.Install(t.Context(), backup); err != nil {
+		t.Fatal(err)
+	}
+	c.same()
+	if got := slave.value("s"); got != 1 {
+		t.Errorf("the slave has value %v, and the backup 1", got)
+	}
 }

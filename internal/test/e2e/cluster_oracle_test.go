@@ -30,6 +30,8 @@ type clustered struct {
 	nodes [3]*server.Node
 	o     [3]server.Options
 	wrote int
+	lease time.Duration
+	fatal chan error // the first reason of a node to end its process
 }
 
 var (
@@ -40,12 +42,18 @@ var (
 // Sparse says that the log has entries besides the writes.
 func (*clustered) Sparse() {}
 
-func openClustered() (*clustered, error) {
+// Leases of a master. A busy machine takes the lead from a master with a short one now and then.
+const (
+	shortLease = 100 * time.Millisecond
+	longLease  = 2 * time.Second // for a restore: a master ends if it loses the lead meanwhile
+)
+
+func openClustered(lease time.Duration) (*clustered, error) {
 	dir, err := os.MkdirTemp("", "kamaitachi-cluster-")
 	if err != nil {
 		return nil, err
 	}
-	c := &clustered{dir: dir}
+	c := &clustered{dir: dir, lease: lease, fatal: make(chan error, 1)}
 	if err := c.open(); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
@@ -55,9 +63,9 @@ func openClustered() (*clustered, error) {
 func (c *clustered) options(i int) server.Options {
 	o := server.Options{Dir: filepath.Join(c.dir, fmt.Sprint(i)), Listen: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler),
 		Cluster: &server.Cluster{RaftOptions: replica.RaftOptions{
-			Listen: "127.0.0.1:0", Bootstrap: i == 0, Heartbeat: 200 * time.Millisecond, Election: 200 * time.Millisecond,
-			Lease: 100 * time.Millisecond, CommitEvery: 5 * time.Millisecond, PollEvery: 10 * time.Millisecond,
-			PromoteAfter: 20 * time.Millisecond,
+			Listen: "127.0.0.1:0", Bootstrap: i == 0, Heartbeat: c.lease + shortLease, Election: c.lease + shortLease,
+			Lease: c.lease, CommitEvery: 5 * time.Millisecond, PollEvery: 10 * time.Millisecond,
+			PromoteAfter: 20 * time.Millisecond, Fatal: c.noteFatal,
 		}}}
 	o.Store.CacheBytes, o.Store.MemTableBytes = 4<<20, 1<<20
 	o.Log.Now = func() time.Time { return time.Unix(c.clock.Load(), 0) }
@@ -65,6 +73,14 @@ func (c *clustered) options(i int) server.Options {
 		o.Cluster.ClusterID = c.nodes[0].ClusterID()
 	}
 	return o
+}
+
+// noteFatal keeps an error for Close, so that it fails one test and does not end all of them.
+func (c *clustered) noteFatal(err error) {
+	select {
+	case c.fatal <- err:
+	default:
+	}
 }
 
 func (c *clustered) open() (err error) {
@@ -217,6 +233,9 @@ func (c *clustered) Close() error {
 			errs = append(errs, n.Close())
 		}
 	}
+	if len(c.fatal) > 0 {
+		errs = append(errs, <-c.fatal)
+	}
 	return errors.Join(append(errs, os.RemoveAll(c.dir))...)
 }
 
@@ -226,7 +245,7 @@ func TestClusterAnswersAsTheOracleWhileMastersChange(t *testing.T) {
 	t.Parallel()
 	var changes atomic.Int64
 	rapid.Check(t, func(t *rapid.T) {
-		c, err := openClustered()
+		c, err := openClustered(shortLease)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -28,7 +28,7 @@ type guarded struct {
 }
 
 func openGuarded() (*guarded, error) {
-	c, err := openClustered()
+	c, err := openClustered(shortLease)
 	if err != nil {
 		return nil, err
 	}

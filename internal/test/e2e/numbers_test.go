@@ -50,7 +50,7 @@ func (c *clustered) forgetNumbers() error {
 // the numbers in their stores at the end.
 func TestAClusterHasOneNumberingThroughARestoreAndAnUpgrade(t *testing.T) {
 	t.Parallel()
-	c, err := openClustered()
+	c, err := openClustered(longLease)
 	if err != nil {
 		t.Fatal(err)
 	}
