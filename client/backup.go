@@ -9,11 +9,13 @@ import (
 )
 
 // Backup writes an archive of everything that one node holds at one index to w, and returns that
-// index; Via names the node. progress, if it is not nil, is told how many bytes of how many have
-// been written. A gateway refuses a backup, since its parts come from one node.
+// index. Via names the node; without it any node sends the archive. progress, if it is not nil, is
+// told how many bytes of how many have been written. A gateway refuses a backup, since its parts
+// come from one node.
 func (c *Client) Backup(ctx context.Context, w io.Writer, progress func(done, total uint64), opts ...CallOption) (applied uint64, err error) {
 	q, part := protocol.Backup{}, protocol.BackupPart{}
-	ask := func() (uint64, error) { return c.call(ctx, protocol.OpBackup, &q, &part, opts) }
+	session := c.t.Session(protocol.OpBackup, merge(opts))
+	ask := func() (uint64, error) { return answered(session.Call(ctx, &q, &part)) }
 	for {
 		if applied, err = ask(); err != nil {
 			return 0, err
@@ -43,10 +45,12 @@ func (c *Client) Backup(ctx context.Context, w io.Writer, progress func(done, to
 // Restore replaces the data of the whole cluster by the archive that r has, and returns the index
 // of the data. Without force the cluster must hold neither subjects nor reports. progress, if it is
 // not nil, is told how many bytes have been sent. After an error that is not
-// protocol.ErrUnknownOutcome nothing has changed.
+// protocol.ErrUnknownOutcome nothing has changed. The last step lasts until a majority of the nodes
+// has read the data: for a large archive, ctx needs a later deadline than Timeouts.Request.
 func (c *Client) Restore(ctx context.Context, r io.Reader, force bool, progress func(done uint64), opts ...CallOption) (applied uint64, err error) {
 	q, state := protocol.Restore{Force: force}, protocol.RestoreState{}
-	ask := func() (uint64, error) { return c.call(ctx, protocol.OpRestore, &q, &state, opts) }
+	session := c.t.Session(protocol.OpRestore, merge(opts))
+	ask := func() (uint64, error) { return answered(session.Call(ctx, &q, &state)) }
 	part := make([]byte, protocol.MaxBackupPart)
 	for {
 		n, err := io.ReadFull(r, part)
@@ -73,5 +77,5 @@ func (c *Client) Restore(ctx context.Context, r io.Reader, force bool, progress 
 		}
 	}
 	q.Step, q.Data = protocol.RestoreCommit, nil
-	return ask()
+	return answered(session.Commit(ctx, &q, &state))
 }

@@ -46,9 +46,11 @@ func (c *Client) Close() error { return c.t.Close() }
 
 // call asks any operation that is neither a query nor a write.
 func (c *Client) call(ctx context.Context, op protocol.Op, in, answer protocol.Message, opts []CallOption) (applied uint64, err error) {
-	applied, err = c.t.Call(ctx, op, in, answer, merge(opts))
-	return applied, failed(err)
+	return answered(c.t.Call(ctx, op, in, answer, merge(opts)))
 }
+
+// answered returns the outcome of a call, with the error as users of the SDK know it.
+func answered(applied uint64, err error) (uint64, error) { return applied, failed(err) }
 
 // empty is the request or answer of operations that have none.
 var empty protocol.Empty

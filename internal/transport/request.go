@@ -16,6 +16,8 @@ type request struct {
 	in, out protocol.Message
 	ids     []string // names of the columns of a Result that does not bring them itself
 	how     CallOptions
+	once    bool  // it is not tried again after it may have been sent
+	by      *node // that has answered
 
 	origin  *protocol.Origin // in in, of a write; else nil
 	writeOf protocol.Origin  // its value where the node knows origins
@@ -147,6 +149,7 @@ func (c *Client) repeat(ctx context.Context, q *request) (applied uint64, past h
 	if fault := c.pursue(ctx, call, q, &past, c.try(ctx, call, q, &past)); fault != nil {
 		return 0, past, fault
 	}
+	q.by = past.node
 	return call.header.Applied, past, nil
 }
 
@@ -158,7 +161,7 @@ func (c *Client) pursue(ctx context.Context, call *call, q *request, past *histo
 		if fault == nil {
 			return nil
 		}
-		if !c.again(ctx, call, fault, past) {
+		if q.once && !fault.Unsent || !c.again(ctx, call, fault, past) {
 			return past.summary(fault)
 		}
 		if call.op.Writes() && uncertain(fault) {
@@ -243,10 +246,12 @@ func (c *Client) try(ctx context.Context, call *call, q *request, past *history)
 	return fault
 }
 
-// limitTry bounds a try that could be made elsewhere.
+// limitTry bounds a try that could be made elsewhere. What waits for a log or a disk goes on at its
+// node when the client gives up, and may take minutes.
 func (c *Client) limitTry(call *call, past *history) {
 	call.cut = time.Time{}
-	if c.o.Timeouts.Try > 0 && call.parts == nil && !call.op.Writes() && past.retries < c.o.Retry.Max && c.budget.ample() && c.others(call, past) {
+	if c.o.Timeouts.Try > 0 && call.parts == nil && call.op.Operation().Cost != protocol.CostWaits &&
+		past.retries < c.o.Retry.Max && c.budget.ample() && c.others(call, past) {
 		call.cut = c.started.Add(time.Duration(call.began) + c.o.Timeouts.Try)
 	}
 }

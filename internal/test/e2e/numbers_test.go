@@ -2,9 +2,11 @@ package e2e_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -65,7 +67,8 @@ func TestAClusterHasOneNumberingThroughARestoreAndAnUpgrade(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	ctx := t.Context()
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // in place of Timeouts.Request
+	defer cancel()
 	must(c.client.PutTables(ctx, &protocol.PutTables{Tables: []protocol.Table{{Number: 1, Name: "finance", Indicators: []protocol.Indicator{{ID: "a"}}}}}))
 	keys := make([]string, 40)
 	for i := range keys {

@@ -1,0 +1,45 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// Session is a series of calls whose state one node keeps, as the parts of a backup are. The first
+// call is routed as its operation says; the others go to the node that has answered it. A Session
+// is not safe for concurrent use.
+type Session struct {
+	c   *Client
+	op  protocol.Op
+	how CallOptions
+}
+
+// Session returns a session of an operation. It sends nothing yet.
+func (c *Client) Session(op protocol.Op, how CallOptions) *Session { return &Session{c, op, how} }
+
+// Call is Client.Call for a step that the node may get twice.
+func (s *Session) Call(ctx context.Context, in, answer protocol.Message) (applied uint64, err error) {
+	return s.call(ctx, &request{in: in, out: answer})
+}
+
+// Commit is Call for a step that changes data and ends the session, so that the node cannot answer
+// it twice. The error wraps protocol.ErrUnknownOutcome if the step may have been carried out.
+func (s *Session) Commit(ctx context.Context, in, answer protocol.Message) (applied uint64, err error) {
+	applied, err = s.call(ctx, &request{in: in, out: answer, once: true})
+	if fault, ok := errors.AsType[*Error](err); ok && fault.Uncertain() && !errors.Is(err, protocol.ErrUnknownOutcome) {
+		fault.Err = fmt.Errorf("%w: %w", protocol.ErrUnknownOutcome, fault.Err)
+	}
+	return applied, err
+}
+
+func (s *Session) call(ctx context.Context, q *request) (applied uint64, err error) {
+	q.op, q.how = s.op, s.how
+	q.class, q.key = routeOf(q.op, q.in)
+	if applied, err = s.c.do(ctx, q); err == nil {
+		s.how.Via = q.by.addr
+	}
+	return applied, err
+}
