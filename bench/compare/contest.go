@@ -92,6 +92,7 @@ type bout struct {
 	opened    bench.Load // of the side that was opened last
 	slowest   float64    // requests a second that the slowest side of an open loop can answer; 0 = none is open
 	anew      bool       // nodes are started for this contest alone
+	other     *bout      // of Options.Against; nil = none of its sides is open
 }
 
 // line is a requirement: it relates a figure of side a to that of side b, or bounds that of a.

@@ -24,6 +24,7 @@ type Options struct {
 	Passing  int // queries of the contest that measures memory while they pass; default 1,000,000
 
 	Program string // path of kamaitachi, for nodes and peers. Required
+	Against string // path of another kamaitachi; figures are then ratios of the two builds, without musts
 	Redis   string // path of redis-server; default the one on PATH
 	Dir     string // directory for data during the run; default a temporary one
 

@@ -20,8 +20,14 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, l.close()) }()
+	all := contests()
+	if o.Against != "" {
+		if all, err = l.against(all); err != nil {
+			return nil, err
+		}
+	}
 	r := newReport(&o, thisMachine(), l.programs(ctx))
-	for _, c := range contests() {
+	for _, c := range all {
 		if wanted, why := o.wanted(c); !wanted {
 			if why != "" {
 				r.Contests = append(r.Contests, c.unmeasured(why))

@@ -111,3 +111,17 @@ func TestBenchCompareNamesMissingPeers(t *testing.T) {
 		}
 	}
 }
+
+func TestBenchCompareRunsTheOtherBuild(t *testing.T) {
+	t.Parallel()
+	other := filepath.Join(t.TempDir(), "other")
+	if status, _, said := run(t, "bench", "compare", "-only", "P13", "-restart-values", "20000", "-against", other); status == 0 ||
+		!strings.Contains(said, "(other build)") {
+		t.Errorf("without the other build: exit status %d, %s", status, said)
+	}
+	status, r, _ := compareTiny(t, "-only", "P13", "-against", kamaitachi(t))
+	if lines := r.Contests[0].Lines; status != 0 || len(lines) != 1 || lines[0].Why != "" ||
+		lines[0].What != "time to ready, a node over a node (other build)" {
+		t.Errorf("exit status %d, lines %+v", status, lines)
+	}
+}
