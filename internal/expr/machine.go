@@ -158,8 +158,9 @@ func (m *Machine) load(f *frame, in *instruction, number int, b *Block, n int) {
 // fill makes a register the same number for all subjects.
 func (f *frame) fill(dst int32, number float64) {
 	to := f.own.numbers[dst][:]
-	for i := range to {
-		to[i] = number
+	same := batchOf(number)
+	for i := 0; i < BlockSize; i += batch {
+		*(*[batch]float64)(to[i:]) = same
 	}
 	f.numbers[dst] = to
 }

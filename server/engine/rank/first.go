@@ -1,21 +1,23 @@
 package rank
 
-import "slices"
+import (
+	"math/bits"
+	"slices"
+)
 
 // Keep adds a sort key to a heap of the n least, whose first is the greatest of them.
 func Keep(heap []uint64, n int, key uint64) []uint64 {
 	if len(heap) == n {
 		if n > 0 && key < heap[0] {
-			heap[0] = key
-			for i, c := 0, 1; c < n; i, c = c, 2*c+1 { // as sinkBy, without calls
-				if c+1 < n && heap[c] < heap[c+1] {
-					c++
-				}
-				if heap[i] >= heap[c] {
+			i := 0
+			for c := 1; c < n; i, c = c, 2*c+1 { // as sinkBy, without calls or a branch for the child
+				_, right := bits.Sub64(heap[c], heap[min(c+1, n-1)], 0)
+				if c += int(right); key >= heap[c] {
 					break
 				}
-				heap[i], heap[c] = heap[c], heap[i]
+				heap[i] = heap[c]
 			}
+			heap[i] = key
 		}
 		return heap
 	}
