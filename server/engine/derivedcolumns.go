@@ -1,7 +1,9 @@
 package engine
 
 import (
+	"container/list"
 	"math/bits"
+	"runtime"
 	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/internal/expr"
@@ -17,6 +19,20 @@ import (
 type derivedColumn struct {
 	views  []atomic.Pointer[columnView] // by chunk
 	groups *groupNumbers                // of a column of groups
+	key    derivedKey
+	recent *list.Element // in derivedColumns.recent
+}
+
+// fetch brings the first cache line of all views into the processor's cache at once. A screen would
+// wait for them one after the other: 7 % of a profile of back-tests, and 3.5 % here.
+func (d *derivedColumn) fetch() {
+	seen := uint64(0)
+	for i := range d.views {
+		if v := d.views[i].Load(); v != nil {
+			seen |= v.of
+		}
+	}
+	runtime.KeepAlive(seen)
 }
 
 // derivedKey says what a derived column is computed from. What it does not name may change without
@@ -41,10 +57,12 @@ type derivedID struct {
 // attributeColumn stands for an attribute in a derivedID.
 func attributeColumn(a expr.Attribute) int { return -1 - int(a) }
 
-// derivedColumns has the derived columns of a columnCache.
+// derivedColumns has the derived columns of a columnCache. The least recently used one makes room,
+// so that a back-test keeps those that it has computed ahead.
 type derivedColumns struct {
-	byKey map[derivedKey]*derivedColumn
-	size  int // pointers to views, with what a column takes besides them
+	byKey  map[derivedKey]*derivedColumn
+	recent list.List // of *derivedColumn, the most recently used one first
+	size   int       // pointers to views, with what a column takes besides them
 }
 
 const (
@@ -66,25 +84,23 @@ func (c *columnCache) derivedColumn(key *derivedKey, chunks int) *derivedColumn 
 	all := &c.derived
 	d := all.byKey[*key]
 	if d != nil && len(d.views) >= chunks {
+		all.recent.MoveToFront(d.recent)
 		return d
 	}
 	if d != nil {
-		c.drop(*key, d)
+		c.drop(d)
 	}
-	d = &derivedColumn{views: make([]atomic.Pointer[columnView], 1<<bits.Len(uint(chunks)))}
+	d = &derivedColumn{key: *key, views: make([]atomic.Pointer[columnView], 1<<bits.Len(uint(chunks)))}
 	if all.byKey == nil {
 		all.byKey = map[derivedKey]*derivedColumn{}
 	}
-	for other, old := range all.byKey { // any one
-		if all.size+derivedFixed+len(d.views) <= c.limit*pointersPerView {
-			break
-		}
-		c.drop(other, old)
+	for all.recent.Len() > 0 && all.size+derivedFixed+len(d.views) > c.limit*pointersPerView {
+		c.drop(all.recent.Back().Value.(*derivedColumn))
 	}
 	if key.slot < 0 {
 		d.groups = newGroupNumbers()
 	}
-	all.byKey[*key] = d
+	all.byKey[*key], d.recent = d, all.recent.PushFront(d)
 	all.size += derivedFixed + len(d.views)
 	return d
 }
@@ -94,14 +110,15 @@ func (c *columnCache) forget(key *derivedKey) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if d := c.derived.byKey[*key]; d != nil {
-		c.drop(*key, d)
+		c.drop(d)
 	}
 }
 
 // drop forgets a column with its views: nobody finds them any more, and each would keep the list of
 // all views of the column alive, which is longer than a view where there are many subjects.
-func (c *columnCache) drop(key derivedKey, d *derivedColumn) {
-	delete(c.derived.byKey, key)
+func (c *columnCache) drop(d *derivedColumn) {
+	delete(c.derived.byKey, d.key)
+	c.derived.recent.Remove(d.recent)
 	c.derived.size -= derivedFixed + len(d.views)
 	for i := range d.views {
 		v := d.views[i].Swap(nil)
@@ -136,6 +153,9 @@ func (u *universe) derivedColumn(d *datedTable, id derivedID) *derivedColumn {
 	key := derivedKey{epoch: u.root.epoch, slot: d.base.slot, catalog: u.root.catalog.version, yearEnds: u.root.yearEnds,
 		from: d.from, to: d.to, hasKnown: d.filter.hasKnown, known: d.filter.known, derivedID: id}
 	c := u.sc.engine.columns.derivedColumn(&key, len(u.root.subjects))
+	if c != nil && u.chunked && len(u.masks) == 0 {
+		c.fetch()
+	}
 	u.derived = append(u.derived, derivedUse{d.base.slot, id, c})
 	return c
 }

@@ -1,6 +1,9 @@
 package engine
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/kamaitachi/kamaitachi/internal/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -18,26 +21,25 @@ const (
 
 // columnsAhead computes the columns of some dates.
 type columnsAhead struct {
-	columns []int // of the table; those of each date follow the report date
-	dates   []dateAhead
+	columns []int       // of the table; those of each date follow the report date
+	dates   []dateAhead // the latest first
 	rows    [aheadRows]rowAhead
 	values  [][aheadRows]float64 // of the report that counts now of each row: its date and the columns
 }
 
 // dateAhead is a date whose columns are computed before its turn.
 type dateAhead struct {
-	filter   filter
-	from, to int64
-	derived  []*derivedColumn
-	views    []*columnView // their parts of a chunk; nil = it is cached
+	to, known int64 // reports count up to this date, if they were known by then
+	derived   []*derivedColumn
+	views     []*columnView // their parts of a chunk; nil = it is cached
 }
 
 // rowAhead is a subject, with its report that counts at a date.
 type rowAhead struct {
-	of   *series // nil = it has no reports
-	near int     // where the last report lay
-	at   int     // the report; -1 = none counts
-	read uint64  // see series.readAll
+	of          *series // nil = it has no reports
+	at          int     // the report
+	date, known int64   // of it, and from when it is known; lowest = none counts
+	read        uint64  // see series.readAll
 }
 
 // computeAhead computes the columns that a back-test reads at its dates from done on, where they
@@ -62,6 +64,7 @@ func (s *screening) computeAhead(q *protocol.Backtest, done int, p *screenProgra
 	if len(a.dates) < 2 || !s.chunked {
 		return dates
 	}
+	slices.SortFunc(a.dates, func(x, y dateAhead) int { return cmp.Or(cmp.Compare(y.to, x.to), cmp.Compare(y.known, x.known)) })
 	a.values = make([][aheadRows]float64, 1+len(a.columns))
 	table := s.root.tables[s.own]
 	for i := 0; i < s.Blocks() && s.ctx.Err() == nil; i++ {
@@ -77,7 +80,10 @@ func (s *screening) computeAhead(q *protocol.Backtest, done int, p *screenProgra
 }
 
 func (s *screening) dateAhead(d *datedTable, columns []int) dateAhead {
-	a := dateAhead{filter: d.filter, from: d.from, to: d.to}
+	a := dateAhead{to: d.to, known: highest}
+	if d.filter.hasKnown {
+		a.known = d.filter.known
+	}
 	a.derived = append(a.derived, s.derivedColumn(d, derivedID{column: attributeColumn(expr.ReportDate)}))
 	for _, column := range columns {
 		a.derived = append(a.derived, s.derivedColumn(d, derivedID{column: column}))
@@ -101,11 +107,11 @@ func (c *columnsAhead) compute(from *chunk, number int, cache *columnCache) {
 	for first := 0; first < chunkRows; first += aheadRows {
 		for i := range c.rows {
 			of := from.series[first+i]
-			c.rows[i] = rowAhead{of: of, near: noGuess, at: -1}
+			c.rows[i] = rowAhead{of: of, at: -1}
 			if of != nil {
 				c.rows[i].read = of.readAll()
 			}
-			c.show(i)
+			c.goBack(i, &c.dates[0])
 		}
 		for i := range c.dates {
 			c.fill(&c.dates[i], first)
@@ -145,37 +151,38 @@ func (s *series) readAll() (sum uint64) {
 }
 
 // fill fills in what some subjects have at a date, from a row on. Mostly it is what they had at the
-// date before.
+// date after it.
 func (c *columnsAhead) fill(d *dateAhead, first int) {
 	for i := range c.rows {
-		r := &c.rows[i]
-		if r.of == nil {
-			continue
-		}
-		r.near = r.of.firstNear(d.to, r.near)
-		if at := r.of.newestBehind(r.near, &d.filter, d.from); at != r.at {
-			r.at = at
-			c.show(i)
+		if r := &c.rows[i]; r.date > d.to || r.known > d.known {
+			c.goBack(i, d)
 		}
 	}
 	for k, v := range d.views {
 		if v != nil {
-			*(*[aheadRows]float64)(v.values[first:]) = c.values[k]
+			values := c.values[k] // a copy, so that there is no call for memory that may overlap
+			*(*[aheadRows]float64)(v.values[first:]) = values
 		}
 	}
 }
 
-// show takes over the values of a row's report.
-func (c *columnsAhead) show(i int) {
+// goBack takes over the values of a row's next report that counts at a date. A report that does not
+// count at a date counts at no earlier one, so each is looked at once.
+func (c *columnsAhead) goBack(i int, d *dateAhead) {
 	r := &c.rows[i]
-	if r.at < 0 {
-		for k := range c.values {
-			c.values[k][i] = protocol.Missing
+	for r.at++; r.of != nil && r.at < int(r.of.count); r.at++ {
+		head := r.of.report(r.at)
+		if r.date, r.known = head.date, head.knownFrom(); r.date > d.to || r.known > d.known {
+			continue
+		}
+		c.values[0][i] = float64(dayOf(r.date))
+		for k, column := range c.columns {
+			c.values[k+1][i] = r.of.value(r.at, column)
 		}
 		return
 	}
-	c.values[0][i] = float64(dayOf(r.of.date(r.at)))
-	for k, column := range c.columns {
-		c.values[k+1][i] = r.of.value(r.at, column)
+	r.date, r.known = lowest, lowest
+	for k := range c.values {
+		c.values[k][i] = protocol.Missing
 	}
 }

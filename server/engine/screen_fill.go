@@ -26,7 +26,7 @@ func (s *screening) fill(m *expr.Machine, p *expr.Program, q *protocol.Screen, g
 	if p.AcrossUniverse() {
 		slices.SortFunc(rows, func(a, b pageRow) int { return cmp.Compare(a.place, b.place) })
 	} else {
-		s.dealList(s.numbers)
+		s.dealPage(s.numbers)
 		for i := range rows {
 			rows[i].place = int32(i)
 		}

@@ -81,12 +81,15 @@ func (s *subjectBlock) keep(only *expr.Bits) {
 
 // Numbers implements expr.Source, as what follows does.
 func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float64 {
-	if d := s.universe.table(at.Table); s.chunk >= 0 && at.Back == 0 && at.Earlier == 0 {
+	if d := s.universe.table(at.Table); at.Back == 0 && at.Earlier == 0 {
 		switch {
 		case s.atDate(d):
 			return s.numbersAt(d, column, at.Within, dst)
-		case d.shown != nil && !at.Other:
+		case at.Other:
+		case d.shown != nil && s.chunk >= 0:
 			return s.ofChunk(d.shown.chunk(s.chunk), column, dst)
+		case d.shown == nil && s.chunk < 0 && s.universe.paged && s.gather(d, derivedID{column: column}, dst):
+			return dst // without a search in the series of each row
 		}
 	}
 	p := s.place(at)

@@ -31,9 +31,12 @@ type universe struct {
 	spare  int   // values that may still be computed, of a quick screen
 
 	members []uint32
-	chunked bool        // blocks are chunks
-	masks   []expr.Bits // by chunk: who belongs to the universe; empty = everybody
-	chunks  []int32     // with masks: those that have members
+	chunked bool // blocks are chunks
+	// paged says that the members were picked from chunks: each has a report that counts, and the
+	// columns that were read there are likely to be cached.
+	paged  bool
+	masks  []expr.Bits // by chunk: who belongs to the universe; empty = everybody
+	chunks []int32     // with masks: those that have members
 	// memberGroups is the group of each member, of a question about groups; nil = there are none.
 	memberGroups []int32
 
@@ -133,6 +136,7 @@ func (u *universe) size() int { return len(u.members) }
 // deal chooses the blocks for some subjects.
 func (u *universe) deal(members []uint32) {
 	u.members, u.masks, u.chunks, u.memberGroups = members, u.masks[:0], u.chunks[:0], nil
+	u.paged = false
 	share := u.sc.engine.columns.share
 	if u.chunked = len(members)*share >= chunkRows; !u.chunked {
 		return
@@ -154,7 +158,12 @@ func (u *universe) deal(members []uint32) {
 }
 
 // dealList makes pieces of a list the blocks, in its order.
-func (u *universe) dealList(members []uint32) { u.members, u.chunked = members, false }
+func (u *universe) dealList(members []uint32) { u.members, u.chunked, u.paged = members, false, false }
+
+// dealPage is dealList for subjects that were picked from the blocks before.
+func (u *universe) dealPage(members []uint32) {
+	u.members, u.chunked, u.paged = members, false, u.chunked
+}
 
 // placeOf returns which block has a member, and its place there.
 func (u *universe) placeOf(number uint32) (block, i int) {
@@ -201,7 +210,9 @@ func (u *universe) Block(i int) (expr.Block, error) {
 		s.first = from
 		s.members = expr.FirstBits(s.len)
 	}
-	s.dropUnreported()
+	if !u.paged {
+		s.dropUnreported()
+	}
 	return expr.Block{Source: s, Len: s.len, Members: s.members}, u.err
 }
 
