@@ -73,9 +73,9 @@ const (
 	pointersPerView = 32
 )
 
-// derivedColumn returns a derived column for so many chunks, which is new if there is none, or nil
-// where there is no room for views.
-func (c *columnCache) derivedColumn(key *derivedKey, chunks int) *derivedColumn {
+// derivedColumn returns a derived column for so many chunks, or nil where there is no room for
+// views. If there is none it returns a new one, or nil without create.
+func (c *columnCache) derivedColumn(key *derivedKey, chunks int, create bool) *derivedColumn {
 	if c.limit == 0 {
 		return nil
 	}
@@ -86,6 +86,9 @@ func (c *columnCache) derivedColumn(key *derivedKey, chunks int) *derivedColumn 
 	if d != nil && len(d.views) >= chunks {
 		all.recent.MoveToFront(d.recent)
 		return d
+	}
+	if !create {
+		return nil
 	}
 	if d != nil {
 		c.drop(d)
@@ -140,7 +143,8 @@ type derivedUse struct {
 	*derivedColumn
 }
 
-// derivedColumn returns a derived column of a table as the screen sees it, or nil.
+// derivedColumn returns a derived column of a table as the screen sees it, or nil. Only a screen of
+// chunks makes a new one: a list would leave it empty, in the room of one that has values.
 func (u *universe) derivedColumn(d *datedTable, id derivedID) *derivedColumn {
 	if d.filter.types != nil || d.filter.noTypes {
 		return nil // of a ranking with a condition; the key has no report types
@@ -152,7 +156,7 @@ func (u *universe) derivedColumn(d *datedTable, id derivedID) *derivedColumn {
 	}
 	key := derivedKey{epoch: u.root.epoch, slot: d.base.slot, catalog: u.root.catalog.version, yearEnds: u.root.yearEnds,
 		from: d.from, to: d.to, hasKnown: d.filter.hasKnown, known: d.filter.known, derivedID: id}
-	c := u.sc.engine.columns.derivedColumn(&key, len(u.root.subjects))
+	c := u.sc.engine.columns.derivedColumn(&key, len(u.root.subjects), u.chunked)
 	if c != nil && u.chunked && len(u.masks) == 0 {
 		c.fetch()
 	}

@@ -47,3 +47,6 @@ func (e *Engine) ForgottenViews() (n int) {
 	}
 	return n
 }
+
+// DerivedColumns returns how many derived columns there are, with or without values.
+func (e *Engine) DerivedColumns() int { return len(e.columns.derived.byKey) }

@@ -73,6 +73,12 @@ func TestScreensOfManyChunksFollowWrites(t *testing.T) {
 				{As: "place", Of: "pct(indicator_2, by = category)"}, {Of: "report_date"}, {Of: "declare_date"}}
 			q.Sort = []protocol.ScreenKey{{Of: "grown"}}
 			compareScreens(t, fmt.Sprintf("%s, universe %d", step.name, i), caching, plain, &q)
+			// These columns are computed for the page alone. One was cached before the write.
+			q.Where, q.Sort = "indicator_1 > 1e8", nil
+			q.Columns = []protocol.ScreenColumn{{Of: "indicator_1"}, {Of: "indicator_3"}, {As: "young", Of: "finance.indicator_1 within 40d"}}
+			compareScreens(t, fmt.Sprintf("%s, universe %d, a page", step.name, i), caching, plain, &q)
+			q.Where = "indicator_3 > 1e8"
+			compareScreens(t, fmt.Sprintf("%s, universe %d, another page", step.name, i), caching, plain, &q)
 		}
 	}
 }
@@ -221,5 +227,18 @@ func TestPagesOfConditionalRankingsMakeTheWhole(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestColumnsThatAreOnlyShownTakeNoRoomInTheCache(t *testing.T) {
+	e := openMarketWith(t, manyChunks, 6, engine.Options{NoSync: true})
+	q := protocol.Screen{Where: "indicator_1 > 0", At: protocol.At(300 * protocol.SecondsPerDay),
+		Columns: []protocol.ScreenColumn{{Of: "indicator_2"}, {As: "grown", Of: "yoy(indicator_3)"}}}
+	var r protocol.ScreenResult
+	if err := e.Screen(t.Context(), &q, &r); err != nil || len(r.Rows) == 0 {
+		t.Fatal(len(r.Rows), err)
+	}
+	if got := e.DerivedColumns(); got != 2 {
+		t.Errorf("%d columns are cached, want those of the report date and of the condition", got)
 	}
 }

@@ -74,12 +74,12 @@ func (u *universe) groups(key expr.GroupKey) *universeGroups {
 
 // groupColumn returns the derived column of groups, or nil where there is no room for views.
 func (c *columnCache) groupColumn(key *derivedKey, rt *root) *derivedColumn {
-	column := c.derivedColumn(key, len(rt.subjects))
+	column := c.derivedColumn(key, len(rt.subjects), true)
 	if column == nil || !column.groups.full(int(rt.count)) {
 		return column
 	}
 	c.forget(key)
-	return c.derivedColumn(key, len(rt.subjects))
+	return c.derivedColumn(key, len(rt.subjects), true)
 }
 
 func newGroupNumbers() *groupNumbers { return &groupNumbers{numbers: map[string]int32{}} }
