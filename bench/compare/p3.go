@@ -66,11 +66,11 @@ func (o openLoop) open(ctx context.Context, b *bout) (meter, error) {
 	if err != nil {
 		return nil, err
 	}
-	if b.slowest == 0 || most.QPS() < b.slowest {
-		b.slowest = most.QPS()
+	if *b.slowest == 0 || most.QPS() < *b.slowest {
+		*b.slowest = most.QPS()
 	}
 	return func(ctx context.Context) (*sample, error) {
-		load.Rate, load.Burst, load.Ready = b.slowest/2, or(load.Pipeline, bench.DefaultPipeline), true
+		load.Rate, load.Burst, load.Ready = *b.slowest/2, or(load.Pipeline, bench.DefaultPipeline), true
 		load.Requests = min(mostRequests, int(load.Rate*b.o.Time.Seconds()))
 		outcome, err := bench.Run(ctx, load)
 		if err != nil {
