@@ -110,3 +110,32 @@ func TestRemovingAMemberMayTakeLongerThanATry(t *testing.T) {
 		t.Errorf("asked %d times, %v", asked.Load(), err)
 	}
 }
+
+func TestRemovalWhoseAnswerIsLostHasAnUnknownOutcome(t *testing.T) {
+	c := ofThree(t, protocol.OpRemoveMember, func(_ uint64, p *peer, _ request) { _ = p.nc.Close() })
+	if err := c.RemoveMember(background(), "node"); !errors.Is(err, protocol.ErrUnknownOutcome) {
+		t.Errorf("%v, want %v", err, protocol.ErrUnknownOutcome)
+	}
+}
+
+func TestRestoreStaysWithAMasterThatDiscoveryDoesNotList(t *testing.T) {
+	master := node(t, func(p *peer, q request) { p.reply(q, 7, &protocol.RestoreState{Session: 1}) })
+	slave := node(t, func(p *peer, q request) {
+		p.send(replyFrame(q.ID, protocol.CodeNotMaster, 0, &protocol.Error{Detail: master.addr()}))
+	})
+	lists, o := make(notices, 1), optionsOf()
+	lists <- []client.Member{{Addr: slave.addr()}}
+	o.Discovery = lists
+	c := whole(t, o, []*fakeNode{slave})
+	applied, err := c.Restore(background(), strings.NewReader("archive"), true, func(uint64) {
+		lists <- []client.Member{{Addr: slave.addr()}}
+		for deadline := time.Now().Add(time.Minute); master.conns() > 0; time.Sleep(time.Millisecond) {
+			if time.Now().After(deadline) {
+				t.Fatal("the client has not dropped the master")
+			}
+		}
+	})
+	if err != nil || applied != 7 {
+		t.Errorf("index %d, %v", applied, err)
+	}
+}

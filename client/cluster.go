@@ -47,10 +47,10 @@ func (c *Client) ClusterStatus(ctx context.Context, opts ...CallOption) (*protoc
 
 // RemoveMember takes a node out of the cluster, by its id. A node that is up is told, and answers
 // no queries any more. A node that lost its data returns under a new id once its old one was
-// removed.
+// removed. After protocol.ErrUnknownOutcome, ClusterStatus shows whether it still is a member.
 func (c *Client) RemoveMember(ctx context.Context, node string, opts ...CallOption) error {
-	_, err := c.call(ctx, protocol.OpRemoveMember, &protocol.RemoveMember{Node: node}, &empty, opts)
-	return err
+	_, err := c.t.Session(protocol.OpRemoveMember, merge(opts)).Commit(ctx, &protocol.RemoveMember{Node: node}, &empty)
+	return failed(err)
 }
 
 // NodeState says how a node is used, in one word.

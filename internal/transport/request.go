@@ -16,7 +16,7 @@ type request struct {
 	in, out protocol.Message
 	ids     []string // names of the columns of a Result that does not bring them itself
 	how     CallOptions
-	once    bool  // it is not tried again after it may have been sent
+	once    bool  // it is not tried again after it may have been carried out
 	by      *node // that has answered
 
 	origin  *protocol.Origin // in in, of a write; else nil
@@ -161,7 +161,7 @@ func (c *Client) pursue(ctx context.Context, call *call, q *request, past *histo
 		if fault == nil {
 			return nil
 		}
-		if q.once && !fault.Unsent || !c.again(ctx, call, fault, past) {
+		if q.once && uncertain(fault) || !c.again(ctx, call, fault, past) {
 			return past.summary(fault)
 		}
 		if call.op.Writes() && uncertain(fault) {
