@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -32,7 +33,7 @@ func clusterCommand(s Streams) *cobra.Command {
 			var o clusterFlags
 			o.define(f)
 			return func(ctx context.Context, _ []string) error {
-				c, err := o.open(s)
+				c, err := o.open(s, name == "up")
 				if err != nil {
 					return err
 				}
@@ -65,8 +66,8 @@ func (c *clusterFlags) define(f *pflag.FlagSet) {
 	f.BoolVar(&c.child, "until-input-ends", false, "up, restart: the processes end when standard input does")
 }
 
-// open opens the cluster that the flags describe.
-func (c *clusterFlags) open(s Streams) (*localcluster.Cluster, error) {
+// open opens the cluster that the flags describe. With create its directory is made if needed.
+func (c *clusterFlags) open(s Streams, create bool) (*localcluster.Cluster, error) {
 	var err error
 	if c.Program, err = os.Executable(); err != nil {
 		return nil, fmt.Errorf("find this program: %w", err)
@@ -81,6 +82,11 @@ func (c *clusterFlags) open(s Streams) (*localcluster.Cluster, error) {
 			return nil, usageError("-until-input-ends needs a file or pipe as standard input")
 		}
 		c.UntilInputEnds = in
+	}
+	if create {
+		if err := os.MkdirAll(filepath.Clean(c.Dir), 0o700); err != nil {
+			return nil, fmt.Errorf("make the directory of the cluster: %w", err)
+		}
 	}
 	cluster, err := localcluster.Open(c.Options)
 	if errors.Is(err, localcluster.ErrOptions) {
