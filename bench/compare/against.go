@@ -60,5 +60,6 @@ func (o otherBuild) open(ctx context.Context, b *bout) (meter, error) {
 		b.other = &bout{lab: o.lab, anew: b.anew, slowest: b.slowest} // open loops have one rate
 		b.ends = append(b.ends, o.lab.endBout)
 	}
+	o.lab.certs = b.certs // the load generator trusts one authority
 	return o.side.open(ctx, b.other)
 }

@@ -119,7 +119,7 @@ func TestBenchCompareRunsTheOtherBuild(t *testing.T) {
 		!strings.Contains(said, "(other build)") {
 		t.Errorf("without the other build: exit status %d, %s", status, said)
 	}
-	status, r, _ := compareTiny(t, "-only", "P13", "-against", kamaitachi(t))
+	status, r, _ := compareTiny(t, "-only", "P13,P17", "-against", kamaitachi(t)) // P17 has TLS
 	if lines := r.Contests[0].Lines; status != 0 || len(lines) != 1 || lines[0].Why != "" ||
 		lines[0].What != "time to ready, a node over a node (other build)" {
 		t.Errorf("exit status %d, lines %+v", status, lines)
