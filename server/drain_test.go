@@ -154,6 +154,9 @@ func TestShutdownEndsThoughAClientGoesOnAsking(t *testing.T) {
 // Connections that are made while the node stops are served, refused or reset; none is left open
 // with nobody behind it.
 func TestNoConnectionOutlivesAShutdown(t *testing.T) {
+	// Linux may drop a handshake without a reset when the listener closes. A probe gets the reset;
+	// a socket that the node has left open would answer it.
+	dialer := net.Dialer{KeepAlive: time.Second}
 	for range 20 {
 		n, _ := startNode(t, memory())
 		address := n.Addr().String()
@@ -161,7 +164,7 @@ func TestNoConnectionOutlivesAShutdown(t *testing.T) {
 		for range 4 {
 			wg.Go(func() {
 				for {
-					c, err := net.Dial("tcp", address)
+					c, err := dialer.Dial("tcp", address)
 					if err != nil || c.LocalAddr().String() == address { // which a port that nobody has can be connected to
 						return
 					}
