@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 	"github.com/kamaitachi/kamaitachi/internal/transport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
@@ -71,7 +72,7 @@ func realCluster(t testing.TB, n, subjects int) []*realNode {
 	nodes := make([]*realNode, n)
 	for i := range nodes {
 		copied := o
-		copied.Listen = "127.0.0.1:0"
+		copied.Listen = testport.Address(t)
 		copied.Store.FS = fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 2))})
 		nodes[i] = &realNode{t: t, o: copied}
 		nodes[i].start()

@@ -163,8 +163,7 @@ func TestForwarderCallsEndAtTheirDeadlineAndWithTheClient(t *testing.T) {
 
 func TestForwarderPreparesWhereItMust(t *testing.T) {
 	k := newKeeper()
-	n := startNode(k.handle)
-	t.Cleanup(func() { n.stop() })
+	n := node(t, k.handle)
 	c := open(t, n.options())
 	p := prepare(t, c)
 	y, b := c.Transport().NewForwarder(), newInbox()

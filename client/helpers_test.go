@@ -9,6 +9,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -27,7 +28,8 @@ const testTimeout = 30 * time.Second
 // node starts a fake node that ends with the test.
 func node(t testing.TB, handle func(*peer, request)) *fakeNode {
 	t.Helper()
-	n := startNode(handle)
+	n := &fakeNode{handle: handle}
+	n.start(testport.Address(t))
 	t.Cleanup(n.stop)
 	return n
 }

@@ -14,7 +14,7 @@ import (
 // The first call waits for a node that starts later, for longer than one attempt to connect may
 // take.
 func TestOpenNeedsNoNode(t *testing.T) {
-	n := startNode(nil)
+	n := node(t, nil)
 	addr := n.addr()
 	n.stop()
 	o := optionsOf(addr)

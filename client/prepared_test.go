@@ -229,8 +229,7 @@ func TestANodeThatForgetsEveryHandleIsAnError(t *testing.T) {
 
 func TestAPreparedQuerySurvivesARestart(t *testing.T) {
 	k := newKeeper()
-	n := startNode(k.handle)
-	t.Cleanup(func() { n.stop() })
+	n := node(t, k.handle)
 	p := prepare(t, open(t, n.options()))
 	execute(t, p)
 	for range 3 {

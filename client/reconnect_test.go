@@ -19,7 +19,7 @@ import (
 func TestReadsSurviveARestart(t *testing.T) {
 	var restarted atomic.Bool
 	came := make(chan struct{}, 64)
-	n := startNode(nil)
+	n := node(t, nil)
 	n.handle = func(p *peer, q request) {
 		if restarted.Load() {
 			p.reply(q, 2, one(subjectOf(q)))

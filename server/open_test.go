@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/sockets"
+	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 	"github.com/kamaitachi/kamaitachi/server/store"
@@ -35,6 +36,7 @@ func openNode(t *testing.T, o Options) *Node {
 
 func TestANodeKeepsItsDataAndIdentityOverARestart(t *testing.T) {
 	o := onDisk(t)
+	o.Listen = testport.Address(t)
 	o.Log.Now = func() time.Time { return time.Unix(1_700_000_000, 0) }
 	n := openNode(t, o)
 	index, err := n.Put(t.Context(), &protocol.Put{Reports: []protocol.Report{{Subject: "s", ReportDate: day(2023), Values: []float64{1, 2}}}})

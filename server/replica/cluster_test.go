@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
 	"github.com/kamaitachi/kamaitachi/server/replica"
@@ -32,10 +33,13 @@ type node struct {
 	down  bool
 }
 
+// anyPort makes openNode reserve a port.
+const anyPort = "127.0.0.1:0"
+
 // options returns options with short timeouts.
 func options() replica.RaftOptions {
 	return replica.RaftOptions{
-		Listen: "127.0.0.1:0", Heartbeat: 300 * time.Millisecond, Election: 300 * time.Millisecond,
+		Listen: anyPort, Heartbeat: 300 * time.Millisecond, Election: 300 * time.Millisecond,
 		Lease: 200 * time.Millisecond, CommitEvery: 10 * time.Millisecond, PollEvery: 30 * time.Millisecond,
 		PromoteAfter: 100 * time.Millisecond, TransferEvery: 300 * time.Millisecond,
 		Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
@@ -57,6 +61,9 @@ func openNode(t *testing.T, dir string, o replica.RaftOptions) (*node, error) {
 func openOver(t *testing.T, dir string, o replica.RaftOptions, over func(*state.State) replica.Machine) (*node, error) {
 	t.Helper()
 	n := &node{t: t, dir: dir, o: o, fatal: make(chan error, 1)}
+	if o.Listen == anyPort {
+		n.o.Listen = testport.Address(t)
+	}
 	var err error
 	if n.state, err = state.Open(dir, small(), engine.Options{NoSync: true}); err != nil {
 		return nil, err

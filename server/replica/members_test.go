@@ -131,7 +131,7 @@ func TestMemberThatMovedIsFound(t *testing.T) {
 	c := three(t, nil)
 	slave := c.slaves()[0]
 	slave.stop()
-	slave.o.Listen = "127.0.0.1:0"
+	slave.o.Listen = anyPort
 	for i, n := range c.nodes {
 		if n == slave {
 			c.nodes[i] = n.again()

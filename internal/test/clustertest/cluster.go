@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 )
 
 // Timeout bounds the waits of tests on a busy machine.
@@ -125,7 +126,7 @@ func (c *Cluster) StartEtcd() {
 	c.t.Helper()
 	listen := c.endpoint
 	if listen == "" {
-		listen = "127.0.0.1:0"
+		listen = testport.Address(c.t)
 	}
 	log := filepath.Join(c.Dir, "etcd.log")
 	p, err := launch(c.program, log, nil, "etcd", "-dir", filepath.Join(c.Dir, "etcd"), "-listen", listen)

@@ -32,7 +32,7 @@ func (c *Cluster) StartGateway() *Gateway {
 // Start starts a gateway that was killed, at the same ports.
 func (g *Gateway) Start() {
 	g.c.t.Helper()
-	p, err := launch(g.c.program, g.Log, nil, "gateway", "-set", "server.port="+port(g.HTTP), "-set", "server.native_port="+port(g.Native),
+	p, err := launch(g.c.program, g.Log, nil, "gateway", "-set", "server.port="+g.c.port(g.HTTP), "-set", "server.native_port="+g.c.port(g.Native),
 		"-set", "ratelimit.default=0", "-set", "etcd.endpoints="+g.c.Etcd(), "-set", "etcd.timeout=1s", "-set", "log.level="+g.c.o.LogLevel,
 		"-set", "etcd.last_known="+filepath.Join(g.c.Dir, "gateway_nodes.json"))
 	if err != nil {

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 )
 
 // Node is a node of a cluster, running or not.
@@ -91,8 +93,8 @@ func (n *Node) settle(http, native, replication string) {
 func (n *Node) arguments() []string {
 	args := []string{"node", "-db", n.Dir}
 	for _, pair := range []string{
-		"server.mode=" + n.c.modeOf(n), "server.port=" + port(n.HTTP), "server.native_port=" + port(n.Native),
-		"server.replication_port=" + port(n.Replication), "server.service_name=" + n.Name, "ratelimit.default=0",
+		"server.mode=" + n.c.modeOf(n), "server.port=" + n.c.port(n.HTTP), "server.native_port=" + n.c.port(n.Native),
+		"server.replication_port=" + n.c.port(n.Replication), "server.service_name=" + n.Name, "ratelimit.default=0",
 		fmt.Sprint("server.expect=", n.c.o.Expect), fmt.Sprint("server.bootstrap=", n.c.modeOf(n) == "master"),
 		"etcd.endpoints=" + n.c.Etcd(), "etcd.ttl=2s", "etcd.timeout=1s", "log.level=" + n.c.o.LogLevel,
 	} {
@@ -105,12 +107,12 @@ func (n *Node) arguments() []string {
 	return append(append(args, n.c.o.Args...), n.Args...)
 }
 
-// port returns the port of an address, or "0" if there is none yet.
-func port(address string) string {
+// port returns the port of an address, or reserves one if there is none yet.
+func (c *Cluster) port(address string) string {
 	if _, port, err := net.SplitHostPort(address); err == nil {
 		return port
 	}
-	return "0"
+	return testport.Port(c.t)
 }
 
 // Kill kills the node with SIGKILL and waits until it has ended.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
+	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
 	"github.com/kamaitachi/kamaitachi/server/replica"
@@ -48,22 +49,22 @@ const (
 	longLease  = 2 * time.Second // for a restore: a master ends if it loses the lead meanwhile
 )
 
-func openClustered(lease time.Duration) (*clustered, error) {
+func openClustered(t testport.T, lease time.Duration) (*clustered, error) {
 	dir, err := os.MkdirTemp("", "kamaitachi-cluster-")
 	if err != nil {
 		return nil, err
 	}
 	c := &clustered{dir: dir, lease: lease, fatal: make(chan error, 1)}
-	if err := c.open(); err != nil {
+	if err := c.open(t); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
 }
 
-func (c *clustered) options(i int) server.Options {
-	o := server.Options{Dir: filepath.Join(c.dir, fmt.Sprint(i)), Listen: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler),
+func (c *clustered) options(t testport.T, i int) server.Options {
+	o := server.Options{Dir: filepath.Join(c.dir, fmt.Sprint(i)), Listen: testport.Address(t), Logger: slog.New(slog.DiscardHandler),
 		Cluster: &server.Cluster{RaftOptions: replica.RaftOptions{
-			Listen: "127.0.0.1:0", Bootstrap: i == 0, Heartbeat: c.lease + shortLease, Election: c.lease + shortLease,
+			Listen: testport.Address(t), Bootstrap: i == 0, Heartbeat: c.lease + shortLease, Election: c.lease + shortLease,
 			Lease: c.lease, CommitEvery: 5 * time.Millisecond, PollEvery: 10 * time.Millisecond,
 			PromoteAfter: 20 * time.Millisecond, Fatal: c.noteFatal,
 		}}}
@@ -83,14 +84,13 @@ func (c *clustered) noteFatal(err error) {
 	}
 }
 
-func (c *clustered) open() (err error) {
+func (c *clustered) open(t testport.T) (err error) {
 	var addresses []string
 	for i := range c.nodes {
-		c.o[i] = c.options(i)
+		c.o[i] = c.options(t, i)
 		if c.nodes[i], err = server.Open(c.o[i]); err != nil {
 			return err
 		}
-		c.o[i].Listen, c.o[i].Cluster.Listen = c.nodes[i].Addr().String(), c.nodes[i].Replication() // for the next time
 		addresses = append(addresses, c.nodes[i].Addr().String())
 	}
 	if err := c.await("one node leads", func() bool { return c.nodes[0].Ready() }); err != nil {
@@ -245,7 +245,7 @@ func TestClusterAnswersAsTheOracleWhileMastersChange(t *testing.T) {
 	t.Parallel()
 	var changes atomic.Int64
 	rapid.Check(t, func(t *rapid.T) {
-		c, err := openClustered(shortLease)
+		c, err := openClustered(t, shortLease)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/jsontarget"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
+	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 	"github.com/kamaitachi/kamaitachi/internal/transport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -27,8 +28,8 @@ type guarded struct {
 	gateway *gateway.Gateway
 }
 
-func openGuarded() (*guarded, error) {
-	c, err := openClustered(shortLease)
+func openGuarded(t testport.T) (*guarded, error) {
+	c, err := openClustered(t, shortLease)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +130,7 @@ func TestGatewayAnswersNativelyAsTheOracleWhileMastersChange(t *testing.T) {
 	t.Parallel()
 	changes := 0
 	rapid.Check(t, func(t *rapid.T) {
-		g, err := openGuarded()
+		g, err := openGuarded(t)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -153,7 +154,7 @@ func TestGatewayAnswersInJSONAsTheOracleWhileMastersChange(t *testing.T) {
 	t.Parallel()
 	changes := 0
 	rapid.Check(t, func(rt *rapid.T) {
-		g, err := openGuarded()
+		g, err := openGuarded(t)
 		if err != nil {
 			rt.Fatal(err)
 		}

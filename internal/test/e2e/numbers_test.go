@@ -52,7 +52,7 @@ func (c *clustered) forgetNumbers() error {
 // the numbers in their stores at the end.
 func TestAClusterHasOneNumberingThroughARestoreAndAnUpgrade(t *testing.T) {
 	t.Parallel()
-	c, err := openClustered(longLease)
+	c, err := openClustered(t, longLease)
 	if err != nil {
 		t.Fatal(err)
 	}

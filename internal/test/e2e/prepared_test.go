@@ -14,6 +14,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
+	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
 )
@@ -124,7 +125,7 @@ func TestPreparedQuerySurvivesARestartOfTheNode(t *testing.T) {
 		}
 		return n
 	}
-	n := start("127.0.0.1:0")
+	n := start(testport.Address(t))
 	put := func(key string, value float64) {
 		_, err := n.Put(t.Context(), &protocol.Put{Reports: []protocol.Report{{Subject: key, ReportDate: 1, Values: []float64{value}}}})
 		if err != nil {

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 )
 
 // dialogue is a program that somebody uses at a terminal.
@@ -120,7 +122,7 @@ const shellPrompt = "kamaitachi> "
 func TestShellAtATerminal(t *testing.T) {
 	t.Parallel()
 	dir, state := t.TempDir(), t.TempDir()
-	node := start(t, dir)
+	node := start(t, dir, "-set", "server.native_port="+testport.Port(t))
 	native := node.addrs["native"]
 	must(t, "import", "-addr", native, market(t, 50))
 	env := []string{"XDG_STATE_HOME=" + state}

@@ -9,18 +9,9 @@ import (
 	"strings"
 	"testing"
 	"time"
-)
 
-// freeAddress returns an address of loopback on which nobody listens now.
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
-}
+	"github.com/kamaitachi/kamaitachi/internal/test/testport"
+)
 
 // get asks for a path and returns what was answered.
 func get(t *testing.T, url string) (status int, body string) {
@@ -39,7 +30,7 @@ func get(t *testing.T, url string) (status int, body string) {
 
 func TestStartingNodeReportsThatItWaitsForEtcd(t *testing.T) {
 	t.Parallel()
-	etcd := freeAddress(t)
+	etcd := testport.Address(t)
 	p := launch(t, "node", "-db", filepath.Join(t.TempDir(), "db"), "-set", "server.mode=master", "-set", "server.bootstrap=true",
 		"-set", "server.expect=1", "-set", "server.port=0", "-set", "server.native_port=0", "-set", "server.replication_port=0",
 		"-set", "etcd.endpoints="+etcd, "-set", "etcd.timeout=1s")

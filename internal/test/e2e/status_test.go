@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 )
 
 func TestStatusWithoutEtcdQueriesTheNodes(t *testing.T) {
@@ -26,7 +27,7 @@ func TestStatusWithoutEtcdQueriesTheNodes(t *testing.T) {
 			t.Errorf("status by %s: status %d\n%s%s", what, code, out, errs)
 		}
 	}
-	nobody := freeAddress(t)
+	nobody := testport.Address(t)
 	code, _, errs := run(t, "status", "-addr", nobody)
 	if code != 1 || !strings.Contains(errs, "the state of the cluster is unknown") || !strings.Contains(errs, nobody) || strings.Contains(errs, "accepts no writes") {
 		t.Errorf("status that reaches nobody: status %d, %s", code, errs)
