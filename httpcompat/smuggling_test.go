@@ -31,10 +31,13 @@ func (s *seen) add(client, method, target string, body []byte) {
 	s.by[port] = append(s.by[port], fmt.Sprintf("%s %s %q", method, target, body))
 }
 
+// take returns the requests of a port and forgets them: a later connection may get the same port.
 func (s *seen) take(port string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.by[port]
+	requests := s.by[port]
+	delete(s.by, port)
+	return requests
 }
 
 // onLoops records the plain requests.
@@ -142,42 +145,50 @@ const after = "GET /smuggled HTTP/1.1\r\nHost: x\r\n\r\n"
 // Heads on which two servers may disagree about where a request ends. RFC 9112 lets a server refuse
 // each.
 var doubtful = map[string]string{
-	"both lengths":           "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
-	"both, the other way":    "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nContent-Length: 4\r\n\r\n0\r\n\r\n",
-	"two lengths":            "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\nContent-Length: 0\r\n\r\nabcd",
-	"one length twice":       "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\nContent-Length: 4\r\n\r\nabcd",
-	"a list of lengths":      "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4, 4\r\n\r\nabcd",
-	"a length with a sign":   "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: +4\r\n\r\nabcd",
-	"a length below zero":    "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: -4\r\n\r\nabcd",
-	"a length in hex":        "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 0x4\r\n\r\nabcd",
-	"a huge length":          "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 99999999999999999999\r\n\r\nabcd",
-	"a line with LF alone":   "POST /a HTTP/1.1\r\nHost: x\nContent-Length: 4\r\n\r\nabcd",
-	"all lines with LF":      "POST /a HTTP/1.1\nHost: x\nContent-Length: 4\n\nabcd",
-	"a CR in a value":        "POST /a HTTP/1.1\r\nHost: x\r\nA: b\rContent-Length: 0\r\nContent-Length: 4\r\n\r\nabcd",
-	"a NUL in a value":       "POST /a HTTP/1.1\r\nHost: x\r\nA: b\x00\r\nContent-Length: 4\r\n\r\nabcd",
-	"a folded field":         "POST /a HTTP/1.1\r\nHost: x\r\nA: b\r\n c\r\nContent-Length: 4\r\n\r\nabcd",
-	"a folded length":        "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length:\r\n 4\r\n\r\nabcd",
-	"a fold at first":        "POST /a HTTP/1.1\r\n Host: x\r\nHost: x\r\nContent-Length: 4\r\n\r\nabcd",
-	"space before the colon": "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length : 4\r\n\r\nabcd",
-	"tab before the colon":   "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding\t: chunked\r\n\r\n0\r\n\r\n",
-	"space in a name":        "POST /a HTTP/1.1\r\nHost: x\r\nContent Length: 4\r\n\r\nabcd",
-	"no colon":               "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length\r\n\r\nabcd",
-	"no name":                "POST /a HTTP/1.1\r\nHost: x\r\n: 4\r\n\r\nabcd",
-	"an unknown coding":      "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: gzip\r\n\r\n0\r\n\r\n",
-	"no coding":              "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: identity\r\n\r\n0\r\n\r\n",
-	"two codings":            "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n",
-	"a coding twice":         "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
-	"a coding, disguised":    "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: \x0bchunked\r\n\r\n0\r\n\r\n",
-	"a coding in HTTP/1.0":   "POST /a HTTP/1.0\r\nHost: x\r\nTransfer-Encoding: chunked\r\nConnection: keep-alive\r\n\r\n0\r\n\r\n",
-	"an unknown expectation": "POST /a HTTP/1.1\r\nHost: x\r\nExpect: 200-ok\r\nContent-Length: 4\r\n\r\nabcd",
-	"no host":                "GET /a HTTP/1.1\r\n\r\n",
-	"two hosts":              "GET /a HTTP/1.1\r\nHost: x\r\nHost: y\r\n\r\n",
-	"a chunk with a sign":    "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n+2\r\nok\r\n0\r\n\r\n",
-	"a chunk of no length":   "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n;a\r\nok\r\n0\r\n\r\n",
-	"a chunk in 0x":          "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n0x2\r\nok\r\n0\r\n\r\n",
-	"a chunk that goes on":   "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok!\r\n0\r\n\r\n",
-	"a chunk with LF alone":  "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n2\nok\n0\n\n",
-	"an extension with LF":   "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n2;\nxx\r\nok\r\n0\r\n\r\n",
+	"both lengths":             "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
+	"both, the other way":      "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nContent-Length: 4\r\n\r\n0\r\n\r\n",
+	"two lengths":              "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\nContent-Length: 0\r\n\r\nabcd",
+	"one length twice":         "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\nContent-Length: 4\r\n\r\nabcd",
+	"a list of lengths":        "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4, 4\r\n\r\nabcd",
+	"a length with a sign":     "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: +4\r\n\r\nabcd",
+	"a length below zero":      "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: -4\r\n\r\nabcd",
+	"a length in hex":          "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 0x4\r\n\r\nabcd",
+	"a huge length":            "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 99999999999999999999\r\n\r\nabcd",
+	"a line with LF alone":     "POST /a HTTP/1.1\r\nHost: x\nContent-Length: 4\r\n\r\nabcd",
+	"all lines with LF":        "POST /a HTTP/1.1\nHost: x\nContent-Length: 4\n\nabcd",
+	"a CR in a value":          "POST /a HTTP/1.1\r\nHost: x\r\nA: b\rContent-Length: 0\r\nContent-Length: 4\r\n\r\nabcd",
+	"a NUL in a value":         "POST /a HTTP/1.1\r\nHost: x\r\nA: b\x00\r\nContent-Length: 4\r\n\r\nabcd",
+	"a folded field":           "POST /a HTTP/1.1\r\nHost: x\r\nA: b\r\n c\r\nContent-Length: 4\r\n\r\nabcd",
+	"a folded length":          "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length:\r\n 4\r\n\r\nabcd",
+	"a fold at first":          "POST /a HTTP/1.1\r\n Host: x\r\nHost: x\r\nContent-Length: 4\r\n\r\nabcd",
+	"space before the colon":   "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length : 4\r\n\r\nabcd",
+	"tab before the colon":     "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding\t: chunked\r\n\r\n0\r\n\r\n",
+	"space in a name":          "POST /a HTTP/1.1\r\nHost: x\r\nContent Length: 4\r\n\r\nabcd",
+	"no colon":                 "POST /a HTTP/1.1\r\nHost: x\r\nContent-Length\r\n\r\nabcd",
+	"no name":                  "POST /a HTTP/1.1\r\nHost: x\r\n: 4\r\n\r\nabcd",
+	"an unknown coding":        "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: gzip\r\n\r\n0\r\n\r\n",
+	"no coding":                "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: identity\r\n\r\n0\r\n\r\n",
+	"two codings":              "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n",
+	"a coding twice":           "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
+	"a coding, disguised":      "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: \x0bchunked\r\n\r\n0\r\n\r\n",
+	"a coding in HTTP/1.0":     "POST /a HTTP/1.0\r\nHost: x\r\nTransfer-Encoding: chunked\r\nConnection: keep-alive\r\n\r\n0\r\n\r\n",
+	"an unknown expectation":   "POST /a HTTP/1.1\r\nHost: x\r\nExpect: 200-ok\r\nContent-Length: 4\r\n\r\nabcd",
+	"an unknown, a known one":  "POST /a HTTP/1.1\r\nHost: x\r\nExpect: 200-ok\r\nExpect: 100-continue\r\nContent-Length: 4\r\n\r\nabcd",
+	"a known, an unknown one":  "POST /a HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nExpect: 200-ok\r\nContent-Length: 4\r\n\r\nabcd",
+	"an unknown, an empty one": "POST /a HTTP/1.1\r\nHost: x\r\nExpect: 200-ok\r\nExpect:\r\nContent-Length: 4\r\n\r\nabcd",
+	"an empty, an unknown one": "POST /a HTTP/1.1\r\nHost: x\r\nExpect:\r\nExpect: 200-ok\r\nContent-Length: 4\r\n\r\nabcd",
+	"two origins":              "POST /a HTTP/1.1\r\nHost: x\r\nOrigin: http://y\r\nOrigin: http://x\r\nContent-Length: 4\r\n\r\nabcd",
+	"two credentials":          "GET /a HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer a\r\nAuthorization: Bearer b\r\n\r\n",
+	"expectations and chunks":  "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nExpect: 200-ok\r\nExpect: 100-continue\r\n\r\n0\r\n\r\n",
+	"a coding, in Unicode":     "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chun\u212aed\r\n\r\n0\r\n\r\n",
+	"no host":                  "GET /a HTTP/1.1\r\n\r\n",
+	"two hosts":                "GET /a HTTP/1.1\r\nHost: x\r\nHost: y\r\n\r\n",
+	"a chunk with a sign":      "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n+2\r\nok\r\n0\r\n\r\n",
+	"a chunk of no length":     "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n;a\r\nok\r\n0\r\n\r\n",
+	"a chunk in 0x":            "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n0x2\r\nok\r\n0\r\n\r\n",
+	"a chunk that goes on":     "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok!\r\n0\r\n\r\n",
+	"a chunk with LF alone":    "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n2\nok\n0\n\n",
+	"an extension with LF":     "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n2;\nxx\r\nok\r\n0\r\n\r\n",
 }
 
 func TestSmugglingDoubtfulHeads(t *testing.T) {

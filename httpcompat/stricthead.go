@@ -4,19 +4,38 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/valyala/fasthttp"
 )
 
-// errHead is wrapped by the errors of strictHead.
-var errHead = errors.New("the head of the request is not accepted")
+// Errors of strictHead, which wraps one of them.
+var (
+	errHead        = errors.New("the head of the request is not accepted")
+	errExpectation = errors.New("the request expects what is not known")
+)
+
+// singleFields may be in a head once. Of several, one server takes the first and another the last,
+// and fasthttp changes their order when it removes Transfer-Encoding.
+var singleFields = [...]string{
+	fasthttp.HeaderContentLength, fasthttp.HeaderTransferEncoding, fasthttp.HeaderHost,
+	fasthttp.HeaderExpect, fasthttp.HeaderAuthorization, fasthttp.HeaderOrigin,
+}
+
+// Places in singleFields.
+const (
+	lengthPlace = iota
+	codingPlace
+	_
+	expectPlace
+)
 
 // strictHead returns why a request is refused, or nil. The head is its fields, without the request
 // line. Two servers that read such a head differently would find two requests where there is one,
-// or one where there are two: RFC 9112 lets a server refuse each of these (sections 2.2, 3.2, 5.1,
-// 5.2, 6.1 and 6.3), and fasthttp does not refuse them all.
+// one where there are two, or that of another client: RFC 9112 lets a server refuse each of these
+// (sections 2.2, 3.2, 5.1, 5.2, 6.1 and 6.3), and fasthttp does not refuse them all.
 func strictHead(head []byte) error {
-	var lengths, codings, hosts int
+	var seen [len(singleFields)]bool
 	for len(head) > 0 {
 		end := bytes.IndexByte(head, '\n')
 		if end < 1 || head[end-1] != '\r' {
@@ -25,27 +44,32 @@ func strictHead(head []byte) error {
 		line := head[:end-1]
 		head = head[end+1:]
 		name, value, err := strictField(line)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case bytes.EqualFold(name, []byte("Host")):
-			hosts++
-		case bytes.EqualFold(name, []byte("Content-Length")):
-			lengths++
-		case bytes.EqualFold(name, []byte("Transfer-Encoding")):
-			codings++
-			if !bytes.EqualFold(bytes.TrimSpace(value), []byte("chunked")) {
-				return fmt.Errorf("%w: the Transfer-Encoding %.64q is not known", errHead, value)
-			}
 		}
+		place := slices.IndexFunc(singleFields[:], func(single string) bool { return sameText(name, single) })
+		switch value = bytes.TrimSpace(value); {
+		case place < 0:
+			continue
+		case seen[place]:
+			return fmt.Errorf("%w: %s is there twice", errHead, singleFields[place])
+		case place == codingPlace && !sameText(value, "chunked"):
+			return fmt.Errorf("%w: the Transfer-Encoding %.64q is not known", errHead, value)
+		case place == expectPlace && len(value) > 0 && !sameText(value, "100-continue"):
+			return fmt.Errorf("%w: %.64q", errExpectation, value)
+		}
+		seen[place] = true
 	}
-	switch {
-	case lengths > 1 || codings > 1 || hosts > 1:
-		return fmt.Errorf("%w: Content-Length, Transfer-Encoding or Host is there twice", errHead)
-	case lengths > 0 && codings > 0:
+	if seen[lengthPlace] && seen[codingPlace] {
 		return fmt.Errorf("%w: it has both Content-Length and Transfer-Encoding", errHead)
 	}
 	return nil
+}
+
+// sameText reports whether b is an ASCII text in any case. Equal lengths rule out the letters that
+// Unicode folds to ASCII, such as the Kelvin sign.
+func sameText(b []byte, ascii string) bool {
+	return len(b) == len(ascii) && bytes.EqualFold(b, []byte(ascii))
 }
 
 // strictField returns the name and value of the field on a line, or why it is refused.
@@ -73,12 +97,13 @@ func strictField(line []byte) (name, value []byte, err error) {
 // acceptable refuses a request that fasthttp has read although its head is not strict, or expects
 // what is not known, and reports whether it is to be answered.
 func (h *Handler) acceptable(c *fasthttp.RequestCtx) bool {
-	code, err := fasthttp.StatusBadRequest, strictHead(c.Request.Header.RawHeaders())
-	if expect := c.Request.Header.Peek(fasthttp.HeaderExpect); err == nil && len(expect) > 0 && !c.Request.MayContinue() {
-		code, err = fasthttp.StatusExpectationFailed, fmt.Errorf("%w: it expects %.64q, which is not known", errHead, expect)
-	}
+	err := strictHead(c.Request.Header.RawHeaders())
 	if err == nil {
 		return true
+	}
+	code := fasthttp.StatusBadRequest
+	if errors.Is(err, errExpectation) {
+		code = fasthttp.StatusExpectationFailed
 	}
 	h.refuse(c, code, err.Error())
 	c.SetConnectionClose()
