@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -140,7 +141,7 @@ func TestAWarmReadAllocatesAlmostNothing(t *testing.T) {
 		}
 	}
 	read()
-	if got := testing.AllocsPerRun(2_000, read); got > 2 {
+	if got := allocs.PerRun(2_000, read); got > 2 {
 		t.Errorf("a warm read allocates %v times, want 2 at most (the texts and the subjects of the answer)", got)
 	}
 	if err := c.Ping(background(), client.AtLeast(1)); err == nil {

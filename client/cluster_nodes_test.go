@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 	"github.com/kamaitachi/kamaitachi/internal/transport"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -185,7 +186,7 @@ func TestAWarmReadOfAClusterAllocatesAlmostNothing(t *testing.T) {
 	for range 20 {
 		read()
 	}
-	if got := testing.AllocsPerRun(2_000, read); got > 2 {
+	if got := allocs.PerRun(2_000, read); got > 2 {
 		t.Errorf("a warm read allocates %v times, want 2 at most (the texts and the subjects of the answer)", got)
 	}
 }

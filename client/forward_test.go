@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/internal/transport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -106,7 +107,7 @@ func TestAWarmForwardAllocatesNothing(t *testing.T) {
 		}
 	}
 	forward()
-	if got := testing.AllocsPerRun(2_000, forward); got >= 1 {
+	if got := allocs.PerRun(2_000, forward); got >= 1 {
 		t.Errorf("a warm Forward allocates %v times", got)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/internal/transport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -205,7 +206,7 @@ func TestForwarderAllocatesNothing(t *testing.T) {
 		<-done
 	}
 	relay()
-	if got := testing.AllocsPerRun(2_000, relay); got >= 1 {
+	if got := allocs.PerRun(2_000, relay); got >= 1 {
 		t.Errorf("a warm request allocates %v times", got)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -344,7 +345,7 @@ func TestAWarmExecutionAllocatesAlmostNothing(t *testing.T) {
 	for range 100 {
 		read()
 	}
-	if got := testing.AllocsPerRun(2_000, read); got > 3 {
+	if got := allocs.PerRun(2_000, read); got > 3 {
 		t.Errorf("a warm execution allocates %v times, want 3 at most (the texts and the subjects of the answer, the change)", got)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -119,7 +120,7 @@ func TestFigureMemoEvicts(t *testing.T) {
 	for range 4 {
 		out = appendSnapshot(out[:0], r, &l)
 	}
-	if n := testing.AllocsPerRun(100, func() { out = appendSnapshot(out[:0], r, &l) }); n != 0 {
+	if n := allocs.PerRun(100, func() { out = appendSnapshot(out[:0], r, &l) }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
 }

@@ -2,13 +2,17 @@
 
 package protocol
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
+)
 
 // The race detector allocates by itself, so these do not hold under it.
 
 func checkAllocs(t *testing.T, most float64, what string, f func()) {
 	t.Helper()
-	if got := testing.AllocsPerRun(200, f); got > most {
+	if got := allocs.PerRun(200, f); got > most {
 		t.Errorf("%s: %v allocations, at most %v", what, got, most)
 	}
 }

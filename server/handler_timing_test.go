@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/internal/netloop"
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/wire"
@@ -60,7 +61,7 @@ func TestAReadOnALoopAllocatesNothing(t *testing.T) {
 		if h, payload, err := protocol.DecodeReply(c.out[protocol.FramePrefix:]); err != nil || h.Code != protocol.CodeOK {
 			t.Errorf("%s: %v, %v: %q", name, h.Code, err, payload)
 		}
-		if n := testing.AllocsPerRun(200, func() { c.handle(t, frame) }); n != 0 {
+		if n := allocs.PerRun(200, func() { c.handle(t, frame) }); n != 0 {
 			t.Errorf("%s: %v allocations per request, want none", name, n)
 		}
 	}
@@ -90,7 +91,7 @@ func TestACopyOfARequestAllocatesNothing(t *testing.T) {
 		j = f.jobs.Get().(*job)
 	}
 	run()
-	if n := testing.AllocsPerRun(200, run); n > 1 { // the pool may have been emptied by the garbage collector
+	if n := allocs.PerRun(200, run); n != 0 {
 		t.Errorf("%v allocations per request, want none", n)
 	}
 	if delivered == 0 {

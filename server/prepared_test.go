@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -260,7 +261,7 @@ func TestAnExecutionOnALoopAllocatesNothing(t *testing.T) {
 		t.Fatalf("%v, %v: %q", h.Code, err, payload)
 	}
 	frame := execution(t, c)
-	if n := testing.AllocsPerRun(200, func() { c.handle(t, frame) }); n != 0 {
+	if n := allocs.PerRun(200, func() { c.handle(t, frame) }); n != 0 {
 		t.Errorf("%v allocations per request, want none", n)
 	}
 }

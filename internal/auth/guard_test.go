@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/internal/test/testlog"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -175,7 +176,7 @@ func TestWhatIsRememberedTakesNoMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	credentials := []byte(token)
-	if n := testing.AllocsPerRun(100, func() {
+	if n := allocs.PerRun(100, func() {
 		if g.Remembered(credentials) == nil {
 			t.Fatal("it is forgotten")
 		}

@@ -3,6 +3,8 @@ package buffers
 import (
 	"testing"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 )
 
 func TestBufferHasTheRoomThatIsAskedFor(t *testing.T) {
@@ -19,7 +21,7 @@ func TestBufferHasTheRoomThatIsAskedFor(t *testing.T) {
 }
 
 func TestLargeMessagesCostNoMemoryOfTheirOwn(t *testing.T) {
-	if n := testing.AllocsPerRun(100, func() { Put(append(Get(1<<20), 1)) }); n > 0 {
+	if n := allocs.PerRun(100, func() { Put(append(Get(1<<20), 1)) }); n > 0 {
 		t.Errorf("%v allocations for each", n)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	trace "go.opentelemetry.io/proto/otlp/trace/v1"
 
 	"github.com/kamaitachi/kamaitachi/internal/metric"
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/internal/test/collector"
 	"github.com/kamaitachi/kamaitachi/internal/traceparent"
 )
@@ -103,7 +104,7 @@ func TestNothingIsAllocatedForUsualRequests(t *testing.T) {
 	off := New(Options{Limits: Limits{Slow: time.Second, Large: 1 << 20}})
 	for _, text := range []string{"", parent} {
 		brought := []byte(text)
-		if n := testing.AllocsPerRun(1000, func() {
+		if n := allocs.PerRun(1000, func() {
 			if m := off.Begin(brought); off.Worth(m, time.Millisecond, 1000) {
 				t.Error("it is worth a line")
 			}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/internal/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -165,7 +166,7 @@ func TestCalendar(t *testing.T) {
 // no allocation.
 func TestAllocations(t *testing.T) {
 	for _, text := range []string{"2023-12-31", "20231231", "2023Q4", "2023-12", "2023", "1703980800", "2023-12-31T16:00:00Z"} {
-		n := testing.AllocsPerRun(100, func() {
+		n := allocs.PerRun(100, func() {
 			if _, err := times.Parse(text); err != nil {
 				t.Fatal(err)
 			}
@@ -174,7 +175,7 @@ func TestAllocations(t *testing.T) {
 			t.Errorf("%s allocates %v times", text, n)
 		}
 	}
-	if n := testing.AllocsPerRun(100, func() { times.Number(1703980800) }); n > 0 {
+	if n := allocs.PerRun(100, func() { times.Number(1703980800) }); n > 0 {
 		t.Errorf("a number allocates %v times", n)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 )
 
 // clock is what changed when, by number.
@@ -194,7 +196,7 @@ func TestRepliesAreFoundWithoutAllocation(t *testing.T) {
 	var q Query[uint32]
 	request := []byte("question")
 	r.Find(&q, Native, 1, request)
-	if n := testing.AllocsPerRun(100, func() {
+	if n := allocs.PerRun(100, func() {
 		if _, _, ok := r.Find(&q, Native, 1, request); !ok {
 			t.Fatal("not found")
 		}

@@ -3,6 +3,7 @@ package engine_test
 import (
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -54,13 +55,13 @@ func TestQueriesAllocateNothing(t *testing.T) {
 		{"screen at a date", screening(&datedScreen)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			allocs := testing.AllocsPerRun(200, func() {
+			n := allocs.PerRun(200, func() {
 				if err := c.ask(); err != nil {
 					t.Fatal(err)
 				}
 			})
-			if allocs != 0 && !raceflag.On {
-				t.Errorf("%v allocations per query, want none", allocs)
+			if n != 0 && !raceflag.On {
+				t.Errorf("%v allocations per query, want none", n)
 			}
 			if r.Rows() == 0 {
 				t.Error("no rows")

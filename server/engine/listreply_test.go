@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
@@ -143,7 +144,7 @@ func TestListsAllocateNothing(t *testing.T) {
 	for range 2_000 {
 		ask()
 	}
-	if n := testing.AllocsPerRun(1_000, ask); n != 0 {
+	if n := allocs.PerRun(1_000, ask); n != 0 {
 		t.Errorf("%v allocations for each list, want none", n)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
@@ -94,7 +95,7 @@ func TestListedSeriesAllocateNothing(t *testing.T) {
 	for range 2_000 {
 		ask()
 	}
-	if n := testing.AllocsPerRun(1_000, ask); n != 0 {
+	if n := allocs.PerRun(1_000, ask); n != 0 {
 		t.Errorf("%v allocations for each period, want none", n)
 	}
 }

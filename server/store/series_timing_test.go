@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -79,7 +80,7 @@ func TestDecodeRowDoesNotAllocate(t *testing.T) {
 		must(t, rr.add("33:1", &k, key, value))
 	}
 	read()
-	if n := testing.AllocsPerRun(100, read); n != 0 {
+	if n := allocs.PerRun(100, read); n != 0 {
 		t.Errorf("%v allocations for a row", n)
 	}
 }
