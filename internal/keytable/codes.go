@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"unsafe"
+
+	"github.com/kamaitachi/kamaitachi/internal/prefetch"
 )
 
 // codes finds keys that are a prefix and a decimal number of a fixed length without hashing them:
@@ -56,6 +58,9 @@ const (
 	otherShare = 8
 	newShare   = 64
 )
+
+// nearKeys is the greatest number of keys whose entries stay in a cache near the processor.
+const nearKeys = 1 << 15
 
 const asciiZeros = 0x3030303030303030
 
@@ -220,6 +225,9 @@ func (t *Table) findCoded(numbers []uint32, keys []string, below uint32, full fu
 		t.codes.entries(places, keys)
 	}
 	found, refs := 0, t.codes.refs
+	if t.used > nearKeys {
+		prefetch.Indexed(unsafe.Pointer(&refs[0]), unsafe.Sizeof(refs[0]), places)
+	}
 	for i, at := range places {
 		ref := refs[at].Load()
 		if ref == 0 {

@@ -63,10 +63,10 @@ func (p *plan) asOfKey() (k asOfKey, ok bool) {
 func (a *asOfView) show(c *chunk, row int, s *series, i int, all *shapes) {
 	before := c.bytes()
 	if i < 0 {
-		c.sums[row] = summary{}
+		c.sums.set(row, summary{})
 		c.setDate(row, noDate)
 	} else {
-		c.sums[row] = summary{head: s.report(i), reports: 1}
+		c.sums.set(row, summary{head: s.report(i), reports: 1})
 		c.show(row, s, i, all)
 	}
 	a.table.columns += c.bytes() - before
@@ -150,7 +150,7 @@ func (a *asOfView) shows(number uint32, s *series, i int) bool {
 	if c == nil || c.date(row) == noDate || i < 0 {
 		return i < 0 && (c == nil || c.date(row) == noDate)
 	}
-	if c.sums[row].head != s.report(i) {
+	if c.sums.of(row).head != s.report(i) {
 		return false
 	}
 	for _, column := range c.shape.columns {

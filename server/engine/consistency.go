@@ -171,7 +171,7 @@ func (w *walk) chunk(i int, c *chunk, whole bool) {
 		w.fail("chunk %d has %d words in rows of %d, and %d columns", i, words, c.shape.stride, c.shape.width())
 	}
 	for row := range chunkRows {
-		number, sum := uint32(i)<<chunkBits|uint32(row), c.sums[row]
+		number, sum := uint32(i)<<chunkBits|uint32(row), *c.sums.of(row)
 		if (c.date(row) == noDate) != (sum.reports == 0) {
 			w.fail("subject %d has %d reports and the newest is of %d", number, sum.reports, c.date(row))
 		}
@@ -199,8 +199,8 @@ func (w *walk) series(number uint32, c *chunk, row int, s *series) {
 	if len(s.words) != int(s.count*s.stride) || int(s.stride) != headWords+s.shape.width() {
 		w.fail("the series of subject %d has %d words for %d reports of %d", number, len(s.words), s.count, s.stride)
 	}
-	if c.sums[row] != s.summary(c.sums[row].version) {
-		w.fail("the summary of subject %d is %+v, that of its series %+v", number, c.sums[row], s.summary(c.sums[row].version))
+	if sum := *c.sums.of(row); sum != s.summary(sum.version) {
+		w.fail("the summary of subject %d is %+v, that of its series %+v", number, sum, s.summary(sum.version))
 	}
 	for i := 1; i < int(s.count); i++ {
 		if w.e.compareReports(s.report(i-1), s.report(i)) >= 0 {

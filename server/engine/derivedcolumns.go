@@ -218,8 +218,8 @@ func (s *subjectBlock) derived(d *datedTable, id derivedID) ([]float64, *subject
 
 // keepChanged keeps of some rows those whose series have changed since a log entry.
 func (c *chunk) keepChanged(rows *expr.Bits, since uint64) {
-	for i := range c.sums {
-		if c.sums[i].version <= since {
+	for i := range chunkRows {
+		if c.sums.of(i).version <= since {
 			rows[i/64] &^= 1 << (i % 64)
 		}
 	}
@@ -279,7 +279,7 @@ func (s *subjectBlock) gather(d *datedTable, id derivedID, dst []float64) bool {
 			return false
 		}
 		v := c.views[n>>chunkBits].Load()
-		if v == nil || v.of != in.changed && (v.of > in.changed || in.sums[row].version > v.of) {
+		if v == nil || v.of != in.changed && (v.of > in.changed || in.sums.of(row).version > v.of) {
 			return false
 		}
 		dst[i] = v.use()[row]

@@ -114,7 +114,7 @@ func (t *tableEdit) finish(d *draft, slot int) (*table, error) {
 		after := staged.merge(base, &d.e.shapes, d.e.compareReports)
 		c, row := next.writable(int(number>>chunkBits), t.own), int(number&chunkMask)
 		next.count(c, row, -1)
-		existed := c.sums[row].reports > 0
+		existed := c.sums.of(row).reports > 0
 		next.set(c, row, after, d.next.applied, &d.e.shapes)
 		next.count(c, row, 1)
 		subject := d.next.subject(number)
@@ -169,7 +169,7 @@ func (t *table) writable(i int, own map[int]bool) *chunk {
 
 // count adds (sign 1) or takes away (-1) what the series of a row holds.
 func (t *table) count(c *chunk, row, sign int) {
-	sum := c.sums[row]
+	sum := c.sums.of(row)
 	if sum.reports == 0 {
 		return
 	}

@@ -102,12 +102,12 @@ func (e *Engine) evictChunk(next *root, newest bool, want int, own func(slot, i 
 	c := next.tables[slot].chunks[i]
 	for row := 0; row < chunkRows && gone < want; row++ {
 		s := c.series[row]
-		if s == nil || !newest && c.sums[row].version == next.applied {
+		if s == nil || !newest && c.sums.of(row).version == next.applied {
 			continue
 		}
 		var t *table
 		t, c = own(slot, i)
-		key.set(next.epoch, slot, uint32(i)<<chunkBits|uint32(row), c.sums[row].version)
+		key.set(next.epoch, slot, uint32(i)<<chunkBits|uint32(row), c.sums.of(row).version)
 		e.keep(key, s)
 		c.series[row] = nil
 		t.history -= s.bytes()

@@ -50,3 +50,6 @@ func (e *Engine) ForgottenViews() (n int) {
 
 // DerivedColumns returns how many derived columns there are, with or without values.
 func (e *Engine) DerivedColumns() int { return len(e.columns.derived.byKey) }
+
+// Distant reports whether queries of the first table ask memory for what they are going to read.
+func (e *Engine) Distant() bool { return e.root.Load().tables[0].distant() }

@@ -62,6 +62,9 @@ func (p *plan) fillValues(out []float64, numbers []uint32, places []int32) []int
 		if shape != last {
 			last, places = shape, shape.placesOf(p.columns, places[:0])
 		}
+		if p.table.distant() {
+			shape.prefetch(rows[:n], places)
+		}
 		at := from
 		for _, place := range places {
 			copyPlaces(out[at:at+n], rows[:n], place)
@@ -75,14 +78,14 @@ func (p *plan) fillValues(out []float64, numbers []uint32, places []int32) []int
 // many these are.
 func (t *table) rowsOf(numbers []uint32, rows *[filledAtOnce]*uint64) (s *shape, n int) {
 	for _, number := range numbers[:min(len(numbers), filledAtOnce)] {
-		c, row := t.chunkOf(number)
+		c := t.chunks[number>>chunkBits]
 		if c.shape != s {
 			if n > 0 {
 				break
 			}
 			s = c.shape
 		}
-		rows[n%filledAtOnce] = &c.row(row)[0]
+		rows[n%filledAtOnce] = c.first(number)
 		n++
 	}
 	return s, n

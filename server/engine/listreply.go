@@ -2,8 +2,11 @@ package engine
 
 import (
 	"hash/maphash"
+	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
 // Lists answers protocol.ListRanking, which most requests are, for one event loop: from the bytes
@@ -18,6 +21,7 @@ type Lists struct {
 	views   [knownViews]knownView
 	once    listView        // of the request, if it was not asked for before
 	named   protocol.Result // working memory of resolving a view
+	slot    int             // of the table of the last request
 
 	prepared listView // of the query that is executed
 
@@ -27,6 +31,7 @@ type Lists struct {
 	view    *listView
 	numbers []uint32
 	with    protocol.With
+	keys    []byte // of numbers, where they are encoded before the values
 }
 
 // listView is a resolved view.
@@ -70,12 +75,18 @@ func (l *Lists) Rank(payload []byte) (applied uint64, ok bool) {
 		return 0, false
 	}
 	rt := l.e.current()
+	p, likely := plan{tableAt: tableAt{root: rt}}, l.likelyRanks(rt)
+	if !p.list(q, l.sc) {
+		return 0, false
+	}
+	if likely != nil {
+		p.prefetchRanks(likely)
+	}
 	v := l.viewOf(rt)
 	if v == nil {
 		return 0, false
 	}
-	p := plan{tableAt: tableAt{rt, v.slot, rt.tables[v.slot]}}
-	p.first = v.first
+	p.slot, p.table, p.first, l.slot = v.slot, rt.tables[v.slot], v.first, v.slot
 	if p.table.calendar == nil || p.resolveOrder(&q.Ranking, v) != nil || p.byHead() {
 		return 0, false
 	}
@@ -86,11 +97,28 @@ func (l *Lists) Rank(payload []byte) (applied uint64, ok bool) {
 			return 0, false
 		}
 	}
-	if !p.list(q, l.sc) {
-		return 0, false
-	}
 	p.more = q.With != 0
 	return l.page(&p, v, in)
+}
+
+// likelyRanks returns the rank column of the request if it is about the table of the last one, and
+// that is distant; else nil. It decides nothing. The column then comes from memory while the
+// subjects are resolved, and their ranks while the view is: an event loop takes 0.9 of the time for
+// lists by any of 200 indicators.
+func (l *Lists) likelyRanks(rt *root) *rankColumn {
+	if l.slot >= len(rt.tables) || !rt.tables[l.slot].distant() || l.asked.Topic != "" || l.asked.Timestamp.Given {
+		return nil
+	}
+	column, ok := rt.catalog.columns[l.slot].column(l.asked.Field)
+	if !ok {
+		return nil
+	}
+	c := rt.ranks.find(&rankKey{l.slot, column, rank.DirectionOf(l.asked.Order)})
+	if c == nil {
+		c = rt.ranks.find(&rankKey{l.slot, column, rank.Ascending})
+	}
+	prefetch.Each([]*rankColumn{c})
+	return c
 }
 
 // resolveOrder is resolvePage for a list, which is mostly ranked by the first id of its view.
@@ -203,30 +231,49 @@ func (l *Lists) resolve(rt *root, v *listView) *listView {
 	return v
 }
 
-// AppendTo appends the answer that Rank has found.
+// AppendTo appends the answer that Rank has found. Where the values are distant it encodes the keys
+// while they are on their way.
 func (l *Lists) AppendTo(dst []byte) []byte {
 	v, numbers, rows := l.view, l.numbers, len(l.numbers)
 	var found [filledAtOnce]*uint64
 	var missing, some [protocol.MaxPageColumns]uint64
+	distant := l.table.distant()
+	l.root.prefetchKeys(numbers)
 	dst, values := protocol.AppendPage(dst, l.with, rows, len(v.columns))
 	for from, n := 0, 0; from < rows; from += n {
 		var s *shape
 		if s, n = l.table.rowsOf(numbers[from:], &found); s != v.shape {
 			v.shape, v.places = s, s.placesOf(v.columns, v.places[:0])
 		}
+		if distant {
+			if s.prefetch(found[:n], v.places); from == 0 {
+				l.keys = l.appendKeys(l.keys[:0])
+			}
+		}
 		writeRows(values[8*from:], rows, found[:n], v.places, &some)
 		for c := range v.places {
 			missing[c] |= some[c] << from
 		}
 	}
-	dst = protocol.AppendMissing(dst, rows, missing[:len(v.columns)])
-	for i, n := range numbers {
-		if k := l.root.shortKey(n); !k.IsLong() {
-			dst = k.AppendTo(dst)
-		} else {
-			dst = protocol.AppendLongKey(dst, l.root.subject(n).Key, rows-i)
-		}
+	if dst = protocol.AppendMissing(dst, rows, missing[:len(v.columns)]); distant {
+		dst = append(dst, l.keys...)
+	} else {
+		dst = l.appendKeys(dst)
 	}
 	l.root, l.table = nil, nil // an old root is to be freed
+	return dst
+}
+
+// appendKeys appends the encoded keys of the page.
+func (l *Lists) appendKeys(dst []byte) []byte {
+	rt, numbers := l.root, l.numbers
+	dst = slices.Grow(dst, len(protocol.ShortKey{})*(len(numbers)+1))
+	for i, n := range numbers {
+		if k := rt.shortKey(n); !k.IsLong() {
+			dst = k.AppendTo(dst)
+		} else {
+			dst = protocol.AppendLongKey(dst, rt.subject(n).Key, len(numbers)-i)
+		}
+	}
 	return dst
 }

@@ -3,6 +3,7 @@ package engine
 import (
 	"math"
 	"slices"
+	"unsafe"
 )
 
 const (
@@ -10,7 +11,7 @@ const (
 	// piece: 32 KB.
 	maxWhole = 16
 	// pieceRows is how many rows a piece has in a chunk of longer ones.
-	pieceRows = 8
+	pieceRows = 4
 )
 
 // pieces are the rows of a chunk with many columns. A write copies the piece that it changes, and
@@ -18,8 +19,8 @@ const (
 // indicators copied 426 KB, which also drove the rows that queries read out of the processor's
 // cache: see BenchmarkApply.
 type pieces struct {
-	rows [chunkRows / pieceRows][]uint64
-	own  uint32 // bit set of those that no other chunk has: they may be changed
+	rows [chunkRows / pieceRows]*uint64 // the first word of each; as slices they took three times the cache
+	own  uint64                         // bit set of those that no other chunk has: they may be changed
 }
 
 // makeRows makes the rows of a chunk for its shape.
@@ -31,7 +32,7 @@ func (c *chunk) makeRows() {
 	}
 	c.pieces = &pieces{own: 1<<(chunkRows/pieceRows) - 1}
 	for i := range c.pieces.rows {
-		c.pieces.rows[i] = make([]uint64, pieceRows*c.shape.stride)
+		c.pieces.rows[i] = &make([]uint64, pieceRows*c.shape.stride)[0]
 	}
 }
 
@@ -40,13 +41,27 @@ func (c *chunk) row(row int) []uint64 {
 	if c.pieces == nil {
 		return c.rows[row*c.shape.stride:]
 	}
-	return c.pieces.rows[row/pieceRows][row%pieceRows*c.shape.stride:]
+	return c.piece(row / pieceRows)[row%pieceRows*c.shape.stride:]
+}
+
+// piece returns the words of a piece.
+func (c *chunk) piece(i int) []uint64 {
+	return unsafe.Slice(c.pieces.rows[i], pieceRows*c.shape.stride)
+}
+
+// first returns the first word of a row: &row(row)[0], without the checks of its length.
+func (c *chunk) first(row uint32) *uint64 {
+	rows := unsafe.SliceData(c.rows)
+	if row %= chunkRows; c.pieces != nil {
+		rows, row = c.pieces.rows[row/pieceRows], row%pieceRows
+	}
+	return (*uint64)(unsafe.Add(unsafe.Pointer(rows), 8*int(row)*c.shape.stride))
 }
 
 // ownRow is row for one that is to be changed.
 func (c *chunk) ownRow(row int) []uint64 {
 	if p, i := c.pieces, row/pieceRows; p != nil && p.own>>i&1 == 0 {
-		p.rows[i] = slices.Clone(p.rows[i])
+		p.rows[i] = &slices.Clone(c.piece(i))[0]
 		p.own |= 1 << i
 	}
 	return c.row(row)
@@ -54,13 +69,10 @@ func (c *chunk) ownRow(row int) []uint64 {
 
 // words returns how many words all rows have.
 func (c *chunk) words() int {
-	n := len(c.rows)
-	if c.pieces != nil {
-		for _, rows := range c.pieces.rows {
-			n += len(rows)
-		}
+	if c.pieces == nil {
+		return len(c.rows)
 	}
-	return n
+	return len(c.pieces.rows) * len(c.piece(0))
 }
 
 // date returns the report date of a row's newest report, or noDate.
@@ -74,8 +86,8 @@ func (c *chunk) copyColumn(place int, dst []float64) {
 		copyPlace(dst[:chunkRows], c.rows[1+place:], c.shape.stride)
 		return
 	}
-	for i, rows := range c.pieces.rows {
-		copyPlace(dst[i*pieceRows:][:pieceRows], rows[1+place:], c.shape.stride)
+	for i := range c.pieces.rows {
+		copyPlace(dst[i*pieceRows:][:pieceRows], c.piece(i)[1+place:], c.shape.stride)
 	}
 }
 

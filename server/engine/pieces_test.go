@@ -27,6 +27,12 @@ func TestChunksShowEachMomentWhileTheyShareRows(t *testing.T) {
 			if (r != nil) != (c.date(i) != noDate) {
 				t.Fatalf("step %d: row %d has the date %d", step, i, c.date(i))
 			}
+			if sum := c.sums.of(i); (r != nil) != (sum.reports > 0) || r != nil && sum.head.date != c.date(i) {
+				t.Fatalf("step %d: row %d has the summary %+v, and the date %d", step, i, sum, c.date(i))
+			}
+			if c.first(uint32(i)) != &c.row(i)[0] {
+				t.Fatalf("step %d: row %d begins at two places", step, i)
+			}
 			for j := 0; r != nil && j < columns; j++ {
 				if got := c.value(i, j); got != r[j] && !(protocol.IsMissing(got) && protocol.IsMissing(r[j])) {
 					t.Fatalf("step %d: row %d has %v in column %d, want %v", step, i, got, j, r[j])
@@ -63,7 +69,7 @@ func TestChunksShowEachMomentWhileTheyShareRows(t *testing.T) {
 	shared, next := 0, c.clone()
 	next.setDate(0, 1)
 	for i := range c.pieces.rows {
-		if &c.pieces.rows[i][0] == &next.pieces.rows[i][0] {
+		if c.pieces.rows[i] == next.pieces.rows[i] {
 			shared++
 		}
 	}

@@ -28,6 +28,8 @@ type plan struct {
 	page
 	reports
 	grouping grouping
+
+	prefetched *rankColumn // of which memory was asked for the ranks of the list
 }
 
 // grouping is how the rows of an answer are put together.

@@ -17,9 +17,9 @@ import (
 // the root that has the change. Queries of the roots before may see that too, and find out by
 // movement. A new rankColumn is built when enough lists would have used a better one (missedRanks).
 type rankColumn struct {
-	key   rankKey
+	use   usage // in one cache line with what a list reads of ranks
 	ranks rank.Ranks
-	use   usage
+	key   rankKey
 }
 
 // movement is the subjects that a draft moves in rank columns. Apply shows it before it moves the
@@ -161,9 +161,18 @@ func moveIn(columns []*rankColumn, slot int, number uint32, from, to newestRow, 
 // page returns the page of a plan's list, and of how many subjects. ok is false if the ranks do not
 // decide it, or are of a later moment.
 func (r *rankColumn) page(p *plan, sc *scratch) (numbers []uint32, n int, ok bool) {
+	if p.prefetched != r && p.table.distant() {
+		p.prefetchRanks(r)
+	}
 	sc.page = slices.Grow(sc.page[:0], rank.MaxList)
 	numbers, n, ok = sc.sorter.ByRank(sc.page, p.numbers, &r.ranks, p.direction != r.key.direction, p.Page, p.compare)
 	return numbers, n, ok && sc.engine.moved.Load().spares(p.numbers, p.root)
+}
+
+// prefetchRanks asks memory for the ranks of the plan's list.
+func (p *plan) prefetchRanks(r *rankColumn) {
+	r.ranks.Prefetch(p.numbers)
+	p.prefetched = r
 }
 
 // compare compares two subjects in the order of the page, which is ranked by a value or by report

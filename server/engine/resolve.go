@@ -93,9 +93,18 @@ const noColumn = math.MinInt
 
 // resolveIDs resolves ids into p.columns, and fills r.IDs with those that name an indicator, each
 // once and in the order of its first place (docs/semantics.md, rule 7). What the others name is
-// added to r.With (docs/semantics.md, rule 11a). Names are only compared where their columns may be
-// equal.
+// added to r.With (docs/semantics.md, rule 11a).
 func (p *plan) resolveIDs(ids []string, sc *scratch, r *protocol.Result) error {
+	if !p.root.catalog.columns[p.slot].distinctColumns(ids, sc) {
+		return p.resolveAnyIDs(ids, sc, r)
+	}
+	r.IDs, p.columns, p.first = append(r.IDs[:0], ids...), sc.columns, sc.columns[0]
+	return nil
+}
+
+// resolveAnyIDs is resolveIDs of ids that are many, are repeated, or name no indicator. Names are
+// only compared where their columns may be equal.
+func (p *plan) resolveAnyIDs(ids []string, sc *scratch, r *protocol.Result) error {
 	dst, c := r.IDs[:0], p.root.catalog
 	sc.columns, p.first = sc.columns[:0], noColumn
 	if len(ids) > protocol.MaxIndicators {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/internal/prefetch"
 	"github.com/kamaitachi/kamaitachi/internal/closest"
 	"github.com/kamaitachi/kamaitachi/internal/keytable"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -14,7 +15,7 @@ import (
 )
 
 // chunkBits sizes a chunk: 256 subjects. Applying a write copies the chunks that it touches (some
-// 30 KB each; of many columns only pieces), and a root lists one pointer per chunk.
+// 20 KB each; of many columns only pieces), and a root lists one pointer per chunk.
 const (
 	chunkBits = 8
 	chunkRows = 1 << chunkBits
@@ -101,27 +102,9 @@ type chunk struct {
 	changed uint64 // index of the log entry that changed a series last: a cache line in all
 }
 
-// records is what a chunk has of its subjects besides the newest values. It is an object of its
-// own, so that the chunks of a large table lie close together: a page of a ranking reads as many of
-// them as it has rows, and objects of the size of both begin at so few offsets of their memory
-// pages that they compete for the same sets of the cache. That took a page of 500,000 from 2.45 to
-// 2.25 us (BenchmarkTopic).
-type records struct {
-	sums   [chunkRows]summary // zero where the subject has no report
-	series [chunkRows]*series // nil where the subject has no report, or its series is not on the heap
-}
-
-// summary is what is known of a series even while it is not on the heap. It has no pointers.
-type summary struct {
-	head    report // its newest report
-	version uint64 // index of the log entry that changed it last, or of the newest one at loading
-	reports uint32
-	present uint32 // values that are not missing
-}
-
 // bytes returns the memory that a chunk takes.
 func (c *chunk) bytes() int {
-	n := int(unsafe.Sizeof(*c)+unsafe.Sizeof(records{})) + chunkRows*c.shape.stride*8
+	n := int(unsafe.Sizeof(*c)+recordsBytes) + chunkRows*c.shape.stride*8
 	if c.pieces != nil {
 		n += int(unsafe.Sizeof(*c.pieces))
 	}
@@ -129,7 +112,7 @@ func (c *chunk) bytes() int {
 }
 
 func newChunk() *chunk {
-	c := &chunk{shape: noShape, records: new(records), views: new(columnViews)}
+	c := &chunk{shape: noShape, records: newRecords(), views: new(columnViews)}
 	c.makeRows()
 	for row := range chunkRows {
 		c.setDate(row, noDate)
@@ -139,8 +122,8 @@ func newChunk() *chunk {
 
 // clone returns a copy that may be changed.
 func (c *chunk) clone() *chunk {
-	n, kept := *c, *c.records
-	n.records, n.views = &kept, new(columnViews)
+	n := *c
+	n.records, n.views = c.records.clone(), new(columnViews)
 	if c.pieces == nil {
 		n.rows = slices.Clone(c.rows)
 	} else {
@@ -189,7 +172,8 @@ func (c *chunk) reshape(to *shape) {
 // set makes s the series of a row (nil = none) from a log entry on, and its first report the
 // newest.
 func (c *chunk) set(row int, s *series, version uint64, all *shapes) {
-	c.series[row], c.sums[row], c.changed = s, s.summary(version), version
+	c.series[row], c.changed = s, version
+	c.sums.set(row, s.summary(version))
 	if s == nil {
 		c.setDate(row, noDate)
 		return // the values are never read
@@ -220,6 +204,14 @@ func (t *table) set(c *chunk, row int, s *series, version uint64, all *shapes) {
 	}
 }
 
+// nearBytes is about what the second-level cache of a processor holds.
+const nearBytes = 1 << 20
+
+// distant reports whether the newest reports are so many or so wide that a query finds most of what
+// it reads in no cache near the processor, and had better ask for it first (package prefetch). For
+// 5,000 subjects of 6 indicators that only takes time: 3 to 5 % of an event loop's.
+func (t *table) distant() bool { return t.columns > nearBytes }
+
 // chunkOf returns the chunk and row of a subject number; the chunk is nil where the table has
 // nothing there.
 func (t *table) chunkOf(number uint32) (*chunk, int) {
@@ -244,7 +236,7 @@ func (t *table) summaryOf(number uint32) summary {
 	if c == nil {
 		return summary{}
 	}
-	return c.sums[row]
+	return *c.sums.of(row)
 }
 
 // has reports whether the series of a subject is at a version, in the same loading of the store.
@@ -278,6 +270,20 @@ func (r *root) shortKey(number uint32) *protocol.ShortKey {
 	return (*protocol.ShortKey)(unsafe.Add(chunk, at))
 }
 
+// prefetchKeys asks memory for the short keys of a page, where a market has too many for the caches
+// near a processor.
+func (r *root) prefetchKeys(numbers []uint32) {
+	if uintptr(r.count)*unsafe.Sizeof(protocol.ShortKey{}) <= nearBytes/4 {
+		return
+	}
+	var keys [protocol.MaxPageRows]*protocol.ShortKey
+	numbers = numbers[:min(len(numbers), len(keys))]
+	for i, n := range numbers {
+		keys[i] = r.shortKey(n)
+	}
+	prefetch.Each(keys[:len(numbers)])
+}
+
 // numberOf returns where the number is by which clients know a subject.
 func (r *root) numberOf(number uint32) *uint32 {
 	return &r.subjects[number>>chunkBits].numbers[number&chunkMask]
@@ -306,6 +312,9 @@ type catalog struct {
 	columns []*names          // by slot: ids and codes
 	byName  map[string]int    // slots
 	byNum   map[uint32]int    // slots
+
+	first    int // slot of table 1, which most queries mean
+	hasFirst bool
 }
 
 // slot resolves a table reference: "" = table 1, digits = number, else name.
@@ -313,7 +322,7 @@ func (c *catalog) slot(ref string) (int, error) {
 	slot, ok := 0, false
 	switch {
 	case ref == "":
-		slot, ok = c.byNum[1]
+		slot, ok = c.first, c.hasFirst
 		ref = "1"
 	case allDigits(ref):
 		n, err := strconv.ParseUint(ref, 10, 32)
@@ -347,7 +356,7 @@ func (c *catalog) unknownIndicator(slot int, name string, others ...string) erro
 		return protocol.Errorf(protocol.CodeUnknownIndicator, "unknown indicator %q in table %q: it was deleted", name, c.tables[slot].Name)
 	}
 	return protocol.Errorf(protocol.CodeUnknownIndicator, "unknown indicator %q in table %q%s",
-		name, c.tables[slot].Name, closest.Hint(name, slices.Values(slices.Concat(c.columns[slot].list, others))))
+		name, c.tables[slot].Name, closest.Hint(name, slices.Values(slices.Concat(c.columns[slot].all(), others))))
 }
 
 func allDigits(s string) bool {

@@ -250,7 +250,7 @@ func (s screenCatalog) Indicator(slot int, name string) (expr.Indicator, bool) {
 }
 
 func (s screenCatalog) Indicators(slot int) iter.Seq[string] {
-	return slices.Values(s.root.catalog.columns[slot].list)
+	return slices.Values(s.root.catalog.columns[slot].all())
 }
 
 // HasTagKind looks for a subject that has such a tag, which is mostly the first.

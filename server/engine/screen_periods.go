@@ -139,7 +139,7 @@ func (p *placedReports) report(s *subjectBlock, i int) (r report, ok bool) {
 	if c == nil || c.date(row) == noDate {
 		return report{}, false
 	}
-	return c.sums[row].head, true
+	return c.sums.of(row).head, true
 }
 
 // series returns the series of a subject, or nil. It is to be released.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"github.com/kamaitachi/kamaitachi/internal/prefetch"
 )
 
 // shape says which columns of a table a series has values in, or the newest values of a chunk. A
@@ -34,6 +36,15 @@ func (s *shape) placesOf(columns []int, places []int32) []int32 {
 		places = append(places, int32(1+s.place(column)))
 	}
 	return places
+}
+
+// prefetch asks for the words at some places of rows of this shape: for one of them where a row is
+// one cache line.
+func (s *shape) prefetch(rows []*uint64, places []int32) {
+	if s.stride <= lineWords {
+		places = places[:min(len(places), 1)]
+	}
+	prefetch.Places(rows, places)
 }
 
 // width returns how many values a report has.

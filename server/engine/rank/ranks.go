@@ -5,6 +5,8 @@ import (
 	"math/bits"
 	"sync/atomic"
 	"unsafe"
+
+	"github.com/kamaitachi/kamaitachi/internal/prefetch"
 )
 
 // A list of subjects whose ranks are known needs none of their values: its order is that of the
@@ -34,13 +36,13 @@ const mostRoom = 16
 // Where 16 bits hold all ranks, two share a word: those of 200 columns and 5,000 subjects take 2
 // MB, which a processor's cache may hold, and not 4.
 type Ranks struct {
-	words    []uint32 // read and written atomically
-	halves   bool     // two ranks in each
-	room     int      // ranks for each subject
-	subjects int      // that have an entry
-	ranked   int      // subjects that had a value; those without one follow them
-	values   []uint32 // the upper halves of the sort keys of these, in their order
-	ties     bool     // two of these had the same sort key
+	words    []uint32  // read and written atomically
+	halves   bool      // two ranks in each
+	ties     bool      // two subjects had the same sort key
+	room     int       // ranks for each subject
+	subjects int       // that have an entry
+	ranked   int       // subjects that had a value; those without one follow them
+	values   valueTree // the upper halves of the sort keys of these, in their order
 }
 
 // A rank of 16 bits is one of 32 without bits in the middle.
@@ -65,7 +67,7 @@ func NewRanks(order []Item, subjects int) *Ranks {
 	if r.halves {
 		none, n = none|none>>halfBits, (n+1)/2
 	}
-	r.words, r.values = make([]uint32, n), make([]uint32, r.ranked)
+	r.words = make([]uint32, n)
 	for i := range r.words {
 		r.words[i] = none
 	}
@@ -75,13 +77,14 @@ func NewRanks(order []Item, subjects int) *Ranks {
 	for i := range order {
 		r.put(order[i].Number, r.rankOf(i))
 	}
-	var last uint64
-	for i := range r.values {
+	values, last := make([]uint32, r.ranked), uint64(0)
+	for i := range values {
 		key := order[i].Key
-		r.values[i] = uint32(key >> 32)
+		values[i] = uint32(key >> 32)
 		r.ties = r.ties || i > 0 && key == last
 		last = key
 	}
+	r.values = newValueTree(values)
 	return r
 }
 
@@ -100,7 +103,7 @@ func (r *Ranks) Ties() bool { return r.ties }
 func (r *Ranks) Subjects() int { return r.subjects }
 
 // Bytes returns the memory that the ranks take.
-func (r *Ranks) Bytes() int { return int(unsafe.Sizeof(*r)) + 4*(len(r.words)+len(r.values)) }
+func (r *Ranks) Bytes() int { return int(unsafe.Sizeof(*r)) + 4*len(r.words) + r.values.bytes() }
 
 // Of returns the rank of a subject that has an entry.
 func (r *Ranks) Of(number uint32) uint32 {
@@ -111,113 +114,38 @@ func (r *Ranks) Of(number uint32) uint32 {
 	return half&^(halfMaxRank-1)<<halfBits | half&(halfMaxRank-1)
 }
 
+// Prefetch asks for the ranks of some subjects, which need not have an entry.
+func (r *Ranks) Prefetch(numbers []uint32) {
+	size := uintptr(4)
+	if r.halves {
+		size = 2
+	}
+	prefetch.Indexed(unsafe.Pointer(unsafe.SliceData(r.words)), size, numbers)
+}
+
 // half returns the rank of a subject as it lies in half a word.
 func (r *Ranks) half(number uint32) uint32 {
 	return atomic.LoadUint32(&r.words[number>>1]) >> (number & 1 * halfBits) & halfMask
 }
 
-// with returns where the rank of a subject lies, and what is to be there so that it is rank.
-func (r *Ranks) with(number, rank uint32) (at *uint32, word uint32) {
+// wordOf returns where the rank of a subject lies.
+func (r *Ranks) wordOf(number uint32) *uint32 {
+	if r.halves {
+		number >>= 1
+	}
+	return &r.words[number]
+}
+
+// with returns what the word of a subject is to be so that its rank is rank.
+func (r *Ranks) with(number, rank uint32) uint32 {
 	if !r.halves {
-		return &r.words[number], rank
+		return rank
 	}
 	shift := number & 1 * halfBits
-	at = &r.words[number>>1]
-	return at, *at&^(halfMask<<shift) | (rank>>halfBits|rank&halfMask)<<shift
+	return *r.wordOf(number)&^(halfMask<<shift) | (rank>>halfBits|rank&halfMask)<<shift
 }
 
-func (r *Ranks) put(number, rank uint32) {
-	at, word := r.with(number, rank)
-	*at = word
-}
-
-// Moved is what a subject's new sort key is in a column, in the direction in which all were ranked.
-type Moved struct {
-	Ranks    *Ranks
-	Key      uint64
-	Reported bool // otherwise the subject has no report any more
-}
-
-// atOnce is how many columns Move searches together.
-const atOnce = 16
-
-// Move gives a subject the ranks of its new values.
-//
-// The ranks of the others stay. The subject gets one between those of its neighbours, or that of
-// the one behind it where there is none between, and where two subjects of a list have the same
-// rank ByRank compares them. It is marked as Unknown where its place is not clear: among several
-// with equal values, where subject keys decide.
-func Move(number uint32, columns []Moved) {
-	for len(columns) > 0 {
-		some := columns[:min(len(columns), atOnce)]
-		columns = columns[len(some):]
-		places := search(some)
-		for i := range some {
-			m := &some[i]
-			if int(number) >= m.Ranks.subjects {
-				continue
-			}
-			rank := uint32(Unranked)
-			if m.Reported {
-				rank = m.Ranks.rankAt(places[i], m.Key)
-			}
-			at, word := m.Ranks.with(number, rank)
-			atomic.StoreUint32(at, word)
-		}
-	}
-}
-
-// search returns how many values of each column are less than the new one. Tables have hundreds of
-// ranked columns, in more memory than the caches next to a processor hold, and a search waits for
-// each value that it looks at. So those of several columns take their steps together, without a
-// branch that depends on values: 11 us for 200 columns instead of 35 (BenchmarkMove).
-func search(columns []Moved) (less [atOnce]int) {
-	most := 0
-	for i := range columns {
-		most = max(most, columns[i].Ranks.ranked)
-	}
-	for step := 1 << bits.Len(uint(most)) >> 1; step > 0; step >>= 1 {
-		for i := range columns {
-			m := &columns[i]
-			if m.Ranks.ranked == 0 {
-				continue
-			}
-			at := less[i%atOnce]
-			next := min(at+step, m.Ranks.ranked)
-			if m.Ranks.values[next-1] < uint32(m.Key>>32) {
-				at = next
-			}
-			less[i%atOnce] = at
-		}
-	}
-	return less
-}
-
-// rankAt returns the rank of a new value, than which so many are less.
-//
-// Of two values the greater one never gets the lower rank: between two neighbours the rank grows
-// with the value.
-func (r *Ranks) rankAt(less int, key uint64) uint32 {
-	upper := uint32(key >> 32)
-	switch {
-	case key == Last || r.ranked == 0:
-		return Unknown
-	case less == r.ranked && r.room == 1:
-		return r.rankOf(less - 1) // behind all, but not behind those without a value
-	case less == r.ranked:
-		return r.rankOf(less-1) + 1
-	case r.values[less] == upper && less+1 < r.ranked && r.values[less+1] == upper:
-		return Unknown
-	case r.values[less] == upper || r.room == 1:
-		return r.rankOf(less)
-	}
-	before := uint32(0)
-	if less > 0 {
-		before = r.values[less-1]
-	}
-	between := uint64(upper-before) * uint64(r.room-1) / uint64(r.values[less]-before)
-	return uint32(less*r.room) + uint32(between)
-}
+func (r *Ranks) put(number, rank uint32) { *r.wordOf(number) = r.with(number, rank) }
 
 // rankMap is the working memory of ByRank.
 type rankMap struct {

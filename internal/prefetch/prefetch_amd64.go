@@ -1,0 +1,13 @@
+package prefetch
+
+import "unsafe"
+
+// places is Places of at least one row and place.
+//
+//go:noescape
+func places(rows **uint64, n int, at *int32, m int)
+
+// indexed is Indexed of at least one index.
+//
+//go:noescape
+func indexed(first unsafe.Pointer, size uintptr, indexes *uint32, n int)
