@@ -121,7 +121,7 @@ type labels struct {
 	shorts  []shortLabel   // the labels once more, for rankings with a memo
 	memo    *memo          // of the handler; nil = none
 	found   []*keptFigures // of each row
-	touched uint64         // of touch
+	touched byte           // of touch
 
 	asked []string // ids of the query, where some of them name row fields; else nil
 	parts []labelPart

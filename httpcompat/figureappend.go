@@ -42,18 +42,21 @@ func (f *figureMemo) appendEntries(dst []byte, r *protocol.Result, l *labels) []
 // while appending waits for the figure of each column before it continues: a node under load takes
 // 20.0 us of CPU for a ranking of 20 rows instead of 22.5 (16 rounds in turn), since the kernel's
 // work between two requests evicts most of the memo from the processor's caches.
+//
+// The lines that every figureBlock has are loaded without a loop, whose end the processor would
+// mispredict for many rows.
 func (l *labels) touch() {
 	const perLine = 64 / step
-	sum := uint64(0)
+	sum := byte(0)
 	for _, k := range l.found {
 		if k == nil {
 			continue
 		}
-		for i := 0; i < len(k.figures); i += perLine {
-			sum += k.figures[i].number
-		}
-		for i := 0; i < len(k.opening); i += perLine {
-			sum += uint64(k.opening[i][0])
+		room := k.opening[:cap(k.opening)]
+		s := (*[leastSteps][step]byte)(room)
+		sum += s[0][0] + s[1][0] + s[3][0] + s[5][0] + s[7][0] + s[9][0] + s[11][0] + s[13][0]
+		for i := leastSteps; i < len(k.opening)+len(k.figures); i += perLine {
+			sum += room[i][0]
 		}
 	}
 	l.touched = sum // so that the compiler keeps the loads

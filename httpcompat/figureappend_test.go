@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -77,7 +78,8 @@ func TestFigureMemoOddRankings(t *testing.T) {
 	}
 }
 
-// A table finds each of its figures and nothing else, however many there are.
+// A table finds each of its figures and nothing else, however many there are and however long the
+// opening beside them is.
 func TestFigureMemoFinds(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(8, 8))
 	for n := range maxFigures + 1 {
@@ -90,8 +92,11 @@ func TestFigureMemoFinds(t *testing.T) {
 				}
 				all = append(all, *newFigure(v))
 			}
-			k := &keptFigures{}
-			k.arrange(all)
+			opening := bytes.Repeat([]byte{byte('a' + n)}, []int{1 + rnd.IntN(1500), maxOpening}[rnd.IntN(8)/7])
+			k := newKeptFigures(nil, opening, all)
+			if kept := unsafe.Slice(&k.opening[0][0], k.length); !bytes.Equal(kept, opening) {
+				t.Fatalf("an opening of %d bytes beside %d figures is kept as %q", len(opening), n, kept)
+			}
 			if len(k.figures) <= n || len(k.figures) > 2*maxFigures {
 				t.Fatalf("%d places for %d figures", len(k.figures), n)
 			}

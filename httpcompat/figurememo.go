@@ -16,8 +16,8 @@ import (
 //
 // The key of a decimal is the bits of its number, so writes need not invalidate anything. Like the
 // other memos it is a table of fixed size without chains, and a subject gets a place when two
-// consecutive look-ups ask for it. With 6 figures a subject takes about 500 bytes: 16 for the
-// place, 80 for keptFigures, 256 for the figures and the beginning of its entry; with 24 figures,
+// consecutive look-ups ask for it. With 6 figures a subject takes about 600 bytes: 16 for the
+// place, 96 for keptFigures, 256 for the figures, and the beginning of its entry; with 24 figures,
 // the maximum, the figures take 1 KB.
 type figureMemo struct {
 	pairs []figurePair // their number is a power of two
@@ -125,11 +125,7 @@ func (f *figureMemo) admit(s *protocol.Subject) *keptFigures {
 		return nil
 	}
 	n := len(opening) - 1 // without the brace, which replaces the comma of the first label
-	k := &keptFigures{subject: s, length: n, opening: make([][step]byte, (n+step-1)/step)}
-	for i := range k.opening {
-		copy(k.opening[i][:], opening[i*step:n])
-	}
-	k.arrange(nil)
+	k := newKeptFigures(s, opening[:n], nil)
 	place := &pair.kept[hash>>1&1]
 	for i := range pair.kept { // the first place must be filled first
 		if pair.kept[i].Load() == nil {
@@ -184,9 +180,7 @@ func (k *keptFigures) with(r *protocol.Result, row, columns int) *keptFigures {
 	if len(all) > maxFigures {
 		all = asked
 	}
-	next := *k
-	next.arrange(all)
-	return &next
+	return newKeptFigures(k.subject, unsafe.Slice(&k.opening[0][0], k.length), all)
 }
 
 // newFigure returns the figure of a number, or nil if its text does not fit.
@@ -200,10 +194,10 @@ func newFigure(v float64) *figure {
 	return f
 }
 
-// arrange builds the table of figures. Of a few factors it takes the first one without collisions,
+// arrange fills the table of figures. Of a few factors it takes the first one without collisions,
 // or else the one with the fewest: a second probe costs a mispredicted branch.
 func (k *keptFigures) arrange(all []figure) {
-	size := 1 << bits.Len(uint(len(all)+len(all)/4))
+	size := len(k.figures)
 	shift := uint64(64 - bits.Len(uint(size-1)))
 	const attempts = 64
 	fewest := len(all) + 1
@@ -220,7 +214,6 @@ func (k *keptFigures) arrange(all []figure) {
 			break
 		}
 	}
-	k.figures = make([]figure, size)
 	for i := range k.figures {
 		k.figures[i].number = noFigure
 	}
