@@ -15,7 +15,7 @@ var p18 = []*contest{
 
 func wideAndNarrow(what string, writes bool) *contest {
 	return &contest{
-		id: "P18", what: what,
+		id: "P18", what: what, more: 3,
 		sides: []side{
 			ours{shape: rankings, name: wideTable, wide: 200, writes: writes},
 			ours{shape: rankings, name: narrowTable, wide: 6, writes: writes},
