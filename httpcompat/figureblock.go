@@ -31,8 +31,8 @@ const (
 	mostSteps  = 32 + maxOpening/step // for maxFigures in a table, and for maxOpening
 )
 
-// allocateSteps returns keptFigures with room for at least so many steps. The sizes are classes of
-// Go's allocator.
+// allocateSteps returns keptFigures with room for at least so many steps. All sizes but the last are
+// classes of Go's allocator.
 func allocateSteps(n int) (*keptFigures, [][step]byte) {
 	switch {
 	case n <= leastSteps:
@@ -43,6 +43,8 @@ func allocateSteps(n int) (*keptFigures, [][step]byte) {
 		return allocate[[29][step]byte]()
 	case n <= 45:
 		return allocate[[45][step]byte]()
+	case n <= 81:
+		return allocate[[81][step]byte]()
 	}
 	return allocate[[mostSteps][step]byte]()
 }

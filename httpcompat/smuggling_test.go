@@ -181,6 +181,7 @@ var doubtful = map[string]string{
 	"two credentials":          "GET /a HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer a\r\nAuthorization: Bearer b\r\n\r\n",
 	"expectations and chunks":  "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nExpect: 200-ok\r\nExpect: 100-continue\r\n\r\n0\r\n\r\n",
 	"a coding, in Unicode":     "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chun\u212aed\r\n\r\n0\r\n\r\n",
+	"a space of Unicode":       "POST /a HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\u00a0\r\nContent-Length: 4\r\n\r\nabcd",
 	"no host":                  "GET /a HTTP/1.1\r\n\r\n",
 	"two hosts":                "GET /a HTTP/1.1\r\nHost: x\r\nHost: y\r\n\r\n",
 	"a chunk with a sign":      "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n+2\r\nok\r\n0\r\n\r\n",
@@ -214,6 +215,7 @@ func TestSmugglingServesPlainHeads(t *testing.T) {
 	for name, text := range map[string]string{
 		"an extension":   "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n2;a=\"b\"\r\nok\r\n0\r\n\r\n",
 		"an expectation": "POST /a HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\nok",
+		"one in 1.0":     "POST /a HTTP/1.0\r\nHost: x\r\nExpect: 100-continue\r\nConnection: keep-alive\r\nContent-Length: 2\r\n\r\nok",
 		"upper case":     "POST /a HTTP/1.1\r\nHOST: x\r\nCONTENT-LENGTH: 2\r\n\r\nok",
 		"no spaces":      "POST /a HTTP/1.1\r\nHost:x\r\nContent-Length:2\r\n\r\nok",
 	} {

@@ -48,7 +48,7 @@ func strictHead(head []byte) error {
 			return err
 		}
 		place := slices.IndexFunc(singleFields[:], func(single string) bool { return sameText(name, single) })
-		switch value = bytes.TrimSpace(value); {
+		switch value = bytes.Trim(value, " \t"); {
 		case place < 0:
 			continue
 		case seen[place]:
