@@ -167,8 +167,11 @@ func (t *table) tally(c *chunk, sign int) {
 // chunk looks at one chunk. whole says that it has whole series, and not one report of each as an
 // as-of view has.
 func (w *walk) chunk(i int, c *chunk, whole bool) {
-	if words := c.words(); c.shape.stride < 1+c.shape.width() || words != chunkRows*c.shape.stride {
+	if words := len(c.rows); c.shape.stride < 1+c.shape.width() || c.pieces == nil && words != chunkRows*c.shape.stride {
 		w.fail("chunk %d has %d words in rows of %d, and %d columns", i, words, c.shape.stride, c.shape.width())
+	}
+	if c.pieces != nil && c.pieces.stride != c.shape.stride {
+		w.fail("chunk %d has pieces with rows of %d words, and a shape with rows of %d", i, c.pieces.stride, c.shape.stride)
 	}
 	for row := range chunkRows {
 		number, sum := uint32(i)<<chunkBits|uint32(row), *c.sums.of(row)

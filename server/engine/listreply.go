@@ -4,7 +4,6 @@ import (
 	"hash/maphash"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
@@ -117,7 +116,7 @@ func (l *Lists) likelyRanks(rt *root) *rankColumn {
 	if c == nil {
 		c = rt.ranks.find(&rankKey{l.slot, column, rank.Ascending})
 	}
-	prefetch.Each([]*rankColumn{c})
+	c.prefetch()
 	return c
 }
 

@@ -19,8 +19,9 @@ const (
 // indicators copied 426 KB, which also drove the rows that queries read out of the processor's
 // cache: see BenchmarkApply.
 type pieces struct {
-	rows [chunkRows / pieceRows]*uint64 // the first word of each; as slices they took three times the cache
-	own  uint64                         // bit set of those that no other chunk has: they may be changed
+	rows   [chunkRows / pieceRows]*uint64 // the first word of each; as slices they took three times the cache
+	stride int                            // words of a row, for which they were made
+	own    uint64                         // bit set of those that no other chunk has: they may be changed
 }
 
 // makeRows makes the rows of a chunk for its shape.
@@ -30,7 +31,7 @@ func (c *chunk) makeRows() {
 		c.rows = make([]uint64, chunkRows*c.shape.stride)
 		return
 	}
-	c.pieces = &pieces{own: 1<<(chunkRows/pieceRows) - 1}
+	c.pieces = &pieces{stride: c.shape.stride, own: 1<<(chunkRows/pieceRows) - 1}
 	for i := range c.pieces.rows {
 		c.pieces.rows[i] = &make([]uint64, pieceRows*c.shape.stride)[0]
 	}
@@ -46,7 +47,7 @@ func (c *chunk) row(row int) []uint64 {
 
 // piece returns the words of a piece.
 func (c *chunk) piece(i int) []uint64 {
-	return unsafe.Slice(c.pieces.rows[i], pieceRows*c.shape.stride)
+	return unsafe.Slice(c.pieces.rows[i], pieceRows*c.pieces.stride)
 }
 
 // first returns the first word of a row: &row(row)[0], without the checks of its length.
@@ -65,14 +66,6 @@ func (c *chunk) ownRow(row int) []uint64 {
 		p.own |= 1 << i
 	}
 	return c.row(row)
-}
-
-// words returns how many words all rows have.
-func (c *chunk) words() int {
-	if c.pieces == nil {
-		return len(c.rows)
-	}
-	return len(c.pieces.rows) * len(c.piece(0))
 }
 
 // date returns the report date of a row's newest report, or noDate.

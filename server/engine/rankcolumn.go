@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/internal/prefetch"
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
@@ -17,9 +18,9 @@ import (
 // the root that has the change. Queries of the roots before may see that too, and find out by
 // movement. A new rankColumn is built when enough lists would have used a better one (missedRanks).
 type rankColumn struct {
-	use   usage // in one cache line with what a list reads of ranks
-	ranks rank.Ranks
+	use   usage
 	key   rankKey
+	ranks rank.Ranks // last: a list reads its beginning alone
 }
 
 // movement is the subjects that a draft moves in rank columns. Apply shows it before it moves the
@@ -168,6 +169,10 @@ func (r *rankColumn) page(p *plan, sc *scratch) (numbers []uint32, n int, ok boo
 	numbers, n, ok = sc.sorter.ByRank(sc.page, p.numbers, &r.ranks, p.direction != r.key.direction, p.Page, p.compare)
 	return numbers, n, ok && sc.engine.moved.Load().spares(p.numbers, p.root)
 }
+
+// prefetch asks memory for what a list reads of a column besides its ranks, which lies in two cache
+// lines. r may be nil.
+func (r *rankColumn) prefetch() { prefetch.Indexed(unsafe.Pointer(r), 8*lineWords, []uint32{0, 1}) }
 
 // prefetchRanks asks memory for the ranks of the plan's list.
 func (p *plan) prefetchRanks(r *rankColumn) {

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"unsafe"
 
-	"github.com/kamaitachi/kamaitachi/internal/prefetch"
 	"github.com/kamaitachi/kamaitachi/internal/closest"
 	"github.com/kamaitachi/kamaitachi/internal/keytable"
+	"github.com/kamaitachi/kamaitachi/internal/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
@@ -127,7 +127,7 @@ func (c *chunk) clone() *chunk {
 	if c.pieces == nil {
 		n.rows = slices.Clone(c.rows)
 	} else {
-		n.pieces = &pieces{rows: c.pieces.rows}
+		n.pieces = &pieces{rows: c.pieces.rows, stride: c.pieces.stride}
 	}
 	return &n
 }
