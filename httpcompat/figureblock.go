@@ -31,8 +31,8 @@ const (
 	mostSteps  = 32 + maxOpening/step // for maxFigures in a table, and for maxOpening
 )
 
-// allocateSteps returns keptFigures with room for at least so many steps. All sizes but the last are
-// classes of Go's allocator.
+// allocateSteps returns keptFigures with room for at least so many steps. All sizes but the last
+// are classes of Go's allocator.
 func allocateSteps(n int) (*keptFigures, [][step]byte) {
 	switch {
 	case n <= leastSteps:
