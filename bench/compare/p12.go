@@ -48,30 +48,38 @@ func (r resident) open(ctx context.Context, b *bout) (meter, error) {
 	}
 	loaded := whileWritten(n, m)
 	return func(ctx context.Context) (*sample, error) {
-		before, err := n.pauses(ctx)
+		s, paused, err := untilPaused(ctx, loaded, n.pauses)
 		if err != nil {
 			return nil, err
 		}
-		sample, err := loaded(ctx)
-		if err != nil {
-			return nil, err
-		}
-		return sample, n.weigh(ctx, sample, before)
+		s.pauseMillis = 1000 * paused.quantile(0.99)
+		s.value, err = n.bytesPerValue(ctx)
+		return s, err
 	}, nil
 }
 
-// weigh adds the memory of the node and its pauses since before to a sample.
-func (n *node) weigh(ctx context.Context, s *sample, before pauses) error {
-	var err error
-	if s.value, err = n.bytesPerValue(ctx); err != nil {
-		return err
-	}
-	after, err := n.pauses(ctx)
+// mostUnpaused bounds how often a round is repeated for a pause of the collector.
+const mostUnpaused = 30
+
+// untilPaused measures until the collector has paused, and returns the last sample and the pauses
+// since the first. A node collects once in some seconds, and a round without a pause says nothing
+// about their length.
+func untilPaused(ctx context.Context, m meter, read func(context.Context) (pauses, error)) (*sample, pauses, error) {
+	before, err := read(ctx)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	s.pauseMillis = 1000 * after.since(before).quantile(0.99)
-	return nil
+	for range mostUnpaused {
+		s, err := m(ctx)
+		if err != nil {
+			return nil, nil, err
+		}
+		after, err := read(ctx)
+		if paused := after.since(before); err != nil || paused.quantile(1) > 0 {
+			return s, paused, err
+		}
+	}
+	return nil, nil, absent("the node has collected no garbage in %d rounds", mostUnpaused)
 }
 
 // bytesPerValue returns the resident memory of the node for each of its values.
