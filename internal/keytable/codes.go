@@ -225,7 +225,7 @@ func (t *Table) findCoded(numbers []uint32, keys []string, below uint32, full fu
 		t.codes.entries(places, keys)
 	}
 	found, refs := 0, t.codes.refs
-	if t.used > nearKeys {
+	if len(t.slots) > 2*nearKeys { // half of them are in use at most
 		prefetch.Indexed(unsafe.Pointer(&refs[0]), unsafe.Sizeof(refs[0]), places)
 	}
 	for i, at := range places {
