@@ -18,15 +18,16 @@ var (
 // singleFields may be in a head once. Of several, one server takes the first and another the last,
 // and fasthttp changes their order when it removes Transfer-Encoding.
 var singleFields = [...]string{
-	fasthttp.HeaderContentLength, fasthttp.HeaderTransferEncoding, fasthttp.HeaderHost,
-	fasthttp.HeaderExpect, fasthttp.HeaderAuthorization, fasthttp.HeaderOrigin,
+	lengthPlace: fasthttp.HeaderContentLength,
+	codingPlace: fasthttp.HeaderTransferEncoding,
+	expectPlace: fasthttp.HeaderExpect,
+	fasthttp.HeaderHost, fasthttp.HeaderAuthorization, fasthttp.HeaderOrigin,
 }
 
 // Places in singleFields.
 const (
 	lengthPlace = iota
 	codingPlace
-	_
 	expectPlace
 )
 

@@ -5,8 +5,8 @@
 // A read that misses the first-level cache holds one of some twenty places there until its line
 // comes, and so does PREFETCHT0. PREFETCHT2 does not, so that several times as many lines are on
 // their way at once. Hints pay where many lines are far away, and most where other work lies
-// between the hint and the read: see BenchmarkPlaces. A processor may drop hints, so each use is
-// measured in a node under load.
+// between the hint and the read: see BenchmarkPlaces. They made some paths slower: measure a new
+// use in a node under load.
 package prefetch
 
 import "unsafe"
