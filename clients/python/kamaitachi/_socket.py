@@ -1,8 +1,13 @@
-"""A connection that threads share. It has no thread of its own: those that wait take turns at reading."""
+"""A connection that threads share. It has no thread of its own: those that wait take turns at reading.
+
+KeyboardInterrupt may come after any call, even in a finally block. So a connection records which thread reads and
+which one sends, and whatever a method was doing when it raised, Connection._abandon gives up what its thread holds.
+"""
 
 from __future__ import annotations
 
 import contextlib
+import queue
 import select
 import socket
 import ssl
@@ -111,15 +116,52 @@ class _Secure(_Plain):
                 self._feed(data)
 
 
+class Sleepers:
+    """Threads that wait for a change of what a lock guards. All methods but sleep need that lock.
+
+    It stands in for threading.Condition, which is written in Python and keeps its lock when it is interrupted."""
+
+    def __init__(self) -> None:
+        self._alarms: Dict[object, queue.SimpleQueue[None]] = {}
+
+    def __bool__(self) -> bool:
+        return bool(self._alarms)
+
+    def add(self, key: object) -> queue.SimpleQueue[None]:
+        """Returns what the caller sleeps on after it has released the lock."""
+        alarm = self._alarms[key] = queue.SimpleQueue()
+        return alarm
+
+    @staticmethod
+    def sleep(alarm: queue.SimpleQueue[None], until: float) -> None:
+        """Returns when the caller is woken, or at a time of time.monotonic."""
+        with contextlib.suppress(queue.Empty):
+            alarm.get(timeout=None if until == inf else max(0.0, until - time.monotonic()))
+
+    def wake(self, key: object) -> None:
+        """Wakes the thread that sleeps under a key, if one does."""
+        if key in self._alarms:
+            self._alarms[key].put(None)
+            del self._alarms[key]
+
+    def wake_one(self) -> None:
+        """Wakes the thread that has slept longest, if one sleeps."""
+        self.wake(next(iter(self._alarms), None))
+
+    def wake_all(self) -> None:
+        """Wakes all threads."""
+        for key in list(self._alarms):
+            self.wake(key)
+
+
 class Pending:
     """A request in flight. Its connection's lock guards it."""
 
-    __slots__ = ("lost", "reply", "wake")
+    __slots__ = ("lost", "reply")
 
     def __init__(self) -> None:
         self.reply: Optional[Reply] = None
         self.lost = False  # with its connection
-        self.wake: Optional[threading.Event] = None  # of the thread that waits for it and does not read
 
     @property
     def done(self) -> bool:
@@ -133,10 +175,10 @@ class Connection:
     def __init__(self, node: Node, identity: Identity, tls: Optional[ssl.SSLContext], server_name: str, until: float) -> None:
         self._session = Session(identity)
         self._pending: Dict[int, Pending] = {}
-        self._asleep: Dict[Pending, None] = {}
+        self._asleep = Sleepers()  # threads that wait and do not read, by their requests
         self._order = threading.Lock()  # of frames that are sent
         self._lock = threading.Lock()  # of everything below
-        self._reading = self._sending = False
+        self._reader = self._sender = 0  # threads, by threading.get_ident; 0 = none
         self._fault: Optional[Type[Error]] = None
         self._reason = ""
         self._heard = 0.0  # when the node last sent anything
@@ -178,92 +220,111 @@ class Connection:
 
     def usable(self) -> bool:
         """Reports whether new requests may be sent: the node has not closed the connection, and answers."""
-        with self._lock:
-            idle = self._fault is None and not self._pending and not self._reading
-            self._reading = self._reading or idle
-        if idle:  # a node that owes no reply has nothing to say but that it closes; others may ask it meanwhile
-            try:
+        try:
+            with self._lock:
+                idle = self._fault is None and not self._pending and not self._reader
+                if idle:
+                    self._reader = threading.get_ident()
+            if idle:  # a node that owes no reply has nothing to say but that it closes; others may ask it meanwhile
                 with contextlib.suppress(Late):
                     self._hear(0)
-            finally:
                 with self._lock:
-                    self._reading = False
                     self._pass_on()
+        except BaseException:
+            self._abandon()
+            raise
         return self._fault is None and not self._silent
 
     def submit(self, operation: int, payload: bytes, demands: Demands, until: float, replies: int) -> Pending:
-        """Sends a request. Where it raises, the node never had all of it."""
+        """Sends a request. Where it raises an Error, the node never had all of it."""
         pending = Pending()
         with self._order:
             left = None if until == inf else until - time.monotonic()
             frame = self._session.request(operation, payload, milliseconds(left), demands, replies)
-            with self._lock:
-                if self._fault is not None:
-                    raise self._fault(self._reason)
-                self._pending[self._session.last] = pending
-                self._sending = True
             try:
-                self._way.send(frame, until)
-            except BaseException as error:  # a part of a frame may be sent
-                self.close(ConnectionLostError, f"sending: {error}")
-                if isinstance(error, (OSError, Late)):
-                    raise ConnectionLostError(f"sending: {error}") from None
+                self._send(pending, frame, until)
+            except BaseException:
+                self._abandon()
                 raise
-            finally:
-                with self._lock:
-                    self._sending = False
-                    self._release()
         return pending
+
+    def _send(self, pending: Pending, frame: bytes, until: float) -> None:
+        with self._lock:
+            if self._fault is not None:
+                raise self._fault(self._reason)
+            self._sender = threading.get_ident()
+            self._pending[self._session.last] = pending
+        try:
+            self._way.send(frame, until)
+        except (OSError, Late) as error:  # a part of the frame may be sent
+            self.close(ConnectionLostError, f"sending: {error}")
+            raise ConnectionLostError(f"sending: {error}") from None
+        with self._lock:
+            self._sender = 0
+            self._release()
 
     def wait(self, pending: Pending, until: float) -> Reply:
         """Returns the reply to a request. One of the threads that wait reads for all of them."""
-        reads, began = False, time.monotonic()
+        began = time.monotonic()
         try:
-            while not pending.done:
-                left = until - time.monotonic()
-                if left <= 0:
-                    self._silent = self._silent or time.monotonic() - max(began, self._heard) > SILENCE
-                    raise DeadlineError("no answer in time")
-                with self._lock:
-                    if pending.done:
-                        break
-                    if not self._reading:
-                        self._reading = reads = True
-                    if not reads:
-                        pending.wake = threading.Event()
-                        self._asleep[pending] = None
-                if reads:
-                    self._read(pending, until)
-                elif pending.wake is not None:
-                    pending.wake.wait(None if left == inf else left)
-        finally:
+            while not pending.done and time.monotonic() < until:
+                self._read_or_sleep(pending, until)
             with self._lock:
-                if reads:
-                    self._reading = False
-                self._asleep.pop(pending, None)
-                others = self._reading or self._asleep
+                late = not pending.done
+                self._silent = self._silent or (late and time.monotonic() - max(began, self._heard) > SILENCE)
+                self._asleep.wake(pending)
+                others = self._reader not in (0, threading.get_ident()) or bool(self._asleep)
                 self._pass_on()
             if self._silent and not others:
                 self.close(ConnectionLostError, "the node answers nothing")
+        except BaseException:
+            self._abandon()
+            raise
+        if late:
+            raise DeadlineError("no answer in time")
         if pending.reply is None:
             raise (self._fault or ConnectionLostError)(self._reason)
         return pending.reply
 
-    def _pass_on(self) -> None:
-        """Lets another thread read where none does, or closes the socket of a connection that is over."""
-        if not self._reading and self._asleep:
-            self._rouse(next(iter(self._asleep)))
-        self._release()
-
-    def _read(self, pending: Pending, until: float) -> None:
-        """Takes replies, those of other threads too, until there is one to the request or time runs out."""
+    def _read_or_sleep(self, pending: Pending, until: float) -> None:
+        """Takes replies, those of other threads too, until there is one to the request or time runs out. Where
+        another thread does that, it sleeps until that one has the reply or stops reading."""
+        with self._lock:
+            if pending.done:
+                return
+            self._reader = self._reader or threading.get_ident()
+            alarm = None if self._reader == threading.get_ident() else self._asleep.add(pending)
+        if alarm is not None:
+            Sleepers.sleep(alarm, until)
+            return
         with contextlib.suppress(Late):
             while not pending.done:
                 self._hear(until)
 
+    def _pass_on(self) -> None:
+        """Stops reading, and lets another thread read where none does, or closes the socket of a connection that is
+        over. It needs the lock."""
+        if self._reader == threading.get_ident():
+            self._reader = 0
+        if not self._reader:
+            self._asleep.wake_one()
+        self._release()
+
+    def _abandon(self) -> None:
+        """Gives up whatever this thread holds. If it was reading or sending, the connection ends: bytes may have been
+        taken from the socket and not handed over, or a part of a frame sent."""
+        me = threading.get_ident()
+        if me in (self._reader, self._sender):
+            self.close(ConnectionLostError, "interrupted")
+        with self._lock:
+            if self._sender == me:
+                self._sender = 0
+            self._asleep.wake_all()  # the turn to read may have gone to this thread
+            self._pass_on()
+
     def _hear(self, until: float) -> None:
         """Takes what comes next of the node, and hands replies to those that wait for them. Any fault ends the
-        connection, and so does an interrupt, which may have come between reading and handing over."""
+        connection."""
         try:
             data = self._way.receive(until)
             if not data:
@@ -272,44 +333,35 @@ class Connection:
                 self._heard = time.monotonic()
                 for reply in self._session.receive(data):
                     self._deliver(reply)
-        except Late:
-            raise
         except (OSError, Error) as error:
             self.close(ConnectionLostError, str(error))
-        except BaseException:
-            self.close(ConnectionLostError, "interrupted")
-            raise
 
     def _deliver(self, reply: Reply) -> None:
-        pending = self._pending.pop(reply.id, None)
+        pending = self._pending.get(reply.id)
         if pending is None:
             if reply.id == 0 and reply.code:
                 reply.decode(_messages.ERROR)  # which raises why the node closes the connection
             raise ProtocolError(f"reply to request {reply.id}, which is not in flight")
         pending.reply = reply
-        self._rouse(pending)
-
-    def _rouse(self, pending: Pending) -> None:
-        if pending in self._asleep and pending.wake is not None:
-            del self._asleep[pending]
-            pending.wake.set()
+        del self._pending[reply.id]
+        self._asleep.wake(pending)
 
     def close(self, fault: Type[Error] = ClosedError, reason: str = "the client is closed") -> None:
-        """Ends the connection and all its requests."""
+        """Ends the connection and all its requests. A second call completes one that was interrupted."""
         with self._lock:
             if self._fault is None:
                 self._fault, self._reason = fault, reason
-                for pending in self._pending.values():
-                    pending.lost = True
-                    self._rouse(pending)
-                self._pending.clear()
-                with contextlib.suppress(OSError):  # it may be closed already
-                    self._way.sock.shutdown(socket.SHUT_RDWR)  # which wakes those that read and send
+            for pending in self._pending.values():
+                pending.lost = True
+            self._pending.clear()
+            self._asleep.wake_all()
+            with contextlib.suppress(OSError):  # it may be closed already
+                self._way.sock.shutdown(socket.SHUT_RDWR)  # which wakes those that read and send
             self._release()
 
     def _release(self) -> None:
         """Closes the socket of a connection that is over, once nobody uses it."""
-        if self._fault is not None and not self._reading and not self._sending:
+        if self._fault is not None and not self._reader and not self._sender:
             self._way.sock.close()
 
     def forget(self) -> None:

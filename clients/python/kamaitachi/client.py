@@ -8,7 +8,7 @@ import time
 import weakref
 from collections import deque
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Callable, Deque, Generator, Generic, Iterable, List, Optional, Tuple, TypeVar, Union, overload
+from typing import TYPE_CHECKING, Any, Callable, Deque, Dict, Generator, Generic, Iterable, List, Optional, Tuple, TypeVar, Union, overload
 
 from . import _writes as writes
 from . import request as queries
@@ -17,7 +17,7 @@ from ._cluster import Node
 from ._common import Common, Settings, Shared, Window, unreachable
 from ._methods import method
 from ._session import Reply
-from ._socket import Connection, Late, Pending
+from ._socket import Connection, Late, Pending, Sleepers
 from .errors import ClosedError, Error, OverloadedError, UnreachableError
 
 if TYPE_CHECKING:
@@ -36,8 +36,9 @@ class _Pool(Shared):
 
     def start(self) -> None:
         super().start()
-        self._dialing: List[Node] = []
-        self._changed = threading.Condition()
+        self._lock = threading.Lock()  # of the nodes' connections, and of everything below
+        self._dialing: Dict[int, Node] = {}  # by thread
+        self._asleep = Sleepers()  # threads that wait for those that dial
         self._closed = False
 
     def forked(self) -> None:
@@ -50,31 +51,48 @@ class _Pool(Shared):
     def take(self, node: Node, until: float) -> Connection:
         """Returns the least busy connection to a node, a new one where all are busy and more are allowed."""
         until = min(until, time.monotonic() + self.settings.connect_timeout)
-        with self._changed:
-            while True:
+        try:
+            return self._existing(node, until) or self._added(node, until)
+        except BaseException:  # an interrupt may have come before or within the finally block of _added
+            self._dialed()
+            raise
+
+    def _existing(self, node: Node, until: float) -> Optional[Connection]:
+        """Returns the least busy connection to a node; None = this thread is to dial another one."""
+        while True:
+            with self._lock:
                 if self._closed:
                     raise ClosedError("the client is closed")
                 node.connections = [c for c in node.connections if c.usable()]
                 best: Optional[Connection] = min(node.connections, key=lambda c: c.in_flight, default=None)
-                more = self.may_dial(node, self._dialing.count(node))
+                more = self.may_dial(node, list(self._dialing.values()).count(node))
                 if best is not None and (best.in_flight == 0 or not more):
                     return best
                 if more:
-                    self._dialing.append(node)
-                    break
-                if not self._changed.wait(until - time.monotonic()):
+                    self._dialing[threading.get_ident()] = node
+                    return None
+                if time.monotonic() >= until:
                     raise UnreachableError("no connection in time")
+                alarm = self._asleep.add(threading.get_ident())
+            Sleepers.sleep(alarm, until)
+
+    def _added(self, node: Node, until: float) -> Connection:
+        """Returns a new connection to a node."""
         try:
             connection = self._dial(node, until)
-            with self._changed:
+            with self._lock:
                 node.connections.append(connection)
                 if self._closed:
                     connection.close()
+            return connection
         finally:
-            with self._changed:
-                self._dialing.remove(node)
-                self._changed.notify_all()
-        return connection
+            self._dialed()
+
+    def _dialed(self) -> None:
+        """Notes that this thread does not dial, and wakes those that may wait for it."""
+        with self._lock:
+            self._dialing.pop(threading.get_ident(), None)
+            self._asleep.wake_all()
 
     def _dial(self, node: Node, until: float) -> Connection:
         try:
@@ -89,9 +107,9 @@ class _Pool(Shared):
 
     def close(self) -> None:
         """Ends all connections."""
-        with self._changed:
+        with self._lock:
             self._closed = True
-            self._changed.notify_all()
+            self._asleep.wake_all()
             for node in self.cluster.all():
                 for connection in node.connections:
                     connection.close()
