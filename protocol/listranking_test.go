@@ -46,7 +46,7 @@ func FuzzListRanking(f *testing.F) {
 		if err := s.Decode(payload); err != nil {
 			t.Fatalf("%x is read, and is none: %v", payload, err)
 		}
-		table, ids := l.Names(nil)
+		table, ids := ViewNames(l.View, nil)
 		if table != s.Table || !slices.Equal(ids, s.IDs) || l.With != s.With || l.Ranking != s.Ranking || l.Topic != s.Topic || l.Timestamp != s.Timestamp ||
 			!slices.Equal(l.Subjects, s.Subjects) || !bytes.Equal(l.Numbers, s.Numbers) {
 			t.Fatalf("%x is read as %+v, and is %+v", payload, l, s)

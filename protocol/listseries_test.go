@@ -35,7 +35,7 @@ func FuzzListSeries(f *testing.F) {
 		if err := q.Decode(payload); err != nil {
 			t.Fatalf("%x is read, and is no %s: %v", payload, op, err)
 		}
-		table, ids := l.Names(nil)
+		table, ids := ViewNames(l.View, nil)
 		v, subjects := q.Asked(), append(p.Subjects, r.Subjects...)
 		if table != v.Table || !slices.Equal(ids, v.IDs) || l.With != v.With || l.Range != p.Range || l.Limit != r.Limit ||
 			!slices.Equal(l.Subjects, subjects) || !bytes.Equal(l.Numbers, v.Numbers) {

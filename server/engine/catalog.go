@@ -2,11 +2,9 @@ package engine
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/internal/keytable"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -31,67 +29,6 @@ func newCatalog(tables []*protocol.Table, version uint64) *catalog {
 	}
 	c.first, c.hasFirst = c.byNum[1]
 	return c
-}
-
-// names are the ids and codes of a table's indicators. Each query looks up a few: in a map those
-// were 3 % of a ranking of 50.
-type names struct {
-	keys *keytable.Table // name -> its place in list
-	list []string        // of each column its id and its code; "" = none
-}
-
-// namesOfColumn is how many places a column has in names.list, so that a place tells its column.
-const namesOfColumn = 2
-
-func namesOf(t *protocol.Table) *names {
-	n := &names{keys: keytable.New(64), list: make([]string, namesOfColumn*len(t.Indicators))}
-	for col, ind := range t.Indicators {
-		if ind.Retired {
-			continue
-		}
-		n.add(ind.ID, namesOfColumn*col)
-		if ind.Code != "" {
-			n.add(ind.Code, namesOfColumn*col+1)
-		}
-	}
-	return n
-}
-
-// add adds a name. An indicator may have its id as its code.
-func (n *names) add(name string, place int) {
-	if _, ok := n.column(name); !ok {
-		n.keys, n.list[place] = n.keys.Insert(name, uint32(place)), name
-	}
-}
-
-func (n *names) at(i uint32) string { return n.list[i] }
-
-// all returns the names.
-func (n *names) all() []string {
-	return slices.DeleteFunc(slices.Clone(n.list), func(name string) bool { return name == "" })
-}
-
-func (n *names) column(name string) (column int, ok bool) {
-	i, ok := n.keys.Find(name, n.at)
-	return int(i / namesOfColumn), ok
-}
-
-// distinctColumns fills sc.columns with the columns of some names, and reports whether each names
-// another indicator, as they do in nearly all queries. It looks them up together.
-func (n *names) distinctColumns(ids []string, sc *scratch) bool {
-	var places [maxLinear]uint32
-	if len(ids) == 0 || len(ids) > len(places) || n.keys.FindAll(places[:], ids, math.MaxUint32, &sc.probes, n.at) < len(ids) {
-		return false
-	}
-	sc.columns = sc.columns[:0]
-	for _, place := range places[:len(ids)] {
-		column := int(place / namesOfColumn)
-		if slices.Contains(sc.columns, column) {
-			return false
-		}
-		sc.columns = append(sc.columns, column)
-	}
-	return true
 }
 
 // growCatalog returns c grown by a write, or why it cannot be; c is left as it is. Tables keep

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"hash/maphash"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -9,18 +8,18 @@ import (
 )
 
 // Lists answers protocol.ListRanking, which most requests are, for one event loop: from the bytes
-// of the request to those of the reply. It makes the same plan as a query, but remembers what the
-// names of a view mean, and writes rows to the reply without a protocol.Result between.
+// of the request to those of the reply. It makes the same plan as a query, and writes rows to the
+// reply without a protocol.Result between.
 type Lists struct {
-	e       *Engine
-	sc      *scratch
-	asked   protocol.ListRanking
-	seed    maphash.Seed
-	catalog *catalog // in which the views were resolved
-	views   [knownViews]knownView
-	once    listView        // of the request, if it was not asked for before
-	named   protocol.Result // working memory of resolving a view
-	slot    int             // of the table of the last request
+	e     *Engine
+	sc    *scratch
+	asked protocol.ListRanking
+	slot  int // of the table of the last request
+
+	last    listView // of the last request
+	bytes   []byte   // its table and ids
+	ids     []string // among bytes
+	catalog *catalog // in which it was resolved; nil = it was not
 
 	prepared listView // of the query that is executed
 
@@ -35,25 +34,11 @@ type Lists struct {
 
 // listView is a resolved view.
 type listView struct {
-	bytes   []byte // of table and ids
 	slot    int
-	first   int    // as in view
-	name    string // of the first id, among bytes
+	name    string // of the first id
 	columns []int
 	shape   *shape  // of the chunk that was read last
 	places  []int32 // of the columns in it
-}
-
-// knownViews is how many views a loop remembers. Each has one place.
-const knownViews = 1 << 10
-
-// knownView is a place for views. One moves in when it is asked for the second time since another
-// one was: of a table with 200 indicators there are more than a loop can remember, and those that
-// never come again would only drive the rows out of the processor's cache.
-type knownView struct {
-	hash  uint32 // of view
-	asked uint32 // hash of the last one that was not here
-	view  *listView
 }
 
 // NewLists returns what one event loop answers lists with.
@@ -61,7 +46,7 @@ func (e *Engine) NewLists() *Lists {
 	sc := e.scratch.New().(*scratch)
 	sc.memory, sc.quick = true, true
 	sc.waited = true // Query decides which topics get an index
-	return &Lists{e: e, sc: sc, seed: maphash.MakeSeed()}
+	return &Lists{e: e, sc: sc}
 }
 
 // Rank ranks the list or topic of a Snapshot's payload. AppendTo must follow, which appends the
@@ -81,11 +66,11 @@ func (l *Lists) Rank(payload []byte) (applied uint64, ok bool) {
 	if likely != nil {
 		p.prefetchRanks(likely)
 	}
-	v := l.viewOf(rt)
+	v := l.viewOf(rt, q.View)
 	if v == nil {
 		return 0, false
 	}
-	p.slot, p.table, p.first, l.slot = v.slot, rt.tables[v.slot], v.first, v.slot
+	p.slot, p.table, p.first, l.slot = v.slot, rt.tables[v.slot], v.columns[0], v.slot
 	if p.table.calendar == nil || p.resolveOrder(&q.Ranking, v) != nil || p.byHead() {
 		return 0, false
 	}
@@ -125,7 +110,7 @@ func (p *plan) resolveOrder(k *protocol.Ranking, v *listView) error {
 	if k.Field != v.name {
 		return p.resolvePage(k, &noChange)
 	}
-	p.column = v.first
+	p.column = v.columns[0]
 	return p.resolveCut(k, &noChange)
 }
 
@@ -188,45 +173,25 @@ func (p *plan) list(q *protocol.ListRanking, sc *scratch) (ok bool) {
 	return err == nil
 }
 
-// viewOf returns the view of the request, or nil if it is wrong or asks for more than values.
-func (l *Lists) viewOf(rt *root) *listView {
-	if l.catalog != rt.catalog {
-		l.catalog = rt.catalog
-		clear(l.views[:])
-	}
-	hash := maphash.Bytes(l.seed, l.asked.View)
-	place, tag := &l.views[hash%knownViews], uint32(hash>>32)
-	if v := place.view; v != nil && place.hash == tag && string(v.bytes) == string(l.asked.View) {
+// viewOf resolves the View of a request. It returns nil unless each id names another indicator.
+//
+// Only the last view is remembered. To look for one among a thousand took longer than to resolve it.
+func (l *Lists) viewOf(rt *root, view []byte) *listView {
+	v := &l.last
+	if l.catalog == rt.catalog && string(l.bytes) == string(view) {
 		return v
 	}
-	if place.asked != tag {
-		place.asked = tag
-		return l.resolve(rt, &l.once)
-	}
-	v := place.view
-	if v == nil {
-		v = new(listView)
-	}
-	if v = l.resolve(rt, v); v != nil {
-		place.hash, place.view = tag, v
-	}
-	return v
-}
-
-// resolve resolves the view of the request into v, and returns it, or nil if it is wrong or asks
-// for more than values.
-func (l *Lists) resolve(rt *root, v *listView) *listView {
-	v.bytes = append(v.bytes[:0], l.asked.View...)
-	l.asked.View = v.bytes // names borrow from what stays, and not from the request
-	p := plan{tableAt: tableAt{root: rt}}
-	table, ids := l.asked.Names(l.named.IDs)
-	l.named.IDs, l.named.With = ids, 0
-	if p.resolveTable(table) != nil || p.resolveIDs(ids, l.sc, &l.named) != nil || l.named.With != 0 {
-		v.bytes = v.bytes[:0]
+	l.bytes, l.catalog = append(l.bytes[:0], view...), nil
+	var table string
+	table, l.ids = protocol.ViewNames(l.bytes, l.ids)
+	slot, ok := rt.catalog.find(table)
+	if !ok {
 		return nil
 	}
-	v.columns = append(v.columns[:0], p.columns...)
-	v.slot, v.first, v.name, v.shape = p.slot, p.first, l.named.IDs[0], nil
+	if v.columns, ok = rt.catalog.columns[slot].distinctColumns(v.columns, l.ids); !ok {
+		return nil
+	}
+	v.slot, v.name, v.shape, l.catalog = slot, l.ids[0], nil, rt.catalog
 	return v
 }
 

@@ -95,7 +95,8 @@ const noColumn = math.MinInt
 // once and in the order of its first place (docs/semantics.md, rule 7). What the others name is
 // added to r.With (docs/semantics.md, rule 11a).
 func (p *plan) resolveIDs(ids []string, sc *scratch, r *protocol.Result) error {
-	if !p.root.catalog.columns[p.slot].distinctColumns(ids, sc) {
+	var ok bool
+	if sc.columns, ok = p.root.catalog.columns[p.slot].distinctColumns(sc.columns, ids); !ok {
 		return p.resolveAnyIDs(ids, sc, r)
 	}
 	r.IDs, p.columns, p.first = append(r.IDs[:0], ids...), sc.columns, sc.columns[0]

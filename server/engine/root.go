@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -319,23 +320,27 @@ type catalog struct {
 
 // slot resolves a table reference: "" = table 1, digits = number, else name.
 func (c *catalog) slot(ref string) (int, error) {
-	slot, ok := 0, false
-	switch {
-	case ref == "":
-		slot, ok = c.first, c.hasFirst
-		ref = "1"
-	case allDigits(ref):
-		n, err := strconv.ParseUint(ref, 10, 32)
-		if err == nil {
-			slot, ok = c.byNum[uint32(n)]
-		}
-	default:
-		slot, ok = c.byName[ref]
-	}
+	slot, ok := c.find(ref)
 	if !ok {
+		ref = cmp.Or(ref, "1")
 		return 0, protocol.Errorf(protocol.CodeNotFound, "unknown table %q%s", ref, closest.Hint(ref, maps.Keys(c.byName)))
 	}
 	return slot, nil
+}
+
+// find is slot without an error.
+func (c *catalog) find(ref string) (slot int, ok bool) {
+	switch {
+	case ref == "":
+		return c.first, c.hasFirst
+	case !allDigits(ref):
+		slot, ok = c.byName[ref]
+	default:
+		if n, err := strconv.ParseUint(ref, 10, 32); err == nil {
+			slot, ok = c.byNum[uint32(n)]
+		}
+	}
+	return slot, ok
 }
 
 // column resolves an indicator id or code of a table.

@@ -10,7 +10,7 @@ import (
 // bytes of the request to those of the reply. Reports are picked as for a query, and written from
 // where they lie.
 type ListedSeries struct {
-	lists  *Lists // has the views and the working memory
+	lists  *Lists // resolves views, and has the working memory
 	asked  protocol.ListSeries
 	page   protocol.SeriesPage
 	places []int32 // of the columns in each shape of the reports
@@ -35,8 +35,7 @@ func (l *ListedSeries) Find(op protocol.Op, payload []byte) (applied uint64, ok 
 		return 0, false
 	}
 	rt := views.e.current()
-	views.asked.View = q.View
-	v := views.viewOf(rt)
+	v := views.viewOf(rt, q.View)
 	if v == nil {
 		return 0, false
 	}
