@@ -81,10 +81,6 @@ func checkPut(c *catalog, p *protocol.Put) (putPlan, error) {
 }
 
 // putColumns resolves the columns of a Put; none = the table's order.
-//
-// Most writers name indicators in that order too, and the id behind the last one is compared first.
-// When each was looked up in the table's names, and then in a map of those before, that took 44 us
-// of the 365 us of CPU time of a write of one report with 200 values.
 func putColumns(c *catalog, slot int, ids []string) ([]int, error) {
 	indicators := c.tables[slot].Indicators
 	if len(ids) == 0 {
@@ -97,19 +93,16 @@ func putColumns(c *catalog, slot int, ids []string) ([]int, error) {
 	if len(ids) > protocol.MaxIndicators {
 		return nil, badRequest("ids: %d columns, at most %d are allowed", len(ids), protocol.MaxIndicators)
 	}
-	columns, used, next := make([]int, 0, len(ids)), make([]bool, len(indicators)), 0
+	columns, used := make([]int, 0, len(ids)), make([]bool, len(indicators))
 	for _, id := range ids {
-		col := next
-		if col >= len(indicators) || indicators[col].ID != id || indicators[col].Retired {
-			var err error
-			if col, err = c.column(slot, id); err != nil {
-				return nil, err
-			}
+		col, err := c.column(slot, id)
+		if err != nil {
+			return nil, err
 		}
 		if used[col] {
 			return nil, badRequest("ids: %q and %q are the same indicator", ids[slices.Index(columns, col)], id)
 		}
-		used[col], next = true, col+1
+		used[col] = true
 		columns = append(columns, col)
 	}
 	return columns, nil

@@ -18,9 +18,10 @@ import (
 // the root that has the change. Queries of the roots before may see that too, and find out by
 // movement. A new rankColumn is built when enough lists would have used a better one (missedRanks).
 type rankColumn struct {
-	use   usage
-	key   rankKey
-	ranks rank.Ranks // last: a list reads its beginning alone
+	use     usage
+	settled atomic.Uint32 // lists in which subjects had to be compared, by missSample
+	key     rankKey
+	ranks   rank.Ranks // two cache lines in all
 }
 
 // movement is the subjects that a draft moves in rank columns. Apply shows it before it moves the
@@ -258,7 +259,7 @@ func (p *plan) pageByRanks(sc *scratch) (numbers []uint32, n int, ok bool) {
 		c.use.mark()
 		if numbers, n, ok = c.page(p, sc); ok {
 			if sc.sorter.Settled() {
-				sc.engine.wantNewRanks(p.tableAt, key, sc)
+				sc.engine.wantNewRanks(p.tableAt, c, key, sc)
 			}
 			return numbers, n, true
 		}
@@ -272,30 +273,47 @@ func (p *plan) pageByRanks(sc *scratch) (numbers []uint32, n int, ok bool) {
 	return numbers, n, ok
 }
 
-// wantRanks notes that a list is ranked without a rankColumn, and builds one if that is worth it:
-// of a small table at once, for the caller to offer, and of a large one in the background.
+// wantRanks notes that a list is ranked without a rankColumn, and calls buildRanks if that is worth
+// it.
 func (e *Engine) wantRanks(at tableAt, key rankKey, sc *scratch) *rankColumn {
-	d, subjects := &e.derived, int(at.root.count)
-	if 4*subjects > d.limit || d.least > 0 && !d.missed.enough(&key, at, sc) {
+	if d := &e.derived; d.least > 0 && !d.missed.enough(&key, at, sc) {
 		return nil
 	}
-	if subjects <= smallIndex {
-		return newRankColumn(at, key, sc)
-	}
-	go e.rankAside(at, key)
-	return nil
+	return e.buildRanks(at, key, sc)
 }
 
-// wantNewRanks is wantRanks for a list that was ranked, but slowly: since the ranks were built,
-// many subjects have got that of another. It loses less than a list that is ranked by values, and
-// one in settledShare counts.
-func (e *Engine) wantNewRanks(at tableAt, key rankKey, sc *scratch) {
-	if sc.settled++; sc.settled%settledShare != 0 {
-		return
+// wantNewRanks notes that a list was ranked by c, but slowly: since c was built, subjects have got
+// the rank of another. Such a list loses less than one that is ranked by values, and one in
+// settledShare counts.
+//
+// The count goes on however many subjects change meanwhile, since new ranks are spread over the
+// values as they are now. When it began anew, the columns of a table with 200 indicators were each
+// asked for too rarely to be built again, and most lists had two subjects of one rank.
+func (e *Engine) wantNewRanks(at tableAt, c *rankColumn, key rankKey, sc *scratch) {
+	if e.derived.least > 0 {
+		if sc.settled++; sc.settled%missSample != 0 || c.settled.Add(1)%(settledShare*worthRanks(at)/missSample) != 0 {
+			return
+		}
 	}
-	if c := e.wantRanks(at, key, sc); c != nil {
+	if c = e.buildRanks(at, key, sc); c != nil {
 		e.offer(builtView{at: at, ranks: c})
 	}
+}
+
+// worthRanks returns how many lists that are ranked by values lose what a rankColumn costs to build.
+func worthRanks(at tableAt) uint32 { return max(leastMissed, at.root.count/missShare) }
+
+// buildRanks builds a rankColumn where there is room for one: of a small table at once, for the
+// caller to offer, and of a large one in the background.
+func (e *Engine) buildRanks(at tableAt, key rankKey, sc *scratch) *rankColumn {
+	switch subjects := int(at.root.count); {
+	case 4*subjects > e.derived.limit:
+	case subjects <= smallIndex:
+		return newRankColumn(at, key, sc)
+	default:
+		go e.rankAside(at, key)
+	}
+	return nil
 }
 
 // rankAside builds a rankColumn for later queries.
@@ -326,7 +344,7 @@ func (m *missedRanks) enough(key *rankKey, at tableAt, sc *scratch) bool {
 	if now-was&^missedMask > subjects/changeShare*(missedMask+1) {
 		next = now + missSample
 	}
-	enough := next&missedMask >= max(leastMissed, subjects/missShare)
+	enough := next&missedMask >= uint64(worthRanks(at))
 	if enough {
 		next = now
 	}

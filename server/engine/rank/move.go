@@ -27,7 +27,7 @@ func Move(number uint32, columns []Moved) {
 	for some := range slices.Chunk(columns, atOnce) {
 		var words [atOnce]*uint32
 		for i := range some {
-			if r := some[i].Ranks; int(number) < r.subjects {
+			if r := some[i].Ranks; number < r.subjects {
 				words[i] = r.wordOf(number)
 			}
 		}
@@ -50,13 +50,13 @@ func Move(number uint32, columns []Moved) {
 // ranked columns, in more memory than the caches next to a processor hold. So the searches of
 // several columns go down their levels together, and ask memory for all blocks of a level before
 // they read the first.
-func search(columns []Moved) (less [atOnce]int) {
-	depth := 0
+func search(columns []Moved) (less [atOnce]uint32) {
+	most := uint32(0)
 	for i := range columns {
-		depth = max(depth, columns[i].Ranks.values.depth)
+		most = max(most, columns[i].Ranks.ranked)
 	}
 	var blocks [atOnce]*block
-	for level := depth - 1; level >= 0; level-- {
+	for level := depthOf(most) - 1; level >= 0; level-- {
 		for i := range columns {
 			blocks[i] = columns[i].Ranks.values.block(level, less[i])
 		}
@@ -72,7 +72,7 @@ func search(columns []Moved) (less [atOnce]int) {
 //
 // Of two values the greater one never gets the lower rank: between two neighbours the rank grows
 // with the value.
-func (r *Ranks) rankAt(less int, key uint64) uint32 {
+func (r *Ranks) rankAt(less uint32, key uint64) uint32 {
 	upper, values := uint32(key>>32), &r.values
 	switch {
 	case key == Last || r.ranked == 0:
@@ -91,5 +91,5 @@ func (r *Ranks) rankAt(less int, key uint64) uint32 {
 		before = values.at(less - 1)
 	}
 	between := uint64(upper-before) * uint64(r.room-1) / uint64(values.at(less)-before)
-	return uint32(less*r.room) + uint32(between)
+	return less*r.room + uint32(between)
 }

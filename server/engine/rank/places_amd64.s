@@ -1,7 +1,7 @@
 #include "textflag.h"
 
-// func gather(ranks *[MaxList]uint16, halves, numbers *uint32, n int, subjects, turn uint32) (all uint32)
-TEXT ·gather(SB), NOSPLIT, $0-44
+// func gather(ranks *uint16, halves, numbers *uint32, n int, subjects, turn uint32) (ok bool)
+TEXT ·gather(SB), NOSPLIT, $0-41
 	MOVQ ranks+0(FP), DI
 	MOVQ halves+8(FP), BX
 	MOVQ numbers+16(FP), SI
@@ -10,7 +10,6 @@ TEXT ·gather(SB), NOSPLIT, $0-44
 	MOVL turn+36(FP), R10
 	MOVQ DI, DX
 	LEAQ (SI)(CX*4), CX // the end of the numbers
-	XORL R11, R11
 
 	// The greatest number, 8 at a time; the last 8 may overlap others.
 	LEAQ    -32(CX), R12
@@ -44,16 +43,12 @@ four:
 	MOVWLZX (BX)(R13*2), R13
 	MOVW    AX, (DX)
 	MOVW    R13, 2(DX)
-	ORL     AX, R11
-	ORL     R13, R11
 	MOVL    8(SI), AX
 	MOVL    12(SI), R13
 	MOVWLZX (BX)(AX*2), AX
 	MOVWLZX (BX)(R13*2), R13
 	MOVW    AX, 4(DX)
 	MOVW    R13, 6(DX)
-	ORL     AX, R11
-	ORL     R13, R11
 	ADDQ    $16, SI
 	ADDQ    $8, DX
 	CMPQ    SI, R12
@@ -68,7 +63,6 @@ next:
 	CMPL    AX, R9
 	JAE     beyond
 	MOVWLZX (BX)(AX*2), R8
-	ORL     R8, R11
 	MOVW    R8, (DX)
 	ADDQ    $4, SI
 	ADDQ    $2, DX
@@ -76,36 +70,43 @@ next:
 	JB      next
 
 gathered:
-	MOVL    R11, all+40(FP)
-
-	TESTL R10, R10
-	JZ    done
-
-	// Ranks before turn are counted from its end.
+	VPXOR        Y5, Y5, Y5   // the greatest ranks
+	VMOVDQU      Y5, (DX)
+	VPCMPEQW     Y6, Y6, Y6   // -1
+	VPSLLW       $15, Y6, Y7  // 2^15
 	VMOVD        R10, X0
 	VPBROADCASTW X0, Y0
-	VPCMPEQW     Y1, Y1, Y1
-	VPADDW       Y1, Y0, Y1 // turn - 1
+	VPXOR        Y7, Y0, Y0   // turn, signed
+	VPADDW       Y6, Y0, Y1   // the rank before it
 
-reverse:
+	// Ranks before turn are counted from its end.
+signed:
 	VMOVDQU   (DI), Y2
-	VPCMPGTW  Y2, Y0, Y3
+	VPMAXUW   Y2, Y5, Y5
 	VPSUBW    Y2, Y1, Y4
+	VPXOR     Y7, Y2, Y2
+	VPCMPGTW  Y2, Y0, Y3
 	VPBLENDVB Y3, Y4, Y2, Y2
 	VMOVDQU   Y2, (DI)
 	ADDQ      $32, DI
 	CMPQ      DI, DX
-	JB        reverse
-	VZEROUPPER
+	JB        signed
 
-done:
+	// Unranked and Unknown are -2 and -1.
+	VPSUBW   Y6, Y5, Y4
+	VPCMPEQW Y6, Y4, Y4
+	VPCMPEQW Y6, Y5, Y5
+	VPOR     Y4, Y5, Y5
+	VPTEST   Y5, Y5
+	SETEQ    ok+40(FP)
+	VZEROUPPER
 	RET
 
 beyond:
-	MOVL $-1, all+40(FP)
+	MOVB $0, ok+40(FP)
 	RET
 
-// func countBelow(places, ranks *[MaxList]uint16, n int)
+// func countBelow(places *[MaxList]uint16, ranks *uint16, n int)
 //
 // 64 ranks are compared with each of all n. A comparison that holds is -1, and is subtracted.
 TEXT ·countBelow(SB), NOSPLIT, $0-24

@@ -154,7 +154,7 @@ func (m *market) page(numbers []uint32, reversed bool, p Page) (page []uint32, n
 func TestRanksOrderAListAsSortingDoes(t *testing.T) {
 	s := new(Sorter)
 	rapid.Check(t, func(t *rapid.T) {
-		m := market{subjects: rapid.SampledFrom([]int{1, 60, 61, 5_000, halfMaxRank - 1, halfMaxRank, 20_000}).Draw(t, "subjects"),
+		m := market{subjects: rapid.SampledFrom([]int{1, 60, 61, 5_000, maxHalved, maxHalved + 1, 20_000}).Draw(t, "subjects"),
 			keys: map[uint32]uint64{}}
 		rnd := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
 		value := func() uint64 {
@@ -217,7 +217,7 @@ func TestRanksOrderAListAsSortingDoes(t *testing.T) {
 // with those of the portable form.
 func TestPlacesAreTheSameInAnyInstructions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := market{subjects: rapid.IntRange(1, halfMaxRank-1).Draw(t, "subjects"), keys: map[uint32]uint64{}}
+		m := market{subjects: rapid.IntRange(1, maxHalved).Draw(t, "subjects"), keys: map[uint32]uint64{}}
 		rnd := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
 		for n := range uint32(m.subjects) {
 			m.keys[n] = rnd.Uint64() >> 1
@@ -233,17 +233,20 @@ func TestPlacesAreTheSameInAnyInstructions(t *testing.T) {
 		for _, n := range rnd.Perm(m.subjects)[:min(m.subjects, rnd.IntN(MaxList+1))] {
 			list = append(list, uint32(n))
 		}
+		if len(list) > 0 && rnd.IntN(4) == 0 {
+			r.move(list[rnd.IntN(len(list))], Last, rnd.IntN(2) == 0) // Unknown or Unranked
+		}
 		if rnd.IntN(9) == 0 {
 			list = append(list[:len(list)/2], uint32(m.subjects)) // it has no entry
 		}
 		var fast, portable rankMap
 		turn := uint32(rnd.IntN(2)) * r.turn()
 		got, want := fast.place(list, r, turn), portable.placePortable(list, r, turn)
-		if got >= halfMaxRank && want >= halfMaxRank {
+		if !got && !want {
 			return
 		}
 		if n := len(list); got != want || !slices.Equal(fast.places[:n], portable.places[:n]) {
-			t.Fatalf("%d of %d subjects, turn %d: %v (%#x), want %v (%#x)", n, m.subjects, turn, fast.places[:n], got, portable.places[:n], want)
+			t.Fatalf("%d of %d subjects, turn %d: %v (%t), want %v (%t)", n, m.subjects, turn, fast.places[:n], got, portable.places[:n], want)
 		}
 	})
 }

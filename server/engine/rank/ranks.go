@@ -1,8 +1,6 @@
 package rank
 
 import (
-	"math"
-	"math/bits"
 	"sync/atomic"
 	"unsafe"
 
@@ -19,10 +17,6 @@ const (
 	Unknown  = 3 << 30 // it is to be ranked by its value
 )
 
-// mapWords is the size of the bit set in which placePortable puts a list: every rank of 16 bits has
-// its bit there.
-const mapWords = halfMaxRank / 64
-
 // mostRoom bounds the number of ranks that there are for each subject.
 const mostRoom = 16
 
@@ -37,35 +31,37 @@ const mostRoom = 16
 // MB, which a processor's cache may hold, and not 4.
 type Ranks struct {
 	words    []uint32  // read and written atomically
-	halves   bool      // two ranks in each
+	subjects uint32    // that have an entry
+	ranked   uint32    // subjects that had a value; those without one follow them
+	room     uint32    // ranks for each subject
+	halves   bool      // two ranks in each word
 	ties     bool      // two subjects had the same sort key
-	room     int       // ranks for each subject
-	subjects int       // that have an entry
-	ranked   int       // subjects that had a value; those without one follow them
-	values   valueTree // the upper halves of the sort keys of these, in their order
+	values   valueTree // the upper halves of the sort keys of ranked subjects, in their order
 }
 
-// A rank of 16 bits is one of 32 without bits in the middle.
+// Of the ranks of 16 bits the last two are Unranked and Unknown.
 const (
 	halfBits    = 16
 	halfMask    = 1<<halfBits - 1
-	halfMaxRank = MaxRank >> halfBits
+	halfMaxRank = halfMask - 1
+	// maxHalved is the greatest number of subjects with such ranks: each then has four or more.
+	maxHalved = halfMaxRank/4 - 1
 )
 
 // NewRanks ranks so many subjects. order is all that have a report, in their order.
 func NewRanks(order []Item, subjects int) *Ranks {
-	r := &Ranks{subjects: subjects, halves: subjects < halfMaxRank, ranked: len(order)}
-	all := MaxRank
+	r := &Ranks{subjects: uint32(subjects), halves: subjects <= maxHalved, ranked: uint32(len(order))}
+	all := uint32(MaxRank)
 	if r.halves {
 		all = halfMaxRank
 	}
-	r.room = max(1, min((all-1)/(subjects+1), mostRoom))
+	r.room = max(1, min((all-1)/(r.subjects+1), mostRoom))
 	for r.ranked > 0 && order[r.ranked-1].Key == Last {
 		r.ranked--
 	}
 	none, n := uint32(Unranked), subjects
 	if r.halves {
-		none, n = none|none>>halfBits, (n+1)/2
+		none, n = halfOf(none)<<halfBits|halfOf(none), (n+1)/2
 	}
 	r.words = make([]uint32, n)
 	for i := range r.words {
@@ -75,7 +71,7 @@ func NewRanks(order []Item, subjects int) *Ranks {
 		r.put(uint32(subjects), Unknown)
 	}
 	for i := range order {
-		r.put(order[i].Number, r.rankOf(i))
+		r.put(order[i].Number, r.rankOf(uint32(i)))
 	}
 	values, last := make([]uint32, r.ranked), uint64(0)
 	for i := range values {
@@ -89,7 +85,7 @@ func NewRanks(order []Item, subjects int) *Ranks {
 }
 
 // rankOf returns the rank of the subject at a place of the order.
-func (r *Ranks) rankOf(place int) uint32 { return uint32((place+1)*r.room - 1) }
+func (r *Ranks) rankOf(place uint32) uint32 { return (place+1)*r.room - 1 }
 
 // turn returns the rank that is above those of subjects with a value, and not above those of
 // others.
@@ -100,7 +96,7 @@ func (r *Ranks) turn() uint32 { return r.rankOf(r.ranked) }
 func (r *Ranks) Ties() bool { return r.ties }
 
 // Subjects returns how many subjects have an entry: those with a number below it.
-func (r *Ranks) Subjects() int { return r.subjects }
+func (r *Ranks) Subjects() int { return int(r.subjects) }
 
 // Bytes returns the memory that the ranks take.
 func (r *Ranks) Bytes() int { return int(unsafe.Sizeof(*r)) + 4*len(r.words) + r.values.bytes() }
@@ -111,7 +107,18 @@ func (r *Ranks) Of(number uint32) uint32 {
 		return atomic.LoadUint32(&r.words[number])
 	}
 	half := r.half(number)
-	return half&^(halfMaxRank-1)<<halfBits | half&(halfMaxRank-1)
+	if half >= halfMaxRank {
+		return Unranked + (half-halfMaxRank)*MaxRank
+	}
+	return half
+}
+
+// halfOf returns a rank as it lies in half a word.
+func halfOf(rank uint32) uint32 {
+	if rank >= Unranked {
+		return halfMaxRank + (rank-Unranked)/MaxRank
+	}
+	return rank
 }
 
 // Prefetch asks for the ranks of some subjects, which need not have an entry.
@@ -142,18 +149,10 @@ func (r *Ranks) with(number, rank uint32) uint32 {
 		return rank
 	}
 	shift := number & 1 * halfBits
-	return *r.wordOf(number)&^(halfMask<<shift) | (rank>>halfBits|rank&halfMask)<<shift
+	return *r.wordOf(number)&^(halfMask<<shift) | halfOf(rank)<<shift
 }
 
 func (r *Ranks) put(number, rank uint32) { *r.wordOf(number) = r.with(number, rank) }
-
-// rankMap is the working memory of ByRank.
-type rankMap struct {
-	ranks  [MaxList]uint16 // of the subjects of the list, in the order of the page
-	places [MaxList]uint16 // of these among them
-	words  [mapWords]uint64
-	before [mapWords]uint8 // how many ranks are in the words before
-}
 
 // ByRank returns the page of at most MaxList subjects, in the memory of dst, and how many have a
 // report. With reversed it is in the opposite direction, which ranks without ties have too. compare
@@ -161,7 +160,7 @@ type rankMap struct {
 // false if the rank of one is not known, if too many have the same, or if the page has to be found
 // by another way because one is listed twice.
 //
-// In a market of less than 16,384 subjects nothing is sorted. The place of a subject is the number
+// In a market of less than 16,383 subjects nothing is sorted. The place of a subject is the number
 // of ranks below its own, and no branch depends on them.
 func (s *Sorter) ByRank(dst, numbers []uint32, r *Ranks, reversed bool, p Page,
 	compare func(a, b uint32) int) (page []uint32, n int, ok bool) {
@@ -173,7 +172,7 @@ func (s *Sorter) ByRank(dst, numbers []uint32, r *Ranks, reversed bool, p Page,
 	if reversed {
 		turn = r.turn()
 	}
-	if m.place(numbers, r, turn) >= halfMaxRank {
+	if !m.place(numbers, r, turn) {
 		return s.sortRanks(dst, numbers, r, reversed, p, compare)
 	}
 	sum := 0
@@ -231,42 +230,6 @@ func (s *Sorter) settle(numbers []uint32, p Page, compare func(a, b uint32) int)
 // new ranks.
 func (s *Sorter) Settled() bool { return s.settled }
 
-// placePortable fills in the ranks of a list and the place of each among them, and returns all bits
-// of the ranks as they lie in half a word; at least halfMaxRank means that there are no places.
-// Ranks before turn are counted from its end.
-//
-// The ranks go into a bit set, and the place of each is the number of bits before its own. Of equal
-// ranks there is one bit, so that the places add up to less than those of different ones, as they
-// do where all less ones are counted.
-func (r *rankMap) placePortable(numbers []uint32, of *Ranks, turn uint32) (all uint32) {
-	clear(r.words[:])
-	for i, number := range numbers {
-		if uint64(number) >= uint64(of.subjects) {
-			return math.MaxUint32
-		}
-		rank := of.half(number)
-		if all |= rank; all >= halfMaxRank {
-			return all
-		}
-		if rank < turn {
-			rank = turn - 1 - rank
-		}
-		r.ranks[i&placeMask] = uint16(rank)
-		r.words[rank>>6%mapWords] |= 1 << (rank & 63)
-	}
-	before := 0
-	for i, w := range r.words {
-		r.before[i] = uint8(before)
-		before += bits.OnesCount64(w)
-	}
-	for i := range numbers {
-		rank := r.ranks[i&placeMask]
-		below := r.words[rank>>6%mapWords] & (1<<(rank&63) - 1)
-		r.places[i&placeMask] = uint16(int(r.before[rank>>6%mapWords]) + bits.OnesCount64(below))
-	}
-	return all
-}
-
 // sortRanks is ByRank for large markets, and for lists with subjects that have no report.
 func (s *Sorter) sortRanks(dst, numbers []uint32, r *Ranks, reversed bool, p Page,
 	compare func(a, b uint32) int) (page []uint32, n int, ok bool) {
@@ -276,7 +239,7 @@ func (s *Sorter) sortRanks(dst, numbers []uint32, r *Ranks, reversed bool, p Pag
 		turn = r.turn()
 	}
 	for _, number := range numbers {
-		if uint64(number) >= uint64(r.subjects) {
+		if number >= r.subjects {
 			return nil, 0, false
 		}
 		rank := r.Of(number)

@@ -53,7 +53,7 @@ func BenchmarkSort(b *testing.B) {
 // BenchmarkByRank orders 50 random subjects of a market by the ranks of one of six columns, in
 // either direction, and returns any page of 20.
 func BenchmarkByRank(b *testing.B) {
-	for _, subjects := range []int{5_000, halfMaxRank - 1, 100_000} {
+	for _, subjects := range []int{5_000, maxHalved, 100_000} {
 		b.Run(fmt.Sprint(subjects), func(b *testing.B) {
 			rnd := rand.New(rand.NewPCG(1, 2))
 			columns := make([]*Ranks, 6)

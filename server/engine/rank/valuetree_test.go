@@ -22,7 +22,7 @@ func TestSearchFindsWhatABinarySearchFinds(t *testing.T) {
 		}
 		slices.Sort(values)
 		sorted = append(sorted, values)
-		columns = append(columns, Moved{Ranks: &Ranks{values: newValueTree(slices.Clone(values))}})
+		columns = append(columns, Moved{Ranks: &Ranks{ranked: uint32(n), values: newValueTree(slices.Clone(values))}})
 	}
 	for range 2_000 {
 		for i := range columns {
@@ -31,7 +31,7 @@ func TestSearchFindsWhatABinarySearchFinds(t *testing.T) {
 		less := search(columns)
 		for i, c := range columns {
 			want, _ := slices.BinarySearch(sorted[i], uint32(c.Key>>32))
-			if less[i] != want || want < len(sorted[i]) && c.Ranks.values.at(want) != sorted[i][want] {
+			if int(less[i]) != want || want < len(sorted[i]) && c.Ranks.values.at(less[i]) != sorted[i][want] {
 				t.Fatalf("%d of %d values are less than %d, want %d", less[i], len(sorted[i]), c.Key>>32, want)
 			}
 		}
