@@ -25,6 +25,10 @@ func (e *Engine) adopt() {
 
 // adoptOne puts one derived view into a root.
 func (e *Engine) adoptOne(next *root, of *builtView) {
+	if of.rows != nil {
+		of.rows.adopt(of.at.root, next)
+		return
+	}
 	if r := of.ranks; r != nil {
 		if of.at.root.applied != next.applied {
 			for _, n := range changedSince(of.at.root, next, r.key.slot) {
@@ -75,15 +79,17 @@ func (e *Engine) adoptOne(next *root, of *builtView) {
 // query has used since the clock hand last passed them. An as-of view goes with its sorted indexes.
 func (d *derivedViews) fit(next *root) {
 	for next.derivedBytes() > d.limit {
-		indexes, views := next.indexes.len(), next.asOfViews.len()
+		indexes, views, ranks := next.indexes.len(), next.asOfViews.len(), next.ranks.len()
 		stays := false
 		switch i := d.hand; {
 		case i < indexes:
 			next.indexes, stays = next.indexes.pass(i)
 		case i < indexes+views:
 			next.asOfViews, stays = next.asOfViews.pass(i - indexes)
-		case i < indexes+views+next.ranks.len():
+		case i < indexes+views+ranks:
 			next.ranks, stays = next.ranks.pass(i - indexes - views)
+		case i < indexes+views+ranks+next.rows.len():
+			next.rows, stays = next.rows.pass(i - indexes - views - ranks)
 		default:
 			d.hand = 0
 		}
@@ -130,10 +136,10 @@ type derivedEdit struct {
 	written map[int][]uint32 // by table slot: those whose reports changed
 }
 
-// advance brings derived views up to the draft's next root, but for rank columns (moveRanks).
-// Series that it has changed are still on the heap.
+// advance brings derived views up to the draft's next root, but for those that change in place
+// (move). Series that it has changed are still on the heap.
 func (d *draft) advance() {
-	if d.base.indexes.len()+d.base.asOfViews.len()+d.base.ranks.len() == 0 {
+	if d.base.indexes.len()+d.base.asOfViews.len()+d.base.ranks.len()+d.base.rows.len() == 0 {
 		return
 	}
 	d.dropStale()
@@ -165,25 +171,11 @@ func (d *draft) dropStale() {
 	if len(d.stale) == 0 {
 		return
 	}
-	var indexes []*sortedIndex
-	for _, o := range d.next.indexes.all() {
-		if !d.stale[o.key.slot] {
-			indexes = append(indexes, o)
-		}
-	}
-	var views []*asOfView
-	for _, p := range d.next.asOfViews.all() {
-		if !d.stale[p.key.slot] {
-			views = append(views, p)
-		}
-	}
-	var ranks []*rankColumn
-	for _, r := range d.next.ranks.all() {
-		if !d.stale[r.key.slot] {
-			ranks = append(ranks, r)
-		}
-	}
-	d.next.indexes, d.next.asOfViews, d.next.ranks = newDerivedSet(indexes), newDerivedSet(views), newRankColumns(newDerivedSet(ranks))
+	next := d.next
+	next.indexes = next.indexes.keep(func(o *sortedIndex) bool { return !d.stale[o.key.slot] })
+	next.asOfViews = next.asOfViews.keep(func(p *asOfView) bool { return !d.stale[p.key.slot] })
+	next.ranks = newRankColumns(next.ranks.keep(func(r *rankColumn) bool { return !d.stale[r.key.slot] }))
+	next.rows = next.rows.keep(func(r *rowCache) bool { return !d.stale[r.slot] })
 }
 
 // indexes advances the sorted indexes of newest reports.

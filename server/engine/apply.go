@@ -63,7 +63,7 @@ func (e *Engine) ApplyAll(entries []protocol.Entry) (outcomes [][]error, err err
 	crashpoint.At(crashpoint.StoreCommitted)
 	changed := d.changes()
 	changed.publish(e.versions, next.applied)
-	d.moveRanks()
+	d.move()
 	e.publish(next)
 	return outcomes, nil
 }

@@ -137,14 +137,14 @@ func checkReport(r, before *protocol.Report, c *catalog, plan *putPlan) error {
 	if len(r.Values) > len(plan.columns) {
 		return badRequest("subject %q: %d values for %d indicators", r.Subject, len(r.Values), len(plan.columns))
 	}
+	indicators := c.tables[plan.slot].Indicators
 	for i, v := range r.Values {
-		if in := &c.tables[plan.slot].Indicators[plan.columns[i]]; plan.retired && in.Retired && !protocol.IsMissing(v) {
+		if plan.retired && indicators[plan.columns[i]].Retired && !protocol.IsMissing(v) {
 			return badRequest("subject %q: position %d was that of indicator %q, which was deleted; its value must be null",
-				r.Subject, plan.columns[i], in.ID)
+				r.Subject, plan.columns[i], indicators[plan.columns[i]].ID)
 		}
 		if !protocol.Storable(v) {
-			return badRequest("subject %q, indicator %q: %v cannot be stored", r.Subject,
-				c.tables[plan.slot].Indicators[plan.columns[i]].ID, v)
+			return badRequest("subject %q, indicator %q: %v cannot be stored", r.Subject, indicators[plan.columns[i]].ID, v)
 		}
 	}
 	return nil

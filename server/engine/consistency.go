@@ -37,6 +37,9 @@ func (e *Engine) mustBeConsistent(before, after *root) {
 	for _, r := range after.ranks.all() {
 		w.ranks(r)
 	}
+	for _, r := range after.rows.all() {
+		w.rows(r)
+	}
 	for _, p := range after.asOfViews.all() {
 		had := before.asOfViews.find(&p.key)
 		if p == had {
@@ -302,5 +305,21 @@ func (w *walk) ranks(r *rankColumn) {
 			w.fail("rank column %+v: the subjects of rank %d are not in their place", r.key, old)
 		}
 		last = places[old].most
+	}
+}
+
+// rows looks at a row cache: it has the newest values of the subjects that have a report and room.
+func (w *walk) rows(r *rowCache) {
+	for n := range r.subjects {
+		want := w.after.tables[r.slot].newest(n)
+		if want.words == nil {
+			continue
+		}
+		cached := newestRow{r.words[int(n)*r.shape.stride:], r.shape}
+		for _, column := range slices.Concat(r.shape.columns, want.shape.columns) {
+			if cached.bits(int(column)) != want.bits(int(column)) {
+				w.fail("row cache of table %d: subject %d has another value in column %d", r.slot, n, column)
+			}
+		}
 	}
 }

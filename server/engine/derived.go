@@ -40,24 +40,26 @@ type (
 // derivedViews is what an engine needs besides its root to build sorted indexes and as-of views and
 // to evict them.
 type derivedViews struct {
-	limit      int // bytes of all derived views; 0 = there are none
-	least      int // members of a topic that has them; 0 = every topic has them, from the first time on
-	flights    singleflight.Group
-	asked      [askedSlots]atomic.Uint64 // hashes of what was asked for and does not exist yet
-	missed     missedRanks
-	missedAsOf missedAsOf
-	built      atomic.Uint64
-	waiting    atomic.Int32 // what was built and is in no root yet
+	limit       int // bytes of all derived views; 0 = there are none
+	least       int // members of a topic that has them; 0 = every topic has them, from the first time on
+	flights     singleflight.Group
+	asked       [askedSlots]atomic.Uint64 // hashes of what was asked for and does not exist yet
+	missed      missedRanks
+	missedAsOf  missedAsOf
+	cachingRows atomic.Bool // a rowCache is being built
+	built       atomic.Uint64
+	waiting     atomic.Int32 // what was built and is in no root yet
 
 	mu      sync.Mutex
 	offered []builtView
 	hand    int // where eviction goes on; Apply's
 }
 
-// builtView is an as-of view, a sorted index or a rankColumn that was built at a moment.
+// builtView is an as-of view, a sorted index, a rankColumn or a rowCache that was built at a moment.
 type builtView struct {
 	at      tableAt // what it is of; of an as-of view only the moment
 	ranks   *rankColumn
+	rows    *rowCache
 	asOf    *asOfView
 	index   *sortedIndex
 	asOfKey *asOfKey // of the as-of view that a sorted index is of, if it is of one
@@ -225,7 +227,9 @@ func (p *plan) see(in *asOfView) {
 }
 
 // derivedBytes returns the memory that derived views take.
-func (r *root) derivedBytes() int { return r.indexes.bytes() + r.asOfViews.bytes() + r.ranks.bytes() }
+func (r *root) derivedBytes() int {
+	return r.indexes.bytes() + r.asOfViews.bytes() + r.ranks.bytes() + r.rows.bytes()
+}
 
 // asOf returns an as-of view for a query, or nil if there is none.
 func (r *root) asOf(key *asOfKey) *asOfView {

@@ -24,8 +24,8 @@ func (u *usage) mark() {
 // take reports whether there was a use since the mark was last taken.
 func (u *usage) take(mark uint32) bool { return u.marks.And(^mark)&mark != 0 }
 
-// derivedView is kept in a root for later queries: a sorted index, an as-of view or a rankColumn.
-// The zero value is none.
+// derivedView is kept in a root for later queries: a sorted index, an as-of view, a rankColumn or a
+// rowCache. The zero value is none.
 type derivedView[K comparable] interface {
 	comparable
 	name() K
@@ -120,6 +120,25 @@ func (d *derivedSet[K, S]) put(one S) *derivedSet[K, S] {
 // less returns s without the view at a place.
 func (d *derivedSet[K, S]) less(i int) *derivedSet[K, S] {
 	return newDerivedSet(slices.Delete(slices.Clone(d.list), i, i+1))
+}
+
+// keep returns s with those views for which stays returns true. It calls that once for each.
+func (d *derivedSet[K, S]) keep(stays func(S) bool) *derivedSet[K, S] {
+	var none S
+	var list []S // a copy, once one has gone
+	for i, one := range d.all() {
+		if stays(one) {
+			continue
+		}
+		if list == nil {
+			list = slices.Clone(d.list)
+		}
+		list[i] = none
+	}
+	if list == nil {
+		return d
+	}
+	return newDerivedSet(list)
 }
 
 // pass is what the clock hand does to the view at a place: it stays if a query has used it since

@@ -53,3 +53,14 @@ func (e *Engine) DerivedColumns() int { return len(e.columns.derived.byKey) }
 
 // Distant reports whether queries of the first table ask memory for what they are going to read.
 func (e *Engine) Distant() bool { return e.root.Load().tables[0].distant() }
+
+// CacheRows builds the row cache of the first table now, and returns what offers it.
+func (e *Engine) CacheRows() (offer func()) {
+	rt := e.root.Load()
+	at := tableAt{rt, 0, rt.tables[0]}
+	r := newRowCache(at, &e.shapes, e.derived.limit)
+	return func() { e.offer(builtView{at: at, rows: r}) }
+}
+
+// Cached reports whether the page that Rank has found is to be read from a row cache.
+func (l *Lists) Cached() bool { return l.rows != nil }

@@ -16,6 +16,8 @@ type Lists struct {
 	asked protocol.ListRanking
 	slot  int // of the table of the last request
 
+	uncached int // pages that were read without a rowCache
+
 	last    listView // of the last request
 	bytes   []byte   // its table and ids
 	ids     []string // among bytes
@@ -26,6 +28,7 @@ type Lists struct {
 	// The answer, from Rank to AppendTo.
 	root    *root
 	table   *table
+	rows    *rowCache // nil = the values are read from the table
 	view    *listView
 	numbers []uint32
 	with    protocol.With
@@ -137,6 +140,7 @@ func (l *Lists) page(p *plan, v *listView, in *asOfView) (applied uint64, ok boo
 		return 0, false
 	}
 	l.root, l.table, l.view, l.numbers, l.with = p.root, p.table, v, numbers, 0
+	l.rows = l.rowCacheOf(p, numbers)
 	if p.cuts(n) {
 		l.with = protocol.WithMore
 	}
@@ -195,9 +199,20 @@ func (l *Lists) viewOf(rt *root, view []byte) *listView {
 	return v
 }
 
-// AppendTo appends the answer that Rank has found. Where the values are distant it encodes the keys
-// while they are on their way.
+// AppendTo appends the answer that Rank has found.
 func (l *Lists) AppendTo(dst []byte) []byte {
+	out := l.appendPage(dst)
+	if l.rows != nil && !l.e.moved.Load().spares(l.numbers, l.root) {
+		l.rows = nil
+		out = l.appendPage(out[:len(dst)])
+	}
+	l.root, l.table, l.rows = nil, nil, nil // an old root is to be freed
+	return out
+}
+
+// appendPage appends the page. Where the values are distant it encodes the keys while they are on
+// their way.
+func (l *Lists) appendPage(dst []byte) []byte {
 	v, numbers, rows := l.view, l.numbers, len(l.numbers)
 	var found [filledAtOnce]*uint64
 	var missing, some [protocol.MaxPageColumns]uint64
@@ -206,7 +221,12 @@ func (l *Lists) AppendTo(dst []byte) []byte {
 	dst, values := protocol.AppendPage(dst, l.with, rows, len(v.columns))
 	for from, n := 0, 0; from < rows; from += n {
 		var s *shape
-		if s, n = l.table.rowsOf(numbers[from:], &found); s != v.shape {
+		if l.rows != nil {
+			s, n = l.rows.rowsOf(numbers[from:], &found)
+		} else {
+			s, n = l.table.rowsOf(numbers[from:], &found)
+		}
+		if s != v.shape {
 			v.shape, v.places = s, s.placesOf(v.columns, v.places[:0])
 		}
 		if distant {
@@ -220,12 +240,9 @@ func (l *Lists) AppendTo(dst []byte) []byte {
 		}
 	}
 	if dst = protocol.AppendMissing(dst, rows, missing[:len(v.columns)]); distant {
-		dst = append(dst, l.keys...)
-	} else {
-		dst = l.appendKeys(dst)
+		return append(dst, l.keys...)
 	}
-	l.root, l.table = nil, nil // an old root is to be freed
-	return dst
+	return l.appendKeys(dst)
 }
 
 // appendKeys appends the encoded keys of the page.

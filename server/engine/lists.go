@@ -130,6 +130,7 @@ type Stats struct {
 	Orders      int    // sorted indexes of topics, those of as-of views too
 	Pasts       int    // as-of views of tables
 	Ranks       int    // rank columns
+	RowCaches   int    // of wide tables
 	OrdersBuilt uint64 // derived views, since the engine was opened
 	OrderBytes  int    // heap of derived views
 	OrderMax    int    // limit of OrderBytes
@@ -151,7 +152,7 @@ func (e *Engine) Stats() Stats {
 	}
 	s.OrdersBuilt, s.OrderMax = e.derived.built.Load(), e.derived.limit
 	s.Orders, s.Pasts, s.Ranks = rt.indexes.len(), rt.asOfViews.len(), rt.ranks.len()
-	s.OrderBytes = rt.derivedBytes()
+	s.RowCaches, s.OrderBytes = rt.rows.len(), rt.derivedBytes()
 	s.ScreenBytes = e.columns.bytes()
 	if s.Pasts > 0 {
 		for _, p := range rt.asOfViews.list {

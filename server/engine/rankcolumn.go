@@ -24,33 +24,6 @@ type rankColumn struct {
 	ranks   rank.Ranks // two cache lines in all
 }
 
-// movement is the subjects that a draft moves in rank columns. Apply shows it before it moves the
-// first of them.
-type movement struct {
-	draft    uint64
-	subjects []uint32
-}
-
-// mostMoved is how many subjects a list is searched for at most.
-const mostMoved = 64
-
-// spares reports whether the ranks of a list were those of a root's moment when they were read just
-// before.
-func (m *movement) spares(list []uint32, rt *root) bool {
-	if m == nil || m.draft <= rt.draft {
-		return true
-	}
-	if m.draft > rt.draft+1 || len(m.subjects) > mostMoved { // there may have been others between
-		return false
-	}
-	for _, n := range m.subjects {
-		if slices.Contains(list, n) {
-			return false
-		}
-	}
-	return true
-}
-
 // rankKey identifies a rankColumn among those of a root.
 type rankKey struct {
 	slot   int
@@ -193,7 +166,7 @@ func (p *plan) compare(a, b uint32) int {
 	return rank.CompareKeys(p.root.keyOf(a), p.root.keyOf(b))
 }
 
-// moveRanks brings the rank columns up to the draft's next root, which is to be published at once.
+// moveRanks brings the rank columns up to the draft's next root.
 //
 // Before, each change made ranks unknown. While 1,000 reports a second were written, those of 50 of
 // 5,000 subjects then held for some hundredths of a second, and lists by any of 200 indicators were
@@ -203,13 +176,6 @@ func (d *draft) moveRanks() {
 	if len(columns) == 0 {
 		return
 	}
-	m := &movement{draft: d.number}
-	for _, edit := range d.tables {
-		for n := range edit.series {
-			m.subjects = append(m.subjects, n)
-		}
-	}
-	d.e.moved.Store(m)
 	var moved []rank.Moved
 	for slot, edit := range d.tables {
 		if slot >= len(d.base.tables) {

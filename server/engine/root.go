@@ -51,6 +51,7 @@ type root struct {
 	indexes      *sortedIndexes     // of newest reports
 	asOfViews    *asOfViews
 	ranks        rankColumns
+	rows         *rowCaches
 }
 
 // subjectChunk is 256 subjects, and the short forms of their keys. An answer that is only encoded
@@ -189,6 +190,10 @@ func (c *chunk) show(row int, s *series, i int, all *shapes) {
 	}
 	words := c.ownRow(row)
 	words[0] = uint64(s.date(i))
+	if c.shape == s.shape {
+		copy(words[1:], s.row(i))
+		return
+	}
 	for place, column := range c.shape.columns {
 		words[1+place] = math.Float64bits(s.value(i, int(column)))
 	}

@@ -99,15 +99,15 @@ func (s *series) summary(version uint64) summary {
 	if s == nil {
 		return summary{}
 	}
-	sum := summary{head: s.report(0), version: version, reports: uint32(s.count)}
+	present := uint32(0)
 	for i := range int(s.count) {
 		for _, bits := range s.row(i) {
 			if bits != protocol.MissingBits {
-				sum.present++
+				present++
 			}
 		}
 	}
-	return sum
+	return summary{head: s.report(0), version: version, reports: uint32(s.count), present: present}
 }
 
 // date returns the date of report i.

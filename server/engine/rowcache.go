@@ -1,0 +1,155 @@
+package engine
+
+import (
+	"sync/atomic"
+	"unsafe"
+
+	"github.com/kamaitachi/kamaitachi/internal/hugepage"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// rowCache has the newest values of a wide table once more, in one array of huge pages. Writes
+// scatter the pieces of rows over the heap, and each row of a page then waits for the address of
+// its piece, and for that of its page of memory.
+//
+// It is of the newest root, as a rankColumn is: Apply changes it in place, and a query of an older
+// root asks the movement whether what it has read counts.
+type rowCache struct {
+	use      usage
+	slot     int
+	shape    *shape   // covers those of all rows
+	subjects uint32   // that have room: those with a number below it
+	words    []uint64 // rows as a chunk has them, read and written atomically; of a subject without a report any
+}
+
+type rowCaches = derivedSet[int, *rowCache]
+
+const (
+	// rowCacheShare: a rowCache may take one in so many of the bytes of derived views.
+	rowCacheShare = 2
+	// bytesPerMiss is how many bytes of a rowCache are built in the time that a page loses without it.
+	bytesPerMiss = 512
+)
+
+func (r *rowCache) name() int { return r.slot }
+
+func (r *rowCache) usage() *usage { return &r.use }
+
+func (r *rowCache) bytes() int { return int(unsafe.Sizeof(*r)) + 8*len(r.words) + hugepage.Bytes }
+
+// newRowCache copies the newest reports of a table at a moment. It returns nil if they take more
+// than so many bytes.
+func newRowCache(at tableAt, all *shapes, limit int) *rowCache {
+	r := &rowCache{slot: at.slot, shape: noShape, subjects: uint32(len(at.table.chunks)) * chunkRows}
+	for _, c := range at.table.chunks {
+		if c != nil {
+			r.shape = all.union(r.shape, c.shape)
+		}
+	}
+	words := int(r.subjects) * r.shape.stride
+	if 8*words+hugepage.Bytes > limit {
+		return nil
+	}
+	r.words = hugepage.Words(words)
+	for n := range r.subjects {
+		r.put(n, at.table.newest(n))
+	}
+	r.use.mark()
+	return r
+}
+
+// put copies the newest report of a subject. It returns false if there is no place for one of its
+// columns: the cache is then of no more use.
+func (r *rowCache) put(number uint32, from newestRow) (ok bool) {
+	if from.words == nil || number >= r.subjects {
+		return true // no page is read from here with this subject on it
+	}
+	if !r.shape.covers(from.shape) {
+		return false
+	}
+	row := r.words[int(number)*r.shape.stride:][1 : 1+r.shape.width()]
+	for i, column := range r.shape.columns {
+		atomic.StoreUint64(&row[i], from.bits(int(column)))
+	}
+	return true
+}
+
+// bits returns the bits of the value of a column. There must be a report.
+func (n newestRow) bits(column int) uint64 {
+	if place := n.shape.place(column); place >= 0 {
+		return n.words[1+place]
+	}
+	return protocol.MissingBits
+}
+
+// holds reports whether there is room for all subjects of a page.
+func (r *rowCache) holds(numbers []uint32) bool {
+	most := uint32(0)
+	for _, n := range numbers {
+		most = max(most, n)
+	}
+	return most < r.subjects
+}
+
+// rowsOf is table.rowsOf, for subjects that the cache holds.
+func (r *rowCache) rowsOf(numbers []uint32, rows *[filledAtOnce]*uint64) (s *shape, n int) {
+	n = min(len(numbers), filledAtOnce)
+	for i, number := range numbers[:n] {
+		rows[i] = &r.words[int(number)*r.shape.stride]
+	}
+	return r.shape, n
+}
+
+// rowCacheOf returns the rowCache from which the page of a plan may be read, or nil. It has one built
+// in the background once enough pages have lost what that costs.
+func (l *Lists) rowCacheOf(p *plan, page []uint32) *rowCache {
+	if !p.table.distant() || p.table != p.root.tables[p.slot] || p.table.chunks[page[0]>>chunkBits].pieces == nil {
+		return nil
+	}
+	if r := p.root.rows.find(&p.slot); r != nil && r.holds(page) {
+		r.use.mark()
+		return r
+	}
+	if l.uncached++; l.uncached > p.table.columns/bytesPerMiss {
+		l.uncached = 0
+		if l.e.derived.cachingRows.CompareAndSwap(false, true) {
+			go l.e.cacheRows(p.tableAt)
+		}
+	}
+	return nil
+}
+
+// cacheRows builds a rowCache for later queries.
+func (e *Engine) cacheRows(at tableAt) {
+	defer e.derived.cachingRows.Store(false)
+	if r := newRowCache(at, &e.shapes, e.derived.limit/rowCacheShare); r != nil {
+		e.offer(builtView{at: at, rows: r})
+	}
+}
+
+// adopt puts a rowCache that was built at an earlier moment into a root, unless a write since has
+// brought a new column.
+func (r *rowCache) adopt(built, next *root) {
+	for _, n := range changedSince(built, next, r.slot) {
+		if !r.put(n, next.tables[r.slot].newest(n)) {
+			return
+		}
+	}
+	next.rows = next.rows.put(r)
+}
+
+// moveRows brings the row caches up to the draft's next root, and drops those that cannot be.
+func (d *draft) moveRows() {
+	d.next.rows = d.next.rows.keep(func(r *rowCache) bool {
+		edit := d.tables[r.slot]
+		if edit == nil {
+			return true
+		}
+		for n := range edit.series {
+			if !r.put(n, d.next.tables[r.slot].newest(n)) {
+				return false
+			}
+		}
+		return true
+	})
+}
