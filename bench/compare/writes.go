@@ -81,8 +81,9 @@ func restatement(n *node, rnd *rand.Rand) *protocol.Put {
 	declared := n.market.To + (1+rnd.Int64N(400))*protocol.SecondsPerDay
 	report := protocol.Report{Subject: n.market.Keys[rnd.IntN(len(n.market.Keys))], ReportDate: n.market.To,
 		Type: protocol.DefaultReportType, DeclareDate: protocol.At(declared), Period: "596001", Year: 2023}
-	for range n.market.IDs {
-		report.Values = append(report.Values, 1e9*rnd.Float64())
+	report.Values = make([]float64, len(n.market.IDs))
+	for i := range report.Values {
+		report.Values[i] = 1e9 * rnd.Float64()
 	}
 	return &protocol.Put{IDs: n.market.IDs, Reports: []protocol.Report{report}}
 }

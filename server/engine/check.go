@@ -3,6 +3,7 @@ package engine
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -80,7 +81,17 @@ func checkPut(c *catalog, p *protocol.Put) (putPlan, error) {
 	return plan, nil
 }
 
-// putColumns resolves the columns of a Put; none = the table's order.
+// resolvedIDs are the ids of a Put, and their columns.
+type resolvedIDs struct {
+	ids     []string
+	columns []int
+}
+
+// putColumns resolves the columns of a Put; none = the table's order. The caller must not change
+// them.
+//
+// Most writers name the same indicators each time, and each write is checked twice. So the ids of
+// the last Put are compared first, which reads memory in order and allocates nothing.
 func putColumns(c *catalog, slot int, ids []string) ([]int, error) {
 	indicators := c.tables[slot].Indicators
 	if len(ids) == 0 {
@@ -92,6 +103,10 @@ func putColumns(c *catalog, slot int, ids []string) ([]int, error) {
 	}
 	if len(ids) > protocol.MaxIndicators {
 		return nil, badRequest("ids: %d columns, at most %d are allowed", len(ids), protocol.MaxIndicators)
+	}
+	lastPut := &c.columns[slot].lastPut
+	if last := lastPut.Load(); last != nil && slices.Equal(ids, last.ids) {
+		return last.columns, nil
 	}
 	columns, used := make([]int, 0, len(ids)), make([]bool, len(indicators))
 	for _, id := range ids {
@@ -105,7 +120,21 @@ func putColumns(c *catalog, slot int, ids []string) ([]int, error) {
 		used[col] = true
 		columns = append(columns, col)
 	}
+	lastPut.Store(&resolvedIDs{cloneTogether(ids), columns})
 	return columns, nil
+}
+
+// cloneTogether returns copies of strings that follow each other in memory.
+func cloneTogether(texts []string) []string {
+	var all strings.Builder
+	for _, text := range texts {
+		all.WriteString(text)
+	}
+	clones, rest := make([]string, len(texts)), all.String()
+	for i, text := range texts {
+		clones[i], rest = rest[:len(text)], rest[len(text):]
+	}
+	return clones
 }
 
 // checkReport checks a report of a Put behind another one, whose names are good.

@@ -4,12 +4,14 @@ import (
 	"math/bits"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// names finds the columns of a table by the ids and codes of its indicators. It is immutable.
+// names finds the columns of a table by the ids and codes of its indicators, which never change
+// within one catalog.
 //
 // Each query looks up a few names, of lengths that no processor predicts. So names of 8 to 32 bytes
 // all take the same instructions, and the table is so sparse that the first slot nearly always
@@ -21,6 +23,8 @@ type names struct {
 	short  []shortName
 	long   map[string]int // columns of the names that nameWords do not hold
 	listed []string
+
+	lastPut atomic.Pointer[resolvedIDs] // see putColumns
 }
 
 // shortName is a name of at most maxShortName bytes.

@@ -120,6 +120,7 @@ func newRankColumn(at tableAt, key rankKey, sc *scratch) *rankColumn {
 // memory.
 func moveIn(columns []*rankColumn, slot int, number uint32, from, to newestRow, moved []rank.Moved) []rank.Moved {
 	moved = moved[:0]
+	prefetch.Each(columns)
 	for _, r := range columns {
 		if r.key.slot != slot {
 			continue
@@ -176,16 +177,16 @@ func (d *draft) moveRanks() {
 	if len(columns) == 0 {
 		return
 	}
-	var moved []rank.Moved
 	for slot, edit := range d.tables {
 		if slot >= len(d.base.tables) {
 			continue // of a table that this draft has made there are no ranks
 		}
 		for n := range edit.series {
 			from, to := d.base.tables[slot].newest(n), d.next.tables[slot].newest(n)
-			moved = moveIn(columns, slot, n, from, to, moved)
+			d.sc.moved = moveIn(columns, slot, n, from, to, d.sc.moved)
 		}
 	}
+	clear(d.sc.moved[:cap(d.sc.moved)]) // columns that are dropped are to be freed
 }
 
 const (

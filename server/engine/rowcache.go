@@ -103,12 +103,17 @@ func (r *rowCache) rowsOf(numbers []uint32, rows *[filledAtOnce]*uint64) (s *sha
 // rowCacheOf returns the rowCache from which the page of a plan may be read, or nil. It has one built
 // in the background once enough pages have lost what that costs.
 func (l *Lists) rowCacheOf(p *plan, page []uint32) *rowCache {
-	if !p.table.distant() || p.table != p.root.tables[p.slot] || p.table.chunks[page[0]>>chunkBits].pieces == nil {
+	if !p.table.distant() || p.table != p.root.tables[p.slot] {
 		return nil
 	}
-	if r := p.root.rows.find(&p.slot); r != nil && r.holds(page) {
-		r.use.mark()
-		return r
+	for _, r := range p.root.rows.all() { // they are few, and find takes longer
+		if r.slot == p.slot && r.holds(page) {
+			r.use.mark()
+			return r
+		}
+	}
+	if p.table.chunks[page[0]>>chunkBits].pieces == nil {
+		return nil // short rows lie together as they are
 	}
 	if l.uncached++; l.uncached > p.table.columns/bytesPerMiss {
 		l.uncached = 0

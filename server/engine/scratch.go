@@ -33,7 +33,8 @@ type scratch struct {
 	dayRefs []dayRef
 	texts   []string // of candidates that are ranked by one
 	screen  *screening
-	passed  []uint32 // subjects that satisfy a condition
+	passed  []uint32     // subjects that satisfy a condition
+	moved   []rank.Moved // of a write
 
 	unranked uint // lists that were ranked without a rankColumn
 	settled  uint // lists of which subjects had the same rank
