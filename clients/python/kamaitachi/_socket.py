@@ -2,6 +2,7 @@
 
 KeyboardInterrupt may come after any call, even in a finally block. So a connection records which thread reads and
 which one sends, and whatever a method was doing when it raised, Connection._abandon gives up what its thread holds.
+A second interrupt within those few statements is not provided for.
 """
 
 from __future__ import annotations
@@ -314,7 +315,7 @@ class Connection:
         """Gives up whatever this thread holds. If it was reading or sending, the connection ends: bytes may have been
         taken from the socket and not handed over, or a part of a frame sent."""
         me = threading.get_ident()
-        if me in (self._reader, self._sender):
+        if me in (self._reader, self._sender) or self._fault is not None:  # close may have been interrupted
             self.close(ConnectionLostError, "interrupted")
         with self._lock:
             if self._sender == me:
