@@ -50,6 +50,7 @@ func (n *Node) appendStats(s protocol.StatList) protocol.StatList {
 		stat("orders", e.Orders),
 		stat("pasts", e.Pasts),
 		stat("rank_columns", e.Ranks),
+		stat("row_caches", e.RowCaches),
 		stat("orders_built", e.OrdersBuilt),
 		stat("orders_bytes", e.OrderBytes),
 		stat("orders_max_bytes", e.OrderMax),

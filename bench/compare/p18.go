@@ -7,8 +7,9 @@ const (
 )
 
 // P18: a table with many indicators, whose rows lie further apart. Requests ask for any four of
-// them; to tell what the width of the table costs alone, others ask for four of the same six. These have
-// a node of their own: one that serves two sides is written to twice as often as that of the third.
+// them; to tell what the width of the table costs alone, others ask for four of the same six. These
+// have a node of their own: one that serves two sides is written to twice as often as that of the
+// third.
 var p18 = []*contest{
 	wideAndNarrow("P1 (scenario 3, no request ever repeated), 8 x 16, over a table of 200 indicators against one of 6", false),
 	wideAndNarrow("the same while 1,000 reports a second are written", true),

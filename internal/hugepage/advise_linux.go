@@ -2,8 +2,8 @@ package hugepage
 
 import "golang.org/x/sys/unix"
 
-// advise asks for transparent huge pages behind whole, aligned huge pages of zeros. Small pages that
-// the heap had there are given back, so that the next write gets a huge one.
+// advise asks for transparent huge pages behind whole, aligned huge pages of zeros. Small pages
+// that the heap had there are given back, so that the next write gets a huge one.
 //
 // A kernel without them refuses the advice, which changes nothing.
 func advise(zeros []byte) {

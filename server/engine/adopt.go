@@ -21,6 +21,9 @@ func (e *Engine) adopt() {
 		}
 	}
 	e.publish(&next)
+	if slices.ContainsFunc(offered, func(of builtView) bool { return of.rows != nil }) {
+		s.cachingRows.Store(false)
+	}
 }
 
 // adoptOne puts one derived view into a root.
@@ -75,21 +78,24 @@ func (e *Engine) adoptOne(next *root, of *builtView) {
 	}
 }
 
-// fit evicts derived views from a root in which they take more than their limit: those that no
-// query has used since the clock hand last passed them. An as-of view goes with its sorted indexes.
+// fit evicts derived views from a root in which they take more than their limit: row caches,
+// and then those that no query has used since the clock hand last passed them. An as-of view goes
+// with its sorted indexes.
 func (d *derivedViews) fit(next *root) {
 	for next.derivedBytes() > d.limit {
-		indexes, views, ranks := next.indexes.len(), next.asOfViews.len(), next.ranks.len()
+		if len(next.rows) > 0 {
+			next.rows = slices.Clone(next.rows[1:])
+			continue
+		}
+		indexes, views := next.indexes.len(), next.asOfViews.len()
 		stays := false
 		switch i := d.hand; {
 		case i < indexes:
 			next.indexes, stays = next.indexes.pass(i)
 		case i < indexes+views:
 			next.asOfViews, stays = next.asOfViews.pass(i - indexes)
-		case i < indexes+views+ranks:
+		case i < indexes+views+next.ranks.len():
 			next.ranks, stays = next.ranks.pass(i - indexes - views)
-		case i < indexes+views+ranks+next.rows.len():
-			next.rows, stays = next.rows.pass(i - indexes - views - ranks)
 		default:
 			d.hand = 0
 		}
@@ -139,7 +145,7 @@ type derivedEdit struct {
 // advance brings derived views up to the draft's next root, but for those that change in place
 // (move). Series that it has changed are still on the heap.
 func (d *draft) advance() {
-	if d.base.indexes.len()+d.base.asOfViews.len()+d.base.ranks.len()+d.base.rows.len() == 0 {
+	if d.base.indexes.len()+d.base.asOfViews.len()+d.base.ranks.len()+len(d.base.rows) == 0 {
 		return
 	}
 	d.dropStale()

@@ -37,7 +37,7 @@ func (e *Engine) mustBeConsistent(before, after *root) {
 	for _, r := range after.ranks.all() {
 		w.ranks(r)
 	}
-	for _, r := range after.rows.all() {
+	for _, r := range after.rows {
 		w.rows(r)
 	}
 	for _, p := range after.asOfViews.all() {

@@ -46,7 +46,7 @@ type derivedViews struct {
 	asked       [askedSlots]atomic.Uint64 // hashes of what was asked for and does not exist yet
 	missed      missedRanks
 	missedAsOf  missedAsOf
-	cachingRows atomic.Bool // a rowCache is being built
+	cachingRows atomic.Bool // a rowCache is being built, or waits to be adopted
 	built       atomic.Uint64
 	waiting     atomic.Int32 // what was built and is in no root yet
 
@@ -55,7 +55,8 @@ type derivedViews struct {
 	hand    int // where eviction goes on; Apply's
 }
 
-// builtView is an as-of view, a sorted index, a rankColumn or a rowCache that was built at a moment.
+// builtView is an as-of view, a sorted index, a rankColumn or a rowCache that was built at a
+// moment.
 type builtView struct {
 	at      tableAt // what it is of; of an as-of view only the moment
 	ranks   *rankColumn

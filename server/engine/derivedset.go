@@ -24,8 +24,8 @@ func (u *usage) mark() {
 // take reports whether there was a use since the mark was last taken.
 func (u *usage) take(mark uint32) bool { return u.marks.And(^mark)&mark != 0 }
 
-// derivedView is kept in a root for later queries: a sorted index, an as-of view, a rankColumn or a
-// rowCache. The zero value is none.
+// derivedView is kept in a root for later queries: a sorted index, an as-of view or a rankColumn.
+// The zero value is none.
 type derivedView[K comparable] interface {
 	comparable
 	name() K

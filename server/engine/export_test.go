@@ -64,3 +64,9 @@ func (e *Engine) CacheRows() (offer func()) {
 
 // Cached reports whether the page that Rank has found is to be read from a row cache.
 func (l *Lists) Cached() bool { return l.rows != nil }
+
+// HoldApply keeps writes and derived views out until the function that it returns is called.
+func (e *Engine) HoldApply() (release func()) {
+	e.applying.Lock()
+	return e.done
+}

@@ -179,7 +179,7 @@ func (p *plan) list(q *protocol.ListRanking, sc *scratch) (ok bool) {
 
 // viewOf resolves the View of a request. It returns nil unless each id names another indicator.
 //
-// Only the last view is remembered. To look for one among a thousand took longer than to resolve it.
+// Only the last view is remembered: to find one among a thousand took longer than to resolve it.
 func (l *Lists) viewOf(rt *root, view []byte) *listView {
 	v := &l.last
 	if l.catalog == rt.catalog && string(l.bytes) == string(view) {

@@ -152,7 +152,7 @@ func (e *Engine) Stats() Stats {
 	}
 	s.OrdersBuilt, s.OrderMax = e.derived.built.Load(), e.derived.limit
 	s.Orders, s.Pasts, s.Ranks = rt.indexes.len(), rt.asOfViews.len(), rt.ranks.len()
-	s.RowCaches, s.OrderBytes = rt.rows.len(), rt.derivedBytes()
+	s.RowCaches, s.OrderBytes = len(rt.rows), rt.derivedBytes()
 	s.ScreenBytes = e.columns.bytes()
 	if s.Pasts > 0 {
 		for _, p := range rt.asOfViews.list {

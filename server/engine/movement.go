@@ -32,7 +32,7 @@ func (m *movement) spares(list []uint32, rt *root) bool {
 // move brings the derived views that change in place up to the draft's next root, which is to be
 // published at once.
 func (d *draft) move() {
-	if d.next.ranks.len()+d.next.rows.len() == 0 {
+	if d.next.ranks.len()+len(d.next.rows) == 0 {
 		return
 	}
 	m := &movement{draft: d.number}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
@@ -73,4 +74,25 @@ func TestPutNamesIndicatorsInAnyOrder(t *testing.T) {
 		refused(slices.Insert(ids, repeated, deleted), "it was deleted")
 	}
 	refused([]string{"of_7001", "of_7002", "7001"}, `"of_7001" and "7001" are the same indicator`)
+}
+
+// The ids of a Put borrow from a request whose memory is used again, and mean what the catalog says
+// at the time.
+func TestTheIDsOfTheLastPutAreNotTakenForOthers(t *testing.T) {
+	e := openMarketOf(t, 1, 1, 2, engine.Options{NoSync: true})
+	request := []byte("indicator_1")
+	w := &protocol.Write{Put: &protocol.Put{IDs: []string{unsafe.String(&request[0], len(request))}}}
+	check := func(want string) {
+		t.Helper()
+		if err := e.Check(w); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("ids %q: the error is %v, want %q", w.Put.IDs, err, want)
+		}
+	}
+	check("")
+	copy(request, "indicator_9")
+	check("unknown indicator")
+	copy(request, "indicator_1")
+	check("")
+	apply(t, e, &protocol.Write{Remove: &protocol.Remove{Kind: protocol.RemoveIndicator, Table: "finance", Indicator: "indicator_1"}})
+	check("it was deleted")
 }

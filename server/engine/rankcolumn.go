@@ -267,7 +267,8 @@ func (e *Engine) wantNewRanks(at tableAt, c *rankColumn, key rankKey, sc *scratc
 	}
 }
 
-// worthRanks returns how many lists that are ranked by values lose what a rankColumn costs to build.
+// worthRanks returns how many lists that are ranked by values lose what a rankColumn costs to
+// build.
 func worthRanks(at tableAt) uint32 { return max(leastMissed, at.root.count/missShare) }
 
 // buildRanks builds a rankColumn where there is room for one: of a small table at once, for the

@@ -97,3 +97,32 @@ func TestRanksOfALargeTableAreBuiltBesideTheQueries(t *testing.T) {
 	awaitRanks(t, rnd, subjects, e, plain, 2, 2)
 	compareLists(t, rnd, subjects, 200, e, plain)
 }
+
+// Two subjects whose values have risen above all others share a rank until the column is built
+// again. That happens although a large part of the table changes between any two lists.
+func TestRanksAreBuiltAgainWhileManySubjectsChange(t *testing.T) {
+	const subjects, listed = 200, 20
+	e, rnd := openMarket(t, subjects, 1), rand.New(rand.NewPCG(15, 16))
+	l, q := e.NewLists(), listOf(2, rnd.Perm(listed)...)
+	restate := func(from, end int, least float64) {
+		put := new(protocol.Put)
+		for n := from; n < end; n++ {
+			put.Reports = append(put.Reports, protocol.Report{Subject: marketKey(n), ReportDate: 1, Values: []float64{least + 1e9*rnd.Float64()}})
+		}
+		apply(t, e, &protocol.Write{Put: put})
+	}
+	restate(0, subjects, 0)
+	for range 1_000 {
+		compareList(t, e, l, q)
+	}
+	restate(0, 2, 2e9)
+	for range 100 {
+		restate(listed, subjects, 0)
+		for range 10 {
+			compareList(t, e, l, q)
+		}
+	}
+	if s := e.Stats(); s.Ranks != 1 || s.OrdersBuilt != 2 {
+		t.Errorf("%d rank columns, and %d were built; want 1 and 2", s.Ranks, s.OrdersBuilt)
+	}
+}

@@ -51,7 +51,7 @@ type root struct {
 	indexes      *sortedIndexes     // of newest reports
 	asOfViews    *asOfViews
 	ranks        rankColumns
-	rows         *rowCaches
+	rows         rowCaches
 }
 
 // subjectChunk is 256 subjects, and the short forms of their keys. An answer that is only encoded

@@ -14,26 +14,38 @@ import (
 //
 // It is of the newest root, as a rankColumn is: Apply changes it in place, and a query of an older
 // root asks the movement whether what it has read counts.
+//
+// Its rows are laid out as those of a chunk, but have no date, and the row of a subject without a
+// report means nothing. Each word is read and written whole: atomically, or by writeValues.
 type rowCache struct {
-	use      usage
 	slot     int
-	shape    *shape   // covers those of all rows
-	subjects uint32   // that have room: those with a number below it
-	words    []uint64 // rows as a chunk has them, read and written atomically; of a subject without a report any
+	shape    *shape // covers those of all rows
+	subjects uint32 // that have room: those with a number below it
+	words    []uint64
 }
 
-type rowCaches = derivedSet[int, *rowCache]
+// rowCaches are those of a root, at most one for each table. The slice is immutable.
+type rowCaches []*rowCache
 
-const (
-	// rowCacheShare: a rowCache may take one in so many of the bytes of derived views.
-	rowCacheShare = 2
-	// bytesPerMiss is how many bytes of a rowCache are built in the time that a page loses without it.
-	bytesPerMiss = 512
-)
+// keep returns the caches for which stays returns true. It calls that once for each.
+func (r rowCaches) keep(stays func(*rowCache) bool) (kept rowCaches) {
+	for _, one := range r {
+		if stays(one) {
+			kept = append(kept, one)
+		}
+	}
+	return kept
+}
 
-func (r *rowCache) name() int { return r.slot }
+func (r rowCaches) bytes() (n int) {
+	for _, one := range r {
+		n += one.bytes()
+	}
+	return n
+}
 
-func (r *rowCache) usage() *usage { return &r.use }
+// bytesPerMiss is how many bytes of a rowCache are built in the time that a page loses without it.
+const bytesPerMiss = 512
 
 func (r *rowCache) bytes() int { return int(unsafe.Sizeof(*r)) + 8*len(r.words) + hugepage.Bytes }
 
@@ -54,7 +66,6 @@ func newRowCache(at tableAt, all *shapes, limit int) *rowCache {
 	for n := range r.subjects {
 		r.put(n, at.table.newest(n))
 	}
-	r.use.mark()
 	return r
 }
 
@@ -100,15 +111,14 @@ func (r *rowCache) rowsOf(numbers []uint32, rows *[filledAtOnce]*uint64) (s *sha
 	return r.shape, n
 }
 
-// rowCacheOf returns the rowCache from which the page of a plan may be read, or nil. It has one built
-// in the background once enough pages have lost what that costs.
+// rowCacheOf returns the rowCache from which the page of a plan may be read, or nil. It has one
+// built in the background once enough pages have lost what that costs.
 func (l *Lists) rowCacheOf(p *plan, page []uint32) *rowCache {
 	if !p.table.distant() || p.table != p.root.tables[p.slot] {
 		return nil
 	}
-	for _, r := range p.root.rows.all() { // they are few, and find takes longer
+	for _, r := range p.root.rows {
 		if r.slot == p.slot && r.holds(page) {
-			r.use.mark()
 			return r
 		}
 	}
@@ -124,12 +134,17 @@ func (l *Lists) rowCacheOf(p *plan, page []uint32) *rowCache {
 	return nil
 }
 
-// cacheRows builds a rowCache for later queries.
+// cacheRows builds a rowCache for later queries; adopt allows the next one. A cache saves less than
+// other derived views do. So it is built only where a quarter of their limit stays free with it,
+// and is evicted before any of them.
 func (e *Engine) cacheRows(at tableAt) {
-	defer e.derived.cachingRows.Store(false)
-	if r := newRowCache(at, &e.shapes, e.derived.limit/rowCacheShare); r != nil {
-		e.offer(builtView{at: at, rows: r})
+	replaced := at.root.rows.keep(func(r *rowCache) bool { return r.slot == at.slot })
+	r := newRowCache(at, &e.shapes, e.derived.limit/4*3-at.root.derivedBytes()+replaced.bytes())
+	if r == nil {
+		e.derived.cachingRows.Store(false)
+		return
 	}
+	e.offer(builtView{at: at, rows: r})
 }
 
 // adopt puts a rowCache that was built at an earlier moment into a root, unless a write since has
@@ -140,7 +155,7 @@ func (r *rowCache) adopt(built, next *root) {
 			return
 		}
 	}
-	next.rows = next.rows.put(r)
+	next.rows = append(next.rows.keep(func(old *rowCache) bool { return old.slot != r.slot }), r)
 }
 
 // moveRows brings the row caches up to the draft's next root, and drops those that cannot be.

@@ -11,30 +11,30 @@ import (
 
 const wideSubjects, wideIndicators = 700, 200
 
-// widePair is an engine with a wide table, and one with the same data and no derived views.
-type widePair struct {
+// pairOfWide is an engine with a wide table, and one with the same data and no derived views.
+type pairOfWide struct {
 	*listAsker
 	t        *testing.T
 	e, plain *engine.Engine
 	l        *engine.Lists
 }
 
-func newWidePair(t *testing.T, o engine.Options) *widePair {
+func newPairOfWide(t *testing.T, o engine.Options) *pairOfWide {
 	o.NoSync = true
-	p := &widePair{listAsker: newListAsker(wideSubjects, wideIndicators), t: t,
+	p := &pairOfWide{listAsker: newListAsker(wideSubjects, wideIndicators), t: t,
 		e:     openMarketOf(t, wideSubjects, 1, wideIndicators, o),
 		plain: openMarketOf(t, wideSubjects, 1, wideIndicators, engine.Options{NoSync: true, OrderBytes: -1})}
 	p.l = p.e.NewLists()
 	return p
 }
 
-func (p *widePair) write(w *protocol.Write) {
+func (p *pairOfWide) write(w *protocol.Write) {
 	apply(p.t, p.e, w)
 	apply(p.t, p.plain, w)
 }
 
 // report returns a write of a newest report with so many values.
-func (p *widePair) report(subject, values int) *protocol.Write {
+func (p *pairOfWide) report(subject, values int) *protocol.Write {
 	return &protocol.Write{Put: &protocol.Put{Reports: []protocol.Report{wideReport(p.rnd, marketKey(subject), 1, values)}}}
 }
 
@@ -48,7 +48,7 @@ func listOf(indicator int, subjects ...int) *protocol.Snapshot {
 }
 
 // find finds the page of a list, and reports whether it is to be read from the row cache.
-func (p *widePair) find(q *protocol.Snapshot) (applied uint64, cached bool) {
+func (p *pairOfWide) find(q *protocol.Snapshot) (applied uint64, cached bool) {
 	p.t.Helper()
 	applied, ok := p.l.Rank(q.AppendTo(nil))
 	if !ok {
@@ -58,7 +58,7 @@ func (p *widePair) find(q *protocol.Snapshot) (applied uint64, cached bool) {
 }
 
 // compare compares the answers of both engines to a list.
-func (p *widePair) compare(q *protocol.Snapshot, wantCached bool) {
+func (p *pairOfWide) compare(q *protocol.Snapshot, wantCached bool) {
 	p.t.Helper()
 	applied, cached := p.find(q)
 	if compareReply(p.t, p.plain, q, applied, p.l); cached != wantCached {
@@ -67,7 +67,7 @@ func (p *widePair) compare(q *protocol.Snapshot, wantCached bool) {
 }
 
 func TestRowCacheIsBuiltForManyListsAndFollowsWrites(t *testing.T) {
-	p := newWidePair(t, engine.Options{})
+	p := newPairOfWide(t, engine.Options{})
 	for began := time.Now(); p.e.Stats().RowCaches == 0; p.l.AppendTo(nil) {
 		if time.Since(began) > time.Minute {
 			t.Fatal("no row cache after a minute of lists")
@@ -93,7 +93,7 @@ func TestRowCacheIsBuiltForManyListsAndFollowsWrites(t *testing.T) {
 func TestAPageShowsItsMomentAlthoughTheRowCacheHasChanged(t *testing.T) {
 	for name, written := range map[string][]int{"of the page": {1}, "another one": {9}, "of the page and then another one": {1, 9}} {
 		t.Run(name, func(t *testing.T) {
-			p, q := newWidePair(t, engine.Options{}), listOf(77, 1, 2, 3)
+			p, q := newPairOfWide(t, engine.Options{}), listOf(77, 1, 2, 3)
 			p.e.CacheRows()()
 			applied, cached := p.find(q)
 			for _, subject := range written {
@@ -111,17 +111,17 @@ func TestRowCacheAfterWrites(t *testing.T) {
 		Indicators: []protocol.Indicator{{ID: fmt.Sprint("indicator_", wideIndicators+1)}}}}}}
 	for _, c := range []struct {
 		name   string
-		write  func(p *widePair)
+		write  func(p *pairOfWide)
 		q      *protocol.Snapshot
 		cached bool
 	}{
-		{"has a restatement", func(p *widePair) { p.write(p.report(2, wideIndicators)) }, listOf(9, 1, 2), true},
-		{"lacks a column without values", func(p *widePair) { p.write(more) }, listOf(wideIndicators+1, 1, 2), true},
-		{"is dropped for a value in a new column", func(p *widePair) {
+		{"has a restatement", func(p *pairOfWide) { p.write(p.report(2, wideIndicators)) }, listOf(9, 1, 2), true},
+		{"lacks a column without values", func(p *pairOfWide) { p.write(more) }, listOf(wideIndicators+1, 1, 2), true},
+		{"is dropped for a value in a new column", func(p *pairOfWide) {
 			p.write(more)
 			p.write(p.report(2, wideIndicators+1))
 		}, listOf(wideIndicators+1, 1, 2), false},
-		{"is passed over for a subject without room", func(p *widePair) {
+		{"is passed over for a subject without room", func(p *pairOfWide) {
 			for n := wideSubjects; n < wideSubjects+100; n++ {
 				p.write(p.report(n, 9))
 			}
@@ -129,7 +129,7 @@ func TestRowCacheAfterWrites(t *testing.T) {
 	} {
 		for _, late := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s/offered after them=%t", c.name, late), func(t *testing.T) {
-				p := newWidePair(t, engine.Options{})
+				p := newPairOfWide(t, engine.Options{})
 				offer := p.e.CacheRows()
 				if !late {
 					offer()
@@ -144,7 +144,7 @@ func TestRowCacheAfterWrites(t *testing.T) {
 }
 
 func TestRowCacheIsNotReadForAPastDate(t *testing.T) {
-	p, q := newWidePair(t, engine.Options{}), listOf(9, 1, 2)
+	p, q := newPairOfWide(t, engine.Options{}), listOf(9, 1, 2)
 	later := p.report(2, wideIndicators)
 	later.Put.Reports[0].ReportDate = 100 * protocol.SecondsPerDay
 	p.write(later)
@@ -154,17 +154,36 @@ func TestRowCacheIsNotReadForAPastDate(t *testing.T) {
 	p.compare(q, false)
 }
 
-func TestRowCacheStaysWithinTheLimitOfDerivedViews(t *testing.T) {
+func TestRowCacheIsEvictedBeforeAnyOtherView(t *testing.T) {
 	const limit = 4 << 20
-	p := newWidePair(t, engine.Options{OrderBytes: limit})
+	p := newPairOfWide(t, engine.Options{OrderBytes: limit})
 	p.e.CacheRows()()
-	p.compare(listOf(9, 1, 2), true)
-	for began, q := time.Now(), topicBy(1); p.e.Stats().RowCaches > 0; {
-		if s := p.e.Stats(); s.OrderBytes > limit || time.Since(began) > time.Minute {
-			t.Fatalf("%d bytes of derived views, and the row cache that nobody reads is among them", s.OrderBytes)
-		}
+	for q := topicBy(1); p.e.Stats().RowCaches > 0; ask(t, p.e, q) {
+		p.compare(listOf(9, 1, 2), true)
 		q.Field = p.next().IDs[0]
-		ask(t, p.e, q)
+		if s := p.e.Stats(); s.OrderBytes > limit || s.Orders == wideIndicators {
+			t.Fatalf("%d sorted indexes and the row cache take %d bytes", s.Orders, s.OrderBytes)
+		}
 	}
-	p.compare(listOf(9, 1, 2), false)
+	built := p.e.Stats().OrdersBuilt
+	for range 6_000 { // there is no room for another one
+		p.compare(listOf(9, 1, 2), false)
+	}
+	if s := p.e.Stats(); s.OrdersBuilt != built || s.Orders != int(built)-1 {
+		t.Errorf("%d views were built, of them %d after the eviction; %d sorted indexes are left", s.OrdersBuilt, s.OrdersBuilt-built, s.Orders)
+	}
+}
+
+func TestOneRowCacheWaitsWhileAWriteTakesLong(t *testing.T) {
+	p := newPairOfWide(t, engine.Options{})
+	release := p.e.HoldApply()
+	for began, lists := time.Now(), 0; lists < 8_000 && time.Since(began) < time.Minute; p.l.AppendTo(nil) {
+		if p.find(listOf(2, 1, 2)); p.e.Stats().OrdersBuilt > 0 {
+			lists++
+		}
+	}
+	release()
+	if s := p.e.Stats(); s.OrdersBuilt != 1 {
+		t.Errorf("%d row caches were built, want 1", s.OrdersBuilt)
+	}
 }
