@@ -278,6 +278,7 @@ func startCluster(t *testing.T) (c cluster) {
 	dir := t.TempDir()
 	etcd := launch(t, "etcd", "-dir", filepath.Join(dir, "etcd"), "-listen", "127.0.0.1:0").ready().native
 	settings := func(more ...string) (args []string) {
+		more = append(more, "etcd.ttl=2m") // a killed node stays listed while a busy browser looks at its circuit breaker
 		for _, s := range append(more, "server.port=0", "server.native_port=0", "etcd.endpoints="+etcd, "log.level=error", "ratelimit.default=0", "log.large_log=100000") {
 			args = append(args, "-set", s)
 		}

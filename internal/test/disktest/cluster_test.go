@@ -190,9 +190,8 @@ func TestFullDiskAtStartOfMember(t *testing.T) {
 		if status, body := read(n, "s7"); status != 503 || !strings.Contains(body, "waits for space") {
 			t.Errorf("a read of a node that waits: %d %s", status, body)
 		}
-		if n.Said("the node waits for it") == 0 {
-			t.Error("its log does not say that it waits")
-		}
+		// It answers that it waits a moment before it logs that.
+		c.Within("its log says that it waits", func() bool { return n.Said("the node waits for it") > 0 })
 		if end == "told to" {
 			terminate(t, n, 0)
 		}
