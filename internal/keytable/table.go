@@ -1,6 +1,5 @@
-// Package keytable maps texts to numbers: subject keys, and the names of indicators. It is the
-// first step of every query, and several times as fast as a Go map; whoever chooses the keys cannot
-// make it slow.
+// Package keytable maps texts to numbers, such as subject keys. It is the first step of every
+// query, and several times as fast as a Go map; whoever chooses the keys cannot make it slow.
 package keytable
 
 import (

@@ -254,8 +254,8 @@ func (e *Engine) wantRanks(at tableAt, key rankKey, sc *scratch) *rankColumn {
 // settledShare counts.
 //
 // The count goes on however many subjects change meanwhile, since new ranks are spread over the
-// values as they are now. When it began anew, the columns of a table with 200 indicators were each
-// asked for too rarely to be built again, and most lists had two subjects of one rank.
+// values as they are now. Each column of a wide table is asked for rarely: a count that began anew,
+// as that of missedRanks does, might never be reached.
 func (e *Engine) wantNewRanks(at tableAt, c *rankColumn, key rankKey, sc *scratch) {
 	if e.derived.least > 0 {
 		if sc.settled++; sc.settled%missSample != 0 || c.settled.Add(1)%(settledShare*worthRanks(at)/missSample) != 0 {
