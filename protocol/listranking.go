@@ -241,14 +241,9 @@ func smallInteger(b []byte, at int) (v, end int) {
 // ViewNames returns the names in the View of a Listed that was read, or in a copy of it, from which
 // they borrow. The ids are in the memory of dst.
 func ViewNames(view []byte, dst []string) (table string, ids []string) {
-	at := shortEnd(view, 0)
-	table, ids = borrow(view[1:at]), resize(dst, int(view[at]-markFixArray))
-	at++
-	for i := range ids {
-		end := at + 1 + int(view[at]-markFixStr)
-		ids[i], at = borrow(view[at+1:end]), end
-	}
-	return table, ids
+	c := cursor{buf: view}
+	table = c.str()
+	return table, c.strings(dst, maxFixArray)
 }
 
 // AppendPage appends the beginning of an answer of some rows and columns: that of Result.AppendTo,

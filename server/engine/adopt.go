@@ -178,10 +178,10 @@ func (d *draft) dropStale() {
 		return
 	}
 	next := d.next
-	next.indexes = next.indexes.keep(func(o *sortedIndex) bool { return !d.stale[o.key.slot] })
-	next.asOfViews = next.asOfViews.keep(func(p *asOfView) bool { return !d.stale[p.key.slot] })
-	next.ranks = newRankColumns(next.ranks.keep(func(r *rankColumn) bool { return !d.stale[r.key.slot] }))
-	next.rows = next.rows.keep(func(r *rowCache) bool { return !d.stale[r.slot] })
+	next.indexes = newDerivedSet(keep(next.indexes.all(), func(o *sortedIndex) bool { return !d.stale[o.key.slot] }))
+	next.asOfViews = newDerivedSet(keep(next.asOfViews.all(), func(p *asOfView) bool { return !d.stale[p.key.slot] }))
+	next.ranks = newRankColumns(newDerivedSet(keep(next.ranks.all(), func(r *rankColumn) bool { return !d.stale[r.key.slot] })))
+	next.rows = keep(next.rows, func(r *rowCache) bool { return !d.stale[r.slot] })
 }
 
 // indexes advances the sorted indexes of newest reports.

@@ -122,23 +122,14 @@ func (d *derivedSet[K, S]) less(i int) *derivedSet[K, S] {
 	return newDerivedSet(slices.Delete(slices.Clone(d.list), i, i+1))
 }
 
-// keep returns s with those views for which stays returns true. It calls that once for each.
-func (d *derivedSet[K, S]) keep(stays func(S) bool) *derivedSet[K, S] {
-	var none S
-	var list []S // a copy, once one has gone
-	for i, one := range d.all() {
+// keep returns a new list of the views for which stays returns true. It calls that once for each.
+func keep[V any](views []V, stays func(V) bool) (kept []V) {
+	for _, one := range views {
 		if stays(one) {
-			continue
+			kept = append(kept, one)
 		}
-		if list == nil {
-			list = slices.Clone(d.list)
-		}
-		list[i] = none
 	}
-	if list == nil {
-		return d
-	}
-	return newDerivedSet(list)
+	return kept
 }
 
 // pass is what the clock hand does to the view at a place: it stays if a query has used it since

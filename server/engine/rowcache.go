@@ -5,7 +5,6 @@ import (
 	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/hugepage"
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // rowCache has the newest values of a wide table once more, in one array of huge pages. Writes
@@ -26,16 +25,6 @@ type rowCache struct {
 
 // rowCaches are those of a root, at most one for each table. The slice is immutable.
 type rowCaches []*rowCache
-
-// keep returns the caches for which stays returns true. It calls that once for each.
-func (r rowCaches) keep(stays func(*rowCache) bool) (kept rowCaches) {
-	for _, one := range r {
-		if stays(one) {
-			kept = append(kept, one)
-		}
-	}
-	return kept
-}
 
 func (r rowCaches) bytes() (n int) {
 	for _, one := range r {
@@ -85,14 +74,6 @@ func (r *rowCache) put(number uint32, from newestRow) (ok bool) {
 	return true
 }
 
-// bits returns the bits of the value of a column. There must be a report.
-func (n newestRow) bits(column int) uint64 {
-	if place := n.shape.place(column); place >= 0 {
-		return n.words[1+place]
-	}
-	return protocol.MissingBits
-}
-
 // holds reports whether there is room for all subjects of a page.
 func (r *rowCache) holds(numbers []uint32) bool {
 	most := uint32(0)
@@ -138,7 +119,7 @@ func (l *Lists) rowCacheOf(p *plan, page []uint32) *rowCache {
 // other derived views do. So it is built only where a quarter of their limit stays free with it,
 // and is evicted before any of them.
 func (e *Engine) cacheRows(at tableAt) {
-	replaced := at.root.rows.keep(func(r *rowCache) bool { return r.slot == at.slot })
+	replaced := rowCaches(keep(at.root.rows, func(r *rowCache) bool { return r.slot == at.slot }))
 	r := newRowCache(at, &e.shapes, e.derived.limit/4*3-at.root.derivedBytes()+replaced.bytes())
 	if r == nil {
 		e.derived.cachingRows.Store(false)
@@ -155,12 +136,12 @@ func (r *rowCache) adopt(built, next *root) {
 			return
 		}
 	}
-	next.rows = append(next.rows.keep(func(old *rowCache) bool { return old.slot != r.slot }), r)
+	next.rows = append(keep(next.rows, func(old *rowCache) bool { return old.slot != r.slot }), r)
 }
 
 // moveRows brings the row caches up to the draft's next root, and drops those that cannot be.
 func (d *draft) moveRows() {
-	d.next.rows = d.next.rows.keep(func(r *rowCache) bool {
+	d.next.rows = keep(d.next.rows, func(r *rowCache) bool {
 		edit := d.tables[r.slot]
 		if edit == nil {
 			return true

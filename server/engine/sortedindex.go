@@ -7,6 +7,7 @@ import (
 	"sort"
 	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
@@ -95,6 +96,14 @@ func (t *table) newest(number uint32) newestRow {
 	return newestRow{c.row(row), c.shape}
 }
 
+// bits returns the bits of the value of a column. There must be a report.
+func (n newestRow) bits(column int) uint64 {
+	if place := n.shape.place(column); place >= 0 {
+		return n.words[1+place]
+	}
+	return protocol.MissingBits
+}
+
 // key returns the sort key of a column, ascending, unless there is no report.
 func (n newestRow) key(column int) (key uint64, ok bool) {
 	switch {
@@ -103,10 +112,7 @@ func (n newestRow) key(column int) (key uint64, ok bool) {
 	case column == byReportDate:
 		return rank.Ascending.OfInt(int64(n.words[0])), true
 	}
-	if place := n.shape.place(column); place >= 0 {
-		return rank.Ascending.OfBits(n.words[1+place]), true
-	}
-	return rank.Last, true
+	return rank.Ascending.OfBits(n.bits(column)), true
 }
 
 // freshLeaf is how many subjects a leaf has when an index is built, so that it takes some more
