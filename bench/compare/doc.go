@@ -6,6 +6,7 @@
 // median of the rounds decides.
 //
 // A contest is a declaration in a file of its own (p1.go, p2.go, ...). A lab starts the servers:
-// nodes and bare peers as processes, redis-server, sqlite3. The report lists what cannot be started
-// as not measured, with the reason. It is written as text, Markdown, JSON and a web page.
+// nodes and bare peers as processes, redis-server, haproxy, sqlite3. The report lists what cannot
+// be started as not measured, with the reason. It is written as text, Markdown, JSON and a web
+// page.
 package compare

@@ -65,5 +65,9 @@ func (l *lab) programs(ctx context.Context) []Program {
 			postgres.Version = strings.TrimSpace(version)
 		}
 	}
-	return []Program{server, lite, postgres}
+	proxy := Program{"haproxy", notFound}
+	if version, err := l.run(ctx, "haproxy", "-v"); err == nil {
+		proxy.Version, _, _ = strings.Cut(version, " - ")
+	}
+	return []Program{server, lite, postgres, proxy}
 }

@@ -8,22 +8,23 @@ import (
 
 // P9: through the gateway.
 var p9 = []*contest{
-	{
-		id: "P9", what: "P1 through the gateway, native, against straight to a node",
-		sides: []side{through{ours{shape: rankings}}, ours{shape: rankings}},
+	proxied("P1 through the gateway, native", ours{shape: rankings}, 2.4, 1.5),
+	proxied("scenario 3 over HTTP, 10 requests repeating, through the gateway", ours{shape: tenOverHTTP, scheme: "http"}, 12, 8),
+}
+
+// proxied returns the contest of a load through the gateway; must and aim are in microseconds.
+// These depend on the machine: HAProxy shows how much of them any proxy takes there.
+func proxied(what string, direct ours, must, aim float64) *contest {
+	return &contest{
+		id: "P9", what: what + ", against straight to a node",
+		sides: []side{through{direct}, direct, haproxy{direct}},
 		lines: []line{
-			{of: serverCPU, a: "gateway", must: 2.4, aim: 1.5, atMost: true, unit: "us"},
+			{of: serverCPU, a: "gateway", must: must, aim: aim, atMost: true, unit: "us"},
 			{of: throughput, a: "gateway", b: "kamaitachi"},
+			{of: serverCPU, a: "haproxy", atMost: true, unit: "us"},
+			{of: serverCPU, a: "gateway", b: "haproxy", atMost: true},
 		},
-	},
-	{
-		id: "P9", what: "scenario 3 over HTTP, 10 requests repeating, through the gateway, against straight to a node",
-		sides: []side{through{ours{shape: tenOverHTTP, scheme: "http"}}, ours{shape: tenOverHTTP, scheme: "http"}},
-		lines: []line{
-			{of: serverCPU, a: "gateway", must: 12, aim: 8, atMost: true, unit: "us"},
-			{of: throughput, a: "gateway", b: "kamaitachi"},
-		},
-	},
+	}
 }
 
 // through is a side whose requests go through a gateway that only this contest uses.

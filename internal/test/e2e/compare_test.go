@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -109,6 +110,25 @@ func TestBenchCompareNamesMissingPeers(t *testing.T) {
 		if !slices.ContainsFunc(c.Lines, func(l struct{ What, Verdict, Why string }) bool { return l.Verdict != "not measured" }) {
 			t.Errorf("the others were not measured: %+v", c.Lines)
 		}
+	}
+}
+
+func TestBenchCompareMeasuresHAProxyBesideTheGateway(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("haproxy"); err != nil {
+		t.Skip(err)
+	}
+	_, r, _ := compareTiny(t, "-only", "P9")
+	measured := 0
+	for _, c := range r.Contests {
+		for _, s := range c.Sides {
+			if s.Label == "haproxy" && s.Requests > 0 && s.Failed == 0 {
+				measured++
+			}
+		}
+	}
+	if measured != 2 {
+		t.Errorf("it is not measured with both protocols: %+v", r.Contests)
 	}
 }
 
