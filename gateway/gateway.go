@@ -12,6 +12,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/httpcompat"
 	"github.com/kamaitachi/kamaitachi/internal/admission"
+	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 	"github.com/kamaitachi/kamaitachi/internal/netloop"
 	"github.com/kamaitachi/kamaitachi/internal/throttle"
 )
@@ -42,7 +43,7 @@ func Open(o Options) (*Gateway, error) {
 	}
 	g := &Gateway{o: o.withDefaults(), started: time.Now(), subjects: newSubjectInterner(internedSubjects)}
 	g.log = throttle.New(g.o.Logger)
-	g.workers = admission.NewPool(admission.Options{Workers: netloop.Processors, Room: maxLong, MaxAge: g.o.Limits.MaxQueueAge})
+	g.workers = admission.NewPool(admission.Options{Workers: maxprocs.Processors, Room: maxLong, MaxAge: g.o.Limits.MaxQueueAge})
 	g.members = newMembers(discoveryOf(&g.o.Client))
 	g.link.waitsFor = g.o.WaitsFor
 	nodes := g.o.Client

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat"
-	"github.com/kamaitachi/kamaitachi/internal/netloop"
+	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
 	"github.com/kamaitachi/kamaitachi/server/wire"
@@ -68,13 +68,13 @@ func TestLongRequestsAndRepliesPassUnchanged(t *testing.T) {
 func occupy(t *testing.T, g *Gateway) (release func()) {
 	t.Helper()
 	busy, end := make(chan struct{}), make(chan struct{})
-	for range netloop.Processors {
+	for range maxprocs.Processors {
 		g.workers.Stay()
 		if err := g.workers.Do(jobFunc(func() { busy <- struct{}{}; <-end })); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for range netloop.Processors {
+	for range maxprocs.Processors {
 		<-busy
 	}
 	release = sync.OnceFunc(func() { close(end) })

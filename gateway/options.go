@@ -52,7 +52,7 @@ type Options struct {
 	// Sockets bounds the file descriptors of those connections; further ones wait in the system's
 	// queue. Default: what the limit of the process allows one port.
 	Sockets int
-	// EventLoops is how many goroutines serve their connections. Default netloop.Processors.
+	// EventLoops is how many goroutines serve their connections. Default maxprocs.Processors.
 	EventLoops int
 	// Observe shows operators single requests. Default nil: none are shown.
 	Observe *observe.Requests

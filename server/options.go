@@ -8,7 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/auth"
 	"github.com/kamaitachi/kamaitachi/internal/certs"
 	"github.com/kamaitachi/kamaitachi/internal/foreign"
-	"github.com/kamaitachi/kamaitachi/internal/netloop"
+	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 	"github.com/kamaitachi/kamaitachi/internal/observe"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/disk"
@@ -52,7 +52,7 @@ type Options struct {
 	// Sockets bounds the file descriptors of clients' connections; further ones wait in the
 	// system's queue. Default: what the limit of the process allows one port.
 	Sockets int
-	// EventLoops is how many goroutines serve connections. Default netloop.Processors.
+	// EventLoops is how many goroutines serve connections. Default maxprocs.Processors.
 	EventLoops int
 	// ReplyBytes bounds the off-heap memory of encoded replies that are kept for equal requests.
 	// Default 128 MiB, at least 32 MiB; negative = none are kept.
@@ -72,7 +72,7 @@ type Options struct {
 	// is divided. Default 0: no bound.
 	MemoryBytes int64
 	// Workers is how many goroutines answer reads that are too expensive for an event loop. Default
-	// GOMAXPROCS.
+	// maxprocs.Processors.
 	Workers int
 	// Store, Engine and Log are those of the parts. Their Logger is this one unless set.
 	Store  store.Options
@@ -138,10 +138,10 @@ func (o Options) withDefaults() Options {
 		o.Role = defaultRole
 	}
 	if o.EventLoops == 0 {
-		o.EventLoops = netloop.Processors
+		o.EventLoops = maxprocs.Processors
 	}
 	if o.Workers == 0 {
-		o.Workers = netloop.Processors
+		o.Workers = maxprocs.Processors
 	}
 	if o.ReplyBytes == 0 {
 		o.ReplyBytes = defaultReplyBytes

@@ -147,6 +147,35 @@ func TestWhoeverStaysIsNotRefused(t *testing.T) {
 	})
 }
 
+func TestOnlyLongOrOverlappingJobsNeedSparePlaces(t *testing.T) {
+	for _, c := range []struct {
+		name         string
+		jobs         int
+		takes, every time.Duration
+		want         bool
+	}{
+		{"short ones in turn", 3, longJob - 1, longJob, false},
+		{"short ones at once", 2, longJob - 1, 0, true},
+		{"a long one, before it ends", 1, time.Hour, 2 * longJob, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var needed atomic.Bool
+			p := NewPool(Options{Workers: 2, Room: 10})
+			p.needPlaces = func() { needed.Store(true) }
+			defer p.Close()
+			for range c.jobs {
+				if err := errors.Join(p.Enter(0), p.Do(sleeper{c.takes, new(atomic.Int64)})); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(c.every)
+			}
+			if synctest.Wait(); needed.Load() != c.want {
+				t.Errorf("%s: spare places are needed: %t, want %t", c.name, needed.Load(), c.want)
+			}
+		})
+	}
+}
+
 func TestClosedPoolRefuses(t *testing.T) {
 	p := NewPool(Options{Workers: 1, Room: 1})
 	p.Close()

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -36,6 +37,9 @@ type Pool struct {
 	waiting atomic.Int64
 	took    atomic.Int64 // recent time of a request on a worker, ns
 
+	unfinished atomic.Int64 // jobs that are queued or being computed
+	needPlaces func()       // maxprocs.Need: jobs overlap or are long, and would hold up event loops
+
 	jobs    chan queued // has room for all that were admitted
 	start   sync.Once   // starts the workers
 	running sync.WaitGroup
@@ -57,7 +61,8 @@ type Options struct {
 
 // NewPool returns a pool whose workers start with the first job.
 func NewPool(o Options) *Pool {
-	return &Pool{gate: newGate(o.MaxAge), workers: int64(o.Workers), room: int64(o.Room), jobs: make(chan queued, o.Room)}
+	return &Pool{gate: newGate(o.MaxAge), workers: int64(o.Workers), room: int64(o.Room), jobs: make(chan queued, o.Room),
+		needPlaces: maxprocs.Need}
 }
 
 // crowd is how many requests may wait for each worker however long they take. Without them the
@@ -114,7 +119,11 @@ func (p *Pool) Do(j Job) error {
 			p.running.Go(p.work)
 		}
 	})
+	overlaps := p.unfinished.Add(1) > 1
 	p.jobs <- queued{j, time.Now()}
+	if overlaps {
+		p.needPlaces()
+	}
 	return nil
 }
 
@@ -149,14 +158,23 @@ func (c call) Compute() {
 	c.compute()
 }
 
+// longJob is the time from which a job needs a spare place in Go's scheduler even if it is the only
+// one. Those of monitoring, such as STATS, take less.
+const longJob = 5 * time.Millisecond
+
 // work is the life of a worker.
 func (p *Pool) work() {
 	background()
+	long := time.AfterFunc(longJob, p.needPlaces)
+	long.Stop()
 	for q := range p.jobs {
 		began := time.Now()
 		p.waiting.Add(-1)
 		p.gate.Passed(began.Sub(q.since))
+		long.Reset(longJob)
 		q.job.Compute()
+		long.Stop()
+		p.unfinished.Add(-1)
 		p.note(time.Since(began))
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/auth"
 	"github.com/kamaitachi/kamaitachi/internal/certs"
 	"github.com/kamaitachi/kamaitachi/internal/foreign"
-	"github.com/kamaitachi/kamaitachi/internal/netloop"
+	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 	"github.com/kamaitachi/kamaitachi/internal/observe"
 	"github.com/kamaitachi/kamaitachi/internal/sockets"
 )
@@ -69,7 +69,7 @@ func NewPorts(c *conf.Config, b *sockets.Budget) *Ports {
 	}
 	engines := len(p.list())
 	b.Reserve("runtime", runtimeFiles)
-	b.Reserve("event loops", 2*netloop.Processors*engines)
+	b.Reserve("event loops", 2*maxprocs.Processors*engines)
 	b.Reserve("listeners", ListenerFiles*engines)
 	b.Reserve("log", logFiles)
 	b.Reserve("work", workFiles)

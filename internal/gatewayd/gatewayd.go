@@ -19,6 +19,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/command"
 	"github.com/kamaitachi/kamaitachi/internal/daemon"
 	"github.com/kamaitachi/kamaitachi/internal/discovery"
+	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 	"github.com/kamaitachi/kamaitachi/internal/netloop"
 	"github.com/kamaitachi/kamaitachi/internal/observe"
 	"github.com/kamaitachi/kamaitachi/internal/private"
@@ -33,7 +34,7 @@ const gatewayPrefix = "/data"
 func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 	c, log := r.Conf(), r.Logger
 	private.File(c.Etcd.LastKnown, log)
-	netloop.MultiplyProcs(4)
+	maxprocs.Raise()
 	guard, err := daemon.OpenGuard(r)
 	if err != nil {
 		return err

@@ -6,33 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
-	"runtime"
 	"sync"
 	"syscall"
 	"time"
 
 	"github.com/panjf2000/gnet/v2"
 
+	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 	"github.com/kamaitachi/kamaitachi/internal/sockets"
 )
-
-// Processors is the value of GOMAXPROCS when the program started.
-var Processors = runtime.GOMAXPROCS(0)
-
-// MultiplyProcs sets GOMAXPROCS to a multiple of Processors, unless the environment sets it. An
-// event loop that waits in a system call keeps its place in the scheduler until the runtime takes
-// it away, 20 us to 10 ms later, and goroutines that became runnable meanwhile wait for that. This
-// matters for programs whose event loops pass on the replies of others: a gateway has 1.07 times
-// the throughput with twice as many places as processors (13 alternating rounds). In a node, event
-// loops would wait for up to 10 ms while workers compute: with more places the system runs them at
-// once. So there must be a place for each event loop that is busy at a time, for each worker, and
-// for the collector.
-func MultiplyProcs(times int) {
-	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(times * Processors)
-	}
-}
 
 // engine runs event loops and accepts connections for them. gnet only runs the loops, because its
 // acceptor stops the engine at EMFILE. Connections are accepted here (sockets.Listener) and then
@@ -97,7 +79,7 @@ func (e *engine) start(addr sockets.Address) (err error) {
 // run starts the loops, and returns when they run.
 func (e *engine) run() (err error) {
 	e.client, err = gnet.NewClient((*events)(e.s), gnet.WithOptions(gnet.Options{
-		NumEventLoop:  cmp.Or(e.s.o.EventLoops, Processors),
+		NumEventLoop:  cmp.Or(e.s.o.EventLoops, maxprocs.Processors),
 		ReadBufferCap: readBuffer,
 		Ticker:        true,
 		// Edge-triggered, with one read for each edge: the next wait then need not check every

@@ -15,7 +15,7 @@ const maxKept = 1 << 20
 
 // Options of a server. The zero value of all but Batch works.
 type Options struct {
-	// EventLoops is how many goroutines serve connections. Default Processors.
+	// EventLoops is how many goroutines serve connections. Default maxprocs.Processors.
 	EventLoops int
 	// Host is a server whose event loops serve the connections too. It must be started before this
 	// one, and stopped after it. Default nil: this server has loops of its own.

@@ -14,8 +14,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/command"
 	"github.com/kamaitachi/kamaitachi/internal/daemon"
 	"github.com/kamaitachi/kamaitachi/internal/filekind"
+	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 	"github.com/kamaitachi/kamaitachi/internal/membership"
-	"github.com/kamaitachi/kamaitachi/internal/netloop"
 	"github.com/kamaitachi/kamaitachi/internal/nodehttp"
 	"github.com/kamaitachi/kamaitachi/internal/private"
 	"github.com/kamaitachi/kamaitachi/server"
@@ -24,7 +24,9 @@ import (
 // Serve runs a node until ctx ends, then drains it.
 func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 	c, log := r.Conf(), r.Logger
-	netloop.MultiplyProcs(4)
+	adapting, stopAdapting := context.WithCancel(context.Background()) // the drain needs it too
+	defer stopAdapting()
+	go maxprocs.Adapt(adapting)
 	if err := filekind.CheckDataDir(c.Server.DataDir); err != nil {
 		return err // before its mode is changed
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/auth"
 	"github.com/kamaitachi/kamaitachi/internal/certs"
 	"github.com/kamaitachi/kamaitachi/internal/foreign"
+	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 	"github.com/kamaitachi/kamaitachi/internal/netloop"
 	"github.com/kamaitachi/kamaitachi/internal/observe"
 	"github.com/kamaitachi/kamaitachi/internal/sockets"
@@ -37,7 +38,7 @@ type Options struct {
 	// queue. Limits.MaxConns is lowered to what they allow. Default: what the limit of the process
 	// allows one port.
 	Sockets int
-	// EventLoops is the number of goroutines that serve connections. Default netloop.Processors.
+	// EventLoops is the number of goroutines that serve connections. Default maxprocs.Processors.
 	EventLoops int
 	// LoopBudget is the cost that a connection may cause an event loop in one wake-up, in points of
 	// the service. Default 0.
@@ -69,7 +70,7 @@ func (o *Options) Validate() error {
 // withDefaults returns the options with the default of each that is not set.
 func (o Options) withDefaults() Options {
 	o.Who = cmp.Or(o.Who, "node")
-	o.EventLoops = cmp.Or(o.EventLoops, netloop.Processors)
+	o.EventLoops = cmp.Or(o.EventLoops, maxprocs.Processors)
 	o.Limits = o.Limits.withDefaults()
 	o.Sockets = cmp.Or(o.Sockets, sockets.Alone())
 	if o.Logger == nil {
