@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/internal/transport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
@@ -166,7 +167,7 @@ func TestPreparedQueriesOfAGatewayAreBoundedAndForgotten(t *testing.T) {
 		}
 	}
 	kept[0].Close()
-	eventually(t, "the first is forgotten", func() bool {
+	wait.Until(t, "the first is forgotten", func() bool {
 		p, err := sdk.Prepare(t.Context(), &question)
 		return err == nil && p != nil
 	})
@@ -177,8 +178,8 @@ func TestPreparedQueriesOfAGatewayAreBoundedAndForgotten(t *testing.T) {
 		}
 		return n
 	}
-	eventually(t, "nothing is kept of a connection that is closed", func() bool { return count() == 0 })
-	eventually(t, "nor at the node", func() bool {
+	wait.Until(t, "nothing is kept of a connection that is closed", func() bool { return count() == 0 })
+	wait.Until(t, "nor at the node", func() bool {
 		s, err := n.Stats(t.Context())
 		for _, f := range s {
 			if f.Name == "prepared_queries" {

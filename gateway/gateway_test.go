@@ -12,6 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat"
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/internal/transport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -52,15 +53,6 @@ func (t told) Watch(ctx context.Context, deliver func([]transport.Member)) error
 	}
 }
 
-func eventually(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !is(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within 20 s: %s", what)
-		}
-	}
-}
-
 func TestHealthFollowsDiscoveryAlsoWhileNoNodeAnswers(t *testing.T) {
 	d := make(told)
 	g := open(t, d)
@@ -71,7 +63,7 @@ func TestHealthFollowsDiscoveryAlsoWhileNoNodeAnswers(t *testing.T) {
 		t.Error("a gateway that knows no node is ready")
 	}
 	d <- []transport.Member{{Addr: "kama://127.0.0.1:1", HTTP: "localhost:8080"}, {Addr: "127.0.0.1:2"}}
-	eventually(t, "both nodes are shown", func() bool { return fmt.Sprint(g.Health().Nodes) == "[localhost:8080 127.0.0.1:2]" })
+	wait.Until(t, "both nodes are shown", func() bool { return fmt.Sprint(g.Health().Nodes) == "[localhost:8080 127.0.0.1:2]" })
 }
 
 func TestAnEmptyListIsNotBelieved(t *testing.T) {

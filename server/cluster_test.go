@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
 	"github.com/kamaitachi/kamaitachi/server/replica"
@@ -33,7 +34,7 @@ func TestANodeOfAClusterAnswersQueriesOnceItHasCaughtUp(t *testing.T) {
 		return cluster, true, nil
 	}
 	master := openNode(t, o)
-	eventually(t, "the founder is ready", master.Ready)
+	wait.Until(t, "the founder is ready", master.Ready)
 	if master.Role() != replica.RoleMaster || admitted != 1 || len(master.Engine().Catalog().Tables) != 1 {
 		t.Errorf("the founder is a %s, was admitted %d times, has %d tables", master.Role(), admitted, len(master.Engine().Catalog().Tables))
 	}
@@ -64,7 +65,7 @@ func TestANodeOfAClusterAnswersQueriesOnceItHasCaughtUp(t *testing.T) {
 	if err := slave.Join(t.Context(), master.Replication()); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it is ready", slave.Ready)
+	wait.Until(t, "it is ready", slave.Ready)
 	if index := master.Applied(); slave.Applied() < index {
 		t.Errorf("it is ready at %d, the master had applied %d", slave.Applied(), index)
 	}
@@ -83,7 +84,7 @@ func TestANodeOfAClusterAnswersQueriesOnceItHasCaughtUp(t *testing.T) {
 	}
 
 	connect(t, master).ask(protocol.OpRemoveMember, &protocol.RemoveMember{Node: slave.NodeID()}).decode(t, &protocol.Empty{})
-	eventually(t, "the removed node answers no more", func() bool { return !slave.Ready() })
+	wait.Until(t, "the removed node answers no more", func() bool { return !slave.Ready() })
 	p.ask(protocol.OpSnapshot, top(3)).wantCode(t, protocol.CodeUnavailable)
 	if _, replication := slave.Readiness(); !errors.Is(replication, errGone) {
 		t.Errorf("of its replication it says %v", replication)
@@ -94,7 +95,7 @@ func TestAMembersDataAreNotOpenedAlone(t *testing.T) {
 	o := member(t)
 	o.Cluster.Bootstrap = true
 	n := openNode(t, o)
-	eventually(t, "it is ready", n.Ready)
+	wait.Until(t, "it is ready", n.Ready)
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +104,7 @@ func TestAMembersDataAreNotOpenedAlone(t *testing.T) {
 		return "", false, context.Canceled
 	}
 	again := openNode(t, o)
-	eventually(t, "it is ready again", again.Ready)
+	wait.Until(t, "it is ready again", again.Ready)
 	if err := again.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +121,7 @@ func TestRemoveMemberSaysWhatCannotBe(t *testing.T) {
 	o := member(t)
 	o.Cluster.Bootstrap = true
 	lone := openNode(t, o)
-	eventually(t, "it is ready", lone.Ready)
+	wait.Until(t, "it is ready", lone.Ready)
 	connect(t, lone).ask(protocol.OpRemoveMember, &protocol.RemoveMember{Node: "x"}).wantCode(t, protocol.CodeBadRequest)
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/internal/netloop"
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -60,7 +61,7 @@ func (s *socketless) answersOnLoop(t *testing.T, frame []byte) bool {
 	if verdict != netloop.Answered {
 		t.Fatalf("the connection would close: %q", out)
 	}
-	eventually(t, "no worker has it", func() bool { return s.InFlight() == 0 })
+	wait.Until(t, "no worker has it", func() bool { return s.InFlight() == 0 })
 	answered := len(s.Left()) > 0
 	if answered == (len(out) > 0) {
 		t.Fatalf("%d bytes from the loop, from a worker %v: want one of both", len(out), answered)
@@ -91,7 +92,7 @@ func TestWhatAConnectionAsksBeyondItsShareIsAnsweredByWorkers(t *testing.T) {
 	first := top(1)
 	first.With = protocol.WithSubjects // which is left to Query, as that of the batch is
 	p.send(p.frame(protocol.OpSnapshot, first))
-	eventually(t, "the loop is held", held.Load)
+	wait.Until(t, "the loop is held", held.Load)
 	p.send(batch)
 	h.snapshot.Store(nil)
 	close(gate)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -62,7 +63,7 @@ func TestShutdownUnderLoadAnswersEverything(t *testing.T) {
 			}
 		})
 	}
-	eventually(t, "there is load", func() bool { return served.Load() > 1000 })
+	wait.Until(t, "there is load", func() bool { return served.Load() > 1000 })
 	if err := n.Shutdown(t.Context()); err != nil {
 		t.Errorf("shutdown: %v", err)
 	}
@@ -81,10 +82,10 @@ func TestShutdownWaitsForWhatIsUnderWay(t *testing.T) {
 	<-entered
 	waits := connect(t, n)
 	waits.send(waits.frameWith(protocol.RequestHeader{Op: protocol.OpPing, Flags: protocol.FlagAtLeast, MinIndex: 1 << 40}, protocol.Empty{}))
-	eventually(t, "both are in flight", func() bool { return value(t, n, "in_flight") == 2 })
+	wait.Until(t, "both are in flight", func() bool { return value(t, n, "in_flight") == 2 })
 	done := make(chan error)
 	go func() { done <- n.Shutdown(context.Background()) }()
-	eventually(t, "the node drains", func() bool { return !n.Ready() })
+	wait.Until(t, "the node drains", func() bool { return !n.Ready() })
 	waits.read().wantCode(t, protocol.CodeUnavailable) // what it waits for cannot come any more
 	p.ask(protocol.OpPing, protocol.Empty{}).wantCode(t, protocol.CodeUnavailable)
 	late := dial(t, n)
@@ -114,7 +115,7 @@ func TestShutdownGivesUpWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { done <- n.Shutdown(ctx) }()
-	eventually(t, "the node drains", func() bool { return !n.Ready() })
+	wait.Until(t, "the node drains", func() bool { return !n.Ready() })
 	cancel()
 	p.closed() // though its request is still being computed
 	release()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/sockets"
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -30,7 +31,7 @@ func TestRequestsInFlightAreLimitedPerConnectionAndInTotal(t *testing.T) {
 		t.Errorf("over the connection's limit: %q", r.err)
 	}
 	b.send(b.frame(protocol.OpSearch, search)) // the third, it waits for a worker
-	eventually(t, "three requests are in flight", func() bool { return value(t, n, "in_flight") == 3 })
+	wait.Until(t, "three requests are in flight", func() bool { return value(t, n, "in_flight") == 3 })
 	b.ask(protocol.OpPut, &protocol.Put{}).wantCode(t, protocol.CodeOverloaded)
 	b.ask(protocol.OpSnapshot, top(3)).decode(t, &protocol.Result{}) // short reads go on
 	release()
@@ -60,7 +61,7 @@ func TestBytesOfRequestsInFlightAreLimited(t *testing.T) {
 	release()
 	p.read().decode(t, &protocol.Result{})
 	p.ask(protocol.OpSearch, large).decode(t, &protocol.Result{})
-	eventually(t, "nothing is in flight", func() bool { return value(t, n, "in_flight_bytes") == 0 })
+	wait.Until(t, "nothing is in flight", func() bool { return value(t, n, "in_flight_bytes") == 0 })
 }
 
 func TestADeadlineThatPassesInTheQueueIsNotComputed(t *testing.T) {
@@ -74,9 +75,9 @@ func TestADeadlineThatPassesInTheQueueIsNotComputed(t *testing.T) {
 	p.send(p.frameWith(protocol.RequestHeader{Op: protocol.OpSearch, Deadline: 5}, &protocol.Search{Limit: 1}))
 	late := p.next
 	p.send(p.frameWith(protocol.RequestHeader{Op: protocol.OpSearch, Deadline: 20_000}, &protocol.Search{Limit: 1}))
-	eventually(t, "all three are in flight", func() bool { return value(t, n, "in_flight") == 3 })
+	wait.Until(t, "all three are in flight", func() bool { return value(t, n, "in_flight") == 3 })
 	passed := time.Now().Add(6 * time.Millisecond)
-	eventually(t, "the deadline has passed", func() bool { return time.Now().After(passed) })
+	wait.Until(t, "the deadline has passed", func() bool { return time.Now().After(passed) })
 	release()
 	codes := map[uint64]protocol.Code{}
 	for range 3 {
@@ -107,7 +108,7 @@ func TestWaitingForAnIndexEndsWithTheDeadline(t *testing.T) {
 	}
 	p.send(p.frameWith(protocol.RequestHeader{Op: protocol.OpSnapshot, Flags: protocol.FlagAtLeast, MinIndex: future, Deadline: 20_000}, top(1)))
 	waits := p.next
-	eventually(t, "it waits", func() bool { return value(t, n, "in_flight") == 1 })
+	wait.Until(t, "it waits", func() bool { return value(t, n, "in_flight") == 1 })
 	p.send(p.frame(protocol.OpPut, &protocol.Put{Reports: []protocol.Report{{Subject: "x", ReportDate: 1}}}))
 	for range 2 {
 		if r := p.read(); r.err != nil || r.h.ID == waits && r.h.Applied < future {
@@ -143,7 +144,7 @@ func TestConnectionsOverTheLimitAreToldSo(t *testing.T) {
 		t.Errorf("STATS counts %v refused connections, want 5", got)
 	}
 	peers[0].conn.Close()
-	eventually(t, "there is room again", func() bool {
+	wait.Until(t, "there is room again", func() bool {
 		p := dial(t, n)
 		defer p.conn.Close()
 		p.send(p.frame(protocol.OpHello, hello()))
@@ -179,7 +180,7 @@ func TestAClientThatDoesNotReadHarmsOnlyItself(t *testing.T) {
 			}
 		}
 	})
-	eventually(t, "it is closed, or refused anything more", func() bool {
+	wait.Until(t, "it is closed, or refused anything more", func() bool {
 		bystander.alive()
 		if queued := value(t, n, "queued_bytes"); queued > 3<<20 { // the limit in gnet, the limit on the way there, and more
 			t.Fatalf("%v bytes wait for it", queued)
@@ -189,7 +190,7 @@ func TestAClientThatDoesNotReadHarmsOnlyItself(t *testing.T) {
 	close(stop)
 	deaf.conn.Close()
 	writer.Wait()
-	eventually(t, "nothing is kept of it", func() bool {
+	wait.Until(t, "nothing is kept of it", func() bool {
 		return value(t, n, "queued_bytes") == 0 && value(t, n, "connections") == 1 && value(t, n, "in_flight") == 0
 	})
 	bystander.alive()
@@ -211,10 +212,10 @@ func TestAConnectionAtItsLimitOfUnreadBytesIsClosed(t *testing.T) {
 	}
 	deaf.send(batch)
 	<-entered
-	eventually(t, "all are in flight", func() bool { return value(t, n, "in_flight") == 1000 })
+	wait.Until(t, "all are in flight", func() bool { return value(t, n, "in_flight") == 1000 })
 	release()
-	eventually(t, "it is closed", func() bool { return value(t, n, "slow_connections") == 1 && value(t, n, "connections") == 0 })
-	eventually(t, "nothing is kept of it", func() bool {
+	wait.Until(t, "it is closed", func() bool { return value(t, n, "slow_connections") == 1 && value(t, n, "connections") == 0 })
+	wait.Until(t, "nothing is kept of it", func() bool {
 		return value(t, n, "queued_bytes") == 0 && value(t, n, "in_flight") == 0
 	})
 	connect(t, n).alive()
@@ -263,7 +264,7 @@ func TestTwoThousandConnectionsAtOnceAreServed(t *testing.T) {
 	for _, p := range peers {
 		p.conn.Close()
 	}
-	eventually(t, "all are gone", func() bool { return value(t, n, "connections") == 0 })
+	wait.Until(t, "all are gone", func() bool { return value(t, n, "connections") == 0 })
 }
 
 func TestAConnectionThatGoesTakesItsRequestsAlong(t *testing.T) {
@@ -276,11 +277,11 @@ func TestAConnectionThatGoesTakesItsRequestsAlong(t *testing.T) {
 	p.send(p.frameWith(protocol.RequestHeader{Op: protocol.OpPing, Flags: protocol.FlagAtLeast, MinIndex: 1 << 40}, protocol.Empty{}))
 	<-entered
 	<-entered
-	eventually(t, "all are in flight", func() bool { return value(t, n, "in_flight") == 101 })
+	wait.Until(t, "all are in flight", func() bool { return value(t, n, "in_flight") == 101 })
 	p.conn.Close()
-	eventually(t, "the one that only waits is gone", func() bool { return value(t, n, "in_flight") == 100 })
+	wait.Until(t, "the one that only waits is gone", func() bool { return value(t, n, "in_flight") == 100 })
 	release()
-	eventually(t, "nothing is in flight", func() bool { return value(t, n, "in_flight") == 0 })
+	wait.Until(t, "nothing is in flight", func() bool { return value(t, n, "in_flight") == 0 })
 	if got := len(entered); got != 0 {
 		t.Errorf("%d searches of a closed connection were computed", got)
 	}

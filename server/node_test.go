@@ -159,13 +159,3 @@ func value(t testing.TB, n *Node, name string) float64 {
 	t.Fatalf("STATS has no %q", name)
 	return 0
 }
-
-// eventually waits until a condition holds.
-func eventually(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !holds(); time.Sleep(2 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("in 20 s it did not come true that %s", what)
-		}
-	}
-}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -107,7 +108,7 @@ func TestAHandleEndsWithForgetAndWithItsConnection(t *testing.T) {
 	p.ask(protocol.OpExecute, &protocol.Execute{Handle: first}).wantCode(t, protocol.CodeUnknownHandle)
 	p.ask(protocol.OpExecute, &protocol.Execute{Handle: second}).decode(t, &protocol.Result{})
 	p.conn.Close()
-	eventually(t, "nothing is kept of it", func() bool {
+	wait.Until(t, "nothing is kept of it", func() bool {
 		return value(t, n, "prepared_queries") == 0 && value(t, n, "prepared_bytes") == 0
 	})
 }
@@ -157,7 +158,7 @@ func TestPreparedQueriesOfAllConnectionsAreLimited(t *testing.T) {
 	a.handle(top(120))
 	b.prepare(top(120)).wantMessage(t, protocol.CodeOverloaded, "of all connections")
 	a.conn.Close()
-	eventually(t, "there is room again", func() bool { return b.prepare(top(120)).err == nil })
+	wait.Until(t, "there is room again", func() bool { return b.prepare(top(120)).err == nil })
 }
 
 func TestExecutionsSeeTheWriteWhoseIndexTheyAskFor(t *testing.T) {
@@ -242,7 +243,7 @@ func TestNothingIsKeptOfConnectionsThatLeaveAmidPreparing(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	eventually(t, "nothing is kept of them", func() bool {
+	wait.Until(t, "nothing is kept of them", func() bool {
 		return value(t, n, "connections") == 0 && value(t, n, "in_flight") == 0 && value(t, n, "prepared_queries") == 0 &&
 			value(t, n, "prepared_bytes") == 0
 	})

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -35,7 +36,7 @@ func TestStrangersHarmNobody(t *testing.T) {
 	for _, p := range good {
 		p.alive()
 	}
-	eventually(t, "the strangers are gone", func() bool { return value(t, n, "connections") == float64(len(good)) })
+	wait.Until(t, "the strangers are gone", func() bool { return value(t, n, "connections") == float64(len(good)) })
 	if got := value(t, n, "panics"); got != 0 {
 		t.Errorf("%v panics", got)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -83,7 +84,7 @@ func TestAConnectionThatWasToldWhyClosesThoughThePeerStays(t *testing.T) {
 	p := connect(t, n)
 	p.send([]byte{0, 0, 0, 0})
 	p.read().wantCode(t, protocol.CodeProtocol)
-	eventually(t, "the connection is gone", func() bool { return value(t, n, "connections") == 0 })
+	wait.Until(t, "the connection is gone", func() bool { return value(t, n, "connections") == 0 })
 }
 
 func TestAConnectionBeginsWithHello(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/testlog"
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -283,7 +284,7 @@ func TestRepliesOutliveTheRestartOfAMember(t *testing.T) {
 	o.SnapshotPath = filepath.Join(t.TempDir(), "snapshot.dat")
 	o.Cluster.Bootstrap = true
 	n := openWarm(t, o)
-	eventually(t, "it is ready", n.Ready)
+	wait.Until(t, "it is ready", n.Ready)
 	n.put(1, 10)
 	n.put(2, 20)
 	n.remember(1)
@@ -293,7 +294,7 @@ func TestRepliesOutliveTheRestartOfAMember(t *testing.T) {
 	n.close()
 
 	n = openWarm(t, o)
-	eventually(t, "it is ready again", n.Ready)
+	wait.Until(t, "it is ready again", n.Ready)
 	if n.Applied() <= before {
 		t.Errorf("the start has moved the index from %d to %d, not on", before, n.Applied())
 	}

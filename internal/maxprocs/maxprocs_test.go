@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 )
 
 // governed is a governor that runs in a bubble.
@@ -92,16 +94,6 @@ func pretend(t *testing.T, processors int) {
 	})
 }
 
-// eventually waits until something holds.
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !holds(); time.Sleep(probeEvery) {
-		if time.Now().After(deadline) {
-			t.Fatalf("no %s within a minute", what)
-		}
-	}
-}
-
 func TestGoroutinesThatHoldAllPlacesBringSpareOnes(t *testing.T) {
 	pretend(t, 2)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -116,12 +108,12 @@ func TestGoroutinesThatHoldAllPlacesBringSpareOnes(t *testing.T) {
 		})
 	}
 	running.Go(func() { Adapt(ctx) })
-	eventually(t, "spare places", func() bool { return runtime.GOMAXPROCS(0) == 2*raisedFactor })
+	wait.Until(t, "spare places", func() bool { return runtime.GOMAXPROCS(0) == 2*raisedFactor })
 	cancel()
 	if running.Wait(); runtime.GOMAXPROCS(0) != 2 {
 		t.Errorf("GOMAXPROCS stays %d", runtime.GOMAXPROCS(0))
 	}
-	eventually(t, "sleep that ends in time", func() bool { return !late() })
+	wait.Until(t, "sleep that ends in time", func() bool { return !late() })
 }
 
 func TestASingleProcessorAlwaysHasSparePlaces(t *testing.T) {

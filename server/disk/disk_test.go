@@ -13,6 +13,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/test/faultfs"
 	"github.com/kamaitachi/kamaitachi/internal/test/testlog"
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 )
 
 func open(t *testing.T, o Options, log io.Writer) *Disk {
@@ -30,15 +31,6 @@ func open(t *testing.T, o Options, log io.Writer) *Disk {
 	return d
 }
 
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !holds(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not seen in time: %s", what)
-		}
-	}
-}
-
 func TestLowUntilQuarterAboveReserve(t *testing.T) {
 	dir := faultfs.Small(t, "100")
 	var log testlog.Log
@@ -52,9 +44,9 @@ func TestLowUntilQuarterAboveReserve(t *testing.T) {
 	}{{2_100, false}, {2_000, true}, {2_100, true}, {2_500, true}, {2_600, false}, {2_100, false}, {0, true}, {9_000, false}} {
 		faultfs.Fill(t, dir, step.free<<10)
 		if step.low {
-			eventually(t, "low", func() bool { return errors.Is(d.Room(), ErrFull) && d.State().Low })
+			wait.Until(t, "low", func() bool { return errors.Is(d.Room(), ErrFull) && d.State().Low })
 		} else {
-			eventually(t, "room", func() bool { return d.Room() == nil && !d.State().Low })
+			wait.Until(t, "room", func() bool { return d.Room() == nil && !d.State().Low })
 		}
 		for range 5 { // the state is stable
 			if err := d.look(); err != nil || d.State().Low != step.low {
@@ -86,7 +78,7 @@ func TestGuardUsesBallastThenWaits(t *testing.T) {
 	dir := faultfs.Small(t, "64")
 	d := open(t, Options{Dir: dir}, io.Discard)
 	d.KeepBallast()
-	eventually(t, "the ballast", func() bool { return d.State().Ballast == minBallast })
+	wait.Until(t, "the ballast", func() bool { return d.State().Ballast == minBallast })
 	faultfs.Fill(t, dir, 0)
 	fs := d.Guard(vfs.Default)
 	log, err := fs.Create(filepath.Join(dir, "1.log"), vfs.WriteCategoryUnspecified)
@@ -105,7 +97,7 @@ func TestGuardUsesBallastThenWaits(t *testing.T) {
 		_, err := log.Write(make([]byte, minBallast))
 		written <- err
 	}()
-	eventually(t, "a write that waits", func() bool { return d.Stuck() > 0 && d.State().Waiting == 1 })
+	wait.Until(t, "a write that waits", func() bool { return d.Stuck() > 0 && d.State().Waiting == 1 })
 	sst, err := fs.Create(filepath.Join(dir, "2.sst"), vfs.WriteCategoryUnspecified)
 	if err == nil {
 		_, err = sst.Write(make([]byte, minBallast))
@@ -121,14 +113,14 @@ func TestGuardUsesBallastThenWaits(t *testing.T) {
 	if info, err := log.Stat(); err != nil || info.Size() != minBallast*3/2 {
 		t.Fatalf("the log has %v bytes: %v", info, err)
 	}
-	eventually(t, "room and the ballast", func() bool { return d.Room() == nil && d.State().Ballast == minBallast })
+	wait.Until(t, "room and the ballast", func() bool { return d.Room() == nil && d.State().Ballast == minBallast })
 }
 
 func TestBallastGivenUpIsOwed(t *testing.T) {
 	dir := faultfs.Small(t, "64")
 	d := open(t, Options{Dir: dir}, io.Discard)
 	d.KeepBallast()
-	eventually(t, "the ballast", func() bool { return d.State().Ballast == minBallast })
+	wait.Until(t, "the ballast", func() bool { return d.State().Ballast == minBallast })
 	faultfs.Fill(t, dir, 0)
 	d.Unload()
 	if s := d.State(); s.Free < minBallast || !s.Low {
@@ -139,7 +131,7 @@ func TestBallastGivenUpIsOwed(t *testing.T) {
 		t.Fatalf("without space for the ballast: %+v, %v", d.State(), err)
 	}
 	faultfs.Fill(t, dir, d.State().Reserve*5/4+minBallast+64<<10)
-	eventually(t, "room and the ballast", func() bool { return d.Room() == nil && d.State().Ballast == minBallast })
+	wait.Until(t, "room and the ballast", func() bool { return d.Room() == nil && d.State().Ballast == minBallast })
 }
 
 func TestHoldRefusesWritesUntilRelease(t *testing.T) {
@@ -219,7 +211,7 @@ func TestGuardLogByKindOfFile(t *testing.T) {
 	dir := faultfs.Small(t, "64")
 	d := open(t, Options{Dir: dir}, io.Discard)
 	d.KeepBallast()
-	eventually(t, "the ballast", func() bool { return d.State().Ballast == minBallast })
+	wait.Until(t, "the ballast", func() bool { return d.State().Ballast == minBallast })
 	snapshots := filepath.Join(dir, "snapshots")
 	fs, opened := d.GuardLog(vfs.Default, snapshots)
 	opened()
@@ -236,7 +228,7 @@ func TestGuardLogByKindOfFile(t *testing.T) {
 	}
 	snapshot, log, votes := create("snapshots", "state"), create("000001.log"), create("votes")
 	faultfs.Fill(t, dir, 2<<20)
-	eventually(t, "low or not, it is looked at", func() bool { return d.State().Free <= 2<<20 })
+	wait.Until(t, "low or not, it is looked at", func() bool { return d.State().Free <= 2<<20 })
 	if _, err := snapshot.Write(make([]byte, 15<<17)); !errors.Is(err, ErrFull) {
 		t.Errorf("a snapshot that leaves less than the floor: %v", err)
 	}
@@ -256,7 +248,7 @@ func TestGuardLogByKindOfFile(t *testing.T) {
 		_, err := votes.WriteAt(make([]byte, 8<<10), 0)
 		voted <- err
 	}()
-	eventually(t, "a vote that waits", func() bool { return d.Stuck() > 0 })
+	wait.Until(t, "a vote that waits", func() bool { return d.Stuck() > 0 })
 	faultfs.Fill(t, dir, 8<<20)
 	if err := <-voted; err != nil {
 		t.Error(err)
@@ -270,7 +262,7 @@ func TestGuardLogWaitsWhileOpening(t *testing.T) {
 	snapshots := filepath.Join(dir, "snapshots")
 	fs, opened := d.GuardLog(vfs.Default, snapshots)
 	faultfs.Fill(t, dir, 64<<10) // below the floor, and enough for directories
-	eventually(t, "below the floor", func() bool { return d.RoomFor(0) != nil })
+	wait.Until(t, "below the floor", func() bool { return d.RoomFor(0) != nil })
 	if err := fs.MkdirAll(snapshots, 0o700); err != nil {
 		t.Fatalf("the directory of the snapshots: %v", err)
 	}
@@ -286,7 +278,7 @@ func TestGuardLogWaitsWhileOpening(t *testing.T) {
 			made <- err
 		}()
 	}
-	eventually(t, "both wait", func() bool { return d.State().Waiting == 2 && errors.Is(d.Waits(), ErrFull) })
+	wait.Until(t, "both wait", func() bool { return d.State().Waiting == 2 && errors.Is(d.Waits(), ErrFull) })
 	faultfs.Empty(t, dir)
 	for range 2 {
 		if err := <-made; err != nil {
@@ -295,7 +287,7 @@ func TestGuardLogWaitsWhileOpening(t *testing.T) {
 	}
 	opened()
 	faultfs.Fill(t, dir, 0)
-	eventually(t, "full", func() bool { return d.RoomFor(0) != nil })
+	wait.Until(t, "full", func() bool { return d.RoomFor(0) != nil })
 	if _, err := fs.Create(filepath.Join(snapshots, "META.b"), vfs.WriteCategoryUnspecified); !errors.Is(err, ErrFull) {
 		t.Errorf("a snapshot after it was opened: %v", err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/test/faultfs"
 	"github.com/kamaitachi/kamaitachi/internal/test/testlog"
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 )
 
 func TestLowWhileNoMoreFilesFit(t *testing.T) {
@@ -21,7 +22,7 @@ func TestLowWhileNoMoreFilesFit(t *testing.T) {
 	}
 	remove := faultfs.FillFiles(t, dir)
 	for _, room := range []func() error{d.Room, func() error { return d.RoomFor(0) }} {
-		eventually(t, "no room for want of files", func() bool {
+		wait.Until(t, "no room for want of files", func() bool {
 			err := room()
 			return errors.Is(err, ErrFull) && strings.Contains(err.Error(), "can take 0 more files (inodes), 32 are the reserve")
 		})
@@ -30,7 +31,7 @@ func TestLowWhileNoMoreFilesFit(t *testing.T) {
 		t.Errorf("low %t, and %d lines say that files are missing", d.State().Low, log.Count("reserve_files=32"))
 	}
 	remove()
-	eventually(t, "room", func() bool { return d.Room() == nil && d.RoomFor(0) == nil })
+	wait.Until(t, "room", func() bool { return d.Room() == nil && d.RoomFor(0) == nil })
 }
 
 func TestLowWhileAnExpectedFileIsGone(t *testing.T) {
@@ -47,7 +48,7 @@ func TestLowWhileAnExpectedFileIsGone(t *testing.T) {
 	release := d.Expect(file)
 	is := func(want error) {
 		t.Helper()
-		eventually(t, "as it must be", func() bool { return errors.Is(d.Room(), want) && errors.Is(d.RoomFor(0), want) })
+		wait.Until(t, "as it must be", func() bool { return errors.Is(d.Room(), want) && errors.Is(d.RoomFor(0), want) })
 	}
 	is(nil)
 	if err := os.Rename(data, aside); err != nil {

@@ -1,0 +1,20 @@
+// Package wait lets tests wait for a condition instead of sleeping.
+package wait
+
+import (
+	"testing"
+	"time"
+)
+
+// limit is generous, since tests run on busy processors.
+const limit = 20 * time.Second
+
+// Until returns when a condition holds. It ends the test, naming what, if that takes over 20 s.
+func Until(t testing.TB, what string, holds func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(limit); !holds(); time.Sleep(time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("not within %v: %s", limit, what)
+		}
+	}
+}
