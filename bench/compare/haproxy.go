@@ -11,7 +11,7 @@ import (
 )
 
 // haproxy is a side whose requests go through HAProxy in TCP mode. It passes bytes on without
-// reading them, so its cost is what the system takes of any proxy with this load.
+// reading them, so nearly all of its cost is that of the system.
 type haproxy struct{ ours }
 
 func (haproxy) label() string { return "haproxy" }

@@ -13,7 +13,7 @@ var p9 = []*contest{
 }
 
 // proxied returns the contest of a load through the gateway; must and aim are in microseconds.
-// These depend on the machine: HAProxy shows how much of them any proxy takes there.
+// These depend on the machine: HAProxy shows what a plain proxy takes there.
 func proxied(what string, direct ours, must, aim float64) *contest {
 	return &contest{
 		id: "P9", what: what + ", against straight to a node",
@@ -42,7 +42,7 @@ func (t through) open(ctx context.Context, b *bout) (meter, error) {
 	if err != nil {
 		return nil, err
 	}
-	load := t.load(n.market, n.deck(t.scenario))
+	load := n.load(t.shape, t.scheme)
 	load.Addresses, load.ServerPID = []bench.Address{(&node{Process: g}).address(t.scheme)}, g.PID()
 	m, _, err := b.meter(ctx, load)
 	return m, err

@@ -27,7 +27,7 @@ var rooms = []room{
 	{"httpcompat/...", []string{"protocol", "internal/admission", "internal/auth", "internal/breaker", "internal/buffers", "internal/certs", "internal/closest", "internal/console", "internal/dataframe", "internal/export", "internal/foreign", "internal/metric", "internal/netloop", "internal/observe", "internal/sockets", "internal/throttle", "internal/times", "internal/tlsconn", "internal/traceparent"}, "node and gateway plug into the interface that it declares"},
 	{"gateway/...", []string{"conf", "httpcompat", "protocol", "server/wire", "internal/..."}, "it reaches nodes as a client only"},
 	{"bench/...", []string{"client", "protocol", "internal/..."}, "it measures what a user sees"},
-	{"server", []string{"protocol", "server/...", "internal/admission", "internal/auth", "internal/buffers", "internal/certs", "internal/foreign", "internal/maxprocs", "internal/metric", "internal/netloop", "internal/observe", "internal/pause", "internal/throttle"}, "it moves bytes; the rooms inside it know the domain"},
+	{"server", []string{"protocol", "server/...", "internal/admission", "internal/auth", "internal/buffers", "internal/certs", "internal/foreign", "internal/maxprocs", "internal/metric", "internal/observe", "internal/pause", "internal/throttle"}, "it moves bytes; the rooms inside it know the domain"},
 	{"server/disk/...", nil, "it watches a file system, whatever lies on it"},
 	{"server/engine/...", []string{"protocol", "server/store", "internal/closest", "internal/expr", "internal/hugepage", "internal/keytable", "internal/prefetch"}, "answers come from columns and rows alone"},
 	{"internal/keytable", []string{"internal/prefetch"}, "it finds numbers of texts"},
