@@ -66,19 +66,16 @@ func TestClusterMendsAFlippedBitWhileItRuns(t *testing.T) {
 	}
 	c.Within("it has a snapshot", func() bool { return figure(n, "snapshot_index") > 0 })
 
-	path, named := "", 0
+	path := ""
+	named := func() bool { return path != "" && n.Said(filepath.Base(path)) > 0 }
+	noticed := func() bool { return figure(n, "scrub_found") != 0 || figure(n, "data_replaced") != 0 || named() }
 	c.Within("its data are replaced", func() bool {
-		if path != "" {
-			named += n.Said(filepath.Base(path))
-		}
-		if _, err := os.Stat(path); err != nil && named == 0 { // the file was merged into another one before it was read
+		if _, err := os.Stat(path); err != nil && !noticed() { // the file was merged into another one before it was read
 			path = flipInLargest(t, filepath.Join(n.Dir, "*.sst"), filepath.Join(n.Dir, "store-*", "*.sst"))
 		}
 		return figure(n, "data_replaced") >= 1 && figure(n, "damaged") == 0
 	})
-	if named == 0 {
-		t.Errorf("it does not name %s", path)
-	}
+	c.Within("its log names "+path, named) // lines are written from a queue
 	for _, pattern := range []string{"raft/log/*.log", "raft/snapshots/*/state.bin", "raft/state.a"} {
 		calm(c, n)
 		found, path := figure(n, "scrub_found"), ""
