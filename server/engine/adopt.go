@@ -82,7 +82,7 @@ func (e *Engine) adoptOne(next *root, of *builtView) {
 // and then those that no query has used since the clock hand last passed them. An as-of view goes
 // with its sorted indexes.
 func (d *derivedViews) fit(next *root) {
-	for next.derivedBytes() > d.limit {
+	for next.derivedBytes() > d.limit(next) {
 		if len(next.rows) > 0 {
 			next.rows = slices.Clone(next.rows[1:])
 			continue

@@ -212,11 +212,11 @@ func (p *plan) asOfViewOfList(sc *scratch) (*asOfView, error) {
 // wantAsOf notes that a list is ranked without an as-of view, and reports whether to build it now.
 func (p *plan) wantAsOf(key *asOfKey, sc *scratch) bool {
 	d := &sc.engine.derived
-	if sc.unseen++; p.table.columns > d.limit || d.least > 0 && sc.unseen%missSample != 0 {
+	if sc.unseen++; p.table.columns > d.limit(p.root) || d.least > 0 && sc.unseen%missSample != 0 {
 		return false
 	}
 	loss := asOfLoss * p.table.series
-	if p.root.derivedBytes()+p.table.columns > d.limit {
+	if p.root.derivedBytes()+p.table.columns > d.limit(p.root) {
 		loss = evictingLoss * p.table.series
 	}
 	return d.least == 0 || d.missedAsOf.enough(key.hash(), len(p.numbers), loss)

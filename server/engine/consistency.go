@@ -248,7 +248,8 @@ func (w *walk) index(o *sortedIndex, f columnKeys) {
 	count, present, last := 0, 0, indexPlace{}
 	for b := range o.blocks {
 		block := &o.blocks[b]
-		for i, number := range block.leaf.numbers[:block.used] {
+		for i, entry := range block.leaf.entries[:block.used] {
+			number := entry.number()
 			key, ok := f.key(number)
 			name := w.after.keyOf(number)
 			switch {
@@ -258,6 +259,8 @@ func (w *walk) index(o *sortedIndex, f columnKeys) {
 				w.fail("sorted index %+v: leaf %d begins with %d and says %d", o.key, b, key, block.first)
 			case count > 0 && w.after.compare(number, key, last) <= 0:
 				w.fail("sorted index %+v: %q is not in its place, %d", o.key, name, count)
+			case entry.tied() != (count > 0 && key == last.key):
+				w.fail("sorted index %+v: %q is marked as tied: %t", o.key, name, entry.tied())
 			}
 			if count++; key != rank.Last {
 				present++
@@ -308,14 +311,17 @@ func (w *walk) ranks(r *rankColumn) {
 	}
 }
 
-// rows looks at a row cache: it has the newest values of the subjects that have a report and room.
+// rows looks at a row cache: it has keys and newest values of the subjects with a report and room.
 func (w *walk) rows(r *rowCache) {
 	for n := range r.subjects {
 		want := w.after.tables[r.slot].newest(n)
 		if want.words == nil {
 			continue
 		}
-		cached := newestRow{r.words[int(n)*r.shape.stride:], r.shape}
+		if *r.key(n) != *w.after.shortKey(n) {
+			w.fail("row cache of table %d: subject %d has another key", r.slot, n)
+		}
+		cached := newestRow{r.row(n), r.shape}
 		for _, column := range slices.Concat(r.shape.columns, want.shape.columns) {
 			if cached.bits(int(column)) != want.bits(int(column)) {
 				w.fail("row cache of table %d: subject %d has another value in column %d", r.slot, n, column)

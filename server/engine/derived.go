@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -10,8 +11,12 @@ import (
 	"golang.org/x/sync/singleflight"
 )
 
-// DefaultOrderBytes is the default of Options.OrderBytes.
-const DefaultOrderBytes = 64 << 20
+// The default of Options.OrderBytes is the greater of these: every derived view grows with the
+// number of subjects.
+const (
+	DefaultOrderBytes           = 64 << 20
+	DefaultOrderBytesPerSubject = 256
+)
 
 const (
 	// minIndexMembers is the least number of members for which a topic gets sorted indexes and
@@ -40,7 +45,8 @@ type (
 // derivedViews is what an engine needs besides its root to build sorted indexes and as-of views and
 // to evict them.
 type derivedViews struct {
-	limit       int // bytes of all derived views; 0 = there are none
+	leastBytes  int // bounds of limit
+	mostBytes   int
 	least       int // members of a topic that has them; 0 = every topic has them, from the first time on
 	flights     singleflight.Group
 	asked       [askedSlots]atomic.Uint64 // hashes of what was asked for and does not exist yet
@@ -67,16 +73,20 @@ type builtView struct {
 }
 
 func (d *derivedViews) open(o *Options) {
-	d.least, d.limit = minIndexMembers, int(o.OrderBytes)
-	switch {
-	case o.OrderBytes < 0:
-		d.limit = 0
-	case o.OrderBytes == 0:
-		d.limit = DefaultOrderBytes
+	d.least = minIndexMembers
+	d.leastBytes, d.mostBytes = DefaultOrderBytes, math.MaxInt
+	if o.OrderBytes != 0 {
+		d.leastBytes = int(max(o.OrderBytes, 0))
+		d.mostBytes = d.leastBytes
 	}
 	if o.HeapBytes > 0 {
-		d.limit = min(d.limit, int(o.HeapBytes/heapShare))
+		d.mostBytes = min(d.mostBytes, int(o.HeapBytes/heapShare))
 	}
+}
+
+// limit returns how many bytes all derived views of a root may take; 0 = there are none.
+func (d *derivedViews) limit(rt *root) int {
+	return min(max(d.leastBytes, DefaultOrderBytesPerSubject*int(rt.count)), d.mostBytes)
 }
 
 const hashPrime = 0x9e3779b97f4a7c15
@@ -107,8 +117,8 @@ func (a *asOfKey) hash() uint64 {
 
 // wanted reports whether a view that does not exist is worth building: it is asked for again, has
 // enough members, and fits.
-func (d *derivedViews) wanted(hash uint64, members, bytes int) bool {
-	if members < d.least || bytes > d.limit {
+func (d *derivedViews) wanted(rt *root, hash uint64, members, bytes int) bool {
+	if members < d.least || bytes > d.limit(rt) {
 		return false
 	}
 	if d.least == 0 {
@@ -143,7 +153,7 @@ func (p *plan) indexOf(in *asOfView, sc *scratch) (*sortedIndex, error) {
 		hash ^= in.key.hash()
 	}
 	switch {
-	case !e.derived.wanted(hash, size, indexBytes(size)):
+	case !e.derived.wanted(p.root, hash, size, indexBytes(size)):
 		return nil, nil
 	case size <= smallIndex:
 		return e.buildIndex(p.tableAt, in, key, sc)
@@ -253,7 +263,7 @@ func (p *plan) asOfView(size int, sc *scratch) (*asOfView, error) {
 	}
 	e, series := sc.engine, p.table.series
 	switch {
-	case sc.waited || size*asOfShare < series || !e.derived.wanted(key.hash(), size, p.table.columns):
+	case sc.waited || size*asOfShare < series || !e.derived.wanted(p.root, key.hash(), size, p.table.columns):
 		return nil, nil
 	case series <= smallAsOf:
 		return e.buildAsOf(p.root, key, sc)

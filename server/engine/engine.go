@@ -59,8 +59,9 @@ type Options struct {
 	// MiB; negative = none is kept.
 	ColumnBytes int64
 	// OrderBytes bounds the sorted indexes of topics and the as-of views of tables, in bytes; where
-	// HeapBytes is bounded they also take no more than a sixteenth of it. Default 64 MiB; negative
-	// = there are none, and topics are ranked anew each time.
+	// HeapBytes is bounded they also take no more than a sixteenth of it. Default 64 MiB, or 256
+	// bytes for each subject if that is more; negative = there are none, and topics are ranked anew
+	// each time.
 	OrderBytes int64
 }
 

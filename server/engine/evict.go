@@ -33,7 +33,7 @@ func (e *Engine) historyLimit(rt *root) int {
 		room = e.historyBytes
 	}
 	if e.heapBytes > 0 {
-		room = min(room, max(e.heapBytes-int64(e.derived.limit)-int64(rt.columnBytes()), 0))
+		room = min(room, max(e.heapBytes-int64(e.derived.limit(rt))-int64(rt.columnBytes()), 0))
 	}
 	return int(room)
 }

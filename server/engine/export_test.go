@@ -58,7 +58,7 @@ func (e *Engine) Distant() bool { return e.root.Load().tables[0].distant() }
 func (e *Engine) CacheRows() (offer func()) {
 	rt := e.root.Load()
 	at := tableAt{rt, 0, rt.tables[0]}
-	r := newRowCache(at, &e.shapes, e.derived.limit)
+	r := newRowCache(at, &e.shapes, e.derived.limit(at.root))
 	return func() { e.offer(builtView{at: at, rows: r}) }
 }
 

@@ -22,6 +22,7 @@ func (p *plan) fillNewest(numbers []uint32, sc *scratch, r *protocol.Result) err
 	if err := sc.engine.checkSize(len(numbers), len(p.columns)); err != nil {
 		return err
 	}
+	p.root.prefetchKeys(numbers)
 	p.fillSubjects(numbers, r)
 	if r.With&protocol.WithReports != 0 {
 		for _, n := range numbers {

@@ -217,7 +217,11 @@ func (l *Lists) appendPage(dst []byte) []byte {
 	var found [filledAtOnce]*uint64
 	var missing, some [protocol.MaxPageColumns]uint64
 	distant := l.table.distant()
-	l.root.prefetchKeys(numbers)
+	if l.keysCached() {
+		l.rows.prefetchKeys(numbers)
+	} else {
+		l.root.prefetchKeys(numbers)
+	}
 	dst, values := protocol.AppendPage(dst, l.with, rows, len(v.columns))
 	for from, n := 0, 0; from < rows; from += n {
 		var s *shape
@@ -245,12 +249,22 @@ func (l *Lists) appendPage(dst []byte) []byte {
 	return l.appendKeys(dst)
 }
 
+// keysCached reports whether the keys of the page are read from the row cache. Those of a small
+// market are nearer where they are.
+func (l *Lists) keysCached() bool { return l.rows != nil && l.root.distantKeys() }
+
 // appendKeys appends the encoded keys of the page.
 func (l *Lists) appendKeys(dst []byte) []byte {
-	rt, numbers := l.root, l.numbers
+	rt, numbers, cached := l.root, l.numbers, l.keysCached()
 	dst = slices.Grow(dst, len(protocol.ShortKey{})*(len(numbers)+1))
 	for i, n := range numbers {
-		if k := rt.shortKey(n); !k.IsLong() {
+		var k *protocol.ShortKey
+		if cached {
+			k = l.rows.key(n)
+		} else {
+			k = rt.shortKey(n)
+		}
+		if !k.IsLong() {
 			dst = k.AppendTo(dst)
 		} else {
 			dst = protocol.AppendLongKey(dst, rt.subject(n).Key, len(numbers)-i)

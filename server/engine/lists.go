@@ -150,7 +150,7 @@ func (e *Engine) Stats() Stats {
 	if e.historyBytes > 0 || e.heapBytes > 0 {
 		s.HistoryMax = e.historyLimit(rt)
 	}
-	s.OrdersBuilt, s.OrderMax = e.derived.built.Load(), e.derived.limit
+	s.OrdersBuilt, s.OrderMax = e.derived.built.Load(), e.derived.limit(rt)
 	s.Orders, s.Pasts, s.Ranks = rt.indexes.len(), rt.asOfViews.len(), rt.ranks.len()
 	s.RowCaches, s.OrderBytes = len(rt.rows), rt.derivedBytes()
 	s.ScreenBytes = e.columns.bytes()

@@ -196,7 +196,7 @@ func (l *loading) fitsHistory(s *series) bool {
 	size := int64(s.bytes())
 	room := l.e.historyBytes
 	if l.e.heapBytes > 0 {
-		room = l.e.heapBytes - int64(l.e.derived.limit) - l.needed.Load()
+		room = l.e.heapBytes - int64(l.e.derived.limit(l.rt)) - l.needed.Load()
 		if l.e.historyBytes > 0 {
 			room = min(room, l.e.historyBytes)
 		}

@@ -161,8 +161,8 @@ func (p *plan) quickPage(in *asOfView, sc *scratch) (numbers []uint32, n int, ok
 		if index == nil {
 			return nil, 0, false, err
 		}
-		sc.items = index.page(sc.items[:0], p.root, columnKeys{p.table, p.column}, &p.page)
-		return sc.pageOf(sc.items), index.count(), true, nil
+		sc.page = index.page(sc.page[:0], p.root, columnKeys{p.table, p.column}, &p.page)
+		return sc.page, index.count(), true, nil
 	case p.kept != nil && in == nil: // its orders are those of the newest reports
 		if numbers, n, ok = p.kept.page(p, sc); !ok {
 			numbers, n, ok = p.pageByRanks(sc)

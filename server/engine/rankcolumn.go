@@ -275,7 +275,7 @@ func worthRanks(at tableAt) uint32 { return max(leastMissed, at.root.count/missS
 // caller to offer, and of a large one in the background.
 func (e *Engine) buildRanks(at tableAt, key rankKey, sc *scratch) *rankColumn {
 	switch subjects := int(at.root.count); {
-	case 4*subjects > e.derived.limit:
+	case 4*subjects > e.derived.limit(at.root):
 	case subjects <= smallIndex:
 		return newRankColumn(at, key, sc)
 	default:

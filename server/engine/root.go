@@ -276,10 +276,14 @@ func (r *root) shortKey(number uint32) *protocol.ShortKey {
 	return (*protocol.ShortKey)(unsafe.Add(chunk, at))
 }
 
-// prefetchKeys asks memory for the short keys of a page, where a market has too many for the caches
-// near a processor.
+// distantKeys reports whether a market has too many short keys for the caches near a processor.
+func (r *root) distantKeys() bool {
+	return uintptr(r.count)*unsafe.Sizeof(protocol.ShortKey{}) > nearBytes/4
+}
+
+// prefetchKeys asks memory for the short keys of a page, if they are distant.
 func (r *root) prefetchKeys(numbers []uint32) {
-	if uintptr(r.count)*unsafe.Sizeof(protocol.ShortKey{}) <= nearBytes/4 {
+	if !r.distantKeys() {
 		return
 	}
 	var keys [protocol.MaxPageRows]*protocol.ShortKey

@@ -5,22 +5,43 @@ import (
 	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/hugepage"
+	"github.com/kamaitachi/kamaitachi/internal/prefetch"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// rowCache has the newest values of a wide table once more, in one array of huge pages. Writes
-// scatter the pieces of rows over the heap, and each row of a page then waits for the address of
-// its piece, and for that of its page of memory.
+// rowCache has the short keys and newest values of a distant table once more, in one array of huge
+// pages. Without it a row of a page waits for its chunk, in a wide table for the address of its
+// piece, and in a large market for its key, each in another page of memory.
 //
 // It is of the newest root, as a rankColumn is: Apply changes it in place, and a query of an older
 // root asks the movement whether what it has read counts.
 //
-// Its rows are laid out as those of a chunk, but have no date, and the row of a subject without a
-// report means nothing. Each word is read and written whole: atomically, or by writeValues.
+// A subject has its key and then its values, which mean nothing unless it has a report. A key is
+// written once, before any root shows a report of the subject. Each value is read and written
+// whole: atomically, or by writeValues.
 type rowCache struct {
 	slot     int
 	shape    *shape // covers those of all rows
+	stride   int    // words of a subject
 	subjects uint32 // that have room: those with a number below it
 	words    []uint64
+}
+
+// keyWords is how many words a short key has.
+const keyWords = len(protocol.ShortKey{}) / 8
+
+// key returns the short key of a subject.
+func (r *rowCache) key(number uint32) *protocol.ShortKey {
+	return (*protocol.ShortKey)(unsafe.Pointer(&r.words[int(number)*r.stride]))
+}
+
+// row returns the values of a subject at the places that they have in the row of a chunk: behind
+// one word, which is not a date here.
+func (r *rowCache) row(number uint32) []uint64 { return r.words[int(number)*r.stride+keyWords-1:] }
+
+// prefetchKeys asks memory for the keys of a page.
+func (r *rowCache) prefetchKeys(numbers []uint32) {
+	prefetch.Indexed(unsafe.Pointer(&r.words[0]), 8*uintptr(r.stride), numbers)
 }
 
 // rowCaches are those of a root, at most one for each table. The slice is immutable.
@@ -47,27 +68,32 @@ func newRowCache(at tableAt, all *shapes, limit int) *rowCache {
 			r.shape = all.union(r.shape, c.shape)
 		}
 	}
-	words := int(r.subjects) * r.shape.stride
+	r.stride = strideOf(keyWords + r.shape.width())
+	words := int(r.subjects) * r.stride
 	if 8*words+hugepage.Bytes > limit {
 		return nil
 	}
 	r.words = hugepage.Words(words)
 	for n := range r.subjects {
-		r.put(n, at.table.newest(n))
+		r.put(n, at.root)
 	}
 	return r
 }
 
 // put copies the newest report of a subject. It returns false if there is no place for one of its
 // columns: the cache is then of no more use.
-func (r *rowCache) put(number uint32, from newestRow) (ok bool) {
+func (r *rowCache) put(number uint32, rt *root) (ok bool) {
+	from := rt.tables[r.slot].newest(number)
 	if from.words == nil || number >= r.subjects {
 		return true // no page is read from here with this subject on it
 	}
 	if !r.shape.covers(from.shape) {
 		return false
 	}
-	row := r.words[int(number)*r.shape.stride:][1 : 1+r.shape.width()]
+	if key := *rt.shortKey(number); *r.key(number) != key { // otherwise queries may be reading it
+		*r.key(number) = key
+	}
+	row := r.row(number)[1 : 1+r.shape.width()]
 	for i, column := range r.shape.columns {
 		atomic.StoreUint64(&row[i], from.bits(int(column)))
 	}
@@ -87,7 +113,7 @@ func (r *rowCache) holds(numbers []uint32) bool {
 func (r *rowCache) rowsOf(numbers []uint32, rows *[filledAtOnce]*uint64) (s *shape, n int) {
 	n = min(len(numbers), filledAtOnce)
 	for i, number := range numbers[:n] {
-		rows[i] = &r.words[int(number)*r.shape.stride]
+		rows[i] = &r.row(number)[0]
 	}
 	return r.shape, n
 }
@@ -103,8 +129,8 @@ func (l *Lists) rowCacheOf(p *plan, page []uint32) *rowCache {
 			return r
 		}
 	}
-	if p.table.chunks[page[0]>>chunkBits].pieces == nil {
-		return nil // short rows lie together as they are
+	if p.table.chunks[page[0]>>chunkBits].pieces == nil && !p.root.distantKeys() {
+		return nil // short rows of so few subjects lie together as they are
 	}
 	if l.uncached++; l.uncached > p.table.columns/bytesPerMiss {
 		l.uncached = 0
@@ -120,7 +146,7 @@ func (l *Lists) rowCacheOf(p *plan, page []uint32) *rowCache {
 // and is evicted before any of them.
 func (e *Engine) cacheRows(at tableAt) {
 	replaced := rowCaches(keep(at.root.rows, func(r *rowCache) bool { return r.slot == at.slot }))
-	r := newRowCache(at, &e.shapes, e.derived.limit/4*3-at.root.derivedBytes()+replaced.bytes())
+	r := newRowCache(at, &e.shapes, e.derived.limit(at.root)/4*3-at.root.derivedBytes()+replaced.bytes())
 	if r == nil {
 		e.derived.cachingRows.Store(false)
 		return
@@ -132,7 +158,7 @@ func (e *Engine) cacheRows(at tableAt) {
 // brought a new column.
 func (r *rowCache) adopt(built, next *root) {
 	for _, n := range changedSince(built, next, r.slot) {
-		if !r.put(n, next.tables[r.slot].newest(n)) {
+		if !r.put(n, next) {
 			return
 		}
 	}
@@ -147,7 +173,7 @@ func (d *draft) moveRows() {
 			return true
 		}
 		for n := range edit.series {
-			if !r.put(n, d.next.tables[r.slot].newest(n)) {
+			if !r.put(n, d.next) {
 				return false
 			}
 		}

@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,30 +12,30 @@ import (
 
 const wideSubjects, wideIndicators = 700, 200
 
-// pairOfWide is an engine with a wide table, and one with the same data and no derived views.
-type pairOfWide struct {
+// cachedPair is an engine with a distant table, and one with the same data and no derived views.
+type cachedPair struct {
 	*listAsker
 	t        *testing.T
 	e, plain *engine.Engine
 	l        *engine.Lists
 }
 
-func newPairOfWide(t *testing.T, o engine.Options) *pairOfWide {
+func newWidePair(t *testing.T, o engine.Options) *cachedPair {
 	o.NoSync = true
-	p := &pairOfWide{listAsker: newListAsker(wideSubjects, wideIndicators), t: t,
+	p := &cachedPair{listAsker: newListAsker(wideSubjects, wideIndicators), t: t,
 		e:     openMarketOf(t, wideSubjects, 1, wideIndicators, o),
 		plain: openMarketOf(t, wideSubjects, 1, wideIndicators, engine.Options{NoSync: true, OrderBytes: -1})}
 	p.l = p.e.NewLists()
 	return p
 }
 
-func (p *pairOfWide) write(w *protocol.Write) {
+func (p *cachedPair) write(w *protocol.Write) {
 	apply(p.t, p.e, w)
 	apply(p.t, p.plain, w)
 }
 
 // report returns a write of a newest report with so many values.
-func (p *pairOfWide) report(subject, values int) *protocol.Write {
+func (p *cachedPair) report(subject, values int) *protocol.Write {
 	return &protocol.Write{Put: &protocol.Put{Reports: []protocol.Report{wideReport(p.rnd, marketKey(subject), 1, values)}}}
 }
 
@@ -48,7 +49,7 @@ func listOf(indicator int, subjects ...int) *protocol.Snapshot {
 }
 
 // find finds the page of a list, and reports whether it is to be read from the row cache.
-func (p *pairOfWide) find(q *protocol.Snapshot) (applied uint64, cached bool) {
+func (p *cachedPair) find(q *protocol.Snapshot) (applied uint64, cached bool) {
 	p.t.Helper()
 	applied, ok := p.l.Rank(q.AppendTo(nil))
 	if !ok {
@@ -58,7 +59,7 @@ func (p *pairOfWide) find(q *protocol.Snapshot) (applied uint64, cached bool) {
 }
 
 // compare compares the answers of both engines to a list.
-func (p *pairOfWide) compare(q *protocol.Snapshot, wantCached bool) {
+func (p *cachedPair) compare(q *protocol.Snapshot, wantCached bool) {
 	p.t.Helper()
 	applied, cached := p.find(q)
 	if compareReply(p.t, p.plain, q, applied, p.l); cached != wantCached {
@@ -66,14 +67,20 @@ func (p *pairOfWide) compare(q *protocol.Snapshot, wantCached bool) {
 	}
 }
 
-func TestRowCacheIsBuiltForManyListsAndFollowsWrites(t *testing.T) {
-	p := newPairOfWide(t, engine.Options{})
+// awaitRowCache asks for lists until the engine has a row cache.
+func (p *cachedPair) awaitRowCache() {
+	p.t.Helper()
 	for began := time.Now(); p.e.Stats().RowCaches == 0; p.l.AppendTo(nil) {
 		if time.Since(began) > time.Minute {
-			t.Fatal("no row cache after a minute of lists")
+			p.t.Fatal("no row cache after a minute of lists")
 		}
 		p.find(listOf(2, 1, 2))
 	}
+}
+
+func TestRowCacheIsBuiltForManyListsAndFollowsWrites(t *testing.T) {
+	p := newWidePair(t, engine.Options{})
+	p.awaitRowCache()
 	for range 200 {
 		subject := p.rnd.IntN(wideSubjects + 20) // some are new
 		if p.rnd.IntN(4) == 0 {
@@ -93,7 +100,7 @@ func TestRowCacheIsBuiltForManyListsAndFollowsWrites(t *testing.T) {
 func TestAPageShowsItsMomentAlthoughTheRowCacheHasChanged(t *testing.T) {
 	for name, written := range map[string][]int{"of the page": {1}, "another one": {9}, "of the page and then another one": {1, 9}} {
 		t.Run(name, func(t *testing.T) {
-			p, q := newPairOfWide(t, engine.Options{}), listOf(77, 1, 2, 3)
+			p, q := newWidePair(t, engine.Options{}), listOf(77, 1, 2, 3)
 			p.e.CacheRows()()
 			applied, cached := p.find(q)
 			for _, subject := range written {
@@ -111,17 +118,17 @@ func TestRowCacheAfterWrites(t *testing.T) {
 		Indicators: []protocol.Indicator{{ID: fmt.Sprint("indicator_", wideIndicators+1)}}}}}}
 	for _, c := range []struct {
 		name   string
-		write  func(p *pairOfWide)
+		write  func(p *cachedPair)
 		q      *protocol.Snapshot
 		cached bool
 	}{
-		{"has a restatement", func(p *pairOfWide) { p.write(p.report(2, wideIndicators)) }, listOf(9, 1, 2), true},
-		{"lacks a column without values", func(p *pairOfWide) { p.write(more) }, listOf(wideIndicators+1, 1, 2), true},
-		{"is dropped for a value in a new column", func(p *pairOfWide) {
+		{"has a restatement", func(p *cachedPair) { p.write(p.report(2, wideIndicators)) }, listOf(9, 1, 2), true},
+		{"lacks a column without values", func(p *cachedPair) { p.write(more) }, listOf(wideIndicators+1, 1, 2), true},
+		{"is dropped for a value in a new column", func(p *cachedPair) {
 			p.write(more)
 			p.write(p.report(2, wideIndicators+1))
 		}, listOf(wideIndicators+1, 1, 2), false},
-		{"is passed over for a subject without room", func(p *pairOfWide) {
+		{"is passed over for a subject without room", func(p *cachedPair) {
 			for n := wideSubjects; n < wideSubjects+100; n++ {
 				p.write(p.report(n, 9))
 			}
@@ -129,7 +136,7 @@ func TestRowCacheAfterWrites(t *testing.T) {
 	} {
 		for _, late := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s/offered after them=%t", c.name, late), func(t *testing.T) {
-				p := newPairOfWide(t, engine.Options{})
+				p := newWidePair(t, engine.Options{})
 				offer := p.e.CacheRows()
 				if !late {
 					offer()
@@ -144,7 +151,7 @@ func TestRowCacheAfterWrites(t *testing.T) {
 }
 
 func TestRowCacheIsNotReadForAPastDate(t *testing.T) {
-	p, q := newPairOfWide(t, engine.Options{}), listOf(9, 1, 2)
+	p, q := newWidePair(t, engine.Options{}), listOf(9, 1, 2)
 	later := p.report(2, wideIndicators)
 	later.Put.Reports[0].ReportDate = 100 * protocol.SecondsPerDay
 	p.write(later)
@@ -156,7 +163,7 @@ func TestRowCacheIsNotReadForAPastDate(t *testing.T) {
 
 func TestRowCacheIsEvictedBeforeAnyOtherView(t *testing.T) {
 	const limit = 4 << 20
-	p := newPairOfWide(t, engine.Options{OrderBytes: limit})
+	p := newWidePair(t, engine.Options{OrderBytes: limit})
 	p.e.CacheRows()()
 	for q := topicBy(1); p.e.Stats().RowCaches > 0; ask(t, p.e, q) {
 		p.compare(listOf(9, 1, 2), true)
@@ -175,7 +182,7 @@ func TestRowCacheIsEvictedBeforeAnyOtherView(t *testing.T) {
 }
 
 func TestOneRowCacheWaitsWhileAWriteTakesLong(t *testing.T) {
-	p := newPairOfWide(t, engine.Options{})
+	p := newWidePair(t, engine.Options{})
 	release := p.e.HoldApply()
 	for began, lists := time.Now(), 0; lists < 8_000 && time.Since(began) < time.Minute; p.l.AppendTo(nil) {
 		if p.find(listOf(2, 1, 2)); p.e.Stats().OrdersBuilt > 0 {
@@ -185,5 +192,30 @@ func TestOneRowCacheWaitsWhileAWriteTakesLong(t *testing.T) {
 	release()
 	if s := p.e.Stats(); s.OrdersBuilt != 1 {
 		t.Errorf("%d row caches were built, want 1", s.OrdersBuilt)
+	}
+}
+
+// In a large market the keys of a page come from the row cache too, however short its rows are.
+func TestRowCacheOfALargeMarketHasItsKeys(t *testing.T) {
+	const subjects, indicators = 17_000, 6
+	p := &cachedPair{listAsker: newListAsker(subjects, indicators), t: t,
+		e:     openMarketOf(t, subjects, 1, indicators, engine.Options{NoSync: true}),
+		plain: openMarketOf(t, subjects, 1, indicators, engine.Options{NoSync: true, OrderBytes: -1})}
+	p.l = p.e.NewLists()
+	p.awaitRowCache()
+	long := wideReport(p.rnd, strings.Repeat("k", 24), 1, indicators)
+	p.write(&protocol.Write{Put: &protocol.Put{Reports: []protocol.Report{long}}})
+	p.write(p.report(subjects, indicators))
+	p.write(p.report(2, indicators))
+	q := listOf(2, 1, 2, subjects-1, subjects)
+	q.Subjects = append(q.Subjects, long.Subject)
+	p.compare(q, true)
+
+	q = topicBy(1)
+	ask(t, p.e, q)
+	ask(t, p.e, q) // builds the sorted index
+	for range 20 {
+		q.Offset, q.Order = p.rnd.IntN(subjects), protocol.Order(p.rnd.IntN(2))
+		p.compare(q, true)
 	}
 }

@@ -2,8 +2,6 @@ package engine
 
 import (
 	"cmp"
-	"runtime"
-	"slices"
 	"sort"
 	"unsafe"
 
@@ -14,7 +12,7 @@ import (
 // sortedIndex is the members of a topic or selection that have a report, sorted by one value:
 // ascending, ties by subject key, and last those without a value, by subject key. A descending
 // ranking is read from its end, tie by tie, so that one index serves both directions. Any page is
-// found by binary search and costs its own length.
+// found by binary search and costs its own length (sortedindex_page.go).
 //
 // An index is immutable and belongs to one root. It consists of leaves; its successor shares all
 // but those that change.
@@ -39,8 +37,27 @@ const leafSize = 1022
 
 type leaf struct {
 	generation uint64 // of the edit that may still write to it
-	numbers    [leafSize]uint32
+	entries    [leafSize]indexEntry
 }
+
+// indexEntry is the number of a subject, and whether it is tied with the one before it in the
+// index. With that bit a descending page is found without reading a value.
+type indexEntry uint32
+
+// tiedBit is set where a subject has the sort key of the one before it. Numbers stay far below it:
+// a subject takes some hundred bytes.
+const tiedBit indexEntry = 1 << 31
+
+func entryOf(number uint32, tied bool) indexEntry {
+	if tied {
+		return indexEntry(number) | tiedBit
+	}
+	return indexEntry(number)
+}
+
+func (e indexEntry) number() uint32 { return uint32(e &^ tiedBit) }
+
+func (e indexEntry) tied() bool { return e&tiedBit != 0 }
 
 // block describes a leaf.
 type block struct {
@@ -136,7 +153,7 @@ func newSortedIndex(key indexKey, members members, f columnKeys) *sortedIndex {
 		run := items[start:min(start+freshLeaf, len(items))]
 		l := new(leaf)
 		for i, it := range run {
-			l.numbers[i] = it.Number
+			l.entries[i] = entryOf(it.Number, start+i > 0 && items[start+i-1].Key == it.Key)
 		}
 		o.blocks = append(o.blocks, block{first: run[0].Key, leaf: l, used: uint32(len(run)), end: uint32(start + len(run))})
 	}
@@ -147,7 +164,7 @@ func newSortedIndex(key indexKey, members members, f columnKeys) *sortedIndex {
 // cursor is a position in an index: a block, and a position in its leaf.
 type cursor struct{ block, i int }
 
-func (s *sortedIndex) at(c cursor) uint32 { return s.blocks[c.block].leaf.numbers[c.i] }
+func (s *sortedIndex) at(c cursor) indexEntry { return s.blocks[c.block].leaf.entries[c.i] }
 
 // seek returns the position of the subject that has so many before it.
 func (s *sortedIndex) seek(position int) cursor {
@@ -172,17 +189,30 @@ func (s *sortedIndex) back(c *cursor) bool {
 	return true
 }
 
+// forward moves to the position behind, if there is one.
+func (s *sortedIndex) forward(c *cursor) bool {
+	if c.i+1 < int(s.blocks[c.block].used) {
+		c.i++
+		return true
+	}
+	if c.block+1 == len(s.blocks) {
+		return false
+	}
+	*c = cursor{c.block + 1, 0}
+	return true
+}
+
 // find returns the position of the first subject that does not come before a place, which may be
 // the end of a leaf.
 func (s *sortedIndex) find(rt *root, f columnKeys, at indexPlace) cursor {
 	b := sort.Search(len(s.blocks), func(i int) bool {
-		return rt.compare(s.blocks[i].leaf.numbers[0], s.blocks[i].first, at) > 0
+		return rt.compare(s.blocks[i].leaf.entries[0].number(), s.blocks[i].first, at) > 0
 	})
 	b = max(b-1, 0)
-	numbers := s.blocks[b].leaf.numbers[:s.blocks[b].used]
-	return cursor{b, sort.Search(len(numbers), func(i int) bool {
-		key, _ := f.key(numbers[i])
-		return rt.compare(numbers[i], key, at) >= 0
+	entries := s.blocks[b].leaf.entries[:s.blocks[b].used]
+	return cursor{b, sort.Search(len(entries), func(i int) bool {
+		key, _ := f.key(entries[i].number())
+		return rt.compare(entries[i].number(), key, at) >= 0
 	})}
 }
 
@@ -204,183 +234,4 @@ func (r *root) compare(number uint32, key uint64, at indexPlace) int {
 func (s *sortedIndex) position(rt *root, f columnKeys, key uint64) int {
 	c := s.find(rt, f, indexPlace{key: key})
 	return s.start(c.block) + c.i
-}
-
-// page appends the subjects of a page.
-func (s *sortedIndex) page(dst []rank.Item, rt *root, f columnKeys, p *page) []rank.Item {
-	n := s.count()
-	if p.Offset >= n {
-		return dst
-	}
-	limit := min(p.Limit, n-p.Offset)
-	if p.direction == rank.Ascending || p.Offset >= s.present {
-		dst = s.run(dst, s.seek(p.Offset), limit)
-		if limit <= mostFetched {
-			f.fetch(rt, dst)
-		}
-		return dst
-	}
-	missing := limit - min(limit, s.present-p.Offset)
-	dst = s.descend(dst, rt, f, p.Offset, limit-missing)
-	if missing > 0 {
-		dst = s.run(dst, s.seek(s.present), missing)
-	}
-	return dst
-}
-
-// run appends the next n subjects.
-func (s *sortedIndex) run(dst []rank.Item, c cursor, n int) []rank.Item {
-	for n > 0 {
-		b := &s.blocks[c.block]
-		numbers := b.leaf.numbers[c.i:min(c.i+n, int(b.used))]
-		for _, number := range numbers {
-			dst = append(dst, rank.Item{Number: number})
-		}
-		n -= len(numbers)
-		c = cursor{c.block + 1, 0}
-	}
-	return dst
-}
-
-// descend appends n subjects that have values, from the greatest but offset on: tie by tie, each in
-// key order.
-func (s *sortedIndex) descend(dst []rank.Item, rt *root, f columnKeys, offset, n int) []rank.Item {
-	at := s.present - 1 - offset
-	dst, ok := s.reverse(dst, rt, f, at, n)
-	if ok {
-		return dst
-	}
-	t := tie{low: at, high: at + 1, last: s.seek(at)}
-	t.key, _ = f.key(s.at(t.last))
-	if at+1 < s.present {
-		if above, _ := f.key(s.at(s.seek(at + 1))); above == t.key {
-			t.high = s.position(rt, f, t.key+1)
-		}
-	}
-	skip := offset - (s.present - t.high)
-	for n > 0 {
-		below := s.below(&t, rt, f)
-		if t.high-t.low == 1 {
-			dst = append(dst, rank.Item{Number: s.at(t.last)})
-			n--
-		} else {
-			rows := min(n, t.high-t.low-skip)
-			dst = s.run(dst, s.seek(t.low+skip), rows)
-			n -= rows
-		}
-		t, skip = below, 0
-	}
-	return dst
-}
-
-// reverse is descend for n subjects from position at downwards, if they are few and neither they
-// nor their two neighbours have equal sort keys, which is so for most indicators. It fetches all of
-// them at once; descend waits for each in turn.
-func (s *sortedIndex) reverse(dst []rank.Item, rt *root, f columnKeys, at, n int) ([]rank.Item, bool) {
-	if n > mostFetched {
-		return dst, false
-	}
-	first, end := at+1-n, min(at+2, s.present)
-	from := max(first-1, 0)
-	start := len(dst)
-	dst = s.run(dst, s.seek(from), end-from)
-	items := dst[start:]
-	f.fetch(rt, items)
-	f.fill(items)
-	for i := 1; i < len(items); i++ {
-		if items[i-1].Key == items[i].Key {
-			return dst[:start], false
-		}
-	}
-	slices.Reverse(items[:at+1-from])
-	return dst[:start+n], true
-}
-
-// mostFetched is how many rows are worth fetching at once: a processor has about as many cache
-// misses in flight.
-const mostFetched = 64
-
-// nearChunks is how many chunks of a table fit a processor's own cache.
-const nearChunks = 64
-
-// fetch brings the sort values and short keys of some subjects, which have a report, into the
-// cache. In a large table these are distant cache lines, and so are the chunks that lead to them.
-// The processor reads only so many instructions ahead: a loop that does nothing but read waits for
-// all lines at once, and one that does more waits for some after the others. With these loops, and
-// with shortKey, the engine takes 3.3 us for a page of 500,000 subjects instead of 4.6 (medians of
-// 5).
-func (ck columnKeys) fetch(rt *root, items []rank.Item) {
-	chunks := ck.table.chunks
-	if len(chunks) <= nearChunks {
-		return
-	}
-	seen := uint64(0)
-	for i := range items {
-		seen |= chunks[items[i].Number>>chunkBits].changed
-	}
-	var lines [mostFetched + 2][2]*uint64
-	shape, at := noShape, 0
-	for i := range items {
-		n := items[i].Number
-		c := chunks[n>>chunkBits]
-		if c.shape != shape {
-			shape, at = c.shape, 1+c.shape.place(ck.column)
-		}
-		lines[i] = [2]*uint64{&c.row(int(n & chunkMask))[at], (*uint64)(unsafe.Pointer(rt.shortKey(n)))}
-	}
-	for i := range items {
-		seen |= *lines[i][0] | *lines[i][1]
-	}
-	runtime.KeepAlive(seen)
-}
-
-// fill fills in the keys of items, whose subjects have a report.
-func (ck columnKeys) fill(items []rank.Item) {
-	shape, place := noShape, -1
-	for i := range items {
-		n := items[i].Number
-		c := ck.table.chunks[n>>chunkBits]
-		if c.shape != shape {
-			shape, place = c.shape, c.shape.place(ck.column)
-		}
-		words := c.row(int(n & chunkMask))
-		key := uint64(rank.Last)
-		if ck.column == byReportDate {
-			key = rank.Ascending.OfInt(int64(words[0]))
-		} else if place >= 0 {
-			key = rank.Ascending.OfBits(words[1+place])
-		}
-		items[i].Key = key
-	}
-}
-
-// tie is subjects with equal sort keys, at the positions from low up to high.
-type tie struct {
-	key       uint64
-	low, high int
-	last      cursor // one of them
-}
-
-// farTie is how many steps back below goes before it searches for the first position of a tie.
-const farTie = 8
-
-// below completes t, of which low is the position of last, and returns the tie before it with its
-// last position as low. After the first tie that means nothing.
-func (s *sortedIndex) below(t *tie, rt *root, f columnKeys) tie {
-	c := t.last
-	for steps := 0; s.back(&c); steps++ {
-		key, _ := f.key(s.at(c))
-		if key == t.key && steps == farTie {
-			if t.low = s.position(rt, f, key); t.low == 0 {
-				return tie{}
-			}
-			c = s.seek(t.low - 1)
-			key, _ = f.key(s.at(c))
-		}
-		if key != t.key {
-			return tie{key: key, low: t.low - 1, high: t.low, last: c}
-		}
-		t.low--
-	}
-	return tie{}
 }

@@ -91,7 +91,7 @@ func (ie *indexEdit) own(b int) *leaf {
 	have := &ie.blocks[b]
 	if have.leaf.generation != ie.generation {
 		l := &leaf{generation: ie.generation}
-		copy(l.numbers[:have.used], have.leaf.numbers[:have.used])
+		copy(l.entries[:have.used], have.leaf.entries[:have.used])
 		have.leaf = l
 	}
 	return have.leaf
@@ -100,21 +100,24 @@ func (ie *indexEdit) own(b int) *leaf {
 func (ie *indexEdit) remove(number uint32, key uint64) {
 	c := ie.find(ie.rt, ie.columnKeys, indexPlace{key, ie.rt.subject(number).Key})
 	b := &ie.blocks[c.block]
-	if c.i >= int(b.used) || b.leaf.numbers[c.i] != number {
+	if c.i >= int(b.used) || b.leaf.entries[c.i].number() != number {
 		panic("engine: a sorted index has lost a subject") // every answer from it would be wrong
 	}
 	if key != rank.Last {
 		ie.present--
+	}
+	if next := c; ie.forward(&next) && !ie.at(c).tied() {
+		ie.setTied(next, false)
 	}
 	if b.used == 1 {
 		ie.blocks = slices.Delete(ie.blocks, c.block, c.block+1)
 		return
 	}
 	l := ie.own(c.block)
-	copy(l.numbers[c.i:], l.numbers[c.i+1:b.used])
+	copy(l.entries[c.i:], l.entries[c.i+1:b.used])
 	b.used--
 	if c.i == 0 {
-		b.first, _ = ie.columnKeys.key(l.numbers[0])
+		b.first, _ = ie.columnKeys.key(l.entries[0].number())
 	}
 }
 
@@ -132,11 +135,28 @@ func (ie *indexEdit) insert(number uint32, key uint64) {
 		}
 	}
 	l, b := ie.own(c.block), &ie.blocks[c.block]
-	copy(l.numbers[c.i+1:b.used+1], l.numbers[c.i:b.used])
-	l.numbers[c.i] = number
+	copy(l.entries[c.i+1:b.used+1], l.entries[c.i:b.used])
+	before, after := c, c
+	l.entries[c.i] = entryOf(number, ie.back(&before) && ie.has(before, key))
 	b.used++
 	if c.i == 0 {
 		b.first = key
+	}
+	if ie.forward(&after) {
+		ie.setTied(after, ie.has(after, key))
+	}
+}
+
+// has reports whether the subject at c has a sort key.
+func (ie *indexEdit) has(c cursor, key uint64) bool {
+	its, _ := ie.columnKeys.key(ie.at(c).number())
+	return its == key
+}
+
+// setTied sets whether the subject at c is tied with the one before it.
+func (ie *indexEdit) setTied(c cursor, tied bool) {
+	if e := ie.at(c); e.tied() != tied {
+		ie.own(c.block).entries[c.i] = entryOf(e.number(), tied)
 	}
 }
 
@@ -144,8 +164,8 @@ func (ie *indexEdit) insert(number uint32, key uint64) {
 func (ie *indexEdit) split(b int) {
 	full := ie.blocks[b].leaf
 	upper := &leaf{generation: ie.generation}
-	copy(upper.numbers[:], full.numbers[leafSize/2:])
-	first, _ := ie.columnKeys.key(upper.numbers[0])
+	copy(upper.entries[:], full.entries[leafSize/2:])
+	first, _ := ie.columnKeys.key(upper.entries[0].number())
 	ie.blocks = slices.Insert(ie.blocks, b+1, block{first: first, leaf: upper, used: leafSize / 2})
 	ie.blocks[b].used = leafSize / 2
 }
@@ -157,7 +177,7 @@ func (ie *indexEdit) finish() {
 	for i := 0; i < len(ie.blocks); i++ {
 		if i > 0 && ie.blocks[i-1].used+ie.blocks[i].used <= leafSize/2 {
 			l, b := ie.own(i-1), &ie.blocks[i-1]
-			copy(l.numbers[b.used:], ie.blocks[i].leaf.numbers[:ie.blocks[i].used])
+			copy(l.entries[b.used:], ie.blocks[i].leaf.entries[:ie.blocks[i].used])
 			b.used += ie.blocks[i].used
 			end += ie.blocks[i].used
 			b.end = end

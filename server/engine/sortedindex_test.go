@@ -100,11 +100,15 @@ func randomEdits(t *rapid.T, keys, most int) []subjectEdit {
 }
 
 // numbersOf reads an index through its pages.
-func (s *sortedIndex) numbersOf(rt *root, d rank.Direction, p rank.Page) (numbers []uint32) {
-	for _, it := range s.page(nil, rt, s.key.columnKeys(rt.tables[0]), &page{direction: d, Page: p}) {
-		numbers = append(numbers, it.Number)
+func (s *sortedIndex) numbersOf(rt *root, d rank.Direction, p rank.Page) []uint32 {
+	return s.page(nil, rt, s.key.columnKeys(rt.tables[0]), &page{direction: d, Page: p})
+}
+
+func (s *sortedIndex) allEntries() (all []indexEntry) {
+	for _, b := range s.blocks {
+		all = append(all, b.leaf.entries[:b.used]...)
 	}
-	return numbers
+	return all
 }
 
 // ranked ranks the topic anew.
@@ -141,6 +145,9 @@ func TestSortedIndexKeptUpIsTheOneBuiltAnew(t *testing.T) {
 				t.Fatalf("%d subjects, %d with values in %d bytes; anew %d, %d in %d", o.count(), o.present, o.bytes(),
 					fresh.count(), fresh.present, fresh.bytes())
 			}
+			if !slices.Equal(o.allEntries(), fresh.allEntries()) {
+				t.Fatal("the subjects, or which of them are tied, are not those of a new index")
+			}
 			for range 6 {
 				d := rapid.SampledFrom([]rank.Direction{rank.Ascending, rank.Descending}).Draw(t, "direction")
 				p := rank.Page{Offset: rapid.IntRange(0, o.count()+3).Draw(t, "offset"), Limit: rapid.IntRange(1, 30).Draw(t, "limit")}
@@ -151,6 +158,26 @@ func TestSortedIndexKeptUpIsTheOneBuiltAnew(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestTheLimitOfDerivedViewsGrowsWithTheMarketUnlessItIsSet(t *testing.T) {
+	for _, c := range []struct {
+		o              Options
+		subjects, want int
+	}{
+		{Options{}, 5_000, 64 << 20},
+		{Options{}, 1 << 20, 256 << 20},
+		{Options{HeapBytes: 2 << 30}, 1 << 20, 128 << 20},
+		{Options{HeapBytes: 16 << 20}, 5_000, 1 << 20},
+		{Options{OrderBytes: 1 << 20}, 1 << 20, 1 << 20},
+		{Options{OrderBytes: -1}, 1 << 20, 0},
+	} {
+		var d derivedViews
+		d.open(&c.o)
+		if got := d.limit(&root{count: uint32(c.subjects)}); got != c.want {
+			t.Errorf("OrderBytes %d, HeapBytes %d, %d subjects: %d bytes, want %d", c.o.OrderBytes, c.o.HeapBytes, c.subjects, got, c.want)
+		}
+	}
 }
 
 // TestSortedIndexSplitsAndJoinsLeaves lets a topic grow and shrink by steps that an index is kept
@@ -198,10 +225,10 @@ func TestSortedIndexSplitsAndJoinsLeaves(t *testing.T) {
 	check(0, 0)
 }
 
-// TestSortedIndexPagesOfALargeTableAreThoseOfARanking asks pages of a table whose rows are fetched
-// beforehand, with and without equal figures on them.
+// TestSortedIndexPagesOfALargeTableAreThoseOfARanking asks pages of many leaves, with and without
+// equal figures on them.
 func TestSortedIndexPagesOfALargeTableAreThoseOfARanking(t *testing.T) {
-	const subjects = (nearChunks + 2) * chunkRows
+	const subjects = 20 * leafSize
 	var edits []subjectEdit
 	for i := range subjects {
 		v := float64(i * 7919 % subjects)
@@ -222,7 +249,7 @@ func TestSortedIndexPagesOfALargeTableAreThoseOfARanking(t *testing.T) {
 	for _, d := range []rank.Direction{rank.Ascending, rank.Descending} {
 		all := o.ranked(now, now.topic(), d, rank.Page{Limit: subjects})
 		for offset := 0; offset < subjects+100; offset += 101 {
-			for _, limit := range []int{1, 20, mostFetched, mostFetched + 1} {
+			for _, limit := range []int{1, 20, farTie, farTie + 1} {
 				p := rank.Page{Offset: offset, Limit: limit}
 				want := rank.Cut(p, all)
 				if got := o.numbersOf(now.root, d, p); !slices.Equal(got, want) {
