@@ -109,16 +109,15 @@ func (f *front) deadline(h *protocol.RequestHeader, began int64) time.Time {
 	return time.Now().Add(time.Duration(h.Deadline)*time.Millisecond - time.Duration(f.Now()-began))
 }
 
-// release returns the call to its pool.
+// release returns the call to its pool, unless it has a long request. It is not cleared, which
+// would write its kilobyte once more: newCall and the transport set what they read.
 func (c *call) release() {
-	f := c.f
 	c.token.Release()
 	invariants.Poison(c.body)
-	if cap(c.body) > maxKept {
-		c.body = nil
+	c.conn, c.Reply.Payload = nil, nil
+	if cap(c.body) <= maxKept {
+		c.f.calls.Put(c)
 	}
-	*c = call{f: f, body: c.body[:0]}
-	f.calls.Put(c)
 }
 
 // Replied implements transport.ReplyHandler.

@@ -114,17 +114,9 @@ func (c *Conn) collect(out []byte) (_ []byte, v Verdict) {
 		_, _ = c.gc.Discard(0)
 		return out, ignore
 	}
-	for _, reply := range p.large {
-		c.loop.codec.Writes(len(reply))
-		if !c.write(reply) {
-			return out, ignore
-		}
-		buffers.Put(reply)
-	}
-	if len(out) == 0 && cap(p.replies) > maxKept {
-		out = p.replies // nobody else uses so large a buffer any more
-	} else {
-		out = append(out, p.replies...)
+	out, open := c.emit(out, &p)
+	if !open {
+		return out, ignore
 	}
 	if p.hangup {
 		return out, Close
@@ -133,6 +125,28 @@ func (c *Conn) collect(out []byte) (_ []byte, v Verdict) {
 		return c.loop.codec.Fault(c, out, nil, timeouts[late])
 	}
 	return out, Answered
+}
+
+// emit writes the pending replies from where they are, unless they are short and may leave with
+// others: then it appends them. open is false if a write has closed the connection.
+func (c *Conn) emit(out []byte, p *pending) (_ []byte, open bool) {
+	for _, reply := range p.large {
+		c.loop.codec.Writes(len(reply))
+		if !c.write(reply) {
+			return out, false
+		}
+		buffers.Put(reply)
+	}
+	switch {
+	case len(p.replies) == 0:
+		return out, true
+	case len(out) == 0 && cap(p.replies) > maxKept:
+		return p.replies, true // nobody else uses so large a buffer any more
+	case len(out) == 0 && c.s.fallback == nil && c.gc.InboundBuffered() == 0:
+		c.loop.codec.Writes(len(p.replies))
+		return out, c.write(p.replies)
+	}
+	return append(out, p.replies...), true
 }
 
 // frames serves the complete frames of the input, until one after which the connection does not

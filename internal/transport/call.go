@@ -34,8 +34,8 @@ const (
 	callInFlight                  // in its connection's table
 )
 
-// call is one request on its way to a node and back. It is pooled, and used again when the request
-// is repeated.
+// call is one request on its way to a node and back. It is pooled or part of an AsyncCall, and
+// used again when the request is repeated.
 type call struct {
 	// done has capacity 1. Whoever takes the call off its connection signals it, once per submit.
 	done chan struct{}
@@ -57,7 +57,8 @@ type call struct {
 	numbers  bool       // its request is for nodes with protocol.FeatureNumbers alone
 	async    *AsyncCall // is told in place of done; nil = done is signalled
 	parts    *parts     // of a request that has several replies; nil = it has one
-	buf      []byte     // the request's payload until the connection has copied it; then the reply's
+	payload  []byte     // of the request: in buf, or that of a RawRequest, which is not copied
+	buf      []byte     // memory for the request's payload, and then for the reply's
 
 	// The connection's lock guards these between submit and done.
 	state      callState
@@ -85,9 +86,22 @@ func newCall(op protocol.Op) *call {
 
 // release returns the call, which must be idle, to the pool.
 func (c *call) release() {
-	invariants.Poison(c.buf[:cap(c.buf)]) // results own what they hold
-	*c = call{done: c.done, buf: reusable(c.buf, keepCallBuffer)}
+	c.dropBuffer()
+	c.reset()
 	calls.Put(c)
+}
+
+// dropBuffer ends the use of the payloads of an idle call, and keeps their memory unless it is large.
+func (c *call) dropBuffer() {
+	invariants.Poison(c.buf[:cap(c.buf)]) // results own what they hold
+	c.buf, c.payload, c.reply = reusable(c.buf, keepCallBuffer), nil, nil
+}
+
+// reset makes an idle call a new one, but for its memory.
+func (c *call) reset() {
+	done, buf := c.done, c.buf
+	*c = call{} // a literal with fields is built aside and copied
+	c.done, c.buf = done, buf
 }
 
 // fail ends a call that was taken off its connection.

@@ -190,13 +190,13 @@ func (c *conn) unlock() {
 
 // hasRoom reports whether the call has room in flight and in the write buffer. The lock is held.
 func (c *conn) hasRoom(call *call) bool {
-	return c.table.used() < c.maxCalls && (len(c.pending) == 0 || len(c.pending)+len(call.buf) <= maxPending)
+	return c.table.used() < c.maxCalls && (len(c.pending) == 0 || len(c.pending)+len(call.payload) <= maxPending)
 }
 
 // send appends the request to pending and puts the call in flight, or ends it. The lock is held.
 func (c *conn) send(call *call, now time.Time) {
-	if len(call.buf) > c.maxRequest {
-		call.fail(StageCheck, tooLarge(len(call.buf), c.maxRequest), true)
+	if len(call.payload) > c.maxRequest {
+		call.fail(StageCheck, tooLarge(len(call.payload), c.maxRequest), true)
 		return
 	}
 	left, passed := call.remaining(now)
@@ -210,7 +210,7 @@ func (c *conn) send(call *call, now time.Time) {
 	}
 	h.ID = c.table.put(call)
 	start := len(c.pending)
-	frame := append(protocol.BeginRequest(c.pending, &h), call.buf...)
+	frame := append(protocol.BeginRequest(c.pending, &h), call.payload...)
 	if size := len(frame) - start - protocol.FramePrefix; size > c.maxRequest {
 		c.table.undo(call)
 		call.fail(StageCheck, tooLarge(size, c.maxRequest), true)

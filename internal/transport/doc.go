@@ -25,7 +25,7 @@
 // A call belongs to its caller, except between submit and done: then it belongs to the connection,
 // under its lock. Its one buffer holds the request until that is in pending, and the reply
 // afterwards. The caller's goroutine decodes the reply, so that one reader feeds many callers. What
-// is decoded owns its memory.
+// is decoded owns its memory. The payload of a RawRequest goes into pending from where it is.
 //
 // With Options.Loops an event loop takes the place of reader and writer, except on connections for
 // large answers.

@@ -33,7 +33,7 @@ type AsyncCall struct {
 	ids   []string // of SendQuery: names of the columns of its answer; none = the answer has them
 	owner *conn    // whose reader gives the memory of Reply.Payload away; nil = it is lent only
 	c     *Client
-	call  *call
+	call  call
 	q     request
 	past  history
 	epoch uint32 // of the node's breaker
@@ -107,11 +107,7 @@ func (f *Forwarder) SendJSON(a *AsyncCall, op protocol.Op, body []byte, key stri
 	a.Op, a.Flags, a.ids = op, a.Flags|protocol.FlagJSON, nil
 	a.Payload = protocol.JSON(body).AppendTo(a.Payload[:0])
 	a.q = request{op: op, key: key, raw: &a.RawRequest, reply: &a.Reply}
-	if sent = f.sendNow(a); !sent {
-		a.call.release()
-		a.call, a.q, a.past = nil, request{}, history{}
-	}
-	return sent
+	return f.sendNow(a)
 }
 
 func (f *Forwarder) send(a *AsyncCall) {
@@ -124,8 +120,9 @@ func (f *Forwarder) send(a *AsyncCall) {
 func (f *Forwarder) sendNow(a *AsyncCall) bool {
 	c := f.c
 	a.c, a.Err, a.Reply, a.past, a.owner = c, nil, RawReply{}, history{}, nil
-	call := newCall(a.Op)
-	a.call = call
+	call := &a.call
+	call.reset()
+	call.op = a.Op
 	if f.queued == 0 {
 		f.began = c.now() // it is that of all calls of a wake-up
 	}
@@ -139,7 +136,7 @@ func (f *Forwarder) sendNow(a *AsyncCall) bool {
 		return false
 	}
 	call.async = a
-	call.buf = a.q.encode(call.buf[:0])
+	a.q.encode(call)
 	f.queue(conn, call)
 	return true
 }
@@ -147,7 +144,7 @@ func (f *Forwarder) sendNow(a *AsyncCall) bool {
 // pickConn returns a connection that can be used without waiting for anything, on the loop if there
 // is one; nil = there is none.
 func (a *AsyncCall) pickConn(loop any) *conn {
-	c, call, past := a.c, a.call, &a.past
+	c, call, past := a.c, &a.call, &a.past
 	select {
 	case <-c.closing:
 		return nil
@@ -263,7 +260,7 @@ func (a *AsyncCall) replied(h protocol.ReplyHeader, payload []byte, now int64) W
 	a.call.header = h
 	var fault *Error
 	if h.Code != protocol.CodeOK {
-		fault = a.past.fault(a.call, StageNode, serverError(h.Code, payload), false)
+		fault = a.past.fault(&a.call, StageNode, serverError(h.Code, payload), false)
 		a.c.noteEpoch(fault)
 		if !final(h.Code) && !a.overloaded(h.Code) {
 			a.Reply = RawReply{Code: h.Code, Applied: h.Applied, Payload: bytes.Clone(payload), Addr: a.past.node.addr}
@@ -294,7 +291,7 @@ func (a *AsyncCall) overloaded(code protocol.Code) bool {
 		a.c.overBudget.Add(1)
 		return true
 	}
-	return !a.c.elsewhere(a.call, &a.past)
+	return !a.c.elsewhere(&a.call, &a.past)
 }
 
 // final reports whether a node's answer is the last word on the first try.
@@ -306,21 +303,24 @@ func final(code protocol.Code) bool {
 // failed takes the failure of the first try. The connection's lock is held, so the request goes on
 // in another goroutine.
 func (a *AsyncCall) failed() {
-	fault := a.past.fault(a.call, a.call.stage, a.call.err, a.call.unsent)
+	fault := a.past.fault(&a.call, a.call.stage, a.call.err, a.call.unsent)
 	a.judge(a.c.now(), fault)
 	a.slowPath(fault)
 }
 
 func (a *AsyncCall) judge(now int64, fault *Error) {
-	a.c.judge(now, a.call, fault, &a.past.node.health, a.epoch)
+	a.c.judge(now, &a.call, fault, &a.past.node.health, a.epoch)
 }
 
 // slowPath goes on with a request that has to wait for something, in a goroutine of its own: after
 // the fault of its first try, or before that with nil.
 func (a *AsyncCall) slowPath(fault *Error) {
 	a.call.async, a.owner = nil, nil
+	if a.call.done == nil {
+		a.call.done = make(chan struct{}, 1)
+	}
 	if !a.c.spawn(func() { a.wait(fault) }) {
-		a.Err = a.past.fault(a.call, StageCheck, ErrClosed, fault == nil || fault.Unsent)
+		a.Err = a.past.fault(&a.call, StageCheck, ErrClosed, fault == nil || fault.Unsent)
 		if w := a.finish(); w != nil {
 			w.Wake()
 		}
@@ -331,9 +331,9 @@ func (a *AsyncCall) slowPath(fault *Error) {
 func (a *AsyncCall) wait(fault *Error) {
 	ctx := context.Background()
 	if fault == nil {
-		fault = a.c.try(ctx, a.call, &a.q, &a.past)
+		fault = a.c.try(ctx, &a.call, &a.q, &a.past)
 	}
-	fault = a.c.pursue(ctx, a.call, &a.q, &a.past, fault)
+	fault = a.c.pursue(ctx, &a.call, &a.q, &a.past, fault)
 	if fault != nil {
 		a.Err = a.Reply.settle(fault)
 	}
@@ -351,11 +351,10 @@ func (a *AsyncCall) finish() Waker {
 			s.Addr = a.past.node.addr
 		}
 		if a.Err == nil && a.Reply.Code != protocol.CodeOK {
-			s.Err = a.past.fault(a.call, StageNode, serverError(a.Reply.Code, a.Reply.Payload), false)
+			s.Err = a.past.fault(&a.call, StageNode, serverError(a.Reply.Code, a.Reply.Payload), false)
 		}
 		c.o.OnRequest(context.Background(), s)
 	}
-	a.call.release()
-	a.call, a.q, a.past = nil, request{}, history{}
+	a.call.dropBuffer()
 	return a.To.Replied(a)
 }

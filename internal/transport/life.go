@@ -143,6 +143,6 @@ func (c *conn) sendPing() bool {
 	if c.table.used() >= c.maxInFlight || c.err != nil {
 		return false
 	}
-	c.send(&call{done: make(chan struct{}, 1), op: protocol.OpPing, ping: true, buf: empty.AppendTo(nil)}, time.Now())
+	c.send(&call{done: make(chan struct{}, 1), op: protocol.OpPing, ping: true, payload: empty.AppendTo(nil)}, time.Now())
 	return true
 }

@@ -182,7 +182,7 @@ func (p *Prepared) prepare(c *conn, b *binding, flags protocol.Flags, index uint
 	defer call.release()
 	call.flags, call.index = flags&^protocol.FlagTrace, index
 	m := protocol.Prepare{Op: p.op, Query: p.query}
-	call.buf = m.AppendTo(call.buf[:0])
+	call.own(m.AppendTo(call.buf[:0]))
 	c.submit(call)
 	<-call.done
 	var h protocol.Handle
@@ -254,7 +254,7 @@ func (p *Prepared) forget(c *conn, b *binding) {
 	}
 	call := newCall(protocol.OpForget)
 	defer call.release()
-	call.buf = h.AppendTo(call.buf[:0])
+	call.own(h.AppendTo(call.buf[:0]))
 	c.submit(call)
 	<-call.done
 }

@@ -59,20 +59,24 @@ func (r *request) setOrigin(c *conn) (repeatable bool) {
 // empty is the payload of requests and replies that say nothing.
 var empty protocol.Empty
 
-// encode appends the request's payload.
-func (r *request) encode(dst []byte) []byte {
+// encode sets the payload of a call.
+func (r *request) encode(c *call) {
 	switch {
 	case r.screen != nil:
 		e := protocol.ExecuteScreen{Handle: r.handle, ScreenChange: *r.screen}
-		return e.AppendTo(dst)
+		c.own(e.AppendTo(c.buf[:0]))
 	case r.prepared != nil:
 		e := protocol.Execute{Handle: r.handle, Change: *r.change}
-		return e.AppendTo(dst)
+		c.own(e.AppendTo(c.buf[:0]))
 	case r.raw != nil:
-		return append(dst, r.raw.Payload...)
+		c.payload = r.raw.Payload
+	default:
+		c.own(r.in.AppendTo(c.buf[:0]))
 	}
-	return r.in.AppendTo(dst)
 }
+
+// own sets a payload that was encoded in the memory of the call.
+func (c *call) own(payload []byte) { c.buf, c.payload = payload, payload }
 
 // decode reads the reply.
 func (r *request) decode(reply []byte) error {
@@ -267,9 +271,9 @@ func (c *Client) exchange(ctx context.Context, call *call, q *request, past *his
 		q.handle = handle
 	}
 	if len(q.keys) > 0 {
-		call.buf = c.encodeList(q, conn, call.buf[:0])
+		call.own(c.encodeList(q, conn, call.buf[:0]))
 	} else {
-		call.buf = q.encode(call.buf[:0])
+		q.encode(call)
 	}
 	call.numbers = q.numbers
 	conn.submit(call)
