@@ -170,6 +170,9 @@ func (e *Engine) reload(st *store.Store) error {
 	if err != nil {
 		return fmt.Errorf("load the columns: %w", err)
 	}
+	if err := st.DropCache(); err != nil {
+		return err
+	}
 	e.store, e.time, e.repeats, e.created, e.failed = st, st.Time(), remembered, newCreatedPlaces(), nil
 	e.drafts++
 	rt.draft = e.drafts

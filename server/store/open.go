@@ -240,6 +240,9 @@ func (s *Store) openPebble(o Options, exists bool) (db *pebble.DB, err error) {
 		}
 	}
 	s.listed.Store(false)
+	s.cache = pebble.NewCache(o.CacheBytes)
+	defer s.cache.Unref() // the database holds it until it is closed
+	options.Cache = s.cache
 	db, err = pebble.Open(s.dir, options)
 	if err != nil && s.history.unclosed != "" {
 		err = fmt.Errorf("%s: %w", s.history.unclosed, err) // Pebble does not name the file

@@ -47,3 +47,14 @@ func (s *Store) pebbleOptions(o Options) *pebble.Options {
 	}
 	return p
 }
+
+// DropCache frees the blocks that reading has left in the cache. It suits a caller that has read
+// everything once and keeps it in memory. Its error is ErrClosed.
+func (s *Store) DropCache() error {
+	if err := s.use(); err != nil {
+		return err
+	}
+	defer s.done()
+	s.cache.Reserve(int(s.cache.MaxSize()))() // Pebble evicts blocks to make room
+	return nil
+}

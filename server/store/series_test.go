@@ -94,3 +94,17 @@ func TestUndecodableRecordIsNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestDropCacheFreesWhatReadingHasCached(t *testing.T) {
+	s := openTemp(t)
+	commit(t, s, 1, func(b *Batch) { market(b, 0, 50, 8) })
+	must(t, s.db.Flush())
+	for range 2 { // the cache is used again afterwards
+		must(t, s.EachSeries(1, func(string, protocol.Stamp, []protocol.Report) error { return nil }))
+		read := s.cache.Size()
+		must(t, s.DropCache())
+		if left := s.cache.Size(); read == 0 || left != 0 {
+			t.Errorf("the cache has %d bytes after reading and %d after DropCache", read, left)
+		}
+	}
+}

@@ -17,6 +17,7 @@ import (
 // Store is an open store. Its methods are safe for concurrent use.
 type Store struct {
 	db       *pebble.DB
+	cache    *pebble.Cache // of db
 	lock     *pebble.Lock
 	dir      string
 	fs       vfs.FS
