@@ -43,13 +43,18 @@ func (b *bout) meter(ctx context.Context, load bench.Load) (meter, *bench.Outcom
 	inFlight := or(load.Conns, bench.DefaultConns) * or(load.Pipeline, bench.DefaultPipeline)
 	load.Requests = min(mostRequests, max(leastCycles*inFlight, int(warm.QPS()*b.o.Time.Seconds())))
 	load.Ready = true
+	return running(load), warm, nil
+}
+
+// running returns the function that measures a load.
+func running(load bench.Load) meter {
 	return func(ctx context.Context) (*sample, error) {
 		o, err := bench.Run(ctx, load)
 		if err != nil {
 			return nil, err
 		}
 		return &sample{Outcome: o}, nil
-	}, warm, nil
+	}
 }
 
 // settled loads a server until it gets no faster, and returns the last outcome.

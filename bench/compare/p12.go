@@ -42,11 +42,13 @@ func (r resident) open(ctx context.Context, b *bout) (meter, error) {
 	}
 	load := rankings.load(n.market, n.deck(rankings.scenario))
 	load.Addresses = []bench.Address{n.address("")}
-	m, _, err := b.meter(ctx, load)
-	if err != nil {
+	// Requests are not encoded in advance: that takes all processors for as long as the load does,
+	// and a pause meanwhile lasts until the system lets the node's threads run.
+	load.Duration = b.o.Time
+	if _, err := settled(ctx, load); err != nil {
 		return nil, err
 	}
-	loaded := whileWritten(n, m)
+	loaded := whileWritten(n, running(load))
 	return func(ctx context.Context) (*sample, error) {
 		s, paused, err := untilPaused(ctx, loaded, n.pauses)
 		if err != nil {
