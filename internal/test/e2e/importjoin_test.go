@@ -38,9 +38,7 @@ func TestImportIsUndoneByNodesThatJoinedBySnapshot(t *testing.T) {
 		return told.Voters == 3
 	})
 	for _, n := range c.Nodes[1:] {
-		if n.Said("the node has taken over a snapshot") == 0 {
-			t.Errorf("%s took no snapshot over", n.Name)
-		}
+		c.Within(n.Name+" has taken over a snapshot", func() bool { return n.Said("the node has taken over a snapshot") > 0 })
 		if got := must(t, "delete", "-addr", n.Native, "-list-imports"); got != listed {
 			t.Errorf("%s lists\n%s, want\n%s", n.Name, got, listed)
 		}

@@ -70,7 +70,5 @@ func TestClusterRepairsAFlippedBitOfTheLog(t *testing.T) {
 			}
 		}
 	}
-	if b.Said("the log is repaired") != 1 {
-		t.Error("it does not say that its log is repaired")
-	}
+	c.Within("it says once that its log is repaired", func() bool { return b.Said("the log is repaired") == 1 })
 }

@@ -141,9 +141,9 @@ func TestNodeWithDifferentRowsStopsAnsweringAndIsMended(t *testing.T) {
 		return status == http.StatusServiceUnavailable && strings.Contains(body, "its rows differ from those of the other nodes")
 	})
 	c.Within("it has copied the rows of the others", func() bool { return figure(n, "data_replaced") == 1 && n.Ready() })
-	if master := c.Master(); master.Said("the rows of a node differ from those of the majority") == 0 {
-		t.Errorf("the log of %s does not name it", master.Name)
-	}
+	c.Within("the log of the master names it", func() bool {
+		return c.Master().Said("the rows of a node differ from those of the majority") > 0
+	})
 	put(t, c.Client(), "33:00000002", 1)
 	c.Level()
 	sameRows(t, c)
