@@ -8,10 +8,10 @@ import (
 
 // appendSnapshot appends a list of one entry per row: the subject and its values.
 func appendSnapshot(dst []byte, r *protocol.Result, l *labels) []byte {
-	l.label(r.IDs)
 	if l.memo != nil && !l.mixed() {
 		return l.memo.figures.appendEntries(dst, r, l)
 	}
+	l.label(r.IDs)
 	dst = append(dst, '[')
 	for row := range r.Subjects {
 		if row > 0 {

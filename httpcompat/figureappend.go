@@ -10,7 +10,9 @@ import (
 
 // appendEntries appends the rows of a ranking as a list, with the cached parts of each subject.
 func (f *figureMemo) appendEntries(dst []byte, r *protocol.Result, l *labels) []byte {
-	l.found = f.lookup(l.found, r.Subjects)
+	l.found = f.guess(l.found, r.Subjects)
+	l.set(r.IDs) // while the cached data come
+	f.confirm(l.found, r.Subjects)
 	l.touch()
 	start, room := len(dst), l.room()
 	for row, k := range l.found {

@@ -142,7 +142,9 @@ func TestFigureMemoSharedPair(t *testing.T) {
 			}
 		}
 	}
-	for row, k := range l.memo.figures.lookup(nil, r.Subjects) {
+	found := l.memo.figures.guess(nil, r.Subjects)
+	l.memo.figures.confirm(found, r.Subjects)
+	for row, k := range found {
 		if k == nil || k.find(math.Float64bits(r.Values[row])) == nil {
 			t.Errorf("%v is not kept", r.Subjects[row].Key)
 		}

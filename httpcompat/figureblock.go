@@ -27,7 +27,8 @@ func allocate[Room any]() (*keptFigures, [][step]byte) {
 
 // Bounds of the room of a figureBlock.
 const (
-	leastSteps = 15                   // for 6 figures and the usual opening: 9 cache lines in all
+	leastSteps = 15                   // for 6 figures and the usual opening
+	leastLines = 9                    // cache lines of a block of leastSteps
 	mostSteps  = 32 + maxOpening/step // for maxFigures in a table, and for maxOpening
 )
 

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/internal/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -16,20 +17,20 @@ import (
 //
 // The key of a decimal is the bits of its number, so writes need not invalidate anything. Like the
 // other memos it is a table of fixed size without chains, and a subject gets a place when two
-// consecutive look-ups ask for it. With 6 figures a subject takes about 600 bytes: 16 for the
+// consecutive look-ups ask for it. With 6 figures a subject takes about 600 bytes: 10 for the
 // place, 96 for keptFigures, 256 for the figures, and the beginning of its entry; with 24 figures,
 // the maximum, the figures take 1 KB.
 type figureMemo struct {
-	pairs []figurePair // their number is a power of two
+	pairs []figurePair    // their number is a power of two
+	asked []atomic.Uint32 // of each pair: part of the hash of the last subject that was not found
 }
 
-// figurePair has the two places of a subject, in half a cache line. With a single place, subjects
+// figurePair has the two places of a subject, in a quarter of a cache line. With one, subjects
 // that collided were printed anew each time and allocated: 0 to 9 % of 5,000 subjects in 65,536
 // places, depending on the position of the heap. Of random addresses 7 % share a place with
 // another, and 0.3 % a pair with two others.
 type figurePair struct {
-	kept  [2]atomic.Pointer[keptFigures]
-	asked atomic.Uint32 // part of the hash of the last subject that was not found
+	kept [2]atomic.Pointer[keptFigures]
 }
 
 // maxFigures is the maximum number of figures of a subject. Beyond it the table starts again with
@@ -65,35 +66,49 @@ type figure struct {
 const noFigure = math.MaxUint64
 
 func newFigureMemo(n int) *figureMemo {
-	return &figureMemo{pairs: make([]figurePair, max(1, 1<<bits.Len(uint(n-1))/2))}
+	pairs := max(1, 1<<bits.Len(uint(n-1))/2)
+	return &figureMemo{pairs: make([]figurePair, pairs), asked: make([]atomic.Uint32, pairs)}
 }
 
-// lookup fills found with the cached data of each subject; nil = none.
-//
-// It passes over the subjects twice, and the caller a third time: the first pass loads only places,
-// the second the data that they point to. So the processor waits for many cache lines at once
-// instead of one after another.
-func (f *figureMemo) lookup(found []*keptFigures, subjects []*protocol.Subject) []*keptFigures {
+// guess fills found with what the first place of each subject has, and asks memory for it; confirm
+// must follow. Neither loop reads what another subject's read waits for, so that the processor
+// waits for many cache lines at once.
+func (f *figureMemo) guess(found []*keptFigures, subjects []*protocol.Subject) []*keptFigures {
 	found = slices.Grow(found[:0], len(subjects))[:len(subjects)]
 	for i, s := range subjects {
-		found[i] = f.pair(subjectHash(s)).kept[0].Load()
+		found[i] = f.pair(s).kept[0].Load()
 	}
+	prefetch.Lines(found[:min(len(found), mostPrefetched)], leastLines)
+	return found
+}
+
+// mostPrefetched is of how many rows the cached data are asked for at once.
+const mostPrefetched = 64
+
+// confirm replaces the wrong guesses by the cached data of their subjects; nil = none.
+func (f *figureMemo) confirm(found []*keptFigures, subjects []*protocol.Subject) {
 	for i, k := range found {
 		if k != nil && k.subject != subjects[i] {
-			if k = f.pair(subjectHash(subjects[i])).kept[1].Load(); k != nil && k.subject != subjects[i] {
+			if k = f.pair(subjects[i]).kept[1].Load(); k != nil && k.subject != subjects[i] {
 				k = nil
 			}
 			found[i] = k
 		}
 	}
-	return found
 }
 
-func subjectHash(s *protocol.Subject) uint64 { return scatter(uint64(uintptr(unsafe.Pointer(s)))) }
+// spanBytes is the size of the pieces of memory that Go's allocator fills with subjects.
+const spanBytes = 8 << 10
 
-func (f *figureMemo) pair(hash uint64) *figurePair {
-	return &f.pairs[hash>>32&uint64(len(f.pairs)-1)]
+// pairOf returns the index of a subject's pair. Subjects that are neighbours in memory, as those of
+// a market are, get neighbouring pairs: scattered one by one, each took a cache line of its own.
+// With that and the hints of guess, a node takes 0.96 of the CPU time for new rankings.
+func (f *figureMemo) pairOf(s *protocol.Subject) uint64 {
+	at := uintptr(unsafe.Pointer(s))
+	return (scatter(uint64(at/spanBytes)) + uint64(at%spanBytes/unsafe.Sizeof(*s))) & uint64(len(f.pairs)-1)
 }
+
+func (f *figureMemo) pair(s *protocol.Subject) *figurePair { return &f.pairs[f.pairOf(s)] }
 
 // home returns the first place of a number among n figures.
 func home(number, factor uint64) uint64 { return number * factor >> (factor & 63) }
@@ -115,9 +130,9 @@ func (k *keptFigures) find(number uint64) *figure {
 // admit gives a place to a subject that two consecutive look-ups ask for. It returns nil for
 // others.
 func (f *figureMemo) admit(s *protocol.Subject) *keptFigures {
-	hash := subjectHash(s)
-	pair := f.pair(hash)
-	if sign := uint32(hash) | 1; pair.asked.Swap(sign) != sign {
+	hash := scatter(uint64(uintptr(unsafe.Pointer(s))))
+	pair := f.pair(s)
+	if sign := uint32(hash) | 1; f.asked[f.pairOf(s)].Swap(sign) != sign {
 		return nil
 	}
 	opening := appendOpening([]byte{','}, s)
@@ -139,7 +154,7 @@ func (f *figureMemo) admit(s *protocol.Subject) *keptFigures {
 
 // replace replaces k by next, if k still has its place.
 func (f *figureMemo) replace(k, next *keptFigures) {
-	pair := f.pair(subjectHash(k.subject))
+	pair := f.pair(k.subject)
 	for i := range pair.kept {
 		if pair.kept[i].CompareAndSwap(k, next) {
 			return

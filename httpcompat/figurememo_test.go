@@ -80,6 +80,17 @@ func TestFigureMemoAllocations(t *testing.T) {
 	}
 }
 
+func TestFigureMemoKeepsThePlacesOfAMarketInFewCacheLines(t *testing.T) {
+	const subjects, pairsOfLine = 5_000, 4
+	f, market, lines := newFigureMemo(1<<16), make([]protocol.Subject, subjects), map[uint64]bool{}
+	for i := range market {
+		lines[f.pairOf(&market[i])/pairsOfLine] = true
+	}
+	if least := subjects / pairsOfLine; len(lines) < least*2/3 || len(lines) > least*4/3 {
+		t.Errorf("the places of %d subjects are in %d cache lines, want about %d", subjects, len(lines), least)
+	}
+}
+
 // For the race detector.
 func TestFigureMemoConcurrency(t *testing.T) {
 	m, market := newMemo(4), randomMarket(8)

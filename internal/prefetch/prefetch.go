@@ -25,6 +25,14 @@ func Each[T any](pointers []*T) {
 	}
 }
 
+// lineWords are the places at which the cache lines of an object begin.
+var lineWords = [...]int32{0, 8, 16, 24, 32, 40, 48, 56, 64, 72, 80, 88, 96, 104, 112, 120}
+
+// Lines asks for the first n cache lines, at most 16, of what each pointer points to.
+func Lines[T any](pointers []*T, n int) {
+	Places(unsafe.Slice((**uint64)(unsafe.Pointer(unsafe.SliceData(pointers))), len(pointers)), lineWords[:n])
+}
+
 // Indexed asks for some elements of an array that begins at first. They have size bytes each.
 func Indexed(first unsafe.Pointer, size uintptr, indexes []uint32) {
 	if len(indexes) > 0 {

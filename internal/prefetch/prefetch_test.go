@@ -16,6 +16,8 @@ func TestHintsOfAnyAddressChangeNothing(t *testing.T) {
 		Places(rows[:n], places)
 		Places(rows, places[:n])
 		Each(rows[:n])
+		Lines(rows[:n], 16)
+		Lines(rows, n)
 		Indexed(unsafe.Pointer(&words[0]), 8, indexes[:n])
 		Indexed(nil, 8, indexes[:n])
 	}

@@ -22,7 +22,6 @@ func (p *plan) fillNewest(numbers []uint32, sc *scratch, r *protocol.Result) err
 	if err := sc.engine.checkSize(len(numbers), len(p.columns)); err != nil {
 		return err
 	}
-	p.root.prefetchKeys(numbers)
 	p.fillSubjects(numbers, r)
 	if r.With&protocol.WithReports != 0 {
 		for _, n := range numbers {
@@ -36,8 +35,15 @@ func (p *plan) fillNewest(numbers []uint32, sc *scratch, r *protocol.Result) err
 // fillSubjects fills in the subjects of a page. Where their short keys are all that is read of them
 // the others are left out.
 func (p *plan) fillSubjects(numbers []uint32, r *protocol.Result) {
+	if !r.EncodeOnly { // most such results are printed, which needs no short key
+		for _, n := range numbers {
+			r.Subjects = append(r.Subjects, p.subject(n))
+		}
+		return
+	}
+	p.root.prefetchKeys(numbers)
 	subjects, keys := r.MoreRows(len(numbers))
-	whole := !r.EncodeOnly || r.With&protocol.WithSubjects != 0
+	whole := r.With&protocol.WithSubjects != 0
 	for i, n := range numbers {
 		k := p.root.shortKey(n)
 		if keys[i] = *k; whole || k.IsLong() {
