@@ -70,6 +70,30 @@ func TestBatchTellsAClosingConnectionTheReason(t *testing.T) {
 	}
 }
 
+func TestOnlyTheFrameThatCameInTwoReadsIsCopied(t *testing.T) {
+	const requests = 500 // too many bytes to be looked at for a batch
+	s, size := newNative(), len(pingFrame(1))
+	var all, want []byte
+	for id := range uint64(requests) {
+		all = append(all, pingFrame(id+1)...)
+		want, _ = s.AppendReply(want, s.Shared(), id+1, 7, protocol.Empty{})
+	}
+	for first := 1; first < size; first++ {
+		on := &socket{input: all[:first]}
+		c, err := netloop.Register(s.Server, on)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Greet()
+		netloop.Traffic(s.Server, on)
+		on.input, on.earlier = bytes.Clone(all), first
+		netloop.Traffic(s.Server, on)
+		if right := bytes.Equal(on.sent[:], want[:len(on.sent)]); !right || len(on.input) > 0 || on.copied > protocol.FramePrefix+size {
+			t.Errorf("after a read of %d bytes: %d are copied, %d are left; the answers are right: %t", first, on.copied, len(on.input), right)
+		}
+	}
+}
+
 // A batch of many requests, some of which panic: every other one is answered, and nothing is left
 // of it.
 func TestBatchSurvivesAPanicOfOneItem(t *testing.T) {

@@ -23,6 +23,8 @@ type socket struct {
 	gnet.Conn
 	context any
 	input   []byte
+	earlier int           // bytes of input that came with an earlier read
+	copied  int           // bytes that gnet would have copied, since they begin with those
 	sent    [1 << 10]byte // where a write goes
 	wrote   int
 	closed  bool
@@ -34,16 +36,22 @@ func (s *socket) SetContext(context any)        { s.context = context }
 func (s *socket) EventLoop() gnet.EventLoop     { return onlyLoop }
 func (s *socket) InboundBuffered() int          { return len(s.input) }
 func (s *socket) OutboundBuffered() int         { return 0 }
-func (s *socket) Peek(n int) ([]byte, error)    { return s.input[:n], nil }
 func (s *socket) Fd() int                       { return -1 } // there is none: what is written to it goes to Write
 func (s *socket) Dup() (int, error)             { return 0, errors.ErrUnsupported }
 func (s *socket) Wake(gnet.AsyncCallback) error { return nil }
+
+func (s *socket) Peek(n int) ([]byte, error) {
+	if s.earlier > 0 {
+		s.copied += n
+	}
+	return s.input[:n], nil
+}
 
 func (s *socket) Discard(n int) (int, error) {
 	if n == 0 {
 		n = len(s.input)
 	}
-	s.input = s.input[n:]
+	s.input, s.earlier = s.input[n:], max(s.earlier-n, 0)
 	return n, nil
 }
 

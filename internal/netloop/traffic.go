@@ -84,7 +84,7 @@ func (l *Loop) keep(out []byte) {
 	l.out = out[:0]
 }
 
-// replies appends the pending replies of the connection and the replies to its input.
+// replies collects the pending replies of the connection, and appends the replies to its input.
 func (c *Conn) replies(out []byte) (_ []byte, v Verdict) {
 	for {
 		if out, v = c.collect(out); v != Answered {
@@ -96,8 +96,8 @@ func (c *Conn) replies(out []byte) (_ []byte, v Verdict) {
 	}
 }
 
-// collect appends the pending replies. The verdict is Answered if the input of the connection can
-// be served.
+// collect writes or appends the pending replies. The verdict is Answered if the input of the
+// connection can be served.
 func (c *Conn) collect(out []byte) (_ []byte, v Verdict) {
 	if c.busy() { // checked before take: a reply is pending before its request leaves the in-flight count
 		return out, Taken
@@ -152,8 +152,8 @@ func (c *Conn) emit(out []byte, p *pending) (_ []byte, open bool) {
 // frames serves the complete frames of the input, until one after which the connection does not
 // continue.
 func (c *Conn) frames(out []byte) (_ []byte, v Verdict) {
-	served := false
-	for input := peek(c.gc, c.need); input != nil; input = peek(c.gc, c.need) {
+	served, exact := false, !c.s.o.Ordered && c.Greeted()
+	for input := peek(c.gc, c.need, exact); input != nil; input = peek(c.gc, c.need, exact) {
 		var used int
 		if out, used, v = c.cut(out, input); used > 0 {
 			served = true
@@ -177,13 +177,18 @@ func (c *Conn) frames(out []byte) (_ []byte, v Verdict) {
 }
 
 // peek returns the next piece of input that may have a frame of at least need bytes, or nil if too
-// little has arrived.
-func peek(gc gnet.Conn, need int) []byte {
+// little has arrived. exact says that frames begin with their length. One that has come in two
+// reads is then a piece of its own: gnet copies a piece that begins in an earlier read, and would
+// copy all frames behind it too.
+func peek(gc gnet.Conn, need int, exact bool) []byte {
 	have := gc.InboundBuffered()
 	if have == 0 || have < need {
 		return nil
 	}
-	in, err := gc.Peek(min(have, max(need, peekWindow)))
+	if !exact || need == 0 {
+		need = min(have, max(need, peekWindow))
+	}
+	in, err := gc.Peek(need)
 	if err != nil {
 		return nil // cannot happen: the input is buffered
 	}
