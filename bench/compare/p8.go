@@ -9,7 +9,7 @@ var p8 = []*contest{
 
 func whileWriting(what string, load shape) *contest {
 	return &contest{
-		id: "P8", what: what + ", 8 x 16, while 1,000 reports a second are written",
+		id: "P8", what: what + ", 8 x 16, while 1,000 reports a second are written", more: 3,
 		sides: []side{
 			ours{shape: load, name: "while written", own: "written", writes: true},
 			ours{shape: load, name: "quiet", own: "written"},
