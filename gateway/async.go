@@ -219,12 +219,13 @@ func (a *asyncQuery) decode() (err error) {
 	return err
 }
 
-// release returns the query to its pool.
+// release returns the query to its pool, unless it is long. The transport sets what it reads of its
+// own fields, and keeps their memory.
 func (a *asyncQuery) release() {
-	payload := a.Payload
-	if cap(payload) > maxKept {
-		payload = nil
+	if cap(a.Payload) > maxKept {
+		return
 	}
-	*a = asyncQuery{AsyncCall: transport.AsyncCall{RawRequest: transport.RawRequest{Payload: payload[:0]}}}
+	a.RawRequest, a.Reply.Payload = transport.RawRequest{Payload: a.Payload[:0]}, nil
+	a.result, a.to, a.entered, a.passed = nil, nil, false, false
 	asyncQueries.Put(a)
 }

@@ -91,7 +91,7 @@ func (c *call) release() {
 	calls.Put(c)
 }
 
-// dropBuffer ends the use of the payloads of an idle call, and keeps their memory unless it is large.
+// dropBuffer ends the use of the payloads of an idle call. It keeps their memory unless it is long.
 func (c *call) dropBuffer() {
 	invariants.Poison(c.buf[:cap(c.buf)]) // results own what they hold
 	c.buf, c.payload, c.reply = reusable(c.buf, keepCallBuffer), nil, nil
