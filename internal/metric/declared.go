@@ -20,7 +20,7 @@ var declared = []Metric{
 	{Stat: "orders_bytes", Name: "sorted_indexes_bytes", Help: "Memory of sorted indexes and views of the past."},
 	{Stat: "orders_max_bytes", Name: "sorted_indexes_max_bytes", Help: "Greatest memory of sorted indexes and views of the past."},
 	{Stat: "rank_columns", Help: "Columns whose order over all subjects is kept, so that lists are ranked by it."},
-	{Stat: "row_caches", Help: "Wide tables whose newest values are kept once more in one array, so that pages are read from it."},
+	{Stat: "row_caches", Help: "Wide or large tables whose newest values are kept once more in one array, so that pages are read from it."},
 	{Stat: "screen_columns_bytes", Help: "Memory of columns that are kept for screens."},
 	{Stat: "memory_max_bytes", Help: "Limit of the memory of the process; 0 = none."},
 

@@ -70,7 +70,7 @@ func (p *plan) fillValues(out []float64, numbers []uint32, places []int32) []int
 			last, places = shape, shape.placesOf(p.columns, places[:0])
 		}
 		if p.table.distant() {
-			shape.prefetch(rows[:n], places)
+			prefetchRows(rows[:n], shape.stride, places)
 		}
 		at := from
 		for _, place := range places {

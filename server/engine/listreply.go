@@ -225,16 +225,19 @@ func (l *Lists) appendPage(dst []byte) []byte {
 	dst, values := protocol.AppendPage(dst, l.with, rows, len(v.columns))
 	for from, n := 0, 0; from < rows; from += n {
 		var s *shape
+		var stride int
 		if l.rows != nil {
 			s, n = l.rows.rowsOf(numbers[from:], &found)
+			stride = l.rows.stride
 		} else {
 			s, n = l.table.rowsOf(numbers[from:], &found)
+			stride = s.stride
 		}
 		if s != v.shape {
 			v.shape, v.places = s, s.placesOf(v.columns, v.places[:0])
 		}
 		if distant {
-			if s.prefetch(found[:n], v.places); from == 0 {
+			if prefetchRows(found[:n], stride, v.places); from == 0 {
 				l.keys = l.appendKeys(l.keys[:0])
 			}
 		}

@@ -130,7 +130,7 @@ type Stats struct {
 	Orders      int    // sorted indexes of topics, those of as-of views too
 	Pasts       int    // as-of views of tables
 	Ranks       int    // rank columns
-	RowCaches   int    // of wide tables
+	RowCaches   int    // of wide or large tables
 	OrdersBuilt uint64 // derived views, since the engine was opened
 	OrderBytes  int    // heap of derived views
 	OrderMax    int    // limit of OrderBytes

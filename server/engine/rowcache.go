@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"math/bits"
 	"sync/atomic"
 	"unsafe"
 
@@ -68,7 +69,9 @@ func newRowCache(at tableAt, all *shapes, limit int) *rowCache {
 			r.shape = all.union(r.shape, c.shape)
 		}
 	}
-	r.stride = strideOf(keyWords + r.shape.width())
+	if r.stride = strideOf(keyWords + r.shape.width()); r.stride < lineWords {
+		r.stride = 1 << bits.Len(uint(r.stride-1)) // so that no row lies across two cache lines
+	}
 	words := int(r.subjects) * r.stride
 	if 8*words+hugepage.Bytes > limit {
 		return nil

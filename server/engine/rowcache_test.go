@@ -12,30 +12,30 @@ import (
 
 const wideSubjects, wideIndicators = 700, 200
 
-// cachedPair is an engine with a distant table, and one with the same data and no derived views.
-type cachedPair struct {
+// pairOfEngines is an engine with a distant table, and one with the same data and no derived views.
+type pairOfEngines struct {
 	*listAsker
 	t        *testing.T
 	e, plain *engine.Engine
 	l        *engine.Lists
 }
 
-func newWidePair(t *testing.T, o engine.Options) *cachedPair {
+func newPairOfWide(t *testing.T, o engine.Options) *pairOfEngines {
 	o.NoSync = true
-	p := &cachedPair{listAsker: newListAsker(wideSubjects, wideIndicators), t: t,
+	p := &pairOfEngines{listAsker: newListAsker(wideSubjects, wideIndicators), t: t,
 		e:     openMarketOf(t, wideSubjects, 1, wideIndicators, o),
 		plain: openMarketOf(t, wideSubjects, 1, wideIndicators, engine.Options{NoSync: true, OrderBytes: -1})}
 	p.l = p.e.NewLists()
 	return p
 }
 
-func (p *cachedPair) write(w *protocol.Write) {
+func (p *pairOfEngines) write(w *protocol.Write) {
 	apply(p.t, p.e, w)
 	apply(p.t, p.plain, w)
 }
 
 // report returns a write of a newest report with so many values.
-func (p *cachedPair) report(subject, values int) *protocol.Write {
+func (p *pairOfEngines) report(subject, values int) *protocol.Write {
 	return &protocol.Write{Put: &protocol.Put{Reports: []protocol.Report{wideReport(p.rnd, marketKey(subject), 1, values)}}}
 }
 
@@ -49,7 +49,7 @@ func listOf(indicator int, subjects ...int) *protocol.Snapshot {
 }
 
 // find finds the page of a list, and reports whether it is to be read from the row cache.
-func (p *cachedPair) find(q *protocol.Snapshot) (applied uint64, cached bool) {
+func (p *pairOfEngines) find(q *protocol.Snapshot) (applied uint64, cached bool) {
 	p.t.Helper()
 	applied, ok := p.l.Rank(q.AppendTo(nil))
 	if !ok {
@@ -59,7 +59,7 @@ func (p *cachedPair) find(q *protocol.Snapshot) (applied uint64, cached bool) {
 }
 
 // compare compares the answers of both engines to a list.
-func (p *cachedPair) compare(q *protocol.Snapshot, wantCached bool) {
+func (p *pairOfEngines) compare(q *protocol.Snapshot, wantCached bool) {
 	p.t.Helper()
 	applied, cached := p.find(q)
 	if compareReply(p.t, p.plain, q, applied, p.l); cached != wantCached {
@@ -68,7 +68,7 @@ func (p *cachedPair) compare(q *protocol.Snapshot, wantCached bool) {
 }
 
 // awaitRowCache asks for lists until the engine has a row cache.
-func (p *cachedPair) awaitRowCache() {
+func (p *pairOfEngines) awaitRowCache() {
 	p.t.Helper()
 	for began := time.Now(); p.e.Stats().RowCaches == 0; p.l.AppendTo(nil) {
 		if time.Since(began) > time.Minute {
@@ -79,7 +79,7 @@ func (p *cachedPair) awaitRowCache() {
 }
 
 func TestRowCacheIsBuiltForManyListsAndFollowsWrites(t *testing.T) {
-	p := newWidePair(t, engine.Options{})
+	p := newPairOfWide(t, engine.Options{})
 	p.awaitRowCache()
 	for range 200 {
 		subject := p.rnd.IntN(wideSubjects + 20) // some are new
@@ -100,7 +100,7 @@ func TestRowCacheIsBuiltForManyListsAndFollowsWrites(t *testing.T) {
 func TestAPageShowsItsMomentAlthoughTheRowCacheHasChanged(t *testing.T) {
 	for name, written := range map[string][]int{"of the page": {1}, "another one": {9}, "of the page and then another one": {1, 9}} {
 		t.Run(name, func(t *testing.T) {
-			p, q := newWidePair(t, engine.Options{}), listOf(77, 1, 2, 3)
+			p, q := newPairOfWide(t, engine.Options{}), listOf(77, 1, 2, 3)
 			p.e.CacheRows()()
 			applied, cached := p.find(q)
 			for _, subject := range written {
@@ -118,17 +118,17 @@ func TestRowCacheAfterWrites(t *testing.T) {
 		Indicators: []protocol.Indicator{{ID: fmt.Sprint("indicator_", wideIndicators+1)}}}}}}
 	for _, c := range []struct {
 		name   string
-		write  func(p *cachedPair)
+		write  func(p *pairOfEngines)
 		q      *protocol.Snapshot
 		cached bool
 	}{
-		{"has a restatement", func(p *cachedPair) { p.write(p.report(2, wideIndicators)) }, listOf(9, 1, 2), true},
-		{"lacks a column without values", func(p *cachedPair) { p.write(more) }, listOf(wideIndicators+1, 1, 2), true},
-		{"is dropped for a value in a new column", func(p *cachedPair) {
+		{"has a restatement", func(p *pairOfEngines) { p.write(p.report(2, wideIndicators)) }, listOf(9, 1, 2), true},
+		{"lacks a column without values", func(p *pairOfEngines) { p.write(more) }, listOf(wideIndicators+1, 1, 2), true},
+		{"is dropped for a value in a new column", func(p *pairOfEngines) {
 			p.write(more)
 			p.write(p.report(2, wideIndicators+1))
 		}, listOf(wideIndicators+1, 1, 2), false},
-		{"is passed over for a subject without room", func(p *cachedPair) {
+		{"is passed over for a subject without room", func(p *pairOfEngines) {
 			for n := wideSubjects; n < wideSubjects+100; n++ {
 				p.write(p.report(n, 9))
 			}
@@ -136,7 +136,7 @@ func TestRowCacheAfterWrites(t *testing.T) {
 	} {
 		for _, late := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s/offered after them=%t", c.name, late), func(t *testing.T) {
-				p := newWidePair(t, engine.Options{})
+				p := newPairOfWide(t, engine.Options{})
 				offer := p.e.CacheRows()
 				if !late {
 					offer()
@@ -151,7 +151,7 @@ func TestRowCacheAfterWrites(t *testing.T) {
 }
 
 func TestRowCacheIsNotReadForAPastDate(t *testing.T) {
-	p, q := newWidePair(t, engine.Options{}), listOf(9, 1, 2)
+	p, q := newPairOfWide(t, engine.Options{}), listOf(9, 1, 2)
 	later := p.report(2, wideIndicators)
 	later.Put.Reports[0].ReportDate = 100 * protocol.SecondsPerDay
 	p.write(later)
@@ -163,7 +163,7 @@ func TestRowCacheIsNotReadForAPastDate(t *testing.T) {
 
 func TestRowCacheIsEvictedBeforeAnyOtherView(t *testing.T) {
 	const limit = 4 << 20
-	p := newWidePair(t, engine.Options{OrderBytes: limit})
+	p := newPairOfWide(t, engine.Options{OrderBytes: limit})
 	p.e.CacheRows()()
 	for q := topicBy(1); p.e.Stats().RowCaches > 0; ask(t, p.e, q) {
 		p.compare(listOf(9, 1, 2), true)
@@ -182,7 +182,7 @@ func TestRowCacheIsEvictedBeforeAnyOtherView(t *testing.T) {
 }
 
 func TestOneRowCacheWaitsWhileAWriteTakesLong(t *testing.T) {
-	p := newWidePair(t, engine.Options{})
+	p := newPairOfWide(t, engine.Options{})
 	release := p.e.HoldApply()
 	for began, lists := time.Now(), 0; lists < 8_000 && time.Since(began) < time.Minute; p.l.AppendTo(nil) {
 		if p.find(listOf(2, 1, 2)); p.e.Stats().OrdersBuilt > 0 {
@@ -197,8 +197,14 @@ func TestOneRowCacheWaitsWhileAWriteTakesLong(t *testing.T) {
 
 // In a large market the keys of a page come from the row cache too, however short its rows are.
 func TestRowCacheOfALargeMarketHasItsKeys(t *testing.T) {
-	const subjects, indicators = 17_000, 6
-	p := &cachedPair{listAsker: newListAsker(subjects, indicators), t: t,
+	for _, indicators := range []int{2, 3, 7} { // half a cache line, a padded one, and more than one
+		t.Run(fmt.Sprint(indicators, " indicators"), func(t *testing.T) { compareLargeMarket(t, indicators) })
+	}
+}
+
+func compareLargeMarket(t *testing.T, indicators int) {
+	const subjects = 17_000
+	p := &pairOfEngines{listAsker: newListAsker(subjects, indicators), t: t,
 		e:     openMarketOf(t, subjects, 1, indicators, engine.Options{NoSync: true}),
 		plain: openMarketOf(t, subjects, 1, indicators, engine.Options{NoSync: true, OrderBytes: -1})}
 	p.l = p.e.NewLists()

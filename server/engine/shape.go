@@ -38,10 +38,10 @@ func (s *shape) placesOf(columns []int, places []int32) []int32 {
 	return places
 }
 
-// prefetch asks for the words at some places of rows of this shape: for one of them where a row is
-// one cache line.
-func (s *shape) prefetch(rows []*uint64, places []int32) {
-	if s.stride <= lineWords {
+// prefetchRows asks for the words at some places of rows that are stride words apart: for one of
+// them where a row is at most a cache line.
+func prefetchRows(rows []*uint64, stride int, places []int32) {
+	if stride <= lineWords {
 		places = places[:min(len(places), 1)]
 	}
 	prefetch.Places(rows, places)

@@ -41,7 +41,7 @@ type leaf struct {
 }
 
 // indexEntry is the number of a subject, and whether it is tied with the one before it in the
-// index. With that bit a descending page is found without reading a value.
+// index. With that bit a descending page reads no value, unless it meets a long tie (farTie).
 type indexEntry uint32
 
 // tiedBit is set where a subject has the sort key of the one before it. Numbers stay far below it:
@@ -55,9 +55,9 @@ func entryOf(number uint32, tied bool) indexEntry {
 	return indexEntry(number)
 }
 
-func (e indexEntry) number() uint32 { return uint32(e &^ tiedBit) }
+func (i indexEntry) number() uint32 { return uint32(i &^ tiedBit) }
 
-func (e indexEntry) tied() bool { return e&tiedBit != 0 }
+func (i indexEntry) tied() bool { return i&tiedBit != 0 }
 
 // block describes a leaf.
 type block struct {

@@ -24,7 +24,7 @@ var rooms = []room{
 	{"examples/...", []string{"client/...", "protocol"}, "examples import what an application can"},
 	{"conf", []string{"protocol", "internal/closest", "internal/credentials"}, "configuration knows no room that it configures"},
 	{"conf/maps", nil, "it holds files"},
-	{"httpcompat/...", []string{"protocol", "internal/admission", "internal/auth", "internal/breaker", "internal/buffers", "internal/certs", "internal/closest", "internal/console", "internal/dataframe", "internal/export", "internal/foreign", "internal/metric", "internal/netloop", "internal/observe", "internal/sockets", "internal/throttle", "internal/times", "internal/tlsconn", "internal/traceparent"}, "node and gateway plug into the interface that it declares"},
+	{"httpcompat/...", []string{"protocol", "internal/admission", "internal/auth", "internal/breaker", "internal/buffers", "internal/certs", "internal/closest", "internal/console", "internal/dataframe", "internal/export", "internal/foreign", "internal/metric", "internal/netloop", "internal/observe", "internal/prefetch", "internal/sockets", "internal/throttle", "internal/times", "internal/tlsconn", "internal/traceparent"}, "node and gateway plug into the interface that it declares"},
 	{"gateway/...", []string{"conf", "httpcompat", "protocol", "server/wire", "internal/..."}, "it reaches nodes as a client only"},
 	{"bench/...", []string{"client", "protocol", "internal/..."}, "it measures what a user sees"},
 	{"server", []string{"protocol", "server/...", "internal/admission", "internal/auth", "internal/buffers", "internal/certs", "internal/foreign", "internal/maxprocs", "internal/metric", "internal/observe", "internal/pause", "internal/throttle"}, "it moves bytes; the rooms inside it know the domain"},
