@@ -49,16 +49,64 @@ func TestItemsOfListsAreReadAsTheyStandOrSplit(t *testing.T) {
 	}
 }
 
-// BenchmarkReadList reads the subjects of a ranking.
+// naiveList reads a list string by string.
+func naiveList(r *reader) (items []string) {
+	switch r.peek() {
+	case '"':
+		return r.split(nil, r.text())
+	case 'n':
+		r.null()
+		return nil
+	}
+	r.open('[', "a list")
+	for first := true; r.next(']', &first); {
+		items = r.split(items, r.text())
+	}
+	return items
+}
+
+// FuzzList compares the short ways through a list with naiveList.
+func FuzzList(f *testing.F) {
+	for _, form := range [][3]string{{`"`, `,`, `"`}, {`["`, `","`, `"]`}, {`["`, `", "`, `"]`}} {
+		for _, n := range []int{1, 7, 8, 9, 16, 17} {
+			item := strings.Repeat("7", n) + form[1]
+			for _, odd := range []string{"", "x", " ", ",", `"`, `\n`, "é", "\x01"} {
+				for _, at := range []int{0, n - 1, n} {
+					f.Add(form[0] + item + item + item[:at] + odd + item[at+1:] + strings.Repeat(item, 12) + "z" + form[2])
+				}
+			}
+		}
+		f.Add(form[0] + strings.Repeat("a"+form[1], maxItems-1) + "a" + form[2])
+		f.Add(form[0] + strings.Repeat("a"+form[1], maxItems+20) + "a" + form[2])
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		var short, general reader
+		short.reset([]byte(text))
+		general.reset([]byte(text))
+		got, want := short.list(nil), naiveList(&general)
+		if short.fault == nil && !slices.Equal(got, want) || short.pos != general.pos || (short.fault == nil) != (general.fault == nil) {
+			t.Errorf("%.80q: %.80q up to %d, %v; want %.80q up to %d, %v", text, got, short.pos, short.fault, want, general.pos, general.fault)
+		}
+	})
+}
+
+// BenchmarkReadList reads the subjects of a ranking, in several forms.
 func BenchmarkReadList(b *testing.B) {
 	var keys []string
 	for i := range 50 {
-		keys = append(keys, fmt.Sprintf(`"33:%08d"`, i*97))
+		keys = append(keys, fmt.Sprintf("33:%08d", i*97))
 	}
-	text, dst := []byte("["+strings.Join(keys, ",")+"]"), []string(nil)
-	var r reader
-	for b.Loop() {
-		r.reset(text)
-		dst = r.list(dst)
+	for name, form := range map[string]string{
+		"list": `["` + strings.Join(keys, `","`) + `"]`, "string": `"` + strings.Join(keys, ",") + `"`,
+		"lengths differ": `["` + strings.Repeat(`US:A","US:ABCD","US:AB","`, 16) + `US:ABC"]`,
+	} {
+		b.Run(name, func(b *testing.B) {
+			text, dst := []byte(form), []string(nil)
+			var r reader
+			for b.Loop() {
+				r.reset(text)
+				dst = r.list(dst)
+			}
+		})
 	}
 }

@@ -352,23 +352,3 @@ func plainPrefix(b []byte) int {
 	}
 	return i
 }
-
-// itemPrefix is plainPrefix, and stops at commas and white space too.
-func itemPrefix(b []byte) int {
-	const ones, tops = 0x0101010101010101, 0x8080808080808080
-	i := 0
-	for ; i+8 <= len(b); i += 8 {
-		w := binary.LittleEndian.Uint64(b[i:])
-		quote, backslash, comma := w^(ones*'"'), w^(ones*'\\'), w^(ones*',')
-		stop := (w - ones*0x21) | (quote - ones) | (backslash - ones) | (comma - ones) | w
-		if stop &= tops; stop != 0 {
-			return i + bits.TrailingZeros64(stop)/8
-		}
-	}
-	for ; i < len(b); i++ {
-		if c := b[i]; c <= ' ' || c >= 0x80 || c == '"' || c == '\\' || c == ',' {
-			break
-		}
-	}
-	return i
-}

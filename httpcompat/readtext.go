@@ -1,7 +1,6 @@
 package httpcompat
 
 import (
-	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -12,6 +11,11 @@ func (r *reader) text() string {
 		r.expected("a string")
 		return ""
 	}
+	return r.textBehind()
+}
+
+// textBehind reads the part of a string that is behind the byte at r.pos.
+func (r *reader) textBehind() string {
 	start := r.pos + 1
 	n := start + plainPrefix(r.data[start:])
 	if n < len(r.data) && r.data[n] == '"' {
@@ -209,70 +213,3 @@ func (r *reader) name() string {
 		return r.optionalText()
 	}
 }
-
-// list reads a list of names into dst[:0]: a JSON list of strings, or one string, either split at
-// commas; or null.
-func (r *reader) list(dst []string) []string {
-	dst = dst[:0]
-	switch r.peek() {
-	case '"':
-		return r.split(dst, r.text())
-	case 'n':
-		r.null()
-		return dst
-	}
-	if !r.open('[', "a string or a list of strings") {
-		return dst
-	}
-	for first := true; r.next(']', &first); {
-		if item := r.item(); item != "" && len(dst) < maxItems {
-			dst = append(dst, item)
-		} else {
-			dst = r.split(dst, r.text())
-		}
-	}
-	return dst
-}
-
-// item reads a string that is one item of a list as it stands, as nearly all are. "" = it may be
-// something else, and was not read.
-func (r *reader) item() string {
-	if r.peek() != '"' {
-		return ""
-	}
-	start := r.pos + 1
-	end := start + itemPrefix(r.data[start:])
-	if end == start || end >= len(r.data) || r.data[end] != '"' {
-		return ""
-	}
-	r.pos = end + 1
-	return view(r.data[start:end])
-}
-
-// split appends the items of a text: split at commas and trimmed, without empty ones
-// (docs/semantics.md, rule 7). The backend removes repetitions.
-func (r *reader) split(dst []string, text string) []string {
-	for text != "" && r.fault == nil {
-		item := text
-		if comma := strings.IndexByte(text, ','); comma >= 0 {
-			item, text = text[:comma], text[comma+1:]
-		} else {
-			text = ""
-		}
-		if item != "" && (outer(item[0]) || outer(item[len(item)-1])) {
-			item = strings.TrimSpace(item)
-		}
-		if item == "" {
-			continue
-		}
-		if len(dst) == maxItems {
-			r.fail("a list of more than %d items", maxItems)
-			return dst
-		}
-		dst = append(dst, item)
-	}
-	return dst
-}
-
-// outer reports whether a byte at either end of an item may belong to white space.
-func outer(c byte) bool { return c <= ' ' || c >= utf8.RuneSelf }

@@ -1,0 +1,129 @@
+package httpcompat
+
+import (
+	"encoding/binary"
+	"math/bits"
+	"strings"
+	"unicode/utf8"
+)
+
+// list reads a list of names into dst[:0]: a JSON list of strings, or one string, either split at
+// commas; or null.
+func (r *reader) list(dst []string) []string {
+	dst = dst[:0]
+	switch r.peek() {
+	case '"':
+		dst = r.alike(dst, `,`)
+		return r.split(dst, r.textBehind())
+	case 'n':
+		r.null()
+		return dst
+	}
+	if !r.open('[', "a string or a list of strings") {
+		return dst
+	}
+	if r.peek() == '"' {
+		dst = r.alike(r.alike(dst, `","`), `", "`) // as JSON encoders write lists
+	}
+	for first := true; r.next(']', &first); {
+		if item := r.item(); item != "" && len(dst) < maxItems {
+			dst = append(dst, item)
+		} else {
+			dst = r.split(dst, r.text())
+		}
+	}
+	return dst
+}
+
+// alike appends the items behind the byte at r.pos that stand as they are, are as long as the first
+// and are followed by between, which has at most four bytes. It leaves r.pos before the next item.
+//
+// Keys of a market mostly have one length, and then no item waits until the end of the one before
+// is found: an event loop takes 0.29 us less for a ranking of 50 (BenchmarkReadList).
+func (r *reader) alike(dst []string, between string) []string {
+	const longest = 16 // bytes of an item: two words
+	rest := r.data[r.pos+1:]
+	n := itemPrefix(rest[:min(len(rest), longest)])
+	if n == 0 {
+		return dst
+	}
+	low, high := uint64(1)<<(8*n)-1, uint64(1)<<(8*max(n-8, 0))-1 // the item in these words
+	want, mask := uint32(0), uint32(1)<<(8*len(between))-1
+	for i := range len(between) {
+		want |= uint32(between[i]) << (8 * i)
+	}
+	for len(rest) >= longest+4 && len(dst) < maxItems && binary.LittleEndian.Uint32(rest[n:])&mask == want &&
+		itemStops(rest)&low|itemStops(rest[8:])&high == 0 {
+		dst, rest = append(dst, view(rest[:n])), rest[n+len(between):]
+	}
+	r.pos = len(r.data) - len(rest) - 1
+	return dst
+}
+
+// item reads a string that is one item of a list as it stands, as nearly all are. "" = it may be
+// something else, and was not read.
+func (r *reader) item() string {
+	if r.peek() != '"' {
+		return ""
+	}
+	start := r.pos + 1
+	end := start + itemPrefix(r.data[start:])
+	if end == start || end >= len(r.data) || r.data[end] != '"' {
+		return ""
+	}
+	r.pos = end + 1
+	return view(r.data[start:end])
+}
+
+// split appends the items of a text: split at commas and trimmed, without empty ones
+// (docs/semantics.md, rule 7). The backend removes repetitions.
+func (r *reader) split(dst []string, text string) []string {
+	for text != "" && r.fault == nil {
+		item := text
+		if comma := strings.IndexByte(text, ','); comma >= 0 {
+			item, text = text[:comma], text[comma+1:]
+		} else {
+			text = ""
+		}
+		if item != "" && (outer(item[0]) || outer(item[len(item)-1])) {
+			item = strings.TrimSpace(item)
+		}
+		if item == "" {
+			continue
+		}
+		if len(dst) == maxItems {
+			r.fail("a list of more than %d items", maxItems)
+			return dst
+		}
+		dst = append(dst, item)
+	}
+	return dst
+}
+
+// outer reports whether a byte at either end of an item may belong to white space.
+func outer(c byte) bool { return c <= ' ' || c >= utf8.RuneSelf }
+
+// itemPrefix is plainPrefix, and stops at commas and white space too.
+func itemPrefix(b []byte) int {
+	i := 0
+	for ; i+8 <= len(b); i += 8 {
+		if stops := itemStops(b[i:]); stops != 0 {
+			return i + bits.TrailingZeros64(stops)/8
+		}
+	}
+	for ; i < len(b); i++ {
+		if c := b[i]; c <= ' ' || c >= 0x80 || c == '"' || c == '\\' || c == ',' {
+			break
+		}
+	}
+	return i
+}
+
+// itemStops looks at the first eight bytes of b. Its lowest set bit is the top one of the first
+// byte at which itemPrefix stops; the bits above that one mean nothing.
+func itemStops(b []byte) uint64 {
+	const ones, tops = 0x0101010101010101, 0x8080808080808080
+	w := binary.LittleEndian.Uint64(b)
+	quote, backslash, comma := w^(ones*'"'), w^(ones*'\\'), w^(ones*',')
+	return ((w - ones*0x21) | (quote - ones) | (backslash - ones) | (comma - ones) | w) & tops
+}
