@@ -9,6 +9,7 @@ import (
 )
 
 // appendEntries appends the rows of a ranking as a list, with the cached parts of each subject.
+// It sets the labels, which must not be mixed.
 func (f *figureMemo) appendEntries(dst []byte, r *protocol.Result, l *labels) []byte {
 	l.found = f.guess(l.found, r.Subjects)
 	l.set(r.IDs) // while the cached data come

@@ -71,8 +71,8 @@ func newFigureMemo(n int) *figureMemo {
 }
 
 // guess fills found with what the first place of each subject has, and asks memory for it; confirm
-// must follow. Neither loop reads what another subject's read waits for, so that the processor
-// waits for many cache lines at once.
+// must follow. It does not read what a place points to, so that the processor waits for the cache
+// lines of all subjects at once.
 func (f *figureMemo) guess(found []*keptFigures, subjects []*protocol.Subject) []*keptFigures {
 	found = slices.Grow(found[:0], len(subjects))[:len(subjects)]
 	for i, s := range subjects {
@@ -130,9 +130,9 @@ func (k *keptFigures) find(number uint64) *figure {
 // admit gives a place to a subject that two consecutive look-ups ask for. It returns nil for
 // others.
 func (f *figureMemo) admit(s *protocol.Subject) *keptFigures {
-	hash := scatter(uint64(uintptr(unsafe.Pointer(s))))
-	pair := f.pair(s)
-	if sign := uint32(hash) | 1; f.asked[f.pairOf(s)].Swap(sign) != sign {
+	hash, at := subjectHash(s), f.pairOf(s)
+	pair := &f.pairs[at]
+	if sign := uint32(hash) | 1; f.asked[at].Swap(sign) != sign {
 		return nil
 	}
 	opening := appendOpening([]byte{','}, s)

@@ -83,12 +83,15 @@ func scatter(x uint64) uint64 {
 	return x ^ x>>32
 }
 
+// subjectHash returns the hash of a published Subject, whose address identifies it.
+func subjectHash(s *protocol.Subject) uint64 { return scatter(uint64(uintptr(unsafe.Pointer(s)))) }
+
 // appendSubject is the function appendSubject with a cache.
 func (m *memo) appendSubject(dst []byte, s *protocol.Subject) []byte {
 	if m == nil {
 		return appendSubject(dst, s)
 	}
-	return m.subjects.append(dst, s, scatter(uint64(uintptr(unsafe.Pointer(s)))), appendSubject)
+	return m.subjects.append(dst, s, subjectHash(s), appendSubject)
 }
 
 // appendNumber is the function appendNumber with a cache, except for whole numbers, which are cheap

@@ -127,8 +127,9 @@ func (c *Conn) collect(out []byte) (_ []byte, v Verdict) {
 	return out, Answered
 }
 
-// emit writes the pending replies from where they are, unless they are short and may leave with
-// others: then it appends them. open is false if a write has closed the connection.
+// emit writes the pending replies from where they are. It leaves them in out instead where they may
+// share a write with other replies, or the server has a fallback; large ones never. open is false
+// if a write has closed the connection.
 func (c *Conn) emit(out []byte, p *pending) (_ []byte, open bool) {
 	for _, reply := range p.large {
 		c.loop.codec.Writes(len(reply))
