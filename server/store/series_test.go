@@ -98,7 +98,8 @@ func TestUndecodableRecordIsNamed(t *testing.T) {
 func TestDropCacheFreesWhatReadingHasCached(t *testing.T) {
 	s := openTemp(t)
 	commit(t, s, 1, func(b *Batch) { market(b, 0, 50, 8) })
-	must(t, s.db.Flush())
+	// A file that is only flushed is merged in the background, which drops its blocks too.
+	must(t, s.db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
 	for range 2 { // the cache is used again afterwards
 		must(t, s.EachSeries(1, func(string, protocol.Stamp, []protocol.Report) error { return nil }))
 		read := s.cache.Size()
