@@ -191,13 +191,18 @@ func (c *Conn) writeQuietly() (done bool) {
 }
 
 // settle records whether any goroutine may write the reply to the request in flight. With TLS only
-// the loop may.
+// the loop may. If the reply was left since the loop found the request in flight, its writer may
+// not have known of the input behind it, and settle wakes the connection for that.
 func (c *Conn) settle() {
 	_, secure := c.gc.(*secureConn)
-	nothing := !secure && c.gc.InboundBuffered() == 0
+	behind := c.gc.InboundBuffered() > 0
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.mu.quiet = nothing && c.inFlight.Load() > 0
+	busy := c.busy()
+	c.mu.quiet = busy && !secure && !behind
+	c.mu.Unlock()
+	if behind && !busy {
+		c.s.engine.wake(c.gc)
+	}
 }
 
 // pending holds the replies that were left.

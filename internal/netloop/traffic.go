@@ -278,7 +278,7 @@ func (c *Conn) sendOrHandOff(out, rest []byte, v Verdict) gnet.Action {
 		c.closing = v == Close
 		c.handOff(out[n:], rest)
 		return gnet.Close
-	case c.busy():
+	case v == Taken:
 		c.settle()
 	}
 	return gnet.None
