@@ -34,7 +34,7 @@ const gatewayPrefix = "/data"
 func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 	c, log := r.Conf(), r.Logger
 	private.File(c.Etcd.LastKnown, log)
-	maxprocs.Raise()
+	defer maxprocs.Adapt()()
 	guard, err := daemon.OpenGuard(r)
 	if err != nil {
 		return err

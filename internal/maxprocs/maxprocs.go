@@ -3,14 +3,17 @@
 //
 // With one place for each processor, an event loop waits for up to 20 ms while other goroutines
 // compute. With spare places the system runs it at once. But whenever a loop of gnet finds no input
-// it yields, and Go then wakes a thread for a spare place, which finds nothing to do (ADR 0011). So
-// a node has spare places only while it needs them.
+// it yields, and Go then wakes a thread for a spare place, which finds nothing to do (ADR 0011): a
+// gateway takes 1.17 times the CPU time. The collector wakes a thread for each place too, while the
+// world is stopped: on two busy processors it pauses for over 0.5 ms in 65 of 100 collections
+// instead of 10. So a process has spare places only while it needs them.
 package maxprocs
 
 import (
 	"context"
 	"os"
 	"runtime"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,18 +27,21 @@ var Processors = runtime.GOMAXPROCS(0)
 // each worker and the collector need one; gateway/DESIGN.md has the figures.
 const raisedFactor = 4
 
-// Raise gives the process spare places for good.
-func Raise() { set(true) }
-
 // Adapt gives the process spare places for at least 1 s after each call of Need, and for 10 s
-// whenever goroutines wait for a place. It returns when ctx ends. With a single processor it is
-// Raise, since any goroutine holds up the event loop there.
-func Adapt(ctx context.Context) {
+// whenever goroutines wait for a place. It does so in the background, until stop returns. With a
+// single processor they stay for good, since any goroutine holds up the event loop there.
+func Adapt() (stop func()) {
 	if Processors == 1 {
-		Raise()
-		return
+		set(true)
+		return func() {}
 	}
-	process.run(ctx)
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { process.run(ctx) })
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 // Need reports that goroutines compute beside the event loops. It does not wait, and does nothing

@@ -107,10 +107,12 @@ func TestGoroutinesThatHoldAllPlacesBringSpareOnes(t *testing.T) {
 			}
 		})
 	}
-	running.Go(func() { Adapt(ctx) })
+	stop := Adapt()
+	defer stop()
 	wait.Until(t, "spare places", func() bool { return runtime.GOMAXPROCS(0) == 2*raisedFactor })
 	cancel()
-	if running.Wait(); runtime.GOMAXPROCS(0) != 2 {
+	running.Wait()
+	if stop(); runtime.GOMAXPROCS(0) != 2 {
 		t.Errorf("GOMAXPROCS stays %d", runtime.GOMAXPROCS(0))
 	}
 	wait.Until(t, "sleep that ends in time", func() bool { return !late() })
@@ -118,9 +120,7 @@ func TestGoroutinesThatHoldAllPlacesBringSpareOnes(t *testing.T) {
 
 func TestASingleProcessorAlwaysHasSparePlaces(t *testing.T) {
 	pretend(t, 1)
-	ended, cancel := context.WithCancel(t.Context())
-	cancel()
-	if Adapt(ended); runtime.GOMAXPROCS(0) != raisedFactor {
+	if Adapt()(); runtime.GOMAXPROCS(0) != raisedFactor {
 		t.Errorf("GOMAXPROCS is %d", runtime.GOMAXPROCS(0))
 	}
 }
@@ -128,7 +128,7 @@ func TestASingleProcessorAlwaysHasSparePlaces(t *testing.T) {
 func TestEnvironmentKeepsItsValue(t *testing.T) {
 	t.Setenv("GOMAXPROCS", "3")
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(3))
-	if Raise(); runtime.GOMAXPROCS(0) != 3 {
+	if set(true); runtime.GOMAXPROCS(0) != 3 {
 		t.Errorf("GOMAXPROCS is %d", runtime.GOMAXPROCS(0))
 	}
 }

@@ -24,9 +24,6 @@ import (
 // Serve runs a node until ctx ends, then drains it.
 func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 	c, log := r.Conf(), r.Logger
-	adapting, stopAdapting := context.WithCancel(context.Background()) // the drain needs it too
-	defer stopAdapting()
-	go maxprocs.Adapt(adapting)
 	if err := filekind.CheckDataDir(c.Server.DataDir); err != nil {
 		return err // before its mode is changed
 	}
@@ -105,6 +102,7 @@ func openShared(r *daemon.Running, s command.Streams, o *server.Options) (closeA
 
 // serve answers until ctx ends, then drains the node.
 func (r *running) serve(ctx context.Context, env []string, log *slog.Logger) error {
+	defer maxprocs.Adapt()() // not before: loading holds all places, and leaves no event loop waiting
 	paced, stopPacing := context.WithCancel(ctx)
 	defer stopPacing()
 	go paceCollector(paced, env)
