@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -22,9 +23,11 @@ type inbox struct {
 
 func newInbox() *inbox { return &inbox{replies: make(chan *transport.AsyncCall, 1<<12)} }
 
-func (i *inbox) Replied(r *transport.AsyncCall) transport.Waker {
-	r.Reply.Payload = bytes.Clone(r.Reply.Payload)
-	i.replies <- r
+func (i *inbox) Replied(calls []*transport.AsyncCall) transport.Waker {
+	for _, r := range calls {
+		r.Reply.Payload = bytes.Clone(r.Reply.Payload)
+		i.replies <- r
+	}
 	return i
 }
 
@@ -214,16 +217,20 @@ func TestForwarderAllocatesNothing(t *testing.T) {
 // signal is a ReplyHandler that only says that it was called.
 type signal chan struct{}
 
-func (s signal) Replied(*transport.AsyncCall) transport.Waker {
-	s <- struct{}{}
+func (s signal) Replied(calls []*transport.AsyncCall) transport.Waker {
+	for range calls {
+		s <- struct{}{}
+	}
 	return nil
 }
 
 // payloads is a ReplyHandler that keeps them.
 type payloads chan []byte
 
-func (p payloads) Replied(r *transport.AsyncCall) transport.Waker {
-	p <- r.KeepPayload()
+func (p payloads) Replied(calls []*transport.AsyncCall) transport.Waker {
+	for _, r := range calls {
+		p <- r.KeepPayload()
+	}
 	return nil
 }
 
@@ -244,6 +251,80 @@ func TestForwarderGivesPayloadsAway(t *testing.T) {
 			if !bytes.Equal(got, want) {
 				t.Errorf("%d rows: %d bytes that are not what the node sent, which are %d", rows, len(got), len(want))
 			}
+		}
+	}
+}
+
+// groups is a ReplyHandler that notes the calls that end together.
+type groups chan []*transport.AsyncCall
+
+func (g groups) Replied(calls []*transport.AsyncCall) transport.Waker {
+	for _, c := range calls {
+		c.Reply.Payload = bytes.Clone(c.Reply.Payload)
+	}
+	g <- slices.Clone(calls)
+	return nil
+}
+
+func TestForwarderHandsOverTogetherOnlySuccessesOfOneHandler(t *testing.T) {
+	const requests, refused = 60, "33:25"
+	n := node(t, func(p *peer, q request) {
+		if subjectOf(q) == refused {
+			p.refuse(q, protocol.CodeBadRequest, "no")
+			return
+		}
+		p.reply(q, 7, one(subjectOf(q)))
+	})
+	c := whole(t, n.options(), []*fakeNode{n})
+	y, handlers := c.Transport().NewForwarder(), [2]groups{make(groups, requests), make(groups, requests)}
+	for i := range requests {
+		key := fmt.Sprint("33:", i)
+		raw := transport.RawRequest{Op: protocol.OpRecent, Payload: recent(key).AppendTo(nil)}
+		send(t, y, &transport.AsyncCall{RawRequest: raw, To: handlers[i/10%2], Of: key})
+	}
+	y.Flush()
+	most := 0
+	for _, h := range handlers {
+		for ended := 0; ended < requests/2; {
+			calls := receive(t, "replies", h)
+			ended, most = ended+len(calls), max(most, len(calls))
+			for _, r := range calls {
+				right := bytes.Equal(r.Reply.Payload, one(r.Of.(string)).AppendTo(nil))
+				if r.To != h || r.Err != nil || right == (r.Of == refused) || !right && len(calls) > 1 {
+					t.Errorf("%s, one of %d, is answered %+v, %v", r.Of, len(calls), r.Reply, r.Err)
+				}
+			}
+		}
+	}
+	if most < 2 {
+		t.Error("no replies were handed over together")
+	}
+	for _, b := range breakersOf(c, n) {
+		if b.Op == protocol.OpRecent && b.Requests != requests {
+			t.Errorf("the breaker has counted %d requests, want %d", b.Requests, requests)
+		}
+	}
+}
+
+func TestForwarderRoutesAQueryThatDemandsAnIndexByItself(t *testing.T) {
+	nodes, members := several(t, 2, reads) // they show the indexes 100 and 101
+	c := whole(t, clusterOptions(members), nodes)
+	y, b := c.Transport().NewForwarder(), newInbox()
+	eventually(t, "both have shown their index", func() bool {
+		send(t, y, b.call(protocol.OpSnapshot, ranking()))
+		y.Flush()
+		b.next(t)
+		return statusOf(t, c, nodes[0]).Applied == 100 && statusOf(t, c, nodes[1]).Applied == 101
+	})
+	for range 50 {
+		demanding := b.call(protocol.OpSnapshot, ranking())
+		demanding.Flags, demanding.MinIndex = protocol.FlagAtLeast, 101
+		send(t, y, b.call(protocol.OpSnapshot, ranking()))
+		send(t, y, demanding)
+		y.Flush()
+		b.next(t)
+		if b.next(t); demanding.Reply.Addr != nodes[1].addr() {
+			t.Fatal("it has gone to the node that is behind")
 		}
 	}
 }

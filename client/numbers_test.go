@@ -161,7 +161,9 @@ func TestNumbersAreNotPassedOnToANodeThatKnowsNone(t *testing.T) {
 // refusals takes the errors of asynchronous calls.
 type refusals chan error
 
-func (r refusals) Replied(c *transport.AsyncCall) transport.Waker {
-	r <- c.Err
+func (r refusals) Replied(calls []*transport.AsyncCall) transport.Waker {
+	for _, c := range calls {
+		r <- c.Err
+	}
 	return nil
 }

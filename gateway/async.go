@@ -134,8 +134,9 @@ func (f *forwarder) Flush() {
 	}
 }
 
-// Replied implements transport.ReplyHandler.
-func (a *asyncQuery) Replied(c *transport.AsyncCall) transport.Waker {
+// Replied implements transport.ReplyHandler. Each query is the handler of its own call.
+func (a *asyncQuery) Replied([]*transport.AsyncCall) transport.Waker {
+	c := &a.AsyncCall
 	if len(c.Reply.Payload) <= longReply {
 		if a.entered {
 			a.g.workers.Leave()

@@ -3,10 +3,7 @@ package gateway
 import (
 	"net"
 	"sync"
-	"time"
 
-	"github.com/kamaitachi/kamaitachi/internal/auth"
-	"github.com/kamaitachi/kamaitachi/internal/invariants"
 	"github.com/kamaitachi/kamaitachi/internal/netloop"
 	"github.com/kamaitachi/kamaitachi/internal/transport"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -28,7 +25,7 @@ type front struct {
 	g       *Gateway
 	handles *wire.Handles
 	id      string
-	calls   sync.Pool      // *call
+	calls   sync.Pool      // *call: lists of those that have ended together
 	senders sync.Pool      // *transport.Forwarder of workers
 	slow    sync.WaitGroup // goroutines of slow calls
 }
@@ -66,93 +63,14 @@ type loopHandler struct{ transport.LoopHandler }
 
 func (l loopHandler) Opened(c *netloop.LoopConn) { l.LoopHandler.Opened(c) }
 
-// call is a request of a client on its way to a node and back.
-type call struct {
-	transport.AsyncCall
-	f     *front
-	conn  *wire.Conn
-	id    uint64 // of the request, as its client numbered it
-	token wire.Token
-	body  []byte // copies of payload and trace
-}
-
-// newCall takes a request over from the loop.
-func (f *front) newCall(conn *wire.Conn, token wire.Token, h *protocol.RequestHeader, payload []byte) *call {
-	c := f.calls.Get().(*call)
-	c.conn, c.token, c.id = conn, token, h.ID
-	c.body = append(append(c.body[:0], payload...), h.Trace...)
-	c.RawRequest = transport.RawRequest{Op: h.Op, Flags: h.Flags, MinIndex: h.MinIndex, Payload: c.body[:len(payload)],
-		Trace: c.body[len(payload):], User: userOf(conn, h.Op)}
-	if h.Deadline != 0 {
-		c.Deadline = f.deadline(h, conn.Loop().Began)
-	}
-	c.To, c.token.Of = c, c
-	return c
-}
-
-// Request implements wire.Keeper.
-func (c *call) Request() (protocol.RequestHeader, []byte) {
-	return protocol.RequestHeader{Op: c.Op, Trace: c.Trace}, c.Payload
-}
-
-// userOf returns the user of a connection where a node's audit log may have a line of the
-// operation, else "".
-func userOf(conn *wire.Conn, op protocol.Op) string {
-	if u, ok := conn.Identity().(*auth.User); ok && !conn.May(uint8(op)) {
-		return u.Name
-	}
-	return ""
-}
-
-// deadline returns when a request that was taken at began must be answered.
-func (f *front) deadline(h *protocol.RequestHeader, began int64) time.Time {
-	return time.Now().Add(time.Duration(h.Deadline)*time.Millisecond - time.Duration(f.Now()-began))
-}
-
-// release returns the call to its pool, unless it has a long request. It is not cleared, which
-// would write its kilobyte once more: newCall and the transport set what they read.
-func (c *call) release() {
-	c.token.Release()
-	invariants.Poison(c.body)
-	c.conn, c.Reply.Payload = nil, nil
-	if cap(c.body) <= maxKept {
-		c.f.calls.Put(c)
-	}
-}
-
-// Replied implements transport.ReplyHandler.
-func (c *call) Replied(*transport.AsyncCall) transport.Waker {
-	if c.Err == nil && len(c.Reply.Payload) > longReply {
-		return c.passLater()
-	}
-	return c.pass()
-}
-
-// pass passes the reply to its client as it came, under the client's id. The call ends with that.
-func (c *call) pass() transport.Waker {
-	f, conn := c.f, c.conn
-	defer c.release()
-	defer func() {
-		if p := recover(); p != nil {
-			f.Rescue(conn, &c.token, &protocol.RequestHeader{ID: c.id, Op: c.Op}, p)
-		}
-	}()
-	if err := c.Err; err != nil || c.Reply.Code == protocol.CodeNotMaster {
-		if err == nil {
-			err = errNoMaster
-		}
-		f.Deliver(conn, &c.token, c.id, f.AppendError(nil, f.Shared(), c.id, native(err)), false)
-		return nil
-	}
-	h := protocol.ReplyHeader{ID: c.id, Code: c.Reply.Code, Applied: c.Reply.Applied}
-	if f.Pass(conn, &c.token, &h, c.Reply.Payload) {
-		return conn
-	}
-	return nil
-}
-
 // loopState is what the front keeps for each loop.
-type loopState struct{ *transport.Forwarder } // nil before a node has answered
+type loopState struct {
+	*transport.Forwarder       // nil before a node has answered
+	free                 *call // a list, from the pool
+}
+
+// stateOf returns the state of the connection's loop.
+func stateOf(c *wire.Conn) *loopState { return wire.LoopOf(c).State().(*loopState) }
 
 // Start implements wire.Service.
 func (f *front) Start() {}
@@ -264,7 +182,7 @@ func (f *front) Answer(c *wire.Conn, out []byte, h *protocol.RequestHeader, payl
 
 // forwarderOf returns what the requests leave with that come on the connection's loop.
 func forwarderOf(c *wire.Conn, nodes *transport.Client) *transport.Forwarder {
-	s := wire.LoopOf(c).State().(*loopState)
+	s := stateOf(c)
 	if s.Forwarder == nil {
 		s.Forwarder = nodes.NewForwarder()
 		s.Prefer(c.On())

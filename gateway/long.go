@@ -82,21 +82,19 @@ func (c *call) check(to *transport.Forwarder) (sound bool) {
 // longPassing is a call whose reply a worker is to pass on.
 type longPassing call
 
-// passLater leaves the reply to a worker. Its request was admitted, so it is not refused.
-func (c *call) passLater() transport.Waker {
+// passLater leaves the reply to a worker. Its request was admitted, so it is not refused. It
+// returns false if the gateway has shut down, and the call is the caller's still.
+func (c *call) passLater() (left bool) {
 	c.Reply.Payload = c.KeepPayload()
 	c.f.g.workers.Stay()
-	if c.f.g.workers.Do((*longPassing)(c)) != nil { // the gateway has shut down
-		return c.pass()
-	}
-	return nil
+	return c.f.g.workers.Do((*longPassing)(c)) == nil
 }
 
 // Compute implements admission.Job.
 func (l *longPassing) Compute() {
-	payload := l.Reply.Payload
-	if w := (*call)(l).pass(); w != nil {
-		w.Wake()
+	conn, payload := l.conn, l.Reply.Payload
+	if pass((*call)(l)) {
+		conn.Wake()
 	}
 	buffers.Put(payload)
 }

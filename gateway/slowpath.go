@@ -83,7 +83,8 @@ func (f *front) forward(ctx context.Context, c *slowCall) {
 		return
 	}
 	defer buffers.Put(r.Payload)
-	if f.Pass(c.conn, &c.token, &protocol.ReplyHeader{ID: c.h.ID, Code: r.Code, Applied: r.Applied}, r.Payload) {
+	h := protocol.ReplyHeader{ID: c.h.ID, Code: r.Code, Applied: r.Applied}
+	if f.Pass(c.conn, wire.Passed{Token: &c.token, Header: h, Payload: r.Payload}) {
 		c.conn.Wake()
 	}
 }

@@ -150,17 +150,19 @@ func (b *Breaker) Enter() (epoch uint32) {
 }
 
 // Leave ends a call.
-func (b *Breaker) Leave(epoch uint32, o Outcome, now int64) {
+func (b *Breaker) Leave(epoch uint32, o Outcome, now int64) { b.LeaveAll(epoch, o, now, 1) }
+
+// LeaveAll ends n calls of one epoch and outcome, as that many calls of Leave do.
+func (b *Breaker) LeaveAll(epoch uint32, o Outcome, now int64, n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if epoch != b.epoch.Load() {
-		return
-	}
-	if b.State() == HalfOpen {
-		b.probe.Add(-1)
-	}
-	if o == Success || o == Failure {
-		b.count(o == Failure, now)
+	for ; n > 0 && epoch == b.epoch.Load(); n-- {
+		if b.State() == HalfOpen {
+			b.probe.Add(-1)
+		}
+		if o == Success || o == Failure {
+			b.count(o == Failure, now)
+		}
 	}
 }
 

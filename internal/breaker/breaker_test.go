@@ -197,3 +197,26 @@ func TestOptionsSayWhenABreakerOpensAndCloses(t *testing.T) {
 		}
 	}
 }
+
+func TestLeaveAllIsLeaveSoManyTimes(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		together, clock := newBreaker()
+		singly := New(Options{}, together.now, false)
+		for range 30 {
+			*clock += int64(rapid.SampledFrom([]time.Duration{0, time.Second, time.Minute}).Draw(t, "pause"))
+			n, o := rapid.IntRange(1, 12).Draw(t, "calls"), rapid.SampledFrom([]Outcome{Nothing, Success, Failure}).Draw(t, "outcome")
+			var epoch uint32
+			for range n {
+				epoch = together.Enter()
+				singly.Enter()
+			}
+			together.LeaveAll(epoch, o, *clock, n)
+			for range n {
+				singly.Leave(epoch, o, *clock)
+			}
+			if got, want := together.Status(time.Time{}), singly.Status(time.Time{}); got != want || together.probe.Load() != singly.probe.Load() {
+				t.Fatalf("%+v, want %+v", got, want)
+			}
+		}
+	})
+}

@@ -80,7 +80,7 @@ func (e *engine) start(addr sockets.Address) (err error) {
 func (e *engine) run() (err error) {
 	e.client, err = gnet.NewClient((*events)(e.s), gnet.WithOptions(gnet.Options{
 		NumEventLoop:  cmp.Or(e.s.o.EventLoops, maxprocs.Processors),
-		ReadBufferCap: readBuffer,
+		ReadBufferCap: e.s.o.ReadBytes,
 		Ticker:        true,
 		// Edge-triggered, with one read for each edge: the next wait then need not check every
 		// connection for more input. A read that does not fill the buffer has read everything, and

@@ -2,7 +2,7 @@ package netloop
 
 // freeInput is how many bytes of a request that has not arrived completely are not counted, so that
 // a small request costs no atomic operation.
-const freeInput = peekWindow
+const freeInput = readBuffer
 
 // hold records how many bytes the connection has received of a request that is not complete. It
 // returns the *LimitError of Limits.MaxInputBytes if all connections together have too many.

@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// readBuffer is how many bytes a loop reads from a connection before it continues with the next
-// one.
+// readBuffer is the default of Options.ReadBytes.
 const readBuffer = 32 << 10
 
 // maxKept bounds the size of a buffer that is kept for reuse, in bytes.
@@ -17,6 +16,9 @@ const maxKept = 1 << 20
 type Options struct {
 	// EventLoops is how many goroutines serve connections. Default maxprocs.Processors.
 	EventLoops int
+	// ReadBytes is how many bytes a loop reads from a connection before it continues with the next
+	// one; a power of two. With Host it is that of the host. Default 32 KiB.
+	ReadBytes int
 	// Host is a server whose event loops serve the connections too. It must be started before this
 	// one, and stopped after it. Default nil: this server has loops of its own.
 	Host *Server

@@ -102,7 +102,7 @@ func (l *LoopConn) traffic() gnet.Action {
 	if l.down {
 		return gnet.None
 	}
-	for in := peek(l.gc, l.need, true); in != nil; in = peek(l.gc, l.need, true) {
+	for in := l.s.peek(l.gc, l.need, true); in != nil; in = l.s.peek(l.gc, l.need, true) {
 		used, need, err := l.h.Input(in)
 		if err != nil {
 			l.failed(err)

@@ -1,6 +1,7 @@
 package netloop
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net"
@@ -49,6 +50,7 @@ func New(p Protocol, o Options) *Server {
 	if o.Logger == nil {
 		o.Logger = slog.Default()
 	}
+	o.ReadBytes = cmp.Or(o.ReadBytes, readBuffer)
 	s := &Server{protocol: p, o: o, begin: time.Now(), every: o.Limits.sweepEvery(), lines: throttle.New(o.Logger)}
 	if most := sockets.Served(o.MaxSockets); o.MaxSockets > 0 && s.o.Limits.MaxConns > most {
 		o.Logger.Warn("fewer connections are allowed than configured, since descriptors could run out; raise `ulimit -n`",
@@ -124,8 +126,8 @@ func (s *Server) Stats() Stats {
 	conns, onLoops, partial := s.registry.count()
 	return Stats{
 		Conns: conns, OnLoops: onLoops, Partial: partial, Refused: s.refused.Load(), Slow: s.slow.Load(), Late: s.late.Load(),
-		Panics: s.panics.Load(), Admitted: s.handed.Load(), InFlight: int(s.inFlight.Load()),
-		InFlightBytes: int(s.inFlightBytes.Load()), Queued: int(s.queued.Load()),
+		Panics: s.panics.Load(), Admitted: s.handed.Load(), InFlight: int(max(s.inFlight.Load(), 0)), // see uncounted
+		InFlightBytes: int(max(s.inFlightBytes.Load(), 0)), Queued: int(s.queued.Load()),
 	}
 }
 

@@ -12,11 +12,12 @@ type Loop struct {
 	// Began is the start of the wake-up or batch, in nanoseconds since the start of the server.
 	Began int64
 
-	s     *Server
-	on    any // of gnet
-	codec Codec
-	out   []byte // replies
-	text  []byte // a buffer for what is received over TLS; nil = a connection has it
+	s        *Server
+	on       any // of gnet
+	codec    Codec
+	out      []byte // replies
+	text     []byte // a buffer for what is received over TLS; nil = a connection has it
+	admitted uncounted
 
 	items  []item // the batch
 	input  []byte // requests of the batch
@@ -44,11 +45,6 @@ func (s *Server) renew(lo *Loop) {
 	defer s.rescue("renewing a codec")
 	lo.codec.Renew()
 }
-
-// peekWindow is how many bytes of input are read in one piece: as many as a loop reads at once.
-// gnet copies input that lies in two pieces, so input beyond this is read only when the frame is
-// complete.
-const peekWindow = readBuffer
 
 // traffic handles one wake-up: it writes the pending replies and those to new input with one write,
 // at once or in a batch with those of other connections.
@@ -154,7 +150,7 @@ func (c *Conn) emit(out []byte, p *pending) (_ []byte, open bool) {
 // continue.
 func (c *Conn) frames(out []byte) (_ []byte, v Verdict) {
 	served, exact := false, !c.s.o.Ordered && c.Greeted()
-	for input := peek(c.gc, c.need, exact); input != nil; input = peek(c.gc, c.need, exact) {
+	for input := c.s.peek(c.gc, c.need, exact); input != nil; input = c.s.peek(c.gc, c.need, exact) {
 		var used int
 		if out, used, v = c.cut(out, input); used > 0 {
 			served = true
@@ -180,14 +176,15 @@ func (c *Conn) frames(out []byte) (_ []byte, v Verdict) {
 // peek returns the next piece of input that may have a frame of at least need bytes, or nil if too
 // little has arrived. exact says that frames begin with their length. One that has come in two
 // reads is then a piece of its own: gnet copies a piece that begins in an earlier read, and would
-// copy all frames behind it too.
-func peek(gc gnet.Conn, need int, exact bool) []byte {
+// copy all frames behind it too. For the same reason other pieces are at most as long as a read,
+// unless the frame needs more.
+func (s *Server) peek(gc gnet.Conn, need int, exact bool) []byte {
 	have := gc.InboundBuffered()
 	if have == 0 || have < need {
 		return nil
 	}
 	if !exact || need == 0 {
-		need = min(have, max(need, peekWindow))
+		need = min(have, max(need, s.o.ReadBytes))
 	}
 	in, err := gc.Peek(need)
 	if err != nil {
@@ -199,6 +196,7 @@ func peek(gc gnet.Conn, need int, exact bool) []byte {
 // cut serves the complete frames at the head of input and returns their size. It stores in c.need
 // what the frame behind them needs.
 func (c *Conn) cut(out, input []byte) (_ []byte, used int, v Verdict) {
+	defer c.countAdmitted()
 	codec := c.loop.codec
 	for c.need = 0; used < len(input); {
 		frame, need, err := codec.Next(c, input[used:])

@@ -57,9 +57,10 @@ type conn struct {
 	draining error // why it takes no new calls; nil while it does
 	err      error // why it broke; nil while it lives
 
-	life   life    // of the keeper
-	wakers []Waker // of the reader
-	kept   bool    // of the reader: AsyncCall.KeepPayload has taken its memory
+	life     life         // of the keeper
+	wakers   []Waker      // of the reader
+	together []*AsyncCall // of the reader: the argument of Replied
+	kept     bool         // of the reader: AsyncCall.KeepPayload has taken its memory
 }
 
 // newConn returns a connection over nc, which was greeted. The caller must call run.
@@ -204,7 +205,8 @@ func (c *conn) send(call *call, now time.Time) {
 		call.fail(StagePool, context.DeadlineExceeded, true)
 		return
 	}
-	h := protocol.RequestHeader{Op: call.op, Flags: call.flags, Deadline: left, Trace: call.trace, MinIndex: call.index}
+	var h protocol.RequestHeader // a literal would be copied, which waits until the last request is written
+	h.Op, h.Flags, h.Deadline, h.Trace, h.MinIndex = call.op, call.flags, left, call.trace, call.index
 	if call.user != "" && c.audits && len(call.user) <= protocol.MaxUser {
 		h.Flags, h.User = h.Flags|protocol.FlagUser, []byte(call.user)
 	}

@@ -1,21 +1,20 @@
 package transport
 
 import (
-	"bytes"
 	"context"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// ReplyHandler takes the outcome of asynchronous calls.
+// ReplyHandler takes the outcome of asynchronous calls. Its values must be comparable.
 type ReplyHandler interface {
-	// Replied takes the outcome of a call: Reply, or Err where no node answered. It is called once
-	// for each call, on whatever goroutine has the outcome, and must be quick: a connection waits
-	// meanwhile. Reply.Payload is lent until it returns; the AsyncCall is its owner's again. The
+	// Replied takes the outcome of calls: Reply, or Err where no node answered. There are several
+	// only if all have this handler and protocol.CodeOK. It is called once for each call, on
+	// whatever goroutine has the outcome, and must be quick: a connection waits meanwhile. The
+	// slice and Reply.Payload are lent until it returns; the calls are their owner's again. The
 	// returned Waker, if any, is woken once all replies that came together were handed over.
-	Replied(a *AsyncCall) Waker
+	Replied(calls []*AsyncCall) Waker
 }
 
 // Waker is told that there is something to do.
@@ -28,6 +27,7 @@ type AsyncCall struct {
 	Reply      RawReply // without Err
 	Err        error    // an *Error: no node answered
 	To         ReplyHandler
+	Of         any             // is the caller's: it leads from the call to what it is part of
 	Change     protocol.Change // of SendPrepared
 
 	ids   []string // of SendQuery: names of the columns of its answer; none = the answer has them
@@ -36,8 +36,9 @@ type AsyncCall struct {
 	call  call
 	q     request
 	past  history
-	epoch uint32 // of the node's breaker
-	began int64  // as Client.now counts
+	epoch uint32        // of the node's breaker
+	began int64         // as Client.now counts
+	alone [1]*AsyncCall // the argument of Replied if no other call ends with this one
 }
 
 // Forwarder is Forward for a program that has many requests at a time and no goroutine for each:
@@ -51,6 +52,7 @@ type Forwarder struct {
 	queued  int
 	began   int64 // when the first of the calls was sent, as Client.now counts
 	loop    any   // whose connections are preferred; nil = none are
+	last    lastRoute
 }
 
 // callBatch is the calls of a Forwarder for one connection.
@@ -131,9 +133,12 @@ func (f *Forwarder) sendNow(a *AsyncCall) bool {
 	call.demand(&a.q.how, &a.RawRequest)
 	call.class, call.prepared = a.q.class, a.q.prepared
 	c.budget.addRequest()
-	conn := a.pickConn(f.loop)
+	conn := f.last.reuse(a)
 	if conn == nil {
-		return false
+		if conn = a.pickConn(f.loop); conn == nil {
+			return false
+		}
+		f.last.note(a)
 	}
 	call.async = a
 	a.q.encode(call)
@@ -200,7 +205,7 @@ func (f *Forwarder) Flush() {
 		clear(b.calls)
 		b.conn, b.calls = nil, b.calls[:0]
 	}
-	f.batches, f.queued = f.batches[:0], 0
+	f.batches, f.queued, f.last = f.batches[:0], 0, lastRoute{}
 }
 
 // Decode fills a result with the answer to what SendQuery sent. It is called in Replied, since it
@@ -252,109 +257,4 @@ func (a *AsyncCall) decode(into *protocol.Result) error {
 		return fault(StageRead, malformed(err))
 	}
 	return nil
-}
-
-// replied takes the reply to the first try, which came at now, on the reader of the connection that
-// it came on. The payload is the reader's.
-func (a *AsyncCall) replied(h protocol.ReplyHeader, payload []byte, now int64) Waker {
-	a.call.header = h
-	var fault *Error
-	if h.Code != protocol.CodeOK {
-		fault = a.past.fault(&a.call, StageNode, serverError(h.Code, payload), false)
-		a.c.noteEpoch(fault)
-		if !final(h.Code) && !a.overloaded(h.Code) {
-			a.Reply = RawReply{Code: h.Code, Applied: h.Applied, Payload: bytes.Clone(payload), Addr: a.past.node.addr}
-			if h.Code == protocol.CodeUnknownHandle && a.q.prepared != nil {
-				a.q.prepared.unbind(a.past.conn, a.q.handle)
-			}
-			a.judge(now, fault)
-			a.slowPath(fault)
-			return nil
-		}
-	}
-	a.judge(now, fault)
-	if by := a.call.by; by != nil {
-		a.past.node, a.past.conn = by.node, by
-	}
-	a.past.tries++
-	a.Reply = RawReply{Code: h.Code, Applied: h.Applied, Payload: payload, Addr: a.past.node.addr}
-	return a.finish()
-}
-
-// overloaded reports whether a node was overloaded and no other one is to be asked. Under overload
-// most refusals are such, and they must be cheap.
-func (a *AsyncCall) overloaded(code protocol.Code) bool {
-	if code != protocol.CodeOverloaded {
-		return false
-	}
-	if a.c.budget.spent() {
-		a.c.overBudget.Add(1)
-		return true
-	}
-	return !a.c.elsewhere(&a.call, &a.past)
-}
-
-// final reports whether a node's answer is the last word on the first try.
-func final(code protocol.Code) bool {
-	return code != protocol.CodeNotMaster && code != protocol.CodeUnknownHandle && code != protocol.CodeUnknownOutcome &&
-		!code.Retryable()
-}
-
-// failed takes the failure of the first try. The connection's lock is held, so the request goes on
-// in another goroutine.
-func (a *AsyncCall) failed() {
-	fault := a.past.fault(&a.call, a.call.stage, a.call.err, a.call.unsent)
-	a.judge(a.c.now(), fault)
-	a.slowPath(fault)
-}
-
-func (a *AsyncCall) judge(now int64, fault *Error) {
-	a.c.judge(now, &a.call, fault, &a.past.node.health, a.epoch)
-}
-
-// slowPath goes on with a request that has to wait for something, in a goroutine of its own: after
-// the fault of its first try, or before that with nil.
-func (a *AsyncCall) slowPath(fault *Error) {
-	a.call.async, a.owner = nil, nil
-	if a.call.done == nil {
-		a.call.done = make(chan struct{}, 1)
-	}
-	if !a.c.spawn(func() { a.wait(fault) }) {
-		a.Err = a.past.fault(&a.call, StageCheck, ErrClosed, fault == nil || fault.Unsent)
-		if w := a.finish(); w != nil {
-			w.Wake()
-		}
-	}
-}
-
-// wait does what Forward does, from the fault of the first try on.
-func (a *AsyncCall) wait(fault *Error) {
-	ctx := context.Background()
-	if fault == nil {
-		fault = a.c.try(ctx, &a.call, &a.q, &a.past)
-	}
-	fault = a.c.pursue(ctx, &a.call, &a.q, &a.past, fault)
-	if fault != nil {
-		a.Err = a.Reply.settle(fault)
-	}
-	if w := a.finish(); w != nil {
-		w.Wake()
-	}
-}
-
-// finish hands the outcome over.
-func (a *AsyncCall) finish() Waker {
-	c := a.c
-	if c.o.OnRequest != nil {
-		s := RequestStats{Op: a.Op, Duration: time.Duration(c.now() - a.began), Attempts: a.past.tries, Err: a.Err}
-		if a.past.node != nil {
-			s.Addr = a.past.node.addr
-		}
-		if a.Err == nil && a.Reply.Code != protocol.CodeOK {
-			s.Err = a.past.fault(&a.call, StageNode, serverError(a.Reply.Code, a.Reply.Payload), false)
-		}
-		c.o.OnRequest(context.Background(), s)
-	}
-	a.call.dropBuffer()
-	return a.To.Replied(a)
 }

@@ -88,13 +88,13 @@ func (n *node) grade(call *call, past *history) grade {
 	return fit
 }
 
-// measure notes how long an answer took.
-func (h *health) measure(now, took int64, o outcome) {
-	old := h.recent(now)
-	if o == shedding {
-		took = min(2*old+int64(time.Millisecond), int64(time.Second)) // a quick refusal is no speed
+// measure notes how long each of n answers took.
+func (h *health) measure(now, took int64, n int) {
+	mean := h.recent(now)
+	for range n {
+		mean += (took - mean) / 8
 	}
-	h.took.Store(old + (took-old)/8)
+	h.took.Store(mean)
 	h.tookAt.Store(now)
 }
 
@@ -134,18 +134,30 @@ func (n *node) saysMaster() bool {
 
 // judge notes what a try that ended at now says of its node. The breaker's Enter returned epoch.
 func (c *Client) judge(now int64, call *call, fault *Error, h *health, epoch uint32) {
-	took := now - call.began
-	o := outcomeOf(call, fault, time.Duration(took))
+	o := outcomeOf(call, fault, time.Duration(now-call.began))
+	if o == success {
+		c.succeeded(now, call, h, epoch, 1)
+		return
+	}
 	h.breakers.of(call.op).Leave(epoch, judged[o], now)
 	switch {
 	case call.op.Writes():
-	case o == success || o == shedding:
-		h.measure(now, took, o)
-		if o == success && c.hedger != nil {
-			c.hedger.kinds[call.op][call.class].note(now, took)
-		}
+	case o == shedding: // a quick refusal is no speed
+		h.measure(now, min(2*h.recent(now)+int64(time.Millisecond), int64(time.Second)), 1)
 	case o == starting:
 		h.until.Store(now + int64(unreadyFor))
+	}
+}
+
+// succeeded is judge of n successful tries like that of call.
+func (c *Client) succeeded(now int64, call *call, h *health, epoch uint32, n int) {
+	h.breakers.of(call.op).LeaveAll(epoch, breaker.Success, now, n)
+	if call.op.Writes() {
+		return
+	}
+	h.measure(now, now-call.began, n)
+	if c.hedger != nil {
+		c.hedger.kinds[call.op][call.class].note(now, now-call.began, uint32(n))
 	}
 }
 

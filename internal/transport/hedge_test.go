@@ -24,7 +24,7 @@ func TestReadIsOverdueAfterThe99thPercentileOfItsKind(t *testing.T) {
 			if i%100 < many {
 				took = slow
 			}
-			l.note(int64(i), int64(took))
+			l.note(int64(i), int64(took), 1)
 		}
 		if got := l.p99(); got < slow || got > slow*5/4+latencyUnit {
 			t.Errorf("%d %% of the answers took %v: overdue after %v", many, slow, got)
@@ -33,7 +33,7 @@ func TestReadIsOverdueAfterThe99thPercentileOfItsKind(t *testing.T) {
 			l.age()
 		}
 		for i := range 3_200 {
-			l.note(int64(i), int64(time.Millisecond))
+			l.note(int64(i), int64(time.Millisecond), 1)
 		}
 		if got := l.p99(); got != hedgeLeast {
 			t.Errorf("after quick answers only it is overdue after %v, want %v", got, hedgeLeast)

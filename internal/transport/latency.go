@@ -22,13 +22,13 @@ const (
 	latencyKnown   = 100            // answers from which on the estimate counts
 )
 
-// note counts an answer that came at now and took so long, both in ns.
-func (l *latency) note(now, took int64) {
+// note counts n answers that came at now and took so long, both in ns.
+func (l *latency) note(now, took int64, n uint32) {
 	switch {
 	case took >= int64(hedgeLeast):
-		l.counts[latencyBucket(took)].Add(1)
+		l.counts[latencyBucket(took)].Add(n)
 	case now%quickShare == 0:
-		l.quick.Add(quickShare)
+		l.quick.Add(quickShare * n)
 	}
 }
 

@@ -191,7 +191,7 @@ func (c *conn) deliver(batch []arrival, own bool) (given bool, err error) {
 	}
 	batch, err = c.lookUp(batch)
 	now := int64(0) // when the replies came
-	for i := range batch {
+	for i := 0; i < len(batch); i++ {
 		switch call := batch[i].call; {
 		case batch[i].parts != nil:
 			batch[i].parts.add(batch[i].header.Applied, batch[i].payload)
@@ -203,7 +203,8 @@ func (c *conn) deliver(batch []arrival, own bool) (given bool, err error) {
 			if now == 0 {
 				now = call.async.c.now()
 			}
-			c.wakers = append(c.wakers, call.async.replied(batch[i].header, batch[i].payload, now))
+			n, w := c.repliedAll(batch[i:], now)
+			i, c.wakers = i+n-1, append(c.wakers, w)
 			given, c.kept = c.kept, false
 		default:
 			call.finish(batch[i].header, batch[i].payload, own)

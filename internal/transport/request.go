@@ -184,9 +184,6 @@ func (c *call) demand(o *CallOptions, raw *RawRequest) {
 	} else {
 		c.user = o.User
 	}
-	if *o == (CallOptions{}) {
-		return
-	}
 	c.via = o.Via
 	if o.trace != "" && len(o.trace) <= protocol.MaxTrace {
 		c.flags, c.trace = c.flags|protocol.FlagTrace, []byte(o.trace)

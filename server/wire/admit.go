@@ -137,52 +137,19 @@ func (l *Listener) Part(c *Conn, h *protocol.ReplyHeader, sent *int, encode func
 func (l *Listener) answered(c *Conn, t *Token, code protocol.Code, reply int) {
 	took := time.Duration(l.Now() - t.began)
 	l.shared.observe(t.op, metric.OutcomeOf(code), took, 1)
-	if !l.o.Observe.Worth(t.mark, took, reply) {
+	l.showLater(c, t, outcome{code, took, reply})
+}
+
+// showLater shows a request that was answered later, where operators want that.
+func (l *Listener) showLater(c *Conn, t *Token, o outcome) {
+	if !l.o.Observe.Worth(t.mark, o.took, o.reply) {
 		return
 	}
 	h, payload := protocol.RequestHeader{Op: t.op}, []byte(nil)
 	if t.Of != nil {
 		h, payload = t.Of.Request()
 	}
-	l.show(c, t.mark, &h, payload, outcome{code, took, reply})
-}
-
-// headerMost is the greatest size of a reply's prefix and header, in bytes.
-const headerMost = 48
-
-// Pass leaves a reply that a node has encoded with its connection, under header h, and releases the
-// token of the request. It copies payload. wake reports that the caller must call Wake of the
-// connection, once after passing several replies.
-func (l *Listener) Pass(c *Conn, t *Token, h *protocol.ReplyHeader, payload []byte) (wake bool) {
-	err := l.Crowded(len(payload))
-	if err != nil {
-		err = overloaded(err)
-	} else if size := len(payload) + headerMost; size > l.limits.MaxReply {
-		err = tooLarge(size, l.limits.MaxReply)
-	}
-	if err != nil {
-		l.answered(c, t, ErrorOf(err).Code, 0)
-		_, wake = c.Leave(&t.Token, l.AppendError(nil, &l.shared, h.ID, err), false)
-		return wake
-	}
-	if h.Code != protocol.CodeOK {
-		l.shared.fail(h.Code)
-	}
-	l.answered(c, t, h.Code, len(payload))
-	if len(payload) > maxCopied {
-		out := protocol.FinishFrame(append(protocol.BeginReply(buffers.Get(len(payload)+headerMost), h), payload...), 0)
-		kept, wake := c.Leave(&t.Token, out, false)
-		if !kept {
-			buffers.Put(out)
-		}
-		return wake
-	}
-	pending, open := c.BeginReply(&t.Token)
-	if !open {
-		return false
-	}
-	start := len(pending)
-	return c.EndReply(&t.Token, protocol.FinishFrame(append(protocol.BeginReply(pending, h), payload...), start), false)
+	l.show(c, t.mark, &h, payload, o)
 }
 
 // Types of netloop that a Service uses.

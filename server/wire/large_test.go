@@ -17,7 +17,7 @@ func TestLargeReplyNeedsNoLoop(t *testing.T) {
 		q := <-s.searches
 		other.send(protocol.OpPing, protocol.Empty{})
 		other.read() // the loop is done with the search
-		if s.Pass(q.c, q.token, &protocol.ReplyHeader{ID: q.id}, make([]byte, 1<<20)) {
+		if s.Pass(q.c, Passed{Token: q.token, Header: protocol.ReplyHeader{ID: q.id}, Payload: make([]byte, 1<<20)}) {
 			t.Fatal("the loop is to be woken")
 		}
 		if h, payload := a.read(); h.ID != q.id || len(payload) != 1<<20 {

@@ -38,7 +38,8 @@ func New(s Service, o Options) *Listener {
 	o = o.withDefaults()
 	l := &Listener{service: s, o: o, limits: o.Limits, log: o.Logger, lines: throttle.New(o.Logger), guard: o.Guard}
 	l.Server = netloop.New(serves{l}, netloop.Options{
-		EventLoops: o.EventLoops, MaxSockets: o.Sockets, TLS: o.TLS.Server(), Batch: batch, Limits: o.Limits.engine(), Logger: o.Logger,
+		EventLoops: o.EventLoops, ReadBytes: o.ReadBytes, MaxSockets: o.Sockets, TLS: o.TLS.Server(),
+		Batch: batch, Limits: o.Limits.engine(), Logger: o.Logger,
 	})
 	l.limits.MaxConns = l.Server.Limits().MaxConns
 	if l.guard != nil {

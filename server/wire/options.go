@@ -40,6 +40,8 @@ type Options struct {
 	Sockets int
 	// EventLoops is the number of goroutines that serve connections. Default maxprocs.Processors.
 	EventLoops int
+	// ReadBytes is how many bytes a loop reads from a connection at a time. Default 32 KiB.
+	ReadBytes int
 	// LoopBudget is the cost that a connection may cause an event loop in one wake-up, in points of
 	// the service. Default 0.
 	LoopBudget int

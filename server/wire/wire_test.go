@@ -59,7 +59,7 @@ func (e *echoing) Answer(c *Conn, out []byte, h *protocol.RequestHeader, payload
 
 // pass answers a search with a payload.
 func (e *echoing) pass(q search, payload []byte) {
-	if e.Pass(q.c, q.token, &protocol.ReplyHeader{ID: q.id, Applied: 9}, payload) {
+	if e.Pass(q.c, Passed{Token: q.token, Header: protocol.ReplyHeader{ID: q.id, Applied: 9}, Payload: payload}) {
 		q.c.Wake()
 	}
 }
@@ -203,7 +203,7 @@ func TestLimitsFreeARequestBeforeItsReplyIsRead(t *testing.T) {
 	a := connect(t, s)
 	deliveries := map[string]func(search) (wake bool){
 		"passed on": func(q search) bool {
-			return s.Pass(q.c, q.token, &protocol.ReplyHeader{ID: q.id}, []byte{1})
+			return s.Pass(q.c, Passed{Token: q.token, Header: protocol.ReplyHeader{ID: q.id}, Payload: []byte{1}})
 		},
 		"left by a worker": func(q search) bool {
 			reply, _ := s.AppendReply(nil, s.Shared(), q.id, 9, protocol.Empty{})
@@ -234,7 +234,7 @@ func TestPassClosesConnectionsThatDoNotRead(t *testing.T) {
 	q := <-s.searches
 	payload := make([]byte, 60<<10)
 	for range 2000 { // more than the sockets hold
-		s.Pass(q.c, q.token, &protocol.ReplyHeader{ID: q.id}, payload)
+		s.Pass(q.c, Passed{Token: q.token, Header: protocol.ReplyHeader{ID: q.id}, Payload: payload})
 		q.c.Wake()
 		if q.c.Gone() {
 			break

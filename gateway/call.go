@@ -1,0 +1,144 @@
+package gateway
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/auth"
+	"github.com/kamaitachi/kamaitachi/internal/invariants"
+	"github.com/kamaitachi/kamaitachi/internal/transport"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/wire"
+)
+
+// call is a request of a client on its way to a node and back.
+type call struct {
+	transport.AsyncCall
+	f     *front
+	conn  *wire.Conn
+	id    uint64 // of the request, as its client numbered it
+	token wire.Token
+	body  []byte // copies of payload and trace
+	next  *call  // in a list of free calls
+}
+
+// newCall takes a request over from the loop.
+func (f *front) newCall(conn *wire.Conn, token wire.Token, h *protocol.RequestHeader, payload []byte) *call {
+	s := stateOf(conn)
+	if s.free == nil {
+		s.free = f.calls.Get().(*call)
+	}
+	c := s.free
+	s.free, c.next = c.next, nil
+	c.conn, c.token, c.id = conn, token, h.ID
+	c.body = append(append(c.body[:0], payload...), h.Trace...)
+	// A literal would be built aside and copied, which waits until the body is written.
+	c.Op, c.Flags, c.MinIndex, c.User, c.Deadline = h.Op, h.Flags, h.MinIndex, userOf(conn, h.Op), time.Time{}
+	c.Payload, c.Trace = c.body[:len(payload)], c.body[len(payload):]
+	if h.Deadline != 0 {
+		c.Deadline = f.deadline(h, conn.Loop().Began)
+	}
+	c.To, c.Of, c.token.Of = (*recipient)(conn), c, c
+	return c
+}
+
+// Request implements wire.Keeper.
+func (c *call) Request() (protocol.RequestHeader, []byte) {
+	return protocol.RequestHeader{Op: c.Op, Trace: c.Trace}, c.Payload
+}
+
+// userOf returns the user of a connection where a node's audit log may have a line of the
+// operation, else "".
+func userOf(conn *wire.Conn, op protocol.Op) string {
+	if u, ok := conn.Identity().(*auth.User); ok && !conn.May(uint8(op)) {
+		return u.Name
+	}
+	return ""
+}
+
+// deadline returns when a request that was taken at began must be answered.
+func (f *front) deadline(h *protocol.RequestHeader, began int64) time.Time {
+	return time.Now().Add(time.Duration(h.Deadline)*time.Millisecond - time.Duration(f.Now()-began))
+}
+
+// release ends the call and returns it to the pool.
+func (c *call) release() { c.f.recycle(c.free(nil)) }
+
+// free ends the call, and adds it to a list of free ones unless it has a long request. It is not
+// cleared, which would write its kilobyte once more: newCall and the transport set what they read.
+func (c *call) free(list *call) *call {
+	c.token.Release()
+	invariants.Poison(c.body)
+	c.conn, c.Reply.Payload = nil, nil
+	if cap(c.body) > maxKept {
+		return list
+	}
+	c.next = list
+	return c
+}
+
+// recycle gives a list of free calls to the pool.
+func (f *front) recycle(list *call) {
+	if list != nil {
+		f.calls.Put(list)
+	}
+}
+
+// recipient is the connection of a client as the handler of its calls.
+type recipient wire.Conn
+
+// passBatch is how many replies are passed on at once.
+const passBatch = 16
+
+// Replied implements transport.ReplyHandler.
+func (r *recipient) Replied(replied []*transport.AsyncCall) (w transport.Waker) {
+	for some := range slices.Chunk(replied, passBatch) {
+		short := make([]*call, 0, passBatch)
+		for _, a := range some {
+			if c := a.Of.(*call); a.Err != nil || len(a.Reply.Payload) <= longReply || !c.passLater() {
+				short = append(short, c)
+			}
+		}
+		if len(short) > 0 && pass(short...) {
+			w = (*wire.Conn)(r)
+		}
+	}
+	return w
+}
+
+// pass passes the replies to at most passBatch calls of one connection on as they came, under the
+// client's ids. The calls end with that. wake reports that the caller must wake the connection.
+func pass(calls ...*call) (wake bool) {
+	first := calls[0]
+	f, conn := first.f, first.conn
+	defer func() {
+		var list *call
+		for _, c := range calls {
+			list = c.free(list)
+		}
+		f.recycle(list)
+	}()
+	defer func() {
+		if p := recover(); p != nil {
+			f.Rescue(conn, &first.token, &protocol.RequestHeader{ID: first.id, Op: first.Op}, p)
+		}
+	}()
+	replies := make([]wire.Passed, 0, passBatch)
+	for _, c := range calls {
+		if err := c.failure(); err != nil {
+			f.Deliver(conn, &c.token, c.id, f.AppendError(nil, f.Shared(), c.id, native(err)), false)
+			continue
+		}
+		h := protocol.ReplyHeader{ID: c.id, Code: c.Reply.Code, Applied: c.Reply.Applied}
+		replies = append(replies, wire.Passed{Token: &c.token, Header: h, Payload: c.Reply.Payload})
+	}
+	return len(replies) > 0 && f.Pass(conn, replies...)
+}
+
+// failure returns why the call has no reply for its client, or nil.
+func (c *call) failure() error {
+	if c.Err == nil && c.Reply.Code == protocol.CodeNotMaster {
+		return errNoMaster
+	}
+	return c.Err
+}
