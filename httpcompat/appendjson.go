@@ -117,12 +117,12 @@ func appendDay(dst []byte, at protocol.Instant) []byte {
 // labels holds the name of each column of a result as JSON, with its colon, so that it is escaped
 // once per answer.
 type labels struct {
-	text    []byte // a comma and a label for each column
-	ends    []int
-	shorts  []shortLabel   // the labels once more, for rankings with a memo
-	memo    *memo          // of the handler; nil = none
-	found   []*keptFigures // of each row
-	touched byte           // of touch
+	text   []byte // a comma and a label for each column
+	ends   []int
+	shorts []shortLabel   // the labels once more, for rankings with a memo
+	memo   *memo          // of the handler; nil = none
+	found  []*keptFigures // of each row
+	lines  int            // cache lines that the cached data of a row had in the last answer
 
 	asked []string // ids of the query, where some of them name row fields; else nil
 	parts []labelPart

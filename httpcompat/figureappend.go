@@ -11,25 +11,25 @@ import (
 // appendEntries appends the rows of a ranking as a list, with the cached parts of each subject.
 // It sets the labels, which must not be mixed.
 func (f *figureMemo) appendEntries(dst []byte, r *protocol.Result, l *labels) []byte {
-	l.found = f.guess(l.found, r.Subjects)
-	l.set(r.IDs) // while the cached data come
-	f.confirm(l.found, r.Subjects)
-	l.touch()
+	f.prefetch(r)
+	l.set(r.IDs) // while the places come
+	l.found = f.guess(l.found, r, l.lines)
+	l.lines = f.confirm(l.found, r)
 	start, room := len(dst), l.room()
 	for row, k := range l.found {
 		if k == nil {
-			if k = f.admit(r.Subjects[row]); k == nil {
+			if k = f.admit(r, row); k == nil {
 				dst = l.appendEntry(append(dst, ','), r, row)
 				continue
 			}
 		}
-		if need := k.length + room; cap(dst)-len(dst) < need {
+		if need := int(k.length) + room; cap(dst)-len(dst) < need {
 			dst = slices.Grow(dst, need)
 		}
 		var known bool
 		if dst, known = k.appendEntry(dst, r, row, l); !known {
 			if next := k.with(r, row, len(l.shorts)); next != k {
-				f.replace(k, next)
+				f.pair(r, row).replace(k, next)
 			}
 		}
 	}
@@ -41,84 +41,103 @@ func (f *figureMemo) appendEntries(dst []byte, r *protocol.Result, l *labels) []
 	return append(dst, ']')
 }
 
-// touch loads every cache line that the rows may need. These loads do not wait for each other,
-// while appending waits for the figure of each column before it continues: a node under load takes
-// 20.0 us of CPU for a ranking of 20 rows instead of 22.5 (16 rounds in turn), since the kernel's
-// work between two requests evicts most of the memo from the processor's caches.
-//
-// The lines that every figureBlock has are loaded without a loop, whose end the processor would
-// mispredict for many rows.
-func (l *labels) touch() {
-	const perLine = 64 / step
-	sum := byte(0)
-	for _, k := range l.found {
-		if k == nil {
-			continue
-		}
-		room := k.opening[:cap(k.opening)]
-		s := (*[leastSteps][step]byte)(room)
-		sum += s[0][0] + s[1][0] + s[3][0] + s[5][0] + s[7][0] + s[9][0] + s[11][0] + s[13][0]
-		for i := leastSteps; i < len(k.opening)+len(k.figures); i += perLine {
-			sum += room[i][0]
-		}
-	}
-	l.touched = sum // so that the compiler keeps the loads
-}
+// The texts around the attributes of a subject, as arrays that take two moves and one.
+var (
+	beforeAttributes = [step]byte([]byte(openingStart + "        "))
+	behindAttributes = [len(dataStart)]byte([]byte(dataStart))
+)
+
+// openingStart is what appendEntry appends before the attributes.
+const openingStart = "," + entryStart + subjectStart
 
 // room returns the maximum size of the values of an entry, including the excess of copies of whole
 // steps.
 func (l *labels) room() int {
-	n := 2 * step // for the opening, and for the braces
+	n := 3 * step // for the texts around the attributes, their excess, and the braces
 	for i := range l.shorts {
 		n += l.shorts[i].length + step
 	}
 	return n
 }
 
+// move copies a step. An assignment of the array would call memmove, since the compiler cannot see
+// that the two do not overlap.
+func move(to, from unsafe.Pointer) {
+	type half = [step / 2]byte
+	*(*half)(to) = *(*half)(from)
+	*(*half)(unsafe.Add(to, step/2)) = *(*half)(unsafe.Add(from, step/2))
+}
+
 // appendEntry appends a comma and a row of a ranking to dst, which must have room for it (room).
 // known reports whether all cacheable figures of the row were cached.
 //
-// Answers of rankings spend most of their time here, so this is one loop without calls, whose
-// copies are two moves each. The room is reserved beforehand, so they use addresses without bounds
-// checks: with slices each copy takes eight more instructions, and the answer of scenario 3 takes
-// 1.63 to 1.84 us instead of 1.15 to 1.49. With memmove and a search over all figures of a subject
-// it took 2.12 to 2.40.
+// Answers of rankings spend most of their time here, so its loops have no calls, and their copies
+// are two moves each. The room is reserved beforehand, so they use addresses without bounds checks:
+// with slices each copy takes eight more instructions, and the answer of scenario 3 takes 1.63 to
+// 1.84 us instead of 1.15 to 1.49. With memmove and a search over all figures of a subject it took
+// 2.12 to 2.40.
 func (k *keptFigures) appendEntry(dst []byte, r *protocol.Result, row int, l *labels) (out []byte, known bool) {
 	start := unsafe.Pointer(unsafe.SliceData(dst[:cap(dst)]))
-	end := unsafe.Add(start, len(dst))
-	brace := len(dst) + k.length
-	for i := range k.opening {
-		*(*[step]byte)(unsafe.Add(end, i*step)) = k.opening[i]
+	data := k.writeOpening(unsafe.Add(start, len(dst)))
+	end, c := data, 0
+	if len(l.shorts) > 0 {
+		_ = r.Values[(len(l.shorts)-1)*len(r.Subjects)+row]
+		end, c = k.writeFigures(data, &r.Values[row], len(r.Subjects), l.shorts)
 	}
-	end = unsafe.Add(end, k.length)
-	values, figures, factor, shorts, rows, at := r.Values, k.figures, k.factor, l.shorts, len(r.Subjects), row
-	mask := uint64(len(figures) - 1)
-	for c := range shorts {
-		label, v := &shorts[c], values[at]
-		at += rows
+	brace, n := int(uintptr(data)-uintptr(start)), int(uintptr(end)-uintptr(start))
+	if c < len(l.shorts) {
+		return k.appendRest(dst[:n], r, row, l, c, brace)
+	}
+	return closeEntry(dst[:n+2], brace), true
+}
+
+// writeOpening writes a comma and the beginning of an entry, up to the brace of its data, and
+// returns its end.
+func (k *keptFigures) writeOpening(to unsafe.Pointer) (end unsafe.Pointer) {
+	move(to, unsafe.Pointer(&beforeAttributes))
+	to = unsafe.Add(to, len(openingStart))
+	n := int(k.length)
+	for i := 0; i < n; i += step {
+		move(unsafe.Add(to, i), k.at(headBytes+i))
+	}
+	*(*[len(dataStart)]byte)(unsafe.Add(to, n)) = behindAttributes
+	return unsafe.Add(to, n+len(dataStart))
+}
+
+// writeFigures writes the labelled values of a row, which begin at first and lie rows apart. It
+// returns their end, and the column at which it has stopped: one with a long label, or whose figure
+// is not cached.
+func (k *keptFigures) writeFigures(to unsafe.Pointer, first *float64, rows int, shorts []shortLabel) (end unsafe.Pointer, c int) {
+	figures, factor, mask := k.at(figuresOffset(int(k.length))), k.factor(), uint64(1)<<(k.bits&7)-1
+	for ; c < len(shorts); c++ {
+		v := *(*float64)(unsafe.Add(unsafe.Pointer(first), 8*rows*c))
 		if v != v { // the only NaN there is means "missing"
 			continue
 		}
 		number := math.Float64bits(v)
-		i := home(number, factor)
-		f := &figures[i&mask]
-		for f.number != number && f.number != noFigure {
-			i++
-			f = &figures[i&mask]
+		i := home(number, factor) & mask
+		f := (*figure)(unsafe.Add(figures, i*step))
+		for f.number != number {
+			if f.number == noFigure {
+				return to, c
+			}
+			i = (i + 1) & mask
+			f = (*figure)(unsafe.Add(figures, i*step))
 		}
-		if f.number != number || label.length > step {
-			return k.appendRest(dst[:uintptr(end)-uintptr(start)], r, row, l, c, brace)
+		label := &shorts[c]
+		if label.length > step {
+			return to, c
 		}
-		*(*[step]byte)(end) = label.text
-		end = unsafe.Add(end, label.length)
-		*(*[len(f.text)]byte)(end) = f.text
-		end = unsafe.Add(end, f.length)
+		move(to, unsafe.Pointer(&label.text))
+		to = unsafe.Add(to, label.length)
+		*(*[16]byte)(to) = [16]byte(f.text[:16])
+		*(*[8]byte)(unsafe.Add(to, len(f.text)-8)) = [8]byte(f.text[len(f.text)-8:])
+		to = unsafe.Add(to, f.length)
 	}
-	return closeEntry(dst[:uintptr(end)-uintptr(start)+2], brace), true
+	return to, c
 }
 
-// appendRest is the general form of the loop of appendEntry, from column c on: for long labels, and
-// for figures that are not cached or not in their first place.
+// appendRest is the general form of writeFigures, from column c on, and completes the entry.
 func (k *keptFigures) appendRest(dst []byte, r *protocol.Result, row int, l *labels, c, brace int) (out []byte, known bool) {
 	known = true
 	for ; c < len(l.ends); c++ {

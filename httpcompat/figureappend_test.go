@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
-	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/allocs"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -56,7 +55,7 @@ func oddRanking(rnd *rand.Rand, market []*protocol.Subject, columns int) *protoc
 // written beyond the room that there is.
 func TestFigureMemoOddRankings(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(7, 7))
-	market := append(randomMarket(6), &protocol.Subject{Key: strings.Repeat("k", maxOpening)}, &protocol.Subject{},
+	market := append(randomMarket(6), &protocol.Subject{Key: strings.Repeat("k", maxAttributes)}, &protocol.Subject{},
 		&protocol.Subject{Name: strings.Repeat("n", 300)})
 	for _, columns := range []int{1, 4, 12, maxFigures + 9} {
 		with, without := labels{memo: newMemo(8)}, labels{}
@@ -92,13 +91,13 @@ func TestFigureMemoFinds(t *testing.T) {
 				}
 				all = append(all, *newFigure(v))
 			}
-			opening := bytes.Repeat([]byte{byte('a' + n)}, []int{1 + rnd.IntN(1500), maxOpening}[rnd.IntN(8)/7])
+			opening := bytes.Repeat([]byte{byte('a' + n)}, []int{1 + rnd.IntN(1500), maxAttributes}[rnd.IntN(8)/7])
 			k := newKeptFigures(nil, opening, all)
-			if kept := unsafe.Slice(&k.opening[0][0], k.length); !bytes.Equal(kept, opening) {
+			if kept := k.attributes(); !bytes.Equal(kept, opening) {
 				t.Fatalf("an opening of %d bytes beside %d figures is kept as %q", len(opening), n, kept)
 			}
-			if len(k.figures) <= n || len(k.figures) > 2*maxFigures {
-				t.Fatalf("%d places for %d figures", len(k.figures), n)
+			if len(k.figures()) <= n || len(k.figures()) > 2*maxFigures {
+				t.Fatalf("%d places for %d figures", len(k.figures()), n)
 			}
 			for _, f := range all {
 				if got := k.find(f.number); got == nil || *got != f {
@@ -142,8 +141,8 @@ func TestFigureMemoSharedPair(t *testing.T) {
 			}
 		}
 	}
-	found := l.memo.figures.guess(nil, r.Subjects)
-	l.memo.figures.confirm(found, r.Subjects)
+	found := l.memo.figures.guess(nil, r, 0)
+	l.memo.figures.confirm(found, r)
 	for row, k := range found {
 		if k == nil || k.find(math.Float64bits(r.Values[row])) == nil {
 			t.Errorf("%v is not kept", r.Subjects[row].Key)

@@ -17,9 +17,9 @@ import (
 //
 // The key of a decimal is the bits of its number, so writes need not invalidate anything. Like the
 // other memos it is a table of fixed size without chains, and a subject gets a place when two
-// consecutive look-ups ask for it. With 6 figures a subject takes about 600 bytes: 10 for the
-// place, 96 for keptFigures, 256 for the figures, and the beginning of its entry; with 24 figures,
-// the maximum, the figures take 1 KB.
+// consecutive look-ups ask for it. With 6 figures a subject takes about 400 bytes: 10 for the
+// place, 16 for keptFigures, 256 for the figures, and its attributes; with 24 figures, the maximum,
+// the figures take 1 KB.
 type figureMemo struct {
 	pairs []figurePair    // their number is a power of two
 	asked []atomic.Uint32 // of each pair: part of the hash of the last subject that was not found
@@ -36,19 +36,6 @@ type figurePair struct {
 // maxFigures is the maximum number of figures of a subject. Beyond it the table starts again with
 // the latest ones.
 const maxFigures = 24
-
-// maxOpening is the maximum length of a cached beginning of an entry, in bytes.
-const maxOpening = 4 << 10
-
-// keptFigures is the cached data of a subject. It is immutable. The address of a published Subject
-// identifies it.
-type keptFigures struct {
-	subject *protocol.Subject
-	factor  uint64       // spreads numbers over figures; its low 6 bits are the shift of the product
-	figures []figure     // a hash table with linear probing; its length is a power of two, and it is never full
-	opening [][step]byte // a comma and the beginning of the entry up to the brace of its data
-	length  int          // of the opening
-}
 
 // step is the size of most copies, in bytes: two moves of the processor, without a call or a look
 // at the length. The next copy overwrites the excess.
@@ -70,77 +57,86 @@ func newFigureMemo(n int) *figureMemo {
 	return &figureMemo{pairs: make([]figurePair, pairs), asked: make([]atomic.Uint32, pairs)}
 }
 
-// guess fills found with what the first place of each subject has, and asks memory for it; confirm
-// must follow. It does not read what a place points to, so that the processor waits for the cache
-// lines of all subjects at once.
-func (f *figureMemo) guess(found []*keptFigures, subjects []*protocol.Subject) []*keptFigures {
-	found = slices.Grow(found[:0], len(subjects))[:len(subjects)]
-	for i, s := range subjects {
-		found[i] = f.pair(s).kept[0].Load()
+// prefetch asks memory for the places of a result's subjects, if it has their ordinals.
+func (f *figureMemo) prefetch(r *protocol.Result) {
+	var pairs [mostPrefetched]uint32
+	n := min(len(r.Ordinals), len(pairs))
+	for row := range n {
+		pairs[row] = uint32(f.pairOf(r, row))
 	}
-	prefetch.Lines(found[:min(len(found), mostPrefetched)], leastLines)
+	prefetch.Indexed(unsafe.Pointer(&f.pairs[0]), unsafe.Sizeof(f.pairs[0]), pairs[:n])
+}
+
+// guess fills found with what the first place of each row's subject has, and asks memory for so
+// many cache lines of it; confirm must follow. It does not read what a place points to, so that the
+// processor waits for the cache lines of all subjects at once.
+func (f *figureMemo) guess(found []*keptFigures, r *protocol.Result, lines int) []*keptFigures {
+	found = slices.Grow(found[:0], len(r.Subjects))[:len(r.Subjects)]
+	for row := range found {
+		found[row] = f.pair(r, row).kept[0].Load()
+	}
+	prefetch.Lines(found[:min(len(found), mostPrefetched)], min(lines, mostLines))
 	return found
 }
 
-// mostPrefetched is of how many rows the cached data are asked for at once.
-const mostPrefetched = 64
+// Bounds of what is asked for at once.
+const (
+	mostPrefetched = 64 // rows
+	mostLines      = 12 // cache lines of each
+)
 
-// confirm replaces the wrong guesses by the cached data of their subjects; nil = none.
-func (f *figureMemo) confirm(found []*keptFigures, subjects []*protocol.Subject) {
-	for i, k := range found {
-		if k != nil && k.subject != subjects[i] {
-			if k = f.pair(subjects[i]).kept[1].Load(); k != nil && k.subject != subjects[i] {
+// confirm replaces the wrong guesses by the cached data of their subjects; nil = none. It returns
+// how many cache lines these have on average.
+func (f *figureMemo) confirm(found []*keptFigures, r *protocol.Result) (lines int) {
+	bytes := 0
+	for row, k := range found {
+		if s := r.Subjects[row]; k != nil && k.subject != s {
+			if k = f.pair(r, row).kept[1].Load(); k != nil && k.subject != s {
 				k = nil
 			}
-			found[i] = k
+			found[row] = k
+		}
+		if k != nil {
+			bytes += k.size()
 		}
 	}
+	return (bytes/max(len(found), 1) + lineBytes/2) / lineBytes
 }
 
 // spanBytes is the size of the pieces of memory that Go's allocator fills with subjects.
 const spanBytes = 8 << 10
 
-// pairOf returns the index of a subject's pair. Subjects that are neighbours in memory, as those of
-// a market are, get neighbouring pairs: scattered one by one, each took a cache line of its own.
-// With that and the hints of guess, a node takes 0.96 of the CPU time for new rankings.
-func (f *figureMemo) pairOf(s *protocol.Subject) uint64 {
+// pairOf returns the index of the pair of a row's subject. By their ordinals subjects collide only
+// in a market that is larger than the table. Without them, subjects that are neighbours in memory
+// get neighbouring pairs: scattered one by one, each took a cache line of its own.
+func (f *figureMemo) pairOf(r *protocol.Result, row int) uint64 {
+	if row < len(r.Ordinals) {
+		return uint64(r.Ordinals[row]) & uint64(len(f.pairs)-1)
+	}
+	return f.pairByAddress(r.Subjects[row])
+}
+
+func (f *figureMemo) pairByAddress(s *protocol.Subject) uint64 {
 	at := uintptr(unsafe.Pointer(s))
 	return (scatter(uint64(at/spanBytes)) + uint64(at%spanBytes/unsafe.Sizeof(*s))) & uint64(len(f.pairs)-1)
 }
 
-func (f *figureMemo) pair(s *protocol.Subject) *figurePair { return &f.pairs[f.pairOf(s)] }
+func (f *figureMemo) pair(r *protocol.Result, row int) *figurePair { return &f.pairs[f.pairOf(r, row)] }
 
-// home returns the first place of a number among n figures.
-func home(number, factor uint64) uint64 { return number * factor >> (factor & 63) }
-
-// find returns the figure of a number, or nil.
-func (k *keptFigures) find(number uint64) *figure {
-	mask := uint64(len(k.figures) - 1)
-	for i := home(number, k.factor); ; i++ {
-		f := &k.figures[i&mask]
-		if f.number == number {
-			return f
-		}
-		if f.number == noFigure {
-			return nil
-		}
-	}
-}
-
-// admit gives a place to a subject that two consecutive look-ups ask for. It returns nil for
-// others.
-func (f *figureMemo) admit(s *protocol.Subject) *keptFigures {
-	hash, at := subjectHash(s), f.pairOf(s)
+// admit gives a place to the subject of a row if two consecutive look-ups ask for it. It returns
+// nil for others.
+func (f *figureMemo) admit(r *protocol.Result, row int) *keptFigures {
+	s, at := r.Subjects[row], f.pairOf(r, row)
+	hash := subjectHash(s)
 	pair := &f.pairs[at]
 	if sign := uint32(hash) | 1; f.asked[at].Swap(sign) != sign {
 		return nil
 	}
-	opening := appendOpening([]byte{','}, s)
-	if len(opening) > maxOpening {
+	attributes := appendSubject(nil, s)[len(subjectStart):]
+	if len(attributes) > maxAttributes {
 		return nil
 	}
-	n := len(opening) - 1 // without the brace, which replaces the comma of the first label
-	k := newKeptFigures(s, opening[:n], nil)
+	k := newKeptFigures(s, attributes, nil)
 	place := &pair.kept[hash>>1&1]
 	for i := range pair.kept { // the first place must be filled first
 		if pair.kept[i].Load() == nil {
@@ -153,10 +149,9 @@ func (f *figureMemo) admit(s *protocol.Subject) *keptFigures {
 }
 
 // replace replaces k by next, if k still has its place.
-func (f *figureMemo) replace(k, next *keptFigures) {
-	pair := f.pair(k.subject)
-	for i := range pair.kept {
-		if pair.kept[i].CompareAndSwap(k, next) {
+func (f *figurePair) replace(k, next *keptFigures) {
+	for i := range f.kept {
+		if f.kept[i].CompareAndSwap(k, next) {
 			return
 		}
 	}
@@ -187,7 +182,7 @@ func (k *keptFigures) with(r *protocol.Result, row, columns int) *keptFigures {
 		return k
 	}
 	all := slices.Clone(asked)
-	for _, f := range k.figures {
+	for _, f := range k.figures() {
 		if f.number != noFigure && !slices.Contains(asked, f) {
 			all = append(all, f)
 		}
@@ -195,7 +190,7 @@ func (k *keptFigures) with(r *protocol.Result, row, columns int) *keptFigures {
 	if len(all) > maxFigures {
 		all = asked
 	}
-	return newKeptFigures(k.subject, unsafe.Slice(&k.opening[0][0], k.length), all)
+	return newKeptFigures(k.subject, k.attributes(), all)
 }
 
 // newFigure returns the figure of a number, or nil if its text does not fit.
@@ -209,40 +204,14 @@ func newFigure(v float64) *figure {
 	return f
 }
 
-// arrange fills the table of figures. Of a few factors it takes the first one without collisions,
-// or else the one with the fewest: a second probe costs a mispredicted branch.
-func (k *keptFigures) arrange(all []figure) {
-	size := len(k.figures)
-	shift := uint64(64 - bits.Len(uint(size-1)))
-	const attempts = 64
-	fewest := len(all) + 1
-	for i := range uint64(attempts) {
-		factor := scatter(i)&^63 | shift
-		var taken uint64 // size is 32 at most
-		for j := range all {
-			taken |= 1 << home(all[j].number, factor)
-		}
-		if displaced := len(all) - bits.OnesCount64(taken); displaced < fewest {
-			fewest, k.factor = displaced, factor
-		}
-		if fewest == 0 {
-			break
-		}
-	}
-	for i := range k.figures {
-		k.figures[i].number = noFigure
-	}
-	for _, f := range all {
-		i := home(f.number, k.factor)
-		for k.figures[i].number != noFigure {
-			i = (i + 1) % uint64(size)
-		}
-		k.figures[i] = f
-	}
-}
-
 // appendOpening appends the beginning of an entry of a ranking.
 func appendOpening(dst []byte, s *protocol.Subject) []byte {
-	dst = appendSubject(append(dst, `{"subject":`...), s)
-	return append(dst, `,"data":{`...)
+	return append(appendSubject(append(dst, entryStart...), s), dataStart+"{"...)
 }
+
+// Texts that all entries of a ranking have.
+const (
+	entryStart   = `{"subject":`  // before the subject
+	subjectStart = `{"subject":"` // of appendSubject
+	dataStart    = `,"data":`     // behind the subject
+)

@@ -18,7 +18,11 @@ func randomRanking(rnd *rand.Rand, market []*protocol.Subject, names []string, s
 		r.IDs = append(r.IDs, names[c])
 	}
 	for range rnd.IntN(6) {
-		r.Subjects = append(r.Subjects, market[rnd.IntN(len(market))])
+		i := rnd.IntN(len(market))
+		r.Subjects, r.Ordinals = append(r.Subjects, market[i]), append(r.Ordinals, uint32(i/2)) // as of two versions
+	}
+	if rnd.IntN(4) == 0 {
+		r.Ordinals = nil
 	}
 	for range len(r.IDs) * len(r.Subjects) {
 		v := float64(rnd.IntN(stock)) / 8
@@ -53,7 +57,7 @@ func TestFigureMemoRankings(t *testing.T) {
 		kept := 0
 		for i := range with.memo.figures.pairs {
 			for j := range with.memo.figures.pairs[i].kept {
-				if k := with.memo.figures.pairs[i].kept[j].Load(); k != nil && len(k.figures) > 1 {
+				if k := with.memo.figures.pairs[i].kept[j].Load(); k != nil && len(k.figures()) > 1 {
 					kept++
 				}
 			}
@@ -84,10 +88,27 @@ func TestFigureMemoKeepsThePlacesOfAMarketInFewCacheLines(t *testing.T) {
 	const subjects, pairsOfLine = 5_000, 4
 	f, market, lines := newFigureMemo(1<<16), make([]protocol.Subject, subjects), map[uint64]bool{}
 	for i := range market {
-		lines[f.pairOf(&market[i])/pairsOfLine] = true
+		lines[f.pairByAddress(&market[i])/pairsOfLine] = true
 	}
 	if least := subjects / pairsOfLine; len(lines) < least*2/3 || len(lines) > least*4/3 {
 		t.Errorf("the places of %d subjects are in %d cache lines, want about %d", subjects, len(lines), least)
+	}
+}
+
+func TestFigureMemoKeepsEverySubjectOfAMarketThatHasOrdinals(t *testing.T) {
+	const subjects = 256
+	l := labels{memo: newMemo(2 * subjects)}
+	r := &protocol.Result{IDs: []string{"a"}, Subjects: randomMarket(subjects), Values: make([]float64, subjects)}
+	for i := range uint32(subjects) {
+		r.Ordinals = append(r.Ordinals, i)
+	}
+	for range 2 {
+		appendSnapshot(nil, r, &l)
+	}
+	for row, k := range l.memo.figures.guess(nil, r, 0) {
+		if k == nil || k.subject != r.Subjects[row] {
+			t.Fatalf("subject %d is not in its first place", row)
+		}
 	}
 }
 

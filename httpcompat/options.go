@@ -39,7 +39,7 @@ type Options struct {
 	Observe *observe.Requests
 	// Memo is the approximate number of subjects whose JSON is cached, and a quarter of the number
 	// of cached numbers. It helps with backends that return the same *protocol.Subject repeatedly,
-	// as a node does. A subject takes about 600 bytes. Default 0 = none.
+	// as a node does. A subject takes about 400 bytes. Default 0 = none.
 	Memo int
 
 	// Guard knows who may do what. Default nil: nobody is asked for credentials.

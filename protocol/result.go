@@ -26,6 +26,10 @@ type Result struct {
 	// Subjects has one entry per row. Over the wire only Key is filled unless WithSubjects was
 	// asked for.
 	Subjects []*Subject
+	// Ordinals has the position of each row's subject in the engine, where that has filled in a
+	// page of newest reports; else it is empty. They are dense, so that they suit as indexes of
+	// caches. They are not the subjects' Numbers, and are not encoded.
+	Ordinals []uint32
 	short    []ShortKey // of Subjects, or empty (AppendRow)
 	folded   int        // rows that Subjects leaves out (AppendGroup)
 	// Heads has one entry per row where the query carries reports (With), else it is empty.
@@ -86,6 +90,7 @@ func (r *Result) Reset() {
 	*r = Result{
 		IDs:        r.IDs[:0],
 		Subjects:   r.Subjects[:0],
+		Ordinals:   r.Ordinals[:0],
 		short:      r.short[:0],
 		Heads:      r.Heads[:0],
 		Values:     r.Values[:0],

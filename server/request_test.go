@@ -16,7 +16,7 @@ func sameResult(t *testing.T, want, got *protocol.Result) {
 	t.Helper()
 	keys := cmp.Comparer(func(a, b *protocol.Subject) bool { return a.Key == b.Key })
 	if d := cmp.Diff(want, got, keys, cmpopts.IgnoreUnexported(protocol.Result{}), cmpopts.EquateEmpty(), cmpopts.EquateNaNs(),
-		cmpopts.IgnoreFields(protocol.Result{}, "IDs", "Disk", "Applied", "With")); d != "" {
+		cmpopts.IgnoreFields(protocol.Result{}, "IDs", "Disk", "Ordinals", "Applied", "With")); d != "" {
 		t.Errorf("over the wire the answer differs (-node +wire):\n%s", d)
 	}
 }
@@ -58,6 +58,9 @@ func TestEveryReadAnswersOverTheWireWhatTheNodeAnswers(t *testing.T) {
 			}
 			if want.Rows() == 0 {
 				t.Fatal("the node answers nothing, so nothing is compared")
+			}
+			if tt.op == protocol.OpSnapshot && len(want.Ordinals) != want.Rows() {
+				t.Errorf("the node has the ordinals %v for %d rows", want.Ordinals, want.Rows())
 			}
 			r := p.ask(tt.op, tt.q)
 			r.decode(t, &got)

@@ -39,6 +39,7 @@ func (p *plan) fillSubjects(numbers []uint32, r *protocol.Result) {
 		for _, n := range numbers {
 			r.Subjects = append(r.Subjects, p.subject(n))
 		}
+		r.Ordinals = append(r.Ordinals, numbers...)
 		return
 	}
 	p.root.prefetchKeys(numbers)
