@@ -36,7 +36,7 @@ func (e *exchange) recognize() {
 	if guard == nil || e.endpoint.public() {
 		return
 	}
-	a.credentials = auth.AppendCredentials(a.credentials[:0], e.http.Request.Header.Peek("Authorization"))
+	a.credentials = auth.AppendCredentials(a.credentials[:0], e.fields.authorization)
 	a.user = guard.Remembered(a.credentials)
 	a.unverified = a.user == nil
 }

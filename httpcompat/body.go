@@ -44,9 +44,6 @@ func (b *body) lists() [7]*[]string {
 	return [...]*[]string{&b.ids, &b.indicators, &b.codes, &b.subjects, &b.keys, &b.reportTypes, &b.periods}
 }
 
-// fieldSet maps the fields of a kind of body to their readers. Other fields are skipped.
-type fieldSet map[string]func(*body, *reader)
-
 // viewFields are the fields of every query.
 var viewFields = fieldSet{
 	"ids":             func(b *body, r *reader) { b.ids = r.list(b.ids) },
@@ -92,16 +89,6 @@ var whereField = fieldSet{"where": func(b *body, r *reader) { b.where = r.option
 
 var selectionField = fieldSet{"selection": (*body).readSelection}
 
-func union(sets ...fieldSet) fieldSet {
-	all := fieldSet{}
-	for _, set := range sets {
-		for name, read := range set {
-			all[name] = read
-		}
-	}
-	return all
-}
-
 // nameTable reads a field with the table, which other fields may have too.
 func (b *body) nameTable(r *reader) {
 	name := r.name()
@@ -113,22 +100,8 @@ func (b *body) nameTable(r *reader) {
 	}
 }
 
-// find returns the reader of a field, with its case ignored as encoding/json does; nil = the field
-// is unknown.
-func (f fieldSet) find(field string) func(*body, *reader) {
-	if read := f[field]; read != nil {
-		return read
-	}
-	for name, read := range f {
-		if strings.EqualFold(name, field) {
-			return read
-		}
-	}
-	return nil
-}
-
 // read reads a whole body of the given fields.
-func (b *body) read(r *reader, fields fieldSet) error {
+func (b *body) read(r *reader, fields *fieldTable) error {
 	if r.open('{', "a JSON object") {
 		for first := true; r.next('}', &first); {
 			key := r.key()
@@ -136,7 +109,7 @@ func (b *body) read(r *reader, fields fieldSet) error {
 			if read := fields.find(key); read != nil {
 				read(b, r)
 			} else {
-				r.ignore("", key, maps.Keys(fields))
+				r.ignore("", key, maps.Keys(fields.fieldSet))
 			}
 		}
 	}
@@ -178,16 +151,18 @@ func signOf(text string) (sign int, ok bool) {
 	if !negative {
 		digits = strings.TrimPrefix(digits, "+")
 	}
-	if digits == "" || strings.Trim(digits, "0123456789") != "" {
-		return 0, false
+	for i := range len(digits) {
+		if !isDigit(digits[i]) {
+			return 0, false
+		}
+		if digits[i] != '0' {
+			sign = 1
+		}
 	}
-	switch {
-	case strings.Trim(digits, "0") == "":
-		return 0, true
-	case negative:
-		return -1, true
+	if negative {
+		sign = -sign
 	}
-	return 1, true
+	return sign, digits != ""
 }
 
 // criterionFields are the fields of "selection".

@@ -34,7 +34,7 @@ func (e *exchange) anotherSite() (code int, why string) {
 		return fasthttp.StatusMisdirectedRequest, fmt.Sprintf("host %.80q is none by which this server is known; "+
 			"add it to allowed_hosts in [http] if it is", host)
 	}
-	origin := h.Peek(fasthttp.HeaderOrigin)
+	origin := e.fields.origin
 	switch {
 	case len(origin) == 0:
 	case slices.Contains(b.Origins, string(origin)):
@@ -118,7 +118,7 @@ func (e *exchange) preflight(s *site) bool {
 	if b == nil || !h.IsOptions() || len(h.Peek(fasthttp.HeaderAccessControlRequestMethod)) == 0 {
 		return false
 	}
-	origin := h.Peek(fasthttp.HeaderOrigin)
+	origin := e.fields.origin
 	if !slices.Contains(b.Origins, string(origin)) || !b.knows(h.Host()) {
 		return false // 405, which no browser takes for a yes
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 
 	"github.com/valyala/fasthttp"
@@ -51,13 +52,17 @@ const (
 	maxWhole = 64 << 10
 	// maxKept bounds the memory of a buffer that is kept for reuse, in bytes.
 	maxKept = 1 << 20
+	// leastRoom is how many bytes of a loop's output are free before each answer. An ordinary head
+	// and the beginning of an envelope take less than one of these kilobytes.
+	leastRoom = 16 << 10
 )
 
 // httpBatch controls when requests of several connections are answered together. Answers are long,
 // so batches pay off sooner than with the native protocol: after a batch of one request only the
-// next is answered singly. Answers are written while they are near the processor: a batch takes
-// 0.98 of the time that it took with 128 KiB (one process, both in turn).
-var httpBatch = netloop.Batch{Items: 32, Bytes: 32 << 10, Request: 8 << 10, Few: 2, Pause: 1}
+// next is answered singly. Answers are written at the end of a batch, since the first write wakes
+// a client, which may take the processor. Writing every 32 KiB, while they are near the processor,
+// took 1.05 times the CPU time on a Xeon and 0.98 on an EPYC (one process, both in turn).
+var httpBatch = netloop.Batch{Items: 32, Bytes: 256 << 10, Request: 8 << 10, Few: 2, Pause: 1}
 
 // newLoopServer returns a server that is not started.
 func newLoopServer(s loopService, o *Options) *loopServer {
@@ -100,6 +105,7 @@ type codec struct {
 	parse   *bufio.Reader // reads text; its buffer holds the longest head
 	text    bytes.Reader
 	next    *request // the request that Next has read, or a free one; nil = none. See known
+	before  int      // bytes that the last answer had before its data
 }
 
 // errNotPlain is the error of a request that is not answered on a loop.
@@ -190,6 +196,7 @@ func (c *codec) read(r *request, in []byte) (size int, err error) {
 		!plainTarget(h.RequestURI(), h.Host()), h.IsGet() && bytes.Contains(h.RequestURI(), exportTarget), size > maxWhole, !bytes.HasSuffix(firstLine(in[:head]), []byte{'\r'}) || strictHead(h.RawHeaders()) != nil:
 		return 0, errNotPlain
 	}
+	r.fields.find(h)
 	if size <= len(in) {
 		r.Request.SetBodyRaw(in[head:size])
 	}
@@ -227,12 +234,17 @@ func (c *codec) Serve(conn *netloop.Conn, out, frame []byte) ([]byte, netloop.Ve
 	r := c.next
 	conn.Greet()
 	r.SetRemoteAddr(conn.Remote())
-	r.c = conn
+	out = slices.Grow(out, leastRoom)
+	r.c, r.room = conn, out[len(out)+c.before:len(out)+c.before]
 	if !c.service.Serve(r) {
 		c.next = nil
 		return out, netloop.Taken
 	}
+	start := len(out)
 	out, over := r.appendAnswer(out)
+	if r.data != nil {
+		c.before = len(out) - start - len(r.data) - len(dataEnd)
+	}
 	r.answered()
 	if over {
 		return out, netloop.Close

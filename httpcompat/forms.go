@@ -77,7 +77,7 @@ func (e *exchange) negotiate() error {
 		return nil
 	}
 	e.vary()
-	accept := e.http.Request.Header.Peek(fasthttp.HeaderAccept)
+	accept := e.fields.accept
 	if len(accept) == 0 || bytes.Equal(accept, anyType) || string(accept) == jsonType {
 		return nil
 	}
@@ -254,7 +254,7 @@ func (e *exchange) conclusion() error {
 	case e.stream != nil:
 		return nil
 	case e.form == formJSON:
-		if e.endpoint.envelope != bare {
+		if e.endpoint.envelope != bare && e.loop.data == nil { // dataEnd follows the data
 			e.out = append(e.out, '}')
 		}
 		return nil

@@ -83,8 +83,7 @@ func (h *Handler) Serve(c *fasthttp.RequestCtx) {
 	if !h.acceptable(c) {
 		return
 	}
-	x := h.exchanges.Get().(*exchange)
-	x.begin(c)
+	x := h.begin(c, nil)
 	defer x.finish()
 	if x.admit() {
 		x.compute()
@@ -95,6 +94,7 @@ func (h *Handler) Serve(c *fasthttp.RequestCtx) {
 type exchange struct {
 	h         *Handler
 	http      *fasthttp.RequestCtx
+	fields    *headFields // of http
 	start     time.Time
 	endpoint  *endpoint // nil = the path or method does not exist
 	parameter []byte    // value of the parameter of the path
@@ -123,6 +123,7 @@ type exchange struct {
 	queued  bool       // it has a place in the queue of workers
 	loop    onLoop
 	access  access
+	found   headFields // for a request that does not bring them
 }
 
 const jsonType = "application/json"
@@ -137,13 +138,20 @@ var (
 	noSniff                  = []byte("nosniff")
 )
 
-// begin starts an exchange. The answer is appended directly to the buffer of the response.
-func (e *exchange) begin(c *fasthttp.RequestCtx) {
+// begin starts an exchange. fields are those of the request; nil = they must be found. The answer
+// is appended directly to the buffer of the response.
+func (h *Handler) begin(c *fasthttp.RequestCtx, fields *headFields) *exchange {
+	e := h.exchanges.Get().(*exchange)
+	if e.fields = fields; fields == nil {
+		e.fields = &e.found
+		e.found.find(&c.Request.Header)
+	}
 	e.http, e.start, e.code, e.overload, e.form, e.shown = c, time.Now(), fasthttp.StatusOK, false, formJSON, false
 	e.out = c.Response.SwapBody(nil)[:0]
 	e.head = answerHead{}
-	e.id = e.h.ids.append(e.id[:0], c.Request.Header.PeekBytes(headerRequestID))
+	e.id = h.ids.append(e.id[:0], e.fields.requestID)
 	e.observe()
+	return e
 }
 
 // admit finds the endpoint and reports whether it may answer whoever asks. If not, admit has
@@ -307,7 +315,7 @@ func (e *exchange) internal(more string) {
 
 // tell replaces the answer by one without data. The code is also the HTTP status.
 func (e *exchange) tell(form envelope, code int, message string) {
-	e.code = code
+	e.code, e.loop.data = code, nil
 	e.out = form.appendError(e.out[:0], code, message)
 	e.http.SetStatusCode(code)
 }
@@ -361,7 +369,7 @@ func (e *exchange) complete() {
 func (e *exchange) release() {
 	e.stream, e.catalog = nil, nil
 	e.http, e.endpoint, e.parameter, e.out, e.looked, e.queued, e.loop = nil, nil, nil, nil, false, false, onLoop{}
-	e.trace, e.mark = nil, nil
+	e.fields, e.trace, e.mark = nil, nil, nil
 	e.access.clear()
 	e.trim()
 	e.h.exchanges.Put(e)
@@ -373,8 +381,10 @@ func (e *exchange) forget() {
 	if e.reader.data == nil {
 		return // nothing was read: a gateway has passed it on
 	}
+	if len(e.reader.data) > maxLoopBody { // the next query of its kind overwrites a short one
+		e.queries.reset()
+	}
 	e.body.reset()
 	e.reader.reset(nil)
 	e.write = saveBody{}
-	e.queries.reset()
 }

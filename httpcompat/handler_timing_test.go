@@ -39,7 +39,7 @@ func (p *pageBackend) Inline() (Querier, error) { return p, errWouldBlock }
 
 // rankings returns a handler and 1,024 bodies of scenario 3: 50 of 5,000 subjects asked, 20 shown,
 // 4 indicators each.
-func rankings(b *testing.B) (*Handler, [][]byte) {
+func rankings(b testing.TB) (*Handler, [][]byte) {
 	rnd := rand.New(rand.NewPCG(5, 6))
 	backend := &pageBackend{market: map[string]*protocol.Subject{}}
 	var keys []string

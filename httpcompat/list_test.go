@@ -70,7 +70,7 @@ func FuzzList(f *testing.F) {
 	for _, form := range [][3]string{{`"`, `,`, `"`}, {`["`, `","`, `"]`}, {`["`, `", "`, `"]`}} {
 		for _, n := range []int{1, 7, 8, 9, 16, 17} {
 			item := strings.Repeat("7", n) + form[1]
-			for _, odd := range []string{"", "x", " ", ",", `"`, `\n`, "é", "\x01"} {
+			for _, odd := range []string{"", "x", " ", ",", `"`, `\n`, "é", "\x01", "#", "-", "\x7f"} {
 				for _, at := range []int{0, n - 1, n} {
 					f.Add(form[0] + item + item + item[:at] + odd + item[at+1:] + strings.Repeat(item, 12) + "z" + form[2])
 				}

@@ -13,18 +13,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Headers of requests in canonical form.
-var (
-	headerTrace = []byte("Traceparent") // of the W3C
-	headerLog   = []byte("X-Kamaitachi-Log")
-)
-
 // observe reads the trace context of a request. X-Kamaitachi-Log with any value asks this program,
 // and the nodes that answer for it, for a line in their logs.
 func (e *exchange) observe() {
-	h := &e.http.Request.Header
-	e.trace = h.PeekBytes(headerTrace)
-	if len(h.PeekBytes(headerLog)) > 0 {
+	e.trace = e.fields.trace
+	if len(e.fields.log) > 0 {
 		c, ok := traceparent.Parse(e.trace)
 		if !ok {
 			c = traceparent.New()

@@ -20,11 +20,12 @@ type onLoop struct {
 
 	unread bool // no node reads the query
 
+	data []byte // of the answer, behind out; nil = out has them
+
 	// Of the query that the forwarder sent.
 	answered chan struct{} // is closed for the goroutine that waits; nil = none does
 	query    protocol.Query
 	show     func(*exchange)
-	data     []byte // of the answer, behind out; nil = out has it
 }
 
 // Errors of handlers that defer the answer.
@@ -58,8 +59,7 @@ func (h *Handler) newLoop(on any) requestLoop {
 
 // Serve answers a request at once, or leaves it to a worker or the forwarder.
 func (l *looping) Serve(r *request) (answered bool) {
-	x := l.h.exchanges.Get().(*exchange)
-	x.begin(&r.RequestCtx)
+	x := l.h.begin(&r.RequestCtx, &r.fields)
 	x.loop = onLoop{request: r, inline: l.inline, wouldBlock: l.wouldBlock, forwarder: l.forwarder}
 	var left error
 	defer func() {
@@ -69,7 +69,7 @@ func (l *looping) Serve(r *request) (answered bool) {
 			left, answered = nil, true
 		}
 		if left == nil {
-			r.ordinary = x.ordinaryHead(r.ordinary[:0])
+			r.ordinary, r.data = x.ordinaryHead(r.ordinary[:0]), x.loop.data
 			x.complete()
 		}
 	}()
@@ -228,6 +228,23 @@ func (e *exchange) size() int {
 
 // dataEnd ends the envelope of every query.
 const dataEnd = "}"
+
+// printData prints the data of the answer to a query, and returns them. An event loop prints short
+// ones behind an ordinary head where they are sent from, which saves 1 to 2 % of the CPU time of
+// a ranking.
+func (e *exchange) printData(q protocol.Query, show func(*exchange)) (data []byte) {
+	if e.loop.request == nil || e.form != formJSON || e.head.given || leastText(&e.result) >= leastRoom/2 {
+		start := len(e.out)
+		e.print(q, show)
+		return e.out[start:]
+	}
+	envelope := e.out
+	defer func() { e.out = envelope }() // also for the answer to a panic
+	e.out = e.loop.request.room
+	show(e)
+	e.loop.data = e.out
+	return e.out
+}
 
 // Unread implements Receiver: the query is read here, and asked again.
 func (e *exchange) Unread() Waker {

@@ -47,10 +47,9 @@ func (e *exchange) query() error {
 	}
 	e.showApplied(e.result.Applied)
 	e.showTruncated()
-	start := len(e.out)
-	e.print(q, k.show)
+	data := e.printData(q, k.show)
 	if e.form == formJSON && e.replies != nil && e.free() && len(e.reader.ignored) == 0 && !e.truncated() && e.replies.Wanted() { // the cache has no headers
-		e.replies.Put(e.endpoint.kind, request, e.result.Applied, q, e.out[start:])
+		e.replies.Put(e.endpoint.kind, request, e.result.Applied, q, data)
 	}
 	return nil
 }

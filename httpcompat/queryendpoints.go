@@ -11,7 +11,7 @@ type queryEndpoint struct {
 	name     string // in metrics and logs
 	group    group
 	envelope envelope
-	fields   fieldSet                                // of the body
+	fields   *fieldTable                             // of the body
 	fill     func(*exchange) (protocol.Query, error) // makes x.queries from x.body
 	show     func(*exchange)                         // appends the answer
 }
@@ -75,11 +75,11 @@ var (
 	recentFields = union(viewFields, subjectFields, fieldSet{
 		"periods":    func(b *body, r *reader) { b.periods = r.list(b.periods) },
 		"limit":      rankingFields["limit"],
-		"superseded": periodFields["superseded"],
+		"superseded": periodFields.fieldSet["superseded"],
 	})
 	selectSnapshotFields = union(viewFields, selectionField, rankingFields, timeFields, spanFields, whereField)
 	selectPeriodFields   = union(viewFields, selectionField, rankingFields, spanFields, whereField)
-	searchFields         = fieldSet{
+	searchFields         = union(fieldSet{
 		"tableId":    (*body).nameTable,
 		"table":      (*body).nameTable,
 		"id":         (*body).nameTable,
@@ -88,7 +88,7 @@ var (
 		"endTime":    func(b *body, r *reader) { b.endTime = r.timeOrZero(times.Span.Upper) },
 		"offset":     rankingFields["offset"],
 		"limit":      rankingFields["limit"],
-	}
+	})
 )
 
 // Parts of answers: all show the subject, series also show the report.

@@ -3,8 +3,10 @@ package httpcompat
 import (
 	"encoding/binary"
 	"math/bits"
+	"slices"
 	"strings"
 	"unicode/utf8"
+	"unsafe"
 )
 
 // list reads a list of names into dst[:0]: a JSON list of strings, or one string, either split at
@@ -41,23 +43,45 @@ func (r *reader) list(dst []string) []string {
 // Keys of a market mostly have one length, and then no item waits until the end of the one before
 // is found: an event loop takes 0.29 us less for a ranking of 50 (BenchmarkReadList).
 func (r *reader) alike(dst []string, between string) []string {
-	const longest = 16 // bytes of an item: two words
 	rest := r.data[r.pos+1:]
-	n := itemPrefix(rest[:min(len(rest), longest)])
+	n := itemPrefix(rest[:min(len(rest), longestAlike)])
 	if n == 0 {
 		return dst
 	}
-	low, high := uint64(1)<<(8*n)-1, uint64(1)<<(8*max(n-8, 0))-1 // the item in these words
+	count, stride := min(countAlike(rest, n, between), maxItems-len(dst)), n+len(between)
+	dst = slices.Grow(dst, count)
+	items := dst[len(dst) : len(dst)+count]
+	for i := range items {
+		items[i] = unsafe.String(&rest[i*stride], n)
+	}
+	r.pos += count * stride
+	return dst[:len(dst)+count]
+}
+
+// longestAlike is the length of the longest item that alike reads, in bytes: two words.
+const longestAlike = 16
+
+// countAlike returns how many items of n bytes, each followed by between, b begins with. It accepts
+// ASCII from '-' on but for the backslash, which takes half as many instructions to check as all
+// that may stand as it is.
+func countAlike(b []byte, n int, between string) (count int) {
+	const ones, tops = 0x0101010101010101, 0x8080808080808080
+	low, high := (uint64(1)<<(8*n)-1)&tops, (uint64(1)<<(8*max(n-8, 0))-1)&tops // the item in its words
 	want, mask := uint32(0), uint32(1)<<(8*len(between))-1
 	for i := range len(between) {
 		want |= uint32(between[i]) << (8 * i)
 	}
-	for len(rest) >= longest+4 && len(dst) < maxItems && binary.LittleEndian.Uint32(rest[n:])&mask == want &&
-		itemStops(rest)&low|itemStops(rest[8:])&high == 0 {
-		dst, rest = append(dst, view(rest[:n])), rest[n+len(between):]
+	at, stride := uint(min(n, longestAlike)), uint(min(n+len(between), longestAlike+4)) // so that no bounds are checked
+	for ; len(b) > longestAlike+4; b = b[stride:] {
+		x, y := binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])
+		x |= (x - ones*'-') | ((x ^ ones*'\\') - ones)
+		y |= (y - ones*'-') | ((y ^ ones*'\\') - ones)
+		if x&low|y&high|uint64(binary.LittleEndian.Uint32(b[at:])&mask^want) != 0 {
+			break
+		}
+		count++
 	}
-	r.pos = len(r.data) - len(rest) - 1
-	return dst
+	return count
 }
 
 // item reads a string that is one item of a list as it stands, as nearly all are. "" = it may be

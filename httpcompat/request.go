@@ -1,6 +1,9 @@
 package httpcompat
 
 import (
+	"slices"
+	"unsafe"
+
 	"github.com/valyala/fasthttp"
 
 	"github.com/kamaitachi/kamaitachi/internal/buffers"
@@ -10,12 +13,14 @@ import (
 // request is a plain request on an event loop, with its answer.
 type request struct {
 	fasthttp.RequestCtx
-	v     *loopServer
-	c     *netloop.Conn
-	token netloop.Token // of a request that was taken over
-	body  []byte        // a copy
-	head  knownHead     // that Request has, and the next request may have too
-	data  []byte        // borrowed: it follows the body of Response, and dataEnd
+	v      *loopServer
+	c      *netloop.Conn
+	token  netloop.Token // of a request that was taken over
+	body   []byte        // a copy
+	head   knownHead     // that Request has, and the next request may have too
+	fields headFields    // of that head
+	data   []byte        // borrowed, with ordinary only: it follows the body of Response, and dataEnd follows it
+	room   []byte        // empty, in the loop's output where data will probably lie; valid until Serve returns
 
 	ordinary []byte // the head of the answer without its last line; empty = Response has it
 }
@@ -74,26 +79,38 @@ func (r *request) leave() (w Waker) {
 }
 
 // appendAnswer appends the answer as fasthttp's server writes it. over is set if the connection
-// must close after it.
+// must close after it. Its data may lie in the free room of out.
 func (r *request) appendAnswer(out []byte) (_ []byte, over bool) {
 	over = r.v.Draining() || r.Request.Header.ConnectionClose() || r.Response.Header.ConnectionClose()
-	body := r.Response.Body()
+	body, blank := r.Response.Body(), "\r\n"
+	if over {
+		blank = "Connection: close\r\n\r\n"
+	}
+	if r.data != nil { // first, since head and body may cover where they are
+		out = placeData(out, len(r.ordinary)+len(blank)+len(body), r.data)
+	}
 	if len(r.ordinary) == 0 {
 		out = r.appendHead(out, len(body), over)
 	} else {
-		out = append(out, r.ordinary...)
-		if over {
-			out = append(out, "Connection: close\r\n"...)
-		}
-		out = append(out, "\r\n"...)
+		out = append(append(out, r.ordinary...), blank...)
 	}
 	if !r.IsHead() {
 		out = append(out, body...)
 	}
 	if r.data != nil {
-		out = append(append(out, r.data...), dataEnd...)
+		out = append(out[:len(out)+len(r.data)], dataEnd...)
 	}
 	return out, over
+}
+
+// placeData returns out with data in its free room, behind a gap of so many bytes. It copies them
+// unless they are there already.
+func placeData(out []byte, gap int, data []byte) []byte {
+	out = slices.Grow(out, gap+len(data)+len(dataEnd))
+	if place := out[len(out)+gap : len(out)+gap+len(data)]; unsafe.SliceData(place) != unsafe.SliceData(data) {
+		copy(place, data)
+	}
+	return out
 }
 
 // appendHead appends the head that Response has.
@@ -122,7 +139,7 @@ func (r *request) reset() {
 func (r *request) answered() {
 	r.Request.ResetBody()
 	r.Response.Reset()
-	r.c, r.token, r.ordinary, r.data = nil, netloop.Token{}, r.ordinary[:0], nil
+	r.c, r.token, r.ordinary, r.data, r.room = nil, netloop.Token{}, r.ordinary[:0], nil, nil
 	if cap(r.body) > maxKept {
 		r.body = nil
 	}
