@@ -109,8 +109,7 @@ func (r *recipient) Replied(replied []*transport.AsyncCall) (w transport.Waker) 
 // pass passes the replies to at most passBatch calls of one connection on as they came, under the
 // client's ids. The calls end with that. wake reports that the caller must wake the connection.
 func pass(calls ...*call) (wake bool) {
-	first := calls[0]
-	f, conn := first.f, first.conn
+	f, conn := calls[0].f, calls[0].conn
 	defer func() {
 		var list *call
 		for _, c := range calls {
@@ -120,7 +119,9 @@ func pass(calls ...*call) (wake bool) {
 	}()
 	defer func() {
 		if p := recover(); p != nil {
-			f.Rescue(conn, &first.token, &protocol.RequestHeader{ID: first.id, Op: first.Op}, p)
+			c := calls[max(0, slices.IndexFunc(calls, func(c *call) bool { return !c.token.Released() }))]
+			f.Rescue(conn, &c.token, &protocol.RequestHeader{ID: c.id, Op: c.Op}, p)
+			wake = true // a reply before the panic may have left that to this caller
 		}
 	}()
 	replies := make([]wire.Passed, 0, passBatch)

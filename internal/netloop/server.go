@@ -50,7 +50,9 @@ func New(p Protocol, o Options) *Server {
 	if o.Logger == nil {
 		o.Logger = slog.Default()
 	}
-	o.ReadBytes = cmp.Or(o.ReadBytes, readBuffer)
+	if o.ReadBytes = cmp.Or(o.ReadBytes, readBuffer); o.Host != nil {
+		o.ReadBytes = o.Host.o.ReadBytes
+	}
 	s := &Server{protocol: p, o: o, begin: time.Now(), every: o.Limits.sweepEvery(), lines: throttle.New(o.Logger)}
 	if most := sockets.Served(o.MaxSockets); o.MaxSockets > 0 && s.o.Limits.MaxConns > most {
 		o.Logger.Warn("fewer connections are allowed than configured, since descriptors could run out; raise `ulimit -n`",

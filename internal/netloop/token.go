@@ -103,6 +103,9 @@ func (t *Token) Release() {
 	*t = Token{}
 }
 
+// Released reports whether the token has no share any more.
+func (t *Token) Released() bool { return t.c == nil }
+
 // Join moves the share of another token of the same connection into t, so that both are released at
 // once. Releasing the other one does nothing afterwards.
 func (t *Token) Join(other *Token) {
