@@ -27,7 +27,7 @@ var Processors = runtime.GOMAXPROCS(0)
 // each worker and the collector need one; gateway/DESIGN.md has the figures.
 const raisedFactor = 4
 
-// Adapt gives the process spare places for at least 1 s after each call of Need, and for 10 s
+// Adapt gives the process spare places for at least 1 s after each call of Need, and for 1 to 10 s
 // whenever goroutines wait for a place. It does so in the background, until stop returns. With a
 // single processor they stay for good, since any goroutine holds up the event loop there.
 func Adapt() (stop func()) {
@@ -74,8 +74,9 @@ func late() bool {
 const (
 	// keepNeeded is for how long spare places stay at least. Every change stops the world.
 	keepNeeded = time.Second
-	// keepStarved is for how long they stay after goroutines have waited. Only taking them away
-	// shows whether that is over, and if not, goroutines wait again for about 50 ms.
+	// keepStarved is for how long they stay when goroutines wait again and again. Only taking them
+	// away shows whether that is over, and if not, goroutines wait again for about 50 ms. So they
+	// stay for keepNeeded first, and twice as long each time that waiting returns at once.
 	keepStarved = 10 * time.Second
 	// probeEvery is the pause between two looks at whether goroutines wait for a place.
 	probeEvery = 100 * time.Millisecond
@@ -107,10 +108,14 @@ func (g *governor) need() {
 
 // run raises and lowers GOMAXPROCS until ctx ends.
 func (g *governor) run(ctx context.Context) {
-	for ctx.Err() == nil && g.await(ctx) {
-		keep := keepStarved
-		if g.needed.Swap(false) {
-			keep = keepNeeded
+	var lowered time.Time
+	for starved := keepNeeded; ctx.Err() == nil && g.await(ctx); lowered = time.Now() {
+		if time.Since(lowered) > keepNeeded {
+			starved = keepNeeded
+		}
+		keep := keepNeeded
+		if !g.needed.Swap(false) {
+			keep, starved = starved, min(2*starved, keepStarved)
 		}
 		g.set(true)
 		for pause.For(ctx, keep) == nil && g.needed.Swap(false) {

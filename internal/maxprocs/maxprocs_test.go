@@ -78,8 +78,22 @@ func TestOnlyLateSleepsInARowGiveSparePlaces(t *testing.T) {
 		}
 		g.stalls.Store(probes)
 		g.after(probeEvery, true)
-		g.after(keepStarved-1, true)
+		g.after(keepNeeded-1, true)
 		g.after(1, false)
+	})
+}
+
+func TestSparePlacesStayLongerWhileWaitingReturnsAtOnce(t *testing.T) {
+	govern(t, func(g *governed) {
+		for range 2 {
+			for _, seconds := range []time.Duration{1, 2, 4, 8, 10, 10} {
+				g.stalls.Store(probes)
+				g.after(probeEvery, true)
+				g.after(seconds*time.Second-1, true)
+				g.after(1, false)
+			}
+			g.after(2*keepNeeded, false)
+		}
 	})
 }
 
