@@ -136,8 +136,7 @@ func (f *forwarder) Flush() {
 
 // Replied implements transport.ReplyHandler. Each query is the handler of its own call.
 func (a *asyncQuery) Replied([]*transport.AsyncCall) transport.Waker {
-	c := &a.AsyncCall
-	if len(c.Reply.Payload) <= longReply {
+	if len(a.Reply.Payload) <= longReply {
 		if a.entered {
 			a.g.workers.Leave()
 		}
@@ -148,7 +147,7 @@ func (a *asyncQuery) Replied([]*transport.AsyncCall) transport.Waker {
 			return a.answer()
 		}
 	}
-	c.Reply.Payload = c.KeepPayload()
+	a.Reply.Payload = a.KeepPayload()
 	if err := a.g.workers.Do(a); err != nil { // otherwise a is the worker's already
 		a.Err = err
 		return a.answer()

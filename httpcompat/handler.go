@@ -381,10 +381,8 @@ func (e *exchange) forget() {
 	if e.reader.data == nil {
 		return // nothing was read: a gateway has passed it on
 	}
-	if len(e.reader.data) > maxLoopBody { // the next query of its kind overwrites a short one
-		e.queries.reset()
-	}
 	e.body.reset()
 	e.reader.reset(nil)
 	e.write = saveBody{}
+	e.queries.reset()
 }
