@@ -33,6 +33,13 @@ func Lines[T any](pointers []*T, n int) {
 	Places(unsafe.Slice((**uint64)(unsafe.Pointer(unsafe.SliceData(pointers))), len(pointers)), lineWords[:n])
 }
 
+// Strided asks for n words from first on, which are so many words apart.
+func Strided(first *uint64, apart, n int) {
+	if n > 0 {
+		strided(first, apart, n)
+	}
+}
+
 // Indexed asks for some elements of an array that begins at first. They have size bytes each.
 func Indexed(first unsafe.Pointer, size uintptr, indexes []uint32) {
 	if len(indexes) > 0 {

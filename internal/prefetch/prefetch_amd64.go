@@ -11,3 +11,8 @@ func places(rows **uint64, n int, at *int32, m int)
 //
 //go:noescape
 func indexed(first unsafe.Pointer, size uintptr, indexes *uint32, n int)
+
+// strided is Strided of at least one word.
+//
+//go:noescape
+func strided(first *uint64, apart, n int)

@@ -37,3 +37,16 @@ next:
 	DECQ       CX
 	JNZ        next
 	RET
+
+// func strided(first *uint64, apart, n int)
+TEXT ·strided(SB), NOSPLIT, $0-24
+	MOVQ first+0(FP), AX
+	MOVQ apart+8(FP), BX
+	MOVQ n+16(FP), CX
+
+next:
+	PREFETCHT2 (AX)
+	LEAQ       (AX)(BX*8), AX
+	DECQ       CX
+	JNZ        next
+	RET

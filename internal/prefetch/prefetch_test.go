@@ -19,6 +19,8 @@ func TestHintsOfAnyAddressChangeNothing(t *testing.T) {
 		Lines(rows[:n], 16)
 		Lines(rows, n)
 		Indexed(unsafe.Pointer(&words[0]), 8, indexes[:n])
+		Strided(&words[0], math.MaxInt32, n)
+		Strided(nil, -1, n)
 		Indexed(nil, 8, indexes[:n])
 	}
 	if !slices.Equal(words, []uint64{1, 2, 3}) || rows[0] != &words[0] || places[1] != -1 || indexes[1] != math.MaxUint32 {

@@ -23,7 +23,7 @@ func (p *plan) answerBySubject(sc *scratch, r *protocol.Result) error {
 			return err
 		}
 		numbers = numbers[n:]
-		p.span(sc.near)
+		p.span(sc.near, nil)
 		for _, c := range sc.near {
 			before := len(sc.runs)
 			sc.runs = p.pickRuns(sc.runs, c, &p.filter)

@@ -82,7 +82,7 @@ func (p *plan) pickWithin(numbers []uint32, sc *scratch) error {
 		for i := range sc.near {
 			c := &sc.near[i]
 			if guess = c.s.firstNear(p.to, guess); i == 0 {
-				fetchRuns(sc.near[1:], guess-1, guess+1)
+				prefetchRuns(sc.near[1:], guess-1, guess+1)
 			}
 			if row := c.s.newestBehind(guess, &p.filter, p.from); row >= 0 {
 				c.from = int32(row)

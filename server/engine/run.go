@@ -1,10 +1,11 @@
 package engine
 
 import (
+	"cmp"
 	"math"
 	"slices"
-	"sync/atomic"
 
+	"github.com/kamaitachi/kamaitachi/internal/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -53,9 +54,15 @@ func (s *series) whole(number uint32) run {
 	return run{s: s, number: number, to: s.count}
 }
 
-// span narrows whole series to the dates that count.
-func (r *reports) span(near []run) {
-	from, to := noGuess, noGuess
+// span narrows whole series to the dates that count. like is a series whose dates are near the
+// processor and likely those of the others; nil = the first is taken.
+func (r *reports) span(near []run, like *series) {
+	if len(near) == 0 {
+		return
+	}
+	first, end := cmp.Or(like, near[0].s).between(r.from, r.to)
+	to, from := int(first), int(end)
+	prefetchRuns(near, to-1, to+min(from-to, r.most, maxPrefetched))
 	for i := range near {
 		c := &near[i]
 		if r.to != highest {
@@ -66,27 +73,27 @@ func (r *reports) span(near []run) {
 			from = c.s.firstNear(r.from-1, from)
 			c.to = int32(from)
 		}
-		if i == 0 { // the others are like the first, mostly
-			fetchRuns(near[1:], int(c.from)-1, int(c.to))
-		}
 	}
 }
 
-// maxFetched is how many reports of a series are fetched at most, so that reports far apart do not
-// fill the cache.
-const maxFetched = 12
+// maxPrefetched is for how many reports of a series memory is asked at most, so that reports far
+// apart do not fill the cache.
+const maxPrefetched = 12
 
-// fetchRuns reads the reports from from to end of each series, where it has so many, and decides
-// nothing: so the processor waits for the memory of all of them at once, and not for each when it
-// is needed. A period of 5 subjects fell from 2.5 to 2.35 us without the network
-// (BenchmarkScenarios).
-func fetchRuns(near []run, from, end int) {
-	from = max(from, 0)
-	end = min(end, from+maxFetched)
+// prefetchRuns asks memory for the reports from first to last of each series, where it has so many:
+// for all of short ones, and for the heads of others. A node takes 0.90 of the CPU time for periods
+// of 5 subjects that it took with plain reads of their dates.
+func prefetchRuns(near []run, first, last int) {
+	first = max(first, 0)
 	for i := range near {
-		s, stride := near[i].s, int(near[i].s.stride)
-		for at := from * stride; at < len(s.words) && at <= end*stride; at += stride {
-			atomic.LoadUint64(&s.words[at]) // a plain load that the compiler leaves in
+		s := near[i].s
+		stride, reports := int(s.stride), min(last+1, int(s.count))-first
+		switch {
+		case reports <= 0:
+		case stride <= 2*lineWords:
+			prefetch.Strided(&s.words[first*stride], lineWords, (reports-1)*stride/lineWords+2)
+		default:
+			prefetch.Strided(&s.words[first*stride], stride, reports)
 		}
 	}
 }

@@ -14,6 +14,7 @@ type ListedSeries struct {
 	asked  protocol.ListSeries
 	page   protocol.SeriesPage
 	places []int32 // of the columns in each shape of the reports
+	usual  usualSeries
 }
 
 // maxSeriesRows is how many reports are answered at most: some 10 us. A query with more of them may
@@ -79,13 +80,14 @@ func (l *ListedSeries) pick(p *plan, columns []int) (ok bool) {
 		}
 		if exists {
 			sc.near = append(sc.near, of.whole(n))
+			page.Keys = append(page.Keys, *p.root.shortKey(n)) // read while the series comes from memory
 		}
 	}
-	p.span(sc.near)
+	l.usual.span(p, sc.near)
 	page.Columns = len(columns)
 	var last *shape
 	from := 0 // of the places in last
-	for _, c := range sc.near {
+	for at, c := range sc.near {
 		before := len(sc.runs)
 		sc.runs = p.pickRuns(sc.runs, c, &p.filter)
 		rows := rowsOf(sc.runs[before:])
@@ -100,15 +102,36 @@ func (l *ListedSeries) pick(p *plan, columns []int) (ok bool) {
 			words, stride := sc.runs[before+i].words()
 			page.Reports = append(page.Reports, protocol.PackedReports{Words: words, Width: stride, Places: l.places[from:]})
 		}
-		k := p.root.shortKey(c.number)
-		page.Keys, page.Long = append(page.Keys, *k), append(page.Long, "")
+		k := &page.Keys[len(page.Groups)] // those of subjects without rows are left out
+		*k, page.Long = page.Keys[at], append(page.Long, "")
 		if k.IsLong() {
 			page.Long[len(page.Long)-1] = p.root.subject(c.number).Key
 		}
 		page.Groups = append(page.Groups, int32(rows))
 		page.Rows += rows
 	}
+	page.Keys = page.Keys[:len(page.Groups)]
 	return page.Rows > 0 && page.Rows <= maxSeriesRows && page.Rows*page.Columns <= l.lists.e.maxValues
+}
+
+// usualSeries is a series that is searched again and again, so that its dates stay near the
+// processor. It says where to look in the others, and decides nothing. Periods of 5 subjects take
+// 0.95 of the CPU time that they take if the first of them is searched instead.
+type usualSeries struct {
+	s    *series // may be one that no root has any more
+	slot int
+	uses int // that are left
+}
+
+// usualUses is for how many queries a series is the usual one: the others get new reports.
+const usualUses = 256
+
+// span is reports.span with the usual series of the plan's table.
+func (u *usualSeries) span(p *plan, near []run) {
+	if u.uses--; (u.uses < 0 || u.slot != p.slot) && len(near) > 0 {
+		*u = usualSeries{near[0].s, p.slot, usualUses}
+	}
+	p.span(near, u.s)
 }
 
 // wordsOf appends the index of each column among the words of a report; 0 = it is not there.
