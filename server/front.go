@@ -102,7 +102,8 @@ func (f *front) Answer(c *wire.Conn, out []byte, h *protocol.RequestHeader, payl
 		}
 	}
 	if !sc.replies.query.Keep {
-		if out, ok := f.direct(c, out, h, payload); ok {
+		var ok bool
+		if out, ok = f.direct(c, out, h, payload, body); ok {
 			return out, false
 		}
 	}
@@ -111,8 +112,9 @@ func (f *front) Answer(c *wire.Conn, out []byte, h *protocol.RequestHeader, payl
 		return f.AppendError(out, lo.Counters(), h.ID, err), wire.ErrorOf(err).Code == protocol.CodeProtocol
 	}
 	if q := sc.executed.query; q != nil && h.Op == protocol.OpExecute {
+		out = lo.Finish(c, out)
 		if applied, ok := sc.lists.Execute(q, &m.(*protocol.Execute).Change); ok {
-			return f.appendFound(c, out, h, applied, sc.lists, rankedListCost), false
+			return f.appendPage(c, out, h, body, applied), false
 		}
 	}
 	cost := sc.cost(f.node.engine, h.Op, m)
@@ -128,13 +130,14 @@ func (f *front) Answer(c *wire.Conn, out []byte, h *protocol.RequestHeader, payl
 }
 
 // direct appends the reply to a query in one of the frequent forms that are answered without
-// decoding them.
-func (f *front) direct(c *wire.Conn, out []byte, h *protocol.RequestHeader, payload []byte) (_ []byte, ok bool) {
-	sc := wire.LoopOf(c).State().(*scratch)
+// decoding them. Where it does not, it may still append a reply that was postponed.
+func (f *front) direct(c *wire.Conn, out []byte, h *protocol.RequestHeader, payload, body []byte) (_ []byte, ok bool) {
+	lo := wire.LoopOf(c)
+	sc := lo.State().(*scratch)
 	switch h.Op {
 	case protocol.OpSnapshot:
-		if applied, ok := sc.lists.Rank(payload); ok {
-			return f.appendFound(c, out, h, applied, sc.lists, rankedListCost), true
+		if applied, ok := sc.lists.Rank(payload, func() { out = lo.Finish(c, out) }); ok {
+			return f.appendPage(c, out, h, body, applied), true
 		}
 	case protocol.OpPeriod, protocol.OpRecent:
 		if applied, ok := sc.series.Find(h.Op, payload); ok {
@@ -142,6 +145,17 @@ func (f *front) direct(c *wire.Conn, out []byte, h *protocol.RequestHeader, payl
 		}
 	}
 	return out, false
+}
+
+// appendPage appends the page that the loop's lists have found, or postpones one that is distant.
+func (f *front) appendPage(c *wire.Conn, out []byte, h *protocol.RequestHeader, body []byte, applied uint64) []byte {
+	lo := wire.LoopOf(c)
+	lists := lo.State().(*scratch).lists
+	if !lists.Cached() {
+		return f.appendFound(c, out, h, applied, lists, rankedListCost)
+	}
+	lo.Budget -= rankedListCost
+	return lo.Postpone(c, out, h, body, applied, lists)
 }
 
 // appendFound appends a reply that was found without decoding the request.

@@ -62,9 +62,6 @@ func (e *Engine) CacheRows() (offer func()) {
 	return func() { e.offer(builtView{at: at, rows: r}) }
 }
 
-// Cached reports whether the page that Rank has found is to be read from a row cache.
-func (l *Lists) Cached() bool { return l.rows != nil }
-
 // HoldApply keeps writes and derived views out until the function that it returns is called.
 func (e *Engine) HoldApply() (release func()) {
 	e.applying.Lock()

@@ -14,7 +14,7 @@ type Lists struct {
 	e     *Engine
 	sc    *scratch
 	asked protocol.ListRanking
-	slot  int // of the table of the last request
+	ranks rankHints // of its list
 
 	uncached int // pages that were read without a rowCache
 
@@ -28,11 +28,11 @@ type Lists struct {
 	// The answer, from Rank to AppendTo.
 	root    *root
 	table   *table
-	rows    *rowCache // nil = the values are read from the table
 	view    *listView
 	numbers []uint32
 	with    protocol.With
 	keys    []byte // of numbers, where they are encoded before the values
+	cached  cachedPage
 }
 
 // listView is a resolved view.
@@ -56,53 +56,53 @@ func (e *Engine) NewLists() *Lists {
 // answer; applied is the index that it shows. ok is false where the request has another form, is
 // wrong, or takes more than its ranks, the values of one date or a sorted index: it is to be asked
 // by Query.
-func (l *Lists) Rank(payload []byte) (applied uint64, ok bool) {
+//
+// An answer that is Cached may instead be appended by the meanwhile of the next Rank, which is
+// called before another answer is found. Where none is found it may not be called.
+func (l *Lists) Rank(payload []byte, meanwhile func()) (applied uint64, ok bool) {
 	q := &l.asked
+	l.cached.prefetchSome()
 	if !q.Read(payload) {
 		return 0, false
 	}
+	l.cached.prefetchSome()
 	rt := l.e.current()
-	p, likely := plan{tableAt: tableAt{root: rt}}, l.likelyRanks(rt)
-	if !p.list(q, l.sc) {
-		return 0, false
-	}
-	if likely != nil {
-		p.prefetchRanks(likely)
-	}
 	v := l.viewOf(rt, q.View)
 	if v == nil {
 		return 0, false
 	}
-	p.slot, p.table, p.first, l.slot = v.slot, rt.tables[v.slot], v.columns[0], v.slot
+	var p plan
+	p.tableAt, p.first, p.more = tableAt{rt, v.slot, rt.tables[v.slot]}, v.columns[0], q.With != 0
 	if p.table.calendar == nil || p.resolveOrder(&q.Ranking, v) != nil || p.byHead() {
 		return 0, false
 	}
+	ranks := p.distantRanks(q)
+	l.cached.prefetchSome()
+	if !p.list(q, l.sc) {
+		return 0, false
+	}
+	l.ranks.begin(ranks, p.numbers)
+	meanwhile()
+	l.ranks.end()
+	p.prefetched = ranks
 	var in *asOfView
 	if q.Timestamp.Given {
-		var ok bool
 		if in, ok = p.seeAt(q.Timestamp); !ok {
 			return 0, false
 		}
 	}
-	p.more = q.With != 0
 	return l.page(&p, v, in)
 }
 
-// likelyRanks returns the rank column of the request if it is about the table of the last one, and
-// that is distant; else nil. It decides nothing. The column then comes from memory while the
-// subjects are resolved, and their ranks while the view is: an event loop takes 0.9 of the time for
-// lists by any of 200 indicators.
-func (l *Lists) likelyRanks(rt *root) *rankColumn {
-	if l.slot >= len(rt.tables) || !rt.tables[l.slot].distant() || l.asked.Topic != "" || l.asked.Timestamp.Given {
+// distantRanks returns the rank column that a list of a distant table is likely to be ranked by, or
+// nil, and asks memory for it. It decides nothing.
+func (p *plan) distantRanks(q *protocol.ListRanking) *rankColumn {
+	if !p.table.distant() || q.Topic != "" || q.Timestamp.Given {
 		return nil
 	}
-	column, ok := rt.catalog.columns[l.slot].column(l.asked.Field)
-	if !ok {
-		return nil
-	}
-	c := rt.ranks.find(&rankKey{l.slot, column, rank.DirectionOf(l.asked.Order)})
+	c := p.root.ranks.find(&rankKey{p.slot, p.column, p.direction})
 	if c == nil {
-		c = rt.ranks.find(&rankKey{l.slot, column, rank.Ascending})
+		c = p.root.ranks.find(&rankKey{p.slot, p.column, rank.Ascending})
 	}
 	c.prefetch()
 	return c
@@ -117,7 +117,7 @@ func (p *plan) resolveOrder(k *protocol.Ranking, v *listView) error {
 	return p.resolveCut(k, &noChange)
 }
 
-// Execute is Rank for a prepared query with a change.
+// Execute is Rank for a prepared query with a change. The answer before must be appended.
 func (l *Lists) Execute(p *Prepared, c *protocol.Change) (applied uint64, ok bool) {
 	rt, n := l.e.current(), p.names.Load()
 	if p.list == nil || c.Timestamp.Given || n == nil || !n.hold(rt) || n.with != 0 || len(n.columns) > protocol.MaxPageColumns {
@@ -140,7 +140,7 @@ func (l *Lists) page(p *plan, v *listView, in *asOfView) (applied uint64, ok boo
 		return 0, false
 	}
 	l.root, l.table, l.view, l.numbers, l.with = p.root, p.table, v, numbers, 0
-	l.rows = l.rowCacheOf(p, numbers)
+	l.readFrom(l.rowCacheOf(p, numbers))
 	if p.cuts(n) {
 		l.with = protocol.WithMore
 	}
@@ -199,45 +199,40 @@ func (l *Lists) viewOf(rt *root, view []byte) *listView {
 	return v
 }
 
+// Cached reports whether the page that was found is read from a row cache. It then stays valid
+// while other queries are answered, up to the next Execute or the meanwhile of the next Rank.
+func (l *Lists) Cached() bool { return l.cached.from != nil }
+
 // AppendTo appends the answer that Rank has found.
 func (l *Lists) AppendTo(dst []byte) []byte {
-	out := l.appendPage(dst)
-	if l.rows != nil && !l.e.moved.Load().spares(l.numbers, l.root) {
-		l.rows = nil
+	out, ok := dst, false
+	if l.Cached() {
+		out = l.appendCached(dst)
+		ok, l.cached.from = l.e.moved.Load().spares(l.numbers, l.root), nil
+	}
+	if !ok {
 		out = l.appendPage(out[:len(dst)])
 	}
-	l.root, l.table, l.rows = nil, nil, nil // an old root is to be freed
+	l.root, l.table = nil, nil // an old root is to be freed
 	return out
 }
 
-// appendPage appends the page. Where the values are distant it encodes the keys while they are on
-// their way.
+// appendPage appends the page from the chunks of its table. Where the values are distant it encodes
+// the keys while they are on their way.
 func (l *Lists) appendPage(dst []byte) []byte {
 	v, numbers, rows := l.view, l.numbers, len(l.numbers)
 	var found [filledAtOnce]*uint64
 	var missing, some [protocol.MaxPageColumns]uint64
 	distant := l.table.distant()
-	if l.keysCached() {
-		l.rows.prefetchKeys(numbers)
-	} else {
-		l.root.prefetchKeys(numbers)
-	}
+	l.root.prefetchKeys(numbers)
 	dst, values := protocol.AppendPage(dst, l.with, rows, len(v.columns))
 	for from, n := 0, 0; from < rows; from += n {
 		var s *shape
-		var stride int
-		if l.rows != nil {
-			s, n = l.rows.rowsOf(numbers[from:], &found)
-			stride = l.rows.stride
-		} else {
-			s, n = l.table.rowsOf(numbers[from:], &found)
-			stride = s.stride
-		}
-		if s != v.shape {
+		if s, n = l.table.rowsOf(numbers[from:], &found); s != v.shape {
 			v.shape, v.places = s, s.placesOf(v.columns, v.places[:0])
 		}
 		if distant {
-			if prefetchRows(found[:n], stride, v.places); from == 0 {
+			if prefetchRows(found[:n], s.stride, v.places); from == 0 {
 				l.keys = l.appendKeys(l.keys[:0])
 			}
 		}
@@ -254,7 +249,7 @@ func (l *Lists) appendPage(dst []byte) []byte {
 
 // keysCached reports whether the keys of the page are read from the row cache. Those of a small
 // market are nearer where they are.
-func (l *Lists) keysCached() bool { return l.rows != nil && l.root.distantKeys() }
+func (l *Lists) keysCached() bool { return l.Cached() && l.root.distantKeys() }
 
 // appendKeys appends the encoded keys of the page.
 func (l *Lists) appendKeys(dst []byte) []byte {
@@ -263,7 +258,7 @@ func (l *Lists) appendKeys(dst []byte) []byte {
 	for i, n := range numbers {
 		var k *protocol.ShortKey
 		if cached {
-			k = l.rows.key(n)
+			k = l.cached.from.key(n)
 		} else {
 			k = rt.shortKey(n)
 		}

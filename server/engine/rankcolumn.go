@@ -138,7 +138,7 @@ func moveIn(columns []*rankColumn, slot int, number uint32, from, to newestRow, 
 // decide it, or are of a later moment.
 func (r *rankColumn) page(p *plan, sc *scratch) (numbers []uint32, n int, ok bool) {
 	if p.prefetched != r && p.table.distant() {
-		p.prefetchRanks(r)
+		r.ranks.Prefetch(p.numbers)
 	}
 	sc.page = slices.Grow(sc.page[:0], rank.MaxList)
 	numbers, n, ok = sc.sorter.ByRank(sc.page, p.numbers, &r.ranks, p.direction != r.key.direction, p.Page, p.compare)
@@ -148,12 +148,6 @@ func (r *rankColumn) page(p *plan, sc *scratch) (numbers []uint32, n int, ok boo
 // prefetch asks memory for what a list reads of a column besides its ranks, which lies in two cache
 // lines. r may be nil.
 func (r *rankColumn) prefetch() { prefetch.Indexed(unsafe.Pointer(r), 8*lineWords, []uint32{0, 1}) }
-
-// prefetchRanks asks memory for the ranks of the plan's list.
-func (p *plan) prefetchRanks(r *rankColumn) {
-	r.ranks.Prefetch(p.numbers)
-	p.prefetched = r
-}
 
 // compare compares two subjects in the order of the page, which is ranked by a value or by report
 // date.

@@ -112,13 +112,12 @@ func (r *rowCache) holds(numbers []uint32) bool {
 	return most < r.subjects
 }
 
-// rowsOf is table.rowsOf, for subjects that the cache holds.
-func (r *rowCache) rowsOf(numbers []uint32, rows *[filledAtOnce]*uint64) (s *shape, n int) {
-	n = min(len(numbers), filledAtOnce)
-	for i, number := range numbers[:n] {
-		rows[i] = &r.row(number)[0]
+// rowsOf fills in where the row of each subject begins. The cache must hold them all.
+func (r *rowCache) rowsOf(numbers []uint32, rows []*uint64) {
+	first, size := unsafe.Pointer(&r.row(0)[0]), 8*r.stride
+	for i, number := range numbers[:len(rows)] {
+		rows[i] = (*uint64)(unsafe.Add(first, int(number)*size))
 	}
-	return r.shape, n
 }
 
 // rowCacheOf returns the rowCache from which the page of a plan may be read, or nil. It has one

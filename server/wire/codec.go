@@ -28,6 +28,9 @@ type Loop struct {
 
 	mark *observe.Mark // of the current request; nil = it has none
 	left bool          // the current request is answered later
+	own  int           // where its reply begins in the output
+
+	postponed postponed
 }
 
 var _ netloop.Codec = (*Loop)(nil)
@@ -93,6 +96,10 @@ func (l *Loop) Serve(c *Conn, out, frame []byte) ([]byte, netloop.Verdict) {
 func (l *Loop) frame(c *Conn, out, body []byte) (_ []byte, hangup bool) {
 	h := &l.header // passing it to an interface would move it to the heap
 	payload, err := h.Read(body)
+	if err == nil && h.ID != 0 && h.Op != protocol.OpHello && c.Greeted() {
+		return l.dispatch(c, out, h, payload, body)
+	}
+	out = l.Finish(c, out) // what follows may be the last that the peer reads
 	switch {
 	case err != nil:
 		e := ErrorOf(err)
@@ -101,10 +108,8 @@ func (l *Loop) frame(c *Conn, out, body []byte) (_ []byte, hangup bool) {
 	case h.ID == 0:
 		return l.listener.AppendError(out, &l.counters, 0, protocol.Errorf(protocol.CodeProtocol,
 			"request: id 0 is the connection's own; number requests from 1")), true
-	case h.Op == protocol.OpHello || !c.Greeted():
-		return l.answerHello(c, out, h, payload)
 	}
-	return l.dispatch(c, out, h, payload, body)
+	return l.answerHello(c, out, h, payload)
 }
 
 // errJSON refuses a query in JSON, in which nobody looks for what the client may ask.
@@ -138,6 +143,7 @@ func (l *Loop) dispatch(c *Conn, out []byte, h *protocol.RequestHeader, payload,
 
 // Fault implements netloop.Codec: it tells the peer why the connection closes.
 func (l *Loop) Fault(c *Conn, out, in []byte, err error) ([]byte, netloop.Verdict) {
+	out = l.Finish(c, out)
 	if answer := l.foreign(c, in); answer != nil {
 		return append(out, answer...), netloop.Close
 	}
@@ -169,6 +175,7 @@ func (l *Loop) Flush() {
 
 // Renew implements netloop.Codec. It flushes the service before it replaces the state.
 func (l *Loop) Renew() {
+	l.postponed = postponed{}
 	defer func() {
 		l.conn, l.state = nil, l.listener.service.NewLoop()
 	}()

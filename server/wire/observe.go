@@ -13,23 +13,28 @@ import (
 // that is answered at once is too quick to be slow by itself; publish tells of loops that are held
 // up.
 func (l *Loop) observed(c *Conn, out []byte, h *protocol.RequestHeader, payload, body []byte) (_ []byte, hangup bool) {
-	on, start := l.listener, len(out)
-	l.mark, l.left = on.o.Observe.Begin(h.Trace), false
+	on := l.listener
+	l.mark, l.left, l.own = on.o.Observe.Begin(h.Trace), false, len(out)
 	if l.mark != nil {
 		h.Flags, h.Trace = h.Flags|protocol.FlagTrace, l.mark.Onward(nil)
 	}
 	out, hangup = on.service.Answer(c, out, h, payload, body)
-	if size := len(out) - start; !l.left && on.o.Observe.Worth(l.mark, 0, size) {
-		code := protocol.CodeOK
-		if size > protocol.FramePrefix {
-			if reply, _, err := protocol.DecodeReply(out[start+protocol.FramePrefix:]); err == nil {
-				code = reply.Code
-			}
-		}
-		on.show(c, l.mark, h, payload, outcome{code, time.Duration(on.Now() - l.Began), size})
+	if !l.left && on.o.Observe.Worth(l.mark, 0, len(out)-l.own) {
+		on.show(c, l.mark, h, payload, l.outcomeOf(out[l.own:]))
 	}
 	l.mark = nil
 	return out, hangup
+}
+
+// outcomeOf returns the outcome of a request that the loop has just answered with a frame.
+func (l *Loop) outcomeOf(frame []byte) outcome {
+	o := outcome{protocol.CodeOK, time.Duration(l.listener.Now() - l.Began), len(frame)}
+	if len(frame) > protocol.FramePrefix {
+		if reply, _, err := protocol.DecodeReply(frame[protocol.FramePrefix:]); err == nil {
+			o.code = reply.Code
+		}
+	}
+	return o
 }
 
 // outcome is how a request ended.
