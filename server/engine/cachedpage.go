@@ -21,7 +21,7 @@ type cachedPage struct {
 }
 
 // pageSteps is how often prefetchSome is called between finding a page and writing it.
-const pageSteps = 5
+const pageSteps = 4
 
 // prefetchSome asks memory for the values of the next few rows.
 func (c *cachedPage) prefetchSome() {
@@ -49,19 +49,15 @@ func (l *Lists) readFrom(r *rowCache) {
 	r.rowsOf(l.numbers, c.rows[:c.n])
 	if c.prefetchSome(); l.keysCached() {
 		r.prefetchKeys(l.numbers)
-		return
 	}
-	l.keys = l.appendKeys(l.keys[:0])
-	c.prefetchSome()
 }
 
 // appendCached is appendPage from the row cache.
 func (l *Lists) appendCached(dst []byte) []byte {
 	c := &l.cached
 	var missing [protocol.MaxPageColumns]uint64
-	if c.prefetch(c.n); l.keysCached() {
-		l.keys = l.appendKeys(l.keys[:0])
-	}
+	c.prefetch(c.n)
+	l.keys = l.appendKeys(l.keys[:0])
 	dst, values := protocol.AppendPage(dst, l.with, c.n, len(c.view.places))
 	l.ranks.prefetchSome()
 	writeRows(values, c.n, c.rows[:c.n], c.view.places, &missing)

@@ -127,7 +127,7 @@ func (l *Lists) rowCacheOf(p *plan, page []uint32) *rowCache {
 		return nil
 	}
 	for _, r := range p.root.rows {
-		if r.slot == p.slot && r.holds(page) {
+		if r.slot == p.slot && (p.root.count <= r.subjects || r.holds(page)) {
 			return r
 		}
 	}
