@@ -2,62 +2,72 @@ package hugepage
 
 import (
 	"runtime"
+	"slices"
 	"sync"
 	"unsafe"
 )
 
-// Pool cuts huge pages into arrays of one size, for many small ones that are read at random. It has
-// as many as were in use, or not yet collected, at one time. The zero value is ready, and is safe
-// for concurrent use.
+// PoolBytes is how many bytes the arrays of a Pool have together at most. From its first array on
+// it takes so many and Bytes more of the heap.
+const PoolBytes = 4 * Bytes
+
+const (
+	lineWords = 16 // 32-bit words of a cache line
+	// sizeStep is the number of words to which sizes are rounded up, so that an array that has come
+	// back still fits when a little more is asked for.
+	sizeStep = 1 << 10
+)
+
+// Pool cuts huge pages into small arrays that are read at random. The zero value is ready, and is
+// safe for concurrent use.
 type Pool struct {
-	mu   sync.Mutex
-	list *freeList // of the size that was asked for last; others go with the last of their arrays
+	once sync.Once
+	// arrays is an object of its own, since cleanups refer to it. No owner would ever be
+	// unreachable if they referred to a Pool that is part of what leads to the owners.
+	arrays *arrays
 }
 
-// freeList has the arrays of one size that nobody uses.
-type freeList struct {
-	lines int // cache lines of each
+// arrays is the memory of a Pool that nobody uses.
+type arrays struct {
+	mu    sync.Mutex
+	uncut []uint32
 	free  [][]uint32
 }
 
-const (
-	lineBytes = 64
-	// MaxPooled is the greatest number of words of an array of a Pool.
-	MaxPooled = 32 << 10
-	// sizeStep is the number of cache lines to which sizes are rounded up, so that a size that
-	// grows is seldom another one.
-	sizeStep = 64
-)
-
-// Get returns n words, at most MaxPooled, that begin with a cache line. They have any values, and
-// go back to the pool once owner is unreachable: whoever uses them must keep it alive
+// Get returns n words that begin with a cache line, or nil if the pool has no more. They have any
+// values, and go back to the pool once owner is unreachable: whoever uses them must keep it alive
 // (runtime.KeepAlive).
 func Get[T any](p *Pool, owner *T, n int) []uint32 {
-	// An odd number of lines lets the arrays begin in different sets of a cache.
-	lines := (4*n/lineBytes/sizeStep+1)*sizeStep + 1
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.list == nil || p.list.lines != lines {
-		p.list = &freeList{lines: lines}
+	p.once.Do(func() {
+		all := Words(PoolBytes / wordBytes)
+		p.arrays = &arrays{uncut: unsafe.Slice((*uint32)(unsafe.Pointer(&all[0])), 2*len(all))}
+	})
+	words := p.arrays.take(n)
+	if words == nil {
+		return nil
 	}
-	list := p.list
-	if len(list.free) == 0 {
-		list.grow()
-	}
-	words := list.free[len(list.free)-1]
-	list.free = list.free[:len(list.free)-1]
-	runtime.AddCleanup(owner, func(words []uint32) {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		list.free = append(list.free, words)
-	}, words)
+	runtime.AddCleanup(owner, p.arrays.put, words)
 	return words[:n:n]
 }
 
-// grow cuts a new huge page into arrays.
-func (f *freeList) grow() {
-	page := unsafe.Slice((*uint32)(unsafe.Pointer(&Words(Bytes / wordBytes)[0])), Bytes/4)
-	for n := f.lines * lineBytes / 4; len(page) >= n; page = page[n:] {
-		f.free = append(f.free, page[:n:n])
+// take returns an array of at least n words, or nil.
+func (a *arrays) take(n int) (words []uint32) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if i := slices.IndexFunc(a.free, func(free []uint32) bool { return len(free) >= n }); i >= 0 {
+		words = a.free[i]
+		a.free = slices.Delete(a.free, i, i+1)
+		return words
 	}
+	// With a cache line more, arrays begin in different sets of a cache.
+	if n = (n/sizeStep+1)*sizeStep + lineWords; n <= len(a.uncut) {
+		words, a.uncut = a.uncut[:n], a.uncut[n:]
+	}
+	return words
+}
+
+func (a *arrays) put(words []uint32) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.free = append(a.free, words)
 }

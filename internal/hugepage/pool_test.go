@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 	"unsafe"
+	"weak"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 )
@@ -24,10 +25,10 @@ func own(p *Pool, number uint32, n int) *owner {
 func TestArraysOfAPoolStayTheirOwnersWhileOthersComeAndGo(t *testing.T) {
 	var p Pool
 	kept := map[uint32]*owner{}
-	for number := range uint32(600) {
-		n := []int{1, 1_023, 1_024, 9_000, MaxPooled}[number/40%5]
+	for number := range uint32(400) {
+		n := []int{1, 1_023, 1_024, 9_000}[number%4]
 		o := own(&p, number, n)
-		if at := uintptr(unsafe.Pointer(&o.words[0])); len(o.words) != n || cap(o.words) != n || at%lineBytes != 0 {
+		if at := uintptr(unsafe.Pointer(unsafe.SliceData(o.words))); len(o.words) != n || cap(o.words) != n || at%64 != 0 {
 			t.Fatalf("%d words with room for %d at %#x, want %d at a cache line", len(o.words), cap(o.words), at, n)
 		}
 		if number%3 == 0 {
@@ -44,13 +45,33 @@ func TestArraysOfAPoolStayTheirOwnersWhileOthersComeAndGo(t *testing.T) {
 	}
 }
 
-func TestAnArrayGoesBackToItsPoolWithItsOwner(t *testing.T) {
+func TestAFullPoolHasNoArrayUntilAnOwnerIsGone(t *testing.T) {
+	const n = PoolBytes / 4 / 3 // two fit
 	var p Pool
-	first := &own(&p, 1, 1_000).words[0]
+	first, second := own(&p, 1, n), own(&p, 2, n)
+	if first.words == nil || second.words == nil || own(&p, 3, n).words != nil {
+		t.Fatal("want two arrays, and no third one")
+	}
+	runtime.KeepAlive(first)
 	wait.Until(t, "the array of an owner that is gone", func() bool {
 		runtime.GC()
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		return slices.ContainsFunc(p.list.free, func(words []uint32) bool { return &words[0] == first })
+		return own(&p, 4, n).words != nil
+	})
+	if slices.Contains(second.words, 4) {
+		t.Error("the array of an owner that is there was given to another")
+	}
+}
+
+func TestWhatHasAPoolAndItsOwnersIsFreed(t *testing.T) {
+	type whole struct {
+		pool Pool
+		part *owner
+	}
+	w := new(whole)
+	w.part = own(&w.pool, 1, 10)
+	left := weak.Make(w)
+	wait.Until(t, "its end", func() bool {
+		runtime.GC()
+		return left.Value() == nil
 	})
 }

@@ -118,17 +118,23 @@ func (e *Engine) newRankColumn(at tableAt, key rankKey, sc *scratch) *rankColumn
 	return r
 }
 
-// manyRanks is how many rank columns there are before further ones are pooled.
-const manyRanks = 16
+// Rank columns are pooled once there are manyRanks, if they have at most smallRanks words.
+const (
+	manyRanks  = 16
+	smallRanks = 8 << 10
+)
 
 // pool moves the ranks of a new column into huge pages, if it is a small one among many. A list
 // otherwise waits for three walks of the page tables: a node takes 0.98 of the CPU time for lists
-// by any of 200 indicators. The pool takes more of the heap than its columns count, so an engine
-// with a bounded heap does without.
+// by any of 200 indicators. The pool's memory does not count towards the limit of derived views, so
+// there is none where that is lower than by default.
 func (e *Engine) pool(r *rankColumn, at tableAt) {
 	words := r.ranks.Words()
-	if words <= hugepage.MaxPooled && at.root.ranks.len() >= manyRanks && at.table.distant() && e.heapBytes == 0 {
-		r.ranks.MoveTo(hugepage.Get(&e.derived.rankMemory, r, words))
+	if words > smallRanks || at.root.ranks.len() < manyRanks || !at.table.distant() || e.derived.limit(at.root) < DefaultOrderBytes {
+		return
+	}
+	if memory := hugepage.Get(&e.derived.rankMemory, r, words); memory != nil {
+		r.ranks.MoveTo(memory)
 	}
 }
 

@@ -101,17 +101,11 @@ func (r *Ranks) Subjects() int { return int(r.subjects) }
 // Bytes returns the memory that the ranks take.
 func (r *Ranks) Bytes() int { return int(unsafe.Sizeof(*r)) + 4*len(r.words) + r.values.bytes() }
 
-// Words returns how many words MoveTo needs at most for the ranks of as many subjects.
-func (r *Ranks) Words() int { return len(r.words) + fanout*mostBlocks(r.subjects) }
+// Words returns how many words the ranks of all subjects take.
+func (r *Ranks) Words() int { return len(r.words) }
 
-// MoveTo lets the ranks use other memory, of Words words that begin with a cache line. Nobody may
-// read them meanwhile.
-func (r *Ranks) MoveTo(memory []uint32) {
-	tree := memory[:fanout*len(r.values.blocks)]
-	blocks := unsafe.Slice((*block)(tree), len(r.values.blocks))
-	copy(blocks, r.values.blocks)
-	r.values.blocks, r.words = blocks, append(memory[len(tree):len(tree)], r.words...)
-}
+// MoveTo lets the ranks use other memory, of Words words. Nobody may read them meanwhile.
+func (r *Ranks) MoveTo(memory []uint32) { r.words = memory[:copy(memory, r.words)] }
 
 // Of returns the rank of a subject that has an entry.
 func (r *Ranks) Of(number uint32) uint32 {

@@ -30,9 +30,6 @@ type valueTree struct {
 // depthOf returns how many levels a tree of n values has.
 func depthOf(n uint32) int { return (bits.Len32(n) + fanoutBits - 1) / fanoutBits }
 
-// mostBlocks returns how many blocks a tree of up to n values has at most.
-func mostBlocks(n uint32) int { return int(n)/(fanout-1) + depthOf(n) + 1 }
-
 // newValueTree returns the tree of sorted values, which it overwrites.
 func newValueTree(values []uint32) (v valueTree) {
 	n, blocks := uint32(len(values)), uint32(1)

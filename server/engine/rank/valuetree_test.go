@@ -37,11 +37,3 @@ func TestSearchFindsWhatABinarySearchFinds(t *testing.T) {
 		}
 	}
 }
-
-func TestNoTreeHasMoreThanMostBlocks(t *testing.T) {
-	for n := range uint32(5_000) {
-		if got, most := len(newValueTree(make([]uint32, n)).blocks), mostBlocks(n); got > most || most > mostBlocks(n+1) {
-			t.Fatalf("a tree of %d values has %d blocks, of %d at most; one more value allows %d", n, got, most, mostBlocks(n+1))
-		}
-	}
-}
