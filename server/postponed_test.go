@@ -122,9 +122,10 @@ func TestPipelinedListsOfAWideTableAreAnsweredOnceAmongOtherRequests(t *testing.
 func TestAPostponedReplyComesBeforeTheErrorThatEndsItsConnection(t *testing.T) {
 	w := startWideNode(t, memory())
 	for name, wrong := range map[string][]byte{
-		"no frame":  {0, 0, 0, 0},
-		"no header": raw([]byte{0xc1}),
-		"id 0":      protocol.FinishFrame(protocol.BeginRequest(nil, &protocol.RequestHeader{Op: protocol.OpPing}), 0),
+		"no frame":   {0, 0, 0, 0},
+		"no header":  raw([]byte{0xc1}),
+		"no payload": protocol.FinishFrame(append(protocol.BeginRequest(nil, &protocol.RequestHeader{ID: 99, Op: protocol.OpSnapshot}), 0xc1), 0),
+		"id 0":       protocol.FinishFrame(protocol.BeginRequest(nil, &protocol.RequestHeader{Op: protocol.OpPing}), 0),
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := connect(t, w.Node)
@@ -170,5 +171,34 @@ func TestAPostponedReplyIsLoggedWithItsOwnRequest(t *testing.T) {
 	if len(lines) != 2 || !strings.Contains(lines[0], `msg="large reply"`) || !strings.Contains(lines[0], "i7") ||
 		!strings.Contains(lines[1], "msg=request trace_id=") || !strings.Contains(lines[1], "i9") {
 		t.Errorf("want a large reply of i7 and a traced request of i9, the log says:\n%s", log.String())
+	}
+}
+
+func TestAPostponedExecutionIsLoggedWithAQueryThatIsForgottenNext(t *testing.T) {
+	var log testlog.Log
+	o := memory()
+	o.Observe = observe.New(observe.Options{Logger: log.Logger()})
+	w := startWideNode(t, o)
+	p, q := connect(t, w.Node), w.list()
+	q.IDs, q.Subjects, q.Limit = []string{"i7", "i8"}, top(20).Subjects, 20
+	execute := &protocol.Execute{Handle: p.handle(q)}
+	for range 300 { // until it has an order or ranks, by which an event loop finds its page
+		p.ask(protocol.OpExecute, execute)
+	}
+	o.Observe.Change(observe.Limits{Large: 300})
+	p.send(append(p.frame(protocol.OpExecute, execute), p.frame(protocol.OpForget, &protocol.Handle{Number: execute.Handle})...))
+	p.read()
+	if p.read(); !strings.Contains(log.String(), "i7") {
+		t.Errorf("want the prepared query, the log says:\n%s", log.String())
+	}
+}
+
+// A loop counts failures for the operation that it has answered last.
+func TestAPostponedReplyComesBeforeThatOfAnotherOperation(t *testing.T) {
+	w := startWideNode(t, memory())
+	p, q := connect(t, w.Node), w.list()
+	p.send(append(p.frame(protocol.OpSnapshot, q), p.frame(protocol.OpPeriod, &protocol.Period{View: q.View, Subjects: q.Subjects[:1]})...))
+	if first, second := p.read(), p.read(); first.h.ID > second.h.ID {
+		t.Error("the period is answered before the list")
 	}
 }

@@ -58,7 +58,7 @@ func (e *Engine) NewLists() *Lists {
 // by Query.
 //
 // An answer that is Cached may instead be appended by the meanwhile of the next Rank, which is
-// called before another answer is found. Where none is found it may not be called.
+// called before another answer is found. Where none is found, it may or may not have been called.
 func (l *Lists) Rank(payload []byte, meanwhile func()) (applied uint64, ok bool) {
 	q := &l.asked
 	l.cached.prefetchSome()
@@ -200,7 +200,8 @@ func (l *Lists) viewOf(rt *root, view []byte) *listView {
 }
 
 // Cached reports whether the page that was found is read from a row cache. It then stays valid
-// while other queries are answered, up to the next Execute or the meanwhile of the next Rank.
+// while other queries are answered, and must be appended before the next Execute, or at the latest
+// by the meanwhile of the next Rank.
 func (l *Lists) Cached() bool { return l.cached.from != nil }
 
 // AppendTo appends the answer that Rank has found.

@@ -118,6 +118,9 @@ var errJSON = protocol.Errorf(protocol.CodeUnsupported, "flag JSON: send the que
 // dispatch passes a request to the service, unless it must be refused.
 func (l *Loop) dispatch(c *Conn, out []byte, h *protocol.RequestHeader, payload, body []byte) (_ []byte, hangup bool) {
 	on := l.listener
+	if h.Op != l.postponed.op {
+		out = l.Finish(c, out)
+	}
 	if !on.service.Speaks(h.Op) {
 		return on.AppendError(out, &l.counters, h.ID, protocol.Errorf(protocol.CodeUnsupported,
 			"%s is not spoken by this %s", h.Op, on.o.Who)), false
@@ -129,6 +132,7 @@ func (l *Loop) dispatch(c *Conn, out []byte, h *protocol.RequestHeader, payload,
 	if on.guard != nil && !c.May(uint8(h.Op)) {
 		if err := l.permit(c, h, payload); err != nil {
 			e := ErrorOf(err)
+			out = l.Finish(c, out)
 			return on.AppendError(out, &l.counters, h.ID, e), e.Code == protocol.CodeUnauthenticated || e.Code == protocol.CodeProtocol
 		}
 	}

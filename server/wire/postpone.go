@@ -2,9 +2,12 @@ package wire
 
 import "github.com/kamaitachi/kamaitachi/protocol"
 
-// postponed is a reply that is appended while a later request of the same input is answered.
+// postponed is a reply that is appended while a later request of the same input and operation is
+// answered. Before one of another operation it is appended, so that it is counted as its own, and a
+// prepared query is still known when it is logged.
 type postponed struct {
 	reply       Reply // nil = none
+	op          protocol.Op
 	id, applied uint64
 	body        []byte // of the request
 }
@@ -17,7 +20,7 @@ func (l *Loop) Postpone(c *Conn, out []byte, h *protocol.RequestHeader, body []b
 		out, _ = l.listener.AppendReply(out, &l.counters, h.ID, applied, r)
 		return out
 	}
-	l.postponed = postponed{r, h.ID, applied, body}
+	l.postponed = postponed{r, h.Op, h.ID, applied, body}
 	return out
 }
 
