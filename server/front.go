@@ -93,7 +93,7 @@ func (f *front) Answer(c *wire.Conn, out []byte, h *protocol.RequestHeader, payl
 	}
 	if h.Flags&protocol.FlagJSON != 0 {
 		lo.Budget -= jsonCost
-		return f.answerJSON(lo.Finish(c, out), lo.Counters(), sc, h, payload)
+		return f.answerJSON(out, lo.Counters(), sc, h, payload)
 	}
 	if op.Depends == protocol.DependsOnScope && f.node.replies != nil {
 		if out, ok := sc.cached(f.node, out, h, payload); ok {
@@ -107,12 +107,12 @@ func (f *front) Answer(c *wire.Conn, out []byte, h *protocol.RequestHeader, payl
 			return out, false
 		}
 	}
-	out = lo.Finish(c, out)
 	m, err := sc.decode(h.Op, payload)
 	if err != nil {
 		return f.AppendError(out, lo.Counters(), h.ID, err), wire.ErrorOf(err).Code == protocol.CodeProtocol
 	}
 	if q := sc.executed.query; q != nil && h.Op == protocol.OpExecute {
+		out = lo.Finish(c, out)
 		if applied, ok := sc.lists.Execute(q, &m.(*protocol.Execute).Change); ok {
 			return f.appendPage(c, out, h, body, applied), false
 		}
@@ -147,7 +147,7 @@ func (f *front) direct(c *wire.Conn, out []byte, h *protocol.RequestHeader, payl
 	return out, false
 }
 
-// appendPage appends the page that the loop's lists have found, or postpones one that is distant.
+// appendPage appends the page that the loop's lists have found, or postpones one of a row cache.
 func (f *front) appendPage(c *wire.Conn, out []byte, h *protocol.RequestHeader, body []byte, applied uint64) []byte {
 	lo := wire.LoopOf(c)
 	lists := lo.State().(*scratch).lists

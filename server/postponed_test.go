@@ -120,12 +120,16 @@ func TestPipelinedListsOfAWideTableAreAnsweredOnceAmongOtherRequests(t *testing.
 }
 
 func TestAPostponedReplyComesBeforeTheErrorThatEndsItsConnection(t *testing.T) {
-	w := startWideNode(t, memory())
+	o := memory()
+	o.HTTP = "127.0.0.1:8080" // only named, so that the node takes queries in JSON
+	w := startWideNode(t, o)
 	for name, wrong := range map[string][]byte{
 		"no frame":   {0, 0, 0, 0},
 		"no header":  raw([]byte{0xc1}),
 		"no payload": protocol.FinishFrame(append(protocol.BeginRequest(nil, &protocol.RequestHeader{ID: 99, Op: protocol.OpSnapshot}), 0xc1), 0),
-		"id 0":       protocol.FinishFrame(protocol.BeginRequest(nil, &protocol.RequestHeader{Op: protocol.OpPing}), 0),
+		"no JSON": protocol.FinishFrame(append(protocol.BeginRequest(nil,
+			&protocol.RequestHeader{ID: 99, Op: protocol.OpSnapshot, Flags: protocol.FlagJSON}), 0xc1), 0),
+		"id 0": protocol.FinishFrame(protocol.BeginRequest(nil, &protocol.RequestHeader{Op: protocol.OpPing}), 0),
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := connect(t, w.Node)

@@ -85,9 +85,10 @@ func (l *Loop) Serve(c *Conn, out, frame []byte) ([]byte, netloop.Verdict) {
 	if c != l.conn {
 		l.conn, l.Budget = c, l.listener.o.LoopBudget
 	}
+	start := len(out)
 	out, hangup := l.frame(c, out, frame[protocol.FramePrefix:])
 	if hangup {
-		return out, netloop.Close
+		return l.finishBefore(c, out, start), netloop.Close
 	}
 	return out, netloop.Answered
 }
@@ -96,10 +97,9 @@ func (l *Loop) Serve(c *Conn, out, frame []byte) ([]byte, netloop.Verdict) {
 func (l *Loop) frame(c *Conn, out, body []byte) (_ []byte, hangup bool) {
 	h := &l.header // passing it to an interface would move it to the heap
 	payload, err := h.Read(body)
-	if err == nil && h.ID != 0 && h.Op != protocol.OpHello && c.Greeted() {
-		return l.dispatch(c, out, h, payload, body)
+	if h.Op != l.postponed.op {
+		out = l.Finish(c, out)
 	}
-	out = l.Finish(c, out) // what follows may be the last that the peer reads
 	switch {
 	case err != nil:
 		e := ErrorOf(err)
@@ -108,8 +108,10 @@ func (l *Loop) frame(c *Conn, out, body []byte) (_ []byte, hangup bool) {
 	case h.ID == 0:
 		return l.listener.AppendError(out, &l.counters, 0, protocol.Errorf(protocol.CodeProtocol,
 			"request: id 0 is the connection's own; number requests from 1")), true
+	case h.Op == protocol.OpHello || !c.Greeted():
+		return l.answerHello(c, out, h, payload)
 	}
-	return l.answerHello(c, out, h, payload)
+	return l.dispatch(c, out, h, payload, body)
 }
 
 // errJSON refuses a query in JSON, in which nobody looks for what the client may ask.
@@ -118,9 +120,6 @@ var errJSON = protocol.Errorf(protocol.CodeUnsupported, "flag JSON: send the que
 // dispatch passes a request to the service, unless it must be refused.
 func (l *Loop) dispatch(c *Conn, out []byte, h *protocol.RequestHeader, payload, body []byte) (_ []byte, hangup bool) {
 	on := l.listener
-	if h.Op != l.postponed.op {
-		out = l.Finish(c, out)
-	}
 	if !on.service.Speaks(h.Op) {
 		return on.AppendError(out, &l.counters, h.ID, protocol.Errorf(protocol.CodeUnsupported,
 			"%s is not spoken by this %s", h.Op, on.o.Who)), false
@@ -132,7 +131,6 @@ func (l *Loop) dispatch(c *Conn, out []byte, h *protocol.RequestHeader, payload,
 	if on.guard != nil && !c.May(uint8(h.Op)) {
 		if err := l.permit(c, h, payload); err != nil {
 			e := ErrorOf(err)
-			out = l.Finish(c, out)
 			return on.AppendError(out, &l.counters, h.ID, e), e.Code == protocol.CodeUnauthenticated || e.Code == protocol.CodeProtocol
 		}
 	}

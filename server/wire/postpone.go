@@ -1,6 +1,10 @@
 package wire
 
-import "github.com/kamaitachi/kamaitachi/protocol"
+import (
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
 
 // postponed is a reply that is appended while a later request of the same input and operation is
 // answered. Before one of another operation it is appended, so that it is counted as its own, and a
@@ -31,6 +35,13 @@ func (l *Loop) Finish(c *Conn, out []byte) []byte {
 		return out
 	}
 	return l.appendPostponed(c, out)
+}
+
+// finishBefore is Finish where out has a reply from start on that closes the connection. That one
+// stays the last, since a peer may read no further.
+func (l *Loop) finishBefore(c *Conn, out []byte, start int) []byte {
+	last := slices.Clone(out[start:])
+	return append(l.Finish(c, out[:start]), last...)
 }
 
 func (l *Loop) appendPostponed(c *Conn, out []byte) []byte {
