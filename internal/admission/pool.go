@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
+	"github.com/kamaitachi/kamaitachi/internal/priority"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -164,7 +165,7 @@ const longJob = 5 * time.Millisecond
 
 // work is the life of a worker.
 func (p *Pool) work() {
-	background()
+	priority.Background()
 	long := time.AfterFunc(longJob, p.needPlaces)
 	long.Stop()
 	for q := range p.jobs {

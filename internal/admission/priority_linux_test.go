@@ -3,7 +3,6 @@ package admission
 import (
 	"runtime"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -32,14 +31,7 @@ func TestWorkersGiveWayToOtherThreads(t *testing.T) {
 	if worker == nil || err != nil {
 		t.Fatalf("the worker has %v, the test %v", worker, err)
 	}
-	if want := min(other.Nice+workerNice, lowest); worker.Policy != unix.SCHED_BATCH || worker.Nice != want {
-		t.Errorf("a worker has policy %d and is %d nice, want %d and %d", worker.Policy, worker.Nice, unix.SCHED_BATCH, want)
-	}
-	if other.Runtime == 0 {
-		return // before Linux 6.12 slices cannot be chosen
-	}
-	if time.Duration(worker.Runtime) != workerSlice || time.Duration(other.Runtime) != otherSlice {
-		t.Errorf("slices are %v for a worker and %v for others, want %v and %v", time.Duration(worker.Runtime),
-			time.Duration(other.Runtime), workerSlice, otherSlice)
+	if worker.Policy != unix.SCHED_BATCH || other.Policy == unix.SCHED_BATCH {
+		t.Errorf("a worker has policy %d and the test %d, want that of batches for the worker alone", worker.Policy, other.Policy)
 	}
 }

@@ -2,10 +2,16 @@ package noded
 
 import (
 	"context"
+	"math"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"strings"
+	"sync"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/pause"
+	"github.com/kamaitachi/kamaitachi/internal/priority"
 )
 
 // By default a heap grows to twice its live size before the runtime collects. For a node with tens
@@ -26,8 +32,18 @@ func growthOf(live uint64) int {
 	return int(min(max(spareHeap*100/max(live, 1), leastGrowth), defaultGrowth))
 }
 
-// paceCollector adapts GOGC to the size of the heap until ctx ends, unless GOGC is set in the
-// environment. It first returns the memory that loading has left to the system.
+// A node starts collections itself, so that it knows when the world is stopped: see collect. GOGC
+// is runtimeGrowth times the growth, for garbage that is made faster than the node looks. The runtime
+// starts a collection from 0.7 of GOGC on, so that from runtimeStart times the growth one may be
+// running already.
+const (
+	lookEvery     = 100 * time.Millisecond
+	runtimeGrowth = 1.75
+	runtimeStart  = 0.7 * runtimeGrowth
+)
+
+// paceCollector starts collections, and adapts GOGC to the size of the heap, until ctx ends, unless
+// GOGC is set in the environment. It first returns the memory that loading has left to the system.
 func paceCollector(ctx context.Context, env []string) {
 	for _, v := range env {
 		if strings.HasPrefix(v, "GOGC=") {
@@ -35,20 +51,73 @@ func paceCollector(ctx context.Context, env []string) {
 		}
 	}
 	debug.FreeOSMemory()
-	tick := time.NewTicker(paceEvery)
-	defer tick.Stop()
-	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	for growth := defaultGrowth; ; {
-		metrics.Read(live)
-		if g := growthOf(live[0].Value.Uint64()); g != growth {
-			growth = g
-			debug.SetGCPercent(g)
+	defer debug.SetGCPercent(defaultGrowth)
+	var g garbage
+	var paced time.Time
+	for growth := 0; ctx.Err() == nil; _ = pause.For(ctx, lookEvery) {
+		h := readHeap()
+		if wanted := growthOf(h.live); wanted != growth && time.Since(paced) >= paceEvery {
+			growth, paced = wanted, time.Now()
+			debug.SetGCPercent(int(math.Ceil(runtimeGrowth * float64(growth)))) // this stops the world
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			debug.SetGCPercent(defaultGrowth)
-			return
+		if g.due(h, growth) {
+			collect()
 		}
 	}
+}
+
+// heap is what the runtime has counted at one moment.
+type heap struct {
+	live      uint64 // bytes, at the last collection
+	allocated uint64 // bytes, since the process started
+	cycles    uint64 // collections that have ended
+}
+
+func readHeap() heap {
+	s := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/cycles/total:gc-cycles"}}
+	metrics.Read(s)
+	return heap{live: s[0].Value.Uint64(), allocated: s[1].Value.Uint64(), cycles: s[2].Value.Uint64()}
+}
+
+// garbage tells how much was allocated since the last collection.
+type garbage struct {
+	cycle     uint64 // that collection
+	allocated uint64 // bytes when it began, or when one of the runtime was seen to have ended
+}
+
+// due reports whether a heap that may grow by so many percent is to be collected now, which the
+// caller must then do.
+func (g *garbage) due(h heap, growth int) bool {
+	if h.cycles != g.cycle {
+		g.cycle, g.allocated = h.cycles, h.allocated
+	}
+	grown := float64(h.allocated-g.allocated) / (float64(max(h.live, leastHeap)) * float64(growth) / 100)
+	if grown < 1 || grown >= runtimeStart {
+		return false
+	}
+	g.cycle, g.allocated = h.cycles+1, h.allocated
+	return true
+}
+
+// leastHeap is the size in bytes below which the runtime collects no heap by default.
+const leastHeap = 4 << 20
+
+const (
+	// settle lets threads begin the new slices of priority.Batch. Without it 8 % of the pauses on
+	// two shared processors are over 0.5 ms instead of 1 %.
+	settle = 300 * time.Microsecond
+	// firstPause is the time within which the first pause of a collection is over.
+	firstPause = 2 * time.Millisecond
+)
+
+// collect runs a collection. Its first pause ends when one thread has woken all others, and on busy
+// processors Linux runs those in its place, for a slice each. So no thread preempts another
+// meanwhile. Of the pauses of a node on one processor, 82 of 236 were over 0.5 ms without that, and
+// none of 242 with it.
+func collect() {
+	usual := sync.OnceFunc(priority.Batch())
+	defer usual()
+	time.Sleep(settle)
+	defer time.AfterFunc(firstPause, usual).Stop()
+	runtime.GC()
 }

@@ -1,6 +1,13 @@
 package noded
 
-import "testing"
+import (
+	"context"
+	"runtime"
+	"runtime/metrics"
+	"sync"
+	"testing"
+	"time"
+)
 
 func TestCollectorRunsSoonerWithALargeHeap(t *testing.T) {
 	for live, want := range map[uint64]int{0: 100, 10 << 20: 100, 64 << 20: 100, 128 << 20: 50, 2 << 30: 5, 1 << 40: 5} {
@@ -8,4 +15,45 @@ func TestCollectorRunsSoonerWithALargeHeap(t *testing.T) {
 			t.Errorf("of %d bytes it may grow by %d %%, want %d", live, got, want)
 		}
 	}
+}
+
+func TestACollectionIsDueAfterEnoughGarbageSinceTheLastOne(t *testing.T) {
+	var g garbage
+	for _, step := range []struct {
+		allocated, cycles uint64 // MiB; collections
+		due               bool
+	}{
+		{5000, 3, false}, {5499, 3, false}, {5500, 3, true},
+		{5600, 4, false}, {6010, 4, true}, // counted from the beginning of its own
+		{6700, 5, false}, // the runtime may be collecting
+		{6800, 6, false}, {7299, 6, false}, {7300, 6, true},
+	} {
+		if due := g.due(heap{1000 << 20, step.allocated << 20, step.cycles}, 50); due != step.due {
+			t.Errorf("%+v: due is %v", step, due)
+		}
+	}
+}
+
+// kept is garbage that the compiler does not see through.
+var kept []byte
+
+func TestTheNodeStartsCollectionsBeforeTheRuntimeDoes(t *testing.T) {
+	count := func(name string) uint64 {
+		s := []metrics.Sample{{Name: "/gc/cycles/" + name + ":gc-cycles"}}
+		metrics.Read(s)
+		return s[0].Value.Uint64()
+	}
+	data := make([]byte, 32<<20)
+	ctx, stop := context.WithCancel(t.Context())
+	var pacing sync.WaitGroup
+	defer pacing.Wait()
+	defer stop()
+	forced := count("forced")
+	pacing.Go(func() { paceCollector(ctx, nil) })
+	for deadline := time.Now().Add(time.Minute); count("forced") < forced+3; time.Sleep(5 * time.Millisecond) {
+		if kept = make([]byte, 128<<10); time.Now().After(deadline) { // a tenth of the heap between two looks
+			t.Fatalf("the node has started %d collections, and the runtime %d", count("forced")-forced, count("automatic"))
+		}
+	}
+	runtime.KeepAlive(data)
 }

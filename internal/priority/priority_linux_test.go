@@ -1,0 +1,74 @@
+package priority
+
+import (
+	"runtime"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+// scheduling is what Batch may change of a thread.
+type scheduling struct {
+	policy uint32
+	nice   int32
+	slice  uint64
+}
+
+// thread starts a thread that calls begin and ends with the test. It returns a function that reads
+// its scheduling.
+func thread(t *testing.T, begin func()) func() scheduling {
+	t.Helper()
+	started := make(chan int)
+	go func() {
+		runtime.LockOSThread()
+		begin()
+		started <- unix.Gettid()
+		<-t.Context().Done()
+	}()
+	id := <-started
+	return func() scheduling {
+		a, err := unix.SchedGetAttr(id, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return scheduling{a.Policy, a.Nice, a.Runtime}
+	}
+}
+
+func TestBatchChangesUsualThreadsForAWhileAndNoBackgroundThread(t *testing.T) {
+	worker, other := thread(t, Background), thread(t, func() {})
+	workerWas, otherWas := worker(), other()
+	usual := Batch()
+	if got := other(); got.policy != unix.SCHED_BATCH || got.nice != otherWas.nice || got.slice != 0 && got.slice != uint64(batchSlice) {
+		t.Errorf("during Batch a thread has %+v, and had %+v", got, otherWas)
+	}
+	var later []func() scheduling
+	for range 2 * runtime.GOMAXPROCS(0) { // more than there are idle ones
+		later = append(later, thread(t, func() {}))
+	}
+	laterWorker := thread(t, Background)
+	usual()
+	for _, read := range append(later, other) {
+		if got := read(); got != otherWas {
+			t.Errorf("after Batch a thread has %+v, want %+v", got, otherWas)
+		}
+	}
+	for _, read := range []func() scheduling{worker, laterWorker} {
+		if got := read(); got != workerWas {
+			t.Errorf("after Batch a Background thread has %+v, want %+v", got, workerWas)
+		}
+	}
+}
+
+func TestBackgroundThreadsGiveWayToOthers(t *testing.T) {
+	worker, other := thread(t, Background)(), thread(t, func() {})()
+	if want := min(other.nice+workerNice, lowest); worker.policy != unix.SCHED_BATCH || worker.nice != want {
+		t.Errorf("a worker has %+v, want the policy of batches and to be %d nice", worker, want)
+	}
+	if other.slice == 0 {
+		return // before Linux 6.12 slices cannot be chosen
+	}
+	if worker.slice != uint64(workerSlice) || other.slice != uint64(otherSlice) {
+		t.Errorf("slices are %d ns for a worker and %d for others, want %v and %v", worker.slice, other.slice, workerSlice, otherSlice)
+	}
+}

@@ -1,0 +1,9 @@
+//go:build !linux
+
+package priority
+
+// Background does nothing: only Linux has a priority for each thread.
+func Background() {}
+
+// Batch does nothing: only Linux has a policy for each thread.
+func Batch() (usual func()) { return func() {} }
