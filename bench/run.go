@@ -75,12 +75,14 @@ func (r *run) connect(ctx context.Context) error {
 }
 
 // newSource returns the source of a new connection. Requests that repeat are made once for all
-// connections to an address.
+// connections to an address. These begin at different ones, so that a request returns only after
+// about all others.
 func (r *run) newSource(a Address, d Dialect) *source {
 	if r.load.Repeat > 0 {
 		for _, w := range r.workers {
 			if w.address == a {
-				return &source{dialect: d, repeat: w.source.repeat}
+				first := len(r.workers) * r.load.Repeat / r.load.Conns
+				return &source{dialect: d, repeat: w.source.repeat, first: uint64(first)}
 			}
 		}
 	}

@@ -6,6 +6,7 @@ type source struct {
 	maker   *maker
 	dialect Dialect
 	repeat  [][]byte // encoded once; nil = every request is new
+	first   uint64   // of repeat, with which the connection begins
 	next    uint64   // id of the next request
 	ready   []byte   // requests that were encoded in advance, with the ids from next on
 	ends    []int    // end of each request in ready
@@ -77,7 +78,7 @@ func (s *source) append(dst []byte) ([]byte, uint64) {
 		return s.dialect.AppendRequest(dst, id, s.maker.next()), id
 	}
 	start := len(dst)
-	dst = append(dst, s.repeat[id%uint64(len(s.repeat))]...)
+	dst = append(dst, s.repeat[(s.first+id)%uint64(len(s.repeat))]...)
 	s.dialect.SetID(dst[start:], id)
 	return dst, id
 }

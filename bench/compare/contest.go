@@ -75,11 +75,11 @@ type meter func(ctx context.Context) (*sample, error)
 // sample is the result of one round for a side.
 type sample struct {
 	*bench.Outcome
-	value       float64 // of sides that measure something other than requests, in the unit of the line
-	fault       string  // what the side failed to do, whatever its figures are; "" = nothing
-	warmed      float64 // replies in the cache of a restarted node at its start
-	pauseMillis float64 // 99th percentile of the GC pauses of the server; 0 = not measured
-	grown       *grown  // of markets that are compared by size
+	value  float64 // of sides that measure something other than requests, in the unit of the line
+	fault  string  // what the side failed to do, whatever its figures are; "" = nothing
+	warmed float64 // replies in the cache of a restarted node at its start
+	pauses pauses  // of the server's collector; nil = not measured
+	grown  *grown  // of markets that are compared by size
 }
 
 // bout is a contest that is being run.
@@ -104,6 +104,9 @@ type line struct {
 	atMost    bool    // the figure must not be greater; otherwise not less
 	unit      string  // of a figure without b
 	note      string
+	// together, if not nil, makes one sample of all rounds of a, whose figure is judged instead of
+	// their median. It is for events that are too rare for a percentile of one round.
+	together func([]*sample) *sample
 }
 
 // figure is a number from a sample.

@@ -71,6 +71,9 @@ func (c *contest) judge(l *line, by map[string]*entrant) *LineResult {
 		figures = append(figures, figure)
 	}
 	r.Figure = bench.SpreadOf(figures)
+	if l.together != nil {
+		r.Figure.Median = l.of.take(l.together(a.samples))
+	}
 	r.Verdict, r.Why = r.verdict(a, b)
 	return r
 }

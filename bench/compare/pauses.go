@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // pauses is a histogram of GC pauses.
@@ -77,17 +79,80 @@ func (p pauses) since(before pauses) pauses {
 	return after
 }
 
-// quantile returns the upper bound, in seconds, of the bucket with the q-th quantile; 0 if there
-// was no pause.
-func (p pauses) quantile(q float64) float64 {
+// count returns the number of pauses.
+func (p pauses) count() float64 {
 	if len(p) == 0 {
 		return 0
 	}
-	all := p[len(p)-1].count
+	return p[len(p)-1].count
+}
+
+// longer returns the number of pauses in the buckets above so many seconds.
+func (p pauses) longer(seconds float64) float64 {
+	within := 0.0
+	for _, b := range p {
+		if b.seconds <= seconds {
+			within = b.count
+		}
+	}
+	return p.count() - within
+}
+
+// allPauses returns a sample with the pauses of all samples, which are of one node.
+func allPauses(samples []*sample) *sample {
+	all := slices.Clone(samples[0].pauses)
+	for _, s := range samples[1:] {
+		for i := range all {
+			all[i].count += s.pauses[i].count
+		}
+	}
+	return &sample{pauses: all}
+}
+
+// quantile returns the upper bound, in seconds, of the bucket with the q-th quantile; 0 if there
+// was no pause.
+func (p pauses) quantile(q float64) float64 {
+	all := p.count()
 	for _, b := range p {
 		if all > 0 && b.count >= q*all {
 			return b.seconds
 		}
 	}
 	return 0
+}
+
+// pauseWatch finds the pauses between the first and the last of some readings of a histogram. It is
+// safe for concurrent use.
+type pauseWatch struct {
+	wanted float64 // pauses
+
+	mu          sync.Mutex
+	first, last pauses
+	err         error
+}
+
+// note takes a reading, and reports whether the watch is over.
+func (w *pauseWatch) note(p pauses, err error) (over bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err != nil {
+		w.err = err
+		return true
+	}
+	if w.first == nil {
+		w.first = p
+	}
+	w.last = p
+	return p.count()-w.first.count() >= w.wanted
+}
+
+// result returns the pauses. The error wraps errAbsent if there was none.
+func (w *pauseWatch) result() (pauses, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	seen := w.last.since(w.first)
+	if w.err == nil && seen.count() == 0 {
+		return nil, absent("the node has collected no garbage under load")
+	}
+	return seen, w.err
 }
