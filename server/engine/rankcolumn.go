@@ -143,7 +143,10 @@ func (e *Engine) pool(r *rankColumn, at tableAt) {
 // memory.
 func moveIn(columns []*rankColumn, slot int, number uint32, from, to newestRow, moved []rank.Moved) []rank.Moved {
 	moved = moved[:0]
-	prefetch.Each(columns)
+	prefetch.Lines(columns, 2)
+	if from.words != nil {
+		prefetch.Strided(&from.words[0], lineWords, from.shape.stride/lineWords)
+	}
 	for _, r := range columns {
 		if r.key.slot != slot {
 			continue
@@ -176,13 +179,22 @@ func (r *rankColumn) prefetch() { prefetch.Indexed(unsafe.Pointer(r), 8*lineWord
 // compare compares two subjects in the order of the page, which is ranked by a value or by report
 // date.
 func (p *plan) compare(a, b uint32) int {
-	keys := columnKeys{p.table, p.column}
-	x, _ := keys.key(a)
-	y, _ := keys.key(b)
-	if x != y {
+	if x, y := p.sortKey(a), p.sortKey(b); x != y {
 		return cmp.Compare(p.direction.Of(x), p.direction.Of(y))
 	}
 	return rank.CompareKeys(p.root.keyOf(a), p.root.keyOf(b))
+}
+
+// sortKey returns the ascending sort key of a subject that has a report in the newest table. One
+// from the row cache counts only if the movement then spares the subject. It takes one read of
+// distant memory, which the page needs anyway, and not four in a row: a node takes 0.99 of the CPU
+// time for lists by any of 200 indicators while 1,000 reports a second are written.
+func (p *plan) sortKey(number uint32) uint64 {
+	if r := p.root.rows.of(p.slot); r != nil && number < r.subjects && p.column != byReportDate {
+		return rank.Ascending.OfBits(r.bits(number, p.column))
+	}
+	key, _ := columnKeys{p.table, p.column}.key(number)
+	return key
 }
 
 // moveRanks brings the rank columns up to the draft's next root.

@@ -40,6 +40,14 @@ func (r *rowCache) key(number uint32) *protocol.ShortKey {
 // one word, which is not a date here.
 func (r *rowCache) row(number uint32) []uint64 { return r.words[int(number)*r.stride+keyWords-1:] }
 
+// bits returns the bits of a subject's value of a column.
+func (r *rowCache) bits(number uint32, column int) uint64 {
+	if place := r.shape.place(column); place >= 0 {
+		return atomic.LoadUint64(&r.row(number)[1+place])
+	}
+	return protocol.MissingBits
+}
+
 // prefetchKeys asks memory for the keys of a page.
 func (r *rowCache) prefetchKeys(numbers []uint32) {
 	prefetch.Indexed(unsafe.Pointer(&r.words[0]), 8*uintptr(r.stride), numbers)
@@ -47,6 +55,16 @@ func (r *rowCache) prefetchKeys(numbers []uint32) {
 
 // rowCaches are those of a root, at most one for each table. The slice is immutable.
 type rowCaches []*rowCache
+
+// of returns the row cache of a table, or nil.
+func (r rowCaches) of(slot int) *rowCache {
+	for _, one := range r {
+		if one.slot == slot {
+			return one
+		}
+	}
+	return nil
+}
 
 func (r rowCaches) bytes() (n int) {
 	for _, one := range r {
@@ -126,10 +144,8 @@ func (l *Lists) rowCacheOf(p *plan, page []uint32) *rowCache {
 	if !p.table.distant() || p.table != p.root.tables[p.slot] {
 		return nil
 	}
-	for _, r := range p.root.rows {
-		if r.slot == p.slot && (p.root.count <= r.subjects || r.holds(page)) {
-			return r
-		}
+	if r := p.root.rows.of(p.slot); r != nil && (p.root.count <= r.subjects || r.holds(page)) {
+		return r
 	}
 	if p.table.chunks[page[0]>>chunkBits].pieces == nil && !p.root.distantKeys() {
 		return nil // short rows of so few subjects lie together as they are
