@@ -33,9 +33,9 @@ func growthOf(live uint64) int {
 }
 
 // A node starts collections itself, so that it knows when the world is stopped: see collect. GOGC
-// is runtimeGrowth times the growth, for garbage that is made faster than the node looks. The runtime
-// starts a collection from 0.7 of GOGC on, so that from runtimeStart times the growth one may be
-// running already.
+// is runtimeGrowth times the growth, for garbage that is made faster than the node looks. The
+// runtime starts a collection from 0.7 of GOGC on, so that from runtimeStart times the growth one
+// may be running already. Near GOMEMLIMIT it starts them all.
 const (
 	lookEvery     = 100 * time.Millisecond
 	runtimeGrowth = 1.75
@@ -56,7 +56,7 @@ func paceCollector(ctx context.Context, env []string) {
 	var paced time.Time
 	for growth := 0; ctx.Err() == nil; _ = pause.For(ctx, lookEvery) {
 		h := readHeap()
-		if wanted := growthOf(h.live); wanted != growth && time.Since(paced) >= paceEvery {
+		if wanted := growthOf(h.live); isStale(growth, wanted, time.Since(paced)) {
 			growth, paced = wanted, time.Now()
 			debug.SetGCPercent(int(math.Ceil(runtimeGrowth * float64(growth)))) // this stops the world
 		}
@@ -64,6 +64,12 @@ func paceCollector(ctx context.Context, env []string) {
 			collect()
 		}
 	}
+}
+
+// isStale reports whether a growth that was set so long ago is to be replaced. That stops the
+// world, so it waits for paceEvery unless the heap has become much larger.
+func isStale(growth, wanted int, age time.Duration) bool {
+	return wanted != growth && age >= paceEvery || 4*wanted < 3*growth
 }
 
 // heap is what the runtime has counted at one moment.

@@ -17,6 +17,18 @@ func TestCollectorRunsSoonerWithALargeHeap(t *testing.T) {
 	}
 }
 
+func TestTheGrowthFollowsAHeapThatGrowsFastAtOnce(t *testing.T) {
+	for _, c := range []struct {
+		growth, wanted int
+		age            time.Duration
+		stale          bool
+	}{{50, 50, time.Hour, false}, {50, 49, time.Second, false}, {50, 100, time.Second, false}, {50, 49, paceEvery, true}, {100, 70, 0, true}} {
+		if stale := isStale(c.growth, c.wanted, c.age); stale != c.stale {
+			t.Errorf("%+v: stale is %v", c, stale)
+		}
+	}
+}
+
 func TestACollectionIsDueAfterEnoughGarbageSinceTheLastOne(t *testing.T) {
 	var g garbage
 	for _, step := range []struct {

@@ -1,6 +1,8 @@
 package priority
 
 import (
+	"errors"
+	"maps"
 	"os"
 	"runtime"
 	"strconv"
@@ -31,45 +33,49 @@ const (
 // lowest is the lowest priority that there is.
 const lowest = 19
 
-var (
-	hurry sync.Once
-	// changing is held from reading the attributes of a thread to writing them.
-	changing sync.Mutex
-)
+// batchSlice is for how long threads would like to run during Batch. With otherSlice, the thread
+// that restarts the world after a pause of the collector is often at the end of its slice.
+const batchSlice = time.Millisecond
+
+// threads is what the package knows of the threads of the process.
+var threads struct {
+	sync.Mutex              // held while threads are changed
+	background map[int]bool // by id; nil = there was none yet
+	slice      uint64       // of the others outside Batch, in nanoseconds; 0 = the system's default
+}
 
 // Background makes the goroutine's thread, which ends with the goroutine, give way to others of the
 // process.
 func Background() {
 	runtime.LockOSThread()
-	hurry.Do(func() { changeAll(func(a *unix.SchedAttr) { a.Runtime = uint64(otherSlice) }) })
+	threads.Lock()
+	defer threads.Unlock()
+	if threads.background == nil {
+		threads.background, threads.slice = map[int]bool{}, uint64(otherSlice)
+		changeOthers(func(a *unix.SchedAttr) { a.Runtime = threads.slice })
+	}
+	threads.background[unix.Gettid()] = true
 	change(0, func(a *unix.SchedAttr) {
 		// Batch: it does not take the processor from others when it wakes.
 		a.Policy, a.Nice, a.Runtime = unix.SCHED_BATCH, min(a.Nice+workerNice, lowest), uint64(workerSlice)
 	})
 }
 
-// batchSlice is for how long threads would like to run during Batch. With otherSlice, the thread
-// that restarts the world after a pause of the collector is often at the end of its slice.
-const batchSlice = time.Millisecond
-
 // Batch lets the threads of the process keep a processor when another of them wakes, until usual is
 // called. They take none from other programs either, so that should be soon. Calls must not
 // overlap, or come from a Background thread.
 func Batch() (usual func()) {
-	own, err := unix.SchedGetAttr(0, 0)
-	if err != nil || !normal() {
+	if !normal() {
 		return func() {}
 	}
-	slice := time.Duration(own.Runtime)
-	turn := func(from, to uint32, slice time.Duration) {
-		changeAll(func(a *unix.SchedAttr) {
-			if a.Policy == from && a.Nice == own.Nice { // else it is a Background thread
-				a.Policy, a.Runtime = to, uint64(slice)
-			}
-		})
+	threads.Lock()
+	defer threads.Unlock()
+	turn(unix.SCHED_NORMAL, unix.SCHED_BATCH, uint64(batchSlice))
+	return func() {
+		threads.Lock()
+		defer threads.Unlock()
+		turn(unix.SCHED_BATCH, unix.SCHED_NORMAL, threads.slice)
 	}
-	turn(unix.SCHED_NORMAL, unix.SCHED_BATCH, batchSlice)
-	return func() { turn(unix.SCHED_BATCH, unix.SCHED_NORMAL, slice) }
 }
 
 // normal reports whether the process had the normal policy before the first Batch. Another one is
@@ -79,27 +85,44 @@ var normal = sync.OnceValue(func() bool {
 	return err == nil && a.Policy == unix.SCHED_NORMAL
 })
 
-// changeAll changes the attributes of every thread of the process. Those that it starts later
-// inherit them.
-func changeAll(edit func(*unix.SchedAttr)) {
-	threads, _ := os.ReadDir("/proc/self/task")
-	for _, t := range threads {
-		if id, err := strconv.Atoi(t.Name()); err == nil {
-			change(id, edit)
+// turn gives the threads of one policy another one, with a slice in nanoseconds.
+func turn(from, to uint32, slice uint64) {
+	changeOthers(func(a *unix.SchedAttr) {
+		if a.Policy == from {
+			a.Policy, a.Runtime = to, slice
+		}
+	})
+}
+
+// mostPasses bounds how often changeOthers lists the threads.
+const mostPasses = 4
+
+// changeOthers changes the attributes of all but Background threads. Those that start later inherit
+// them. A listing misses threads while others start or end, so it is repeated until it changes
+// none. A thread that is being made just then may still be missed.
+func changeOthers(edit func(*unix.SchedAttr)) {
+	maps.DeleteFunc(threads.background, func(id int, _ bool) bool { // ids are used again
+		return errors.Is(unix.Tgkill(os.Getpid(), id, 0), unix.ESRCH)
+	})
+	for pass, changed := 0, true; changed && pass < mostPasses; pass++ {
+		changed = false
+		entries, _ := os.ReadDir("/proc/self/task") // without /proc no thread changes
+		for _, entry := range entries {
+			if id, err := strconv.Atoi(entry.Name()); err == nil && !threads.background[id] && change(id, edit) {
+				changed = true
+			}
 		}
 	}
 }
 
-// change changes the attributes of a thread; 0 = of the calling one.
-func change(thread int, edit func(*unix.SchedAttr)) {
-	changing.Lock()
-	defer changing.Unlock()
+// change changes the attributes of a thread, 0 = of the calling one, and reports whether they
+// differ now. A thread may have ended, and a system that refuses has its reasons.
+func change(thread int, edit func(*unix.SchedAttr)) bool {
 	a, err := unix.SchedGetAttr(thread, 0)
 	if err != nil {
-		return // it has ended
+		return false
 	}
 	before := *a
-	if edit(a); *a != before {
-		_ = unix.SchedSetAttr(thread, a, 0) // a system that refuses has its reasons
-	}
+	edit(a)
+	return *a != before && unix.SchedSetAttr(thread, a, 0) == nil
 }

@@ -35,7 +35,36 @@ func thread(t *testing.T, begin func()) func() scheduling {
 	}
 }
 
+// It is the first test, since only the first Background thread changes the slices of others.
+func TestTheFirstBackgroundThreadMayStartDuringBatch(t *testing.T) {
+	other := thread(t, func() {})
+	usual := Batch()
+	thread(t, Background)
+	usual()
+	if got := other(); got.slice != 0 && got.slice != uint64(otherSlice) {
+		t.Errorf("after Batch a thread has %+v, want a slice of %v", got, otherSlice)
+	}
+}
+
+func TestBatchMendsAThreadThatTheLastOneHasMissed(t *testing.T) {
+	if !normal() {
+		t.Skip("the test was started with a policy that Batch leaves alone")
+	}
+	other := thread(t, func() {})
+	was := other()
+	missed := thread(t, func() {
+		change(0, func(a *unix.SchedAttr) { a.Policy, a.Runtime = unix.SCHED_BATCH, uint64(batchSlice) })
+		Batch()()
+	})
+	if missed() != was || other() != was {
+		t.Errorf("it has %+v and another one %+v, want %+v", missed(), other(), was)
+	}
+}
+
 func TestBatchChangesUsualThreadsForAWhileAndNoBackgroundThread(t *testing.T) {
+	if !normal() {
+		t.Skip("the test was started with a policy that Batch leaves alone")
+	}
 	worker, other := thread(t, Background), thread(t, func() {})
 	workerWas, otherWas := worker(), other()
 	usual := Batch()
