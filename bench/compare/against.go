@@ -37,7 +37,7 @@ func (c *contest) against(other *lab) *contest {
 		for _, label := range []string{l.a, l.b} {
 			same := func(have line) bool { return have.a == label && have.of.name == l.of.name }
 			if label != "" && !slices.ContainsFunc(both.lines, same) {
-				both.lines = append(both.lines, line{of: l.of, a: label, b: label + otherSuffix})
+				both.lines = append(both.lines, line{of: l.of, a: label, b: label + otherSuffix, together: l.together})
 			}
 		}
 	}

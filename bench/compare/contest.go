@@ -104,9 +104,9 @@ type line struct {
 	atMost    bool    // the figure must not be greater; otherwise not less
 	unit      string  // of a figure without b
 	note      string
-	// together, if not nil, makes one sample of all rounds of a, whose figure is judged instead of
-	// their median. It is for events that are too rare for a percentile of one round.
-	together func([]*sample) *sample
+	// together, if not nil, makes one sample of all rounds of a side, whose figure is judged
+	// instead of their median, or says why not. It is for events that are too rare for one round.
+	together func([]*sample) (*sample, error)
 }
 
 // figure is a number from a sample.

@@ -72,10 +72,31 @@ func (c *contest) judge(l *line, by map[string]*entrant) *LineResult {
 	}
 	r.Figure = bench.SpreadOf(figures)
 	if l.together != nil {
-		r.Figure.Median = l.of.take(l.together(a.samples))
+		whole, err := l.ofAllRounds(a, b)
+		if err != nil {
+			r.Figure, r.Verdict, r.Why = bench.Spread{}, NotMeasured, err.Error()
+			return r
+		}
+		r.Figure.Median = whole
 	}
 	r.Verdict, r.Why = r.verdict(a, b)
 	return r
+}
+
+// ofAllRounds returns the figure of a line whose rounds count together. b may be nil.
+func (l *line) ofAllRounds(a, b *entrant) (float64, error) {
+	all, err := l.together(a.samples)
+	if err != nil {
+		return 0, err
+	}
+	if b == nil {
+		return l.of.take(all), nil
+	}
+	under, err := l.ofAllRounds(b, nil)
+	if err == nil && under == 0 {
+		err = absent("it is %v, and 0 for %s", l.of.take(all), b.label())
+	}
+	return l.of.take(all) / under, err
 }
 
 // verdict judges the median. Failed requests fail the line, whatever its figure is.

@@ -24,8 +24,8 @@ func pausing(pinned bool) *contest {
 		runs: fullOnly, pinned: pinned, sides: []side{resident{pausing: true}},
 		lines: []line{
 			{of: pause, a: largeNode, must: longPause, aim: 0.2, atMost: true, unit: "ms", note: note, together: allPauses},
-			{of: paused, a: largeNode, note: note, together: allPauses},
-			{of: pausedLong, a: largeNode, note: note, together: allPauses},
+			{of: paused, a: largeNode, unit: "pauses", note: note, together: allPauses},
+			{of: pausedLong, a: largeNode, unit: "pauses", note: note, together: allPauses},
 		},
 	}
 }
@@ -86,7 +86,7 @@ func (r resident) open(ctx context.Context, b *bout) (meter, error) {
 	}), nil
 }
 
-// A node collects once in some seconds, and a 99th percentile takes a hundred pauses. So a round
+// A node collects once in some seconds, and a 99th percentile takes leastPauses. So a round
 // lasts for pausesOfRound pauses for each second of Options.Time, and at most longestRound times as
 // long as that.
 const (

@@ -37,19 +37,36 @@ func TestARoundWithoutAPauseGivesNoFigureOfPauses(t *testing.T) {
 	}
 }
 
+// pausedRounds returns a side with rounds of 20 pauses. Each of the first few has a long one.
+func pausedRounds(rounds, long int) *entrant {
+	e := &entrant{side: resident{}}
+	for round := range rounds {
+		s := &sample{Outcome: &bench.Outcome{}, pauses: pausesOf(20, 0)}
+		if round < long {
+			s.pauses = pausesOf(19, 1)
+		}
+		e.samples = append(e.samples, s)
+	}
+	return e
+}
+
 func TestPausesAreJudgedOverAllRoundsAndNotByTheirMedian(t *testing.T) {
-	for long, want := range map[int]Verdict{0: Met, 1: Met, 2: Failed} {
-		e := &entrant{side: resident{}}
-		for round := range 5 {
-			s := &sample{Outcome: &bench.Outcome{}, pauses: pausesOf(20, 0)}
-			if round < long {
-				s.pauses = pausesOf(19, 1)
-			}
-			e.samples = append(e.samples, s)
+	c := pausing(false)
+	for _, one := range []struct {
+		rounds, long int
+		want         Verdict
+	}{{5, 0, Met}, {5, 1, Met}, {5, 2, Failed}, {4, 0, NotMeasured}} {
+		got := c.judge(&c.lines[0], map[string]*entrant{largeNode: pausedRounds(one.rounds, one.long)})
+		if got.Verdict != one.want {
+			t.Errorf("%+v: %v with %v", one, got.Verdict, got.Figure)
 		}
-		c := pausing(false)
-		if got := c.judge(&c.lines[0], map[string]*entrant{largeNode: e}); got.Verdict != want {
-			t.Errorf("%d long pauses of 100: %v with %v, want %v", long, got.Verdict, got.Figure, want)
-		}
+	}
+}
+
+func TestPausesOfTwoBuildsAreComparedOverAllRounds(t *testing.T) {
+	c := pausing(false).against(nil)
+	got := c.judge(&c.lines[0], map[string]*entrant{largeNode: pausedRounds(5, 0), largeNode + otherSuffix: pausedRounds(5, 2)})
+	if got.Figure.Median != 0.1 {
+		t.Errorf("a p99 of 0.5 ms over one of 5 ms is %v", got.Figure)
 	}
 }

@@ -98,15 +98,22 @@ func (p pauses) longer(seconds float64) float64 {
 	return p.count() - within
 }
 
-// allPauses returns a sample with the pauses of all samples, which are of one node.
-func allPauses(samples []*sample) *sample {
+// leastPauses is how many pauses a 99th percentile takes.
+const leastPauses = 100
+
+// allPauses returns a sample with the pauses of all samples, which are of one node. The error wraps
+// errAbsent if they are too few.
+func allPauses(samples []*sample) (*sample, error) {
 	all := slices.Clone(samples[0].pauses)
 	for _, s := range samples[1:] {
 		for i := range all {
 			all[i].count += s.pauses[i].count
 		}
 	}
-	return &sample{pauses: all}
+	if all.count() < leastPauses {
+		return nil, absent("the collector has paused %v times, and a p99 takes %d; give more rounds or time", all.count(), leastPauses)
+	}
+	return &sample{pauses: all}, nil
 }
 
 // quantile returns the upper bound, in seconds, of the bucket with the q-th quantile; 0 if there
@@ -132,27 +139,27 @@ type pauseWatch struct {
 }
 
 // note takes a reading, and reports whether the watch is over.
-func (w *pauseWatch) note(p pauses, err error) (over bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (p *pauseWatch) note(reading pauses, err error) (over bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	if err != nil {
-		w.err = err
+		p.err = err
 		return true
 	}
-	if w.first == nil {
-		w.first = p
+	if p.first == nil {
+		p.first = reading
 	}
-	w.last = p
-	return p.count()-w.first.count() >= w.wanted
+	p.last = reading
+	return reading.count()-p.first.count() >= p.wanted
 }
 
 // result returns the pauses. The error wraps errAbsent if there was none.
-func (w *pauseWatch) result() (pauses, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	seen := w.last.since(w.first)
-	if w.err == nil && seen.count() == 0 {
+func (p *pauseWatch) result() (pauses, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	seen := p.last.since(p.first)
+	if p.err == nil && seen.count() == 0 {
 		return nil, absent("the node has collected no garbage under load")
 	}
-	return seen, w.err
+	return seen, p.err
 }
