@@ -86,9 +86,9 @@ func (r resident) open(ctx context.Context, b *bout) (meter, error) {
 	}), nil
 }
 
-// A node collects once in some seconds, and a 99th percentile takes leastPauses. So a round
-// lasts for pausesOfRound pauses for each second of Options.Time, and at most longestRound times as
-// long as that.
+// A node collects once in some seconds, and a 99th percentile takes leastPauses. So a round lasts
+// for pausesOfRound pauses for each second of Options.Time, and at most longestRound times as long
+// as that.
 const (
 	pausesOfRound = 20
 	longestRound  = 150

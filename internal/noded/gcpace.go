@@ -118,8 +118,8 @@ const (
 
 // collect runs a collection. Its first pause ends when one thread has woken all others, and on busy
 // processors Linux runs those in its place, for a slice each. So no thread preempts another
-// meanwhile. Of the pauses of a node on one processor, 82 of 236 were over 0.5 ms without that, and
-// none of 242 with it.
+// meanwhile. Under the load of P12, 24 of 133 pauses were over 0.5 ms without that, and 1 of 201
+// with it (two runs).
 func collect() {
 	usual := sync.OnceFunc(priority.Batch())
 	defer usual()
