@@ -71,15 +71,15 @@ func (c *contest) judge(l *line, by map[string]*entrant) *LineResult {
 		figures = append(figures, figure)
 	}
 	r.Figure = bench.SpreadOf(figures)
+	var missing error // why all rounds together give no figure
 	if l.together != nil {
-		whole, err := l.ofAllRounds(a, b)
-		if err != nil {
-			r.Figure, r.Verdict, r.Why = bench.Spread{}, NotMeasured, err.Error()
-			return r
+		if r.Figure.Median, missing = l.ofAllRounds(a, b); missing != nil {
+			r.Figure = bench.Spread{}
 		}
-		r.Figure.Median = whole
 	}
-	r.Verdict, r.Why = r.verdict(a, b)
+	if r.Verdict, r.Why = r.verdict(a, b); r.Verdict == NotMeasured && missing != nil {
+		r.Why = missing.Error()
+	}
 	return r
 }
 

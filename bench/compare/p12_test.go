@@ -63,6 +63,14 @@ func TestPausesAreJudgedOverAllRoundsAndNotByTheirMedian(t *testing.T) {
 	}
 }
 
+func TestFailedRequestsFailTheLineAlthoughPausesAreTooFew(t *testing.T) {
+	c, e := pausing(false), pausedRounds(1, 0)
+	e.samples[0].Failed = 1
+	if got := c.judge(&c.lines[0], map[string]*entrant{largeNode: e}); got.Verdict != Failed {
+		t.Errorf("the verdict is %v: %s", got.Verdict, got.Why)
+	}
+}
+
 func TestPausesOfTwoBuildsAreComparedOverAllRounds(t *testing.T) {
 	c := pausing(false).against(nil)
 	got := c.judge(&c.lines[0], map[string]*entrant{largeNode: pausedRounds(5, 0), largeNode + otherSuffix: pausedRounds(5, 2)})
