@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/livefile"
 	"github.com/kamaitachi/kamaitachi/internal/test/testlog"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 	"github.com/kamaitachi/kamaitachi/server/replica/raftfiles"
@@ -54,28 +55,17 @@ var lost = []harm{
 	{"marks removed", "log/SYNCED.*", away}, {"meta copies", "snapshots/*/META.*", flipAt(0.3)},
 }
 
-// apply does the damage, and reports whether a file matched.
-func (h harm) apply(t *testing.T, dir string) bool {
+// apply does the damage, and reports whether there was a file for it.
+func (h harm) apply(t *testing.T, dir string) (done bool) {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(dir, "raft", h.pattern))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, path := range paths {
-		b, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if b = h.do(b); b == nil {
-			err = os.Remove(path)
-		} else {
-			err = os.WriteFile(path, b, 0o600)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		done = livefile.Damage(t, path, h.do) || done
 	}
-	return len(paths) > 0
+	return done
 }
 
 // withSnapshot makes a node take snapshots but keep its whole log.
@@ -325,9 +315,9 @@ func TestSnapshotDamagedIsReplaced(t *testing.T) {
 	c.outgrow(slave.state.Applied())
 	master := c.master()
 	id := master.Status().Snapshot
-	if !(harm{"state", "snapshots/*/state.bin", flipAt(0.5)}).apply(t, master.dir) {
-		t.Fatal("the master has no snapshot")
-	}
+	within(t, "its snapshot is damaged", func() bool { // a newer one may be replacing it
+		return harm{"state", "snapshots/*/state.bin", flipAt(0.5)}.apply(t, master.dir)
+	})
 	for i, n := range c.nodes {
 		if n == slave {
 			c.nodes[i] = n.again()

@@ -36,7 +36,7 @@ func TestDamageOfRunningMemberIsMended(t *testing.T) {
 		}
 		within(t, h.name+" is found", func() bool { // marks may be written anew before anybody looks
 			if !h.apply(t, n.dir) {
-				t.Fatalf("%s: there is no file", h.name)
+				return false // the node is replacing the file
 			}
 			damaged, err := n.Scrub(free)
 			return err == nil && len(damaged) > 0

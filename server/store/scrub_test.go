@@ -2,35 +2,26 @@ package store
 
 import (
 	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/livefile"
 )
 
 // free is a pace that does not wait.
 func free(int) error { return nil }
 
-// flip changes a byte in the middle of a file in place, and returns its path.
+// flip changes a byte in the middle of a file in place, and returns its path; "" if it is gone.
 func flip(t *testing.T, dir, pattern string) string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(dir, pattern))
-	if err != nil || len(paths) == 0 {
-		t.Fatalf("no file is called %s (%v)", pattern, err)
+	must(t, err)
+	if len(paths) == 0 || !livefile.Damage(t, paths[len(paths)-1], func(b []byte) []byte { b[len(b)/2] ^= 4; return b }) {
+		return ""
 	}
-	path := paths[len(paths)-1]
-	f, err := os.OpenFile(path, os.O_RDWR, 0)
-	must(t, err)
-	info, err := f.Stat()
-	must(t, err)
-	b := make([]byte, 1)
-	_, err = f.ReadAt(b, info.Size()/2)
-	must(t, err)
-	b[0] ^= 4
-	_, err = f.WriteAt(b, info.Size()/2)
-	must(t, errors.Join(err, f.Close()))
-	return path
+	return paths[len(paths)-1]
 }
 
 // An open store finds a damaged byte in any file on which it depends: it names data files, the
@@ -55,13 +46,15 @@ func TestScrubFindsDamageInOpenStore(t *testing.T) {
 					must(t, err)
 					name = used[0]
 				}
-				path = flip(t, dir, name)
+				if path = flip(t, dir, name); path == "" {
+					continue
+				}
 				if damaged, err = s.Scrub(free); mended || err != nil || len(damaged) > 0 {
 					break
 				}
 			}
-			if named := len(damaged) == 1 && damaged[0].File == path; err != nil || named == mended {
-				t.Errorf("%s is damaged: %v, %v", path, damaged, err)
+			if named := len(damaged) == 1 && damaged[0].File == path; path == "" || err != nil || named == mended {
+				t.Errorf("%q is damaged: %v, %v", path, damaged, err)
 			}
 			if damaged, err := s.Scrub(free); mended && (err != nil || len(damaged) > 0) {
 				t.Errorf("%s is made anew: %v, %v", path, damaged, err)

@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -27,12 +28,15 @@ func openUp(t *testing.T, dir string) {
 func eachFile(t *testing.T, dir string, do func(path string, info fs.FileInfo)) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-		if err != nil {
-			return err
+		var info fs.FileInfo
+		if err == nil {
+			info, err = e.Info()
 		}
-		info, err := e.Info()
 		if err == nil && info.Mode()&fs.ModeSymlink == 0 {
 			do(path, info)
+		}
+		if path != dir && errors.Is(err, fs.ErrNotExist) {
+			return nil // a running node has renamed or removed it
 		}
 		return err
 	})

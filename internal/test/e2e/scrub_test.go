@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/internal/test/livefile"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
-// flipInLargest changes a bit in the middle of the largest of some files in place.
+// flipInLargest changes a bit in the middle of the largest of some files in place, and returns its
+// path; "" if the node is replacing the file.
 func flipInLargest(t *testing.T, patterns ...string) string {
 	t.Helper()
 	path, most := "", int64(0)
@@ -27,14 +29,17 @@ func flipInLargest(t *testing.T, patterns ...string) string {
 			}
 		}
 	}
-	if path == "" {
-		t.Fatalf("no file is like %q", patterns)
+	flip := func(b []byte) []byte {
+		at := len(b) / 2
+		if strings.HasSuffix(path, ".log") {
+			at = min(at, 200) // most of a segment is zeros
+		}
+		b[at] ^= 1
+		return b
 	}
-	at := int(most / 2)
-	if strings.HasSuffix(path, ".log") {
-		at = 200 // most of a segment is zeros
+	if !livefile.Damage(t, path, flip) {
+		return ""
 	}
-	flipAt(t, path, at, read(t, path)[at]^1)
 	return path
 }
 
