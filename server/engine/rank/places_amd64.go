@@ -15,7 +15,7 @@ func (r *rankMap) place(numbers []uint32, of *Ranks, turn uint32) (ok bool) {
 	if !gather(&r.ranks[0], unsafe.SliceData(of.words), unsafe.SliceData(numbers), len(numbers), of.subjects, turn) {
 		return false
 	}
-	countBelow(&r.places, &r.ranks[0], len(numbers))
+	countBelow(&r.places[0], &r.ranks[0], len(numbers))
 	return true
 }
 
@@ -30,4 +30,19 @@ func gather(ranks *uint16, halves, numbers *uint32, n int, subjects, turn uint32
 // them are less. It reads whole blocks of 64.
 //
 //go:noescape
-func countBelow(places *[MaxList]uint16, ranks *uint16, n int)
+func countBelow(places *uint16, ranks *uint16, n int)
+
+// placeValues is placeValuesPortable. AVX2 makes 8 comparisons at a time.
+func (s *Sorter) placeValues(n int, d Direction) {
+	if !cpu.X86.HasAVX2 || n == 0 {
+		s.placeValuesPortable(n, d)
+		return
+	}
+	countValuesBelow(&s.rankMap.places[0], &s.rankMap.uppers[0], n, int32(d)&signBit)
+}
+
+// countValuesBelow is placeValuesPortable of at least one upper half. sign is signBit for the
+// descending order, or else 0. It reads and writes whole blocks of valueBlock.
+//
+//go:noescape
+func countValuesBelow(places *uint16, uppers *int32, n int, sign int32)

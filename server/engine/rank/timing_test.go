@@ -2,9 +2,12 @@ package rank
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // BenchmarkRank orders 50 candidates, the kernel of scenario 3, in new random order each time.
@@ -78,6 +81,31 @@ func BenchmarkByRank(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+// BenchmarkByValue is BenchmarkByRank of 5,000 subjects by their values, of which 1 in 50 is
+// missing.
+func BenchmarkByValue(b *testing.B) {
+	rnd := rand.New(rand.NewPCG(1, 2))
+	values, keys := make(Values, 5_000), make([]string, 5_000)
+	for i := range values {
+		if values[i], keys[i] = math.Float64bits(rnd.NormFloat64()), fmt.Sprint(i); rnd.IntN(50) == 0 {
+			values[i] = protocol.MissingBits
+		}
+	}
+	var lists [1024][]uint32
+	for i := range lists {
+		for _, n := range rnd.Perm(len(values))[:50] {
+			lists[i] = append(lists[i], uint32(n))
+		}
+	}
+	s, page, key := new(Sorter), make([]uint32, MaxList), func(n uint32) string { return keys[n] }
+	b.ReportAllocs()
+	for i := 0; b.Loop(); i++ {
+		if _, _, ok := s.ByValue(page, lists[i%len(lists)], values, DirectionOf(protocol.Order(i%2)), Page{Offset: i % 31, Limit: 20}, key); !ok {
+			b.Fatal("no page")
+		}
 	}
 }
 

@@ -1,0 +1,121 @@
+package rank
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// scatteredKey returns a subject key whose order is not that of the numbers.
+func scatteredKey(number uint32) string { return fmt.Sprintf("%08x", number*2654435761) }
+
+// drawValues draws a column with few or many values that are missing, extreme or nearly equal.
+func drawValues(t *rapid.T, subjects int) Values {
+	odd := []uint64{NoReport, protocol.MissingBits, 0, 1 << 63, 1, 1<<63 | 1}
+	for _, v := range []float64{math.MaxFloat64, math.Inf(1), 1, 1 + 1e-12} {
+		odd = append(odd, math.Float64bits(v), math.Float64bits(-v))
+	}
+	odd = odd[:rapid.IntRange(1, len(odd)).Draw(t, "kinds")]
+	rnd, share := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)), rapid.SampledFrom([]int{1, 3, 10, 100}).Draw(t, "share")
+	v := make(Values, subjects)
+	for i := range v {
+		if v[i] = math.Float64bits(rnd.NormFloat64() * 1e6); rnd.IntN(share) == 0 {
+			v[i] = odd[rnd.IntN(len(odd))]
+		}
+	}
+	return v
+}
+
+// sortedByValue is the model of ByValue: the subjects of a list that have a report, each once, in
+// their order.
+func sortedByValue(numbers []uint32, v Values, d Direction) []uint32 {
+	all := slices.DeleteFunc(slices.Clone(numbers), func(n uint32) bool { return v[n] == NoReport })
+	slices.SortFunc(all, func(a, b uint32) int {
+		x, y := d.OfValue(math.Float64frombits(v[a])), d.OfValue(math.Float64frombits(v[b]))
+		return cmp.Or(cmp.Compare(x, y), cmp.Compare(scatteredKey(a), scatteredKey(b)))
+	})
+	return slices.Compact(all)
+}
+
+func TestValuesOrderAListAsSortingDoes(t *testing.T) {
+	s, lists, answered := new(Sorter), 0, 0
+	rapid.Check(t, func(t *rapid.T) {
+		v := drawValues(t, rapid.IntRange(1, 2*MaxList).Draw(t, "subjects"))
+		rnd := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "lists"), 0))
+		for range 50 {
+			var numbers []uint32
+			for _, n := range rnd.Perm(len(v))[:rnd.IntN(1+min(len(v), MaxList>>rnd.IntN(5)))] {
+				numbers = append(numbers, uint32(n))
+			}
+			if len(numbers) > 0 && rnd.IntN(4) == 0 { // one is listed twice
+				numbers[rnd.IntN(len(numbers))] = numbers[0]
+			}
+			d, p := DirectionOf(protocol.Order(rnd.IntN(2))), Page{rnd.IntN(len(numbers) + 2), rnd.IntN(len(numbers) + 2)}
+			page, n, ok := s.ByValue(nil, numbers, v, d, p, scatteredKey)
+			if lists++; !ok {
+				continue
+			}
+			answered++
+			want, end := sortedByValue(numbers, v, d), p.Offset+p.Limit
+			if !slices.Equal(page, Cut(p, want)) || len(page) > 0 && n > end != (len(want) > end) {
+				t.Fatalf("page %+v of %v is %v of %d, want %v of %d", p, numbers, page, n, Cut(p, want), len(want))
+			}
+		}
+	})
+	if answered < lists/2 {
+		t.Errorf("%d of %d lists are answered: this says little", answered, lists)
+	}
+}
+
+func TestByValueLeavesAListToRanks(t *testing.T) {
+	const missing, none = protocol.MissingBits, NoReport
+	one, two := math.Float64bits(1), math.Float64bits(2)
+	times := func(n int, bits uint64) Values { return slices.Repeat(Values{bits}, n) }
+	for name, c := range map[string]struct {
+		v     Values
+		extra []uint32 // subjects of the list besides all of v
+		limit int
+		left  bool
+	}{
+		"not for two pairs of equal values":     {Values{one, two, one, two}, nil, 4, false},
+		"for three equal values":                {times(3, one), nil, 3, true},
+		"not for a few missing values":          {times(mostMissing, missing), nil, 1, false},
+		"for many missing values":               {times(mostMissing+1, missing), nil, 1, true},
+		"not for many behind the page":          {append(times(50, missing), one), nil, 1, false},
+		"not for many subjects without reports": {append(times(50, none), one), nil, 9, false},
+		"for a subject without an entry":        {Values{one}, []uint32{1}, 1, true},
+		"for a subject that is listed twice":    {Values{one, two}, []uint32{1}, 1, true},
+		"for one without a value that is":       {Values{one, missing}, []uint32{1}, 2, true},
+	} {
+		numbers := c.extra
+		for i := range c.v {
+			numbers = append(numbers, uint32(i))
+		}
+		if _, _, ok := new(Sorter).ByValue(nil, numbers, c.v, Ascending, Page{Limit: c.limit}, scatteredKey); ok == c.left {
+			t.Errorf("%s: ok is %t", name, ok)
+		}
+	}
+}
+
+func TestPlacesOfValuesAreTheSameInAnyInstructions(t *testing.T) {
+	fast, portable := new(Sorter), new(Sorter)
+	rapid.Check(t, func(t *rapid.T) {
+		v := drawValues(t, rapid.IntRange(1, MaxList).Draw(t, "subjects"))
+		d := rapid.SampledFrom([]Direction{Ascending, Descending}).Draw(t, "direction")
+		for i, bits := range v {
+			fast.rankMap.uppers[i], portable.rankMap.uppers[i] = int32(bits>>32), int32(bits>>32)
+		}
+		fast.placeValues(len(v), d)
+		portable.placeValuesPortable(len(v), d)
+		if got, want := fast.rankMap.places[:len(v)], portable.rankMap.places[:len(v)]; !slices.Equal(got, want) {
+			t.Fatalf("places are %v, want %v", got, want)
+		}
+	})
+}
