@@ -1,11 +1,17 @@
 package engine
 
-import "github.com/kamaitachi/kamaitachi/protocol"
+import (
+	"unsafe"
 
-// A list of a wide table reads some 120 cache lines that are far from the processor. A Xeon has a
+	"github.com/kamaitachi/kamaitachi/internal/prefetch"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/rank"
+)
+
+// A list of a wide table reads some 110 cache lines that are far from the processor. A Xeon has a
 // dozen on their way at once: more hints than that hold it up, even where nothing reads their
 // lines yet. So Lists gives them a few at a time, between its other steps: those for the values of
-// a page while the next request is read and resolved, and those for the ranks of that request while
+// a page while the next request is read and resolved, and those for the list of that request while
 // the page is written. A node takes 0.92 of the CPU time for pipelined lists by any of 200
 // indicators (bench compare -against, P18).
 
@@ -13,15 +19,24 @@ import "github.com/kamaitachi/kamaitachi/protocol"
 // overwrites.
 type cachedPage struct {
 	from    *rowCache // nil = the page is read from the chunks of its table
-	view    listView
-	n       int // rows
-	asked   int // rows for which memory was asked
+	view    listView  // for reading it again from these
+	places  []int32   // of its columns in from
+	distant []int32   // those of them for which memory is asked
+	n       int       // rows
+	asked   int       // rows for which memory was asked
 	numbers [protocol.MaxPageRows]uint32
-	rows    [protocol.MaxPageRows]*uint64
+	// starts are the addresses of the rows, which from keeps alive. Pointers would each take a
+	// write barrier, and have to be cleared: a node takes 0.99 of the CPU time without.
+	starts [protocol.MaxPageRows]uintptr
+}
+
+// rows returns where the rows of the page begin.
+func (c *cachedPage) rows() []*uint64 {
+	return (*[protocol.MaxPageRows]*uint64)(unsafe.Pointer(&c.starts))[:c.n]
 }
 
 // pageSteps is how often prefetchSome is called between finding a page and writing it.
-const pageSteps = 4
+const pageSteps = 3
 
 // prefetchSome asks memory for the values of the next few rows.
 func (c *cachedPage) prefetchSome() {
@@ -32,21 +47,30 @@ func (c *cachedPage) prefetchSome() {
 
 func (c *cachedPage) prefetch(rows int) {
 	end := min(c.asked+rows, c.n)
-	prefetchRows(c.rows[c.asked:end], c.from.stride, c.view.places)
+	prefetch.Places(c.rows()[c.asked:end], c.distant)
 	c.asked = end
 }
 
-// readFrom lets the page that was just found be read from a row cache; nil = from its table.
-func (l *Lists) readFrom(r *rowCache) {
+// readFrom lets the page that was just found for a plan be read from a row cache; nil = from its
+// table.
+func (l *Lists) readFrom(r *rowCache, p *plan) {
 	c := &l.cached
 	if c.from, c.asked, c.n = r, 0, 0; r == nil {
 		return
 	}
-	c.view.columns = append(c.view.columns[:0], l.view.columns...)
-	c.view.shape, c.view.places = r.shape, r.shape.placesOf(c.view.columns, c.view.places[:0])
+	c.view.shape, c.view.columns, c.places = nil, c.view.columns[:0], c.places[:0]
+	for _, column := range l.view.columns {
+		c.view.columns, c.places = append(c.view.columns, column), append(c.places, r.placeOf(column))
+	}
+	switch c.distant = c.places; {
+	case p.byValues && c.view.columns[0] == p.column:
+		c.distant = c.places[1:] // the first was just read
+	case !r.byColumn() && r.stride <= lineWords:
+		c.distant = c.places[:1] // all are in one cache line
+	}
 	c.n = copy(c.numbers[:], l.numbers)
 	l.numbers, l.view = c.numbers[:c.n], &c.view
-	r.rowsOf(l.numbers, c.rows[:c.n])
+	r.startsOf(l.numbers, c.starts[:c.n])
 	if c.prefetchSome(); l.keysCached() {
 		r.prefetchKeys(l.numbers)
 	}
@@ -57,44 +81,54 @@ func (l *Lists) appendCached(dst []byte) []byte {
 	c := &l.cached
 	var missing [protocol.MaxPageColumns]uint64
 	c.prefetch(c.n)
+	l.hints.prefetchSome()
 	l.keys = l.appendKeys(l.keys[:0])
-	dst, values := protocol.AppendPage(dst, l.with, c.n, len(c.view.places))
-	l.ranks.prefetchSome()
-	writeRows(values, c.n, c.rows[:c.n], c.view.places, &missing)
-	clear(c.rows[:c.n]) // a row cache that is dropped is to be freed
-	l.ranks.prefetchSome()
-	return append(protocol.AppendMissing(dst, c.n, missing[:len(c.view.places)]), l.keys...)
+	dst, values := protocol.AppendPage(dst, l.with, c.n, len(c.places))
+	l.hints.prefetchSome()
+	writeRows(values, c.n, c.rows(), c.places, &missing)
+	return append(protocol.AppendMissing(dst, c.n, missing[:len(c.places)]), l.keys...)
 }
 
-// rankHints asks memory for the ranks of a list. The zero value asks for nothing.
-type rankHints struct {
-	of   *rankColumn
-	rest []uint32 // subjects whose ranks are not asked for yet
-	step int
+// listHints asks memory for what a list is ranked by: its ranks, or else its values. The zero value
+// asks for nothing.
+type listHints struct {
+	ranks  *rankColumn
+	values rank.Values
+	rest   []uint32 // subjects that are not asked for yet
+	step   int
 }
 
-// rankSteps is in how many parts the ranks are asked for: by begin, and twice by appendCached.
-const rankSteps = 3
+// listSteps is in how many parts a list is asked for: by begin, and twice by appendCached.
+const listSteps = 3
 
-// begin asks for the first few ranks of a list. of may be nil.
-func (r *rankHints) begin(of *rankColumn, numbers []uint32) {
-	if of != nil {
-		r.of, r.rest, r.step = of, numbers, (len(numbers)+rankSteps-1)/rankSteps
-		r.prefetchSome()
+// begin asks for the first few subjects of a list. Both ranks and values may be nil.
+func (l *listHints) begin(ranks *rankColumn, values rank.Values, numbers []uint32) {
+	if ranks != nil || values != nil {
+		l.ranks, l.values, l.rest, l.step = ranks, values, numbers, (len(numbers)+listSteps-1)/listSteps
+		l.prefetchSome()
 	}
 }
 
-func (r *rankHints) prefetchSome() {
-	if n := min(r.step, len(r.rest)); n > 0 {
-		r.of.ranks.Prefetch(r.rest[:n])
-		r.rest = r.rest[n:]
+func (l *listHints) prefetchSome() {
+	n := min(l.step, len(l.rest))
+	if n == 0 {
+		return
 	}
+	if l.ranks != nil {
+		l.ranks.ranks.Prefetch(l.rest[:n])
+	} else {
+		l.values.Prefetch(l.rest[:n])
+	}
+	l.rest = l.rest[n:]
 }
 
-// end asks for the ranks that are left.
-func (r *rankHints) end() {
-	if r.of != nil {
-		r.of.ranks.Prefetch(r.rest)
-		*r = rankHints{}
+// end asks for the subjects that are left, and reports whether there was anything to ask for.
+func (l *listHints) end() (asked bool) {
+	if l.step == 0 {
+		return false
 	}
+	l.step = len(l.rest)
+	l.prefetchSome()
+	*l = listHints{}
+	return true
 }

@@ -316,14 +316,18 @@ func (w *walk) rows(r *rowCache) {
 	for n := range r.subjects {
 		want := w.after.tables[r.slot].newest(n)
 		if want.words == nil {
+			for place := range r.shape.columns {
+				if *r.value(n, place) != rank.NoReport {
+					w.fail("row cache of table %d: subject %d has a value but no report", r.slot, n)
+				}
+			}
 			continue
 		}
 		if *r.key(n) != *w.after.shortKey(n) {
 			w.fail("row cache of table %d: subject %d has another key", r.slot, n)
 		}
-		cached := newestRow{r.row(n), r.shape}
 		for _, column := range slices.Concat(r.shape.columns, want.shape.columns) {
-			if cached.bits(int(column)) != want.bits(int(column)) {
+			if r.bits(n, int(column)) != want.bits(int(column)) {
 				w.fail("row cache of table %d: subject %d has another value in column %d", r.slot, n, column)
 			}
 		}

@@ -14,7 +14,7 @@ type Lists struct {
 	e     *Engine
 	sc    *scratch
 	asked protocol.ListRanking
-	ranks rankHints // of its list
+	hints listHints // for its list
 
 	uncached int // pages that were read without a rowCache
 
@@ -61,7 +61,6 @@ func (e *Engine) NewLists() *Lists {
 // called before another answer is found. Where none is found, it may or may not have been called.
 func (l *Lists) Rank(payload []byte, meanwhile func()) (applied uint64, ok bool) {
 	q := &l.asked
-	l.cached.prefetchSome()
 	if !q.Read(payload) {
 		return 0, false
 	}
@@ -76,15 +75,14 @@ func (l *Lists) Rank(payload []byte, meanwhile func()) (applied uint64, ok bool)
 	if p.table.calendar == nil || p.resolveOrder(&q.Ranking, v) != nil || p.byHead() {
 		return 0, false
 	}
-	ranks := p.distantRanks(q)
+	ranks, values := p.distantOrder(q)
 	l.cached.prefetchSome()
 	if !p.list(q, l.sc) {
 		return 0, false
 	}
-	l.ranks.begin(ranks, p.numbers)
+	l.hints.begin(ranks, values, p.numbers)
 	meanwhile()
-	l.ranks.end()
-	p.prefetched = ranks
+	p.prefetched = l.hints.end()
 	var in *asOfView
 	if q.Timestamp.Given {
 		if in, ok = p.seeAt(q.Timestamp); !ok {
@@ -94,18 +92,21 @@ func (l *Lists) Rank(payload []byte, meanwhile func()) (applied uint64, ok bool)
 	return l.page(&p, v, in)
 }
 
-// distantRanks returns the rank column that a list of a distant table is likely to be ranked by, or
-// nil, and asks memory for it. It decides nothing.
-func (p *plan) distantRanks(q *protocol.ListRanking) *rankColumn {
+// distantOrder returns what a list of a distant table is likely to be ranked by: a rank column, for
+// which it asks memory, or else values, or neither. It decides nothing.
+func (p *plan) distantOrder(q *protocol.ListRanking) (*rankColumn, rank.Values) {
 	if !p.table.distant() || q.Topic != "" || q.Timestamp.Given {
-		return nil
+		return nil, nil
 	}
 	c := p.root.ranks.find(&rankKey{p.slot, p.column, p.direction})
 	if c == nil {
 		c = p.root.ranks.find(&rankKey{p.slot, p.column, rank.Ascending})
 	}
+	if c == nil {
+		return nil, p.root.rows.of(p.slot).column(p.column)
+	}
 	c.prefetch()
-	return c
+	return c, nil
 }
 
 // resolveOrder is resolvePage for a list, which is mostly ranked by the first id of its view.
@@ -140,7 +141,7 @@ func (l *Lists) page(p *plan, v *listView, in *asOfView) (applied uint64, ok boo
 		return 0, false
 	}
 	l.root, l.table, l.view, l.numbers, l.with = p.root, p.table, v, numbers, 0
-	l.readFrom(l.rowCacheOf(p, numbers))
+	l.readFrom(l.rowCacheOf(p, numbers), p)
 	if p.cuts(n) {
 		l.with = protocol.WithMore
 	}

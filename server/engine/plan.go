@@ -29,7 +29,8 @@ type plan struct {
 	reports
 	grouping grouping
 
-	prefetched *rankColumn // of which memory was asked for the ranks of the list
+	prefetched bool // memory was asked for what the list is ranked by
+	byValues   bool // the list was ranked by pageByValues
 }
 
 // grouping is how the rows of an answer are put together.

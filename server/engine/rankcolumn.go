@@ -79,6 +79,11 @@ func (r *rankColumns) find(key *rankKey) *rankColumn {
 
 func (r *rankColumns) put(c *rankColumn) rankColumns { return newRankColumns(r.derivedSet.put(c)) }
 
+// without returns all but those of the tables for whose slots drop returns true.
+func (r *rankColumns) without(drop func(slot int) bool) rankColumns {
+	return newRankColumns(newDerivedSet(keep(r.all(), func(c *rankColumn) bool { return !drop(c.key.slot) })))
+}
+
 func (r *rankColumns) pass(i int) (next rankColumns, stays bool) {
 	set, stays := r.derivedSet.pass(i)
 	if stays {
@@ -163,7 +168,7 @@ func moveIn(columns []*rankColumn, slot int, number uint32, from, to newestRow, 
 // page returns the page of a plan's list, and of how many subjects. ok is false if the ranks do not
 // decide it, or are of a later moment.
 func (r *rankColumn) page(p *plan, sc *scratch) (numbers []uint32, n int, ok bool) {
-	if p.prefetched != r && p.table.distant() {
+	if !p.prefetched && p.table.distant() {
 		r.ranks.Prefetch(p.numbers)
 	}
 	sc.page = slices.Grow(sc.page[:0], rank.MaxList)
@@ -239,8 +244,8 @@ const (
 	pooledRanks = 1 << 16
 )
 
-// pageByRanks is pageOfList by a rankColumn; ok is also false if there is none, or one that does
-// not know the ranks of all subjects.
+// pageByRanks is pageOfList by a rankColumn, or without one by pageByValues; ok is also false if
+// neither decides the page.
 func (p *plan) pageByRanks(sc *scratch) (numbers []uint32, n int, ok bool) {
 	if d := &sc.engine.derived; len(p.numbers) < min(leastRanked, d.least) || len(p.numbers) > rank.MaxList ||
 		p.table != p.root.tables[p.slot] {
@@ -260,6 +265,8 @@ func (p *plan) pageByRanks(sc *scratch) (numbers []uint32, n int, ok bool) {
 			}
 			return numbers, n, true
 		}
+	} else if numbers, n, ok = p.pageByValues(sc); ok {
+		return numbers, n, true
 	}
 	key.direction = p.direction
 	if c = sc.engine.wantRanks(p.tableAt, key, sc); c == nil {

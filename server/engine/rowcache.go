@@ -1,13 +1,16 @@
 package engine
 
 import (
+	"math"
 	"math/bits"
+	"slices"
 	"sync/atomic"
 	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/hugepage"
 	"github.com/kamaitachi/kamaitachi/internal/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
 // rowCache has the short keys and newest values of a distant table once more, in one array of huge
@@ -17,40 +20,66 @@ import (
 // It is of the newest root, as a rankColumn is: Apply changes it in place, and a query of an older
 // root asks the movement whether what it has read counts.
 //
-// A subject has its key and then its values, which mean nothing unless it has a report. A key is
-// written once, before any root shows a report of the subject. Each value is read and written
-// whole: atomically, or by writeValues.
+// In a narrow table a subject has its key and then its values, which are one cache line or two. A
+// wide table has all keys and then one column after the other, so that lists can be ranked by them
+// (pageByValues). A key is written once, before any root shows a report of the subject. The values
+// of a subject without a report are rank.NoReport. Each is read and written whole: atomically, or
+// by writeValues.
 type rowCache struct {
 	slot     int
 	shape    *shape // covers those of all rows
-	stride   int    // words of a subject
 	subjects uint32 // that have room: those with a number below it
 	words    []uint64
+
+	// In words:
+	keyStride int // from the key of a subject to that of the next
+	first     int // the first value of the first subject
+	stride    int // from a value of a subject to that of the next
+	apart     int // from a value of a subject to its next one
 }
 
 // keyWords is how many words a short key has.
 const keyWords = len(protocol.ShortKey{}) / 8
 
+// byColumn reports whether the values of a column lie together.
+func (r *rowCache) byColumn() bool { return r.apart > 1 }
+
 // key returns the short key of a subject.
 func (r *rowCache) key(number uint32) *protocol.ShortKey {
-	return (*protocol.ShortKey)(unsafe.Pointer(&r.words[int(number)*r.stride]))
+	return (*protocol.ShortKey)(unsafe.Pointer(&r.words[int(number)*r.keyStride]))
 }
 
-// row returns the values of a subject at the places that they have in the row of a chunk: behind
-// one word, which is not a date here.
-func (r *rowCache) row(number uint32) []uint64 { return r.words[int(number)*r.stride+keyWords-1:] }
+// value returns where the value of a subject at a place of the shape lies.
+func (r *rowCache) value(number uint32, place int) *uint64 {
+	return &r.words[r.first+int(number)*r.stride+place*r.apart]
+}
 
 // bits returns the bits of a subject's value of a column.
 func (r *rowCache) bits(number uint32, column int) uint64 {
 	if place := r.shape.place(column); place >= 0 {
-		return atomic.LoadUint64(&r.row(number)[1+place])
+		return atomic.LoadUint64(r.value(number, place))
 	}
 	return protocol.MissingBits
 }
 
+// column returns the values of a column, or nil unless they lie together. r may be nil.
+func (r *rowCache) column(column int) rank.Values {
+	if r == nil || !r.byColumn() {
+		return nil
+	}
+	place := r.shape.place(column)
+	if place < 0 {
+		return nil
+	}
+	return r.words[r.first+place*r.apart:][:r.subjects]
+}
+
+// placeOf returns how many words a column lies behind the start of a row; 0 = it is not there.
+func (r *rowCache) placeOf(column int) int32 { return int32(max(0, 1+r.shape.place(column)*r.apart)) }
+
 // prefetchKeys asks memory for the keys of a page.
 func (r *rowCache) prefetchKeys(numbers []uint32) {
-	prefetch.Indexed(unsafe.Pointer(&r.words[0]), 8*uintptr(r.stride), numbers)
+	prefetch.Indexed(unsafe.Pointer(&r.words[0]), 8*uintptr(r.keyStride), numbers)
 }
 
 // rowCaches are those of a root, at most one for each table. The slice is immutable.
@@ -87,10 +116,7 @@ func newRowCache(at tableAt, all *shapes, limit int) *rowCache {
 			r.shape = all.union(r.shape, c.shape)
 		}
 	}
-	if r.stride = strideOf(keyWords + r.shape.width()); r.stride < lineWords {
-		r.stride = 1 << bits.Len(uint(r.stride-1)) // so that no row lies across two cache lines
-	}
-	words := int(r.subjects) * r.stride
+	words := r.layOut()
 	if 8*words+hugepage.Bytes > limit {
 		return nil
 	}
@@ -101,22 +127,47 @@ func newRowCache(at tableAt, all *shapes, limit int) *rowCache {
 	return r
 }
 
+// layOut decides where keys and values lie, and returns how many words they take.
+func (r *rowCache) layOut() (words int) {
+	subjects, width := int(r.subjects), r.shape.width()
+	// A column has a cache line to spare: the values of a subject would all contend for the same
+	// few places in a processor's caches. Its place must fit into 32 bits.
+	if apart := subjects + lineWords; r.shape.stride > maxWhole && width <= math.MaxInt32/apart {
+		r.keyStride, r.first, r.stride, r.apart = keyWords, subjects*keyWords, 1, apart
+		return r.first + width*apart
+	}
+	stride := strideOf(keyWords + width)
+	if stride < lineWords {
+		stride = 1 << bits.Len(uint(stride-1)) // so that no row lies across two cache lines
+	}
+	r.keyStride, r.first, r.stride, r.apart = stride, keyWords, stride, 1
+	return subjects * stride
+}
+
 // put copies the newest report of a subject. It returns false if there is no place for one of its
 // columns: the cache is then of no more use.
 func (r *rowCache) put(number uint32, rt *root) (ok bool) {
-	from := rt.tables[r.slot].newest(number)
-	if from.words == nil || number >= r.subjects {
+	if number >= r.subjects {
 		return true // no page is read from here with this subject on it
+	}
+	from := rt.tables[r.slot].newest(number)
+	if from.words == nil {
+		for place := range r.shape.columns {
+			atomic.StoreUint64(r.value(number, place), rank.NoReport)
+		}
+		return true
 	}
 	if !r.shape.covers(from.shape) {
 		return false
 	}
+	if r.byColumn() {
+		prefetch.Strided(r.value(number, 0), r.apart, r.shape.width())
+	}
 	if key := *rt.shortKey(number); *r.key(number) != key { // otherwise queries may be reading it
 		*r.key(number) = key
 	}
-	row := r.row(number)[1 : 1+r.shape.width()]
-	for i, column := range r.shape.columns {
-		atomic.StoreUint64(&row[i], from.bits(int(column)))
+	for place, column := range r.shape.columns {
+		atomic.StoreUint64(r.value(number, place), from.bits(int(column)))
 	}
 	return true
 }
@@ -130,11 +181,12 @@ func (r *rowCache) holds(numbers []uint32) bool {
 	return most < r.subjects
 }
 
-// rowsOf fills in where the row of each subject begins. The cache must hold them all.
-func (r *rowCache) rowsOf(numbers []uint32, rows []*uint64) {
-	first, size := unsafe.Pointer(&r.row(0)[0]), 8*r.stride
-	for i, number := range numbers[:len(rows)] {
-		rows[i] = (*uint64)(unsafe.Add(first, int(number)*size))
+// startsOf fills in the address at which the row of each subject starts: as in a chunk, one word
+// before its first value. The cache must hold them all.
+func (r *rowCache) startsOf(numbers []uint32, starts []uintptr) {
+	first, size := uintptr(unsafe.Pointer(&r.words[r.first-1])), 8*uintptr(r.stride)
+	for i, number := range numbers[:len(starts)] {
+		starts[i] = first + uintptr(number)*size
 	}
 }
 
@@ -181,6 +233,9 @@ func (r *rowCache) adopt(built, next *root) {
 		}
 	}
 	next.rows = append(keep(next.rows, func(old *rowCache) bool { return old.slot != r.slot }), r)
+	if r.byColumn() { // those that are still needed are built again
+		next.ranks = next.ranks.without(func(slot int) bool { return slot == r.slot })
+	}
 }
 
 // moveRows brings the row caches up to the draft's next root, and drops those that cannot be.
@@ -197,4 +252,24 @@ func (d *draft) moveRows() {
 		}
 		return true
 	})
+}
+
+// pageByValues is pageOfList by a column of the row cache; ok is also false if there is none, or
+// where ranks would be better.
+//
+// The page needs those values anyway, and a write has no ranks to move. A node takes 0.98 of the
+// CPU time that it takes with ranks for lists by any of 200 indicators, and 0.96 while 1,000
+// reports a second are written.
+func (p *plan) pageByValues(sc *scratch) (numbers []uint32, n int, ok bool) {
+	values := p.root.rows.of(p.slot).column(p.column)
+	if values == nil {
+		return nil, 0, false
+	}
+	if !p.prefetched {
+		values.Prefetch(p.numbers)
+	}
+	sc.page = slices.Grow(sc.page[:0], rank.MaxList)
+	numbers, n, ok = sc.sorter.ByValue(sc.page, p.numbers, values, p.direction, p.Page, p.root.keyOf)
+	p.byValues = ok && sc.engine.moved.Load().spares(p.numbers, p.root)
+	return numbers, n, p.byValues
 }

@@ -253,25 +253,3 @@ func TestACachedPageShowsItsMomentWhenTheNextRankAppendsIt(t *testing.T) {
 		}
 	}
 }
-
-func TestSubjectsWithTheSameRankAreComparedByTheRowCache(t *testing.T) {
-	p := newPairOfWide(t, engine.Options{})
-	p.e.CacheRows()()
-	subjects := p.rnd.Perm(wideSubjects)[:20]
-	q := listOf(2, subjects...)
-	for began := time.Now(); p.e.Stats().Ranks == 0; p.compare(q, true) {
-		if time.Since(began) > time.Minute {
-			t.Fatal("no rank column after a minute of lists")
-		}
-	}
-	for range 50 {
-		value := p.report(0, 1).Put.Reports[0].Values[0]
-		for _, subject := range p.rnd.Perm(len(subjects))[:3] {
-			w := p.report(subjects[subject], wideIndicators)
-			w.Put.Reports[0].Values[0] = value * (1 + 1e-12*float64(p.rnd.IntN(3))) // some are equal
-			p.write(w)
-		}
-		q.Order = protocol.Order(p.rnd.IntN(2))
-		p.compare(q, true)
-	}
-}
