@@ -101,11 +101,12 @@ func TestLongRepliesAreCountedByTheirBeginning(t *testing.T) {
 
 // bodies returns the n requests of each run of a load on three connections, without their ids.
 func bodies(l Load, runs, n int) (all []string) {
+	memory := new(Memory).of(3)
 	for range runs {
-		for range 3 {
+		for conn := range memory {
 			s := newSource(&l, &kamaDialect{})
 			if l.Ready {
-				s.prepare(n / 2)
+				s.prepare(n/2, &memory[conn])
 			}
 			for range n {
 				frame := s.batch(1)
@@ -171,7 +172,7 @@ func TestSourcePreparesTheSameRequests(t *testing.T) {
 
 func TestSourceNumbersRequestsInOrder(t *testing.T) {
 	s := newSource(&Load{Scenario: RankingOfMany, Market: market(), Deck: &Deck{}}, &kamaDialect{})
-	s.prepare(3)
+	s.prepare(3, new(encoded))
 	want := uint64(firstID)
 	for range 3 {
 		for frames := s.batch(2); len(frames) > 0; want++ {

@@ -23,6 +23,8 @@ type Load struct {
 	// Ready encodes the requests before the clock starts, if Requests bounds them, so that encoding
 	// takes no time from the measurement.
 	Ready bool
+	// Memory is where Ready encodes them; nil = new memory. Only one run at a time may use it.
+	Memory *Memory
 	// ServerPID is the process of the server on this machine, whose CPU time is measured; default
 	// none.
 	ServerPID int

@@ -39,3 +39,23 @@ func TestOpenLoopsOverHTTPSendNothingBehindALongAnswer(t *testing.T) {
 		t.Errorf("%d requests, %d failed, at most %v late; want %d and none, and some time", o.Requests, o.Failed, o.Late, requests)
 	}
 }
+
+func TestRunsWithOneMemoryEncodeInTheSamePlace(t *testing.T) {
+	l := Load{Scenario: RankingOfMany, Market: market(), Deck: &Deck{}, Conns: 2, Pipeline: 1, Ready: true, Memory: new(Memory)}
+	prepare := func(requests int) (first *byte) {
+		l.Requests = requests
+		r := &run{load: &l}
+		for range l.Conns {
+			r.workers = append(r.workers, &worker{source: newSource(&l, &kamaDialect{})})
+		}
+		r.prepare()
+		a, b := r.workers[0].source.batch(1), r.workers[1].source.batch(1)
+		if &a[0] == &b[0] {
+			t.Fatal("two connections share their requests")
+		}
+		return &a[0]
+	}
+	if first, second := prepare(1_000), prepare(900); first != second {
+		t.Error("the second run has its requests in new memory")
+	}
+}

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"net"
 	"os"
 	"runtime"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -194,12 +196,16 @@ func (r *run) prepare() {
 		return
 	}
 	share := r.load.Requests/r.load.Conns + r.load.Pipeline
+	memory := cmp.Or(r.load.Memory, new(Memory)).of(len(r.workers))
 	var wg sync.WaitGroup
-	for _, w := range r.workers {
-		wg.Go(func() { w.source.prepare(share + share/readySlack) })
+	for i, w := range r.workers {
+		wg.Go(func() { w.source.prepare(share+share/readySlack, &memory[i]) })
 	}
 	wg.Wait()
 	runtime.GC() // so that garbage of earlier runs is not collected while the clock runs
+	if r.load.Memory != nil {
+		debug.FreeOSMemory() // nor given back to the system
+	}
 }
 
 // report calls Progress until the run ends.

@@ -8,10 +8,31 @@ type source struct {
 	repeat  [][]byte // encoded once; nil = every request is new
 	first   uint64   // of repeat, with which the connection begins
 	next    uint64   // id of the next request
-	ready   []byte   // requests that were encoded in advance, with the ids from next on
-	ends    []int    // end of each request in ready
+	encoded          // in advance, with the ids from next on
 	taken   int      // number of requests taken from ready
 	out     []byte   // output of batch
+}
+
+// encoded is requests, one behind the other.
+type encoded struct {
+	ready []byte
+	ends  []int // of each request in ready
+}
+
+// Memory holds the requests that are encoded in advance, for one run after the other. The zero
+// value is ready for use.
+//
+// Without it each run leaves them as garbage, hundreds of megabytes where requests are long. Go
+// gives that back to the system during the next run, for 1 ms in every 100, and an open loop with
+// one core then has a p99 of over 1 ms whatever the server does.
+type Memory struct {
+	conns []encoded
+}
+
+// of returns the memory of so many connections.
+func (m *Memory) of(conns int) []encoded {
+	m.conns = append(m.conns, make([]encoded, max(0, conns-len(m.conns)))...)
+	return m.conns[:conns]
 }
 
 func newSource(l *Load, d Dialect) *source {
@@ -32,15 +53,17 @@ func repeated(l *Load, d Dialect) [][]byte {
 	return requests
 }
 
-// prepare encodes the next n requests.
-func (s *source) prepare(n int) {
+// prepare encodes the next n requests in the memory of e.
+func (s *source) prepare(n int, e *encoded) {
 	if s.repeat != nil {
 		return
 	}
+	e.ready, e.ends = e.ready[:0], e.ends[:0]
 	for id := range uint64(n) {
-		s.ready = s.dialect.AppendRequest(s.ready, s.next+id, s.maker.next())
-		s.ends = append(s.ends, len(s.ready))
+		e.ready = s.dialect.AppendRequest(e.ready, s.next+id, s.maker.next())
+		e.ends = append(e.ends, len(e.ready))
 	}
+	s.encoded = *e
 }
 
 // batch returns the next n requests. They are valid until the next call.
