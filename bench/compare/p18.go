@@ -17,7 +17,7 @@ var p18 = []*contest{
 
 func wideAndNarrow(what string, writes bool) *contest {
 	return &contest{
-		id: "P18", what: what, more: 3,
+		id: "P18", what: what, more: 9,
 		sides: []side{
 			ours{shape: rankings, name: wideTable, wide: 200, writes: writes},
 			ours{shape: rankings, name: narrowTable, wide: 6, writes: writes},

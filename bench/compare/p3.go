@@ -43,7 +43,7 @@ var p3t = []*contest{
 func halfLoaded(what string, s shape, pinned bool) *contest {
 	return &contest{
 		id: "P3t", what: "scenario 3, native, no request ever repeated, open loop at half of what the slower side can answer, " + what,
-		more: 3, pinned: pinned,
+		more: 6, pinned: pinned,
 		sides: []side{openLoop{ours{shape: s}}, openLoop{redisGet{s}}},
 		lines: []line{
 			{of: p99, a: "kamaitachi", b: "redis-get", must: 2, aim: 1.1, atMost: true},
@@ -62,6 +62,7 @@ func (o openLoop) open(ctx context.Context, b *bout) (meter, error) {
 		return nil, err
 	}
 	load := b.opened
+	load.Memory = new(bench.Memory)
 	most, err := closed(ctx)
 	if err != nil {
 		return nil, err
