@@ -180,7 +180,7 @@ func (d *draft) dropStale() {
 	next := d.next
 	next.indexes = newDerivedSet(keep(next.indexes.all(), func(o *sortedIndex) bool { return !d.stale[o.key.slot] }))
 	next.asOfViews = newDerivedSet(keep(next.asOfViews.all(), func(p *asOfView) bool { return !d.stale[p.key.slot] }))
-	next.ranks = next.ranks.without(func(slot int) bool { return d.stale[slot] })
+	next.ranks = next.ranks.without(func(k rankKey) bool { return d.stale[k.slot] })
 	next.rows = keep(next.rows, func(r *rowCache) bool { return !d.stale[r.slot] })
 }
 

@@ -101,16 +101,44 @@ func TestAColumnOfAWideTableGetsRanksWhereValuesDoNotDecide(t *testing.T) {
 	}
 }
 
-func TestTheRowCacheOfAWideTableReplacesItsRanks(t *testing.T) {
+func TestTheRowCacheOfAWideTableReplacesOnlyTheRanksOfItsValues(t *testing.T) {
 	p := newPairOfWide(t, engine.Options{})
-	q := rankedListOf(p.rnd.Perm(wideSubjects)[:20]...)
-	for range 200 { // too few for a row cache
-		p.compare(q, false)
-	}
-	before := p.e.Stats().Ranks
+	p.e.IndexAll()
+	subjects := p.rnd.Perm(wideSubjects)[:20]
+	byDate, other := rankedListOf(subjects...), rankedListOf(subjects...)
+	byDate.Field, other.Table, other.IDs = protocol.ReportDateField, "other", other.IDs[:1]
+	p.write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: "other",
+		Indicators: []protocol.Indicator{{ID: "indicator_1"}}}}}})
+	w := p.report(subjects[0], 1)
+	w.Put.Table = "other"
+	p.write(w)
+	ask(t, p.e, byDate)
+	ask(t, p.e, other)
+	needed := p.e.Stats().Ranks
+	ask(t, p.e, rankedListOf(subjects...))
+	all := p.e.Stats().Ranks
 	p.e.CacheRows()()
-	if p.compare(q, true); before == 0 || p.e.Stats().Ranks != 0 {
-		t.Errorf("%d rank columns before the row cache and %d with it, want some and none", before, p.e.Stats().Ranks)
+	if left := p.e.Stats().Ranks; needed != 2 || all != 3 || left != needed {
+		t.Errorf("%d rank columns, %d with that of a value, and %d with the row cache; want 2, 3 and 2", needed, all, left)
+	}
+}
+
+func TestAListOfUnknownSubjectsKeepsNoRowCacheAlive(t *testing.T) {
+	p := newPairOfWide(t, engine.Options{})
+	p.e.CacheRows()()
+	if p.l.Rank(rankedListOf(99_999).AppendTo(nil), func() {}); p.l.HoldsValues() {
+		t.Error("the lists hold a column of the row cache")
+	}
+}
+
+func TestSubjectsBeyondTheRowCacheAreRankedByTheirValues(t *testing.T) {
+	p := newPairOfWide(t, engine.Options{})
+	p.e.CacheRows()()
+	for subject := wideSubjects; subject < wideSubjects+100; subject++ {
+		p.give(subject, 1e12) // it is the first
+		q := rankedListOf(append(p.rnd.Perm(wideSubjects)[:20], subject)...)
+		q.Offset, q.Limit = 1, 5
+		p.compare(q, true)
 	}
 }
 

@@ -103,7 +103,7 @@ const listSteps = 3
 
 // begin asks for the first few subjects of a list. Both ranks and values may be nil.
 func (l *listHints) begin(ranks *rankColumn, values rank.Values, numbers []uint32) {
-	if ranks != nil || values != nil {
+	if len(numbers) > 0 && (ranks != nil || values != nil) {
 		l.ranks, l.values, l.rest, l.step = ranks, values, numbers, (len(numbers)+listSteps-1)/listSteps
 		l.prefetchSome()
 	}

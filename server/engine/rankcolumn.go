@@ -79,9 +79,9 @@ func (r *rankColumns) find(key *rankKey) *rankColumn {
 
 func (r *rankColumns) put(c *rankColumn) rankColumns { return newRankColumns(r.derivedSet.put(c)) }
 
-// without returns all but those of the tables for whose slots drop returns true.
-func (r *rankColumns) without(drop func(slot int) bool) rankColumns {
-	return newRankColumns(newDerivedSet(keep(r.all(), func(c *rankColumn) bool { return !drop(c.key.slot) })))
+// without returns all but those for whose keys drop returns true.
+func (r *rankColumns) without(drop func(rankKey) bool) rankColumns {
+	return newRankColumns(newDerivedSet(keep(r.all(), func(c *rankColumn) bool { return !drop(c.key) })))
 }
 
 func (r *rankColumns) pass(i int) (next rankColumns, stays bool) {

@@ -233,8 +233,8 @@ func (r *rowCache) adopt(built, next *root) {
 		}
 	}
 	next.rows = append(keep(next.rows, func(old *rowCache) bool { return old.slot != r.slot }), r)
-	if r.byColumn() { // those that are still needed are built again
-		next.ranks = next.ranks.without(func(slot int) bool { return slot == r.slot })
+	if r.byColumn() { // its values replace ranks; those that are still needed are built again
+		next.ranks = next.ranks.without(func(k rankKey) bool { return k.slot == r.slot && r.column(k.column) != nil })
 	}
 }
 
