@@ -81,3 +81,36 @@ func (l *listAsker) restate(t testing.TB, e *engine.Engine, quarter int) {
 	r.DeclareDate = protocol.At(r.ReportDate + l.rnd.Int64N(100)*protocol.SecondsPerDay)
 	apply(t, e, &protocol.Write{Put: &protocol.Put{Reports: []protocol.Report{r}}})
 }
+
+// BenchmarkNeighbouringColumns asks a table of 200 indicators for columns that lie side by side in
+// a row, which its row cache keeps apart: for the same ones each time, or for those from any start.
+func BenchmarkNeighbouringColumns(b *testing.B) {
+	const subjects, indicators = 5_000, 200
+	e := openMarketOf(b, subjects, 1, indicators, engine.Options{NoSync: true})
+	e.CacheRows()()
+	for _, c := range []struct{ columns, starts int }{{4, 190}, {8, 190}, {15, 180}, {15, 1}} {
+		lists, payloads := newListAsker(subjects, indicators), make([][]byte, 4_096)
+		for i := range payloads {
+			q, start := *lists.next(), lists.rnd.IntN(c.starts)
+			q.IDs = nil
+			for column := range c.columns {
+				q.IDs = append(q.IDs, fmt.Sprint("indicator_", 1+start+column))
+			}
+			q.Field = q.IDs[0]
+			payloads[i] = q.AppendTo(nil)
+		}
+		b.Run(fmt.Sprintf("%d from %d starts", c.columns, c.starts), func(b *testing.B) {
+			l, out, found := e.NewLists(), []byte(nil), false
+			finish := func() {
+				if found {
+					out, found = l.AppendTo(out[:0]), false
+				}
+			}
+			for i := 0; b.Loop(); i++ {
+				_, ok := l.Rank(payloads[i%len(payloads)], finish)
+				finish()
+				found = ok
+			}
+		})
+	}
+}

@@ -258,7 +258,7 @@ func (d *draft) moveRows() {
 // where ranks would be better.
 //
 // The page needs those values anyway, and a write has no ranks to move. A node takes 0.98 of the
-// CPU time that it takes with ranks for lists by any of 200 indicators, and 0.96 while 1,000
+// CPU time that it takes with ranks for lists by any of 200 indicators, and 0.97 while 1,000
 // reports a second are written.
 func (p *plan) pageByValues(sc *scratch) (numbers []uint32, n int, ok bool) {
 	values := p.root.rows.of(p.slot).column(p.column)
