@@ -2,6 +2,7 @@ package rank
 
 import (
 	"cmp"
+	"slices"
 	"sync/atomic"
 	"unsafe"
 
@@ -47,9 +48,13 @@ func (s *Sorter) ByValue(dst, numbers []uint32, v Values, d Direction, p Page,
 		uppers[i] = int32(v.of(number) >> 32)
 	}
 	s.placeValues(len(numbers), d)
-	if ties := s.arrange(numbers); ties > mostTies || ties > 0 && !s.settle(numbers, p, func(a, b uint32) int {
-		return cmp.Or(cmp.Compare(d.OfBits(v.of(a)), d.OfBits(v.of(b))), CompareKeys(key(a), key(b)))
-	}) {
+	compare := func(a, b uint32) int {
+		if x, y := d.OfBits(v.of(a)), d.OfBits(v.of(b)); x != y {
+			return cmp.Compare(x, y)
+		}
+		return CompareKeys(key(a), key(b))
+	}
+	if ties := s.arrange(numbers); ties > mostTies || ties > 0 && !s.settle(numbers, p, compare) {
 		return nil, 0, false
 	}
 	order := s.list.numbers[:len(numbers)]
@@ -76,19 +81,8 @@ func sortByKey(numbers []uint32, key func(number uint32) string) (ok bool) {
 	if len(numbers) > mostMissing {
 		return false
 	}
-	for i := 1; i < len(numbers); i++ {
-		for at := i; at > 0; at-- {
-			order := CompareKeys(key(numbers[at-1]), key(numbers[at]))
-			if order == 0 {
-				return false
-			}
-			if order < 0 {
-				break
-			}
-			numbers[at-1], numbers[at] = numbers[at], numbers[at-1]
-		}
-	}
-	return true
+	slices.SortFunc(numbers, func(a, b uint32) int { return CompareKeys(key(a), key(b)) })
+	return len(slices.Compact(numbers)) == len(numbers)
 }
 
 // Of the upper half of a float64: its sign, and the greatest one without it that is not of a NaN.

@@ -188,7 +188,7 @@ func (s *Sorter) ByRank(dst, numbers []uint32, r *Ranks, reversed bool, p Page,
 }
 
 // arrange puts each subject of a list at its place. ties is 0 unless some have the same place, and
-// then at most the number of such pairs.
+// then at least the number of such pairs.
 func (s *Sorter) arrange(numbers []uint32) (ties int) {
 	ties = len(numbers) * (len(numbers) - 1) / 2
 	for i, number := range numbers {
