@@ -65,8 +65,8 @@ func (l *Lists) readFrom(r *rowCache, p *plan) {
 	switch c.distant = c.places; {
 	case p.byValues && c.view.columns[0] == p.column:
 		c.distant = c.places[1:] // the first was just read
-	case !r.byColumn() && r.stride <= lineWords:
-		c.distant = c.places[:1] // all are in one cache line
+	case !r.byColumn():
+		c.distant = placesToPrefetch(r.stride, c.places)
 	}
 	c.n = copy(c.numbers[:], l.numbers)
 	l.numbers, l.view = c.numbers[:c.n], &c.view

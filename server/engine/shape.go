@@ -38,13 +38,18 @@ func (s *shape) placesOf(columns []int, places []int32) []int32 {
 	return places
 }
 
-// prefetchRows asks for the words at some places of rows that are stride words apart: for one of
-// them where a row is at most a cache line.
+// prefetchRows asks for the words at some places of rows that are stride words apart.
 func prefetchRows(rows []*uint64, stride int, places []int32) {
+	prefetch.Places(rows, placesToPrefetch(stride, places))
+}
+
+// placesToPrefetch returns the places of a row of so many words that are worth a hint: one of them
+// where the row is at most a cache line.
+func placesToPrefetch(stride int, places []int32) []int32 {
 	if stride <= lineWords {
-		places = places[:min(len(places), 1)]
+		return places[:min(len(places), 1)]
 	}
-	prefetch.Places(rows, places)
+	return places
 }
 
 // width returns how many values a report has.
