@@ -202,9 +202,10 @@ func (r *run) prepare() {
 		wg.Go(func() { w.source.prepare(share+share/readySlack, &memory[i]) })
 	}
 	wg.Wait()
-	runtime.GC() // so that garbage of earlier runs is not collected while the clock runs
-	if r.load.Memory != nil {
-		debug.FreeOSMemory() // nor given back to the system
+	if r.load.Memory == nil {
+		runtime.GC() // so that garbage of earlier runs is not collected while the clock runs
+	} else {
+		debug.FreeOSMemory() // which collects too: nor is it given back to the system meanwhile
 	}
 }
 
