@@ -57,7 +57,7 @@ func (o otherBuild) open(ctx context.Context, b *bout) (meter, error) {
 		options := *b.o
 		options.Program = options.Against
 		o.lab.o, o.lab.core = &options, b.core
-		b.other = &bout{lab: o.lab, anew: b.anew, slowest: b.slowest} // open loops have one rate
+		b.other = &bout{lab: o.lab, anew: b.anew, half: b.half} // open loops have one rate
 		b.ends = append(b.ends, o.lab.endBout)
 	}
 	o.lab.certs = b.certs // the load generator trusts one authority

@@ -90,7 +90,7 @@ type bout struct {
 	// this size.
 	replySize float64
 	opened    bench.Load // of the side that was opened last
-	slowest   *float64   // requests a second that the slowest side of an open loop can answer; 0 = none is open
+	half      *halfLoad  // of the sides that are open loops
 	anew      bool       // nodes are started for this contest alone
 	other     *bout      // of Options.Against; nil = none of its sides is open
 }

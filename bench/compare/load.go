@@ -33,17 +33,21 @@ const (
 // meter warms a server up and returns the function that measures it, with as many requests as take
 // about Options.Time, encoded in advance.
 func (b *bout) meter(ctx context.Context, load bench.Load) (meter, *bench.Outcome, error) {
-	b.opened = load
 	warmup := load
 	warmup.Duration = max(b.o.Time/3, leastWarmup)
 	warm, err := settled(ctx, warmup)
 	if err != nil {
 		return nil, nil, err
 	}
-	inFlight := or(load.Conns, bench.DefaultConns) * or(load.Pipeline, bench.DefaultPipeline)
-	load.Requests = min(mostRequests, max(leastCycles*inFlight, int(warm.QPS()*b.o.Time.Seconds())))
+	load.Requests = min(mostRequests, max(leastRequests(&load), int(warm.QPS()*b.o.Time.Seconds())))
 	load.Ready = true
+	b.opened = load
 	return running(load), warm, nil
+}
+
+// leastRequests returns the fewest requests that measure a closed loop.
+func leastRequests(load *bench.Load) int {
+	return leastCycles * or(load.Conns, bench.DefaultConns) * or(load.Pipeline, bench.DefaultPipeline)
 }
 
 // running returns the function that measures a load.

@@ -1,10 +1,6 @@
 package compare
 
-import (
-	"context"
-
-	"github.com/kamaitachi/kamaitachi/bench"
-)
+import "github.com/kamaitachi/kamaitachi/bench"
 
 var manyRankings = shape{scenario: bench.RankingOfMany, conns: 150, pipeline: 1}
 
@@ -50,33 +46,4 @@ func halfLoaded(what string, s shape, pinned bool) *contest {
 			{of: p999, a: "kamaitachi", b: "redis-get", must: 2, aim: 1.1, atMost: true},
 		},
 	}
-}
-
-// openLoop measures a side at half of what the slowest side of the contest can answer in a closed
-// loop. Latency counts from when a request was to be sent.
-type openLoop struct{ side }
-
-func (o openLoop) open(ctx context.Context, b *bout) (meter, error) {
-	closed, err := o.side.open(ctx, b)
-	if err != nil {
-		return nil, err
-	}
-	load := b.opened
-	load.Memory = new(bench.Memory)
-	most, err := closed(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if *b.slowest == 0 || most.QPS() < *b.slowest {
-		*b.slowest = most.QPS()
-	}
-	return func(ctx context.Context) (*sample, error) {
-		load.Rate, load.Burst, load.Ready = *b.slowest/2, or(load.Pipeline, bench.DefaultPipeline), true
-		load.Requests = min(mostRequests, int(load.Rate*b.o.Time.Seconds()))
-		outcome, err := bench.Run(ctx, load)
-		if err != nil {
-			return nil, err
-		}
-		return &sample{Outcome: outcome}, nil
-	}, nil
 }

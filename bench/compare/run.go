@@ -89,7 +89,7 @@ func (c *contest) run(ctx context.Context, l *lab) (_ *ContestResult, fault erro
 
 // bout opens all sides and measures them in turn.
 func (c *contest) bout(ctx context.Context, l *lab, entrants []*entrant, opening int) error {
-	b := &bout{lab: l, anew: c.anew > 0, slowest: new(float64)}
+	b := &bout{lab: l, anew: c.anew > 0, half: new(halfLoad)}
 	for _, e := range c.order(entrants, opening) {
 		if e.absent != nil {
 			continue

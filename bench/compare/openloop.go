@@ -1,0 +1,60 @@
+package compare
+
+import (
+	"context"
+	"math"
+
+	"github.com/kamaitachi/kamaitachi/bench"
+)
+
+// openLoop measures a side at half of what the slowest side of the contest can answer in a closed
+// loop. Latency counts from when a request was to be sent.
+type openLoop struct{ side }
+
+func (o openLoop) open(ctx context.Context, b *bout) (meter, error) {
+	if _, err := o.side.open(ctx, b); err != nil {
+		return nil, err
+	}
+	load := b.opened
+	load.Memory = new(bench.Memory)
+	closed := load
+	closed.Requests = max(leastRequests(&load), load.Requests/peakParts)
+	b.half.peaks = append(b.half.peaks, running(closed))
+	load.Burst = or(load.Pipeline, bench.DefaultPipeline)
+	return func(ctx context.Context) (_ *sample, err error) {
+		if load.Rate, err = b.half.next(ctx); err != nil {
+			return nil, err
+		}
+		load.Requests = min(mostRequests, int(load.Rate*b.o.Time.Seconds()))
+		return running(load)(ctx)
+	}, nil
+}
+
+// peakParts: the closed loop that measures a peak has 1/peakParts of the requests of a round.
+const peakParts = 3
+
+// halfLoad gives the open loops of a contest their rate, which it measures before each round. The
+// speed of a shared machine changes within seconds: measured once, the rate was between 146,000 and
+// 285,000 requests a second, and later rounds ran at much less or much more than half of the peak.
+type halfLoad struct {
+	peaks []meter // a closed loop for each side
+	rate  float64 // of this round, in requests a second
+	left  int     // sides that have not had their turn in this round
+}
+
+// next returns the rate for the side whose turn it is. All sides of a round get the same.
+func (h *halfLoad) next(ctx context.Context) (float64, error) {
+	if h.left == 0 {
+		slowest := math.Inf(1)
+		for _, peak := range h.peaks {
+			s, err := peak(ctx)
+			if err != nil {
+				return 0, err
+			}
+			slowest = min(slowest, s.QPS())
+		}
+		h.rate, h.left = slowest/2, len(h.peaks)
+	}
+	h.left--
+	return h.rate, nil
+}
