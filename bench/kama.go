@@ -27,9 +27,21 @@ const (
 	idOffset = protocol.FramePrefix + 1
 )
 
-// deepCheck: one of so many replies is decoded completely; the others are checked by header and
-// size. An open loop does not decode long ones.
-const deepCheck = 64
+// One of so many replies is decoded completely; the others are checked by header and size.
+// Decoding allocates. With one of 64, an open loop of scenario 3 had 2,500 page faults a second,
+// which counted as latency of the node; it therefore decodes fewer replies, and no long ones.
+const (
+	deepCheck         = 64
+	punctualDeepCheck = 4_096
+)
+
+// decodes reports whether the next reply is to be decoded completely.
+func (k *kamaDialect) decodes() bool {
+	if k.punctual {
+		return k.replies%punctualDeepCheck == 0
+	}
+	return k.replies%deepCheck == 0
+}
 
 func (k *kamaDialect) Greet(c net.Conn) error {
 	hello := protocol.Hello{MinVersion: protocol.Version, MaxVersion: protocol.Version, Client: "kamaitachi-bench"}
@@ -106,18 +118,19 @@ func (k *kamaDialect) Reply(buf []byte) (int, uint64, bool, error) {
 	}
 	k.code = h.Code
 	ok := h.Code == protocol.CodeOK
-	if k.replies++; ok && k.replies%deepCheck == 1 {
+	if ok && k.decodes() {
 		if err := k.result.Decode(payload); err != nil {
 			return 0, 0, false, err
 		}
 		ok = k.result.Rows() > 0
 	}
+	k.replies++
 	return size, h.ID - firstID, ok && len(payload) > minPayload, nil
 }
 
 // Peek implements peeker.
 func (k *kamaDialect) Peek(beginning []byte) (int, uint64, bool) {
-	if len(beginning) < peeked || !k.punctual && (k.replies+1)%deepCheck == 1 {
+	if len(beginning) < peeked || !k.punctual && k.decodes() {
 		return 0, 0, false
 	}
 	size, err := protocol.FrameSize(beginning, protocol.DefaultMaxReply)

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // The first request is answered after all others, which would never happen if one of them waited
@@ -57,5 +59,24 @@ func TestRunsWithOneMemoryEncodeInTheSamePlace(t *testing.T) {
 	}
 	if first, second := prepare(1_000), prepare(900); first != second {
 		t.Error("the second run has its requests in new memory")
+	}
+}
+
+// Decoding allocates, and the page faults that follow count as latency of the server.
+func TestOpenLoopsDecodeFewerRepliesThanClosedOnes(t *testing.T) {
+	reply := protocol.BeginReply(nil, &protocol.ReplyHeader{ID: firstID})
+	reply = protocol.FinishFrame(append(reply, "no result: only decoding finds that out"...), 0)
+	for rate, want := range map[float64]int{0: deepCheck, 100: punctualDeepCheck} {
+		d := (&Load{Rate: rate}).dialect(Address{Scheme: "kama"})
+		d.(*kamaDialect).replies = 1 // the first one is decoded
+		n := 1
+		for ; n <= 2*want; n++ {
+			if _, _, _, err := d.Reply(reply); err != nil {
+				break
+			}
+		}
+		if n != want {
+			t.Errorf("at a rate of %v one of %d replies is decoded, want one of %d", rate, n, want)
+		}
 	}
 }

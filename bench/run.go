@@ -199,7 +199,10 @@ func (r *run) prepare() {
 	memory := cmp.Or(r.load.Memory, new(Memory)).of(len(r.workers))
 	var wg sync.WaitGroup
 	for i, w := range r.workers {
-		wg.Go(func() { w.source.prepare(share+share/readySlack, &memory[i]) })
+		wg.Go(func() {
+			w.source.prepare(share+share/readySlack, &memory[i])
+			clear(w.started) // so that its pages are not first touched while the clock runs
+		})
 	}
 	wg.Wait()
 	if r.load.Memory == nil {
