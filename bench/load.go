@@ -25,6 +25,11 @@ type Load struct {
 	Ready bool
 	// Memory is where Ready encodes them; nil = new memory. Only one run at a time may use it.
 	Memory *Memory
+	// Priority gives the thread of an open loop a high priority, on Linux and for root. It is for
+	// loads under which the server uses every processor. Under others it starves a thread of the
+	// server that shares its processor: at half load on 150 connections, Redis had a p99 of 2.4 ms
+	// with it and 0.3 without, a node 1.0 and 0.8 (medians of 20 rounds in turn).
+	Priority bool
 	// ServerPID is the process of the server on this machine, whose CPU time is measured; default
 	// none.
 	ServerPID int

@@ -103,7 +103,7 @@ func (s *Session) overload(ctx context.Context, name string, at Address, stops *
 	span := cmp.Or(s.Load.Duration, overloadSpan)
 	load := func(scenario Scenario, rate float64, conns int) Load {
 		l := Load{Scenario: scenario, Market: s.Load.Market, Addresses: []Address{at}, Conns: conns, Pipeline: 1, Rate: rate,
-			Duration: span, Seed: s.Load.Seed}
+			Duration: span, Seed: s.Load.Seed, Priority: true}
 		if scenario == RecentOfAll {
 			l.Repeat = 16 // making and encoding them takes the generator as long as refusing them the server
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"runtime"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 	"unsafe"
@@ -35,7 +34,7 @@ type poller struct {
 	over  bool          // all requests were sent
 	turn  int           // index of the connection that sends next, unless one is idle
 	idle  []*clientConn // of a sequential dialect: they wait for no reply
-	due   []*clientConn // requests were added to their unsent ones
+	due   []*clientConn // have requests that are due
 }
 
 // clientConn is a connection of a poller.
@@ -51,7 +50,7 @@ type clientConn struct {
 	ok     bool
 	unsent []byte // requests that the system has not taken yet
 	armed  bool   // the poller waits until the system takes more
-	due    bool   // it is among those of the poller that are due
+	due    int    // requests that are to be sent now, and that its source still has
 	ended  bool
 }
 
@@ -135,7 +134,7 @@ func (p *poller) drive(start time.Time) {
 	if load := p.run.load; load.Rate > 0 {
 		p.burst = max(1, load.Burst)
 		p.step = max(1, time.Duration(float64(time.Second)*float64(p.burst)/load.Rate))
-		defer punctual()()
+		defer punctual(load.Priority)()
 		p.sendDue()
 	} else {
 		for _, c := range p.conns {
@@ -161,29 +160,6 @@ func (p *poller) drive(start time.Time) {
 		if p.step > 0 {
 			p.sendDue()
 		}
-	}
-}
-
-// punctual makes the thread of an open loop wake when it should, until usual is called. A client on
-// another machine would not wait for the server's processors either. So the thread asks for short
-// time slices: since Linux 6.12 it then takes the processor from threads that ask for longer ones,
-// at once unless it has just run itself. It also asks for a high priority, which root gets. And it
-// sleeps 50 us longer than it wants unless its slack says that this matters.
-func punctual() (usual func()) {
-	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0)
-	before, err := unix.SchedGetAttr(0, 0)
-	if err != nil {
-		return func() {}
-	}
-	a := *before
-	a.Runtime, a.Nice = uint64(100*time.Microsecond), max(before.Nice-10, -20)
-	if unix.SchedSetAttr(0, &a, 0) != nil {
-		a.Nice = before.Nice
-		_ = unix.SchedSetAttr(0, &a, 0) // a system that refuses has its reasons
-	}
-	return func() {
-		_ = unix.SchedSetAttr(0, before, 0)
-		_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 0, 0, 0, 0)
 	}
 }
 
@@ -312,81 +288,4 @@ func (c *clientConn) arm() error {
 		e.Events |= unix.EPOLLOUT
 	}
 	return unix.EpollCtl(c.poller.epoll, unix.EPOLL_CTL_MOD, c.fd, &e)
-}
-
-// pause returns how long nothing has to be sent.
-func (p *poller) pause() time.Duration {
-	if p.step == 0 || p.over {
-		return time.Second
-	}
-	return min(max(0, p.at(p.sent)-time.Since(p.start)), time.Second)
-}
-
-// at returns when a burst is to be sent.
-func (p *poller) at(burst int64) time.Duration { return time.Duration(burst) * p.step }
-
-// sendDue sends all that is due, with one write for each connection.
-func (p *poller) sendDue() {
-	if p.over {
-		return
-	}
-	now := time.Since(p.start)
-	for from := p.sent; p.at(p.sent) <= now && p.sent < from+maxBurst; p.sent++ {
-		n := p.run.claim(p.burst)
-		if p.over = n == 0; p.over {
-			break
-		}
-		p.record.late = max(p.record.late, now-p.at(p.sent))
-		if c := p.sender(); !c.ended {
-			c.add(n, int64(p.at(p.sent)))
-		}
-	}
-	for _, c := range p.due {
-		c.due = false
-		if !c.ended {
-			c.flush()
-		}
-	}
-	p.due = p.due[:0]
-	if p.over {
-		for _, c := range p.conns {
-			if c.inFlight == 0 {
-				c.end(nil)
-			}
-		}
-	}
-}
-
-// sender returns the connection that sends the next burst. They take turns, but of a sequential
-// dialect those first that wait for no reply.
-func (p *poller) sender() *clientConn {
-	if len(p.idle) > 0 {
-		c := p.idle[0]
-		p.idle = p.idle[1:]
-		return c
-	}
-	c := p.conns[p.turn]
-	p.turn = (p.turn + 1) % len(p.conns)
-	return c
-}
-
-// rests notes that a connection waits for no reply.
-func (c *clientConn) rests() {
-	if _, alone := c.dialect.(sequential); alone {
-		c.poller.idle = append(c.poller.idle, c)
-	}
-}
-
-// add adds requests to those that are to be written. Their latency counts from due on.
-func (c *clientConn) add(n int, due int64) {
-	for range n {
-		var id uint64
-		c.unsent, id = c.source.append(c.unsent)
-		atomic.StoreInt64(c.at(id), due)
-	}
-	c.inFlight += n
-	if !c.due {
-		c.due = true
-		c.poller.due = append(c.poller.due, c)
-	}
 }
