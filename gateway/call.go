@@ -14,12 +14,13 @@ import (
 // call is a request of a client on its way to a node and back.
 type call struct {
 	transport.AsyncCall
-	f     *front
-	conn  *wire.Conn
-	id    uint64 // of the request, as its client numbered it
-	token wire.Token
-	body  []byte // copies of payload and trace
-	next  *call  // in a list of free calls
+	f       *front
+	conn    *wire.Conn
+	id      uint64 // of the request, as its client numbered it
+	token   wire.Token
+	body    []byte // copies of payload and trace, or an encoded protocol.Bundle
+	bundled int    // queries in that bundle; 0 = it is an ordinary call
+	next    *call  // in a list of free calls
 }
 
 // newCall takes a request over from the loop.
@@ -29,17 +30,21 @@ func (f *front) newCall(conn *wire.Conn, token wire.Token, h *protocol.RequestHe
 		s.free = f.calls.Get().(*call)
 	}
 	c := s.free
-	s.free, c.next = c.next, nil
-	c.conn, c.token, c.id = conn, token, h.ID
+	s.free = c.next
+	if c.begin(conn, token, h, payload); h.Deadline != 0 {
+		c.Deadline = f.deadline(h, conn.Loop().Began)
+	}
+	return c
+}
+
+// begin gives a free call a request, without its deadline.
+func (c *call) begin(conn *wire.Conn, token wire.Token, h *protocol.RequestHeader, payload []byte) {
+	c.conn, c.token, c.id, c.bundled, c.next = conn, token, h.ID, 0, nil
 	c.body = append(append(c.body[:0], payload...), h.Trace...)
 	// A literal would be built aside and copied, which waits until the body is written.
 	c.Op, c.Flags, c.MinIndex, c.User, c.Deadline = h.Op, h.Flags, h.MinIndex, userOf(conn, h.Op), time.Time{}
 	c.Payload, c.Trace = c.body[:len(payload)], c.body[len(payload):]
-	if h.Deadline != 0 {
-		c.Deadline = f.deadline(h, conn.Loop().Began)
-	}
 	c.To, c.Of, c.token.Of = (*recipient)(conn), c, c
-	return c
 }
 
 // Request implements wire.Keeper.
@@ -95,7 +100,12 @@ func (r *recipient) Replied(replied []*transport.AsyncCall) (w transport.Waker) 
 	for some := range slices.Chunk(replied, passBatch) {
 		short := make([]*call, 0, passBatch)
 		for _, a := range some {
-			if c := a.Of.(*call); a.Err != nil || len(a.Reply.Payload) <= longReply || !c.passLater() {
+			switch c := a.Of.(*call); {
+			case c.bundled > 0:
+				if c.passBundle() {
+					w = (*wire.Conn)(r)
+				}
+			case a.Err != nil || len(a.Reply.Payload) <= longReply || !c.passLater():
 				short = append(short, c)
 			}
 		}

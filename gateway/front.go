@@ -19,7 +19,8 @@ import (
 // The loops carry the connections to nodes, so that no other thread is woken on the way. A request
 // costs no goroutine, and no memory but its copy, which is used again. Workers take what is long
 // (long.go). Requests that take more than one request to a node, or have several replies (PREPARE,
-// STATS, BACKTEST), have goroutines of their own (slowpath.go).
+// STATS, BACKTEST), have goroutines of their own (slowpath.go). Pipelined rankings travel together
+// (bundle.go).
 type front struct {
 	*wire.Listener
 	g       *Gateway
@@ -67,6 +68,7 @@ func (l loopHandler) Opened(c *netloop.LoopConn) { l.LoopHandler.Opened(c) }
 type loopState struct {
 	*transport.Forwarder       // nil before a node has answered
 	free                 *call // a list, from the pool
+	open                 openBundle
 }
 
 // stateOf returns the state of the connection's loop.
@@ -127,6 +129,7 @@ func preparedOf(c *wire.Conn) *wire.Prepared[*transport.Prepared] {
 // Flush implements wire.Service.
 func (f *front) Flush(lo *wire.Loop) {
 	if s := lo.State().(*loopState); s.Forwarder != nil {
+		s.sendBundle()
 		s.Forwarder.Flush()
 	}
 }
@@ -139,55 +142,58 @@ func (f *front) Speaks(op protocol.Op) bool {
 
 // Answer implements wire.Service.
 func (f *front) Answer(c *wire.Conn, out []byte, h *protocol.RequestHeader, payload, body []byte) (_ []byte, hangup bool) {
-	lo := wire.LoopOf(c)
-	refuse := func(err error) ([]byte, bool) {
-		e := native(err)
-		return f.AppendError(out, lo.Counters(), h.ID, e), e.Code == protocol.CodeProtocol
-	}
 	nodes, err := f.g.link.get()
 	if err != nil {
-		return refuse(err)
+		return f.appendRefusal(c, out, h, err)
 	}
-	switch h.Op {
-	case protocol.OpPing:
-		if h.Flags&(protocol.FlagAtLeast|protocol.FlagLinearizable) == 0 {
-			return f.ping(c, out, h, payload, nodes)
-		}
-	case protocol.OpForget:
-		return f.forget(c, out, h, payload, nodes)
-	}
-	answer := slowAnswers[h.Op]
-	slow := answer != nil || h.Op.Operation().Many
-	if !slow && len(body) > maxLoopFrame {
-		if err := f.checkLater(c, h, payload, len(body)); err != nil {
-			return refuse(err)
-		}
-		return out, false
-	}
-	token, err := f.Admit(c, len(body))
-	if err != nil {
-		return refuse(err)
-	}
-	if slow {
-		f.slowPath(c, token, h, payload, answer)
-		return out, false
-	}
-	call := f.newCall(c, token, h, payload)
-	if err := call.send(forwarderOf(c, nodes)); err != nil {
-		call.release()
-		return refuse(err)
-	}
-	return out, false
-}
-
-// forwarderOf returns what the requests leave with that come on the connection's loop.
-func forwarderOf(c *wire.Conn, nodes *transport.Client) *transport.Forwarder {
 	s := stateOf(c)
 	if s.Forwarder == nil {
 		s.Forwarder = nodes.NewForwarder()
 		s.Prefer(c.On())
 	}
-	return s.Forwarder
+	if s.open.suits(c, h, payload, body) {
+		return f.appendRefusal(c, out, h, f.bundle(s, c, h, body))
+	}
+	s.sendBundle() // requests leave in the order in which they came
+	switch {
+	case h.Op == protocol.OpPing && h.Flags&(protocol.FlagAtLeast|protocol.FlagLinearizable) == 0:
+		return f.ping(c, out, h, payload, nodes)
+	case h.Op == protocol.OpForget:
+		return f.forget(c, out, h, payload, nodes)
+	}
+	return f.appendRefusal(c, out, h, f.sendOne(s.Forwarder, c, h, payload, len(body)))
+}
+
+// appendRefusal appends the reply to a request that was not passed on, unless err is nil.
+func (f *front) appendRefusal(c *wire.Conn, out []byte, h *protocol.RequestHeader, err error) (_ []byte, hangup bool) {
+	if err == nil {
+		return out, false
+	}
+	e := native(err)
+	return f.AppendError(out, wire.LoopOf(c).Counters(), h.ID, e), e.Code == protocol.CodeProtocol
+}
+
+// sendOne passes a request of size bytes on by itself: with the next Flush of to, by a worker, or
+// on the slow path.
+func (f *front) sendOne(to *transport.Forwarder, c *wire.Conn, h *protocol.RequestHeader, payload []byte, size int) error {
+	answer := slowAnswers[h.Op]
+	slow := answer != nil || h.Op.Operation().Many
+	if !slow && size > maxLoopFrame {
+		return f.checkLater(c, h, payload, size)
+	}
+	token, err := f.Admit(c, size)
+	if err != nil {
+		return err
+	}
+	if slow {
+		f.slowPath(c, token, h, payload, answer)
+		return nil
+	}
+	call := f.newCall(c, token, h, payload)
+	if err = call.send(to); err != nil {
+		call.release()
+	}
+	return err
 }
 
 // send sends the call to a node with the next Flush of to. After an error it is the caller's still.

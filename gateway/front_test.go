@@ -40,8 +40,14 @@ func realNode(t testing.TB) *server.Node {
 // before opens a gateway with a native front before nodes until the test ends.
 func before(t testing.TB, limits wire.Limits, nodes ...string) *Gateway {
 	t.Helper()
-	g, err := Open(Options{Logger: slog.New(slog.DiscardHandler), Listen: "127.0.0.1:0", Limits: limits,
-		Client: transport.Options{Addresses: nodes}})
+	return ready(t, Options{Limits: limits, Client: transport.Options{Addresses: nodes}})
+}
+
+// ready is before with any options.
+func ready(t testing.TB, o Options) *Gateway {
+	t.Helper()
+	o.Logger, o.Listen = slog.New(slog.DiscardHandler), "127.0.0.1:0"
+	g, err := Open(o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,16 @@ import (
 // on stays in flight.
 func hanging(t *testing.T) string {
 	t.Helper()
+	return scripted(t, nil, func(protocol.RequestHeader, []byte) []byte { return nil })
+}
+
+// script returns the frame of the reply to a request, or nil for none.
+type script func(h protocol.RequestHeader, payload []byte) []byte
+
+// scripted accepts connections, greets with some features, answers PING, and leaves other requests
+// to a script.
+func scripted(t *testing.T, features []string, reply script) string {
+	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -25,13 +35,13 @@ func hanging(t *testing.T) string {
 			if err != nil {
 				return
 			}
-			serving.Go(func() { hang(nc) })
+			serving.Go(func() { follow(nc, features, reply) })
 		}
 	})
 	return l.Addr().String()
 }
 
-func hang(nc net.Conn) {
+func follow(nc net.Conn, features []string, reply script) {
 	defer nc.Close()
 	for {
 		var prefix [protocol.FramePrefix]byte
@@ -46,18 +56,20 @@ func hang(nc net.Conn) {
 		if _, err := io.ReadFull(nc, body); err != nil {
 			return
 		}
-		h, _, err := protocol.DecodeRequest(body)
+		h, payload, err := protocol.DecodeRequest(body)
 		if err != nil {
 			return
 		}
 		out := protocol.BeginReply(nil, &protocol.ReplyHeader{ID: h.ID})
 		switch h.Op {
 		case protocol.OpHello:
-			out = (&protocol.Welcome{Version: protocol.Version, Node: "n", ClusterID: "c", Role: "standalone"}).AppendTo(out)
+			out = (&protocol.Welcome{Version: protocol.Version, Node: "n", ClusterID: "c", Role: "standalone", Features: features}).AppendTo(out)
 		case protocol.OpPing:
 			out = protocol.Empty{}.AppendTo(out)
 		default:
-			continue
+			if out = reply(h, payload); out == nil {
+				continue
+			}
 		}
 		if _, err := nc.Write(protocol.FinishFrame(out, 0)); err != nil {
 			return

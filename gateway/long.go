@@ -53,11 +53,17 @@ func (l *longRequest) Compute() {
 		c.release()
 		return
 	}
-	senders := &c.f.senders
-	to := senders.Get().(*transport.Forwarder)
-	if c.check(to) {
-		to.Flush()
-		senders.Put(to)
+	c.f.sendAlone(c)
+}
+
+// sendAlone sends ordinary calls from any goroutine, or refuses them.
+func (f *front) sendAlone(calls ...*call) {
+	to, sound := f.senders.Get().(*transport.Forwarder), true
+	for _, c := range calls {
+		sound = c.check(to) && sound
+	}
+	if to.Flush(); sound {
+		f.senders.Put(to)
 	}
 }
 

@@ -27,8 +27,9 @@ const (
 	FlagLinearizable                   // answer from a state no older than the request
 	FlagUser                           // the header names the user of a peer for whom it asks
 	FlagJSON                           // the payload is a JSON, and that of the reply
+	FlagBundle                         // the payload is a Bundle, and that of the reply
 
-	knownFlags = FlagTrace | FlagAtLeast | FlagLinearizable | FlagUser | FlagJSON
+	knownFlags = FlagTrace | FlagAtLeast | FlagLinearizable | FlagUser | FlagJSON | FlagBundle
 )
 
 // RequestHeader is what every request says besides its payload.

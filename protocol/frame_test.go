@@ -112,7 +112,7 @@ func TestMalformedRequestHeaders(t *testing.T) {
 		{"a string as operation", body(7, 0xa0, 0, 0, markNil), CodeProtocol, 7, "request.operation: a string where an integer"},
 		{"an unknown operation", body(7, 64, 0, 0, markNil), CodeUnsupported, 7, "operation 64"},
 		{"an operation beyond a byte", []byte{0x95, 7, markUint16, 1, 3, 0, 0, markNil}, CodeUnsupported, 7, "operation 259"},
-		{"an unknown flag", body(7, 2, 32, 0, markNil), CodeUnsupported, 7, "flags 0x20"},
+		{"an unknown flag", body(7, 2, 64, 0, markNil), CodeUnsupported, 7, "flags 0x40"},
 		{"a user beyond the end", body(7, 2, byte(FlagUser), 0, markBin8, 200), CodeProtocol, 7, "200 bytes are announced"},
 		{"a flag beyond a byte", []byte{0x95, 7, 2, markUint16, 1, 0, 0, markNil}, CodeUnsupported, 7, "flags 0x100"},
 		{"a deadline beyond 32 bits", []byte{0x95, 7, 2, 0, markUint64, 0, 0, 0, 1, 0, 0, 0, 0, markNil}, CodeProtocol, 7, "request.deadline"},

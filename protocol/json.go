@@ -22,11 +22,20 @@ func (j *JSON) Decode(payload []byte) error {
 
 // BeginJSON appends the place of the length of a JSON whose text is to be appended next. FinishJSON
 // must follow.
-func BeginJSON(dst []byte) []byte { return append(dst, markBin32, 0, 0, 0, 0) }
+func BeginJSON(dst []byte) []byte { return beginBin(dst) }
 
 // FinishJSON fills in the length of the JSON that began at start, which was len(dst) before
 // BeginJSON, and ends with dst.
-func FinishJSON(dst []byte, start int) []byte {
-	binary.BigEndian.PutUint32(dst[start+1:], uint32(len(dst)-start-5))
+func FinishJSON(dst []byte, start int) []byte { return finishBin(dst, start) }
+
+// longBinHead is how many bytes beginBin appends.
+const longBinHead = 5
+
+// beginBin appends the header of a bin whose length is not known yet.
+func beginBin(dst []byte) []byte { return append(dst, markBin32, 0, 0, 0, 0) }
+
+// finishBin fills in the length of the bin that began at start and ends with dst.
+func finishBin(dst []byte, start int) []byte {
+	binary.BigEndian.PutUint32(dst[start+1:], uint32(len(dst)-start-longBinHead))
 	return dst
 }

@@ -60,6 +60,9 @@ func (f *front) left(h *protocol.RequestHeader, began int64) time.Duration {
 // or to a goroutine of its own if it waits. A request that would wait too long is refused before
 // that.
 func (f *front) submit(c *wire.Conn, sc *scratch, out []byte, h *protocol.RequestHeader, body []byte, cold bool) []byte {
+	if wire.LoopOf(c).Skip() {
+		return out
+	}
 	queue, waits := f.node.workers.Warm, !cold && (h.Op.Operation().Cost == protocol.CostWaits || f.mustWait(h))
 	if cold {
 		queue = f.node.workers.Cold

@@ -32,6 +32,20 @@ func (c *Conn) Leave(t *Token, out []byte, hangup bool) (kept, wake bool) {
 	return true, c.left(len(out))
 }
 
+// WriteLast writes replies from where they are and releases the token of their requests, if the
+// caller is on the connection's loop and no other reply could share the write. It reports whether
+// it did. on identifies the caller's loop, as LoopConn.Loop does; nil = it is on none.
+func (c *Conn) WriteLast(on any, t *Token, out []byte) (done bool) {
+	if on == nil || on != c.loop.on || c.s.o.Ordered || c.gone || c.closing || len(out) > maxCopied ||
+		int(c.inFlight.Load()) != t.requests || c.woken.Load() || c.queued.Load() > 0 {
+		return false
+	}
+	t.Release() // a drain waits for this loop before it ends
+	c.loop.codec.Writes(len(out))
+	c.write(out)
+	return true
+}
+
 // BeginReply locks the pending replies and returns them. The caller must append a reply and call
 // EndReply. If the connection is closed, BeginReply releases the token and returns false, and the
 // caller must do nothing more.

@@ -114,3 +114,12 @@ func (t *Token) Join(other *Token) {
 		*other = Token{}
 	}
 }
+
+// Split undoes a Join: it moves the share of one request of size bytes into a token of its own.
+func (t *Token) Split(size int) Token {
+	one := Token{t.c, 1, size}
+	if t.requests, t.size = t.requests-1, t.size-size; t.requests == 0 {
+		*t = Token{}
+	}
+	return one
+}

@@ -26,17 +26,17 @@ type conn struct {
 	hedger      *hedger       // looks for overdue calls; nil = there is no other node
 	stall       time.Duration // how long it may be silent with requests in flight; 0 = as when idle
 	nc          net.Conn
-	loop        LoopConn      // set on an event loop; nil = it has goroutines
-	maxRequest  int           // bytes of a request's body
-	maxReply    int           // bytes of a reply's body
-	maxCalls    int           // in flight
-	maxAge      time.Duration // of a call that waits for room; 0 = any
-	maxInFlight int           // what the node accepts; maxCalls leaves a place for a ping below it
-	repeats     bool          // the node carries out a write once, however often it comes
-	audits      bool          // the node checks credentials, and writes an audit log
-	numbers     bool          // the node understands queries with subjects by number
-	json        bool          // the node takes protocol.FlagJSON
-	epoch       atomic.Uint64 // of the node's numbers, as it said last; 0 = it has none
+	loop        LoopConn       // set on an event loop; nil = it has goroutines
+	maxRequest  int            // bytes of a request's body
+	maxReply    int            // bytes of a reply's body
+	maxCalls    int            // in flight
+	maxAge      time.Duration  // of a call that waits for room; 0 = any
+	maxInFlight int            // what the node accepts; maxCalls leaves a place for a ping below it
+	repeats     bool           // the node carries out a write once, however often it comes
+	audits      bool           // the node checks credentials, and writes an audit log
+	numbers     bool           // the node understands queries with subjects by number
+	lacks       protocol.Flags // of requests: those that the node does not take
+	epoch       atomic.Uint64  // of the node's numbers, as it said last; 0 = it has none
 
 	wake  chan struct{} // of capacity 1, for the writer
 	lost  chan struct{} // closed when the connection broke
@@ -75,7 +75,7 @@ func newConn(addr string, nc net.Conn, w *protocol.Welcome, o *Options) *conn {
 		repeats:     slices.Contains(w.Features, protocol.FeatureRepeats),
 		audits:      slices.Contains(w.Features, protocol.FeatureCredentials),
 		numbers:     slices.Contains(w.Features, protocol.FeatureNumbers),
-		json:        slices.Contains(w.Features, protocol.FeatureJSON),
+		lacks:       lackedFlags(w.Features),
 		wake:        make(chan struct{}, 1),
 		lost:        make(chan struct{}),
 		empty:       make(chan struct{}),
@@ -86,6 +86,17 @@ func newConn(addr string, nc net.Conn, w *protocol.Welcome, o *Options) *conn {
 	}
 	c.table = newCallTable(c.maxInFlight)
 	return c
+}
+
+// lackedFlags returns the flags that need a feature which a node does not have.
+func lackedFlags(features []string) (lacks protocol.Flags) {
+	if !slices.Contains(features, protocol.FeatureJSON) {
+		lacks |= protocol.FlagJSON
+	}
+	if !slices.Contains(features, protocol.FeatureBundles) {
+		lacks |= protocol.FlagBundle
+	}
+	return lacks
 }
 
 // limitOf returns a limit of Welcome; 0 says that the node has the protocol's default.

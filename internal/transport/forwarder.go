@@ -26,6 +26,7 @@ type AsyncCall struct {
 	RawRequest          // Payload and Trace must stay as they are until the reply
 	Reply      RawReply // without Err
 	Err        error    // an *Error: no node answered
+	Loop       any      // on which Replied is called, as LoopConn.Loop has it; nil = on none, or not known
 	To         ReplyHandler
 	Of         any             // is the caller's: it leads from the call to what it is part of
 	Change     protocol.Change // of SendPrepared
@@ -98,8 +99,8 @@ func (f *Forwarder) SendPrepared(a *AsyncCall, p *Prepared) {
 	f.send(a)
 }
 
-// errNoJSON refuses to pass the body of a JSON endpoint on to a node that would not understand it.
-var errNoJSON = protocol.Errorf(protocol.CodeUnsupported, "the node that is asked takes no queries in JSON")
+// errLacksFlag refuses to pass a query on in a form that the node would not understand.
+var errLacksFlag = protocol.Errorf(protocol.CodeUnsupported, "the node that is asked takes no queries in JSON or in bundles")
 
 // SendJSON sends the body of an operation's JSON endpoint, which the node reads, in place of
 // a.Payload, whose memory it uses. key is the first subject of the query, by which the ring finds
@@ -112,6 +113,15 @@ func (f *Forwarder) SendJSON(a *AsyncCall, op protocol.Op, body []byte, key stri
 	return f.sendNow(a)
 }
 
+// SendBundle sends a.Payload, an encoded protocol.Bundle of short queries of a.Op for which any
+// node will do. It reports whether a node can take the bundle now; if not, nothing is sent. The
+// reply has a protocol.Bundle, or the code or error is protocol.ErrUnsupported.
+func (f *Forwarder) SendBundle(a *AsyncCall) (sent bool) {
+	a.Flags |= protocol.FlagBundle
+	a.q = request{op: a.Op, raw: &a.RawRequest, reply: &a.Reply}
+	return f.sendNow(a)
+}
+
 func (f *Forwarder) send(a *AsyncCall) {
 	if !f.sendNow(a) {
 		a.slowPath(nil)
@@ -121,7 +131,7 @@ func (f *Forwarder) send(a *AsyncCall) {
 // sendNow sends a request that need not wait for anything, and reports whether it did.
 func (f *Forwarder) sendNow(a *AsyncCall) bool {
 	c := f.c
-	a.c, a.Err, a.Reply, a.past, a.owner = c, nil, RawReply{}, history{}, nil
+	a.c, a.Err, a.Reply, a.past, a.owner, a.Loop = c, nil, RawReply{}, history{}, nil, nil
 	call := &a.call
 	call.reset()
 	call.op = a.Op
@@ -160,7 +170,7 @@ func (a *AsyncCall) pickConn(loop any) *conn {
 		return nil
 	}
 	conn := n.sets[a.q.class].near(loop)
-	if conn == nil || a.q.numbers && !conn.numbers || a.Flags&protocol.FlagJSON != 0 && !conn.json {
+	if conn == nil || a.q.numbers && !conn.numbers || a.Flags&conn.lacks != 0 {
 		return nil
 	}
 	call.numbers = a.q.numbers

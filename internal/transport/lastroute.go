@@ -31,9 +31,10 @@ type routeKind struct {
 }
 
 // routeKind returns the kind of a short query for which any node will do, and false for other
-// requests.
+// requests. A bundle has enough queries for a route of its own.
 func (a *AsyncCall) routeKind() (_ routeKind, ok bool) {
-	return routeKind{a.Op, a.Flags, a.MinIndex, a.q.numbers}, a.q.key == "" && a.q.class == classQuick && a.q.prepared == nil
+	ok = a.q.key == "" && a.q.class == classQuick && a.q.prepared == nil && a.Flags&protocol.FlagBundle == 0
+	return routeKind{a.Op, a.Flags, a.MinIndex, a.q.numbers}, ok
 }
 
 // note remembers the route that pickConn has chosen, unless each call must ask the node's breaker.

@@ -108,7 +108,7 @@ func (a *AsyncCall) judge(now int64, fault *Error) {
 // slowPath goes on with a request that has to wait for something, in a goroutine of its own: after
 // the fault of its first try, or before that with nil.
 func (a *AsyncCall) slowPath(fault *Error) {
-	a.call.async, a.owner = nil, nil
+	a.call.async, a.owner, a.Loop = nil, nil, nil
 	if a.call.done == nil {
 		a.call.done = make(chan struct{}, 1)
 	}

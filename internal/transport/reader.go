@@ -200,6 +200,9 @@ func (c *conn) deliver(batch []arrival, own bool) (given bool, err error) {
 			if own {
 				call.async.owner = c
 			}
+			if c.loop != nil {
+				call.async.Loop = c.loop.Loop()
+			}
 			if now == 0 {
 				now = call.async.c.now()
 			}

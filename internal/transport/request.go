@@ -231,8 +231,8 @@ func (c *Client) try(ctx context.Context, call *call, q *request, past *history)
 	if q.raw != nil && q.numbers && !conn.numbers {
 		return past.fault(call, StageCheck, errNoNumbers, true)
 	}
-	if q.raw != nil && q.raw.Flags&protocol.FlagJSON != 0 && !conn.json {
-		return past.fault(call, StageCheck, errNoJSON, true)
+	if q.raw != nil && q.raw.Flags&conn.lacks != 0 {
+		return past.fault(call, StageCheck, errLacksFlag, true)
 	}
 	past.conn = conn
 	past.repeatable = q.setOrigin(conn)

@@ -27,9 +27,10 @@ type Loop struct {
 	welcome  protocol.Welcome
 
 	mark *observe.Mark // of the current request; nil = it has none
-	left bool          // the current request is answered later
+	left bool          // the current request is answered later, or skipped
 	own  int           // where its reply begins in the output
 
+	bundled   bool // the current request is part of a bundle
 	postponed postponed
 }
 
@@ -110,6 +111,8 @@ func (l *Loop) frame(c *Conn, out, body []byte) (_ []byte, hangup bool) {
 			"request: id 0 is the connection's own; number requests from 1")), true
 	case h.Op == protocol.OpHello || !c.Greeted():
 		return l.answerHello(c, out, h, payload)
+	case h.Flags&protocol.FlagBundle != 0:
+		return l.answerBundle(c, out, h, payload)
 	}
 	return l.dispatch(c, out, h, payload, body)
 }
@@ -134,13 +137,21 @@ func (l *Loop) dispatch(c *Conn, out []byte, h *protocol.RequestHeader, payload,
 			return on.AppendError(out, &l.counters, h.ID, e), e.Code == protocol.CodeUnauthenticated || e.Code == protocol.CodeProtocol
 		}
 	}
-	if on.Draining() {
-		return on.AppendError(out, &l.counters, h.ID, ErrDraining), false
-	}
-	if err := c.Congested(); err != nil {
-		return on.AppendError(out, &l.counters, h.ID, overloaded(err)), false
+	if err := l.refusal(c); err != nil {
+		return on.AppendError(out, &l.counters, h.ID, err), false
 	}
 	return l.observed(c, out, h, payload, body)
+}
+
+// refusal returns why no request of a connection is answered now, or nil.
+func (l *Loop) refusal(c *Conn) error {
+	if l.listener.Draining() {
+		return ErrDraining
+	}
+	if err := c.Congested(); err != nil {
+		return overloaded(err)
+	}
+	return nil
 }
 
 // Fault implements netloop.Codec: it tells the peer why the connection closes.
@@ -177,7 +188,7 @@ func (l *Loop) Flush() {
 
 // Renew implements netloop.Codec. It flushes the service before it replaces the state.
 func (l *Loop) Renew() {
-	l.postponed = postponed{}
+	l.postponed, l.bundled = postponed{}, false
 	defer func() {
 		l.conn, l.state = nil, l.listener.service.NewLoop()
 	}()

@@ -8,15 +8,15 @@ import (
 )
 
 // spoken are the features of this version. A connection has a part of them.
-var spoken = []string{protocol.FeatureRepeats, protocol.FeatureCredentials, protocol.FeatureNumbers, protocol.FeatureJSON}
+var spoken = []string{protocol.FeatureRepeats, protocol.FeatureCredentials, protocol.FeatureNumbers, protocol.FeatureJSON, protocol.FeatureBundles}
 
 // features returns the features of a connection that asked for some.
 func (l *Listener) features(asked []string) (have []string) {
+	lacks := map[string]bool{protocol.FeatureCredentials: l.guard == nil, protocol.FeatureJSON: !l.o.JSON, protocol.FeatureBundles: !l.o.Bundles}
 	for _, feature := range spoken {
-		if !slices.Contains(asked, feature) || feature == protocol.FeatureCredentials && l.guard == nil || feature == protocol.FeatureJSON && !l.o.JSON {
-			continue
+		if slices.Contains(asked, feature) && !lacks[feature] {
+			have = append(have, feature)
 		}
-		have = append(have, feature)
 	}
 	return have
 }

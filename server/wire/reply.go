@@ -32,8 +32,12 @@ func tooLarge(size, limit int) error {
 	return protocol.Errorf(protocol.CodeTooLarge, "the reply would have %d bytes, the limit is %d; ask for less", size, limit)
 }
 
-// AppendError appends the error reply to a request, or to the connection if id is 0.
+// AppendError appends the error reply to a request, or to the connection if id is 0. It skips
+// a request that is part of a bundle.
 func (l *Listener) AppendError(dst []byte, cs *Counters, id uint64, err error) []byte {
+	if cs.loop != nil && cs.loop.Skip() {
+		return dst
+	}
 	e := ErrorOf(err)
 	cs.fail(e.Code)
 	short := protocol.Error{Message: e.Message, Detail: e.Detail}
