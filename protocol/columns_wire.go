@@ -3,6 +3,7 @@ package protocol
 import (
 	"encoding/binary"
 	"math"
+	"math/bits"
 	"slices"
 	"unsafe"
 )
@@ -129,12 +130,19 @@ func (r *Result) decodeMissing(c *cursor, missing []byte) {
 		c.fail(CodeProtocol, "a missing bit is set behind the last of %d values", n)
 		return
 	}
-	for i, v := range r.Values {
-		if missing[i>>3]>>(i&7)&1 != 0 {
-			r.Values[i] = Missing
-		} else if v != v {
-			c.fail(CodeProtocol, "value %d is not a number and not marked as missing", i)
-			return
+	putWhere(r.Values, missing, 0) // few bits are set, so two passes over them cost less than one over all values
+	if anyMissing(r.Values) {
+		c.fail(CodeProtocol, "value %d is not a number and not marked as missing", slices.IndexFunc(r.Values, math.IsNaN))
+		return
+	}
+	putWhere(r.Values, missing, Missing)
+}
+
+// putWhere replaces the values whose bit is set by v.
+func putWhere(values []float64, set []byte, v float64) {
+	for i, b := range set {
+		for ; b != 0; b &= b - 1 {
+			values[8*i+bits.TrailingZeros8(b)] = v
 		}
 	}
 }

@@ -1,6 +1,9 @@
 package protocol
 
-import "unsafe"
+import (
+	"encoding/binary"
+	"unsafe"
+)
 
 // maxDictionary is how many texts of a column may be referred to.
 const maxDictionary = 16
@@ -30,6 +33,10 @@ func (d *dictionary) append(dst []byte, text string) []byte {
 
 // read reads the next text of the column.
 func (d *dictionary) read(c *cursor) string {
+	if b := c.buf[c.pos:]; len(b) > 0 && int(b[0]) < d.n {
+		c.pos++
+		return d.texts[b[0]]
+	}
 	if c.pos < len(c.buf) && isInteger(c.buf[c.pos]) {
 		if i, negative := c.integer(); !negative && i < uint64(d.n) {
 			return d.texts[i]
@@ -89,11 +96,19 @@ func (c *cursor) heads(dst []Head, rows int) []Head {
 	}
 	dst = resize(dst, rows)
 	for i := range dst {
-		dst[i].ReportDate = c.int64()
+		if date, ok := c.fourBytes(); ok {
+			dst[i].ReportDate = date
+		} else {
+			dst[i].ReportDate = c.int64()
+		}
 	}
 	c.column("heads.declare_dates", rows)
 	for i := range dst {
-		dst[i].DeclareDate = c.instant()
+		if date, ok := c.fourBytes(); ok {
+			dst[i].DeclareDate = At(date)
+		} else {
+			dst[i].DeclareDate = c.instant()
+		}
 	}
 	var types, periods dictionary
 	c.column("heads.types", rows)
@@ -106,7 +121,31 @@ func (c *cursor) heads(dst []Head, rows int) []Head {
 	}
 	c.column("heads.years", rows)
 	for i := range dst {
-		dst[i].Year = c.int32()
+		if year, ok := c.twoBytes(); ok {
+			dst[i].Year = year
+		} else {
+			dst[i].Year = c.int32()
+		}
 	}
 	return dst
+}
+
+// fourBytes reads an integer if it has the form of nearly all dates. It is inlined, as twoBytes is.
+func (c *cursor) fourBytes() (v int64, ok bool) {
+	b := c.buf[c.pos:]
+	if len(b) < 5 || b[0] != markUint32 {
+		return 0, false
+	}
+	c.pos += 5
+	return int64(binary.BigEndian.Uint32(b[1:])), true
+}
+
+// twoBytes reads an integer if it has the form of nearly all years.
+func (c *cursor) twoBytes() (v int32, ok bool) {
+	b := c.buf[c.pos:]
+	if len(b) < 3 || b[0] != markUint16 {
+		return 0, false
+	}
+	c.pos += 3
+	return int32(binary.BigEndian.Uint16(b[1:])), true
 }
