@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,16 +20,28 @@ import (
 // caller calls a server through an SDK for one goroutine, and returns when it has the answer.
 type caller func(ctx context.Context) error
 
+// recordedAtOnce is how many latencies a goroutine adds to the histogram at a time. With a
+// histogram for each goroutine, every call missed the caches there: 7 % of a client's CPU time.
+const recordedAtOnce = 64
+
 // callers measures goroutines that call a server, each as soon as it has its answer, for about the
 // time d. next returns the caller of a new goroutine.
 func callers(ctx context.Context, goroutines int, d time.Duration, pids []int, next func() caller) (*bench.Outcome, error) {
 	o := &bench.Outcome{Latency: bench.NewLatency()}
 	var (
-		wg   sync.WaitGroup
-		mu   sync.Mutex
-		stop atomic.Bool
-		errs []error
+		wg     sync.WaitGroup
+		mu     sync.Mutex
+		stop   atomic.Bool
+		failed error
 	)
+	record := func(took []time.Duration, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		o.Requests, failed = o.Requests+len(took), cmp.Or(failed, err)
+		for _, t := range took {
+			_ = o.Latency.RecordValue(max(1, t.Microseconds()))
+		}
+	}
 	used, known := cpuOf(pids)
 	start := time.Now()
 	timer := time.AfterFunc(d, func() { stop.Store(true) })
@@ -36,21 +49,17 @@ func callers(ctx context.Context, goroutines int, d time.Duration, pids []int, n
 	for range goroutines {
 		call := next()
 		wg.Go(func() {
-			latency, done := bench.NewLatency(), 0
+			took := make([]time.Duration, 0, recordedAtOnce)
 			var err error
-			for began := start; err == nil && !stop.Load() && ctx.Err() == nil; done++ {
+			for began := time.Duration(0); err == nil && !stop.Load() && ctx.Err() == nil; {
 				err = call(ctx)
-				now := time.Now()
-				_ = latency.RecordValue(max(1, now.Sub(began).Microseconds()))
-				began = now
+				now := time.Since(start)
+				if took, began = append(took, now-began), now; len(took) == cap(took) {
+					record(took, nil)
+					took = took[:0]
+				}
 			}
-			mu.Lock()
-			defer mu.Unlock()
-			o.Requests += done
-			o.Latency.Merge(latency)
-			if err != nil {
-				errs = append(errs, err)
-			}
+			record(took, err)
 		})
 	}
 	wg.Wait()
@@ -58,7 +67,7 @@ func callers(ctx context.Context, goroutines int, d time.Duration, pids []int, n
 	if after, still := cpuOf(pids); known && still {
 		o.ServerCPU = after - used
 	}
-	return o, errors.Join(append(errs, ctx.Err())...)
+	return o, errors.Join(failed, ctx.Err())
 }
 
 // cpuOf returns the CPU time of processes so far. known reports whether the system has it for all
