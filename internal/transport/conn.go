@@ -54,6 +54,7 @@ type conn struct {
 	awake    bool   // the writer knows that pending has something
 	table    callTable
 	waiting  callQueue
+	watch    watch
 	draining error // why it takes no new calls; nil while it does
 	err      error // why it broke; nil while it lives
 
@@ -140,9 +141,13 @@ func (c *conn) rescue() {
 
 // submit hands the call over to the connection. Whatever becomes of it, done is signalled once,
 // unless abandon takes the call back before that.
-func (c *conn) submit(call *call) {
-	now := time.Now()
+func (c *conn) submit(call *call) { c.submitWithin(context.Background(), call) }
+
+// submitWithin is submit for a caller that goes on with wait in the same context.
+func (c *conn) submitWithin(ctx context.Context, call *call) {
+	now, done := time.Now(), ctx.Done()
 	c.mu.Lock()
+	call.watched = done != nil && c.watches(ctx, done)
 	c.accept(call, now)
 	c.unlock()
 	c.submitted()
@@ -255,7 +260,7 @@ var errNoRoom = protocol.Errorf(protocol.CodeOverloaded, "too many requests are 
 
 // wait returns when the call is done or ctx ended. The call is idle then.
 func (c *conn) wait(ctx context.Context, call *call) {
-	if ctx.Done() == nil {
+	if call.watched || ctx.Done() == nil {
 		<-call.done
 		return
 	}
@@ -305,6 +310,26 @@ func (c *conn) remove(call *call) (stage Stage, unsent bool) {
 	return StageRead, false
 }
 
+// endCalls ends each call, waiting or in flight, for which why returns an error. The lock is held.
+func (c *conn) endCalls(why func(*call) error) {
+	end := func(call *call) {
+		if err := why(call); err != nil {
+			stage, unsent := c.remove(call)
+			call.fail(stage, err, unsent)
+		}
+	}
+	for call := c.waiting.first; call != nil; {
+		next := call.next
+		end(call)
+		call = next
+	}
+	for i := range c.table.entries {
+		if call := c.table.entries[i].call; call != nil {
+			end(call)
+		}
+	}
+}
+
 // drain refuses new calls with cause; empty is closed when the present ones are done.
 func (c *conn) drain(cause error) {
 	c.down.Store(true)
@@ -324,16 +349,8 @@ func (c *conn) fail(cause error) {
 		return
 	}
 	c.err = lostError(cause)
-	for call := c.waiting.first; call != nil; call = c.waiting.first {
-		stage, unsent := c.remove(call)
-		call.fail(stage, c.err, unsent)
-	}
-	for i := range c.table.entries {
-		if call := c.table.entries[i].call; call != nil {
-			stage, unsent := c.remove(call)
-			call.fail(stage, c.err, unsent)
-		}
-	}
+	c.endCalls(func(*call) error { return c.err })
+	c.watch.end()
 	c.pending = nil
 	c.unlock()
 	close(c.lost)

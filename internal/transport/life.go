@@ -60,29 +60,15 @@ func (c *conn) keep(ctx context.Context, o *Options) error {
 func (c *conn) sweep(now time.Time, o *Options) {
 	c.mu.Lock()
 	defer c.unlock()
-	end := func(call *call) {
-		var err error
+	c.endCalls(func(call *call) error {
 		switch {
 		case call.swept && now.After(call.deadline):
-			err = c.late(fmt.Errorf("no answer in time (Timeouts.Request is %v): %w", o.Timeouts.Request, context.DeadlineExceeded))
+			return c.late(fmt.Errorf("no answer in time (Timeouts.Request is %v): %w", o.Timeouts.Request, context.DeadlineExceeded))
 		case !call.cut.IsZero() && now.After(call.cut):
-			err = fmt.Errorf("%w within Timeouts.Try of %v", errSlowTry, o.Timeouts.Try)
-		default:
-			return
+			return fmt.Errorf("%w within Timeouts.Try of %v", errSlowTry, o.Timeouts.Try)
 		}
-		stage, unsent := c.remove(call)
-		call.fail(stage, err, unsent)
-	}
-	for call := c.waiting.first; call != nil; {
-		next := call.next
-		end(call)
-		call = next
-	}
-	for i := range c.table.entries {
-		if call := c.table.entries[i].call; call != nil {
-			end(call)
-		}
-	}
+		return nil
+	})
 	c.blame(o.Timeouts.Try)
 }
 
