@@ -71,7 +71,7 @@ func (l *loopState) sendBundle() {
 		c.check(l.Forwarder)
 		return
 	}
-	if c.Payload = c.body; !l.SendBundle(&c.AsyncCall) {
+	if c.Payload = c.body; !l.SendBundle(&c.AsyncCall, c.bundled) {
 		for _, one := range c.split() {
 			one.check(l.Forwarder)
 		}

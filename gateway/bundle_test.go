@@ -61,6 +61,8 @@ func echo(h protocol.RequestHeader, payload []byte) []byte {
 	return protocol.FinishFrame(append(protocol.BeginReply(nil, &protocol.ReplyHeader{ID: h.ID}), payload...), 0)
 }
 
+var withBundles = []string{protocol.FeatureBundles}
+
 // bundling is a node that echoes single queries, and notes how many queries each request has.
 type bundling struct {
 	// answer returns the code and payload of the reply to a bundle with these echoes.
@@ -137,7 +139,7 @@ func TestEachQueryOfABundleIsAnsweredOnceWhateverANodeDoes(t *testing.T) {
 			want: protocol.CodeInternal, asked: []int{4}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			node, features := &bundling{answer: c.answer}, []string{protocol.FeatureBundles}
+			node, features := &bundling{answer: c.answer}, withBundles
 			if c.old {
 				features = nil
 			}
@@ -158,7 +160,7 @@ func TestEachQueryOfABundleIsAnsweredOnceWhateverANodeDoes(t *testing.T) {
 
 func TestABundleHasLikeQueriesThatFollowEachOther(t *testing.T) {
 	node := &bundling{answer: answerAll}
-	nc := speak(t, before(t, wire.Limits{}, scripted(t, []string{protocol.FeatureBundles}, node.reply)))
+	nc := speak(t, before(t, wire.Limits{}, scripted(t, withBundles, node.reply)))
 	var frames []byte
 	id := uint64(0)
 	add := func(n int, h protocol.RequestHeader) {
@@ -183,7 +185,7 @@ func TestABundleHasLikeQueriesThatFollowEachOther(t *testing.T) {
 
 func TestQueriesOfABundleCountForTheLimitOfTheirConnection(t *testing.T) {
 	node := &bundling{answer: answerAll}
-	g := before(t, wire.Limits{MaxInFlight: 3}, scripted(t, []string{protocol.FeatureBundles}, node.reply))
+	g := before(t, wire.Limits{MaxInFlight: 3}, scripted(t, withBundles, node.reply))
 	nc := speak(t, g)
 	pipeline(t, nc, 5, 0)
 	got := hearEach(t, nc, 5)
@@ -197,7 +199,7 @@ func TestSlowQueriesOfABundleAreLoggedEachWithItsOwnWords(t *testing.T) {
 	var log testlog.Log
 	node := &bundling{answer: answerAll}
 	nc := speak(t, ready(t, Options{Observe: observe.New(observe.Options{Logger: log.Logger(), Limits: observe.Limits{Slow: 1}}),
-		Client: transport.Options{Addresses: []string{scripted(t, []string{protocol.FeatureBundles}, node.reply)}}}))
+		Client: transport.Options{Addresses: []string{scripted(t, withBundles, node.reply)}}}))
 	pipeline(t, nc, 2, 0)
 	hearEach(t, nc, 2)
 	if text := log.String(); !strings.Contains(text, "slow request") || !strings.Contains(text, "of2") || !slices.Equal(node.asked(), []int{2}) {

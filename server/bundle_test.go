@@ -2,9 +2,11 @@ package server
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -52,8 +54,8 @@ func TestQueriesOfABundleAreAnsweredAndCountedAsAloneOrSkipped(t *testing.T) {
 		}
 	}
 	counted := w.listener.Totals().Requests[protocol.OpSnapshot] - before
-	if errors := value(t, w.Node, "errors"); succeeded < 200 || counted != succeeded || errors != 0 {
-		t.Errorf("%d queries were answered, %d counted, and %v errors", succeeded, counted, errors)
+	if failed := value(t, w.Node, "errors"); succeeded < 200 || counted != succeeded || failed != 0 {
+		t.Errorf("%d queries were answered, %d counted, and %v errors", succeeded, counted, failed)
 	}
 }
 
@@ -117,6 +119,9 @@ func TestRepliesOfABundleKeepToTheLimitOfOneReply(t *testing.T) {
 	q.Limit = 50
 	queries := protocol.Bundle(bytes.Repeat(p.frame(protocol.OpSnapshot, q), protocol.MaxBundled))
 	p.askWith(bundleHeader, &queries).wantCode(t, protocol.CodeTooLarge)
+	if counted := n.listener.Totals().Requests[protocol.OpSnapshot]; counted != 1 {
+		t.Errorf("%d requests are counted, want the bundle alone", counted)
+	}
 	p.alive()
 }
 
@@ -133,4 +138,26 @@ func TestErrorsAreAnsweredAfterAPanicInABundle(t *testing.T) {
 	for _, err := p.tryRead(); err == nil; _, err = p.tryRead() {
 	}
 	other.ask(protocol.OpWatch, protocol.Empty{}).wantCode(t, protocol.CodeUnsupported)
+}
+
+func TestAStartingNodeRefusesABundleAsAWhole(t *testing.T) {
+	n, _ := startNode(t, memory())
+	p := connect(t, n)
+	n.unready.Store(true)
+	queries := protocol.Bundle(p.frame(protocol.OpSnapshot, top(3)))
+	p.askWith(bundleHeader, &queries).wantCode(t, protocol.CodeUnavailable)
+}
+
+func TestABundleOfARemovedUserEndsTheConnection(t *testing.T) {
+	o := memory()
+	guard, file, tokens := users(t, "reader read", "other read")
+	o.Guard = guard
+	n, _ := startNode(t, o)
+	p, _ := as(t, n, tokens["reader"])
+	if err := errors.Join(auth.Remove(file, "reader"), guard.Reload()); err != nil {
+		t.Fatal(err)
+	}
+	queries := protocol.Bundle(p.frame(protocol.OpSnapshot, top(3)))
+	p.askWith(bundleHeader, &queries).wantCode(t, protocol.CodeUnauthenticated)
+	p.closed()
 }

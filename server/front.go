@@ -24,7 +24,10 @@ type front struct {
 	idleWaiters atomic.Int32
 }
 
-var _ wire.Service = (*front)(nil)
+var (
+	_ wire.Service = (*front)(nil)
+	_ wire.Bundler = (*front)(nil)
+)
 
 // newFront returns a front whose listener does not run.
 func newFront(n *Node) *front {
@@ -73,6 +76,14 @@ func (f *front) Closed(c *wire.Conn) { preparedOf(c).Close() }
 
 // Speaks implements wire.Service.
 func (f *front) Speaks(op protocol.Op) bool { return op.Operation().Spoken() && op != protocol.OpHello }
+
+// Ready implements wire.Bundler.
+func (f *front) Ready() error {
+	if f.node.unready.Load() {
+		return ErrStarting
+	}
+	return nil
+}
 
 // Flush implements wire.Service.
 func (f *front) Flush(lo *wire.Loop) { lo.State().(*scratch).trim() }

@@ -182,7 +182,6 @@ func (o *Options) wire() wire.Options {
 	}
 	return wire.Options{
 		Who: "node", Listen: o.Listen, Guard: o.Guard, TLS: o.TLS, Insecure: o.Insecure, Limits: limits, EventLoops: o.EventLoops, LoopBudget: loopBudget, JSON: o.HTTP != "",
-		Bundles: true,
 		Sockets: o.Sockets, Ports: o.Ports, Observe: o.Observe, Logger: o.Logger,
 	}
 }

@@ -29,10 +29,10 @@ func newRetryBudget(share float64) *retryBudget {
 	return b
 }
 
-// addRequest counts a request. With a full bucket it costs one load.
-func (r *retryBudget) addRequest() {
+// addRequests counts n requests. With a full bucket it costs one load.
+func (r *retryBudget) addRequests(n int) {
 	if r.tokens.Load() < budgetBurst*1000 {
-		r.tokens.Add(max(r.share, 0))
+		r.tokens.Add(int64(n) * max(r.share, 0))
 	}
 }
 

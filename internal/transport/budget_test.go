@@ -17,7 +17,7 @@ func TestTheRetryBudgetIsAShareOfTheRequests(t *testing.T) {
 		t.Errorf("%d at once, want %d", got, budgetBurst)
 	}
 	for range 500 {
-		b.addRequest()
+		b.addRequests(1)
 	}
 	if got := spend(); got != 50 {
 		t.Errorf("%d for 500 requests, want 50", got)

@@ -55,6 +55,7 @@ type call struct {
 	ping     bool       // the connection's own: nobody waits for it
 	class    connClass  // of its request
 	prepared *Prepared  // of EXECUTE
+	others   int        // queries of a bundle besides the first: each takes room in flight
 	numbers  bool       // its request is for nodes with protocol.FeatureNumbers alone
 	async    *AsyncCall // is told in place of done; nil = done is signalled
 	parts    *parts     // of a request that has several replies; nil = it has one

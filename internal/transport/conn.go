@@ -42,7 +42,7 @@ type conn struct {
 	lost  chan struct{} // closed when the connection broke
 	empty chan struct{} // closed when it drains and no call is left
 	reads atomic.Uint64 // chunks that came, so that tick sees life
-	busy  atomic.Int32  // entries taken and calls waiting, for choosing the less busy connection
+	busy  atomic.Int32  // queries in flight and calls waiting, for choosing the less busy connection
 	down  atomic.Bool   // broken or draining
 	hangs atomic.Bool   // requests wait, and not even a PING is answered
 
@@ -187,7 +187,7 @@ func (c *conn) accept(call *call, now time.Time) {
 
 // unlock wakes the writer if it has something new to do, and unlocks.
 func (c *conn) unlock() {
-	c.busy.Store(int32(c.table.used() + c.waiting.length))
+	c.busy.Store(int32(c.table.queries() + c.waiting.length))
 	wake := !c.awake && len(c.pending) > 0
 	if wake {
 		c.awake = true
@@ -207,7 +207,7 @@ func (c *conn) unlock() {
 
 // hasRoom reports whether the call has room in flight and in the write buffer. The lock is held.
 func (c *conn) hasRoom(call *call) bool {
-	return c.table.used() < c.maxCalls && (len(c.pending) == 0 || len(c.pending)+len(call.payload) <= maxPending)
+	return c.table.queries() < c.maxCalls && (len(c.pending) == 0 || len(c.pending)+len(call.payload) <= maxPending)
 }
 
 // send appends the request to pending and puts the call in flight, or ends it. The lock is held.

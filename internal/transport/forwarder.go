@@ -113,12 +113,12 @@ func (f *Forwarder) SendJSON(a *AsyncCall, op protocol.Op, body []byte, key stri
 	return f.sendNow(a)
 }
 
-// SendBundle sends a.Payload, an encoded protocol.Bundle of short queries of a.Op for which any
-// node will do. It reports whether a node can take the bundle now; if not, nothing is sent. The
-// reply has a protocol.Bundle, or the code or error is protocol.ErrUnsupported.
-func (f *Forwarder) SendBundle(a *AsyncCall) (sent bool) {
+// SendBundle sends a.Payload, an encoded protocol.Bundle of so many short queries of a.Op for
+// which any node will do. It reports whether a node can take the bundle now; if not, nothing is
+// sent. The reply has a protocol.Bundle, or the code or error is protocol.ErrUnsupported.
+func (f *Forwarder) SendBundle(a *AsyncCall, queries int) (sent bool) {
 	a.Flags |= protocol.FlagBundle
-	a.q = request{op: a.Op, raw: &a.RawRequest, reply: &a.Reply}
+	a.q = request{op: a.Op, others: queries - 1, raw: &a.RawRequest, reply: &a.Reply}
 	return f.sendNow(a)
 }
 
@@ -141,8 +141,8 @@ func (f *Forwarder) sendNow(a *AsyncCall) bool {
 	call.began, a.began = f.began, f.began
 	c.setDeadline(context.Background(), call, &a.q)
 	call.demand(&a.q.how, &a.RawRequest)
-	call.class, call.prepared = a.q.class, a.q.prepared
-	c.budget.addRequest()
+	call.class, call.prepared, call.others = a.q.class, a.q.prepared, a.q.others
+	c.budget.addRequests(1 + call.others)
 	conn := f.last.reuse(a)
 	if conn == nil {
 		if conn = a.pickConn(f.loop); conn == nil {

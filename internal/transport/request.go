@@ -36,6 +36,8 @@ type request struct {
 	replies int                                              // that the request has; 0 = one
 	each    func(applied uint64, payload []byte) (err error) // takes those before the last
 
+	others int // queries of a bundle besides the first
+
 	raw   *RawRequest // in place of in and out; with prepared its payload is not sent
 	reply *RawReply
 }
@@ -149,7 +151,7 @@ func (c *Client) repeat(ctx context.Context, q *request) (applied uint64, past h
 	if q.replies > 1 {
 		call.parts = newParts(q)
 	}
-	c.budget.addRequest()
+	c.budget.addRequests(1)
 	if fault := c.pursue(ctx, call, q, &past, c.try(ctx, call, q, &past)); fault != nil {
 		return 0, past, fault
 	}

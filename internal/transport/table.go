@@ -15,6 +15,7 @@ type callTable struct {
 	entries []tableEntry
 	free    []int // entries to use again
 	width   int   // bits of an entry's index
+	others  int   // of all entries that are taken
 	live    int   // calls whose caller waits
 }
 
@@ -22,6 +23,7 @@ type tableEntry struct {
 	uses   uint64
 	taken  bool
 	hedged bool        // it was sent to another node too
+	others int         // as call.others
 	more   int         // replies that follow after the next one
 	op     protocol.Op // of a hedged call
 	began  int64       // as call.began, so that a look at all entries stays in the table
@@ -33,6 +35,9 @@ func newCallTable(limit int) callTable { return callTable{width: bits.Len(uint(l
 
 // used returns the number of entries that are taken.
 func (ct *callTable) used() int { return len(ct.entries) - len(ct.free) }
+
+// queries returns the number of requests in flight, with each query of a bundle.
+func (ct *callTable) queries() int { return ct.used() + ct.others }
 
 // put takes an entry for the call and returns its id, which is not 0.
 func (ct *callTable) put(c *call) uint64 {
@@ -46,6 +51,7 @@ func (ct *callTable) put(c *call) uint64 {
 	e := &ct.entries[c.entry]
 	e.uses++
 	e.taken, e.hedged, e.began, e.call, e.more = true, false, c.began, c, 0
+	e.others, ct.others = c.others, ct.others+c.others
 	if c.parts != nil {
 		e.more = c.parts.replies - 1
 	}
@@ -73,9 +79,15 @@ func (ct *callTable) find(id uint64) *tableEntry {
 
 // undo takes back the put of a call whose request did not enter the stream.
 func (ct *callTable) undo(c *call) {
-	ct.entries[c.entry].taken = false
 	ct.abandon(c)
-	ct.free = append(ct.free, c.entry)
+	ct.release(c.entry)
+}
+
+// release frees entry i, which has no call.
+func (ct *callTable) release(i int) {
+	e := &ct.entries[i]
+	e.taken, ct.others = false, ct.others-e.others
+	ct.free = append(ct.free, i)
 }
 
 // abandon parts the call from its entry, which stays taken.
@@ -110,7 +122,6 @@ func (ct *callTable) take(id uint64) (c *call, known bool) {
 	if c = e.call; c != nil {
 		ct.abandon(c)
 	}
-	e.taken = false
-	ct.free = append(ct.free, int(id&(1<<ct.width-1)))
+	ct.release(int(id & (1<<ct.width - 1)))
 	return c, true
 }

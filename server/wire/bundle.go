@@ -1,16 +1,24 @@
 package wire
 
 import (
+	"cmp"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/auth"
 	"github.com/kamaitachi/kamaitachi/internal/metric"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // A gateway sends the queries that a client has pipelined as one request (protocol.Bundle). A node
 // answers each as if it had come alone, but only with a success, and only at once. It skips the
-// others without counting or logging them: the gateway asks these alone, and so has one way to deal
-// with errors and with waiting.
+// others, which only the audit log may show: the gateway asks these alone, and so has one way to
+// deal with errors and with waiting.
+
+// Bundler is a Service that takes requests with protocol.FlagBundle: see Loop.Skip.
+type Bundler interface {
+	// Ready returns why the service answers no queries now, or nil.
+	Ready() error
+}
 
 var errBundle = protocol.Errorf(protocol.CodeUnsupported, "flag BUNDLE: send the requests alone")
 
@@ -18,12 +26,15 @@ var errBundle = protocol.Errorf(protocol.CodeUnsupported, "flag BUNDLE: send the
 func (l *Loop) answerBundle(c *Conn, out []byte, h *protocol.RequestHeader, payload []byte) (_ []byte, hangup bool) {
 	on, id, op := l.listener, h.ID, h.Op // h is overwritten
 	out = l.Finish(c, out)
+	if on.bundler == nil || h.Flags != protocol.FlagBundle || op.Operation().Kind != protocol.KindQuery {
+		return on.AppendError(out, &l.counters, id, errBundle), false
+	}
+	l.asked(op) // the bundle counts as one request if it fails
 	queries, err := l.acceptBundle(c, h, payload)
 	if err != nil {
-		l.asked(op)
-		return on.AppendError(out, &l.counters, id, err), ErrorOf(err).Code == protocol.CodeProtocol
+		return on.AppendError(out, &l.counters, id, err), endsConnection(err)
 	}
-	start := len(out)
+	start, counted := len(out), l.tally.requests
 	out = protocol.BeginBundleReply(out, id)
 	frames := len(out)
 	l.bundled = true
@@ -34,24 +45,21 @@ func (l *Loop) answerBundle(c *Conn, out []byte, h *protocol.RequestHeader, payl
 	}
 	out, l.bundled = l.Finish(c, out), false
 	if size := len(out) - start - protocol.FramePrefix; size > on.limits.MaxReply {
+		l.tally.requests = counted
 		return on.AppendError(out[:start], &l.counters, id, tooLarge(size, on.limits.MaxReply)), false
 	}
+	l.tally.requests--
 	return protocol.FinishBundleReply(out, start, frames, on.service.Applied()), false
 }
 
 // acceptBundle returns the queries of a bundle, or why it is refused as a whole.
 func (l *Loop) acceptBundle(c *Conn, h *protocol.RequestHeader, payload []byte) (queries protocol.Bundle, err error) {
 	on := l.listener
-	if !on.o.Bundles || h.Flags != protocol.FlagBundle || h.Op.Operation().Kind != protocol.KindQuery {
-		return nil, errBundle
+	if u, ok := c.Identity().(*auth.User); ok && u.Revoked() {
+		return nil, auth.ErrRevoked
 	}
-	if err := queries.Decode(payload); err != nil {
-		return nil, err
-	}
-	if err := l.refusal(c); err != nil {
-		return nil, err
-	}
-	return queries, on.Expired(h, l.Began)
+	err = cmp.Or(queries.Decode(payload), l.refusal(c), on.bundler.Ready(), on.Expired(h, l.Began))
+	return queries, err
 }
 
 // Skip reports whether the request that Service.Answer has is part of a bundle, and if so, leaves

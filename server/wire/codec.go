@@ -133,14 +133,19 @@ func (l *Loop) dispatch(c *Conn, out []byte, h *protocol.RequestHeader, payload,
 	}
 	if on.guard != nil && !c.May(uint8(h.Op)) {
 		if err := l.permit(c, h, payload); err != nil {
-			e := ErrorOf(err)
-			return on.AppendError(out, &l.counters, h.ID, e), e.Code == protocol.CodeUnauthenticated || e.Code == protocol.CodeProtocol
+			return on.AppendError(out, &l.counters, h.ID, err), endsConnection(err)
 		}
 	}
 	if err := l.refusal(c); err != nil {
 		return on.AppendError(out, &l.counters, h.ID, err), false
 	}
 	return l.observed(c, out, h, payload, body)
+}
+
+// endsConnection reports whether a connection closes after a request is refused with err.
+func endsConnection(err error) bool {
+	code := ErrorOf(err).Code
+	return code == protocol.CodeUnauthenticated || code == protocol.CodeProtocol
 }
 
 // refusal returns why no request of a connection is answered now, or nil.

@@ -12,7 +12,7 @@ var spoken = []string{protocol.FeatureRepeats, protocol.FeatureCredentials, prot
 
 // features returns the features of a connection that asked for some.
 func (l *Listener) features(asked []string) (have []string) {
-	lacks := map[string]bool{protocol.FeatureCredentials: l.guard == nil, protocol.FeatureJSON: !l.o.JSON, protocol.FeatureBundles: !l.o.Bundles}
+	lacks := map[string]bool{protocol.FeatureCredentials: l.guard == nil, protocol.FeatureJSON: !l.o.JSON, protocol.FeatureBundles: l.bundler == nil}
 	for _, feature := range spoken {
 		if slices.Contains(asked, feature) && !lacks[feature] {
 			have = append(have, feature)

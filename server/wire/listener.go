@@ -15,6 +15,7 @@ import (
 type Listener struct {
 	*netloop.Server
 	service Service
+	bundler Bundler // the service; nil = it takes no bundles
 	o       Options
 	limits  Limits
 	log     *slog.Logger
@@ -37,6 +38,7 @@ var batch = netloop.Batch{Items: 64, Bytes: 64 << 10, Request: 4 << 10, Few: 3, 
 func New(s Service, o Options) *Listener {
 	o = o.withDefaults()
 	l := &Listener{service: s, o: o, limits: o.Limits, log: o.Logger, lines: throttle.New(o.Logger), guard: o.Guard}
+	l.bundler, _ = s.(Bundler)
 	l.Server = netloop.New(serves{l}, netloop.Options{
 		EventLoops: o.EventLoops, ReadBytes: o.ReadBytes, MaxSockets: o.Sockets, TLS: o.TLS.Server(),
 		Batch: batch, Limits: o.Limits.engine(), Logger: o.Logger,

@@ -47,9 +47,6 @@ type Options struct {
 	LoopBudget int
 	// JSON says that the service takes requests with protocol.FlagJSON. Default false.
 	JSON bool
-	// Bundles says that the service takes requests with protocol.FlagBundle: see Loop.Skip. Default
-	// false.
-	Bundles bool
 	// Observe shows operators single requests. Default nil: none are shown.
 	Observe *observe.Requests
 	// Logger receives messages for operators; errors of clients are logged as debug. Default
