@@ -199,6 +199,7 @@ func TestNoWriteIsCarriedOutTwice(t *testing.T) {
 	_ = p.nc.Close()
 	close(hold)
 	wg.Wait()
+	n.stop() // it may still be at the writes that it has read ahead
 	for table, times := range came {
 		if times != 1 {
 			t.Errorf("write %s was carried out %d times, its caller got %v", table, times, failed[table])

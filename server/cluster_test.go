@@ -62,9 +62,7 @@ func TestANodeOfAClusterAnswersQueriesOnceItHasCaughtUp(t *testing.T) {
 		t.Error("its replication calls itself well")
 	}
 
-	if err := slave.Join(t.Context(), master.Replication()); err != nil {
-		t.Fatal(err)
-	}
+	wait.Until(t, "it joins", func() bool { return slave.Join(t.Context(), master.Replication()) == nil })
 	wait.Until(t, "it is ready", slave.Ready)
 	if index := master.Applied(); slave.Applied() < index {
 		t.Errorf("it is ready at %d, the master had applied %d", slave.Applied(), index)

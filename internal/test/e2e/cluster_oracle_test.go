@@ -97,7 +97,7 @@ func (c *clustered) open(t testport.T) (err error) {
 		return err
 	}
 	for _, n := range c.nodes[1:] {
-		if err := n.Join(context.Background(), c.nodes[0].Replication()); err != nil {
+		if err := c.join(n); err != nil {
 			return err
 		}
 	}
@@ -109,6 +109,15 @@ func (c *clustered) open(t testport.T) (err error) {
 		Breaker: client.Breaker{Pause: 50 * time.Millisecond},
 		Retry:   client.Retry{Max: 10, Share: -1, MaxBackoff: 50 * time.Millisecond}})
 	return err
+}
+
+// join asks until a node is taken in, as its process would: a master may lose a short lease.
+func (c *clustered) join(n *server.Node) (refused error) {
+	err := c.await("a node joins", func() bool {
+		refused = n.Join(context.Background(), c.nodes[0].Replication())
+		return refused == nil
+	})
+	return errors.Join(err, refused)
 }
 
 // whole reports whether all nodes vote and answer.
