@@ -17,7 +17,7 @@ func (f *figureMemo) appendEntries(dst []byte, r *protocol.Result, l *labels) []
 	l.lines = f.confirm(l.found, r)
 	start, room := len(dst), l.room()
 	for row, k := range l.found {
-		if k == nil {
+		if prefetchRest(l.found, row+rowsAhead, l.lines); k == nil {
 			if k = f.admit(r, row); k == nil {
 				dst = l.appendEntry(append(dst, ','), r, row)
 				continue

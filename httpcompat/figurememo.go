@@ -67,21 +67,32 @@ func (f *figureMemo) prefetch(r *protocol.Result) {
 	prefetch.Indexed(unsafe.Pointer(&f.pairs[0]), unsafe.Sizeof(f.pairs[0]), pairs[:n])
 }
 
-// guess fills found with what the first place of each row's subject has, and asks memory for so
-// many cache lines of it; confirm must follow. It does not read what a place points to, so that the
-// processor waits for the cache lines of all subjects at once.
+// guess fills found with what the first place of each row's subject has, and asks memory for its
+// head, and for so many cache lines in the first rows; confirm must follow. It does not read what a
+// place points to, so that the processor waits for the cache lines of all subjects at once.
 func (f *figureMemo) guess(found []*keptFigures, r *protocol.Result, lines int) []*keptFigures {
 	found = slices.Grow(found[:0], len(r.Subjects))[:len(r.Subjects)]
 	for row := range found {
 		found[row] = f.pair(r, row).kept[0].Load()
 	}
-	prefetch.Lines(found[:min(len(found), mostPrefetched)], min(lines, mostLines))
+	prefetch.Each(found[:min(len(found), mostPrefetched)])
+	prefetch.Lines(found[:min(len(found), rowsAhead)], min(lines, mostLines))
 	return found
+}
+
+// prefetchRest asks memory for the cache lines of a row that guess has left out. To print a row
+// takes about as long as they do to come: with all of them asked for at once, which holds the
+// processor up, printing takes 1.1 times as long in a node under P4's load.
+func prefetchRest(found []*keptFigures, row, lines int) {
+	if row < len(found) && found[row] != nil {
+		prefetch.Strided((*uint64)(found[row].at(lineBytes)), lineBytes/8, min(lines, mostLines)-1)
+	}
 }
 
 // Bounds of what is asked for at once.
 const (
 	mostPrefetched = 64 // rows
+	rowsAhead      = 6  // of the one that is printed
 	mostLines      = 12 // cache lines of each
 )
 

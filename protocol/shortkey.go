@@ -25,6 +25,9 @@ func ShortKeyOf(key string) (k ShortKey) {
 // IsLong reports whether the key is too long for a short form.
 func (s *ShortKey) IsLong() bool { return s[0] == 0 }
 
+// Key returns a key that is not long. It borrows from s.
+func (s *ShortKey) Key() string { return borrow(s[1:][:s[0]&maxFixStr]) }
+
 // AppendRow appends the subject of one more row, and the short form of its key for the encoder.
 // Either all rows of a result are appended so, or none.
 func (r *Result) AppendRow(s *Subject, k ShortKey) {

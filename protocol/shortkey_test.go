@@ -28,3 +28,13 @@ func TestShortKeysAreWrittenAsKeysAre(t *testing.T) {
 		}
 	})
 }
+
+func TestAShortKeyHasAllOfAKeyOrIsLong(t *testing.T) {
+	const text = "33:600519.abcdefghi"
+	for n := range len(text) {
+		k := ShortKeyOf(text[:n])
+		if k.IsLong() != (n > maxShortKey) || !k.IsLong() && k.Key() != text[:n] {
+			t.Errorf("the short form of %q is %q", text[:n], k)
+		}
+	}
+}
