@@ -1,6 +1,9 @@
 package protocol
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+)
 
 // FeatureRepeats is the feature of HELLO under which writes carry their Origin.
 const FeatureRepeats = "repeats"
@@ -45,4 +48,17 @@ type Repeated struct {
 // Error says so.
 func (r *Repeated) Error() string {
 	return fmt.Sprintf("this write was carried out before, by log entry %d", r.Index)
+}
+
+// Answer returns what the writer is told of a write that had an outcome in the entry index. A
+// repeat is a success with the index of the first time, and w.Removed says that it was one.
+func (w *Write) Answer(index uint64, outcome error) (uint64, error) {
+	if outcome == nil {
+		return index, nil
+	}
+	if repeated, ok := errors.AsType[*Repeated](outcome); ok {
+		w.Removed = Removed{Repeated: true}
+		return repeated.Index, nil
+	}
+	return 0, outcome
 }

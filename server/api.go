@@ -227,7 +227,7 @@ func (n *Node) write(ctx context.Context, w *protocol.Write) (uint64, error) {
 		return 0, err
 	}
 	if err := n.engine.Check(w); err != nil {
-		return 0, err
+		return w.Answer(0, err)
 	}
 	return n.log.Append(ctx, w)
 }

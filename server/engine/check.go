@@ -11,8 +11,22 @@ import (
 
 // Check reports whether a write would be refused now, so that a bad one never enters the log. Apply
 // checks again, since the catalog may have grown in between.
+//
+// The repeat of a write that was carried out is never refused, although a rename, for one, cannot
+// be carried out twice: Check returns nil or *protocol.Repeated, as Apply would.
 func (e *Engine) Check(w *protocol.Write) error {
 	rt := e.root.Load()
+	err := checkWrite(rt, w)
+	if err != nil {
+		if index, ok := e.repeats.entryOf(w.Origin()); ok && index <= rt.applied {
+			return &protocol.Repeated{Index: index}
+		}
+	}
+	return err
+}
+
+// checkWrite returns why a new write would be refused at a root, or nil.
+func checkWrite(rt *root, w *protocol.Write) error {
 	switch {
 	case w.Put != nil:
 		_, err := checkPut(rt.catalog, w.Put)

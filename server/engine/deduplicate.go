@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"sync"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/store"
@@ -10,7 +11,10 @@ import (
 // deduplicator remembers which writes were carried out, so that one that is sent again changes
 // nothing. It is part of the replicated state: what it forgets depends on the log alone, so that
 // all nodes remember the same.
+//
+// Only entryOf is safe to call while an entry is applied.
 type deduplicator struct {
+	mu      sync.Mutex // held for changes, and by entryOf
 	clients map[protocol.ClientID]*sequences
 }
 
@@ -49,6 +53,24 @@ func (d *deduplicator) check(o protocol.Origin) error {
 	return nil
 }
 
+// entryOf returns the index of the entry that carried out the write of an origin, if it is
+// remembered. That entry may not be durable yet.
+func (d *deduplicator) entryOf(o protocol.Origin) (index uint64, ok bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if s := d.clients[o.Client]; s != nil {
+		index, ok = s.entries[o.Sequence]
+	}
+	return index, ok
+}
+
+// replace remembers what another deduplicator does, and nothing else.
+func (d *deduplicator) replace(by *deduplicator) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.clients = by.clients
+}
+
 // load adds a write that the store remembers.
 func (d *deduplicator) load(o protocol.Origin, index uint64) {
 	s := d.clients[o.Client]
@@ -62,6 +84,8 @@ func (d *deduplicator) load(o protocol.Origin, index uint64) {
 
 // note remembers a write that the entry index carries out, and forgets what there is no room for.
 func (d *deduplicator) note(o protocol.Origin, index uint64, batch *store.Batch) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	if _, known := d.clients[o.Client]; !known && len(d.clients) == protocol.MaxOrigins {
 		oldest := d.oldest()
 		delete(d.clients, oldest)

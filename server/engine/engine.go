@@ -108,7 +108,7 @@ type Engine struct {
 	drafts   uint64     // that were begun
 	failed   error      // why nothing more is applied
 	time     int64      // newest stamp of a log entry, in UTC seconds
-	repeats  *deduplicator
+	repeats  deduplicator
 	created  createdPlaces
 	hand     clockHand
 	loads    loads
@@ -173,7 +173,8 @@ func (e *Engine) reload(st *store.Store) error {
 	if err := st.DropCache(); err != nil {
 		return err
 	}
-	e.store, e.time, e.repeats, e.created, e.failed = st, st.Time(), remembered, newCreatedPlaces(), nil
+	e.store, e.time, e.created, e.failed = st, st.Time(), newCreatedPlaces(), nil
+	e.repeats.replace(remembered)
 	e.drafts++
 	rt.draft = e.drafts
 	changed := rt.applied // everything may have changed, and nothing says when

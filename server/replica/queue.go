@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -59,17 +58,8 @@ func (q *queued) finish(index uint64, outcome, err error) {
 	if !q.answered.CompareAndSwap(false, true) {
 		return
 	}
-	var repeated *protocol.Repeated
-	switch {
-	case err != nil:
-		q.err = err
-	case errors.As(outcome, &repeated):
-		q.index = repeated.Index
-		q.write.Removed = protocol.Removed{Repeated: true}
-	case outcome != nil:
-		q.err = outcome
-	default:
-		q.index = index
+	if q.err = err; err == nil {
+		q.index, q.err = q.write.Answer(index, outcome)
 	}
 	close(q.done)
 }

@@ -99,6 +99,9 @@ func openGuardedJSON(t testing.TB, cluster *guarded) (*guardedJSON, error) {
 	return g, nil
 }
 
+// Sparse says that the log has entries besides the writes.
+func (*guardedJSON) Sparse() {}
+
 // Apply sends a write, lets the model that judges answers do the same, and waits for all nodes.
 func (g *guardedJSON) Apply(w *protocol.Write) (uint64, error) {
 	if g.cluster.wrote++; g.cluster.wrote%masterEvery == 0 {

@@ -117,7 +117,8 @@ func (s *session) write(w *protocol.Write) {
 		}
 	}
 	got := loan.write.Removed
-	if got.Index = 0; err == nil && got != w.Removed {
+	_, cluster := s.target.(Sparse) // whose master may lose the first answer, and its figures
+	if got.Index = 0; err == nil && got != w.Removed && !(cluster && got == protocol.Removed{Repeated: true}) {
 		s.fail(fmt.Sprintf("the last write has removed %+v, not %+v", got, w.Removed))
 	}
 	loan.takeBack()
