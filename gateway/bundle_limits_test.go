@@ -1,8 +1,10 @@
 package gateway
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -80,5 +82,28 @@ func TestRepliesOfABundleKeepToTheGatewaysLimitOfAReply(t *testing.T) {
 	pipeline(t, nc, 2, 0)
 	if got, want := hearEach(t, nc, 2), (map[uint64]protocol.Code{1: 0, 2: protocol.CodeTooLarge}); !maps.Equal(got, want) {
 		t.Errorf("the replies are %v, want %v", got, want)
+	}
+}
+
+func TestABundleOfLongQueriesIsFullByItsBytes(t *testing.T) {
+	const queries, most, keyBytes = 8, 3, 30
+	node := &bundling{answer: answerAll}
+	nc := speak(t, before(t, wire.Limits{}, scripted(t, withBundles, node.reply)))
+	var frames []byte
+	for id := range uint64(queries) {
+		q := question
+		q.Subjects = append(slices.Repeat([]string{strings.Repeat("s", keyBytes)}, bundleBytes/most/keyBytes), fmt.Sprint("of", id+1))
+		head := protocol.BeginRequest(nil, &protocol.RequestHeader{ID: id + 1, Op: protocol.OpSnapshot})
+		frames = append(frames, protocol.FinishFrame(q.AppendTo(head), 0)...)
+	}
+	wait.Until(t, "enough queries for a full bundle come in one read", func() bool {
+		if _, err := nc.Write(frames); err != nil {
+			t.Fatal(err)
+		}
+		hearEach(t, nc, queries)
+		return slices.Max(node.asked()) >= most
+	})
+	if slices.Max(node.asked()) > most {
+		t.Errorf("the node got requests of %v queries, want at most %d in each", node.asked(), most)
 	}
 }
