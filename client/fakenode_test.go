@@ -92,6 +92,11 @@ func (f *fakeNode) addr() string { return f.listener.Addr().String() }
 // dialPipe is a Dial option whose connections have no buffer at all: what the node does not read
 // stays with the client.
 func (f *fakeNode) dialPipe(context.Context, string, string) (net.Conn, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.closed { // stop may be waiting for the goroutines
+		return nil, net.ErrClosed
+	}
 	ours, theirs := net.Pipe()
 	f.wg.Go(func() { f.serve(theirs) })
 	return ours, nil
