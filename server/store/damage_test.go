@@ -73,10 +73,8 @@ func killedStore(t *testing.T) (fl files, states map[uint64]content) {
 		must(t, err)
 		states[c.Applied] = c
 	}
-	settle(t, s)
 	s.stop() // the keeper writes what is pending before the files are copied
-	s.keep()
-	fl = readFiles(t, fs, "db")
+	fl = stillAndMarked(t, s, fs, "db")
 	s.startKeeper()
 	must(t, s.Close())
 	return fl, states
@@ -108,6 +106,20 @@ func still(t *testing.T, s *Store, fs vfs.FS, dir string) files {
 			return now
 		}
 		before = now
+	}
+}
+
+// stillAndMarked is still for a store whose keeper is stopped, with a DURABLE that covers the whole
+// manifest. A compaction may begin after Pebble seemed to be at rest, and add to that.
+func stillAndMarked(t *testing.T, s *Store, fs vfs.FS, dir string) files {
+	t.Helper()
+	for {
+		must(t, s.advanceMark())
+		now := still(t, s, fs, dir)
+		got, err := scanManifest(fs, dir)
+		if must(t, err); got.manifest == s.marked.manifest {
+			return now
+		}
 	}
 }
 

@@ -31,10 +31,8 @@ func reusedLogs(t *testing.T, sync bool) picture {
 			settle(t, s) // Pebble reuses a log once it has found that the log is not in use
 		}
 	}
-	settle(t, s)
 	s.stop()
-	s.keep()
-	p.files = still(t, s, fs, "db")
+	p.files = stillAndMarked(t, s, fs, "db")
 	s.startKeeper()
 	must(t, s.Close())
 	return p

@@ -41,10 +41,8 @@ func pictures(t *testing.T) map[string]picture {
 			var err error
 			p.states[5], err = read(s, 1)
 			must(t, err)
-			settle(t, s)
 			s.stop()
-			s.keep()
-			p.files = still(t, s, fs, "db")
+			p.files = stillAndMarked(t, s, fs, "db")
 			s.startKeeper()
 			out[fmt.Sprintf("killed, %s, flushed %t", size, flushed)] = p
 			must(t, s.Close())
