@@ -1,13 +1,11 @@
 package rank
 
 import (
-	"cmp"
 	"slices"
 	"sync/atomic"
 	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/prefetch"
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Values has the bits of each subject's value in one column, by its number: protocol.MissingBits
@@ -36,81 +34,67 @@ const (
 // report. key returns the subject key of a number. ok is false if a subject has no entry, if too
 // many tie, or if the page has to be found by another way because one is listed twice.
 //
-// It counts as ByRank does, with the upper 32 bits of each value for its rank. These tell two
-// values apart that differ in their first six digits.
+// It sorts codes, and compares whole values only where these tie.
 func (s *Sorter) ByValue(dst, numbers []uint32, v Values, d Direction, p Page,
 	key func(number uint32) string) (page []uint32, n int, ok bool) {
-	uppers := s.rankMap.uppers[:len(numbers)]
-	for i, number := range numbers {
-		if int(number) >= len(v) {
-			return nil, 0, false
-		}
-		uppers[i] = int32(v.of(number) >> 32)
-	}
-	s.placeValues(len(numbers), d)
-	compare := func(a, b uint32) int {
-		if x, y := d.OfBits(v.of(a)), d.OfBits(v.of(b)); x != y {
-			return cmp.Compare(x, y)
-		}
-		return CompareKeys(key(a), key(b))
-	}
-	if ties := s.arrange(numbers); ties > mostTies || ties > 0 && !s.settle(numbers, p, compare) {
+	ties, ok := s.sortCodes(numbers, v, d)
+	if !ok {
 		return nil, 0, false
 	}
-	order := s.list.numbers[:len(numbers)]
-	order = order[:v.before(order, NoReport)]
-	page = Cut(p, order)
-	if len(page) > 0 && v.of(page[len(page)-1]) == protocol.MissingBits && !sortByKey(order[v.before(order, protocol.MissingBits):], key) {
+	order := s.codes[:len(numbers)]
+	order = order[:countBelowCode(order, noReportCode)]
+	if ties && !settleCodes(order[:countBelowCode(order, missingCode)], numbers, v, d, key) {
 		return nil, 0, false
 	}
-	return append(dst[:0], page...), len(order), true
-}
-
-// before returns how many subjects are before those at the end of order whose value has some bits.
-func (v Values) before(order []uint32, bits uint64) int {
-	n := len(order)
-	for n > 0 && v.of(order[n-1]) == bits {
-		n--
+	shown := Cut(p, order)
+	if len(shown) > 0 && shown[len(shown)-1] >= missingCode && !sortByKey(order[countBelowCode(order, missingCode):], numbers, key) {
+		return nil, 0, false
 	}
-	return n
+	page = slices.Grow(dst[:0], len(shown))[:len(shown)]
+	for i, c := range shown {
+		page[i] = numbers[c.place()]
+	}
+	return page, len(order), true
 }
 
-// sortByKey sorts at most mostMissing subjects by their keys. It returns false if they are more, or
-// if one is there twice.
-func sortByKey(numbers []uint32, key func(number uint32) string) (ok bool) {
-	if len(numbers) > mostMissing {
+// settleCodes orders the pairs of subjects whose codes tie. It returns false if they are more than
+// mostTies, if three tie, or if a pair is one subject.
+func settleCodes(order []code, numbers []uint32, v Values, d Direction, key func(number uint32) string) (ok bool) {
+	for i, pairs := 1, 0; i < len(order); i++ {
+		if !order[i].ties(order[i-1]) {
+			continue
+		}
+		if pairs++; pairs > mostTies || i > 1 && order[i].ties(order[i-2]) {
+			return false
+		}
+		a, b := numbers[order[i-1].place()], numbers[order[i].place()]
+		if a == b {
+			return false
+		}
+		if x, y := d.OfBits(v.of(a)), d.OfBits(v.of(b)); x > y || x == y && CompareKeys(key(a), key(b)) > 0 {
+			order[i-1], order[i] = order[i], order[i-1]
+		}
+	}
+	return true
+}
+
+// sortByKey sorts the codes of at most mostMissing subjects by their keys. It returns false if they
+// are more, or if one is there twice.
+func sortByKey(order []code, numbers []uint32, key func(number uint32) string) (ok bool) {
+	if len(order) > mostMissing {
 		return false
 	}
-	slices.SortFunc(numbers, func(a, b uint32) int { return CompareKeys(key(a), key(b)) })
-	return len(slices.Compact(numbers)) == len(numbers)
-}
-
-// Of the upper half of a float64: its sign, and the greatest one without it that is not of a NaN.
-const (
-	signBit         = -1 << 31
-	upperOfInfinity = 0x7ff00000
-)
-
-// placeValuesPortable fills in the places of the first n uppers: how many come before each in a
-// direction. NaNs come last, by their bits and then in the order of the list. It overwrites the
-// uppers.
-func (s *Sorter) placeValuesPortable(n int, d Direction) {
-	m, words := &s.rankMap, &s.list.packed[0]
-	for i, upper := range m.uppers[:n] {
-		key := upper &^ signBit
-		switch {
-		case key > upperOfInfinity:
-			key += int32(i)
-		case upper^int32(d) < 0:
-			key = -key
+	for i := range order {
+		for at := i; at > 0; at-- {
+			a, b := numbers[order[at-1].place()], numbers[order[at].place()]
+			if a == b {
+				return false
+			}
+			if CompareKeys(key(a), key(b)) < 0 {
+				break
+			}
+			order[at-1], order[at] = order[at], order[at-1]
 		}
-		words[i] = uint64(key^signBit)<<32 | uint64(i)
 	}
-	order, run := s.list.packed.sort(n, n), 0
-	for i, word := range order {
-		if word>>32 != order[run]>>32 {
-			run = i
-		}
-		m.places[word&placeMask] = uint16(run)
-	}
+	return true
 }

@@ -76,7 +76,7 @@ func TestValuesOrderAListAsSortingDoes(t *testing.T) {
 
 func TestByValueLeavesAListToRanks(t *testing.T) {
 	const missing, none = protocol.MissingBits, NoReport
-	one, two := math.Float64bits(1), math.Float64bits(2)
+	one, two, three := math.Float64bits(1), math.Float64bits(2), math.Float64bits(3)
 	times := func(n int, bits uint64) Values { return slices.Repeat(Values{bits}, n) }
 	for name, c := range map[string]struct {
 		v     Values
@@ -85,6 +85,7 @@ func TestByValueLeavesAListToRanks(t *testing.T) {
 		left  bool
 	}{
 		"not for two pairs of equal values":     {Values{one, two, one, two}, nil, 4, false},
+		"for three pairs":                       {Values{one, two, three, one, two, three}, nil, 6, true},
 		"for three equal values":                {times(3, one), nil, 3, true},
 		"not for a few missing values":          {times(mostMissing, missing), nil, 1, false},
 		"for many missing values":               {times(mostMissing+1, missing), nil, 1, true},
@@ -102,20 +103,4 @@ func TestByValueLeavesAListToRanks(t *testing.T) {
 			t.Errorf("%s: ok is %t", name, ok)
 		}
 	}
-}
-
-func TestPlacesOfValuesAreTheSameInAnyInstructions(t *testing.T) {
-	fast, portable := new(Sorter), new(Sorter)
-	rapid.Check(t, func(t *rapid.T) {
-		v := drawValues(t, rapid.IntRange(1, MaxList).Draw(t, "subjects"))
-		d := rapid.SampledFrom([]Direction{Ascending, Descending}).Draw(t, "direction")
-		for i, bits := range v {
-			fast.rankMap.uppers[i], portable.rankMap.uppers[i] = int32(bits>>32), int32(bits>>32)
-		}
-		fast.placeValues(len(v), d)
-		portable.placeValuesPortable(len(v), d)
-		if got, want := fast.rankMap.places[:len(v)], portable.rankMap.places[:len(v)]; !slices.Equal(got, want) {
-			t.Fatalf("places are %v, want %v", got, want)
-		}
-	})
 }

@@ -9,16 +9,12 @@ const (
 	groupWords = 1 << (halfBits - 2*groupBits) // of a bit set of all groups
 )
 
-// valueBlock is how many values a processor may compare with another one at once.
-const valueBlock = 56
-
-// rankMap is the working memory of ByRank and ByValue.
+// rankMap is the working memory of ByRank.
 type rankMap struct {
-	ranks  [MaxList + 16]uint16         // of the subjects of the list, and room for a vector behind them
-	uppers [MaxList + valueBlock]int32  // or the upper halves of their values
-	places [MaxList + valueBlock]uint16 // of these among them, in the order of the page
-	words  [MaxList]uint64              // bit sets of the ranks in each group that has any
-	before [MaxList]uint16              // how many ranks are in the words before
+	ranks  [MaxList + 16]uint16 // of the subjects of the list, and room for a vector behind them
+	places [MaxList]uint16      // of these among them, in the order of the page
+	words  [MaxList]uint64      // bit sets of the ranks in each group that has any
+	before [MaxList]uint16      // how many ranks are in the words before
 }
 
 // placePortable fills in the place of each subject of a list among them. It returns false if one

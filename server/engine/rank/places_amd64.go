@@ -31,18 +31,3 @@ func gather(ranks *uint16, halves, numbers *uint32, n int, subjects, turn uint32
 //
 //go:noescape
 func countBelow(places *uint16, ranks *uint16, n int)
-
-// placeValues is placeValuesPortable. AVX2 makes 8 comparisons at a time.
-func (s *Sorter) placeValues(n int, d Direction) {
-	if !cpu.X86.HasAVX2 || n == 0 {
-		s.placeValuesPortable(n, d)
-		return
-	}
-	countValuesBelow(&s.rankMap.places[0], &s.rankMap.uppers[0], n, int32(d)&signBit)
-}
-
-// countValuesBelow is placeValuesPortable of at least one upper half. sign is signBit for the
-// descending order, or else 0. It reads and writes whole blocks of valueBlock.
-//
-//go:noescape
-func countValuesBelow(places *uint16, uppers *int32, n int, sign int32)

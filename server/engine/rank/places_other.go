@@ -6,6 +6,3 @@ package rank
 func (r *rankMap) place(numbers []uint32, of *Ranks, turn uint32) (ok bool) {
 	return r.placePortable(numbers, of, turn)
 }
-
-// placeValues is placeValuesPortable.
-func (s *Sorter) placeValues(n int, d Direction) { s.placeValuesPortable(n, d) }
