@@ -128,7 +128,7 @@ func (p *plan) reportKey(s *series, row int) uint64 {
 func (p *plan) pageOfList(sc *scratch) (numbers []uint32, n int, ok bool) {
 	n = p.putList(sc)
 	sc.page = slices.Grow(sc.page[:0], rank.MaxList)
-	numbers, ok = sc.sorter.List(sc.page, n, p.Page, p.root.keyOf)
+	numbers, ok = sc.sorter.List(sc.page, n, p.Page, p.root.keyToCompare)
 	return numbers, n, ok
 }
 

@@ -144,7 +144,7 @@ func (p *plan) answerRanked(sc *scratch, r *protocol.Result) error {
 	if p.sorted {
 		items = sc.sorter.Sorted(sc.items, p.Page)
 	} else {
-		items = sc.sorter.Unsorted(sc.items, p.Page, p.root.keyOf)
+		items = sc.sorter.Unsorted(sc.items, p.Page, p.root.keyToCompare)
 	}
 	if p.newest {
 		return p.fillNewest(sc.pageOf(items), sc, r)

@@ -187,7 +187,7 @@ func (p *plan) compare(a, b uint32) int {
 	if x, y := p.sortKey(a), p.sortKey(b); x != y {
 		return cmp.Compare(p.direction.Of(x), p.direction.Of(y))
 	}
-	return rank.CompareKeys(p.root.keyOf(a), p.root.keyOf(b))
+	return rank.CompareKeys(p.root.keyToCompare(a), p.root.keyToCompare(b))
 }
 
 // sortKey returns the ascending sort key of a subject that has a report in the newest table. One

@@ -309,6 +309,18 @@ func (r *root) keyOf(number uint32) string {
 	return "" // removed, from the table of keys too
 }
 
+// keyToCompare is keyOf for settling a tie: the result borrows from r, and must not be kept. It is
+// the short key, which a page reads anyway, where that has all of it. The subject and its text are
+// two distant cache lines more, a hundredth of a ranking in a wide table.
+func (r *root) keyToCompare(number uint32) string {
+	if number < r.count {
+		if k := r.shortKey(number); !k.IsLong() {
+			return k.Key()
+		}
+	}
+	return r.keyOf(number)
+}
+
 // find returns the number of a subject that exists at this moment.
 func (r *root) find(key string) (uint32, bool) {
 	n, ok := r.keys.Find(key, r.keyOf)

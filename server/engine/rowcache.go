@@ -269,18 +269,7 @@ func (p *plan) pageByValues(sc *scratch) (numbers []uint32, n int, ok bool) {
 		values.Prefetch(p.numbers)
 	}
 	sc.page = slices.Grow(sc.page[:0], rank.MaxList)
-	numbers, n, ok = sc.sorter.ByValue(sc.page, p.numbers, values, p.direction, p.Page, p.root.nearKeyOf)
+	numbers, n, ok = sc.sorter.ByValue(sc.page, p.numbers, values, p.direction, p.Page, p.root.keyToCompare)
 	p.byValues = ok && sc.engine.moved.Load().spares(p.numbers, p.root)
 	return numbers, n, p.byValues
-}
-
-// nearKeyOf is keyOf by the short key, which a page reads anyway, where that has all of it: the
-// subject and its text are two distant cache lines more, a hundredth of a ranking in a wide table.
-func (r *root) nearKeyOf(number uint32) string {
-	if number < r.count {
-		if k := r.shortKey(number); !k.IsLong() {
-			return k.Key()
-		}
-	}
-	return r.keyOf(number)
 }

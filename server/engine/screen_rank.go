@@ -180,7 +180,7 @@ func (c *candidates) first(n int, rt *root) []int32 {
 				return cmp.Compare(x[i], y[i])
 			}
 		}
-		return rank.CompareKeys(rt.keyOf(c.list[a].number), rt.keyOf(c.list[b].number))
+		return rank.CompareKeys(rt.keyToCompare(c.list[a].number), rt.keyToCompare(c.list[b].number))
 	})
 }
 
