@@ -12,8 +12,9 @@ import (
 // Check reports whether a write would be refused now, so that a bad one never enters the log. Apply
 // checks again, since the catalog may have grown in between.
 //
-// The repeat of a write that was carried out is never refused, although a rename, for one, cannot
-// be carried out twice: Check returns nil or *protocol.Repeated, as Apply would.
+// The repeat of a write is not refused while the write is remembered (protocol.RepeatWindow),
+// although a rename, for one, cannot be carried out twice: Check returns nil or *protocol.Repeated,
+// as Apply would.
 func (e *Engine) Check(w *protocol.Write) error {
 	rt := e.root.Load()
 	err := checkWrite(rt, w)

@@ -39,14 +39,10 @@ func (s *sequences) floor() uint64 {
 
 // check returns why the write of an origin must not be carried out, or nil.
 func (d *deduplicator) check(o protocol.Origin) error {
-	s := d.clients[o.Client]
-	if s == nil {
-		return nil
-	}
-	if index, ok := s.entries[o.Sequence]; ok {
+	if index, ok := d.entryOf(o); ok {
 		return &protocol.Repeated{Index: index}
 	}
-	if o.Sequence <= s.floor() {
+	if s := d.clients[o.Client]; s != nil && o.Sequence <= s.floor() {
 		return badRequest("write %d of this client comes after its write %d: writes that are more than %d behind are "+
 			"remembered no more, so it is not known whether this one was carried out", o.Sequence, s.highest, protocol.RepeatWindow)
 	}
