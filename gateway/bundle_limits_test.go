@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -90,11 +89,9 @@ func TestABundleOfLongQueriesIsFullByItsBytes(t *testing.T) {
 	node := &bundling{answer: answerAll}
 	nc := speak(t, before(t, wire.Limits{}, scripted(t, withBundles, node.reply)))
 	var frames []byte
+	others := slices.Repeat([]string{strings.Repeat("s", keyBytes)}, bundleBytes/most/keyBytes)
 	for id := range uint64(queries) {
-		q := question
-		q.Subjects = append(slices.Repeat([]string{strings.Repeat("s", keyBytes)}, bundleBytes/most/keyBytes), fmt.Sprint("of", id+1))
-		head := protocol.BeginRequest(nil, &protocol.RequestHeader{ID: id + 1, Op: protocol.OpSnapshot})
-		frames = append(frames, protocol.FinishFrame(q.AppendTo(head), 0)...)
+		frames = append(frames, frameOf(protocol.RequestHeader{ID: id + 1}, others...)...)
 	}
 	wait.Until(t, "enough queries for a full bundle come in one read", func() bool {
 		if _, err := nc.Write(frames); err != nil {

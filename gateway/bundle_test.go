@@ -20,10 +20,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
-// frameOf returns the frame of a ranking of a subject that is named after the id.
-func frameOf(h protocol.RequestHeader) []byte {
+// frameOf returns the frame of a ranking of a subject that is named after the id, and of others.
+func frameOf(h protocol.RequestHeader, others ...string) []byte {
 	q := question
-	h.Op, q.Subjects = protocol.OpSnapshot, []string{"s", fmt.Sprint("of", h.ID)}
+	h.Op, q.Subjects = protocol.OpSnapshot, slices.Concat([]string{"s"}, others, []string{fmt.Sprint("of", h.ID)})
 	return protocol.FinishFrame(q.AppendTo(protocol.BeginRequest(nil, &h)), 0)
 }
 
