@@ -84,17 +84,7 @@ func sortByKey(order []code, numbers []uint32, key func(number uint32) string) (
 	if len(order) > mostMissing {
 		return false
 	}
-	for i := range order {
-		for at := i; at > 0; at-- {
-			a, b := numbers[order[at-1].place()], numbers[order[at].place()]
-			if a == b {
-				return false
-			}
-			if CompareKeys(key(a), key(b)) < 0 {
-				break
-			}
-			order[at-1], order[at] = order[at], order[at-1]
-		}
-	}
-	return true
+	number := func(c code) uint32 { return numbers[c.place()] }
+	slices.SortFunc(order, func(a, b code) int { return CompareKeys(key(number(a)), key(number(b))) })
+	return len(slices.CompactFunc(order, func(a, b code) bool { return number(a) == number(b) })) == len(order)
 }

@@ -46,8 +46,8 @@ func mergeBlocks(low, high *codeBlock) (ties bool) {
 }
 
 // gatherCodes is codeOf for n subjects, of which there must be one. It fills the rest of the last
-// block with the greatest code. sign is signBit for the descending order, or else 0. It returns
-// false if a number is above last, which must be below 2^31.
+// block with codes that sort behind theirs. sign is signBit for the descending order, or else 0. It
+// returns false if a number is above last, which must be below 2^31.
 //
 //go:noescape
 func gatherCodes(dst *codes, values *uint64, numbers *uint32, n int, last uint32, sign int32) (ok bool)

@@ -181,22 +181,22 @@ func (s *Sorter) ByRank(dst, numbers []uint32, r *Ranks, reversed bool, p Page,
 	if !m.place(numbers, r, turn) {
 		return s.sortRanks(dst, numbers, r, reversed, p, compare)
 	}
-	if s.arrange(numbers) > 0 && !s.settle(numbers, p, compare) {
+	if s.arrange(numbers) && !s.settle(numbers, p, compare) {
 		return nil, 0, false
 	}
 	return append(dst[:0], Cut(p, s.list.numbers[:len(numbers)])...), len(numbers), true
 }
 
-// arrange puts each subject of a list at its place. ties is 0 unless some have the same place, and
-// then at least the number of such pairs.
-func (s *Sorter) arrange(numbers []uint32) (ties int) {
-	ties = len(numbers) * (len(numbers) - 1) / 2
+// arrange puts each subject of a list at its place, and reports whether some have the same place.
+// Those share the lowest of their places, so the sum of all places then falls short.
+func (s *Sorter) arrange(numbers []uint32) (ties bool) {
+	short := len(numbers) * (len(numbers) - 1) / 2
 	for i, number := range numbers {
 		place := int(s.rankMap.places[i&placeMask])
-		ties -= place
+		short -= place
 		s.list.numbers[place&placeMask] = number
 	}
-	return ties
+	return short > 0
 }
 
 // settle puts subjects with the same rank, which have the same place, one behind the other, and
