@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 	"github.com/kamaitachi/kamaitachi/internal/pause"
 	"github.com/kamaitachi/kamaitachi/internal/priority"
 )
@@ -112,6 +113,9 @@ const (
 	// settle lets threads begin the new slices of priority.Batch. Without it 8 % of the pauses on
 	// two shared processors are over 0.5 ms instead of 1 %.
 	settle = 300 * time.Microsecond
+	// patience is for how long a collection waits for a good moment to begin. A node with many busy
+	// processors may never have one.
+	patience = 10 * time.Millisecond
 	// firstPause is the time within which the first pause of a collection is over.
 	firstPause = 2 * time.Millisecond
 )
@@ -123,7 +127,33 @@ const (
 func collect() {
 	usual := sync.OnceFunc(priority.Batch())
 	defer usual()
-	time.Sleep(settle)
+	if runtime.GOMAXPROCS(0) > maxprocs.Processors {
+		time.Sleep(settle) // to wait longer gains nothing with spare places, and workers may be busy
+	} else {
+		await(alone)
+	}
 	defer time.AfterFunc(firstPause, usual).Stop()
 	runtime.GC()
+}
+
+// await waits, for at most about patience, until the thread has begun a new slice and the moment is
+// good. A pause lasts a slice longer if the thread that stops the world loses its processor.
+//
+// Under the load of P12 on two shared processors, 28 of 1,644 pauses were over 0.5 ms after
+// await(alone), and 42 of 1,460 after settle; 79 and 218 were over 0.3 ms (one process, in turn).
+func await(good func() bool) {
+	for began := time.Now(); ; runtime.Gosched() {
+		priority.Yield()
+		if good() || time.Since(began) >= patience {
+			return
+		}
+	}
+}
+
+// alone reports whether no other goroutine runs. A pause waits for each that does, also if its
+// thread has lost its processor, but for none that is in a system call.
+func alone() bool {
+	running := []metrics.Sample{{Name: "/sched/goroutines/running:goroutines"}}
+	metrics.Read(running)
+	return running[0].Value.Uint64() <= 1
 }

@@ -5,8 +5,12 @@ import (
 	"runtime"
 	"runtime/metrics"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 )
 
 func TestCollectorRunsSoonerWithALargeHeap(t *testing.T) {
@@ -68,4 +72,35 @@ func TestTheNodeStartsCollectionsBeforeTheRuntimeDoes(t *testing.T) {
 		}
 	}
 	runtime.KeepAlive(data)
+}
+
+func TestACollectionWaitsForAGoodMomentButNotForEver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for good, want := range map[int]int{1: 1, 3: 3, 1000: 10} {
+			looks := 0
+			await(func() bool {
+				time.Sleep(patience / 10)
+				looks++
+				return looks >= good
+			})
+			if looks != want {
+				t.Errorf("if look %d finds a good moment it takes %d, want %d", good, looks, want)
+			}
+		}
+	})
+}
+
+func TestAGoroutineIsAloneUnlessAnotherOneRuns(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
+	wait.Until(t, "the test is alone", alone)
+	var running sync.WaitGroup
+	defer running.Wait()
+	var stop atomic.Bool
+	defer stop.Store(true)
+	running.Go(func() {
+		for !stop.Load() {
+			continue
+		}
+	})
+	wait.Until(t, "the other goroutine is seen", func() bool { return !alone() })
 }

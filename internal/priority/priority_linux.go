@@ -78,6 +78,10 @@ func Batch() (usual func()) {
 	}
 }
 
+// Yield ends the slice of the calling thread: others that wait for its processor run first. The
+// goroutine keeps its thread and its place in Go's scheduler.
+func Yield() { _, _, _ = unix.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0) }
+
 // normal reports whether the process had the normal policy before the first Batch. Another one is
 // the choice of the operator, and stays.
 var normal = sync.OnceValue(func() bool {

@@ -7,3 +7,6 @@ func Background() {}
 
 // Batch does nothing: only Linux has a policy for each thread.
 func Batch() (usual func()) { return func() {} }
+
+// Yield does nothing: it is of use only during Batch.
+func Yield() {}
