@@ -17,6 +17,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 	"github.com/kamaitachi/kamaitachi/internal/membership"
 	"github.com/kamaitachi/kamaitachi/internal/nodehttp"
+	"github.com/kamaitachi/kamaitachi/internal/priority"
 	"github.com/kamaitachi/kamaitachi/internal/private"
 	"github.com/kamaitachi/kamaitachi/server"
 )
@@ -24,6 +25,9 @@ import (
 // Serve runs a node until ctx ends, then drains it.
 func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 	c, log := r.Conf(), r.Logger
+	if !priority.SlowSysmon() {
+		log.Debug("Go's sysmon thread keeps its usual timer slack")
+	}
 	if err := filekind.CheckDataDir(c.Server.DataDir); err != nil {
 		return err // before its mode is changed
 	}

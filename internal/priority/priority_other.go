@@ -10,3 +10,6 @@ func Batch() (usual func()) { return func() {} }
 
 // Yield does nothing: it is of use only during Batch.
 func Yield() {}
+
+// SlowSysmon does nothing and returns false: only Linux has a timer slack for each thread.
+func SlowSysmon() bool { return false }
