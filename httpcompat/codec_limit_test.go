@@ -116,6 +116,67 @@ func TestShutdownEndsWithItsContext(t *testing.T) {
 	if err := v.Shutdown(ctx, noRequests); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("it ended with %v", err)
 	}
+	c.closed()
 	r.done()
-	c.read()
+}
+
+// A connection that has left its loop with an answer to come is not yet one of fasthttp.
+func TestShutdownWaitsForAnswersThatWereHandedOff(t *testing.T) {
+	for name, begin := range map[string]func(*testing.T, *rawClient){
+		"a long answer that the client has not read": func(_ *testing.T, c *rawClient) { c.send(post("/long", "")) },
+		"a late answer to a client that sends no more": func(t *testing.T, c *rawClient) {
+			c.send(post("/later", "x"))
+			if err := c.nc.CloseWrite(); err != nil {
+				t.Fatal(err)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			v, e := startLoops(t, quick())
+			c := dial(t, v)
+			begin(t, c)
+			letGo(t, v, e)
+			ended := make(chan error, 1)
+			go func() { ended <- v.Shutdown(t.Context(), noRequests) }()
+			select {
+			case err := <-ended:
+				t.Errorf("it ends before the answer is sent: %v", err)
+				ended <- err
+			case <-time.After(200 * time.Millisecond):
+			}
+			want := long
+			if len(e.later) > 0 {
+				e.answer()
+				want = "later POST /later x"
+			}
+			c.want(want)
+			if err := <-ended; err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+func TestShutdownThatRunsOutOfTimeClosesClientsThatDoNotRead(t *testing.T) {
+	o := quick()
+	o.WriteTimeout = time.Hour
+	v, e := startLoops(t, o)
+	dial(t, v).send(post("/long", ""))
+	letGo(t, v, e)
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+	defer cancel()
+	if err := v.Shutdown(ctx, noRequests); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("it ended with %v", err)
+	}
+	within(t, "its place is free", func() bool { return v.places() == 0 })
+}
+
+func TestConnectionsThatAreHandedToAClosedFallbackAreClosed(t *testing.T) {
+	v, _ := startLoops(t, quick())
+	v.Fallback().Close()
+	for i := 0; i < 20 && !t.Failed(); i++ {
+		c := dial(t, v)
+		c.send(chunked)
+		c.closed()
+	}
 }

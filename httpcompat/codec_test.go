@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -81,41 +82,45 @@ func quick() Options {
 		WriteTimeout: 20 * time.Second, IdleTimeout: 20 * time.Second, Logger: slog.New(slog.DiscardHandler)}
 }
 
-// start runs a server whose fallback is fasthttp, which says "elsewhere".
+// startLoops runs a server of echo, whose fallback says "elsewhere".
 func startLoops(t *testing.T, o Options) (*loopServer, *echo) {
 	t.Helper()
 	e := &echo{later: make(chan *request, 100)}
 	o.TLS = secured
-	v := newLoopServer(e, &o)
-	if err := v.Start(sockets.Address{TCPAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}); err != nil {
-		t.Fatal(err)
-	}
-	f := &fasthttp.Server{
-		Handler: func(c *fasthttp.RequestCtx) { say(c, "elsewhere") }, NoDefaultServerHeader: true, ReadTimeout: o.ReadTimeout,
-		IdleTimeout: o.IdleTimeout, WriteTimeout: o.WriteTimeout, ReadBufferSize: o.MaxHeader, Logger: silentLog{}, CloseOnShutdown: true,
-	}
-	served := make(chan error)
-	go func() { served <- f.Serve(v.Fallback()) }()
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-		defer cancel()
-		if err := v.Shutdown(ctx, noRequests); err != nil {
-			t.Errorf("shutdown: %v", err)
-		}
-		if err := f.ShutdownWithContext(ctx); err != nil && !strings.Contains(err.Error(), "closed") {
-			t.Errorf("shutdown of the fallback: %v", err)
-		}
-		<-served
-		if n := v.Stats().Conns; n != 0 {
-			t.Errorf("%d places were not given back", n)
-		}
-	})
-	return v, e
+	return startService(t, o, e, func(_ *Handler, c *fasthttp.RequestCtx) { say(c, "elsewhere") }).loops, e
 }
 
-type silentLog struct{}
-
-func (silentLog) Printf(string, ...any) {}
+// startService runs a Server in which service answers on the event loops, and fallback in fasthttp.
+// Its Shutdown at the end of the test must leave no connection.
+func startService(tb testing.TB, o Options, service loopService, fallback func(*Handler, *fasthttp.RequestCtx)) *Server {
+	tb.Helper()
+	h, err := NewHandler(struct{ Backend }{}, o)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	s := newServer(h, service)
+	s.serving.http.Handler = func(c *fasthttp.RequestCtx) {
+		connOf(c).peek.handle()
+		fallback(h, c)
+	}
+	if err := s.loops.Start(sockets.Address{TCPAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}); err != nil {
+		tb.Fatal(err)
+	}
+	var running sync.WaitGroup
+	running.Go(func() { _ = s.Serve() }) // it fails if a test shuts only the loops down
+	tb.Cleanup(func() {
+		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+		defer cancel()
+		if err := s.Shutdown(ctx); err != nil {
+			tb.Error(err)
+		}
+		running.Wait()
+		if n := s.Connections(); n != 0 {
+			tb.Errorf("%d connections are open after the shutdown", n)
+		}
+	})
+	return s
+}
 
 // client is a connection of somebody who writes HTTP by hand.
 type rawClient struct {

@@ -37,12 +37,7 @@ func Listen(address string, b Backend, o Options) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{handler: h}
-	h.base, s.cancel = context.WithCancel(h.base)
-	s.loops = newLoopServer(h, &h.options)
-	h.crowded = s.loops.Crowded
-	s.listener = newListener(s.loops.Fallback(), h.options.Ports)
-	s.serving = newServing(newHTTP(h, s), s.listener, h.lines)
+	s := newServer(h, h)
 	err = s.loops.Start(tcp)
 	if errors.Is(err, netloop.ErrBusy) {
 		return nil, fmt.Errorf("httpcompat: listen on %q: %w: %w", address, ErrInUse, err)
@@ -51,6 +46,17 @@ func Listen(address string, b Backend, o Options) (*Server, error) {
 		return nil, fmt.Errorf("httpcompat: listen on %q: %w", address, err)
 	}
 	return s, nil
+}
+
+// newServer returns a server that does not listen yet, whose event loops pass requests to service.
+func newServer(h *Handler, service loopService) *Server {
+	s := &Server{handler: h}
+	h.base, s.cancel = context.WithCancel(h.base)
+	s.loops = newLoopServer(service, &h.options)
+	h.crowded = s.loops.Crowded
+	s.listener = newListener(s.loops.Fallback(), h.options.Ports)
+	s.serving = newServing(newHTTP(h, s), s.listener, h.lines)
+	return s
 }
 
 // checkAddress returns the address to listen on, or ErrInsecure.

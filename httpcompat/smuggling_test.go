@@ -14,8 +14,6 @@ import (
 	"time"
 
 	"github.com/valyala/fasthttp"
-
-	"github.com/kamaitachi/kamaitachi/internal/sockets"
 )
 
 // seen are the requests that a server has found on a connection, by its port.
@@ -54,38 +52,12 @@ func (o onLoops) Serve(r *request) bool {
 // either.
 func ours(tb testing.TB) (addr string, s *seen) {
 	s = &seen{by: map[string][]string{}}
-	o := quick()
-	o.Logger = slog.New(slog.DiscardHandler)
-	h, err := NewHandler(struct{ Backend }{}, o)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	v := newLoopServer(onLoops{s}, &h.options)
-	front := &Server{handler: h, loops: v, listener: newListener(v.Fallback(), nil)}
-	behind := newHTTP(h, front)
-	behind.Handler = func(c *fasthttp.RequestCtx) {
-		connOf(c).peek.handle()
+	front := startService(tb, quick(), onLoops{s}, func(h *Handler, c *fasthttp.RequestCtx) {
 		if h.acceptable(c) {
 			s.add(c.RemoteAddr().String(), string(c.Method()), string(c.RequestURI()), c.PostBody())
 		}
-	}
-	if err := v.Start(sockets.Address{TCPAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}); err != nil {
-		tb.Fatal(err)
-	}
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		_ = behind.Serve(front.listener) // its error is that of a listener that was closed
-	}()
-	tb.Cleanup(func() {
-		if err := v.Shutdown(tb.Context(), noRequests); err != nil && tb.Context().Err() == nil {
-			tb.Error(err)
-		}
-		front.listener.Close()
-		<-ended
-		front.listener.closeAll()
 	})
-	return v.Addr().String(), s
+	return front.Addr().String(), s
 }
 
 // theirs starts net/http's server.

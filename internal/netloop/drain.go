@@ -18,7 +18,8 @@ var errStopped = errors.New("the listener had stopped by itself")
 
 // Shutdown drains the server and stops it. All requests that were read are answered and their
 // replies written, unless ctx ends first; then Shutdown returns the error of ctx. requests returns
-// the number of requests so far. Connections that were handed off are not awaited.
+// the number of requests so far. Connections that the fallback has received are left to it; all
+// others are closed.
 func (s *Server) Shutdown(ctx context.Context, requests func() uint64) error {
 	s.draining.Store(true)
 	s.stopWaits()
@@ -28,6 +29,9 @@ func (s *Server) Shutdown(ctx context.Context, requests func() uint64) error {
 			s.Addr(), s.inFlight.Load(), s.queued.Load(), err)
 	}
 	s.engine.stop()
+	for _, h := range s.registry.owing() {
+		_ = h.below.Close() // the write of its reply fails, and does the rest
+	}
 	return err
 }
 
@@ -91,7 +95,8 @@ func (s *Server) lookAround(ctx context.Context) (open int, settled bool, err er
 	for _, c := range conns {
 		settled = s.settled(c) && settled
 	}
-	return len(conns), settled, nil
+	owing := len(s.registry.owing())
+	return len(conns) + owing, settled && owing == 0, nil
 }
 
 // settled reports whether the peer of a connection waits for nothing; a connection that is being

@@ -53,8 +53,8 @@ func (c *Conn) handOff(owed, read []byte) (kept bool) {
 		h.Conn, h.owed = t.resume(nc, h.owed)
 	}
 	h.Hold(len(h.owed))
+	c.s.registry.away(h, true) // first, so that a drain finds it in one of the two places
 	c.s.registry.forget(c)
-	c.s.registry.away(h, true)
 	c.mu.kept = true
 	switch {
 	case busy:
@@ -120,6 +120,7 @@ type handed struct {
 	read   []byte       // input that the loop has read and the fallback has not
 	waited bool         // the first read deadline was set
 	held   atomic.Int64 // bytes read since the latest reply, which count for Limits.MaxInputBytes
+	given  atomic.Bool  // the owed replies are written, and the fallback has it
 	closed atomic.Bool
 	unread atomic.Int64 // bytes of owed and of answers that the peer may not have received
 	owes   atomic.Int64 // since when, in nanoseconds since the server began
@@ -238,10 +239,12 @@ func newFallback(s *Server) *Fallback {
 // give passes a connection to Accept. It does not block, since the channel has room for all
 // connections.
 func (f *Fallback) give(h *handed) {
+	f.came <- h
+	h.given.Store(true)
 	select {
 	case <-f.closed:
-		_ = h.Close() // nothing serves it any more
-	case f.came <- h:
+		_ = f.Close() // nothing accepts it any more
+	default:
 	}
 }
 

@@ -249,6 +249,19 @@ func (r *registry) stuck(now int64) (all []consumer) {
 	return all
 }
 
+// owing returns the connections that have left their loops and whose peers wait for replies of the
+// codec. The fallback does not have them yet.
+func (r *registry) owing() (all []*handed) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for h := range r.handed {
+		if !h.given.Load() {
+			all = append(all, h)
+		}
+	}
+	return all
+}
+
 // left removes a connection from the counts.
 func (r *registry) left(peer string, refused int) {
 	r.mu.Lock()
