@@ -23,9 +23,9 @@ import (
 // Processors is the value of GOMAXPROCS when the program started.
 var Processors = runtime.GOMAXPROCS(0)
 
-// raisedFactor is GOMAXPROCS over Processors while there are spare places. Each busy event loop,
+// RaisedFactor is GOMAXPROCS over Processors while there are spare places. Each busy event loop,
 // each worker and the collector need one; gateway/DESIGN.md has the figures.
-const raisedFactor = 4
+const RaisedFactor = 4
 
 // Adapt gives the process spare places for at least 1 s after each call of Need, and for 1 to 10 s
 // whenever goroutines wait for a place. It does so in the background, until stop returns. With a
@@ -48,6 +48,9 @@ func Adapt() (stop func()) {
 // without Adapt.
 func Need() { process.need() }
 
+// Raised reports whether the process has spare places now.
+func Raised() bool { return runtime.GOMAXPROCS(0) > Processors }
+
 // process is the governor of this process.
 var process = newGovernor(set, late)
 
@@ -55,7 +58,7 @@ var process = newGovernor(set, late)
 func set(raised bool) {
 	n := Processors
 	if raised {
-		n *= raisedFactor
+		n *= RaisedFactor
 	}
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(n)

@@ -123,7 +123,7 @@ func TestGoroutinesThatHoldAllPlacesBringSpareOnes(t *testing.T) {
 	}
 	stop := Adapt()
 	defer stop()
-	wait.Until(t, "spare places", func() bool { return runtime.GOMAXPROCS(0) == 2*raisedFactor })
+	wait.Until(t, "spare places", func() bool { return runtime.GOMAXPROCS(0) == 2*RaisedFactor })
 	cancel()
 	running.Wait()
 	if stop(); runtime.GOMAXPROCS(0) != 2 {
@@ -134,7 +134,7 @@ func TestGoroutinesThatHoldAllPlacesBringSpareOnes(t *testing.T) {
 
 func TestASingleProcessorAlwaysHasSparePlaces(t *testing.T) {
 	pretend(t, 1)
-	if Adapt()(); runtime.GOMAXPROCS(0) != raisedFactor {
+	if Adapt()(); runtime.GOMAXPROCS(0) != RaisedFactor {
 		t.Errorf("GOMAXPROCS is %d", runtime.GOMAXPROCS(0))
 	}
 }

@@ -127,7 +127,7 @@ const (
 func collect() {
 	usual := sync.OnceFunc(priority.Batch())
 	defer usual()
-	if runtime.GOMAXPROCS(0) > maxprocs.Processors {
+	if maxprocs.Raised() {
 		time.Sleep(settle) // to wait longer gains nothing with spare places, and workers may be busy
 	} else {
 		await(alone)
