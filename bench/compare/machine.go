@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"bufio"
 	"context"
 	"os"
 	"path/filepath"
@@ -9,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/bench/redis"
+	"github.com/kamaitachi/kamaitachi/internal/procfile"
 )
 
 // Machine describes the machine of a run.
@@ -24,24 +24,9 @@ type Machine struct {
 func thisMachine() Machine {
 	kernel, _ := os.ReadFile("/proc/sys/kernel/osrelease") // on other systems there is none
 	return Machine{
-		CPU: procValue("/proc/cpuinfo", "model name"), Cores: runtime.NumCPU(), Memory: procValue("/proc/meminfo", "MemTotal"),
+		CPU: procfile.Value("/proc/cpuinfo", "model name"), Cores: runtime.NumCPU(), Memory: procfile.Value("/proc/meminfo", "MemTotal"),
 		System: strings.TrimSpace(runtime.GOOS + "/" + runtime.GOARCH + " " + string(kernel)), Go: runtime.Version(),
 	}
-}
-
-// procValue returns the value of "name:" in a file of /proc, or "".
-func procValue(path, name string) string {
-	f, err := os.Open(path)
-	if err != nil {
-		return ""
-	}
-	defer f.Close()
-	for lines := bufio.NewScanner(f); lines.Scan(); {
-		if key, value, ok := strings.Cut(lines.Text(), ":"); ok && strings.TrimSpace(key) == name {
-			return strings.TrimSpace(value)
-		}
-	}
-	return ""
 }
 
 // notFound is the version of a missing program.

@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strconv"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/bench"
+	"github.com/kamaitachi/kamaitachi/internal/procfile"
 )
 
 // P12: memory for each value, and the pauses of the collector.
@@ -121,10 +120,9 @@ func (n *node) bytesPerValue(ctx context.Context) (float64, error) {
 
 // residentBytes returns the resident memory of a process.
 func residentBytes(pid int) (float64, error) {
-	text := procValue(fmt.Sprintf("/proc/%d/status", pid), "VmRSS")
-	number, err := strconv.ParseFloat(strings.TrimSuffix(text, " kB"), 64)
-	if err != nil {
+	bytes, ok := procfile.Bytes(procfile.Status(pid), "VmRSS")
+	if !ok {
 		return 0, absent("the system does not tell the memory of a process")
 	}
-	return 1024 * number, nil
+	return float64(bytes), nil
 }

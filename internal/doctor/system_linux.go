@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/kamaitachi/kamaitachi/internal/procfile"
 )
 
 // clockIsKept reports whether a time service keeps the clock, as it tells the kernel.
@@ -19,7 +21,7 @@ func clockIsKept() (kept, known bool) {
 // memory returns how much memory the programs here may have, in bytes: that of the machine, or of
 // the control group; 0 = not known.
 func memory() int64 {
-	total := number("/proc/meminfo", "MemTotal:")
+	total, _ := procfile.Bytes("/proc/meminfo", "MemTotal")
 	if text, err := os.ReadFile("/sys/fs/cgroup/memory.max"); err == nil {
 		if most, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil {
 			return min(most, total)
@@ -29,7 +31,10 @@ func memory() int64 {
 }
 
 // swapped returns how many bytes of a process are not in memory.
-func swapped(pid int) int64 { return number(fmt.Sprintf("/proc/%d/status", pid), "VmSwap:") }
+func swapped(pid int) int64 {
+	bytes, _ := procfile.Bytes(procfile.Status(pid), "VmSwap") // what is not known is not reported
+	return bytes
+}
 
 // replaced reports whether the program file of a process is not there any more.
 func replaced(pid int) bool {
@@ -42,8 +47,9 @@ func openFiles(pid int) int {
 	if pid == 0 {
 		return 0
 	}
-	for _, words := range lines(fmt.Sprintf("/proc/%d/limits", pid)) {
-		if len(words) > 3 && words[1] == "open" {
+	limits, _ := os.ReadFile(fmt.Sprintf("/proc/%d/limits", pid)) // without it they are not known
+	for line := range strings.Lines(string(limits)) {
+		if words := strings.Fields(line); len(words) > 3 && words[1] == "open" {
 			n, _ := strconv.Atoi(words[3]) // "unlimited" is not known either
 			return n
 		}
@@ -56,24 +62,4 @@ func inMemory(dir string) bool {
 	const tmpfs = 0x01021994
 	var s syscall.Statfs_t
 	return syscall.Statfs(dir, &s) == nil && s.Type == tmpfs
-}
-
-// number returns the kilobytes behind a name in a file of /proc, in bytes.
-func number(file, name string) int64 {
-	for _, words := range lines(file) {
-		if len(words) > 1 && words[0] == name {
-			n, _ := strconv.ParseInt(words[1], 10, 64)
-			return n << 10
-		}
-	}
-	return 0
-}
-
-// lines returns the words of each line of a file, none if it cannot be read.
-func lines(file string) (all [][]string) {
-	text, _ := os.ReadFile(file)
-	for line := range strings.Lines(string(text)) {
-		all = append(all, strings.Fields(line))
-	}
-	return all
 }

@@ -2,14 +2,15 @@ package priority
 
 import (
 	"fmt"
-	"os"
 	"runtime"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
+	"github.com/kamaitachi/kamaitachi/internal/procfile"
 )
 
 const (
@@ -24,14 +25,15 @@ const (
 	signalRoom = 256
 )
 
-// SlowSysmon makes sysmon, the thread by which Go watches its scheduler, look about once in a
+// SlowSysmon makes sysmon, the thread by which Go watches its scheduler, look at most once in a
 // millisecond instead of 10,000 times a second, and reports whether it has done so. It does nothing
 // with cgo, or with only one processor, where there are always spare places (package maxprocs).
 //
 // Sysmon takes the place in the scheduler from a goroutine that it finds in the same system call
 // twice, and stays fast for as long as it takes any. At half load event loops wait for that long
 // again and again. They then move between threads, and sysmon never lets a processor rest. In
-// return a goroutine may wait for 2 ms when system calls hold all places. ADR 0011 has the figures.
+// return a goroutine waits longer when system calls hold all places: 2 ms, or up to 20 ms after
+// sysmon has slowed down by itself, as in any Go program. ADR 0011 has the figures.
 //
 // It must be called before the process syncs files, since the world is stopped until each sync has
 // ended. Afterwards Go no longer changes GOMAXPROCS by itself.
@@ -55,9 +57,12 @@ func SlowSysmon() bool {
 }
 
 // threadsFor returns how many threads a node needs with so many processors: for each, two event
-// loops that wait, a worker and four places; and some for files. Further ones inherit the slack if
+// loops that wait, a worker and its places; and some for files. Further ones inherit the slack if
 // sysmon starts them, or the thread that Go keeps to start threads for locked ones.
-func threadsFor(processors int) int { return 7*processors + 4 }
+func threadsFor(processors int) int {
+	const loops, workers, forFiles = 2, 1, 4
+	return (loops+workers+maxprocs.RaisedFactor)*processors + forFiles
+}
 
 // setSlack gives n threads a timer slack. It holds them all at once, so that Go uses all idle
 // threads and then starts new ones.
@@ -80,9 +85,7 @@ func timerSlack() (time.Duration, error) {
 
 // maySignal reports whether the user is known to have signalRoom.
 func maySignal() bool {
-	status, _ := os.ReadFile("/proc/self/status") // without it there are no numbers
-	_, numbers, _ := strings.Cut(string(status), "\nSigQ:")
 	var queued, most uint64
-	_, err := fmt.Sscanf(numbers, "%d/%d", &queued, &most)
+	_, err := fmt.Sscanf(procfile.Value("/proc/self/status", "SigQ"), "%d/%d", &queued, &most)
 	return err == nil && queued+signalRoom <= most
 }

@@ -4,14 +4,14 @@ import (
 	"bytes"
 	"fmt"
 	"net"
-	"os"
 	"regexp"
-	"strconv"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/procfile"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -19,21 +19,14 @@ import (
 // peakMemory returns the greatest resident memory that a process has had, in bytes.
 func peakMemory(t *testing.T, pid int) int64 {
 	t.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	if err != nil {
-		t.Skipf("this system does not tell how much memory a process has had: %v", err)
+	bytes, ok := procfile.Bytes(procfile.Status(pid), "VmHWM")
+	switch {
+	case runtime.GOOS != "linux":
+		t.Skip("only Linux tells how much memory a process has had")
+	case !ok:
+		t.Fatalf("process %d has ended", pid)
 	}
-	for line := range strings.Lines(string(text)) {
-		if rest, ok := strings.CutPrefix(line, "VmHWM:"); ok {
-			kib, err := strconv.ParseInt(strings.Fields(rest)[0], 10, 64)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return kib << 10
-		}
-	}
-	t.Fatalf("no VmHWM in %s", text)
-	return 0
+	return bytes
 }
 
 // TestClientsThatNeverReadDoNotBreakTheMemoryLimit lets 20 connections ask a node, and then a
