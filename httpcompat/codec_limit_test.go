@@ -1,8 +1,10 @@
 package httpcompat
 
 import (
+	"bufio"
 	"context"
 	"errors"
+	"io"
 	"testing"
 	"time"
 )
@@ -150,11 +152,40 @@ func TestShutdownWaitsForAnswersThatWereHandedOff(t *testing.T) {
 				want = "later POST /later x"
 			}
 			c.want(want)
+			c.closed()
 			if err := <-ended; err != nil {
 				t.Error(err)
 			}
 		})
 	}
+}
+
+func TestShutdownSendsAllOfALongAnswerOverUnreadInput(t *testing.T) {
+	v, e := startLoops(t, quick())
+	c := dial(t, v)
+	c.send(post("/later", "x"))
+	r := <-e.later
+	ended := make(chan error, 1)
+	go func() { ended <- v.Shutdown(t.Context(), noRequests) }()
+	within(t, "it drains", v.Draining)
+	r.SetBodyString(long)
+	r.done()
+	letGo(t, v, e)
+	c.send(post("/next", ""))
+	c.in = bufio.NewReaderSize(slowReader{c.in}, 256<<10) // so that the end of the answer waits in the system
+	c.want(long)
+	if err := <-ended; err != nil {
+		t.Error(err)
+	}
+}
+
+// slowReader pauses for a millisecond for each 256 KiB that it reads.
+type slowReader struct{ io.Reader }
+
+func (s slowReader) Read(b []byte) (int, error) {
+	n, err := s.Reader.Read(b[:min(len(b), 256<<10)])
+	time.Sleep(time.Duration(n) * time.Millisecond / (256 << 10))
+	return n, err
 }
 
 func TestShutdownThatRunsOutOfTimeClosesClientsThatDoNotRead(t *testing.T) {

@@ -2,7 +2,6 @@ package httpcompat
 
 import (
 	"bufio"
-	"context"
 	"crypto/tls"
 	"fmt"
 	"io"
@@ -10,15 +9,12 @@ import (
 	"net"
 	"net/http"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/valyala/fasthttp"
 	"go.uber.org/goleak"
-
-	"github.com/kamaitachi/kamaitachi/internal/sockets"
 )
 
 func TestMain(m *testing.M) {
@@ -88,38 +84,6 @@ func startLoops(t *testing.T, o Options) (*loopServer, *echo) {
 	e := &echo{later: make(chan *request, 100)}
 	o.TLS = secured
 	return startService(t, o, e, func(_ *Handler, c *fasthttp.RequestCtx) { say(c, "elsewhere") }).loops, e
-}
-
-// startService runs a Server in which service answers on the event loops, and fallback in fasthttp.
-// Its Shutdown at the end of the test must leave no connection.
-func startService(tb testing.TB, o Options, service loopService, fallback func(*Handler, *fasthttp.RequestCtx)) *Server {
-	tb.Helper()
-	h, err := NewHandler(struct{ Backend }{}, o)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	s := newServer(h, service)
-	s.serving.http.Handler = func(c *fasthttp.RequestCtx) {
-		connOf(c).peek.handle()
-		fallback(h, c)
-	}
-	if err := s.loops.Start(sockets.Address{TCPAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}); err != nil {
-		tb.Fatal(err)
-	}
-	var running sync.WaitGroup
-	running.Go(func() { _ = s.Serve() }) // it fails if a test shuts only the loops down
-	tb.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-		defer cancel()
-		if err := s.Shutdown(ctx); err != nil {
-			tb.Error(err)
-		}
-		running.Wait()
-		if n := s.Connections(); n != 0 {
-			tb.Errorf("%d connections are open after the shutdown", n)
-		}
-	})
-	return s
 }
 
 // client is a connection of somebody who writes HTTP by hand.

@@ -26,6 +26,9 @@ func TestCodecOverTLS(t *testing.T) {
 		"half-closed clients":    TestCodecAnswersHalfClosedClients,
 		"half-closed while late": TestCodecAnswersLateToHalfClosedClients,
 		"closing":                TestCodecClosesOnRequest,
+		"shutdown":               TestShutdownWaitsForAnswersThatWereHandedOff,
+		"shutdown, unread input": TestShutdownSendsAllOfALongAnswerOverUnreadInput,
+		"shutdown, out of time":  TestShutdownThatRunsOutOfTimeClosesClientsThatDoNotRead,
 	} {
 		t.Run(name, test)
 	}

@@ -2,6 +2,7 @@ package netloop
 
 import (
 	"bytes"
+	"io"
 	"net"
 	"os"
 	"sync"
@@ -157,16 +158,27 @@ func (h *handed) resume(reply []byte, over bool) {
 	}
 	h.received()
 	buffers.Put(reply)
-	if err != nil {
+	switch {
+	case err != nil:
 		_ = h.below.Close() // TLS would wait for the peer, which is gone or does not read, to take its farewell
-	}
-	if err != nil || over {
-		_ = h.Close()
+	case over || h.s.Draining() && len(h.read) == 0: // a drain closes idle connections
+		h.linger()
+	default:
+		h.owed = nil
+		h.since = time.Now()
+		h.s.fallback.give(h)
 		return
 	}
-	h.owed = nil
-	h.since = time.Now()
-	h.s.fallback.give(h)
+	_ = h.Close()
+}
+
+// linger closes the connection for writing, and discards its input until the peer closes it or
+// lingerTimeout has passed. A close over unread input would reset the connection, and the system
+// would drop what it has not sent yet.
+func (h *handed) linger() {
+	if h.CloseWrite() == nil && h.below.SetReadDeadline(time.Now().Add(lingerTimeout)) == nil {
+		_, _ = io.Copy(io.Discard, h.below) // the connection is closed however it ends
+	}
 }
 
 // Read first returns the input that the loop has read. Its error may be a *LimitError.
@@ -216,10 +228,10 @@ func (h *handed) Close() error {
 	h.once.Do(func() {
 		h.closed.Store(true)
 		h.letGo()
-		h.s.registry.away(h, false)
 		h.cancel()
 		h.s.registry.left(h.peer, 0)
 		h.s.engine.slots.Free()
+		h.s.registry.away(h, false) // last, since a drain ends with it
 	})
 	return err
 }

@@ -32,8 +32,8 @@ type Options struct {
 	Ordered bool
 	// Fallback makes Server.Fallback return connections that event loops do not continue: on
 	// Verdict HandOff, if a peer does not receive its replies at once, and if more than MaxBehind
-	// bytes have arrived behind a request that was Taken. Up to Limits.MaxConns connections wait for
-	// its Accept, so that limit must be set.
+	// bytes have arrived behind a request that was Taken. Up to Limits.MaxConns connections wait
+	// for its Accept, so that limit must be set.
 	Fallback bool
 	// MaxBehind bounds the input behind a request that was Taken of an Ordered protocol with
 	// Fallback, in bytes.

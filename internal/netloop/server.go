@@ -141,7 +141,7 @@ type registry struct {
 	admitted int // connections that count against the limits, including those that were handed off
 	refused  int // connections that linger only
 	peers    map[string]int
-	handed   map[*handed]struct{} // connections that the fallback has
+	handed   map[*handed]struct{} // connections that were handed off
 }
 
 func (r *registry) init() {
@@ -225,7 +225,7 @@ func (r *registry) forget(c *Conn) {
 	delete(r.conns, c)
 }
 
-// away notes that the fallback has a connection, or that it is closed.
+// away notes that a connection was handed off, or that it is closed.
 func (r *registry) away(h *handed, open bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -236,7 +236,7 @@ func (r *registry) away(h *handed, open bool) {
 	}
 }
 
-// stuck returns the connections that the fallback has whose peers have left answers unread for some
+// stuck returns the connections that were handed off whose peers have left answers unread for some
 // time.
 func (r *registry) stuck(now int64) (all []consumer) {
 	r.mu.Lock()
