@@ -179,6 +179,37 @@ func TestShutdownSendsAllOfALongAnswerOverUnreadInput(t *testing.T) {
 	}
 }
 
+// The fallback here is slow to take the connection, as a busy fasthttp is.
+func TestShutdownWaitsUntilTheFallbackReadsAConnection(t *testing.T) {
+	h, err := NewHandler(struct{ Backend }{}, quick())
+	if err != nil {
+		t.Fatal(err)
+	}
+	v := newServer(h, &echo{}).loops
+	if err := v.Start(loopback); err != nil {
+		t.Fatal(err)
+	}
+	dial(t, v).send(chunked)
+	nc, err := v.Fallback().Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer nc.Close()
+	ended := make(chan error, 1)
+	go func() { ended <- v.Shutdown(t.Context(), noRequests) }()
+	select {
+	case err := <-ended:
+		t.Fatalf("it ends before the request is read: %v", err)
+	case <-time.After(200 * time.Millisecond):
+	}
+	if _, err := nc.Read(make([]byte, 1)); err != nil {
+		t.Error(err)
+	}
+	if err := <-ended; err != nil {
+		t.Error(err)
+	}
+}
+
 // slowReader pauses for a millisecond for each 256 KiB that it reads.
 type slowReader struct{ io.Reader }
 

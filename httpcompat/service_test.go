@@ -12,6 +12,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/sockets"
 )
 
+// loopback is any free port of 127.0.0.1.
+var loopback = sockets.Address{TCPAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}
+
 // startService runs a Server in which service answers on the event loops, and fallback in fasthttp.
 // Its Shutdown at the end of the test must leave no connection.
 func startService(tb testing.TB, o Options, service loopService, fallback func(*Handler, *fasthttp.RequestCtx)) *Server {
@@ -25,7 +28,7 @@ func startService(tb testing.TB, o Options, service loopService, fallback func(*
 		connOf(c).peek.handle()
 		fallback(h, c)
 	}
-	if err := s.loops.Start(sockets.Address{TCPAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}); err != nil {
+	if err := s.loops.Start(loopback); err != nil {
 		tb.Fatal(err)
 	}
 	var running sync.WaitGroup

@@ -18,8 +18,8 @@ var errStopped = errors.New("the listener had stopped by itself")
 
 // Shutdown drains the server and stops it. All requests that were read are answered and their
 // replies written, unless ctx ends first; then Shutdown returns the error of ctx. requests returns
-// the number of requests so far. Connections that the fallback has received are left to it; all
-// others are closed.
+// the number of requests so far. Connections that the fallback has begun to read are left to it;
+// all others are closed.
 func (s *Server) Shutdown(ctx context.Context, requests func() uint64) error {
 	s.draining.Store(true)
 	s.stopWaits()

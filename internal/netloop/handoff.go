@@ -121,7 +121,7 @@ type handed struct {
 	read   []byte       // input that the loop has read and the fallback has not
 	waited bool         // the first read deadline was set
 	held   atomic.Int64 // bytes read since the latest reply, which count for Limits.MaxInputBytes
-	given  atomic.Bool  // the owed replies are written, and the fallback has it
+	given  atomic.Bool  // the fallback has begun to read it, and so knows of it when it shuts down
 	closed atomic.Bool
 	unread atomic.Int64 // bytes of owed and of answers that the peer may not have received
 	owes   atomic.Int64 // since when, in nanoseconds since the server began
@@ -183,6 +183,7 @@ func (h *handed) linger() {
 
 // Read first returns the input that the loop has read. Its error may be a *LimitError.
 func (h *handed) Read(b []byte) (n int, err error) {
+	h.given.Store(true)
 	if len(h.read) == 0 {
 		n, err = h.Conn.Read(b)
 	} else if n = copy(b, h.read); n == len(h.read) {
@@ -252,7 +253,6 @@ func newFallback(s *Server) *Fallback {
 // connections.
 func (f *Fallback) give(h *handed) {
 	f.came <- h
-	h.given.Store(true)
 	select {
 	case <-f.closed:
 		_ = f.Close() // nothing accepts it any more

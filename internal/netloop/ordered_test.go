@@ -64,8 +64,8 @@ func listenOrdered(t *testing.T) (*deferring, net.Conn) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		shutdown(t, s)
 		_ = s.Fallback().Close() // returns nil
+		shutdown(t, s)
 	})
 	return p, visit(t, s)
 }

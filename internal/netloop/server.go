@@ -249,8 +249,8 @@ func (r *registry) stuck(now int64) (all []consumer) {
 	return all
 }
 
-// owing returns the connections that have left their loops and whose peers wait for replies of the
-// codec. The fallback does not have them yet.
+// owing returns the connections that have left their loops and that the fallback has not begun to
+// read. Their peers may wait for replies.
 func (r *registry) owing() (all []*handed) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
