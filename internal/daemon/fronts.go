@@ -78,11 +78,12 @@ func (f *Fronts) Wait(ctx context.Context, native <-chan struct{}) error {
 	}
 }
 
-// Shutdown drains the ports until ctx ends.
-func (f *Fronts) Shutdown(ctx context.Context) error {
-	err := f.admin.Shutdown(ctx)
+// Shutdown drains the ports until ctx ends, but for no longer than httpDrainWait.
+func (f *Fronts) Shutdown(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, httpDrainWait)
+	defer cancel()
 	if f.json != nil {
-		err = errors.Join(err, f.json.Shutdown(ctx))
+		err = f.json.Shutdown(ctx)
 	}
-	return err
+	return errors.Join(err, f.admin.Shutdown(ctx)) // last, since a profile can take all of the time
 }

@@ -11,8 +11,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/child"
 )
 
-// DrainWait bounds how long a program waits for the requests of its clients when it is told to end.
-const DrainWait = 10 * time.Second
+const (
+	// DrainWait bounds how long a program that is told to end waits for its clients' requests.
+	DrainWait = 15 * time.Second
+	// httpDrainWait is the part of DrainWait that the HTTP ports may take. They drain first, since
+	// their requests may need the native event loops, so the rest is kept for native clients.
+	httpDrainWait = 10 * time.Second
+)
 
 // ErrListenerEnded is returned by a program whose native listener stopped by itself.
 var ErrListenerEnded = errors.New("the native listener failed; see the log for the cause")

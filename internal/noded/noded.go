@@ -114,11 +114,24 @@ func (r *running) serve(ctx context.Context, env []string, log *slog.Logger) err
 	log.Info("the node is draining")
 	drain, cancel := context.WithTimeout(context.Background(), daemon.DrainWait)
 	defer cancel()
-	if err := errors.Join(failed, r.shutdownWithin(drain)); err != nil {
+	err := r.shutdownWithin(drain)
+	if r.waitedForSpace(err) {
+		log.Warn("the disk is full and the node stops without answering the writes that wait for space; "+
+			"acknowledged writes are on disk", "error", err)
+		err = nil
+	}
+	if err := errors.Join(failed, err); err != nil {
 		return err
 	}
 	log.Info("the node has stopped")
 	return nil
+}
+
+// waitedForSpace reports whether a shutdown that returned err ran out of time while a write waits
+// for space on a full disk. Such a write cannot be answered, which is not a failure of the node.
+func (r *running) waitedForSpace(err error) bool {
+	disk, _ := r.node.Disk() // the error says why writes are refused
+	return disk.Waiting > 0 && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errNotClosed))
 }
 
 // openWait bounds how long a node that is told to end waits for files that are being opened or
