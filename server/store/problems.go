@@ -181,10 +181,13 @@ func (v *verifier) marks(s *Store) {
 	}
 }
 
-// tails records where the manifest and the logs of an open store become unreadable. The rest cannot
-// contain anything acknowledged, or the store would not open.
-func (v *verifier) tails(s *Store) {
-	const unread = "byte %d: it cannot be read from here on: mostly the end of a write that a crash cut short; nothing that counts is missing"
+// tails records where the manifest and the logs become unreadable. If the store opens, the rest
+// cannot contain anything acknowledged.
+func (v *verifier) tails(s *Store, opens bool) {
+	unread := "byte %d: it cannot be read from here on: mostly the end of a write that a crash cut short; nothing that counts is missing"
+	if !opens {
+		unread = "byte %d: it cannot be read from here on: a crash cut a write short, or it is damaged and causes other problems"
+	}
 	if m, err := scanManifest(s.fs, s.dir); err == nil && m.bad >= 0 {
 		v.note(m.name, unread, m.bad)
 	}

@@ -69,7 +69,7 @@ func (v *verifier) salvageDir(dir string, o Options) (*Store, error) {
 	s.idle.L = &s.mu
 	if !v.surveyPebble(s, o, names) {
 		v.marks(s)
-		v.tails(s)
+		v.tails(s, false)
 		v.dataFiles(s, names)
 		return nil, lock.Close()
 	}

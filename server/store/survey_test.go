@@ -116,6 +116,29 @@ func TestVerifyNamesEveryDamagedFile(t *testing.T) {
 	}
 }
 
+// The lost end of a manifest may be the record of a compaction that has deleted its input.
+func TestVerifyCallsTheLostEndOfAManifestHarmlessOnlyIfTheStoreOpens(t *testing.T) {
+	fl, _ := killedStore(t)
+	for _, opens := range []bool{true, false} {
+		now := files{}
+		for name, data := range fl {
+			if kindOf(name) == "manifest" {
+				data = append(bytes.Clone(data), "the rest of a record"...)
+			}
+			if opens || !strings.HasSuffix(name, ".sst") {
+				now[name] = data
+			}
+		}
+		fs := vfs.NewMem()
+		layOut(t, fs, "db", now)
+		r, err := verify("db", memOptions(fs))
+		notes := strings.Join(r.Notes, "\n")
+		if !strings.Contains(notes, "MANIFEST") || (err == nil) != opens || strings.Contains(notes, "nothing that counts") != opens {
+			t.Errorf("the store opens: %v; error %v, notes %q", opens, err, r.Notes)
+		}
+	}
+}
+
 // Verify ignores logs that are not in use.
 func TestVerifyIgnoresUnusedLogs(t *testing.T) {
 	fl, _ := killedStore(t)

@@ -93,7 +93,7 @@ func (v *verifier) read(s *Store) {
 	v.report = Report{ClusterID: s.ClusterID(), NodeID: s.NodeID(), Applied: s.Applied(),
 		Problems: v.report.Problems, ProblemCount: v.report.ProblemCount}
 	v.marks(s)
-	v.tails(s)
+	v.tails(s, true)
 	v.files()
 	v.unknownRecords()
 	v.catalog()
