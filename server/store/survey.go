@@ -48,7 +48,7 @@ func (v *verifier) salvage(dir string, o Options) (*Store, error) {
 			return nil, err
 		}
 		if s != nil {
-			v.read(s)
+			v.read(s, false)
 		}
 	}
 	return nil, nil

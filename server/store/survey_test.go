@@ -119,13 +119,16 @@ func TestVerifyNamesEveryDamagedFile(t *testing.T) {
 // The lost end of a manifest may be the record of a compaction that has deleted its input.
 func TestVerifyCallsTheLostEndOfAManifestHarmlessOnlyIfTheStoreOpens(t *testing.T) {
 	fl, _ := killedStore(t)
-	for _, opens := range []bool{true, false} {
+	for lost, opens := range map[string]bool{"nothing": true, "data files": false, "log": false} {
 		now := files{}
 		for name, data := range fl {
 			if kindOf(name) == "manifest" {
 				data = append(bytes.Clone(data), "the rest of a record"...)
 			}
-			if opens || !strings.HasSuffix(name, ".sst") {
+			if lost == "log" && name == newestLog(fl) {
+				data = harm(name, data)
+			}
+			if lost != "data files" || !strings.HasSuffix(name, ".sst") {
 				now[name] = data
 			}
 		}
@@ -134,7 +137,7 @@ func TestVerifyCallsTheLostEndOfAManifestHarmlessOnlyIfTheStoreOpens(t *testing.
 		r, err := verify("db", memOptions(fs))
 		notes := strings.Join(r.Notes, "\n")
 		if !strings.Contains(notes, "MANIFEST") || (err == nil) != opens || strings.Contains(notes, "nothing that counts") != opens {
-			t.Errorf("the store opens: %v; error %v, notes %q", opens, err, r.Notes)
+			t.Errorf("%s lost: error %v, notes %q", lost, err, r.Notes)
 		}
 	}
 }

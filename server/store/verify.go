@@ -78,7 +78,7 @@ func (v *verifier) verify(dir string, o Options, others []string) error {
 		if failed == nil && s.found.broken != nil {
 			v.file(syncedName, fmt.Errorf("%w; the other slot counts, and the next start of the node mends it", s.found.broken))
 		}
-		v.read(s)
+		v.read(s, failed == nil)
 	}
 	if failed != nil && v.report.ProblemCount == 0 {
 		v.problem("%w", failed)
@@ -86,14 +86,14 @@ func (v *verifier) verify(dir string, o Options, others []string) error {
 	return v.notes(o.FS, others)
 }
 
-// read checks the records of an open store, and closes it.
-func (v *verifier) read(s *Store) {
+// read checks the records of an open store, and closes it. opens is false if it was salvaged.
+func (v *verifier) read(s *Store, opens bool) {
 	v.enterDir(s.dir)
 	v.store, v.tables, v.subjects, v.hash = s, map[uint32]int{}, map[string]struct{}{}, newRowHash()
 	v.report = Report{ClusterID: s.ClusterID(), NodeID: s.NodeID(), Applied: s.Applied(),
 		Problems: v.report.Problems, ProblemCount: v.report.ProblemCount}
 	v.marks(s)
-	v.tails(s, true)
+	v.tails(s, opens)
 	v.files()
 	v.unknownRecords()
 	v.catalog()
