@@ -66,6 +66,10 @@ func (n *Node) closeFiles() error {
 // space, or nil.
 func (n *Node) Disk() (disk.State, error) { return n.disk.State(), n.disk.Room() }
 
+// WaitsForSpace reports whether a write waits for space on a full disk. Unlike Disk it makes no
+// system call, so it returns also if the file system hangs.
+func (n *Node) WaitsForSpace() bool { return n.disk.Stuck() > 0 }
+
 // appendDisk appends the figures of the disk.
 func (n *Node) appendDisk(s protocol.StatList) protocol.StatList {
 	d := n.disk.State()

@@ -126,7 +126,7 @@ func (p *Process) Kill() error {
 }
 
 // stopWait is the time that a child has to drain.
-const stopWait = 15 * time.Second
+const stopWait = 25 * time.Second
 
 // Stop ends the child by closing its standard input, and waits for it.
 func (p *Process) Stop() error {

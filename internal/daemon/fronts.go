@@ -78,10 +78,13 @@ func (f *Fronts) Wait(ctx context.Context, native <-chan struct{}) error {
 	}
 }
 
-// Shutdown drains the ports until ctx ends, but for no longer than httpDrainWait.
+// Shutdown drains the ports until ctx ends, or until nativeDrainWait before its deadline.
 func (f *Fronts) Shutdown(ctx context.Context) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, httpDrainWait)
-	defer cancel()
+	if deadline, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-nativeDrainWait))
+		defer cancel()
+	}
 	if f.json != nil {
 		err = f.json.Shutdown(ctx)
 	}

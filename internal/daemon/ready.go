@@ -14,9 +14,9 @@ import (
 const (
 	// DrainWait bounds how long a program that is told to end waits for its clients' requests.
 	DrainWait = 15 * time.Second
-	// httpDrainWait is the part of DrainWait that the HTTP ports may take. They drain first, since
-	// their requests may need the native event loops, so the rest is kept for native clients.
-	httpDrainWait = 10 * time.Second
+	// nativeDrainWait is the end of DrainWait that is kept for native clients. The HTTP ports drain
+	// first, since their requests may need the native event loops.
+	nativeDrainWait = 5 * time.Second
 )
 
 // ErrListenerEnded is returned by a program whose native listener stopped by itself.

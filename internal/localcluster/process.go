@@ -18,7 +18,7 @@ import (
 
 // Timeouts for ending a process.
 const (
-	drainWait = 25 * time.Second // after SIGTERM, before the process is killed; it drains for 10 s at most
+	drainWait = 25 * time.Second // after SIGTERM, before the process is killed; it drains for 15 s at most
 	killWait  = 10 * time.Second // after SIGKILL, before an error is returned
 	pollEvery = 50 * time.Millisecond
 )

@@ -130,8 +130,7 @@ func (r *running) serve(ctx context.Context, env []string, log *slog.Logger) err
 // waitedForSpace reports whether a shutdown that returned err ran out of time while a write waits
 // for space on a full disk. Such a write cannot be answered, which is not a failure of the node.
 func (r *running) waitedForSpace(err error) bool {
-	disk, _ := r.node.Disk() // the error says why writes are refused
-	return disk.Waiting > 0 && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errNotClosed))
+	return r.node.WaitsForSpace() && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errNotClosed))
 }
 
 // openWait bounds how long a node that is told to end waits for files that are being opened or

@@ -38,7 +38,7 @@ func TestNativeWriteIsAnsweredAfterHTTPClientsHaveUsedUpTheirTime(t *testing.T) 
 	sdk := c.Client()
 	before := f.Counts().Syncs
 	// SIGTERM comes 2 s into this sync. The HTTP port gives up at 12 s, the native one at 17 s.
-	f.Set(faultfs.Faults{SyncDelay: 13 * time.Second})
+	f.Set(faultfs.Faults{SyncDelay: 14 * time.Second})
 	written := make(chan error, 1)
 	go func() { written <- put(t.Context(), sdk, &ledger{}, "slow", 1) }()
 	c.Within("the write waits for the disk", func() bool { return f.Counts().Syncs > before })
@@ -49,5 +49,17 @@ func TestNativeWriteIsAnsweredAfterHTTPClientsHaveUsedUpTheirTime(t *testing.T) 
 	}
 	if err := <-written; err != nil {
 		t.Errorf("the native write: %v", err)
+	}
+}
+
+func TestHangingStatfsObeysSIGTERM(t *testing.T) {
+	t.Parallel()
+	c := clustertest.New(t, clustertest.Options{Nodes: 1, Alone: true})
+	n, f := c.Nodes[0], onFaults(t, c, 0)
+	n.Start()
+	f.Set(faultfs.Faults{StatfsHangs: true})
+	c.Within("a request waits for it", func() bool { return !n.Ready() })
+	if _, ended := n.Terminate(endsWithin); !ended {
+		t.Errorf("%s was told to end and has not after %v", n.Name, endsWithin)
 	}
 }

@@ -33,6 +33,8 @@ type Faults struct {
 	WriteError syscall.Errno
 	// ReadError is the error of every read.
 	ReadError syscall.Errno
+	// StatfsHangs makes questions for the free space wait until they are interrupted.
+	StatfsHangs bool
 	// Full makes the file system report that it has no free space.
 	Full bool
 }

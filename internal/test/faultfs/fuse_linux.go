@@ -197,6 +197,10 @@ func (n *node) Fsync(ctx context.Context, f fs.FileHandle, flags uint32) syscall
 
 // Statfs implements fs.NodeStatfser.
 func (n *node) Statfs(ctx context.Context, out *fuse.StatfsOut) syscall.Errno {
+	if n.of("").StatfsHangs {
+		<-ctx.Done()
+		return syscall.EINTR
+	}
 	errno := n.LoopbackNode.Statfs(ctx, out)
 	if n.of("").Full {
 		out.Bfree, out.Bavail = 0, 0
