@@ -5,15 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/internal/test/faultfs"
 )
 
 // TestFullDiskFailsWritesOfStore has the same for an HTTP client.
 func TestNativeWriteThatWaitsForSpaceDoesNotFailTheShutdown(t *testing.T) {
 	t.Parallel()
-	c := clustertest.New(t, clustertest.Options{Nodes: 1, Alone: true})
-	n, f := c.Nodes[0], onFaults(t, c, 0)
+	c, n, f := aloneOnFaults(t)
 	n.Start()
 	sdk := c.Client()
 	f.Set(faultfs.Faults{WriteError: syscall.ENOSPC})
@@ -32,8 +30,7 @@ func TestNativeWriteThatWaitsForSpaceDoesNotFailTheShutdown(t *testing.T) {
 
 func TestNativeWriteIsAnsweredAfterHTTPClientsHaveUsedUpTheirTime(t *testing.T) {
 	t.Parallel()
-	c := clustertest.New(t, clustertest.Options{Nodes: 1, Alone: true})
-	n, f := c.Nodes[0], onFaults(t, c, 0)
+	c, n, f := aloneOnFaults(t)
 	n.Start()
 	sdk := c.Client()
 	before := f.Counts().Syncs
@@ -54,8 +51,7 @@ func TestNativeWriteIsAnsweredAfterHTTPClientsHaveUsedUpTheirTime(t *testing.T) 
 
 func TestHangingStatfsObeysSIGTERM(t *testing.T) {
 	t.Parallel()
-	c := clustertest.New(t, clustertest.Options{Nodes: 1, Alone: true})
-	n, f := c.Nodes[0], onFaults(t, c, 0)
+	c, n, f := aloneOnFaults(t)
 	n.Start()
 	f.Set(faultfs.Faults{StatfsHangs: true})
 	c.Within("a request waits for it", func() bool { return !n.Ready() })

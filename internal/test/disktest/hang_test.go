@@ -23,6 +23,13 @@ func onFaults(t *testing.T, c *clustertest.Cluster, i int) *faultfs.FS {
 	return f
 }
 
+// aloneOnFaults returns a lone node, not yet started, on a file system with faults.
+func aloneOnFaults(t *testing.T) (*clustertest.Cluster, *clustertest.Node, *faultfs.FS) {
+	t.Helper()
+	c := clustertest.New(t, clustertest.Options{Nodes: 1, Alone: true})
+	return c, c.Nodes[0], onFaults(t, c, 0)
+}
+
 func TestHangingDiskWhileOpeningObeysSIGTERM(t *testing.T) {
 	t.Parallel()
 	for name, faults := range map[string]faultfs.Faults{
@@ -30,8 +37,7 @@ func TestHangingDiskWhileOpeningObeysSIGTERM(t *testing.T) {
 		"a disk that is full":           {WriteError: syscall.ENOSPC, Full: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := clustertest.New(t, clustertest.Options{Nodes: 1, Alone: true})
-			n, f := c.Nodes[0], onFaults(t, c, 0)
+			c, n, f := aloneOnFaults(t)
 			f.Set(faults)
 			n.Launch()
 			c.Within("it hangs in opening", func() bool {
@@ -45,8 +51,7 @@ func TestHangingDiskWhileOpeningObeysSIGTERM(t *testing.T) {
 
 func TestHangingDiskWhileWritingObeysSIGTERM(t *testing.T) {
 	t.Parallel()
-	c := clustertest.New(t, clustertest.Options{Nodes: 1, Alone: true})
-	n, f := c.Nodes[0], onFaults(t, c, 0)
+	c, n, f := aloneOnFaults(t)
 	n.Start()
 	var l ledger
 	if status, body := save(n, &l, "s", 1); status != 200 {
@@ -102,8 +107,7 @@ func TestClockIsSetWhileAWriteIsSlow(t *testing.T) {
 // The write fails although the file system reports free space.
 func TestFullDiskFailsWritesOfStore(t *testing.T) {
 	t.Parallel()
-	c := clustertest.New(t, clustertest.Options{Nodes: 1, Alone: true})
-	n, f := c.Nodes[0], onFaults(t, c, 0)
+	c, n, f := aloneOnFaults(t)
 	n.Start()
 	var l ledger
 	if status, body := save(n, &l, "s", 1); status != 200 {
