@@ -77,19 +77,17 @@ func (e *engine) start(addr sockets.Address) (err error) {
 }
 
 // run starts the loops, and returns when they run.
+//
+// They are level-triggered, so that each connection gets one read in each turn. In edge-triggered
+// mode gnet does not poll for as long as the reads of any connection fill its buffer: beside two
+// clients with 1,000 requests in flight, other connections waited for up to 726 ms instead of 7.
 func (e *engine) run() (err error) {
 	e.client, err = gnet.NewClient((*events)(e.s), gnet.WithOptions(gnet.Options{
 		NumEventLoop:  cmp.Or(e.s.o.EventLoops, maxprocs.Processors),
 		ReadBufferCap: e.s.o.ReadBytes,
 		Ticker:        true,
-		// Edge-triggered, with one read for each edge: the next wait then need not check every
-		// connection for more input. A read that does not fill the buffer has read everything, and
-		// gnet reads again after one that does. With writes by sendto the throughput of 150
-		// connections with a request each rose to 1.07 times, that of HTTP to 1.04 times (four
-		// builds in turn, medians of 15 and 11 rounds).
-		EdgeTriggeredIOChunk: 1,
-		TCPNoDelay:           gnet.TCPDelay, // package net has set it; gnet would set it again, and leak the descriptor on failure
-		Logger:               gnetLogger{e.s.o.Logger},
+		TCPNoDelay:    gnet.TCPDelay, // package net has set it; gnet would set it again, and leak the descriptor on failure
+		Logger:        gnetLogger{e.s.o.Logger},
 	}))
 	if err == nil {
 		err = e.client.Start()
