@@ -69,7 +69,7 @@ func NewPorts(c *conf.Config, b *sockets.Budget) *Ports {
 	}
 	engines := len(p.list())
 	b.Reserve("runtime", runtimeFiles)
-	b.Reserve("event loops", 2*maxprocs.Processors*engines)
+	b.Reserve("event loops", 3*maxprocs.Processors*engines) // two of gnet, and one to yield
 	b.Reserve("listeners", ListenerFiles*engines)
 	b.Reserve("log", logFiles)
 	b.Reserve("work", workFiles)

@@ -75,8 +75,7 @@ func (l *Loop) flush() {
 	}
 	clear(items)
 	invariants.Poison(input)
-	l.keep(out)
-	l.codec.Flush()
+	l.finish(out)
 }
 
 // serve answers the request of an item. A panic closes the connection that sent it, and no other.

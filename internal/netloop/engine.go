@@ -28,6 +28,7 @@ type engine struct {
 	ready    chan struct{} // closed when loops and sweep run
 	ended    chan struct{} // closed when the engine has stopped
 	accepted chan struct{} // closed when nothing more is accepted and every accepted connection is enrolled
+	yielders *yielders     // of the loops
 	stopping sync.Once
 	onLoops  sync.WaitGroup // accepted connections that loops have
 
@@ -51,8 +52,10 @@ func (e *engine) init(s *Server) {
 	e.s, e.slots = s, sockets.NewSlots(s.o.MaxSockets)
 	e.ready, e.ended, e.accepted = make(chan struct{}), make(chan struct{}), make(chan struct{})
 	e.handshakes, e.endHandshakes = context.WithCancel(context.Background())
+	e.yielders = &yielders{}
 	if s.o.Host != nil {
 		e.host = &s.o.Host.engine
+		e.yielders = e.host.yielders
 	}
 }
 
@@ -160,6 +163,7 @@ func (e *engine) stop() {
 		if err := e.client.Stop(); err != nil {
 			e.s.o.Logger.Debug("the event loops have stopped with an error", "error", err)
 		}
+		e.yielders.close()
 		close(e.ended)
 	})
 	<-e.ended

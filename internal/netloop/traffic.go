@@ -1,6 +1,8 @@
 package netloop
 
 import (
+	"time"
+
 	"github.com/panjf2000/gnet/v2"
 
 	"github.com/kamaitachi/kamaitachi/internal/buffers"
@@ -18,6 +20,7 @@ type Loop struct {
 	out      []byte // replies
 	text     []byte // a buffer for what is received over TLS; nil = a connection has it
 	admitted uncounted
+	yielder  *yielder
 
 	items  []item // the batch
 	input  []byte // requests of the batch
@@ -26,7 +29,7 @@ type Loop struct {
 
 // newLoop returns the state of one event loop; on identifies it.
 func (s *Server) newLoop(on any) *Loop {
-	lo := &Loop{s: s, on: on}
+	lo := &Loop{s: s, on: on, yielder: s.engine.yielders.of(on)}
 	lo.codec = s.protocol.NewCodec(lo)
 	return lo
 }
@@ -66,9 +69,15 @@ func (c *Conn) traffic() gnet.Action {
 	out, v := c.replies(lo.out[:0])
 	lo.codec.Writes(len(out))
 	action := c.send(out, nil, v)
-	lo.keep(out)
-	lo.codec.Flush()
+	lo.finish(out)
 	return action
+}
+
+// finish ends a wake-up or batch whose replies are written.
+func (l *Loop) finish(out []byte) {
+	l.keep(out)
+	l.codec.Flush()
+	l.yielder.add(time.Duration(l.s.Now() - l.Began))
 }
 
 // keep stores the buffer of a wake-up, whose replies are written, for the next one.
