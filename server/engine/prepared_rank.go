@@ -92,7 +92,6 @@ func (l *listOrders) with(at moment, o listOrder) *listOrders {
 
 // rankAll returns all subjects of a sorted list that have a report, as the page ranks them.
 func (p *plan) rankAll(sc *scratch) []uint32 {
-	sc.items = sc.items[:0]
 	p.pickNewest(p.numbers, sc)
 	return slices.Clone(sc.pageOf(sc.sorter.Sorted(sc.items, rank.Page{Limit: len(sc.items)})))
 }

@@ -103,7 +103,6 @@ func (r *rankColumn) bytes() int {
 // ranksOf ranks all subjects of a table at a moment.
 func ranksOf(at tableAt, key rankKey, sc *scratch) *rank.Ranks {
 	p := plan{tableAt: at, page: page{column: key.column, direction: key.direction}}
-	sc.items = sc.items[:0]
 	p.pickNewest(at.root.all, sc)
 	return rank.NewRanks(sc.sorter.Sort(sc.items), int(at.root.count))
 }
