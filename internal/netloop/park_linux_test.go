@@ -3,6 +3,7 @@ package netloop
 import (
 	"os"
 	"runtime"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -26,18 +27,19 @@ func TestParkLetsAGoroutineReadThatWaitsForInput(t *testing.T) {
 	}()
 	var p parker
 	defer p.close()
-	for sent := int64(1); sent <= 100; sent++ {
+	// The poll that ends one park makes the reader runnable, and the next park lets it run. A round
+	// takes more if the system interrupts the reader, so the median counts.
+	parks := make([]int, 21)
+	for round := range parks {
 		if _, err := w.Write([]byte{0}); err != nil {
 			t.Fatal(err)
 		}
-		// The poll that ends the first park makes the reader runnable, and the second lets it run.
-		// One more is for the case that Go interrupts the reader.
-		for range 3 {
+		for ; read.Load() <= int64(round); parks[round]++ {
 			p.park(time.Minute)
 		}
-		if read.Load() != sent {
-			t.Fatalf("%d of %d bytes are read", read.Load(), sent)
-		}
+	}
+	if slices.Sort(parks); parks[len(parks)/2] > 2 {
+		t.Errorf("bytes were read after %v parks", parks)
 	}
 }
 

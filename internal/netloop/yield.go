@@ -11,8 +11,8 @@ import (
 // of goroutines only when a place has nothing to run, or else every 10 to 20 ms. Every step of a
 // write would wait for that long while reads keep all loops busy. So a loop yields by itself.
 
-// timeSlice is for how long a loop works before it yields, and for how long it then waits at most
-// before it is runnable again.
+// timeSlice is for how long a loop serves requests before it yields, and for how long it then waits
+// for a poll.
 const timeSlice = time.Millisecond
 
 // yielder counts the work of one event loop. Only that loop uses it, until the loop has ended.

@@ -3,8 +3,11 @@ package netloop_test
 import (
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 )
 
 // eventfds returns how many the process has open.
@@ -24,6 +27,7 @@ func eventfds(t *testing.T) (n int) {
 
 // A loop opens the descriptor by which it yields when it first does.
 func TestBusyLoopYieldsAndLeavesNoDescriptorOpen(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(maxprocs.Processors)) // no spare places
 	before := eventfds(t)
 	t.Run("running", func(t *testing.T) {
 		dial := startWatched(t, func(uint64) { time.Sleep(time.Millisecond) })
