@@ -16,6 +16,7 @@ import (
 type usage struct {
 	goroutines, descriptors int
 	mib                     int // of resident memory
+	liveMiB                 int // of the heap, at the last collection
 }
 
 // Growth of a process that is not taken for a leak: caches fill, and clients and nodes connect
@@ -27,8 +28,13 @@ const (
 	moreMiB         = 250
 )
 
-// goroutineMetric finds the number of goroutines in /metrics.
-var goroutineMetric = regexp.MustCompile(`(?m)^go_goroutines (\d+)$`)
+// gaugeOf returns the value of a metric without labels in the text of /metrics.
+func gaugeOf(metrics, name string) (value int, ok bool) {
+	_, rest, _ := strings.Cut(metrics, "\n"+name+" ")
+	text, _, _ := strings.Cut(rest, "\n")
+	f, err := strconv.ParseFloat(text, 64)
+	return int(f), err == nil
+}
 
 // goroutinesOf counts the goroutines in a profile of net/http/pprof (goroutine, debug=1) by the
 // function that each began with. It has "COUNT @ ADDRESSES" and a line for each function, the last
@@ -69,11 +75,12 @@ func usageOf(n *clustertest.Node) (u usage, ok bool) {
 
 // heldBy returns what a process holds, given the text of its /metrics.
 func heldBy(pid int, metrics string) (u usage, ok bool) {
-	found := goroutineMetric.FindStringSubmatch(metrics)
-	if found == nil {
+	goroutines, counted := gaugeOf(metrics, "go_goroutines")
+	live, measured := gaugeOf(metrics, "go_gc_heap_live_bytes")
+	if !counted || !measured {
 		return u, false
 	}
-	u.goroutines, _ = strconv.Atoi(found[1])
+	u.goroutines, u.liveMiB = goroutines, live>>20
 	proc := fmt.Sprintf("/proc/%d/", pid)
 	files, err := os.ReadDir(proc + "fd")
 	if err != nil {
