@@ -1,6 +1,7 @@
 package torture
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -160,18 +161,19 @@ func median(of []sample, figure func(sample) int) int {
 func TestSoakNamesWhatGrows(t *testing.T) {
 	const last = soakSlices - 1
 	for _, c := range []struct {
-		name   string
-		long   bool
-		growth usage // in each slice
-		peak   int   // MiB, in the last slice
-		slower time.Duration
-		want   string
+		name    string
+		long    bool
+		process string // that grows; "" = the node
+		growth  usage  // in each slice
+		peak    int    // MiB, in the last slice
+		slower  time.Duration
+		want    string
 	}{
 		{name: "drift", long: true, growth: usage{1, -1, 1, 1}},
 		{name: "one peak", long: true, peak: 300},
 		{name: "warming up", growth: usage{mib: 20}},
 		{name: "a busy machine", slower: time.Millisecond},
-		{name: "goroutines", growth: usage{goroutines: 20}, want: "node: goroutines"},
+		{name: "goroutines", process: "gateway", growth: usage{goroutines: 20}, want: "gateway: goroutines"},
 		{name: "descriptors", growth: usage{descriptors: 20}, want: "node: file"},
 		{name: "heap", growth: usage{mib: 10, liveMiB: 10}, want: "node: MiB of live heap"},
 		{name: "off heap, fast", growth: usage{mib: 60}, want: "node: MiB of resident"},
@@ -184,7 +186,8 @@ func TestSoakNamesWhatGrows(t *testing.T) {
 			if i == last {
 				u.mib, u.liveMiB = u.mib+c.peak, u.liveMiB+c.peak
 			}
-			all[i] = sample{p99: 2*time.Millisecond + time.Duration(i)*c.slower, held: map[string]usage{"node": u, "gateway": {50, 60, 70, 10}}}
+			all[i] = sample{p99: 2*time.Millisecond + time.Duration(i)*c.slower, held: map[string]usage{"node": {}, "gateway": {}}}
+			all[i].held[cmp.Or(c.process, "node")] = u
 		}
 		got := judgeSoak(all, c.long)
 		if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || !strings.HasPrefix(got[0], c.want)) {
