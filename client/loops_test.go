@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -19,23 +20,50 @@ import (
 // carrier is what optionsOf lets carry connections; nil = goroutines.
 var carrier transport.Loops
 
+// eventLoops is how many loops realLoops has.
+const eventLoops = 3
+
 // realLoops are event loops as a gateway has them.
 type realLoops struct {
 	server  *netloop.Server
 	carried atomic.Int64
+	open    sync.Map // *lineHandler -> its loop
 }
 
-func (r *realLoops) Carry(nc net.Conn, h transport.LoopHandler) error {
-	err := r.server.Adopt(nc, lineHandler{h})
+func (r *realLoops) Carry(nc net.Conn, number int, h transport.LoopHandler) error {
+	err := r.server.Adopt(nc, number, &lineHandler{h, r, nc.RemoteAddr().String()})
 	if err == nil {
 		r.carried.Add(1)
 	}
 	return err
 }
 
-type lineHandler struct{ transport.LoopHandler }
+// loopsOf returns how many loops have a connection to one of the nodes.
+func (r *realLoops) loopsOf(addrs ...string) int {
+	loops := map[any]bool{}
+	for h, loop := range r.open.Range {
+		if slices.Contains(addrs, h.(*lineHandler).node) {
+			loops[loop] = true
+		}
+	}
+	return len(loops)
+}
 
-func (l lineHandler) Opened(c *netloop.LoopConn) { l.LoopHandler.Opened(c) }
+type lineHandler struct {
+	transport.LoopHandler
+	loops *realLoops
+	node  string // its address
+}
+
+func (l *lineHandler) Opened(c *netloop.LoopConn) {
+	l.loops.open.Store(l, c.Loop())
+	l.LoopHandler.Opened(c)
+}
+
+func (l *lineHandler) Closed(err error) {
+	l.loops.open.Delete(l)
+	l.LoopHandler.Closed(err)
+}
 
 // nobody accepts connections that nobody makes.
 type nobody struct{}
@@ -46,7 +74,7 @@ func (nobody) Closed(*netloop.Conn)                 {}
 
 // startLoops starts event loops that carry the connections of all clients until the test ends.
 func startLoops(t *testing.T) *realLoops {
-	y := &realLoops{server: netloop.New(nobody{}, netloop.Options{Logger: slog.New(slog.DiscardHandler)})}
+	y := &realLoops{server: netloop.New(nobody{}, netloop.Options{EventLoops: eventLoops, Logger: slog.New(slog.DiscardHandler)})}
 	if err := y.server.Start(sockets.Address{TCPAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}); err != nil {
 		t.Fatal(err)
 	}
@@ -169,4 +197,39 @@ func TestTheClientOutlivesItsLoops(t *testing.T) {
 	ask()
 	stop(t, y.server)
 	ask()
+}
+
+// A gateway passes a request on without waking another thread only if its loop has a connection to
+// the node.
+func TestEachLoopGetsAConnectionToEachNode(t *testing.T) {
+	y := startLoops(t)
+	nodes, members := several(t, 8, reads)
+	o := clusterOptions(members)
+	o.Pool.Conns = eventLoops
+	open(t, o)
+	everywhere := func(n *fakeNode) {
+		t.Helper()
+		eventually(t, "each loop has a connection to "+n.addr(), func() bool { return y.loopsOf(n.addr()) == eventLoops })
+	}
+	for _, n := range nodes {
+		everywhere(n)
+	}
+	n := nodes[1]
+	n.stop()
+	eventually(t, "its connections have ended", func() bool { return y.loopsOf(n.addr()) == 0 })
+	n.start(n.addr())
+	everywhere(n)
+}
+
+func TestSingleConnectionsOfNodesGetDifferentLoops(t *testing.T) {
+	y := startLoops(t)
+	nodes, members := several(t, eventLoops, reads)
+	o := clusterOptions(members)
+	o.Pool.Conns = 1
+	open(t, o)
+	var all []string
+	for _, n := range nodes {
+		all = append(all, n.addr())
+	}
+	eventually(t, "each loop has a connection", func() bool { return y.loopsOf(all...) == eventLoops })
 }

@@ -15,7 +15,8 @@ func (g *GatewayKeys) keys() []Key {
 			setting: addrsSetting{p: &g.Nodes, none: true}},
 		{Name: "timeout", Default: "10s", Doc: "Time limit from receiving a request to answering it, if the client sets no deadline.",
 			setting: timeSetting{&g.Timeout, "s", time.Millisecond, time.Hour}},
-		{Name: "connections", Default: "2", Doc: "Connections to each node that small reads share.",
+		{Name: "connections", Default: "2", Doc: "Connections to each node that small reads share. " +
+			"With as many as the gateway has processors, each of its event loops has its own.",
 			setting: countSetting{&g.Connections, 1, 64}},
 	}
 }

@@ -55,8 +55,8 @@ func newFront(g *Gateway) *front {
 }
 
 // Carry implements transport.Loops: the loops of the front carry the connections to nodes.
-func (f *front) Carry(nc net.Conn, h transport.LoopHandler) error {
-	return f.Adopt(nc, loopHandler{h})
+func (f *front) Carry(nc net.Conn, number int, h transport.LoopHandler) error {
+	return f.Adopt(nc, number, loopHandler{h})
 }
 
 // loopHandler is a transport.LoopHandler as the loops take it.

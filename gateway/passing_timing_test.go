@@ -16,7 +16,7 @@ import (
 // bareLoop carries one connection to a node without a socket: a benchmark is its event loop.
 type bareLoop struct{ handler chan transport.LoopHandler }
 
-func (b *bareLoop) Carry(_ net.Conn, h transport.LoopHandler) error {
+func (b *bareLoop) Carry(_ net.Conn, _ int, h transport.LoopHandler) error {
 	h.Opened(b)
 	select {
 	case b.handler <- h:

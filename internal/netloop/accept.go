@@ -13,15 +13,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/tlsconn"
 )
 
-const (
-	// maxEnrolling bounds the accepted connections that no loop has taken yet. Each temporarily
-	// uses two descriptors.
-	maxEnrolling = 8
-	// enrollWait is how long accept waits for a loop to take a connection before it continues with
-	// the next one. The loop with the fewest connections is chosen by what the loops have taken; if
-	// they are busy, balance matters less than progress.
-	enrollWait = time.Millisecond
-)
+// maxEnrolling bounds the accepted connections that no loop has taken yet. Each temporarily uses
+// two descriptors.
+const maxEnrolling = 8
 
 // accept gives connections to the loops until the listener is closed. With TLS each first makes its
 // handshake, on a goroutine of its own.
@@ -30,37 +24,28 @@ func (e *engine) accept() {
 	var under sync.WaitGroup
 	defer under.Wait()
 	room := make(chan struct{}, maxEnrolling)
-	late := time.NewTimer(0)
-	defer late.Stop()
 	for {
 		nc, err := e.listener.Accept()
 		if err != nil {
 			return // it was closed
 		}
+		t := &taking{s: e.s, admission: e.s.admit(nc), loop: e.balancer.choose()}
 		if e.s.o.TLS != nil {
-			under.Go(func() { e.take(nc, room) })
+			under.Go(func() { e.take(nc, t, room) })
 			continue
 		}
 		room <- struct{}{}
-		taken := make(chan struct{})
 		under.Go(func() {
 			defer func() { <-room }()
-			defer close(taken)
-			e.take(nc, nil)
+			e.take(nc, t, nil)
 		})
-		late.Reset(enrollWait)
-		select {
-		case <-taken:
-		case <-late.C:
-		}
 	}
 }
 
 // take gives an accepted connection to a loop. Its slot is freed when the connection closes, or
 // here if no loop takes it. With TLS the connection first makes its handshake and then waits for
 // room.
-func (e *engine) take(nc net.Conn, room chan struct{}) {
-	t := &taking{s: e.s, admission: e.s.admit(nc)}
+func (e *engine) take(nc net.Conn, t *taking, room chan struct{}) {
 	defer func() {
 		if p := recover(); p != nil {
 			e.s.Panicked("accepting", p)
@@ -68,6 +53,7 @@ func (e *engine) take(nc net.Conn, room chan struct{}) {
 		if !t.opened {
 			_ = nc.Close() // if gnet has not closed it
 			e.s.registry.left(t.peer, t.refused)
+			e.balancer.release(t.loop)
 			e.slots.Free()
 		}
 	}()
@@ -78,7 +64,7 @@ func (e *engine) take(nc net.Conn, room chan struct{}) {
 		room <- struct{}{}
 		defer func() { <-room }()
 	}
-	if err := e.enroll(nc, t); err != nil {
+	if err := e.enroll(nc, t.loop, t); err != nil {
 		e.s.o.Logger.Debug("a connection was not taken", "error", err)
 	}
 }
@@ -87,6 +73,7 @@ func (e *engine) take(nc net.Conn, room chan struct{}) {
 type taking struct {
 	s *Server
 	admission
+	loop   int // index of the loop that is to take it
 	opened bool
 	tls    *tlsconn.Conn // nil without TLS
 	plain  []byte        // the first bytes of a client that speaks no TLS, although it should
@@ -124,12 +111,12 @@ func (e *engine) handshake(nc net.Conn, t *taking) bool {
 	return false
 }
 
-// enroll gives a connection to the loop with the fewest connections. It returns after OnOpen was
-// called with context, or if the loop could not take the connection, which gnet does not report.
-// After an error of gnet the connection is closed.
-func (e *engine) enroll(nc net.Conn, context any) error {
+// enroll gives a connection to the loop with an index. It returns after OnOpen was called with
+// context, or if the loop could not take the connection, which gnet does not report. After an error
+// of gnet the connection is closed.
+func (e *engine) enroll(nc net.Conn, loop int, context any) error {
 	if e.host != nil {
-		return e.host.enroll(nc, context)
+		return e.host.enroll(nc, loop, context)
 	}
 	for _, a := range []net.Addr{nc.RemoteAddr(), nc.LocalAddr()} {
 		tcp, ok := a.(*net.TCPAddr)
@@ -140,9 +127,9 @@ func (e *engine) enroll(nc net.Conn, context any) error {
 	}
 	e.enrolling.RLock()
 	defer e.enrolling.RUnlock()
-	if e.closed || e.client == nil {
+	if e.closed || e.loops == nil {
 		return ErrStopped
 	}
-	_, err := e.client.EnrollContext(nc, context)
+	_, err := e.loops[loop].EnrollContext(nc, context)
 	return err
 }

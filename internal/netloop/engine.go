@@ -1,7 +1,6 @@
 package netloop
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/panjf2000/gnet/v2"
 
-	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 	"github.com/kamaitachi/kamaitachi/internal/sockets"
 )
 
@@ -24,11 +22,12 @@ type engine struct {
 	host     *engine // has the loops; nil = this one has
 	slots    *sockets.Slots
 	listener *sockets.Listener
-	client   *gnet.Client  // the loops
-	ready    chan struct{} // closed when loops and sweep run
-	ended    chan struct{} // closed when the engine has stopped
-	accepted chan struct{} // closed when nothing more is accepted and every accepted connection is enrolled
-	yielders *yielders     // of the loops
+	loops    []*gnet.Client // each runs one loop, since a client lets nobody choose among several
+	balancer *balancer      // of the loops
+	ready    chan struct{}  // closed when loops and sweep run
+	ended    chan struct{}  // closed when the engine has stopped
+	accepted chan struct{}  // closed when nothing more is accepted and every accepted connection is enrolled
+	yielders *yielders      // of the loops
 	stopping sync.Once
 	onLoops  sync.WaitGroup // accepted connections that loops have
 
@@ -39,7 +38,6 @@ type engine struct {
 	// stopped only when nothing waits for them; they never take this lock themselves.
 	enrolling sync.RWMutex
 	closed    bool
-	outbound  sync.Mutex // of Server.Adopt
 
 	// life is held for reading while a connection is woken or closed from outside its loop, because
 	// gnet's file descriptor for that must not be used after it is closed.
@@ -52,10 +50,10 @@ func (e *engine) init(s *Server) {
 	e.s, e.slots = s, sockets.NewSlots(s.o.MaxSockets)
 	e.ready, e.ended, e.accepted = make(chan struct{}), make(chan struct{}), make(chan struct{})
 	e.handshakes, e.endHandshakes = context.WithCancel(context.Background())
-	e.yielders = &yielders{}
+	e.yielders, e.balancer = &yielders{}, &balancer{conns: make([]int, s.o.EventLoops)}
 	if s.o.Host != nil {
 		e.host = &s.o.Host.engine
-		e.yielders = e.host.yielders
+		e.yielders, e.balancer = e.host.yielders, e.host.balancer
 	}
 }
 
@@ -84,23 +82,40 @@ func (e *engine) start(addr sockets.Address) (err error) {
 // They are level-triggered, so that each connection gets one read in each turn. In edge-triggered
 // mode gnet does not poll for as long as the reads of any connection fill its buffer: beside two
 // clients with 1,000 requests in flight, other connections waited for up to 726 ms instead of 7.
-func (e *engine) run() (err error) {
-	e.client, err = gnet.NewClient((*events)(e.s), gnet.WithOptions(gnet.Options{
-		NumEventLoop:  cmp.Or(e.s.o.EventLoops, maxprocs.Processors),
-		ReadBufferCap: e.s.o.ReadBytes,
-		Ticker:        true,
-		TCPNoDelay:    gnet.TCPDelay, // package net has set it; gnet would set it again, and leak the descriptor on failure
-		Logger:        gnetLogger{e.s.o.Logger},
-	}))
-	if err == nil {
-		err = e.client.Start()
-	}
-	if err != nil {
-		e.client = nil
-		return err
+func (e *engine) run() error {
+	for i := range e.s.o.EventLoops {
+		loop, err := gnet.NewClient((*events)(e.s), gnet.WithOptions(gnet.Options{
+			NumEventLoop:  1,
+			ReadBufferCap: e.s.o.ReadBytes,
+			Ticker:        i == 0,
+			TCPNoDelay:    gnet.TCPDelay, // package net has set it; gnet would set it again, and leak the descriptor on failure
+			Logger:        gnetLogger{e.s.o.Logger},
+		}))
+		if err == nil {
+			err = loop.Start()
+		}
+		if err != nil {
+			e.stopLoops()
+			e.loops = nil
+			return err
+		}
+		e.loops = append(e.loops, loop)
 	}
 	<-e.ready
 	return nil
+}
+
+// stopLoops closes the connections of all loops at once, and returns when no loop runs.
+func (e *engine) stopLoops() {
+	var stopping sync.WaitGroup
+	for _, loop := range e.loops {
+		stopping.Go(func() {
+			if err := loop.Stop(); err != nil {
+				e.s.o.Logger.Debug("an event loop has stopped with an error", "error", err)
+			}
+		})
+	}
+	stopping.Wait()
 }
 
 // addr returns the address that is listened at, with the port that was chosen; nil before start.
@@ -142,7 +157,7 @@ func (e *engine) close(c gnet.Conn) { e.alive(c.Close) }
 // stop ends the engine: it accepts nothing more, closes every connection, and returns when no loop
 // runs. It may be called several times.
 func (e *engine) stop() {
-	if e.listener == nil || e.client == nil && e.host == nil {
+	if e.listener == nil || e.loops == nil && e.host == nil {
 		return // it was never started
 	}
 	e.stopping.Do(func() {
@@ -160,9 +175,7 @@ func (e *engine) stop() {
 		e.life.Lock()
 		e.stopped = true
 		e.life.Unlock()
-		if err := e.client.Stop(); err != nil {
-			e.s.o.Logger.Debug("the event loops have stopped with an error", "error", err)
-		}
+		e.stopLoops()
 		e.yielders.close()
 		close(e.ended)
 	})
@@ -230,17 +243,18 @@ func (e *events) OnClose(gc gnet.Conn, err error) (action gnet.Action) {
 	case *LoopConn:
 		c.closed(err)
 	case *Conn:
-		defer c.s.engine.left()
+		defer c.s.engine.left(c.loop.index)
 		c.closed()
 	case *taking: // OnOpen has failed
-		defer c.s.engine.left()
+		defer c.s.engine.left(c.loop)
 		c.s.registry.left(c.peer, c.refused)
 	}
 	return gnet.None
 }
 
 // left notes that an accepted connection has left its loop. Its descriptor is closed in a moment.
-func (e *engine) left() {
+func (e *engine) left(loop int) {
+	e.balancer.release(loop)
 	e.slots.Free()
 	e.onLoops.Done()
 }

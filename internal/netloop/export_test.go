@@ -1,6 +1,11 @@
 package netloop
 
-import "github.com/panjf2000/gnet/v2"
+import (
+	"maps"
+	"slices"
+
+	"github.com/panjf2000/gnet/v2"
+)
 
 // What tests of the engine with real protocols do in place of gnet.
 
@@ -26,4 +31,21 @@ func (s *Server) Waiting() (items, bytes int) {
 		items, bytes = items+len(lo.items), bytes+len(lo.input)
 	}
 	return items, bytes
+}
+
+// ConnsOfLoops returns how many connections each loop serves that has any, in no order.
+func (s *Server) ConnsOfLoops() []int {
+	conns := map[any]int{}
+	for _, c := range s.registry.all() {
+		conns[c.On()]++
+	}
+	return slices.Collect(maps.Values(conns))
+}
+
+// Balance returns how many connections the balancer counts for each loop.
+func (s *Server) Balance() []int {
+	b := s.engine.balancer
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return slices.Clone(b.conns)
 }

@@ -52,8 +52,14 @@ func (l *lines) Flush()                                    {}
 func listen(t *testing.T, host *netloop.Server) (*netloop.Server, *lines) {
 	t.Helper()
 	p := &lines{on: map[any]bool{}}
-	s := netloop.New(p, netloop.Options{Host: host, EventLoops: 1, Logger: slog.New(slog.DiscardHandler),
-		Batch: netloop.Batch{Items: 1, Bytes: 1, Request: 1, Few: 1, Pause: 1}})
+	return serve(t, p, netloop.Options{Host: host, EventLoops: 1}), p
+}
+
+// serve returns a server that runs until the test ends, without batches and without a log.
+func serve(t *testing.T, p netloop.Protocol, o netloop.Options) *netloop.Server {
+	t.Helper()
+	o.Logger, o.Batch = slog.New(slog.DiscardHandler), netloop.Batch{Items: 1, Bytes: 1, Request: 1, Few: 1, Pause: 1}
+	s := netloop.New(p, o)
 	at, err := sockets.Resolve("127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -62,7 +68,7 @@ func listen(t *testing.T, host *netloop.Server) (*netloop.Server, *lines) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { shutdown(t, s) })
-	return s, p
+	return s
 }
 
 func shutdown(t *testing.T, s *netloop.Server) {
@@ -74,14 +80,21 @@ func shutdown(t *testing.T, s *netloop.Server) {
 	}
 }
 
-// visit opens a connection that has had an answer.
-func visit(t *testing.T, s *netloop.Server) net.Conn {
+// connect opens a connection until the test ends.
+func connect(t *testing.T, s *netloop.Server) net.Conn {
 	t.Helper()
 	nc, err := net.Dial("tcp", s.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = nc.Close() })
+	return nc
+}
+
+// visit opens a connection that has had an answer.
+func visit(t *testing.T, s *netloop.Server) net.Conn {
+	t.Helper()
+	nc := connect(t, s)
 	if got, err := say(nc, "hello\n"); err != nil || got != "hello\n" {
 		t.Fatalf("answer %q, error %v", got, err)
 	}

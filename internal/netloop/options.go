@@ -14,7 +14,8 @@ const maxKept = 1 << 20
 
 // Options of a server. The zero value of all but Batch works.
 type Options struct {
-	// EventLoops is how many goroutines serve connections. Default maxprocs.Processors.
+	// EventLoops is how many goroutines serve connections. With Host it is that of the host.
+	// Default maxprocs.Processors.
 	EventLoops int
 	// ReadBytes is how many bytes a loop reads from a connection before it continues with the next
 	// one; a power of two. With Host it is that of the host. Default 32 KiB.

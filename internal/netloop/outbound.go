@@ -47,7 +47,9 @@ type LoopHandler interface {
 // Adopt gives a connection that the program has made, from which nothing more was read than the
 // answer to its greeting, to one of the event loops. It may be a tlsconn.Conn after its handshake.
 // After an error the caller must close it.
-func (s *Server) Adopt(nc net.Conn, h LoopHandler) error {
+//
+// Connections with successive numbers, which must not be negative, get successive loops.
+func (s *Server) Adopt(nc net.Conn, number int, h LoopHandler) error {
 	t, secure := nc.(*tlsconn.Conn)
 	if secure {
 		nc = t.Below()
@@ -58,10 +60,8 @@ func (s *Server) Adopt(nc net.Conn, h LoopHandler) error {
 	if nc.RemoteAddr() == nil {
 		return fmt.Errorf("%w: the connection was reset", net.ErrClosed) // gnet would panic
 	}
-	s.engine.outbound.Lock() // gnet counts a connection only when its loop has it, and would give two at once to the same loop
-	defer s.engine.outbound.Unlock()
 	c := &LoopConn{s: s, tls: t, h: h}
-	if err := s.engine.enroll(nc, c); err != nil {
+	if err := s.engine.enroll(nc, number%s.o.EventLoops, c); err != nil {
 		return err
 	}
 	if c.gc == nil { // gnet hides the reason: the system could not register another event

@@ -11,6 +11,7 @@ import (
 
 	"github.com/panjf2000/gnet/v2"
 
+	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 	"github.com/kamaitachi/kamaitachi/internal/sockets"
 	"github.com/kamaitachi/kamaitachi/internal/throttle"
 )
@@ -50,8 +51,9 @@ func New(p Protocol, o Options) *Server {
 	if o.Logger == nil {
 		o.Logger = slog.Default()
 	}
-	if o.ReadBytes = cmp.Or(o.ReadBytes, readBuffer); o.Host != nil {
-		o.ReadBytes = o.Host.o.ReadBytes
+	o.EventLoops, o.ReadBytes = cmp.Or(o.EventLoops, maxprocs.Processors), cmp.Or(o.ReadBytes, readBuffer)
+	if o.Host != nil {
+		o.EventLoops, o.ReadBytes = o.Host.o.EventLoops, o.Host.o.ReadBytes
 	}
 	s := &Server{protocol: p, o: o, begin: time.Now(), every: o.Limits.sweepEvery(), lines: throttle.New(o.Logger)}
 	if most := sockets.Served(o.MaxSockets); o.MaxSockets > 0 && s.o.Limits.MaxConns > most {
@@ -187,7 +189,7 @@ func (s *Server) register(gc gnet.Conn, t *taking) *Conn {
 	on := gc.EventLoop()
 	if c.loop = r.loops[on]; c.loop == nil {
 		c.loop = s.newLoop(on)
-		r.loops[on] = c.loop
+		c.loop.index, r.loops[on] = t.loop, c.loop
 	}
 	if t.tls != nil {
 		c.gc = secure(gc, t.tls, &c.loop.text, s.fallback != nil)

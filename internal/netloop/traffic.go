@@ -25,6 +25,8 @@ type Loop struct {
 	items  []item // the batch
 	input  []byte // requests of the batch
 	single int    // wake-ups that are served singly before the next batch
+
+	index int // among the loops of the engine
 }
 
 // newLoop returns the state of one event loop; on identifies it.

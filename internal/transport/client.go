@@ -38,8 +38,9 @@ type Client struct {
 	id       protocol.ClientID // of the origin of this client's writes
 	sequence atomic.Uint64     // of its newest write
 
-	topologyMu sync.Mutex // held while the topology is replaced
-	leaving    []*node    // removed, with calls in flight; under topologyMu
+	topologyMu sync.Mutex   // held while the topology is replaced
+	leaving    []*node      // removed, with calls in flight; under topologyMu
+	nodesMade  atomic.Int64 // since Open; each takes the next numbers for its slots
 
 	mu      sync.Mutex
 	closed  bool

@@ -109,11 +109,11 @@ func limitOf(announced uint32, value int) int {
 }
 
 // run starts the reader and the writer, on an event loop where there are loops. Both end when the
-// connection breaks.
-func (c *conn) run(wg *sync.WaitGroup, loops Loops) {
+// connection breaks. number is that of its slot.
+func (c *conn) run(wg *sync.WaitGroup, loops Loops, number int) {
 	if loops != nil {
 		wg.Add(1)
-		if loops.Carry(c.nc, &loopCodec{codec: newCodec(c), done: wg.Done}) == nil {
+		if loops.Carry(c.nc, number, &loopCodec{codec: newCodec(c), done: wg.Done}) == nil {
 			return
 		}
 		wg.Done()

@@ -19,7 +19,7 @@ func pipeConn(t *testing.T, room int) (c *conn, theirs net.Conn, wg *sync.WaitGr
 	ours, theirs := net.Pipe()
 	c = newConn("pipe", ours, &protocol.Welcome{}, &Options{Pool: Pool{MaxInFlight: room, MaxReply: MinMaxReply}})
 	wg = &sync.WaitGroup{}
-	c.run(wg, nil)
+	c.run(wg, nil, 0)
 	t.Cleanup(func() {
 		c.fail(ErrClosed)
 		_ = theirs.Close()

@@ -12,7 +12,8 @@ import "net"
 type Loops interface {
 	// Carry takes over a connection that nothing more was read of, and calls h.Opened before it
 	// returns. After an error the connection has goroutines, as it has without Loops.
-	Carry(nc net.Conn, h LoopHandler) error
+	// Connections with successive numbers get successive loops.
+	Carry(nc net.Conn, number int, h LoopHandler) error
 }
 
 // LoopConn is a connection on an event loop. Its methods may be called from anywhere.

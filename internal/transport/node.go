@@ -32,12 +32,13 @@ func newNode(c *Client, addr string) *node {
 	n.ctx, n.cancel = context.WithCancelCause(c.ctx)
 	n.member.Store(&Member{Addr: addr})
 	n.health.breakers.o, n.health.breakers.idle, n.health.breakers.now = c.o.Breaker, c.single(), c.now
+	earlier := int(c.nodesMade.Add(1) - 1)
 	for class := range n.sets {
 		conns := 1
 		if connClass(class) == classQuick {
 			conns = c.o.Pool.Conns
 		}
-		n.sets[class].init(n, conns)
+		n.sets[class].init(n, conns, earlier*conns)
 	}
 	return n
 }
@@ -182,7 +183,7 @@ func (n *node) serve(s *connSlot, c *conn) error {
 	if s.set == &n.sets[classBulk] {
 		loops = nil // large answers would hold up the small ones of a loop
 	}
-	c.run(&n.client.wg, loops)
+	c.run(&n.client.wg, loops, s.number)
 	s.set.publish(s, c)
 	return c.keep(n.ctx, &n.client.o)
 }

@@ -24,14 +24,17 @@ type connSet struct {
 
 // connSlot is the place of one connection, which its keeper fills again and again.
 type connSlot struct {
-	set  *connSet
-	conn atomic.Pointer[conn]
+	set    *connSet
+	conn   atomic.Pointer[conn]
+	number int // for Loops.Carry
 }
 
-func (cs *connSet) init(n *node, conns int) {
+// init makes slots with the numbers from first on, which spread them over event loops. A gateway
+// takes 1.2 times the CPU time if one of its two loops lacks a connection (gateway/DESIGN.md).
+func (cs *connSet) init(n *node, conns, first int) {
 	cs.node, cs.slots, cs.changed = n, make([]connSlot, conns), make(chan struct{})
 	for i := range cs.slots {
-		cs.slots[i].set = cs
+		cs.slots[i].set, cs.slots[i].number = cs, first+i
 	}
 }
 
