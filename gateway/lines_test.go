@@ -37,3 +37,21 @@ func TestAGatewayBeforeAnUnreachableNodeLogsItOnce(t *testing.T) {
 		t.Errorf("%d attempts to connect wrote %d lines, want 2:\n%s", attempts, n, log.String())
 	}
 }
+
+func TestAGatewayThatStopsBlamesNoNode(t *testing.T) {
+	var log testlog.Log
+	events := make(chan error, 1000)
+	g := ready(t, Options{Client: transport.Options{
+		Addresses: []string{realNode(t).Addr().String()}, Pool: transport.Pool{Conns: 1},
+		Logger: slog.New(slog.NewTextHandler(&log, nil)), OnConn: func(_ string, err error) { events <- err },
+	}})
+	// Shutdown stops the loops first. Only this pause makes sure that the link notices.
+	if err := g.front.Abort(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for <-events == nil {
+	}
+	if err := g.Close(); err != nil || log.String() != "" {
+		t.Errorf("it ends with %v and logs:\n%s", err, log.String())
+	}
+}

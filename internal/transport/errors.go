@@ -52,6 +52,8 @@ var (
 	// errRemoved ends what a node that left the cluster still has in flight after Timeouts.Drain.
 	// Calls that meet such a node before they are sent go to another one.
 	errRemoved error = unreachable("the node left the cluster")
+	// errLoopStopped ends the connections of an event loop that stops. It says nothing of the node.
+	errLoopStopped = errors.New("the event loop of this program has stopped")
 	// errHangs is wrapped beside the deadline of a call to a node that does not even answer PING.
 	errHangs error = unreachable("the node hangs: it does not answer PING either")
 	// errSlowTry ends a try whose node took too long.

@@ -107,6 +107,10 @@ func (l *loopCodec) Failed(err error) { l.conn.fail(err) }
 // Closed implements LoopHandler.
 func (l *loopCodec) Closed(err error) {
 	defer l.done()
+	if err == nil {
+		l.conn.fail(errLoopStopped) // a connection that has closed itself keeps its cause
+		return
+	}
 	l.conn.fail(readFault(err, l.rest))
 }
 

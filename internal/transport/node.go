@@ -204,6 +204,9 @@ func (n *node) report(err error) {
 	if o.OnConn != nil {
 		o.OnConn(n.addr, err)
 	}
+	if errors.Is(err, errLoopStopped) {
+		return // the program shuts down
+	}
 	if err != nil {
 		log.Warn("connection "+n.addr, "no connection to the node", "addr", n.addr, "error", err)
 	} else if !log.Ended("connection "+n.addr, "connected to the node again", "addr", n.addr) {

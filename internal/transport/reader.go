@@ -167,11 +167,9 @@ func grown(buf []byte, have, need int) []byte {
 	return greater
 }
 
-// readFault names the end of the stream, after have bytes of a reply. No error is the end of it.
+// readFault names the end of the stream, after have bytes of a reply.
 func readFault(err error, have int) error {
 	switch {
-	case err == nil:
-		return readFault(io.EOF, have)
 	case errors.Is(err, io.EOF) && have > 0:
 		return fmt.Errorf("the node closed the connection inside a reply: %w", io.ErrUnexpectedEOF)
 	case errors.Is(err, io.EOF):
