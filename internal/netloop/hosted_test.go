@@ -81,7 +81,7 @@ func shutdown(t *testing.T, s *netloop.Server) {
 }
 
 // connect opens a connection until the test ends.
-func connect(t *testing.T, s *netloop.Server) net.Conn {
+func connect(t *testing.T, s interface{ Addr() net.Addr }) net.Conn {
 	t.Helper()
 	nc, err := net.Dial("tcp", s.Addr().String())
 	if err != nil {

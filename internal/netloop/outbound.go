@@ -39,8 +39,8 @@ type LoopHandler interface {
 	// Failed is called with an error of Input or Flush, or with a panic; neither is called again.
 	// It must close the connection.
 	Failed(err error)
-	// Closed is called once, possibly from within a write that fails. err is nil if this side
-	// closed the connection.
+	// Closed is called once, possibly from within a write that fails. err is nil after Close,
+	// and if the loop stops.
 	Closed(err error)
 }
 
@@ -135,6 +135,9 @@ func (l *LoopConn) failed(err error) {
 }
 
 func (l *LoopConn) closed(err error) {
+	if s, secure := l.gc.(*secureConn); secure && err == nil {
+		err = s.broken // gnet does not know the errors of TLS
+	}
 	l.down = true
 	l.h.Closed(err)
 }

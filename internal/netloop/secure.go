@@ -26,7 +26,7 @@ type secureConn struct {
 	ended   error  // why nothing more is received; nil = more can come
 	written int    // bytes of text since the peer had last taken everything
 	unsent  []byte // records, if holds
-	broken  bool   // gnet has closed the connection within a write
+	broken  error  // of the write within which the connection was closed
 }
 
 // secureBytes is about what a connection takes more with TLS than without.
@@ -58,7 +58,7 @@ func (r *recordIO) Read(b []byte) (int, error) {
 
 // Write sends a record, behind earlier ones that the peer has not taken.
 func (r *recordIO) Write(b []byte) (n int, err error) {
-	if r.broken {
+	if r.broken != nil {
 		return 0, net.ErrClosed // its descriptor may be another connection's by now
 	}
 	if r.Conn.OutboundBuffered()+len(r.unsent) == 0 {
@@ -72,7 +72,7 @@ func (r *recordIO) Write(b []byte) (n int, err error) {
 		r.unsent = append(r.unsent, b[n:]...)
 	default: // gnet meets an error again
 		if _, err := r.Conn.Write(b[n:]); err != nil {
-			r.broken = true
+			r.broken = err
 			return n, err
 		}
 	}
@@ -161,8 +161,8 @@ func (s *secureConn) Write(b []byte) (int, error) {
 	}
 	s.written += len(b)
 	n, err := s.tls.Write(b)
-	if err != nil && !s.holds && !s.broken {
-		s.broken = true
+	if err != nil && !s.holds && s.broken == nil {
+		s.broken = err
 		closeNow(s)
 	}
 	return n, err
@@ -187,7 +187,7 @@ func closeNow(c gnet.Conn) {
 // finish tells the peer that nothing more is sent.
 func finish(c gnet.Conn) {
 	if s, ok := c.(*secureConn); ok {
-		if _ = s.tls.CloseWrite(); s.broken { // an error is that of a connection that is over
+		if _ = s.tls.CloseWrite(); s.broken != nil { // an error is that of a connection that is over
 			return
 		}
 		c = s.Conn
@@ -213,10 +213,10 @@ func (s *secureConn) resume(nc net.Conn, owed []byte) (t net.Conn, records []byt
 // secureTraffic is traffic of a connection with TLS.
 func (c *Conn) secureTraffic(s *secureConn) gnet.Action {
 	open := s.receive()
-	if s.broken {
+	if s.broken != nil {
 		return gnet.None
 	}
-	if action := c.traffic(); action != gnet.None || open || c.gone || s.broken {
+	if action := c.traffic(); action != gnet.None || open || c.gone || s.broken != nil {
 		return action
 	}
 	return gnet.Close // as gnet does when the peer stops sending

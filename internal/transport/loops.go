@@ -43,8 +43,8 @@ type LoopHandler interface {
 	// Failed is called with an error of Input or Flush, which are not called any more, or of a
 	// panic.
 	Failed(err error)
-	// Closed is called once, and nothing after it but Wrote. err is nil where this side closed the
-	// connection.
+	// Closed is called once, and nothing after it but Wrote. err is nil after Close, and if the
+	// loop stops.
 	Closed(err error)
 }
 
