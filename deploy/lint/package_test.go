@@ -32,7 +32,7 @@ func packages(t *testing.T) map[string]string {
 	from := readRelease(t).NFPMs[0]
 	paths := map[string]string{}
 	formats := from["formats"].([]any)
-	from["name"], from["version"], from["arch"] = from["package_name"], "0.1.0", runtime.GOARCH
+	from["name"], from["version"], from["arch"] = from["package_name"], "0.2.0", runtime.GOARCH
 	from["contents"] = append(from["contents"].([]any), map[string]any{"src": program(t), "dst": from["bindir"].(string) + "/kamaitachi",
 		"file_info": map[string]any{"mode": 0o755}})
 	from["depends"] = from["dependencies"]

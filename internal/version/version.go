@@ -19,7 +19,7 @@ func Number() string { return strings.TrimSpace(file) }
 // Commit returns the commit that the program was built from; "" = it is not known.
 func Commit() string { return commit }
 
-// String returns the version, with the commit in brackets if it is known: "0.1.0 (89bf829)".
+// String returns the version, with the commit in brackets if it is known: "0.2.0 (1a2b3c4)".
 func String() string {
 	if commit == "" {
 		return Number()
