@@ -16,6 +16,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/test/need"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
 )
@@ -23,9 +24,10 @@ import (
 // startRedis starts a real server; without the program the test is skipped.
 func startRedis(t *testing.T) *Server {
 	t.Helper()
+	need.Program(t, "redis-server")
 	program, err := Find("")
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	s, err := Start(context.Background(), program, t.TempDir())
 	if err != nil {

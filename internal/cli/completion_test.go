@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/internal/command"
+	"github.com/kamaitachi/kamaitachi/internal/test/need"
 )
 
 // asProgram is the environment variable that makes the test's binary the program.
@@ -37,10 +38,7 @@ done
 `
 
 func TestCompletionInBash(t *testing.T) {
-	bash, err := exec.LookPath("bash")
-	if err != nil {
-		t.Skip("there is no bash")
-	}
+	bash := need.Program(t, "bash")
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -3,7 +3,6 @@ package dataset_test
 import (
 	"context"
 	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -11,6 +10,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/dataset/bundled"
+	"github.com/kamaitachi/kamaitachi/internal/test/need"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -60,13 +60,7 @@ func TestMappingUSReports(t *testing.T) {
 }
 
 func TestMappingUSFilings(t *testing.T) {
-	path := "/work/shared/data/us-filings/us_filings.csv.gz"
-	if dir := os.Getenv("KAMAITACHI_SHARED_DATA"); dir != "" {
-		path = filepath.Join(dir, "us-filings", "us_filings.csv.gz")
-	}
-	if _, err := os.Stat(path); err != nil {
-		t.Skipf("us-filings is not part of the product: %v", err)
-	}
+	path := need.Data(t, "us-filings/us_filings.csv.gz")
 	mapping, err := dataset.LoadMapping("us-filings")
 	if err != nil {
 		t.Fatal(err)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/dataset/bundled"
+	"github.com/kamaitachi/kamaitachi/internal/test/need"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/screen"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -81,13 +81,7 @@ func TestSingleQuartersAndTwelveMonthsOfRealCompanies(t *testing.T) {
 
 // TestSingleQuartersOfRawFilings does the same with us-filings, which is no part of the product.
 func TestSingleQuartersOfRawFilings(t *testing.T) {
-	path := "/work/shared/data/us-filings/us_filings.csv.gz"
-	if dir := os.Getenv("KAMAITACHI_SHARED_DATA"); dir != "" {
-		path = filepath.Join(dir, "us-filings", "us_filings.csv.gz")
-	}
-	if _, err := os.Stat(path); err != nil {
-		t.Skipf("us-filings is not part of the product: %v", err)
-	}
+	path := need.Data(t, "us-filings/us_filings.csv.gz")
 	table := financeTable(t)
 	mapping, err := dataset.LoadMapping("us-filings")
 	if err != nil {

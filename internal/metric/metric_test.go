@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/need"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -78,10 +79,7 @@ func every() (stats protocol.StatList) {
 }
 
 func TestMetricsPassPromtool(t *testing.T) {
-	promtool, err := exec.LookPath("promtool")
-	if err != nil {
-		t.Skip("promtool is not installed; it is in Debian's package prometheus")
-	}
+	promtool := need.Program(t, "promtool")
 	h := &Histogram{}
 	h.Observe(70*time.Microsecond, 3)
 	h.Observe(time.Minute, 1)

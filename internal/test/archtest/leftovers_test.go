@@ -6,17 +6,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/need"
 )
 
 // TestLeftoversOfTestsAreFound runs scripts/leftovers.sh, through which make runs tests, in a
 // checkout of its own.
 func TestLeftoversOfTestsAreFound(t *testing.T) {
-	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("there is no git: ", err)
-	}
-	if _, err := exec.LookPath("bash"); err != nil {
-		t.Skip("there is no bash: ", err)
-	}
+	need.Program(t, "git")
+	need.Program(t, "bash")
 	script, err := os.ReadFile("../../../scripts/leftovers.sh")
 	if err != nil {
 		t.Fatal(err)

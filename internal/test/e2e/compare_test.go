@@ -4,13 +4,13 @@ import (
 	"encoding/json"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/bench/compare"
+	"github.com/kamaitachi/kamaitachi/internal/test/need"
 )
 
 // compared is what the tests read of a report.
@@ -115,9 +115,7 @@ func TestBenchCompareNamesMissingPeers(t *testing.T) {
 
 func TestBenchCompareMeasuresHAProxyBesideTheGateway(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("haproxy"); err != nil {
-		t.Skip(err)
-	}
+	need.Program(t, "haproxy")
 	_, r, _ := compareTiny(t, "-only", "P9")
 	measured := 0
 	for _, c := range r.Contests {

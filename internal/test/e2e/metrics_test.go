@@ -11,6 +11,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/metric"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/internal/test/need"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -56,10 +57,7 @@ func TestMetricsOfAClusterAreDeclaredAndClean(t *testing.T) {
 					t.Errorf("nothing matches %s in\n%s", want, scraped)
 				}
 			}
-			promtool, err := exec.LookPath("promtool")
-			if err != nil {
-				t.Skip("promtool is not installed; it is in Debian's package prometheus")
-			}
+			promtool := need.Program(t, "promtool")
 			check := exec.Command(promtool, "check", "metrics")
 			check.Stdin = bytes.NewReader(scraped)
 			if out, err := check.CombinedOutput(); err != nil || len(out) > 0 {

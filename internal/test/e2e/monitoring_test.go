@@ -16,16 +16,14 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/internal/test/need"
 )
 
 // TestAlertsAndDashboardUseMetricsThatExist lets a real Prometheus scrape a node and a gateway, and
 // asks it for every metric and expression of deploy.
 func TestAlertsAndDashboardUseMetricsThatExist(t *testing.T) {
 	t.Parallel()
-	program, err := exec.LookPath("prometheus")
-	if err != nil {
-		t.Skip("prometheus is not installed; it is in Debian's package of that name")
-	}
+	program := need.Program(t, "prometheus")
 	alerts, dashboard := readText(t, "../../../deploy/prometheus/alerts.yml"), readText(t, "../../../deploy/grafana/kamaitachi.json")
 	c := clustertest.Start(t, clustertest.Options{Nodes: 1})
 	g := launchGateway(t, c.Etcd(), "")
