@@ -24,9 +24,9 @@ type page struct {
 // has left, unless it is fresh.
 var pages = []page{
 	{"README.md", 6, true}, {"docs/concepts.md", 3, false}, {"docs/shell.md", 6, false}, {"docs/api/README.md", 1, false}, {"docs/http-api.md", 1, false}, {"docs/security.md", 3, false},
-	{"docs/quickstart.md", 14, true}, {"docs/sizing.md", 1, false}, {"docs/migration.md", 2, false},
+	{"docs/quickstart.md", 14, true}, {"docs/migration.md", 2, false},
 	{"clients/python/README.md", 2, true},
-	{"docs/manual.md", 35, true}, {"docs/operations.md", 21, false}, {"docs/your-data.md", 15, false},
+	{"docs/manual.md", 35, true}, {"docs/operations.md", 22, false}, {"docs/your-data.md", 15, false},
 }
 
 // only has some pages run while they are written.
