@@ -18,16 +18,16 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var update = flag.Bool("update", false, "write the answers of docs/api anew")
+var update = flag.Bool("update", false, "write the answers of docs/http-api.md anew")
 
-const apiDocs = "../../../docs/api/README.md"
+const apiDocs = "../../../docs/http-api.md"
 
 // documented finds each request with the answer behind it: method and target, body, kind, status,
 // answer.
 var documented = regexp.MustCompile("(?s)```http\n([A-Z]+ [^\n]+)\n(.*?)```\n\n```(json|json shape|text|text shape|text starts)( \\d+)?\n(.*?)\n?```\n")
 
-// TestDocumentedAnswersAreGiven sends every request of docs/api to a node with the generated
-// market.
+// TestDocumentedAnswersAreGiven sends every request of docs/http-api.md to a node with the
+// generated market.
 func TestDocumentedAnswersAreGiven(t *testing.T) {
 	// The list of the tables counts as a large reply.
 	node := start(t, t.TempDir(), "-set", "ratelimit.default=0", "-set", "log.large_log=3500")
@@ -69,7 +69,7 @@ func TestDocumentedAnswersAreGiven(t *testing.T) {
 	}
 }
 
-// documentedRequests returns the parts of each request of docs/api.
+// documentedRequests returns the parts of each request of docs/http-api.md.
 func documentedRequests(t *testing.T) [][]string {
 	t.Helper()
 	text, err := os.ReadFile(apiDocs)

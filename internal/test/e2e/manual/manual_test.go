@@ -23,7 +23,7 @@ type page struct {
 // pages are run in this order, in one copy of the source. A page goes on with what the one before
 // has left, unless it is fresh.
 var pages = []page{
-	{"README.md", 6, true}, {"docs/concepts.md", 3, false}, {"docs/shell.md", 6, false}, {"docs/api/README.md", 1, false}, {"docs/http-api.md", 1, false}, {"docs/security.md", 3, false},
+	{"README.md", 6, true}, {"docs/concepts.md", 3, false}, {"docs/shell.md", 6, false}, {"docs/http-api.md", 2, false}, {"docs/security.md", 3, false},
 	{"docs/quickstart.md", 14, true}, {"docs/migration.md", 2, false},
 	{"clients/python/README.md", 2, true},
 	{"docs/manual.md", 35, true}, {"docs/operations.md", 22, false}, {"docs/your-data.md", 15, false},
