@@ -14,7 +14,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Each row of "What still works" in docs/operations.md names a test of this file or another.
+// These tests cover "What still works" in docs/operations.md; docs/reliability.md lists them.
 
 // rankedSubject is a request for one value over JSON.
 const rankedPath, rankedSubject = "/kamaitachi/api/data/v1/snapshot", `{"ids":"1001","subjects":"33:300001"}`

@@ -1,6 +1,6 @@
 // Command mutants breaks the program on purpose and shows that the torture suite notices:
 //
-//	make torture-mutants                                   # all, with a table for docs/reliability.md
+//	make torture-mutants                                   # all, with a table of results
 //	go run ./internal/test/torture/mutants -only 'vote|tail' # some
 //	make simulation-mutants                                # those that the simulation must notice
 //
