@@ -134,8 +134,8 @@ var tookTime = regexp.MustCompile(` in [0-9.]+ s \([0-9]+ rows/s\)`)
 var importLine = regexp.MustCompile(`(?m)^.*: import [0-9a-f]{32}; .*\n`)
 
 // TestOddFiles pins what each odd file gives with -create: the message, and what is stored
-// afterwards. Nothing may be mistaken for something else in silence. docs/odd-files.md is the short
-// form of it.
+// afterwards. Nothing may be mistaken for something else in silence. A second golden file
+// summarises the results.
 func TestOddFiles(t *testing.T) {
 	var got strings.Builder
 	var table oddTable
@@ -171,7 +171,7 @@ func TestOddFiles(t *testing.T) {
 		}
 	}
 	isGolden(t, "testdata/odd.txt", got.String())
-	isGolden(t, "../../docs/odd-files.md", table.page())
+	isGolden(t, "testdata/odd-summary.md", table.page())
 }
 
 // importOdd imports one file and returns what is said.

@@ -14,9 +14,9 @@ type oddRow struct{ file, with, result string }
 
 const oddPage = `# Odd files
 
-What becomes of files as people have them: each of [these](../internal/cli/testdata/odd), the flags or the mapping that it was imported with beside
+What becomes of files as people have them: each of [these](odd), the flags or the mapping that it was imported with beside
 ` + "`-create`" + `, and the result. A file that could be read in two ways is refused, and the message names the flag that decides; the next row has it.
-[Your data](your-data.md) explains the flags. A test imports all of them and writes this page.
+docs/importing.md explains the flags. TestOddFiles writes this file.
 
 | file | flags or mapping | result |
 | --- | --- | --- |

@@ -10,10 +10,10 @@ import (
 	"testing"
 )
 
-// TestShapesOfTheDocumentation runs the imports of docs/your-data.md that read files of
+// TestShapesOfTheDocumentation runs the imports of docs/importing.md that read files of
 // docs/testdata, each into a data directory of its own, and pins what is stored.
 func TestShapesOfTheDocumentation(t *testing.T) {
-	page, err := os.ReadFile("../../docs/your-data.md")
+	page, err := os.ReadFile("../../docs/importing.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestShapesOfTheDocumentation(t *testing.T) {
 	}
 	for _, e := range entries {
 		if !used[e.Name()] {
-			t.Errorf("no command of docs/your-data.md imports docs/testdata/%s", e.Name())
+			t.Errorf("no command of docs/importing.md imports docs/testdata/%s", e.Name())
 		}
 	}
 	isGolden(t, "testdata/shapes.txt", got.String())
@@ -60,22 +60,24 @@ func shellWords(line string) (words []string) {
 	return words
 }
 
-// TestMappingsDocumentEveryWord holds that conf/maps/README.md has each flag that says how a file
-// is read.
+// TestMappingsDocumentEveryWord checks that the section "File options" of docs/importing.md lists
+// the flags that describe how a file is read.
 func TestMappingsDocumentEveryWord(t *testing.T) {
-	page, err := os.ReadFile("../../conf/maps/README.md")
+	page, err := os.ReadFile("../../docs/importing.md")
 	if err != nil {
 		t.Fatal(err)
 	}
+	_, options, _ := strings.Cut(string(page), "\n### File options\n")
+	options, _, _ = strings.Cut(options, "\n#")
 	_, help, _ := run(t, nil, "help", "import")
-	for _, m := range regexp.MustCompile("(?m)^\\| `([a-z-]+)` \\| ").FindAllStringSubmatch(string(page), -1) {
+	for _, m := range regexp.MustCompile("(?m)^\\| `([a-z-]+)` \\| ").FindAllStringSubmatch(options, -1) {
 		if !strings.Contains(help, "\n  -"+m[1]+" ") {
 			t.Errorf("the import command has no flag -%s", m[1])
 		}
 	}
 	for _, w := range documentedWords() {
-		if !strings.Contains(string(page), "\n| `"+w+"` | ") {
-			t.Errorf("conf/maps/README.md does not have %s", w)
+		if !strings.Contains(options, "\n| `"+w+"` | ") {
+			t.Errorf("docs/importing.md does not have the file option %s", w)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"gopkg.in/ini.v1"
 )
 
-// Mapping describes a file that was not made for Kamaitachi. conf/maps/README.md lists the keys of
+// Mapping describes a file that was not made for Kamaitachi. docs/importing.md lists the keys of
 // its file.
 type Mapping struct {
 	name string // "" = it is made of words alone

@@ -23,14 +23,15 @@ type page struct {
 // pages are run in this order, in one copy of the source. A page goes on with what the one before
 // has left, unless it is fresh.
 var pages = []page{
-	{"README.md", 6, true}, {"docs/concepts.md", 3, false}, {"docs/shell.md", 6, false}, {"docs/http-api.md", 2, false}, {"docs/security.md", 3, false},
-	{"docs/quickstart.md", 14, true}, {"docs/migration.md", 2, false},
+	{"README.md", 6, true},
+	{"docs/tools.md", 8, true}, {"docs/concepts.md", 3, false}, {"docs/http-api.md", 2, false}, {"docs/security.md", 3, false},
+	{"docs/quickstart.md", 14, true}, {"docs/comparison.md", 2, false},
 	{"clients/python/README.md", 2, true},
-	{"docs/manual.md", 35, true}, {"docs/operations.md", 22, false}, {"docs/your-data.md", 15, false},
+	{"docs/manual.md", 35, true}, {"docs/operations.md", 22, false}, {"docs/importing.md", 15, false},
 }
 
 // only has some pages run while they are written.
-var only = flag.String("page", "", "run the commands of these pages only: docs/quickstart.md,docs/faq.md")
+var only = flag.String("page", "", "run the commands of these pages only: docs/quickstart.md,docs/tools.md")
 
 // root is where the paths of pages begin.
 const root = "../../../.."
