@@ -14,7 +14,7 @@ func TestTheSecurityPageSaysWhoMayAskEachOperation(t *testing.T) {
 		t.Fatal(err)
 	}
 	told := map[string]string{}
-	_, table, _ := strings.Cut(string(page), "\n| operation | roles |\n")
+	_, table, _ := strings.Cut(string(page), "\n| Operation | Roles |\n")
 	table, _, _ = strings.Cut(table, "\n\n")
 	for line := range strings.Lines(table) {
 		cells := strings.Split(line, "|")
