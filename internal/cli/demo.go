@@ -10,8 +10,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/internal/command"
-	"github.com/kamaitachi/kamaitachi/internal/dataset"
-	"github.com/kamaitachi/kamaitachi/internal/dataset/bundled"
 	"github.com/kamaitachi/kamaitachi/internal/demo"
 )
 
@@ -45,18 +43,5 @@ func loadBundled(ctx context.Context, addr string, out io.Writer) error {
 		return err
 	}
 	defer to.close()
-	table, err := tableOf(ctx, to, "1", false)
-	if err != nil {
-		return err
-	}
-	src, err := bundled.Reports(table)
-	if err != nil {
-		return err
-	}
-	sum, err := dataset.Import(ctx, src, to, dataset.ImportOptions{Table: table, InFlight: importInFlight})
-	if err != nil {
-		return err
-	}
-	printSummary(out, "us-reports", "imported", false, &sum)
-	return nil
+	return importBundled(ctx, to, out)
 }

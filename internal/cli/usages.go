@@ -9,6 +9,7 @@ var nodeText = command.Text{
 	Long: "Runs one node: standalone, or the master or a slave of a cluster, as its configuration says.",
 	Examples: `
   kamaitachi node                                            # standalone, on the built-in ports, data in ./data
+  kamaitachi node -sample                                    # with the bundled filings; prints the console's URL
   kamaitachi node -config conf/master.ini -check-config
   kamaitachi node -db /var/lib/kamaitachi -set server.native_port=7090
 `}

@@ -22,6 +22,9 @@ type Serve func(ctx context.Context, r *Running, s command.Streams) error
 // that SIGHUP calls.
 type Running struct {
 	*programLog
+	// Ready, if set, is called when a node serves requests on all its ports.
+	Ready func(*Fronts)
+
 	load func() (*conf.Config, error) // reads the configuration again
 
 	mu      sync.Mutex

@@ -81,6 +81,9 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 	n.Follow(r)
 	log.Info("the node answers", "at", n.Addrs, "data", o.Dir, "applied", n.node.Applied())
 	daemon.PrintReady(s.Out, n.Addrs...)
+	if r.Ready != nil {
+		r.Ready(&n.Fronts)
+	}
 	return n.serve(ctx, s.Env, log)
 }
 

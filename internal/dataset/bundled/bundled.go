@@ -1,4 +1,4 @@
-// Package bundled holds the data that `kamaitachi demo` loads: us-reports, quarterly and annual
+// Package bundled holds the data that `demo` and `node -sample` load: us-reports, quarterly and annual
 // figures of US companies from SEC filings, 2015 to 2017. It is from pystock-data, (c) Chang-Hung
 // Liang, under CC BY-SA 4.0 (LICENSE.txt, and NOTICE in the module's root): only what shows the
 // data links this package.
@@ -27,6 +27,9 @@ var License string
 
 // Name is the name of the data set, and of its mapping.
 const Name = "us-reports"
+
+// Credit names the data and its source, as its licence requires.
+const Credit = "SEC filings of US companies, 2015 to 2017 (pystock-data, CC BY-SA 4.0)"
 
 // The files of the data set, as its mapping and its errors call them.
 const (
