@@ -39,7 +39,7 @@ func (d *demo) certify() (forget func(), err error) {
 			return os.Unsetenv(name)
 		})
 	}
-	fmt.Fprintln(d.Out, "Every port speaks TLS, with certificates of an authority in", dir)
+	fmt.Fprintln(d.Out, "Every port uses TLS, with certificates from a CA in", dir)
 	return func() {
 		for _, f := range restore {
 			_ = f() // fails on names that cannot be, and these were set

@@ -76,7 +76,7 @@ func (d *demo) start(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	fmt.Fprintf(d.Out, "They are ready after %.1f s.\n", time.Since(began).Seconds())
+	fmt.Fprintf(d.Out, "Ready after %.1f s.\n", time.Since(began).Seconds())
 	return nil
 }
 
@@ -177,7 +177,7 @@ func (d *demo) routes() (all []route) {
 		all = append(all, route{name: name + ", native", load: bench.Load{Addresses: native}},
 			route{name: name + ", JSON", load: bench.Load{Addresses: json, Conns: httpConns, Pipeline: 1}})
 	}
-	add("straight", d.nodes...)
+	add("direct", d.nodes...)
 	if d.gateway != nil {
 		add("gateway", d.gateway)
 	}

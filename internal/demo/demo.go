@@ -9,12 +9,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/bench"
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/certs"
+	"github.com/kamaitachi/kamaitachi/internal/dataset/bundled"
 )
 
 // ClusterNodes is the number of nodes of the cluster.
@@ -65,14 +65,14 @@ func Run(ctx context.Context, o Options) error {
 // show loads the reports, ranks and screens them, measures the scenarios, and kills the master of a
 // cluster.
 func (d *demo) show(ctx context.Context) error {
-	fmt.Fprintf(d.Out, "Loaded reports of US companies, 2015 to 2017 (pystock-data, CC BY-SA 4.0):\n  ")
+	fmt.Fprintf(d.Out, "Loading %s:\n  ", bundled.Credit)
 	if err := d.Load(ctx, native(d.nodes[0])); err != nil {
 		return err
 	}
 	if err := d.settle(ctx); err != nil {
 		return err
 	}
-	if err := d.showRanking(ctx); err != nil {
+	if err := d.showExamples(ctx); err != nil {
 		return err
 	}
 	if err := d.showScreen(ctx); err != nil {
@@ -101,16 +101,6 @@ func (d *demo) settle(ctx context.Context) error {
 		}
 	}
 	return d.awaitApplied(ctx, c)
-}
-
-// showRanking ranks the whole market.
-func (d *demo) showRanking(ctx context.Context) error {
-	fmt.Fprintln(d.Out, "\nThe whole market by revenue of the newest annual report, first five:")
-	fmt.Fprintln(d.Out)
-	q := exec.CommandContext(ctx, d.Program, "query", "snapshot", "-addr", native(d.front()), "-topic", "us_listed", "-report-type", "annual",
-		"-ids", "operating_revenue,operating_income,parent_holder_net_profit", "-field", "operating_revenue", "-limit", "5")
-	q.Env, q.Stdout, q.Stderr = d.Env, d.Out, d.Err
-	return q.Run()
 }
 
 // httpConns is the number of connections to the JSON endpoints.
@@ -157,21 +147,21 @@ func (d *demo) printCommands() {
 		fmt.Fprintf(d.Out, "  export %s=%s\n", certs.CAVariable, os.Getenv(certs.CAVariable))
 	}
 	for _, line := range []string{
-		"query snapshot -addr ADDR -topic us_listed -ids operating_revenue,parent_holder_net_profit -field operating_revenue -report-type annual",
-		"query snapshot -addr ADDR -topic us_listed -ids operating_revenue -field operating_revenue -at 2015-12-31 -known-at 2016-02-15",
+		"query snapshot -addr ADDR -topic us_listed -ids assets,equity -field assets",
+		"screen -addr ADDR -columns 'revenue = ttm(operating_revenue)' -sort 'revenue desc' -at 2016-06-30 -known-at 2016-06-30",
 		"query recent -addr ADDR -subjects us:AAPL -ids operating_revenue,operating_income -o json",
 		"query period -addr ADDR -subjects us:AAPL,us:MSFT -ids operating_revenue -from 2015-01-01 -to 2016-12-31 -o csv",
-		"screen 'ttm(operating_revenue) > 1e10 and yoy(sq(operating_revenue)) > 20%' -addr ADDR -topic us_listed -columns 'year_of = ttm(operating_revenue)'",
+		"screen 'ttm(operating_revenue) > 1e10 and yoy(sq(operating_revenue)) > 20%' -addr ADDR -topic us_listed -columns 'revenue = ttm(operating_revenue)'",
 		"query stats -addr ADDR",
 		"bench -addr ADDR -scenario 3 -duration 5s",
 	} {
 		fmt.Fprintf(d.Out, "  %s %s\n", d.Name, strings.Replace(line, "ADDR", addr, 1))
 	}
 	fmt.Fprintf(d.Out, "\nor over JSON:\n\n  %s -X POST %s/kamaitachi/api/data/v1/snapshot -d \\\n"+
-		"    '{\"ids\":\"operating_revenue,1002\",\"topic\":\"us_listed\",\"field\":\"operating_revenue\",\"limit\":3}'\n"+
+		"    '{\"ids\":\"assets,equity\",\"topic\":\"us_listed\",\"field\":\"assets\",\"limit\":3}'\n"+
 		"  %s %s/stats\n", curl, http, curl, http)
 	for i, n := range d.nodes {
 		fmt.Fprintf(d.Out, "\n%-7s %s  %s  process %d", d.name(i), bench.AddressOf(n, "kama"), bench.AddressOf(n, "http"), n.PID())
 	}
-	fmt.Fprintln(d.Out, "\n\nCtrl-C ends it and removes its data.")
+	fmt.Fprintln(d.Out, "\n\nPress Ctrl-C to stop it and remove its data.")
 }

@@ -38,7 +38,7 @@ func (d *demo) killMaster(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(d.Out, "\nNow the master (%s) is killed (kill -9) under %d reads a second through the gateway.\n", d.name(master), 2*failoverRate)
+	fmt.Fprintf(d.Out, "\nKilling the master (%s) with kill -9, under %d reads per second through the gateway.\n", d.name(master), 2*failoverRate)
 	reads, finish, err := d.startReads(ctx)
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func (d *demo) killMaster(ctx context.Context) error {
 		return err
 	}
 	for i, o := range outcomes {
-		fmt.Fprintf(d.Out, "  meanwhile %d reads over %s: %d failed, P99 %.1f ms, the slowest %.0f ms\n", o.Requests, reads[i].name,
+		fmt.Fprintf(d.Out, "  meanwhile %d reads over %s: %d failed, P99 %.1f ms, maximum %.0f ms\n", o.Requests, reads[i].name,
 			o.Failed, o.Millis(99), o.Millis(100))
 	}
 	return bench.FailedRequests(outcomes...)
@@ -76,7 +76,7 @@ func (d *demo) failover(ctx context.Context, c *client.Client, master int) error
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(d.Out, "  writes are back after %.1f s (try %d): the master is %s now\n", writesBack.Seconds(), tries, d.name(next))
+	fmt.Fprintf(d.Out, "  writes resumed after %.1f s (attempt %d); the new master is %s\n", writesBack.Seconds(), tries, d.name(next))
 	began := time.Now()
 	if err := d.startNode(ctx, master); err != nil {
 		return fmt.Errorf("start %s again: %w", d.name(master), err)
@@ -84,11 +84,11 @@ func (d *demo) failover(ctx context.Context, c *client.Client, master int) error
 	if err := child.AwaitReady(ctx, d.nodes[master].Addrs["http"], child.DefaultWait); err != nil {
 		return err
 	}
-	fmt.Fprintf(d.Out, "  %s runs again and has caught up %.1f s after its start\n", d.name(master), time.Since(began).Seconds())
+	fmt.Fprintf(d.Out, "  %s restarted and caught up in %.1f s\n", d.name(master), time.Since(began).Seconds())
 	if err := d.checkWritten(ctx, 2); err != nil {
 		return err
 	}
-	fmt.Fprintln(d.Out, "  each of the nodes has both the write before and the one after")
+	fmt.Fprintln(d.Out, "  every node has the writes from before and after the failover")
 	return pause.For(ctx, failoverCalm)
 }
 
@@ -140,7 +140,7 @@ func (d *demo) master(ctx context.Context) (int, error) {
 			}
 		}
 	}
-	return 0, errors.New("no node claims to be the master")
+	return 0, errors.New("no node is the master")
 }
 
 // openNodes returns a client of all nodes.

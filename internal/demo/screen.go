@@ -19,7 +19,7 @@ var screenDates = []string{"2016-06-30", "2016-09-30", "2016-12-31", ""}
 
 // showScreen asks one screen at past dates and now, and prints which companies entered and left.
 func (d *demo) showScreen(ctx context.Context) error {
-	fmt.Fprintf(d.Out, "\nCompanies by a condition, as it was known at each date, the largest first:\n  %s\n\n", screened)
+	fmt.Fprintf(d.Out, "\nCompanies that matched a condition at each date, as known then, largest first:\n  %s\n\n", screened)
 	c, err := d.openNodes(ctx)
 	if err != nil {
 		return err

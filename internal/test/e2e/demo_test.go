@@ -14,10 +14,11 @@ func TestDemoShowsTheScenariosAndLeavesNoFiles(t *testing.T) {
 		args  []string
 		wants []string
 	}{
-		{[]string{"-nodes", "1"}, []string{"31729 rows", "us:WMT", "1 period", "4 at a date", "straight, native", "straight, JSON"}},
-		{[]string{"-tls"}, []string{"31729 rows", "us:WMT", "1 period", "2 recent", "3 ranking", "4 at a date", "straight, native", "straight, JSON",
-			"gateway, native", "gateway, JSON", "(kill -9)", "writes are back after", "runs again", "each of the nodes has both",
-			"over the native protocol: 0 failed", "over JSON: 0 failed", "Every port speaks TLS"}},
+		{[]string{"-nodes", "1"}, []string{"31729 rows", "Scenario 1", "Scenario 2", "us:JPM", "Scenario 4", "ttm(operating_revenue)", "us:WMT",
+			"1 period", "4 at a date", "direct, native", "direct, JSON"}},
+		{[]string{"-tls"}, []string{"31729 rows", "us:WMT", "1 period", "2 recent", "3 ranking", "4 at a date", "direct, native", "direct, JSON",
+			"gateway, native", "gateway, JSON", "with kill -9", "writes resumed after", "restarted and caught up", "every node has the writes",
+			"over the native protocol: 0 failed", "over JSON: 0 failed", "Every port uses TLS"}},
 	} {
 		work, temp := t.TempDir(), t.TempDir()
 		c := exec.Command(kamaitachi(t), append([]string{"demo", "-requests", "1000"}, demo.args...)...)
