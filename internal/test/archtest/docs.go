@@ -41,12 +41,10 @@ var rule = regexp.MustCompile(`(?m)^(\d+[a-z]?)\. `)
 // foreignNames are files that are named but not ours: written by users, made by programs, or of
 // other projects.
 var foreignNames = map[string]string{
-	"FILE.ini":                     "a user's mapping",
-	"foreign.ini":                  "made by a command of docs/your-data.md",
-	"long.ini":                     "made by a command of docs/your-data.md",
-	"record/log_writer.go":         "Pebble's",
-	"tools/benchmark.go":           "the reference's",
-	"tools/benchmark_scenarios.go": "the reference's",
+	"FILE.ini":             "a user's mapping",
+	"foreign.ini":          "made by a command of docs/your-data.md",
+	"long.ini":             "made by a command of docs/your-data.md",
+	"record/log_writer.go": "Pebble's",
 }
 
 // ReadTexts returns the texts of fsys: the comments of Go sources, documents, configuration,
@@ -78,7 +76,7 @@ func ReadTexts(fsys fs.FS) ([]*Text, error) {
 // Files returns the paths of all files of fsys except those in .git and bin.
 func Files(fsys fs.FS) (files []string, err error) {
 	err = fs.WalkDir(fsys, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() && (name == ".git" || name == "bin") {
+		if err == nil && entry.IsDir() && (name == ".git" || name == "bin" || entry.Name() == "node_modules") {
 			return fs.SkipDir
 		}
 		if err == nil && !entry.IsDir() {

@@ -10,7 +10,7 @@ type floor struct {
 
 // floors are listed from the top down. Every package stands on one of them.
 var floors = []floor{
-	{"programs and what tests them", []string{"cmd/...", "docs/pictures", "docs/upstream/...", "examples/...", "internal/test/..."}},
+	{"programs and what tests them", []string{"cmd/...", "docs/pictures", "docs/upstream/...", "examples/...", "internal/test/...", "tools"}},
 	{"commands", []string{"internal/cli/...", "internal/manpages", "internal/shell", "internal/top"}},
 	{"processes", []string{"bench/...", "internal/clusterview", "internal/daemon", "internal/demo", "internal/doctor", "internal/gatewayd",
 		"internal/localcluster", "internal/membership", "internal/noded", "internal/nodehttp"}},
