@@ -7,12 +7,13 @@ export CGO_ENABLED = 0
 export GOFLAGS += -buildvcs=false -trimpath
 
 COMMIT      := $(shell git describe --always --dirty --exclude '*' 2>/dev/null)
+BUILD        = go build -ldflags '-X github.com/kamaitachi/kamaitachi/internal/version.commit=$(COMMIT)' -o bin/
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.11.0
 GOLANGCI    := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 # Prints a line for each package as it is done, and the whole output of what failed; SUM_ARGS go to it.
 GOTESTSUM   := gotest.tools/gotestsum@v1.13.0
 GORELEASER  := go run github.com/goreleaser/goreleaser/v2@v2.15.1
-SUM          = mkdir -p bin && scripts/leftovers.sh go run $(GOTESTSUM) --format pkgname --hide-summary skipped --jsonfile-timing-events bin/tests.json $(SUM_ARGS)
+SUM          = mkdir -p bin && scripts/leftovers.sh go run $(GOTESTSUM) --format pkgname --jsonfile-timing-events bin/tests.json $(SUM_ARGS)
 
 PKG      ?= ./...
 TIMEOUT  ?= 25m
@@ -27,54 +28,56 @@ SEED     ?= 0
 FROM     ?= 89bf829
 CHECKS   ?= 1000
 SUM_ARGS ?=
-# Nobody debugs a test's program, and without DWARF it is linked in two thirds of the time.
-# SKIP leaves out tests by a pattern of their names.
+# SKIP is a pattern of test names to leave out.
 SKIP     ?=
-TESTFLAGS = -ldflags=-w $(SHORT) -timeout $(TIMEOUT) $(if $(SKIP),-skip '$(SKIP)')
+# Test binaries link faster without DWARF, and make lint runs vet.
+TESTFLAGS = -ldflags=-w -vet=off $(SHORT) -timeout $(TIMEOUT) $(if $(SKIP),-skip '$(SKIP)')
 # Packages of which go test runs the tests at a time: some wait for processes more than they compute.
 JOBS     ?= 4
 
 .DEFAULT_GOAL := help
-.PHONY: help build man test docs-test python-test python-frames console console-test console-pictures slowest race invariants histories torture soak upgrade torture-mutants simulation simulation-mutants fuzz lint vulncheck vet-others deploy release ci-full bench bench-quick bench-scenarios microbench pictures demo cover \
-	clean clean-data
+.PHONY: help build program man test docs-test python-test python-frames console console-test console-pictures slowest race invariants \
+	histories torture soak upgrade torture-mutants simulation simulation-mutants fuzz lint lint-python lint-console vulncheck \
+	check-others vet-others deploy release ci-full bench bench-quick bench-scenarios microbench pictures demo cover clean clean-data
 
-help: ## print this
+help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: ## bin/kamaitachi, and master, slave, gateway and the load tools under the manual's names
-	go build -ldflags '-X github.com/kamaitachi/kamaitachi/internal/version.commit=$(COMMIT)' -o bin/ ./cmd/...
+	$(BUILD) ./cmd/...
 
-man: build ## man pages of all commands, in bin/man
+program: ## bin/kamaitachi alone
+	$(BUILD) ./cmd/kamaitachi
+
+man: program ## man pages of all commands, in bin/man
 	@mkdir -p bin/man
 	bin/kamaitachi man bin/man
 
-# What takes longest begins first, so that no processor is idle in the end. Two suites are steps of their own: clusters that are
-# broken under load (make test PKG=./internal/test/torture breaks them once in each way, make torture for longer), and the commands
-# of the documentation.
+# The longest packages start first, so that no core idles at the end. Torture and the commands of the docs are separate steps.
 ALL = ./internal/test/e2e ./internal/test/e2e/ports ./server/replica ./server/engine \
 	$$(go list ./... | grep -v -e /internal/test/torture$$ -e /internal/test/e2e/manual$$)
 
-test: ## all tests but those of torture and of the documentation (PKG=./... TIMEOUT=25m; SHORT= draws all random cases)
+test: ## all tests except torture and docs-test (PKG=./... TIMEOUT=25m; SHORT= runs all random cases)
 	$(SUM) --packages "$(if $(filter ./...,$(PKG)),$(ALL),$(PKG))" -- $(TESTFLAGS) -p $(JOBS)
 
-docs-test: ## every command of the README, the manual and other pages, in a fresh copy of the source
+docs-test: ## run the commands of the README and the docs in a fresh copy of the source
 	$(SUM) --packages ./internal/test/e2e/manual -- $(TESTFLAGS)
 
-python-test: build ## the tests of the Python client, on real nodes with real filings; they need pandas (PYTHON=python3)
+python-test: program ## test the Python client against real nodes; needs pandas (PYTHON=python3)
 	scripts/leftovers.sh env PYTHONDONTWRITEBYTECODE=1 $(PYTHON) -m unittest discover -t clients/python -s clients/python/tests
 
-python-frames: ## what the Python client gives to pandas, Arrow and Polars, with these libraries: pip installs them into bin/python
+python-frames: ## test the Python client with pandas, Arrow and Polars, which pip installs into bin/python
 	test -x bin/python/bin/python || $(PYTHON) -m venv bin/python
 	bin/python/bin/python -c 'import pandas, polars, pyarrow' || bin/python/bin/python -m pip install -q pandas polars pyarrow
 	cd clients/python && PYTHONDONTWRITEBYTECODE=1 ../../bin/python/bin/python -m unittest tests.test_table
 
-console: ## the page at /console/, from console/src; the built files are committed
+console: ## bundle console/src; the built files are committed
 	cd console && go run .
 
-console-test: build ## that they are what the sources give, and the page in a browser; it needs Debian's chromium
-	cd console && go vet ./... && go test -v -timeout 5m ./... -program ../bin/kamaitachi
+console-test: program ## check the bundle and test the console in a browser; needs Debian's chromium
+	cd console && go vet ./... && go test -ldflags=-w -v -timeout 5m ./... -program ../bin/kamaitachi
 
-console-pictures: build ## the picture of the console in docs/images
+console-pictures: program ## take the screenshots in docs/images
 	cd console && go test -count=1 -run Pictures -program ../bin/kamaitachi -pictures ../docs/images
 
 slowest: ## the tests of the last run that took more than ten seconds
@@ -92,17 +95,17 @@ invariants: ## tests in builds that poison borrowed buffers and check the engine
 histories: ## random histories of the engine against the oracle, many of them (CHECKS=1000 of each kind)
 	go test ./server/engine -timeout 2h -rapid.checks $(CHECKS)
 
-torture: ## clusters of real processes, broken under load in 100 rounds, half an hour (ROUNDS=100 SEED=0: another each time)
+torture: ## inject faults into clusters of real processes under load (ROUNDS=100; SEED=0 is random)
 	go test ./internal/test/e2e/ports -run Resets -resets 10000
 	scripts/leftovers.sh go test ./internal/test/torture -v -timeout 2h -rounds $(ROUNDS) -seed $(SEED) -etcd-away 60s
 
-soak: ## a cluster under mixed load while clients, subjects and a node come and go (MINUTES=30): it names what grows, latencies too
+soak: ## run a cluster under mixed load and report leaks and growing latencies (MINUTES=1)
 	go test ./internal/test/torture -run TestSoak$$ -v -timeout 0 -soak $(MINUTES)m
 
 upgrade: ## a cluster is brought from the version of the commit FROM=89bf829 to this one under load, node by node
 	scripts/upgrade.sh $(FROM)
 
-torture-mutants: ## the program broken on purpose in each way that the torture suite must notice, half an hour (ARGS='-only vote')
+torture-mutants: ## check that the torture suite catches each deliberate bug (ARGS='-only vote')
 	go run ./internal/test/torture/mutants $(ARGS)
 
 # The linker lets the simulation at a table of the runtime (internal/test/simulation/idle_test.go).
@@ -111,51 +114,65 @@ simulation: ## clusters of three in simulated time, over simulated networks, dis
 	$(if $(filter-out 0,$(SEED)),GOMAXPROCS=1) go test -tags simulation -ldflags='-w -checklinkname=0' -count=1 -timeout 0 -v \
 		./internal/test/simulation -run Simulation -minutes $(MINUTES) -seed $(SEED) -traces $(CURDIR)/bin/simulation $(ARGS)
 
-simulation-mutants: ## the program broken on purpose in each way that the simulation must notice (ARGS='-only vote')
+simulation-mutants: ## check that the simulation catches each deliberate bug (ARGS='-only vote')
 	go run ./internal/test/torture/mutants -simulation $(ARGS)
 
 fuzz: ## every fuzz target for a while (PKG=./... FUZZTIME=30s)
 	scripts/fuzz.sh $(FUZZTIME) $(PKG)
 
 lint: ## gofmt, golangci-lint (.golangci.yml: vet, staticcheck and a few more), and the house rules
-	@test -z "$$(gofmt -l .)" || { echo 'not formatted (gofmt -w):'; gofmt -l .; exit 1; }
+	@bad=$$(gofmt -l . | grep -v /node_modules/); test -z "$$bad" || { echo "not formatted (gofmt -w): $$bad"; exit 1; }
 	go run $(GOLANGCI) run ./...
-	go test ./internal/test/archtest
+	go test $(TESTFLAGS) ./internal/test/archtest
+
+lint-python: ## ruff and mypy on Python files that scripts/lint-exempt.txt does not list
+	scripts/lint-python.sh
+
+lint-console: ## ESLint and tsc on console files that scripts/lint-exempt.txt does not list; needs Node.js
+	scripts/lint-console.sh
 
 vulncheck: ## known vulnerabilities that this code reaches; it needs the network
 	go run $(GOVULNCHECK) ./...
 
-# Nobody runs what is compiled for these systems; it takes a quarter less time so.
+check-others: ## type-check source and tests for Windows and macOS, without compiling
+	go run ./internal/test/crosscheck windows/amd64 darwin/arm64
+
+# The code that is compiled for these systems is never run.
 UNOPTIMIZED = -gcflags='all=-N -l'
 
 vet-others: ## go vet of everything for Windows and for macOS, where no test runs
 	GOOS=windows GOARCH=amd64 go vet $(UNOPTIMIZED) ./...
 	GOOS=darwin GOARCH=arm64 go vet $(UNOPTIMIZED) ./...
 
-deploy: ## what is in deploy: manifests, units and images are checked, the package is installed and started
+deploy: ## check manifests, units and images; install and start the package
 	cd deploy/lint && go vet ./... && go test -v -timeout $(TIMEOUT) ./...
 
 release: ## archives and packages of all systems, with checksums and bills of materials, in bin/release (needs the network)
 	VERSION=$$(cat internal/version/VERSION) COMMIT=$(COMMIT) MTIME=$$(git log -1 --format=%ct) DATE=$$(git log -1 --format=%cI) \
 		$(GORELEASER) release --snapshot --clean --timeout 3h $(ARGS)
 
-ci-full: ## what takes too long for .ci/run: all random cases, everything under the race detector, longer fuzzing, torture, a release
+ci-full: ## the suites that are too long for .ci/run
 	$(MAKE) test SHORT= TIMEOUT=60m
 	$(MAKE) race SHORT= TIMEOUT=90m
+	$(MAKE) invariants
+	$(MAKE) vet-others
 	$(MAKE) histories
+	$(MAKE) upgrade
+	$(MAKE) soak
+	$(MAKE) simulation MINUTES=10
 	$(MAKE) python-frames
 	$(MAKE) fuzz FUZZTIME=1m
 	$(MAKE) torture ROUNDS=20
 	$(MAKE) release
 
-bench: build ## this build against all its peers; writes docs/benchmarks.md, and bin/benchmarks.html with curves (ARGS=...)
+bench: program ## this build against all its peers; writes docs/benchmarks.md, and bin/benchmarks.html with curves (ARGS=...)
 	bin/kamaitachi bench compare -full -o docs/benchmarks.md -json bin/benchmarks.json -html bin/benchmarks.html $(ARGS)
 	$(MAKE) pictures
 
-bench-quick: build ## the rows of it that no change may spoil, in under three minutes (ARGS=...)
+bench-quick: program ## the rows of it that no change may spoil, in under three minutes (ARGS=...)
 	bin/kamaitachi bench compare -quick $(ARGS)
 
-bench-scenarios: build ## the four scenarios against a bare peer, native and over HTTP, in one run each (ARGS=...)
+bench-scenarios: program ## the four scenarios against a bare peer, native and over HTTP, in one run each (ARGS=...)
 	bin/kamaitachi bench -peer -rounds 5 $(ARGS)
 	bin/kamaitachi bench -peer -rounds 5 -transport http -conns 50 -pipeline 1 -requests 50000 $(ARGS)
 
@@ -165,7 +182,7 @@ microbench: ## the micro-benchmarks beside the hot functions (PKG=./...)
 pictures: ## the pictures in docs/pictures, with the figures of docs/benchmarks.md
 	go run ./docs/pictures
 
-demo: build ## a cluster with real company reports: asked the four scenarios every way, then its master is killed (ARGS=-keep or -tls)
+demo: program ## run the four scenarios on real filings in a cluster, then kill its master (ARGS=-keep or -tls)
 	bin/kamaitachi demo $(ARGS)
 
 cover: ## test coverage of each function, in bin/cover.html too
@@ -174,10 +191,10 @@ cover: ## test coverage of each function, in bin/cover.html too
 	go tool cover -html=bin/cover.out -o bin/cover.html
 	go tool cover -func=bin/cover.out
 
-clean: ## what make built
+clean: ## delete bin
 	rm -rf bin
 
-clean-data: ## the data and logs of nodes that ran here
+clean-data: ## delete data and logs
 	@! { [ -x bin/kamaitachi ] && bin/kamaitachi cluster status -running 2>/dev/null; } || \
 		{ echo 'scripts/stop_cluster.sh ends it; then make clean-data'; exit 1; }
 	rm -rf data logs

@@ -33,7 +33,7 @@ func TestPictures(t *testing.T) {
 		name, hash string
 		inDocs     bool
 	}{
-		{"explorer", link("kind=ranking&topic=us_listed&ids=operating_revenue,eps_basic,assets&field=operating_revenue&limit=50&at=2016-03-31"), true},
+		{"explorer", link("kind=screen&topic=us_listed&columns=revenue = ttm(operating_revenue), profit = ttm(parent_holder_net_profit)&sort=revenue desc&limit=50&at=2016-03-31"), true},
 		{"screen", link("kind=screen&topic=us_listed&where=ttm(operating_revenue) > 1e10 and growth > 10%25&columns=report_date, growth = yoy(ttm(operating_revenue)), eps_basic, revenue = ttm(operating_revenue)&sort=growth desc"), false},
 		{"groups", link(`kind=groups&topic=stock_a_listing_pool&by=tag("concept")&where=net_profit > 0&figures=n = count(), typical = median(net_profit)&ranked=typical desc`), false},
 		{"cluster", "#/cluster", true},

@@ -46,7 +46,7 @@ func TestEveryCommandOfEveryPageIsRun(t *testing.T) {
 	}
 	sources := declaredTests(t, files)
 	for _, file := range files {
-		if !strings.HasSuffix(file, ".md") || strings.Contains(file, "testdata/") || strings.Contains(file, "node_modules/") {
+		if !strings.HasSuffix(file, ".md") || strings.Contains(file, "testdata/") {
 			continue
 		}
 		isRun := file == screeningPage || translations[file] != "" || slices.ContainsFunc(pages, func(p page) bool { return p.path == file })

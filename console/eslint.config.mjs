@@ -1,0 +1,9 @@
+// scripts/lint-console.sh chooses the files.
+import js from "@eslint/js"
+import { defineConfig } from "eslint/config"
+import globals from "globals"
+import typescript from "typescript-eslint"
+
+export default defineConfig(js.configs.recommended, typescript.configs.recommended, {
+  languageOptions: { globals: globals.browser, parserOptions: { jsxPragma: "h", jsxFragmentName: "Fragment" } },
+})
