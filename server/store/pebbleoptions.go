@@ -1,11 +1,10 @@
 package store
 
 import (
-	"runtime"
-
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
 
+	"github.com/kamaitachi/kamaitachi/internal/maxprocs"
 	"github.com/kamaitachi/kamaitachi/internal/throttle"
 )
 
@@ -23,7 +22,7 @@ func (s *Store) pebbleOptions(o Options) *pebble.Options {
 		MemTableSize:                uint64(o.MemTableBytes),
 		MemTableStopWritesThreshold: 4,
 		L0StopWritesThreshold:       2 * mostUnmerged,
-		CompactionConcurrencyRange:  func() (lower, upper int) { return 1, max(1, runtime.NumCPU()/2) },
+		CompactionConcurrencyRange:  func() (lower, upper int) { return 1, max(1, maxprocs.Processors/2) },
 		Logger:                      pebbleLogger{log: o.Logger, lines: throttle.New(o.Logger)},
 		EventListener: &pebble.EventListener{
 			DataCorruption: s.noteDamage,
