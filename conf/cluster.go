@@ -17,6 +17,9 @@ type Etcd struct {
 	LastKnown string        // a file; "" = none
 
 	CAFile, CertFile, KeyFile string // of TLS; "" = none
+
+	User                   string // "" = none
+	Password, PasswordFile string // one of them if User is set
 }
 
 func (e *Etcd) keys() []Key {
@@ -38,6 +41,12 @@ func (e *Etcd) keys() []Key {
 		{Name: "cert_file", Default: "", Doc: "Certificate (PEM) that is shown to an etcd that asks its clients for one. It is read again at each connection.",
 			setting: textSetting{&e.CertFile, false, "a file"}},
 		{Name: "key_file", Default: "", Doc: "Private key (PEM) of `cert_file`.", setting: textSetting{&e.KeyFile, false, "a file"}},
+		{Name: "user", Default: "", Doc: "User for an etcd with authentication enabled. It needs read and write access to the keys below `prefix`. Empty = none.",
+			setting: textSetting{&e.User, false, "a name"}},
+		{Name: "password", Default: "", Secret: true, Doc: "Password of `user`. Do not pass it with `-set`: other users can see a command line.",
+			setting: textSetting{&e.Password, false, "a password"}},
+		{Name: "password_file", Default: "", Doc: "File with the password of `user`, instead of `password`. It must not be world-readable, and is read again at each login.",
+			setting: textSetting{&e.PasswordFile, false, "a file"}},
 	}
 }
 
@@ -59,6 +68,24 @@ func (e *Etcd) Validate() error {
 	if e.TTL%time.Second != 0 {
 		return &Error{Section: "etcd", Key: "ttl", Value: formatTime(e.TTL),
 			Err: fmt.Errorf("%w: expected whole seconds", ErrBadValue)}
+	}
+	return e.validateUser()
+}
+
+// validateUser checks that a user has exactly one password, and that a password has a user.
+func (e *Etcd) validateUser() error {
+	conflict := func(key, why string) error {
+		return &Error{Section: "etcd", Key: key, NoValue: true, Err: fmt.Errorf("%w: %s", ErrConflict, why)}
+	}
+	switch {
+	case e.Password != "" && e.PasswordFile != "":
+		return conflict("password", "password_file is also set; set only one of them")
+	case e.User == "" && e.Password != "":
+		return conflict("password", "user is not set")
+	case e.User == "" && e.PasswordFile != "":
+		return conflict("password_file", "user is not set")
+	case e.User != "" && e.Password == "" && e.PasswordFile == "":
+		return conflict("user", "no password is set; set password or password_file")
 	}
 	return nil
 }

@@ -202,7 +202,7 @@ func (l *loader) flags(set []string) {
 		name, value, ok := strings.Cut(entry, "=")
 		section, key, dotted := strings.Cut(strings.TrimSpace(name), ".")
 		if !ok || !dotted {
-			l.fault(fmt.Errorf("-set %q: %w: expected section.key=value", shorten(name), ErrSyntax))
+			l.fault(fmt.Errorf("-set %q: %w: expected section.key=value", shorten(withoutPassword(name)), ErrSyntax))
 			continue
 		}
 		if !l.hasSection(section) {

@@ -77,17 +77,6 @@ func (k *Key) envName() string {
 	return envPrefix + strings.ToUpper(k.Section) + "_" + strings.ToUpper(k.Name)
 }
 
-// shown returns a value of the key as it may be printed.
-func (k *Key) shown(value string) string {
-	if k.Secret && value != "" {
-		return mask
-	}
-	return value
-}
-
-// mask replaces a secret.
-const mask = "********"
-
 // checkBounds returns an *Error for the first key whose value is out of bounds.
 func checkBounds(name string, keys []Key) error {
 	for _, k := range keys {

@@ -69,8 +69,9 @@ type Trace struct {
 func (t *Trace) keys() []Key {
 	return []Key{
 		{Name: "endpoint", Default: "", Doc: "Collector of OpenTelemetry, such as `http://localhost:4318`, that gets a span for each request whose client " +
-			"traces it (OTLP over HTTP). Empty = none.",
-			setting: textSetting{&t.Endpoint, false, "a URL"}},
+			"traces it (OTLP over HTTP). Request headers come from `OTEL_EXPORTER_OTLP_TRACES_HEADERS` or `OTEL_EXPORTER_OTLP_HEADERS`. " +
+			"Credentials in the URL are never printed. Empty = none.",
+			setting: urlSetting{textSetting{&t.Endpoint, false, "a URL"}}},
 		{Name: "sample", Default: "0", Doc: "Also begin a trace for one in so many requests that come without one; `1` = for all, `0` = for none.",
 			setting: countSetting{&t.Sample, 0, 1e9}},
 	}

@@ -26,7 +26,7 @@ func (c *Config) Print(w io.Writer) error {
 		line := k.Name + " ="
 		if value := k.text(); value != "" {
 			line += " " + quoteValue(k.shown(value))
-			if k.Secret {
+			if k.Secret || k.shown(value) != value {
 				line = "; " + line
 			}
 		}

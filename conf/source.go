@@ -123,11 +123,11 @@ const noSection = "DEFAULT"
 func parseINI(data []byte, source string) ([]parsedSection, error) {
 	last, err := loadINI(data, false)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w: %s", source, ErrSyntax, oneLine(strings.TrimSpace(err.Error())))
+		return nil, fmt.Errorf("%s: %w: %s", source, ErrSyntax, oneLine(withoutPassword(strings.TrimSpace(err.Error()))))
 	}
 	first, err := loadINI(data, true)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w: %s", source, ErrSyntax, oneLine(strings.TrimSpace(err.Error())))
+		return nil, fmt.Errorf("%s: %w: %s", source, ErrSyntax, oneLine(withoutPassword(strings.TrimSpace(err.Error()))))
 	}
 	var sections []parsedSection
 	for _, s := range last.Sections() {

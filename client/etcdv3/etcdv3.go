@@ -10,6 +10,7 @@ package etcdv3
 
 import (
 	"context"
+	"crypto/tls"
 	"log/slog"
 	"time"
 
@@ -37,6 +38,12 @@ type Options struct {
 	LastKnown string
 	// Logger is told when etcd goes and comes. Default: none.
 	Logger *slog.Logger
+	// TLS encrypts the connections to etcd: RootCAs verify its certificate, which must name the
+	// host of the endpoint, and Certificates are presented to it. Default: no encryption.
+	TLS *tls.Config
+	// User and Password are for an etcd with authentication enabled. Set both or neither. The user
+	// needs read access to the keys below Prefix. If etcd denies access, Logger gets the reason.
+	User, Password string
 }
 
 // Discovery is a client.Discovery over etcd. Nodes that etcd cannot be asked about stay known.
@@ -50,8 +57,12 @@ func Open(o Options) (*Discovery, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	r, err := registry.Open(registry.Options{Endpoints: o.Endpoints, Cluster: o.Cluster, Prefix: o.Prefix,
-		CallTimeout: o.Timeout, LastKnown: o.LastKnown, Logger: o.Logger})
+	options := registry.Options{Endpoints: o.Endpoints, Cluster: o.Cluster, Prefix: o.Prefix,
+		CallTimeout: o.Timeout, LastKnown: o.LastKnown, Logger: o.Logger, TLS: o.TLS, User: o.User}
+	if o.Password != "" {
+		options.Password = func() (string, error) { return o.Password, nil }
+	}
+	r, err := registry.Open(options)
 	if err != nil {
 		return nil, err
 	}

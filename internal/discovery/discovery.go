@@ -8,6 +8,7 @@ import (
 	"log/slog"
 
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/internal/auth"
 	"github.com/kamaitachi/kamaitachi/internal/certs"
 	"github.com/kamaitachi/kamaitachi/internal/registry"
 	"github.com/kamaitachi/kamaitachi/internal/transport"
@@ -27,7 +28,28 @@ func Open(c *conf.Config, log *slog.Logger) (*registry.Registry, error) {
 		}
 		o.TLS = config
 	}
+	if c.Etcd.User != "" {
+		o.User, o.Password = c.Etcd.User, passwordOf(c.Etcd)
+		if _, err := o.Password(); err != nil {
+			return nil, err
+		}
+	}
 	return registry.Open(o)
+}
+
+// passwordOf returns the source of the password. A file is read at each login, so that the password
+// can be changed without a restart.
+func passwordOf(e conf.Etcd) func() (string, error) {
+	return func() (string, error) {
+		if e.PasswordFile == "" {
+			return e.Password, nil
+		}
+		password, err := auth.ReadPassword(e.PasswordFile)
+		if err != nil {
+			return "", fmt.Errorf("[etcd] password_file: %w", err)
+		}
+		return password, nil
+	}
 }
 
 // Of returns the discovery of the nodes that a registry lists. Package etcdv3 is its like for

@@ -59,10 +59,10 @@ func (r *Registry) Founded(ctx context.Context) (Founding, error) {
 	key := r.o.foundingKey()
 	reply, err := r.client.Get(ctx, key)
 	if err != nil {
-		return Founding{}, r.unavailable("ask for "+key, err)
+		return Founding{}, r.unavailable("read "+key, err)
 	}
 	if len(reply.Kvs) == 0 {
-		return Founding{}, fmt.Errorf("registry: %w: there is no %s", ErrNotFounded, key)
+		return Founding{}, fmt.Errorf("registry: %w: %s does not exist", ErrNotFounded, key)
 	}
 	return decodeFounding(key, reply.Kvs[0].Value)
 }
@@ -70,7 +70,7 @@ func (r *Registry) Founded(ctx context.Context) (Founding, error) {
 func decodeFounding(key string, text []byte) (Founding, error) {
 	var f Founding
 	if len(text) > MaxRecord {
-		return Founding{}, fmt.Errorf("registry: %s: %w: %d bytes, at most %d", key, ErrRecord, len(text), MaxRecord)
+		return Founding{}, fmt.Errorf("registry: %s: %w: %d bytes, the maximum is %d", key, ErrRecord, len(text), MaxRecord)
 	}
 	if err := json.Unmarshal(text, &f); err != nil {
 		return Founding{}, fmt.Errorf("registry: %s: %w: %w", key, ErrRecord, err)
@@ -91,10 +91,10 @@ func (r *Registry) Forget(ctx context.Context, clusterID string) (records int, e
 	key := r.o.foundingKey()
 	reply, err := r.client.Get(ctx, key)
 	if err != nil {
-		return 0, r.unavailable("ask for "+key, err)
+		return 0, r.unavailable("read "+key, err)
 	}
 	if len(reply.Kvs) == 0 {
-		return 0, fmt.Errorf("registry: %w: there is no %s", ErrNotFounded, key)
+		return 0, fmt.Errorf("registry: %w: %s does not exist", ErrNotFounded, key)
 	}
 	if clusterID != "" {
 		f, err := decodeFounding(key, reply.Kvs[0].Value)
@@ -102,7 +102,7 @@ func (r *Registry) Forget(ctx context.Context, clusterID string) (records int, e
 			return 0, err
 		}
 		if f.ClusterID != clusterID {
-			return 0, fmt.Errorf("registry: %s: %w: it is of cluster %s", key, ErrChanged, f.ClusterID)
+			return 0, fmt.Errorf("registry: %s: %w: it belongs to cluster %s", key, ErrChanged, f.ClusterID)
 		}
 	}
 	nodes, _, err := r.list(ctx)
@@ -116,7 +116,7 @@ func (r *Registry) Forget(ctx context.Context, clusterID string) (records int, e
 		}
 	}
 	if len(deletes) > maxForgets {
-		return 0, fmt.Errorf("registry: %w: %d records, at most %d at once; wait until those of ended nodes are gone", ErrTooMany,
+		return 0, fmt.Errorf("registry: %w: %d records, but at most %d can be deleted at once; wait until the records of stopped nodes expire", ErrTooMany,
 			len(deletes)-1, maxForgets-1)
 	}
 	done, err := r.client.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(key), "=", reply.Kvs[0].ModRevision)).Then(deletes...).Commit()

@@ -43,7 +43,7 @@ func (r *Registry) keepLastKnown(nodes []Record) {
 		return
 	}
 	if err := r.writeLastKnown(nodes); err != nil {
-		r.lines.Warn("keep list", "the list of nodes is not kept for the next start", "file", r.o.LastKnown, "error", err)
+		r.lines.Warn("keep list", "cannot save the last known nodes", "file", r.o.LastKnown, "error", err)
 	}
 }
 
@@ -73,7 +73,7 @@ func (r *Registry) lastKnown() []Record {
 	}
 	nodes, err := r.readLastKnown()
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		r.lines.Warn("read list", "the list of nodes of the last start cannot be used", "file", r.o.LastKnown, "error", err)
+		r.lines.Warn("read list", "cannot load the last known nodes", "file", r.o.LastKnown, "error", err)
 	}
 	return nodes
 }
@@ -103,13 +103,13 @@ func decodeLastKnown(text []byte, base string) ([]Record, error) {
 		return nil, fmt.Errorf("%w: %w", ErrRecord, err)
 	}
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%w: something follows the list", ErrRecord)
+		return nil, fmt.Errorf("%w: unexpected data after the list", ErrRecord)
 	}
 	if again, err := file.format(); file.Sum != "" && (err != nil || !bytes.Equal(again, text)) {
-		return nil, fmt.Errorf("%w: it has another checksum than was written", ErrRecord)
+		return nil, fmt.Errorf("%w: checksum mismatch", ErrRecord)
 	}
 	if file.Cluster != base {
-		return nil, fmt.Errorf("%w: it is of %.80q, not of %s", ErrRecord, file.Cluster, base)
+		return nil, fmt.Errorf("%w: the file belongs to cluster %.80q, not to %s", ErrRecord, file.Cluster, base)
 	}
 	nodes := make(map[string]entry, min(len(file.Nodes), MaxNodes))
 	for _, n := range file.Nodes {
@@ -119,7 +119,7 @@ func decodeLastKnown(text []byte, base string) ([]Record, error) {
 		nodes[n.ID] = entry{Record: n}
 	}
 	if len(nodes) > MaxNodes {
-		return nil, fmt.Errorf("%w: %d, at most %d", ErrTooMany, len(nodes), MaxNodes)
+		return nil, fmt.Errorf("%w: %d, the maximum is %d", ErrTooMany, len(nodes), MaxNodes)
 	}
 	return sorted(nodes), nil
 }

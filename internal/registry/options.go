@@ -44,6 +44,9 @@ type Options struct {
 	LastKnown string
 	// TLS encrypts the connections to etcd. Default nil: no encryption.
 	TLS *tls.Config
+	// User is the etcd user, and Password returns its password at each login. Set both or neither.
+	User     string
+	Password func() (string, error)
 	// Logger gets a line when etcd becomes unreachable and when it is back. Default slog.Default().
 	Logger *slog.Logger
 }
@@ -76,15 +79,17 @@ func (o Options) Validate() error {
 	}
 	switch {
 	case len(o.Endpoints) == 0:
-		return bad("Endpoints is empty; it must name a member of etcd")
+		return bad("Endpoints is empty; it must list at least one etcd member")
 	case !strings.HasPrefix(o.Prefix, "/") || strings.HasSuffix(o.Prefix, "/"):
-		return bad("Prefix is %q; it must begin with a slash and end without one", o.Prefix)
+		return bad("Prefix is %q; it must begin with a slash and must not end with one", o.Prefix)
 	case !isPart(o.Cluster):
-		return bad("Cluster is %.80q; it must be one part of a path, of 1 to %d bytes", o.Cluster, MaxName)
+		return bad("Cluster is %.80q; it must be a single path element of 1 to %d bytes", o.Cluster, MaxName)
 	case o.TTL < time.Second || o.TTL%time.Second != 0:
-		return bad("TTL is %s; it must be whole seconds", o.TTL)
+		return bad("TTL is %s; it must be a whole number of seconds", o.TTL)
 	case o.CallTimeout < 0 || o.RelistEvery < 0 || o.EmptyWait < 0:
 		return bad("CallTimeout, RelistEvery and EmptyWait must not be negative")
+	case (o.User == "") != (o.Password == nil):
+		return bad("User and Password must be set together")
 	}
 	return nil
 }

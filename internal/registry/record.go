@@ -50,7 +50,7 @@ func (r Record) encode() (string, error) {
 		return "", fmt.Errorf("registry: %w: node %s: %w", ErrRecord, r.ID, err)
 	}
 	if len(text) > MaxRecord {
-		return "", fmt.Errorf("registry: %w: node %s: %d bytes, at most %d", ErrRecord, r.ID, len(text), MaxRecord)
+		return "", fmt.Errorf("registry: %w: node %s: %d bytes, the maximum is %d", ErrRecord, r.ID, len(text), MaxRecord)
 	}
 	return string(text), nil
 }
@@ -58,7 +58,7 @@ func (r Record) encode() (string, error) {
 // decodeRecord decodes a record. It ignores fields that a later version adds.
 func decodeRecord(text []byte) (Record, error) {
 	if len(text) > MaxRecord {
-		return Record{}, fmt.Errorf("registry: %w: %d bytes, at most %d", ErrRecord, len(text), MaxRecord)
+		return Record{}, fmt.Errorf("registry: %w: %d bytes, the maximum is %d", ErrRecord, len(text), MaxRecord)
 	}
 	var r Record
 	if err := json.Unmarshal(text, &r); err != nil {

@@ -46,7 +46,7 @@ func (r *Registry) Register(record Record) (*Registration, error) {
 // changes. It does not wait for etcd.
 func (r *Registration) Update(record Record) error {
 	if record.ID != r.id {
-		return fmt.Errorf("registry: %w: it is of node %.80q, the registration of %s", ErrRecord, record.ID, r.id)
+		return fmt.Errorf("registry: %w: it belongs to node %.80q, but the registration is for node %s", ErrRecord, record.ID, r.id)
 	}
 	text, err := record.encode()
 	if err != nil {
@@ -83,7 +83,7 @@ func (r *Registration) Close(ctx context.Context) error {
 			err = nil
 		}
 		if err != nil {
-			err = r.registry.unavailable("take node "+r.id+" off the list", err)
+			err = r.registry.unavailable("deregister node "+r.id, err)
 		}
 	})
 	return err
@@ -105,7 +105,7 @@ func (r *Registration) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		r.registry.lines.Warn(condition, "the node is not listed in etcd; it goes on trying", "node", r.id, "error", err)
+		r.registry.lines.Warn(condition, "the node is not listed in etcd; retrying", "node", r.id, "error", err)
 		if !pause.wait(ctx) {
 			return
 		}
@@ -128,7 +128,7 @@ func (r *Registration) hold(ctx context.Context, listed func()) error {
 	}
 	alive, err := leases.KeepAlive(ctx, r.lease)
 	if err != nil {
-		return r.registry.unavailable("keep the lease", err)
+		return r.registry.unavailable("renew the lease", err)
 	}
 	listed()
 	for {
@@ -146,7 +146,7 @@ func (r *Registration) hold(ctx context.Context, listed func()) error {
 		if err := r.write(ctx); errors.Is(err, ErrLeaseLost) {
 			return err
 		} else if err != nil {
-			r.registry.o.Logger.Debug("the record in etcd could not be looked after", "node", r.id, "error", err)
+			r.registry.o.Logger.Debug("cannot refresh the record in etcd", "node", r.id, "error", err)
 		}
 	}
 }
@@ -158,7 +158,7 @@ func (r *Registration) grant(ctx context.Context, leases clientv3.Lease) error {
 	defer cancel()
 	lease, err := leases.Grant(ctx, int64(r.registry.o.TTL/time.Second))
 	if err != nil {
-		return r.registry.unavailable("take a lease", err)
+		return r.registry.unavailable("obtain a lease", err)
 	}
 	r.lease = lease.ID
 	return nil

@@ -44,20 +44,20 @@ func Open(o Options) (*Registry, error) {
 	o = o.withDefaults()
 	redial := backoff.DefaultConfig
 	redial.BaseDelay, redial.MaxDelay = 100*time.Millisecond, redialMax
+	lines := throttle.New(o.Logger)
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints:         slices.Clone(o.Endpoints),
 		DialTimeout:       o.CallTimeout,
 		TLS:               o.TLS,
 		DialKeepAliveTime: aliveEvery, DialKeepAliveTimeout: aliveWait,
-		DialOptions: []grpc.DialOption{
-			grpc.WithConnectParams(grpc.ConnectParams{Backoff: redial, MinConnectTimeout: o.CallTimeout}),
-		},
+		DialOptions: append(o.dialOptions(lines),
+			grpc.WithConnectParams(grpc.ConnectParams{Backoff: redial, MinConnectTimeout: o.CallTimeout})),
 		Logger: zap.NewNop(), // this package logs what matters
 	})
 	if err != nil {
 		return nil, fmt.Errorf("registry: %w: %w", ErrOptions, err)
 	}
-	return &Registry{o: o, client: client, lines: throttle.New(o.Logger)}, nil
+	return &Registry{o: o, client: client, lines: lines}, nil
 }
 
 // Close closes the connection. Watches must have ended, and registrations should be closed.
@@ -73,7 +73,7 @@ func (r *Registry) Probe(ctx context.Context) error {
 	ctx, cancel := r.bound(ctx)
 	defer cancel()
 	if _, err := r.client.Get(ctx, r.o.nodesKey(), clientv3.WithPrefix(), clientv3.WithCountOnly()); err != nil {
-		return r.unavailable("ask", err)
+		return r.unavailable("probe", err)
 	}
 	return nil
 }
@@ -93,10 +93,10 @@ func (r *Registry) list(ctx context.Context) (map[string]entry, int64, error) {
 	defer cancel()
 	reply, err := r.client.Get(ctx, r.o.nodesKey(), clientv3.WithPrefix(), clientv3.WithLimit(MaxNodes))
 	if err != nil {
-		return nil, 0, r.unavailable("list the nodes", err)
+		return nil, 0, r.unavailable("list nodes", err)
 	}
 	if reply.More {
-		return nil, 0, fmt.Errorf("registry: %w: %d below %s, at most %d", ErrTooMany, reply.Count, r.o.nodesKey(), MaxNodes)
+		return nil, 0, fmt.Errorf("registry: %w: %d records below %s, the maximum is %d", ErrTooMany, reply.Count, r.o.nodesKey(), MaxNodes)
 	}
 	nodes := make(map[string]entry, len(reply.Kvs))
 	for _, kv := range reply.Kvs {
@@ -116,11 +116,11 @@ func (r *Registry) note(nodes map[string]entry, kv *mvccpb.KeyValue) {
 	key := string(kv.Key)
 	record, err := decodeRecord(kv.Value)
 	if err == nil && key != r.o.nodesKey()+record.ID {
-		err = fmt.Errorf("registry: %w: it is of node %.80q", ErrRecord, record.ID)
+		err = fmt.Errorf("registry: %w: it belongs to node %.80q", ErrRecord, record.ID)
 	}
 	if err != nil {
 		delete(nodes, key)
-		r.lines.Warn("record "+key, "a record in etcd is passed over", "key", key, "error", err)
+		r.lines.Warn("record "+key, "skipping an invalid record in etcd", "key", key, "error", err)
 		return
 	}
 	nodes[key] = entry{record, kv.CreateRevision}
@@ -153,8 +153,12 @@ func (r *Registry) bound(ctx context.Context) (context.Context, context.CancelFu
 
 // unavailable wraps the error of a call.
 func (r *Registry) unavailable(what string, err error) error {
+	endpoints := strings.Join(r.o.Endpoints, ", ")
+	if why := r.o.denial(err); why != "" {
+		return deniedError{fmt.Errorf("registry: %s: %w at %s: %s", what, ErrDenied, endpoints, why)}
+	}
 	if why := r.refusedTLS(); why != nil {
 		err = why
 	}
-	return fmt.Errorf("registry: %s: %w at %s: %w", what, ErrUnavailable, strings.Join(r.o.Endpoints, ", "), err)
+	return fmt.Errorf("registry: %s: %w at %s: %w", what, ErrUnavailable, endpoints, err)
 }

@@ -32,7 +32,7 @@ func (r *Registry) Watch(ctx context.Context, deliver func([]Record)) error {
 			pause = pauses{}
 			continue
 		case w.away || !errors.Is(err, errRelist):
-			r.lines.Warn("away", "etcd is away; the last known nodes stand", "nodes", len(w.last), "error", err)
+			r.lines.Warn("away", "cannot read the node list from etcd; keeping the last known nodes", "nodes", len(w.last), "error", err)
 			w.away = true
 		}
 		w.empty = time.Time{} // nothing watched etcd meanwhile, so the time starts again
@@ -45,7 +45,7 @@ func (r *Registry) Watch(ctx context.Context, deliver func([]Record)) error {
 
 // errRelist ends a session whose watch has ended although etcd may be reachable: the revision was
 // compacted, or the watch was cancelled.
-var errRelist = errors.New("the watch has ended")
+var errRelist = errors.New("the watch was closed")
 
 // watcher is the state of one Watch.
 type watcher struct {
@@ -66,7 +66,7 @@ func (w *watcher) session(ctx context.Context) error {
 		return err
 	}
 	if w.away {
-		w.r.lines.Ended("away", "etcd is back", "nodes", len(nodes))
+		w.r.lines.Ended("away", "etcd is available again", "nodes", len(nodes))
 		w.away = false
 	}
 	w.announce(nodes)
@@ -141,7 +141,7 @@ func (w *watcher) useLastKnown() {
 		return
 	}
 	if list := w.r.lastKnown(); len(list) > 0 {
-		w.r.o.Logger.Info("the nodes that were last known are used", "nodes", len(list), "file", w.r.o.LastKnown)
+		w.r.o.Logger.Info("using the last known nodes", "nodes", len(list), "file", w.r.o.LastKnown)
 		w.hand(list)
 	}
 }
