@@ -17,16 +17,16 @@ func divideDescriptors(members int) (restore func() error, err error) {
 	}
 	var whole syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &whole); err != nil {
-		return nil, fmt.Errorf("embedded etcd: read the limit of file descriptors: %w", err)
+		return nil, fmt.Errorf("embedded etcd: read the file descriptor limit: %w", err)
 	}
 	share := whole
 	share.Cur /= uint64(members)
 	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &share); err != nil {
-		return nil, fmt.Errorf("embedded etcd: divide the file descriptors: %w", err)
+		return nil, fmt.Errorf("embedded etcd: lower the file descriptor limit: %w", err)
 	}
 	return func() error {
 		if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &whole); err != nil {
-			return fmt.Errorf("embedded etcd: restore the limit of file descriptors: %w", err)
+			return fmt.Errorf("embedded etcd: restore the file descriptor limit: %w", err)
 		}
 		return nil
 	}, nil

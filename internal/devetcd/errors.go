@@ -5,7 +5,7 @@ import "errors"
 // Errors of an embedded etcd, besides those of files and sockets.
 var (
 	// ErrBadOptions: an option is missing or out of bounds.
-	ErrBadOptions = errors.New("bad options")
+	ErrBadOptions = errors.New("invalid options")
 	// ErrInsecure: the client address is beyond loopback, and this etcd has no credentials.
 	ErrInsecure = errors.New("insecure")
 	// ErrInUse: another process, or another Server of this process, uses the directory.
@@ -13,5 +13,5 @@ var (
 	// ErrNotReady: the members did not elect a leader in time.
 	ErrNotReady = errors.New("not ready")
 	// ErrEnded: a member stopped by itself.
-	ErrEnded = errors.New("ended")
+	ErrEnded = errors.New("stopped unexpectedly")
 )

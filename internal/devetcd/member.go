@@ -70,8 +70,8 @@ func (o Options) peerAddrs() ([]string, error) {
 		return []string{lonePeer}, nil
 	}
 	if _, err := os.Stat(filepath.Join(o.Dir, memberName(0), "member", "wal")); !errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("embedded etcd: %w: %s holds members that know each other by address; name their peer addresses, "+
-			"or take a new directory", ErrBadOptions, o.Dir)
+		return nil, fmt.Errorf("embedded etcd: %w: %s contains members with fixed peer addresses; specify those addresses, "+
+			"or use a new directory", ErrBadOptions, o.Dir)
 	}
 	return freeAddrs(o.Members)
 }

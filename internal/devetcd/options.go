@@ -68,13 +68,13 @@ func (o Options) Validate() error {
 	o = o.withDefaults()
 	switch {
 	case o.Dir == "":
-		return fmt.Errorf("embedded etcd: %w: it needs a directory", ErrBadOptions)
+		return fmt.Errorf("embedded etcd: %w: a directory is required", ErrBadOptions)
 	case o.Members < 1 || o.Members > MaxMembers:
 		return fmt.Errorf("embedded etcd: %w: %d members; expected 1 to %d", ErrBadOptions, o.Members, MaxMembers)
 	case o.ReadyWait < 0:
-		return fmt.Errorf("embedded etcd: %w: it cannot be ready within %s", ErrBadOptions, o.ReadyWait)
+		return fmt.Errorf("embedded etcd: %w: ReadyWait is %s; it must not be negative", ErrBadOptions, o.ReadyWait)
 	case (o.Cert == "") != (o.Key == "") || o.ClientCA != "" && o.Cert == "":
-		return fmt.Errorf("embedded etcd: %w: Cert and Key belong together, and ClientCA needs both", ErrBadOptions)
+		return fmt.Errorf("embedded etcd: %w: Cert and Key must be set together, and ClientCA requires both", ErrBadOptions)
 	case len(o.PeerAddrs) != 0 && len(o.PeerAddrs) != o.Members:
 		return fmt.Errorf("embedded etcd: %w: %d peer addresses for %d members", ErrBadOptions, len(o.PeerAddrs), o.Members)
 	}
@@ -89,7 +89,7 @@ func (o Options) Validate() error {
 func (o Options) validateClientAddr() error {
 	if path, ok := strings.CutPrefix(o.ClientAddr, unixPrefix); ok {
 		if o.Cert != "" {
-			return fmt.Errorf("embedded etcd: %w: a socket in the file system is not encrypted; leave Cert out", ErrBadOptions)
+			return fmt.Errorf("embedded etcd: %w: TLS is not supported on a Unix socket; do not set Cert", ErrBadOptions)
 		}
 		if path == "" || o.Members > 1 {
 			return fmt.Errorf("embedded etcd: %w: client address %q; expected unix:PATH, for one member", ErrBadOptions, o.ClientAddr)
@@ -102,7 +102,7 @@ func (o Options) validateClientAddr() error {
 	}
 	ip, err := netip.ParseAddr(host)
 	if loopback := host == "localhost" || err == nil && ip.Unmap().IsLoopback(); !loopback && !o.Insecure && o.ClientCA == "" {
-		return fmt.Errorf("embedded etcd: %w: %s is beyond loopback and this etcd has no credentials", ErrInsecure, o.ClientAddr)
+		return fmt.Errorf("embedded etcd: %w: %s is not a loopback address, and this etcd does not authenticate clients", ErrInsecure, o.ClientAddr)
 	}
 	return nil
 }

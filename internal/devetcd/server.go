@@ -110,7 +110,7 @@ func (s *Server) stop() error {
 	s.watched.Wait()
 	close(s.failed)
 	if err := s.lock.Close(); err != nil {
-		return fmt.Errorf("embedded etcd: give back %s: %w", s.o.Dir, err)
+		return fmt.Errorf("embedded etcd: unlock %s: %w", s.o.Dir, err)
 	}
 	return nil
 }

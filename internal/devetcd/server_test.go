@@ -171,12 +171,12 @@ func TestOptionsErrorsNameOption(t *testing.T) {
 		is   error
 		want string
 	}{
-		"no directory":     {Options{}, ErrBadOptions, "needs a directory"},
+		"no directory":     {Options{}, ErrBadOptions, "a directory is required"},
 		"too many":         {Options{Dir: "d", Members: 8}, ErrBadOptions, "8 members; expected 1 to 7"},
 		"a negative count": {Options{Dir: "d", Members: -1}, ErrBadOptions, "-1 members"},
 		"no port":          {Options{Dir: "d", ClientAddr: "localhost"}, ErrBadOptions, `"localhost"; expected host:port`},
-		"beyond loopback":  {Options{Dir: "d", ClientAddr: "0.0.0.0:2379"}, ErrInsecure, "0.0.0.0:2379 is beyond loopback"},
-		"any host":         {Options{Dir: "d", ClientAddr: ":2379"}, ErrInsecure, ":2379 is beyond loopback"},
+		"beyond loopback":  {Options{Dir: "d", ClientAddr: "0.0.0.0:2379"}, ErrInsecure, "0.0.0.0:2379 is not a loopback address"},
+		"any host":         {Options{Dir: "d", ClientAddr: ":2379"}, ErrInsecure, ":2379 is not a loopback address"},
 		"one socket for three": {Options{Dir: "d", ClientAddr: "unix:a", Members: 3}, ErrBadOptions,
 			"expected unix:PATH, for one member"},
 		"too few peers": {Options{Dir: "d", Members: 3, PeerAddrs: []string{"a:1"}}, ErrBadOptions, "1 peer addresses for 3"},

@@ -78,7 +78,7 @@ func (s *Server) await(ctx context.Context, begun <-chan error) (ended bool, err
 
 // notReady returns the error of a start that is out of time.
 func (s *Server) notReady(ctx context.Context) error {
-	return fmt.Errorf("embedded etcd in %s: %w: it waits for %s: %w", s.o.Dir, ErrNotReady, s.waitsFor.Load(), ctx.Err())
+	return fmt.Errorf("embedded etcd in %s: %w: waiting for %s: %w", s.o.Dir, ErrNotReady, s.waitsFor.Load(), ctx.Err())
 }
 
 // startMembers starts the members. None of them answers before a majority runs.
@@ -93,7 +93,7 @@ func (s *Server) startMembers(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, restore()) }()
 	for _, c := range configs {
-		s.waitsFor.Store("the files of " + c.Name + ", which the disk has not opened yet")
+		s.waitsFor.Store("the files of " + c.Name + " to open")
 		if ctx.Err() != nil {
 			return s.notReady(ctx)
 		}
@@ -118,7 +118,7 @@ func endpoint(a net.Addr) string {
 // waitReady waits until each member answers.
 func (s *Server) waitReady(ctx context.Context) error {
 	for i, m := range s.members {
-		s.waitsFor.Store("a leader that " + memberName(i) + " can follow")
+		s.waitsFor.Store(memberName(i) + " to find a leader")
 		select {
 		case <-m.Server.ReadyNotify():
 		case err := <-m.Err():

@@ -53,7 +53,7 @@ func TestStartIsBoundedWhileAMemberOpensItsFiles(t *testing.T) {
 				Logger: slog.New(slog.NewTextHandler(&log, nil))}
 			began := time.Now()
 			_, err := Start(ctx, o)
-			if !errors.Is(err, ErrNotReady) || !errors.Is(err, bound.is) || !strings.Contains(err.Error(), "waits for the files of member2") {
+			if !errors.Is(err, ErrNotReady) || !errors.Is(err, bound.is) || !strings.Contains(err.Error(), "waiting for the files of member2") {
 				t.Errorf("it ended with %v", err)
 			}
 			if took := time.Since(began); took > 30*time.Second {
