@@ -1,29 +1,32 @@
 package observe
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"net/http"
+	"math/rand/v2"
 	"net/url"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/credentials"
+	"github.com/kamaitachi/kamaitachi/internal/pause"
 	"github.com/kamaitachi/kamaitachi/internal/throttle"
 )
 
 // ErrEndpoint is wrapped by the error of an endpoint that spans cannot be sent to.
-var ErrEndpoint = errors.New("not an endpoint for OTLP over HTTP; want http://HOST:4318 or https://HOST:PORT")
+var ErrEndpoint = errors.New("invalid OTLP/HTTP endpoint; expected http://HOST:4318 or https://HOST:PORT")
 
 const (
 	maxWaiting = 4096 // spans that wait to be sent; more are lost
 	maxBatch   = 512  // spans of one request to the collector
 	sendEvery  = time.Second
-	sendWait   = 10 * time.Second // for the collector's answer
+
+	firstBackoff = time.Second
+	maxBackoff   = 16 * time.Second
+	retryFor     = time.Minute // after which a batch is dropped
 )
 
 // ExporterOptions say where spans go and whose they are. Endpoint is required.
@@ -38,12 +41,15 @@ type ExporterOptions struct {
 // Exporter sends spans to a collector in the background: OTLP over HTTP, as protobuf. A collector
 // that does not answer costs requests nothing; what does not fit the queue is lost and counted.
 type Exporter struct {
-	url     string
-	program []attribute
-	http    http.Client
-	log     *throttle.Log
-	waiting chan *span
-	lost    atomic.Uint64
+	endpoint  string // without credentials, for the log
+	collector *collectorClient
+	program   []attribute
+	log       *throttle.Log
+	waiting   chan *span
+	lost      atomic.Uint64
+
+	firstBackoff time.Duration
+	notBefore    time.Time // of the next request, by Retry-After; owned by run
 
 	closing sync.Once
 	closed  chan struct{} // no span is added any more
@@ -52,11 +58,12 @@ type Exporter struct {
 	cancel  context.CancelFunc
 }
 
-// NewExporter returns an exporter. The caller must close it.
+// NewExporter returns an exporter, which takes request headers from the environment variables of
+// OpenTelemetry. The caller must close it.
 func NewExporter(o ExporterOptions) (*Exporter, error) {
 	u, err := url.Parse(o.Endpoint)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		return nil, fmt.Errorf("%.200q: %w", o.Endpoint, ErrEndpoint)
+		return nil, fmt.Errorf("%.200q: %w", credentials.RedactURL(o.Endpoint), ErrEndpoint)
 	}
 	if u.Path == "" || u.Path == "/" {
 		u.Path = "/v1/traces"
@@ -65,9 +72,9 @@ func NewExporter(o ExporterOptions) (*Exporter, error) {
 		o.Logger = slog.Default()
 	}
 	e := &Exporter{
-		url: u.String(), log: throttle.New(o.Logger), waiting: make(chan *span, maxWaiting), closed: make(chan struct{}), done: make(chan struct{}),
+		endpoint: credentials.RedactURL(u.String()), collector: newCollectorClient(u, headersFromEnvironment(o.Logger)), firstBackoff: firstBackoff,
+		log: throttle.New(o.Logger), waiting: make(chan *span, maxWaiting), closed: make(chan struct{}), done: make(chan struct{}),
 		program: []attribute{{"service.name", o.Service}, {"service.version", o.Version}, {"service.instance.id", o.Instance}},
-		http:    http.Client{Timeout: sendWait, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, IdleConnTimeout: time.Minute}},
 	}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
 	go e.run()
@@ -76,14 +83,13 @@ func NewExporter(o ExporterOptions) (*Exporter, error) {
 
 // add hands over a span. It never waits.
 func (e *Exporter) add(s *span) {
+	if e.isClosed() {
+		return
+	}
 	select {
-	case <-e.closed:
+	case e.waiting <- s:
 	default:
-		select {
-		case e.waiting <- s:
-		default:
-			e.lost.Add(1)
-		}
+		e.lost.Add(1)
 	}
 }
 
@@ -99,7 +105,7 @@ func (e *Exporter) Close(ctx context.Context) {
 		e.cancel()
 		<-e.done
 	}
-	e.http.CloseIdleConnections()
+	e.collector.http.CloseIdleConnections()
 }
 
 // run sends spans until the exporter is closed and everything is sent.
@@ -134,33 +140,54 @@ func (e *Exporter) run() {
 	}
 }
 
-// send sends spans. Those that the collector does not take are lost.
+// send sends spans, and counts and logs those that the collector does not accept.
 func (e *Exporter) send(batch []*span) {
 	if len(batch) == 0 {
 		return
 	}
-	if err := e.post(appendRequest(nil, e.program, batch)); err != nil {
-		e.lost.Add(uint64(len(batch)))
-		e.log.Warn("send", "the collector does not take spans", "endpoint", e.url, "error", err, "lost", e.lost.Load())
+	r := e.deliver(appendRequest(nil, e.program, batch))
+	if r.err != nil {
+		e.log.Warn("send", "cannot export spans", "endpoint", e.endpoint, "error", r.err, "lost", e.lost.Add(uint64(len(batch))))
 		return
 	}
-	e.log.Ended("send", "the collector takes spans again", "endpoint", e.url, "lost", e.lost.Load())
+	e.log.Ended("retry", "the collector accepted spans after retries", "endpoint", e.endpoint)
+	e.log.Ended("send", "the collector accepts spans again", "endpoint", e.endpoint, "lost", e.lost.Load())
+	switch rejected := min(r.rejected, uint64(len(batch))); {
+	case rejected > 0:
+		e.log.Warn("rejected", "the collector rejected some spans", "endpoint", e.endpoint, "rejected", rejected, "reason", r.message, "lost", e.lost.Add(rejected))
+	case r.message != "":
+		e.log.Warn("warning", "the collector accepted spans with a warning", "endpoint", e.endpoint, "warning", r.message)
+	}
 }
 
-func (e *Exporter) post(body []byte) error {
-	r, err := http.NewRequestWithContext(e.ctx, http.MethodPost, e.url, bytes.NewReader(body))
-	if err != nil {
-		return err
+// deliver sends a request, and repeats it for up to retryFor with exponential backoff and jitter.
+// Retry-After also delays the next batch. Close cuts the backoff short, for one last attempt.
+func (e *Exporter) deliver(body []byte) result {
+	began := time.Now()
+	for backoff := e.firstBackoff; ; backoff = min(2*backoff, maxBackoff) {
+		if err := pause.For(e.ctx, time.Until(e.notBefore)); err != nil {
+			return result{err: err}
+		}
+		last := e.isClosed()
+		r := e.collector.post(e.ctx, body)
+		e.notBefore = time.Now().Add(r.retryAfter)
+		delay := backoff/2 + rand.N(backoff/2)
+		if !r.retry || last || time.Since(began)+max(delay, r.retryAfter) > retryFor {
+			return r
+		}
+		e.log.Warn("retry", "cannot export spans; retrying", "endpoint", e.endpoint, "error", r.err)
+		select {
+		case <-time.After(delay):
+		case <-e.closed:
+		}
 	}
-	r.Header.Set("Content-Type", "application/x-protobuf")
-	answer, err := e.http.Do(r)
-	if err != nil {
-		return err
+}
+
+func (e *Exporter) isClosed() bool {
+	select {
+	case <-e.closed:
+		return true
+	default:
+		return false
 	}
-	defer answer.Body.Close()
-	_, err = io.Copy(io.Discard, io.LimitReader(answer.Body, 1<<20)) // so that the connection is used again
-	if answer.StatusCode/100 != 2 {
-		return fmt.Errorf("it answers %s", answer.Status)
-	}
-	return err
 }
