@@ -42,8 +42,8 @@ var rule = regexp.MustCompile(`(?m)^(\d+[a-z]?)\. `)
 // other projects.
 var foreignNames = map[string]string{
 	"FILE.ini":             "a user's mapping",
-	"foreign.ini":          "made by a command of docs/your-data.md",
-	"long.ini":             "made by a command of docs/your-data.md",
+	"foreign.ini":          "made by a command of docs/importing.md",
+	"long.ini":             "made by a command of docs/importing.md",
 	"record/log_writer.go": "Pebble's",
 }
 
