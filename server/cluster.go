@@ -3,6 +3,8 @@ package server
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -24,9 +26,9 @@ type Cluster struct {
 	// default the address of Options.Listen, with the port that was really taken; where it has port
 	// 0, that is replaced by the port taken.
 	replica.RaftOptions
-	// Admit is asked on a node that has no log yet, with the ids of its data, which cluster it is
-	// of and whether it is to form that. It may wait for what it needs to know. Default: ClusterID
-	// and Bootstrap of RaftOptions say it.
+	// Admit is asked on a node that has not joined a cluster yet, with the id that a cluster formed
+	// by it would have and its own, which cluster it is of and whether it is to form that. It may
+	// wait for what it needs to know. Default: ClusterID and Bootstrap of RaftOptions say it.
 	Admit func(cluster, node string) (id string, bootstrap bool, err error)
 }
 
@@ -64,9 +66,13 @@ func (o Options) openLog(st *state.State) (replica.Log, *replica.Raft, error) {
 	defer opened()
 	ro.FS = fsys
 	ro.Dir, ro.Machine, ro.Log, ro.Logger, ro.Ports, ro.TLS = dir, st, o.Log, o.Logger, o.Ports, o.TLS
-	if o.Cluster.Admit != nil && !st.Member() {
+	if o.Cluster.Admit != nil && (!st.Member() || st.Applied() == 0 && replica.NeverJoined(fsys, dir)) {
+		cluster, node := st.Identity()
+		if st.Member() { // the id is that of an existing cluster, and must not be given to a new one
+			cluster = newClusterID()
+		}
 		var err error
-		if ro.ClusterID, ro.Bootstrap, err = o.Cluster.Admit(st.Identity()); err != nil {
+		if ro.ClusterID, ro.Bootstrap, err = o.Cluster.Admit(cluster, node); err != nil {
 			return nil, nil, fmt.Errorf("open the node in %s: %w", o.Dir, err)
 		}
 	}
@@ -75,6 +81,13 @@ func (o Options) openLog(st *state.State) (replica.Log, *replica.Raft, error) {
 		return nil, nil, err
 	}
 	return raft, raft, nil
+}
+
+// newClusterID returns a random id.
+func newClusterID() string {
+	var id [16]byte
+	rand.Read(id[:]) // it never returns an error
+	return hex.EncodeToString(id[:])
 }
 
 // fillAlone fills the catalog of a node that stands alone.
@@ -131,7 +144,7 @@ func (n *Node) settle() {
 		tick.Reset(numberEvery)
 		for {
 			changed := n.raft.Changed()
-			n.unready.Store(n.raft.Differs() != "")
+			n.unready.Store(n.raft.Differs() != "" || !n.raft.Ready())
 			select {
 			case <-changed:
 				continue

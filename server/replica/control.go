@@ -25,6 +25,7 @@ import (
 //	removed  node:16                        -> ""                              the node is told that it was removed
 //	end      ""                             -> index:8                         of the master: the last entry of its log (repair.go)
 //	rows, differs                                                              see compare.go
+//	holder                                                                     see duplicate.go
 const (
 	askIndex   = 1
 	askReport  = 2
@@ -33,10 +34,12 @@ const (
 	askEnd     = 5
 	askRows    = 6
 	askDiffers = 7
+	askHolder  = 9
 
 	answerOK        = 0
 	answerNotMaster = 1 // payload: the master's address for other nodes, or ""
 	answerFailed    = 2 // payload: the reason, for people
+	answerDuplicate = 3 // to a join; payload: the text of ErrDuplicate
 
 	// reportHead is the length of a report without its address.
 	reportHead = 25
@@ -172,6 +175,8 @@ func (c *control) ask(ctx context.Context, address string, question byte, payloa
 		return nil, fmt.Errorf("ask %s: %w", address, err)
 	case word == answerNotMaster:
 		return nil, &notMaster{address: string(answer)}
+	case word == answerDuplicate:
+		return nil, duplicateError(answer)
 	case word != answerOK:
 		return nil, protocol.Errorf(protocol.CodeUnavailable, "%s: %s", address, answer)
 	}
@@ -250,6 +255,8 @@ func (r *Raft) serveControl(nc net.Conn, g greeting) {
 		if errors.As(err, &elsewhere) && elsewhere.Code == protocol.CodeNotMaster {
 			address, _ := r.leader()
 			word, answer = answerNotMaster, []byte(address)
+		} else if errors.Is(err, ErrDuplicate) {
+			word, answer = answerDuplicate, []byte(err.Error())
 		} else if err != nil {
 			word, answer = answerFailed, []byte(err.Error())
 		}
@@ -282,6 +289,8 @@ func (r *Raft) answer(ctx context.Context, g greeting, question byte, payload []
 			r.leave()
 		}
 		return nil, nil
+	case askHolder:
+		return append(r.instance[:idBytes:idBytes], r.Addr()...), nil
 	case askRows:
 		return r.answerRows(ctx, payload)
 	case askDiffers:

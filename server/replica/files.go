@@ -32,7 +32,7 @@ func (r *Raft) identify() error {
 		return err
 	}
 	if r.o.ClusterID != "" {
-		if err := m.Adopt(r.o.ClusterID); err != nil {
+		if err := r.adopt(state); err != nil {
 			return err
 		}
 	}

@@ -26,6 +26,7 @@ func (r *Raft) leaderLoop() {
 			r.snapshotWhenDue()
 			r.repairStep()
 			r.mendStep()
+			r.checkStalled()
 			r.catchUp()
 			r.joinAgain()
 			r.releaseWriters()
@@ -65,14 +66,14 @@ func (r *Raft) watch() {
 
 // catchUp finds out whether the node has everything that was acknowledged before the call.
 func (r *Raft) catchUp() {
-	if r.ready.Load() || !r.isMember() || r.Repairing() != "" || !r.catching.CompareAndSwap(false, true) {
+	if r.ready.Load() || r.duplicate.Load() || !r.isMember() || r.Repairing() != "" || !r.catching.CompareAndSwap(false, true) {
 		return
 	}
 	started := r.workers.spawn(func() {
 		defer r.catching.Store(false)
 		ctx, cancel := context.WithTimeout(r.ctx, controlTimeout)
 		defer cancel()
-		if r.Barrier(ctx) == nil && r.isMember() {
+		if r.Barrier(ctx) == nil && r.isMember() && !r.duplicate.Load() {
 			r.ready.Store(true)
 			r.notifier.Notify()
 		}
@@ -82,8 +83,8 @@ func (r *Raft) catchUp() {
 	}
 }
 
-// Ready reports whether the node has caught up with its cluster since it was opened. Until then its
-// answers may be old.
+// Ready reports whether the node has caught up with its cluster since it was opened, and has not
+// been left behind since (stalled.go). Otherwise its answers may be old.
 func (r *Raft) Ready() bool { return r.ready.Load() }
 
 // snapshotWhenDue takes a snapshot if the log has many bytes. The library itself counts only
@@ -132,6 +133,7 @@ func (r *Raft) lookAfterOthers() {
 		r.ledSince = time.Now()
 	}
 	servers := r.members()
+	r.commits.closeMoved(servers)
 	r.poll(servers)
 	r.noteRoom(servers)
 	r.compareWhenDue(servers)

@@ -35,9 +35,9 @@ func count(c raft.Configuration) (voters, others int) {
 
 // Join adds a node to the cluster without a vote. The node gets a vote when it has caught up,
 // unless it asked to be a read copy. address is where other nodes reach it; a member that joins
-// again with another address has moved. A node that was removed cannot join under its old id. Only
-// the master can add a node. Errors are those of Append,
-// or wrap ErrMember.
+// again with another address has moved, unless it still runs at the old one. A node that was removed
+// cannot join under its old id. Only the master can add a node. Errors are those of Append, or wrap
+// ErrMember or ErrDuplicate.
 func (r *Raft) Join(ctx context.Context, node, address string) error {
 	who, err := parseID(node)
 	if err != nil {
@@ -58,15 +58,35 @@ func (r *Raft) Join(ctx context.Context, node, address string) error {
 			return fmt.Errorf("%w: %s is the address of node %s; remove that first if it will not come back", ErrMember, address, s.ID)
 		}
 	}
-	if !isIn(members, raft.ServerID(node)) {
-		if err := r.refuseRemoved(who, address); err != nil {
-			return err
-		}
+	if i := slices.IndexFunc(members.Servers, func(s raft.Server) bool { return string(s.ID) == node }); i >= 0 {
+		return r.move(ctx, members.Servers[i], address)
+	}
+	if err := r.refuseRemoved(who, address); err != nil {
+		return err
 	}
 	return r.change(ctx, func() raft.Future {
 		return r.lib().AddNonvoter(raft.ServerID(node), raft.ServerAddress(address), 0, controlTimeout)
 	})
 }
+
+// move gives a member another address. It keeps its vote.
+func (r *Raft) move(ctx context.Context, s raft.Server, to string) error {
+	if err := r.checkMove(ctx, s, to); err != nil {
+		return err
+	}
+	return r.change(ctx, func() raft.Future {
+		if !slices.Contains(r.members().Servers, s) { // adding would bring back a removed member
+			return failedFuture{fmt.Errorf("node %s was changed or removed meanwhile", s.ID)}
+		}
+		return r.lib().AddNonvoter(s.ID, raft.ServerAddress(to), 0, controlTimeout)
+	})
+}
+
+// failedFuture is a change that was not begun.
+type failedFuture struct{ err error }
+
+// Error implements raft.Future.
+func (f failedFuture) Error() error { return f.err }
 
 // Remove removes a node from the cluster, and tells the node if it is reachable: the node then
 // stops answering queries. A node that lost its data joins again under a new id. Errors are those
@@ -216,7 +236,8 @@ func (r *Raft) change(ctx context.Context, begin func() raft.Future) error {
 }
 
 // JoinBy asks the nodes at the addresses to add this node, one after the other, and follows their
-// answers to the master. A member may call it again, for example after it has moved.
+// answers to the master. A member may call it again, for example after it has moved. If the master
+// rejects it with ErrDuplicate the node stops (RaftOptions.Fatal).
 func (r *Raft) JoinBy(ctx context.Context, addresses ...string) error {
 	if !r.isMember() {
 		return fmt.Errorf("%w: the node was removed from its cluster; started again it joins anew", ErrMember)
@@ -232,6 +253,10 @@ func (r *Raft) JoinBy(ctx context.Context, addresses ...string) error {
 			_, err := r.control.ask(ctx, address, askJoin, question)
 			if err == nil {
 				return nil
+			}
+			if errors.Is(err, ErrDuplicate) {
+				r.stopDuplicate(err)
+				return err
 			}
 			errs = append(errs, err)
 			var elsewhere *notMaster
@@ -259,7 +284,9 @@ func (r *Raft) setVoter(node raft.ServerID, address raft.ServerAddress) error {
 func (r *Raft) correctAddress(servers raft.Configuration) {
 	for _, s := range servers.Servers {
 		if string(s.ID) == r.node.String() && string(s.Address) != r.Addr() {
-			if err := r.setVoter(s.ID, raft.ServerAddress(r.Addr())); err != nil {
+			if err := r.rival(servers); err != nil {
+				r.stopDuplicate(err)
+			} else if err := r.setVoter(s.ID, raft.ServerAddress(r.Addr())); err != nil {
 				r.lines.Warn("address", "the other nodes do not know this one's address yet", "error", err)
 			}
 		}

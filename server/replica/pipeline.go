@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -18,6 +20,7 @@ import (
 // the reader here.
 type pipeline struct {
 	raft.AppendPipeline
+	to      raft.Server // without its suffrage
 	answers chan raft.AppendFuture
 	closed  chan struct{}
 	once    sync.Once
@@ -30,8 +33,8 @@ type pipeline struct {
 	sent      sentEntries
 }
 
-func newPipeline(of raft.AppendPipeline, d *disk.Disk, c *commits) *pipeline {
-	p := &pipeline{AppendPipeline: of, answers: make(chan raft.AppendFuture), closed: make(chan struct{}), disk: d, commits: c,
+func newPipeline(of raft.AppendPipeline, to raft.Server, d *disk.Disk, c *commits) *pipeline {
+	p := &pipeline{AppendPipeline: of, to: to, answers: make(chan raft.AppendFuture), closed: make(chan struct{}), disk: d, commits: c,
 		news: make(chan struct{}, 1)}
 	c.add(p)
 	go p.forward()
@@ -78,7 +81,20 @@ func (k keptTransport) AppendEntriesPipeline(id raft.ServerID, address raft.Serv
 	if err != nil {
 		return nil, err
 	}
-	return newPipeline(p, k.disk, k.commits), nil
+	return newPipeline(p, raft.Server{ID: id, Address: address}, k.disk, k.commits), nil
+}
+
+// closeMoved closes the pipelines to former addresses of members. The library sends heartbeats to
+// a new address at once, but entries to the old one for as long as that connection lasts.
+func (c *commits) closeMoved(servers raft.Configuration) {
+	c.mu.Lock()
+	open := slices.Collect(maps.Keys(c.pipelines))
+	c.mu.Unlock()
+	for _, p := range open {
+		if slices.ContainsFunc(servers.Servers, func(s raft.Server) bool { return s.ID == p.to.ID && s.Address != p.to.Address }) {
+			_ = p.Close() // the library's next request fails, and it connects again
+		}
+	}
 }
 
 // SetHeartbeatHandler implements raft.Transport.

@@ -39,7 +39,7 @@ func refusing(t *testing.T) keptTransport {
 			}
 		}
 	}()
-	return keptTransport{NetworkTransport: transport, commits: &commits{}}
+	return keptTransport{NetworkTransport: transport, commits: &commits{}, acks: &acks{}}
 }
 
 // See hashicorp/raft issue 612 and pipeline.go.

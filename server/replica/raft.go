@@ -57,10 +57,11 @@ var (
 
 // Raft is the log of a node of a cluster: a queue with group commit, hashicorp/raft, and a Machine.
 type Raft struct {
-	queue   // its o is o.Log
-	o       RaftOptions
-	cluster id
-	node    id
+	queue    // its o is o.Log
+	o        RaftOptions
+	cluster  id
+	node     id
+	instance id // of this run of the node
 
 	lock      io.Closer // of the directory
 	files     *votes    // votes, identity and notes of this node
@@ -82,12 +83,15 @@ type Raft struct {
 	removed chan struct{} // closed when this node is removed
 	gone    sync.Once     // closes removed
 	// the latest term in which this node, as master, has applied an entry of its own
-	marked   atomic.Uint64
-	ready    atomic.Bool       // the node has caught up since it was opened
-	notifier notifier.Notifier // wakes waiters when marked, ready or the master has changed
-	verify   sharing[uint64]
-	ahead    sharing[uint64] // on a slave: the index that the master names
-	peers    peers
+	marked    atomic.Uint64
+	ready     atomic.Bool       // the node has caught up since it was opened
+	notifier  notifier.Notifier // wakes waiters when marked, ready or the master has changed
+	verify    sharing[uint64]
+	ahead     sharing[uint64] // on a slave: the index that the master names
+	peers     peers
+	acks      acks
+	stall     stall
+	duplicate atomic.Bool // another process holds the id
 
 	ctx     context.Context // ends when Close starts to stop goroutines
 	cancel  context.CancelFunc
@@ -132,8 +136,8 @@ var _ Log = (*Raft)(nil)
 //
 // With Bootstrap a node without a log forms a cluster of its own; its machine keeps its data.
 // Without Bootstrap such a node waits until the master adds it (Join), and its machine must be
-// empty. Errors wrap ErrRaftOptions, ErrStateLost, ErrHasData or ErrOtherCluster, or are those of
-// the file system and the network.
+// empty. Errors wrap ErrRaftOptions, ErrStateLost, ErrHasData, ErrDuplicate or ErrOtherCluster, or are
+// those of the file system and the network.
 func Open(o RaftOptions) (_ *Raft, err error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
@@ -143,6 +147,7 @@ func Open(o RaftOptions) (_ *Raft, err error) {
 	r.slots, r.sent = make(chan struct{}, r.o.InFlight), make(chan sentGroup, r.o.InFlight)
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.peers.init()
+	r.instance = id(newNonce())
 	defer func() {
 		if err != nil {
 			r.cancel()
@@ -193,28 +198,17 @@ func (r *Raft) listen() error {
 	}
 	r.compare.control.lines, r.compare.control.dial = map[string]*line{}, r.control.dial
 	r.stream = s
-	r.transport = keptTransport{disk: r.o.Log.Disk, commits: &r.commits, beats: new(sync.RWMutex), NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+	r.transport = keptTransport{disk: r.o.Log.Disk, commits: &r.commits, acks: &r.acks, beats: new(sync.RWMutex), NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: s, MaxPool: transportPool, Timeout: transportTimeout, Logger: hclogger(r.o.Logger),
 	})}
 	return nil
 }
 
-// Advertise returns the address to tell others, given the wanted address and the address listened
-// at. Port 0 in wanted is replaced by the real port; if wanted is empty, it returns listening.
-func Advertise(wanted, listening string) (string, error) {
-	if wanted == "" {
-		return listening, nil
-	}
-	host, port, err := net.SplitHostPort(wanted)
-	if err != nil || port != "0" {
-		return wanted, err
-	}
-	_, port, err = net.SplitHostPort(listening)
-	return net.JoinHostPort(host, port), err
-}
-
 // begin forms a cluster if needed, and starts the library.
 func (r *Raft) begin() error {
+	if err := r.checkNotCopied(); err != nil {
+		return err
+	}
 	state, err := raft.HasExistingState(r.logs, r.files, r.snaps)
 	if err != nil {
 		return err

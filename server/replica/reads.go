@@ -15,8 +15,8 @@ import (
 // A linearizable read must see every write that any node acknowledged or showed before the read
 // began. The master knows such an index: that of its newest committed entry, under two conditions.
 // It must have applied an entry of its own term, so that it knows everything that earlier masters
-// committed. And a majority must confirm, after the index was read, that it still is the master, so
-// that no other node commits writes. Every node, the master too, then waits until it has applied
+// committed. And a majority of the voters must confirm, after the index was read, that it still is
+// the master (quorum.go). Every node, the master too, then waits until it has applied
 // the index: a slave may have applied an entry, and shown it, before the master has.
 
 // Barrier implements Log.
@@ -40,8 +40,9 @@ func (r *Raft) readIndex(ctx context.Context) (uint64, error) {
 		return 0, err
 	}
 	return r.verify.do(ctx, r.workers.spawn, func() (uint64, error) {
+		term := r.marked.Load()
 		index := r.lib().CommitIndex()
-		err := r.lib().VerifyLeader().Error()
+		err := r.confirmLead(term)
 		switch {
 		case err == nil:
 			return index, nil
@@ -58,7 +59,12 @@ func (r *Raft) askMaster() (uint64, error) {
 	if address == "" {
 		return 0, fmt.Errorf("%w: there is no master", ErrNoQuorum)
 	}
-	answer, err := r.control.ask(r.ctx, address, askIndex, nil)
+	return r.askIndexOf(r.ctx, address)
+}
+
+// askIndexOf asks the node at an address, which must be the master, for that index.
+func (r *Raft) askIndexOf(ctx context.Context, address string) (uint64, error) {
+	answer, err := r.control.ask(ctx, address, askIndex, nil)
 	if err == nil && len(answer) != 8 {
 		err = fmt.Errorf("an index of %d bytes", len(answer))
 	}

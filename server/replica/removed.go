@@ -100,14 +100,13 @@ func (r *Raft) joinAgain() {
 		return
 	}
 	r.heard = time.Now()
-	var others []string
-	for _, s := range withServers(r.members(), r.notedServers()).Servers {
-		if string(s.ID) != r.node.String() {
-			others = append(others, string(s.Address))
-		}
-	}
+	others := r.otherAddresses()
 	started := r.workers.spawn(func() {
 		defer r.joining.Store(false)
+		if err := r.rival(r.members()); err != nil {
+			r.stopDuplicate(err)
+			return
+		}
 		ctx, cancel := context.WithTimeout(r.ctx, controlTimeout)
 		defer cancel()
 		if err := r.JoinBy(ctx, others...); err != nil {
@@ -117,6 +116,16 @@ func (r *Raft) joinAgain() {
 	if !started {
 		r.joining.Store(false)
 	}
+}
+
+// otherAddresses returns the addresses of all other members that this node knows of.
+func (r *Raft) otherAddresses() (others []string) {
+	for _, s := range withServers(r.members(), r.notedServers()).Servers {
+		if string(s.ID) != r.node.String() {
+			others = append(others, string(s.Address))
+		}
+	}
+	return others
 }
 
 // renew gives a node that was removed a new id.

@@ -180,8 +180,9 @@ func (r *Raft) end(ctx context.Context) (uint64, error) {
 	if err := r.awaitMark(ctx); err != nil {
 		return 0, err
 	}
+	term := r.marked.Load()
 	index := r.lib().LastIndex()
-	if err := r.lib().VerifyLeader().Error(); err != nil {
+	if err := r.confirmLead(term); err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrNoQuorum, err)
 	}
 	return index, nil

@@ -239,12 +239,3 @@ func stuck(d *disk.Disk) error {
 	}
 	return nil
 }
-
-// AppendEntries implements raft.Transport. It fails while a write of this node waits for space.
-func (k keptTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest,
-	resp *raft.AppendEntriesResponse) error {
-	if err := stuck(k.disk); err != nil {
-		return err
-	}
-	return k.NetworkTransport.AppendEntries(id, target, args, resp)
-}

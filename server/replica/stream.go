@@ -245,22 +245,28 @@ func (s *stream) connect(address string, timeout time.Duration) (net.Conn, error
 
 // dial connects and greets.
 func (s *stream) dial(address string, purpose byte, timeout time.Duration) (net.Conn, error) {
-	nc, err := s.meet(address, purpose, timeout, len(s.secret) > 0)
+	nc, _, err := s.dialPeer(address, purpose, timeout)
+	return nc, err
+}
+
+// dialPeer is dial, and also returns the greeting of the peer.
+func (s *stream) dialPeer(address string, purpose byte, timeout time.Duration) (net.Conn, greeting, error) {
+	nc, g, err := s.meet(address, purpose, timeout, len(s.secret) > 0)
 	if s.unproven && (errors.Is(err, errNoAnswer) || errors.Is(err, ErrSecret)) { // it may know no proof, or have no secret yet
 		return s.meet(address, purpose, timeout, false)
 	}
-	return nc, err
+	return nc, g, err
 }
 
 // errNoAnswer is that of a node which ends a connection over a greeting.
 var errNoAnswer = errors.New("the greeting was not answered")
 
 // meet connects and greets, with a proof or without.
-func (s *stream) meet(address string, purpose byte, timeout time.Duration, proven bool) (_ net.Conn, err error) {
+func (s *stream) meet(address string, purpose byte, timeout time.Duration, proven bool) (_ net.Conn, g greeting, err error) {
 	began := time.Now()
 	nc, err := s.connect(address, timeout)
 	if err != nil {
-		return nil, err
+		return nil, g, err
 	}
 	if config := s.tls.Client(address); config != nil {
 		nc = tlsconn.Client(nc, config) // the handshake is made with the first write
@@ -275,21 +281,20 @@ func (s *stream) meet(address string, purpose byte, timeout time.Duration, prove
 		timeout = greetTimeout
 	}
 	if err := nc.SetDeadline(began.Add(timeout)); err != nil {
-		return nil, err
+		return nil, g, err
 	}
 	greet := s.greet
 	if proven {
 		greet = s.prove
 	}
-	g, err := greet(nc, address, purpose)
-	if err != nil {
-		return nil, err
+	if g, err = greet(nc, address, purpose); err != nil {
+		return nil, g, err
 	}
 	if purpose == purposeRaft && !s.isMemberAt(address, g.node.String()) {
-		return nil, fmt.Errorf("%s is node %s now, another member was there: %w", address, g.node, ErrMember)
+		return nil, g, fmt.Errorf("%s is node %s now, another member was there: %w", address, g.node, ErrMember)
 	}
 	s.met(g)
-	return nc, nc.SetDeadline(time.Time{})
+	return nc, g, nc.SetDeadline(time.Time{})
 }
 
 // greet greets a node without a proof and returns its greeting.
@@ -376,6 +381,7 @@ type keptTransport struct {
 	*raft.NetworkTransport
 	disk    *disk.Disk // nil: not watched
 	commits *commits
+	acks    *acks
 	beats   *sync.RWMutex // held for reading while a heartbeat is handled
 }
 
