@@ -179,6 +179,9 @@ func listMembers(ctx context.Context, v *clusterview.Asker, s Streams) error {
 	if err != nil {
 		return err
 	}
+	if err := found.Mixed(); err != nil {
+		return err
+	}
 	if found.ClusterID == "" {
 		return clusterview.ErrNoMaster
 	}

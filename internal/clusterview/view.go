@@ -39,6 +39,7 @@ type View struct {
 	reached int      // number of nodes that answered
 	refused error    // that of a node which wants other credentials; nil = there is none
 	asked   []string // addresses
+	mixed   error    // the nodes belong to several clusters; nil = to one
 	leads   string   // id of the master according to the nodes that answered; "" = none
 }
 
@@ -274,6 +275,7 @@ func (v *View) take(all []reply, records []registry.Record) {
 	slices.SortStableFunc(v.Nodes, func(a, b Node) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Native, b.Native), cmp.Compare(a.ID, b.ID))
 	})
+	v.noteClusters(all, records)
 }
 
 // better reports whether status a takes precedence over b.
@@ -368,9 +370,12 @@ var ErrNoAnswer = errors.New("no node answers, so the state of the cluster is un
 // ErrMasterSilent is returned if other nodes answer, but not the master. The cluster may work.
 var ErrMasterSilent = errors.New("the master does not answer from here")
 
-// Fault returns why the cluster accepts no writes, or why that is unknown, or nil.
+// Fault returns why the cluster accepts no writes, why that is unknown, or that the nodes are not
+// of one cluster; otherwise nil.
 func (v *View) Fault() error {
 	switch {
+	case v.mixed != nil:
+		return v.mixed
 	case v.reached == 0 && v.refused != nil:
 		return fmt.Errorf("%w: %w", ErrNoAnswer, v.refused)
 	case v.reached == 0 && v.Etcd != nil && !v.Etcd.Reachable:

@@ -42,6 +42,8 @@ func examineCluster(ctx context.Context, s subject, all []*program, o *Options) 
 	case silent && !runs:
 		s.ok("state", "none of its programs answers, and none runs here")
 		return
+	case v.Mixed() != nil:
+		s.fault("state", fault, "`kamaitachi status` shows the nodes of each cluster")
 	case fault != nil:
 		s.fault("state", fault, "`kamaitachi status` shows who is missing: start those nodes, or mend the network between the replication ports")
 	case v.Voters == 1:

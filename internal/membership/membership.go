@@ -228,6 +228,8 @@ func (m *Membership) join(ctx context.Context) {
 		if err := m.node.Join(ctx, addresses...); err == nil {
 			m.log.Info("the master accepted the node")
 			return
+		} else if cause := m.misconfigured(ctx, err); cause != "" && ctx.Err() == nil {
+			t.warn("the node has not joined its cluster yet; it keeps trying", err, "asked", addresses, "probable_cause", cause)
 		} else if ctx.Err() == nil {
 			t.warn("the node has not joined its cluster yet; it keeps trying", err, "asked", addresses,
 				"if_that_cluster_is_lost", "stop its nodes, run `kamaitachi member forget-cluster`, empty their data "+
@@ -288,8 +290,11 @@ func (m *Membership) claim(ctx context.Context) {
 	}
 }
 
-// errUnlisted is the reason of Check while etcd does not list the node.
-var errUnlisted = errors.New("etcd does not list the node yet")
+// Reasons of Check.
+var (
+	errUnlisted = errors.New("etcd does not list the node yet")
+	errUnserved = errors.New("etcd lists the node, but without its client addresses until it is ready")
+)
 
 // Check returns nil once etcd has listed the node, else why the node is not ready. If etcd is
 // unreachable, the node becomes ready without it after two timeouts.
@@ -301,7 +306,9 @@ func (m *Membership) Check() error {
 		return errUnlisted
 	case m.served.Load() && listed.Current():
 		m.found.Store(true)
-	case listed.Held() || time.Since(m.began) < 2*m.c.Etcd.Timeout:
+	case listed.Held():
+		return errUnserved
+	case time.Since(m.began) < 2*m.c.Etcd.Timeout:
 		return errUnlisted
 	}
 	return nil
