@@ -109,7 +109,7 @@ torture-mutants: ## check that the torture suite catches each deliberate bug (AR
 	go run ./internal/test/torture/mutants $(ARGS)
 
 # The linker lets the simulation at a table of the runtime (internal/test/simulation/idle_test.go).
-simulation: ## clusters of three in simulated time, over simulated networks, disks and clocks that fail (MINUTES=1; SEED=4711: that one again)
+simulation: ## clusters of three voters and a non-voter in simulated time, over simulated networks, disks and clocks that fail (MINUTES=1; SEED=4711: that one again)
 	@mkdir -p bin/simulation
 	$(if $(filter-out 0,$(SEED)),GOMAXPROCS=1) go test -tags simulation -ldflags='-w -checklinkname=0' -count=1 -timeout 0 -v \
 		./internal/test/simulation -run Simulation -minutes $(MINUTES) -seed $(SEED) -traces $(CURDIR)/bin/simulation $(ARGS)

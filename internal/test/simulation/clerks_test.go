@@ -63,32 +63,17 @@ func codeOf(err error) protocol.Code {
 	return protocol.AsError(err).Code
 }
 
+// newWrite returns a write of a new value that begins now.
+func (c *cluster) newWrite(id, register int) registers.Operation {
+	return registers.Operation{Client: id, Register: register, Write: true, Value: float64(c.values.Add(1)), Began: c.now()}
+}
+
 // write writes a new value, and repeats that until it is acknowledged, as the SDK does.
 func (c *cluster) write(random *rand.Rand, id, register int, origin protocol.Origin) {
-	o := registers.Operation{Client: id, Register: register, Write: true, Value: float64(c.values.Add(1)), Began: c.now()}
+	o := c.newWrite(id, register)
 	for began := time.Now(); time.Since(began) < allTries; time.Sleep(span(random, 0, thinking)) {
-		p := c.some(random)
-		if p == nil {
-			continue
-		}
-		ctx, cancel := context.WithTimeout(context.Background(), oneTry)
-		_, err := p.raft.Append(ctx, c.put(registerName(register), o.Value, origin))
-		cancel()
-		o.Ended = c.now()
-		switch code := codeOf(err); {
-		case p.dead.Load(): // the answer has not left the node
-			o.Unknown = true
-		case err == nil:
-			o.Unknown = false
-			c.saw(o)
-			c.seen.Lock()
-			c.kept[ownName(o.Value)] = o.Value
-			c.seen.Unlock()
+		if p := c.some(random); p != nil && c.tryWrite(p, &o, origin) {
 			return
-		case code == protocol.CodeUnknownOutcome:
-			o.Unknown = true
-		case code != protocol.CodeNotMaster && code != protocol.CodeUnavailable && code != protocol.CodeDeadline:
-			c.trace.failf("%s refuses a write: %v", p.name, err)
 		}
 	}
 	if o.Unknown {
@@ -96,9 +81,35 @@ func (c *cluster) write(random *rand.Rand, id, register int, origin protocol.Ori
 	}
 }
 
-// read reads a register at any node, linearizably. Failed reads are not recorded.
-func (c *cluster) read(random *rand.Rand, id, register int) {
-	p := c.some(random)
+// tryWrite makes one attempt. If the write is acknowledged it records it and returns true.
+func (c *cluster) tryWrite(p *process, o *registers.Operation, origin protocol.Origin) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), oneTry)
+	defer cancel()
+	_, err := p.raft.Append(ctx, c.put(registerName(o.Register), o.Value, origin))
+	o.Ended = c.now()
+	switch code := codeOf(err); {
+	case p.dead.Load(): // the answer has not left the node
+		o.Unknown = true
+	case err == nil:
+		o.Unknown = false
+		c.saw(*o)
+		c.seen.Lock()
+		defer c.seen.Unlock()
+		c.kept[ownName(o.Value)] = o.Value
+		return true
+	case code == protocol.CodeUnknownOutcome:
+		o.Unknown = true
+	case code != protocol.CodeNotMaster && code != protocol.CodeUnavailable && code != protocol.CodeDeadline:
+		c.trace.failf("%s refuses a write: %v", p.name, err)
+	}
+	return false
+}
+
+// read reads a register at any node.
+func (c *cluster) read(random *rand.Rand, id, register int) { c.readAt(c.some(random), id, register) }
+
+// readAt reads a register linearizably at a node, which may be nil. Failed reads are not recorded.
+func (c *cluster) readAt(p *process, id, register int) {
 	if p == nil {
 		return
 	}

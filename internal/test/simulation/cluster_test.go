@@ -14,13 +14,16 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/kamaitachi/kamaitachi/internal/notifier"
 	"github.com/kamaitachi/kamaitachi/internal/test/registers"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 )
 
-// addresses are those of the nodes.
-var addresses = []string{"10.0.0.1:7082", "10.0.0.2:7082", "10.0.0.3:7082"}
+// addresses are those of the nodes: the voters, and a node that never gets a vote.
+var addresses = []string{"10.0.0.1:7082", "10.0.0.2:7082", "10.0.0.3:7082", "10.0.0.4:7082"}
+
+const voters = 3
 
 // rpcTimeout is longer than a request of the raft library may take.
 const rpcTimeout = 15 * time.Second
@@ -30,13 +33,14 @@ const patience = 90 * time.Second
 
 // cluster is one run.
 type cluster struct {
-	seed    uint64
-	trace   *trace
-	network *network
-	nodes   []*node
-	ending  atomic.Bool
-	running sync.WaitGroup // everything but clients
-	values  atomic.Int64   // the newest value that a client writes
+	seed      uint64
+	trace     *trace
+	network   *network
+	nodes     []*node
+	ending    atomic.Bool
+	running   sync.WaitGroup    // everything but clients
+	values    atomic.Int64      // the newest value that a client writes
+	candidacy notifier.Notifier // a node stands for election
 
 	mu      sync.Mutex
 	random  *rand.Rand        // of what is decided while the run goes on
@@ -86,14 +90,14 @@ func (c *cluster) live() {
 	}
 }
 
-// form starts the nodes and waits until all of them vote.
+// form starts the nodes and waits until all are members, and the voters vote.
 func (c *cluster) form(random *rand.Rand) bool {
-	o := replica.RaftOptions{Expect: len(addresses), SnapshotEntries: 20 + random.Uint64N(300), TrailingLogs: 1 + random.Uint64N(100),
+	o := replica.RaftOptions{Expect: voters, SnapshotEntries: 20 + random.Uint64N(300), TrailingLogs: 1 + random.Uint64N(100),
 		CompareEvery: span(random, 100*time.Millisecond, 3*time.Second)}
 	c.trace.addf("snapshots after %d entries, of which %d stay; rows are compared every %v", o.SnapshotEntries, o.TrailingLogs, o.CompareEvery)
 	for i, address := range addresses {
 		n := &node{c: c, number: i + 1, address: address, options: o, disk: vfs.NewCrashableMem()}
-		n.options.Bootstrap = i == 0
+		n.options.Bootstrap, n.options.Learner = i == 0, i >= voters
 		c.nodes = append(c.nodes, n)
 		n.start()
 		p := n.alive()
@@ -115,11 +119,11 @@ func (c *cluster) form(random *rand.Rand) bool {
 	})
 }
 
-// allVote reports whether the master knows that all nodes have a vote.
+// allVote reports whether the master knows all nodes, and exactly the voters have a vote.
 func (c *cluster) allVote() bool {
 	m := c.master()
 	return m != nil && len(m.raft.Status().Members) == len(addresses) &&
-		!slices.ContainsFunc(m.raft.Status().Members, func(m replica.Member) bool { return !m.Voter })
+		!slices.ContainsFunc(m.raft.Status().Members, func(m replica.Member) bool { return m.Voter == (m.Address == addresses[voters]) })
 }
 
 // within waits until done returns true. If that takes too long the run has failed.

@@ -5,9 +5,10 @@
 //	make simulation MINUTES=60
 //	make simulation SEED=4711       # one run again, with everything that its nodes log
 //
-// A run has three nodes with the log, the state machine and the store of the product. Network,
-// disks and clocks are simulated, and the seed says what happens to them and when. Clients write
-// and read registers meanwhile. Time is that of a bubble of testing/synctest: it passes when all
+// A run has three voters and a non-voter, with the log, the state machine and the store of the
+// product. Network, disks and clocks are simulated, and the seed says what happens to them and
+// when. Clients write and read registers meanwhile.
+// Time is that of a bubble of testing/synctest: it passes when all
 // goroutines wait, so half a minute of a cluster takes a fraction of a second.
 //
 // At the end everything works again, and the judges look: the nodes get level, no acknowledged

@@ -28,6 +28,7 @@ type fault struct {
 var kinds = []func(*cluster, *rand.Rand) (what string, do func()){
 	kill, kill, losePower, losePower, losePowerAtWrite, losePowerAtWrite, losePowerAtStart, loseAllPower, restart, handOver,
 	cutOff, cutOff, cutOneWay, lengthenWays, resetConnections, slowDisk, failSync, setClock, replaceNode, mendNode, scrubNode,
+	cutOffWithNonVoter, strandAtHandOver,
 }
 
 // plan returns the schedule of a run.

@@ -69,6 +69,9 @@ func (p *process) logged(r slog.Record, text string) {
 	if p.dead.Load() {
 		return
 	}
+	if r.Message == "raft: entering candidate state" {
+		p.c.candidacy.Notify()
+	}
 	if r.Message == "raft: election won" {
 		r.Attrs(func(a slog.Attr) bool {
 			if a.Key == "term" {

@@ -183,12 +183,13 @@ func (r *round) remove(name, id string) {
 	})
 }
 
-// rejoins waits until a node without data, whose former id was removed, is a member with a vote.
+// rejoins waits until a node without data, whose former id was removed, is a member and all
+// voters have their vote.
 func (r *round) rejoins(n *clustertest.Node, id string) {
 	r.Within(n.Name+" has joined anew", n.Ready)
 	// The next round must not take another voter away before this one has its vote: two voters need
 	// each other.
-	r.Within(n.Name+" has its vote", func() bool { return n.Stats()["voters"] == float64(len(r.Nodes)) })
+	r.Within("all voters have their vote", func() bool { return n.Stats()["voters"] == float64(voters) })
 	r.network.learn(r.t)
 	if r.network.idOf(n) == id {
 		r.t.Errorf("%s has its old id", n.Name)

@@ -34,10 +34,10 @@ func (r *round) electApart() {
 	r.heal(longest / 2)
 }
 
-// wakeAlone pauses the master until another node leads, and wakes it up where it hears nobody. What
-// the others had sent before may make it believe that it still leads. Clients have asked it
-// meanwhile, and must not be told what it knew.
-func (r *round) wakeAlone() {
+// wakeCutOff pauses the master until another node leads, and wakes it up where it hears only the
+// given nodes. What the others had sent before may make it believe that it still leads. Clients
+// have asked it meanwhile, and must not be told what it knew.
+func (r *round) wakeCutOff(with ...*clustertest.Node) {
 	n := r.Master()
 	r.excuse(n)
 	sdk := r.impatient(n.Native)
@@ -45,8 +45,8 @@ func (r *round) wakeAlone() {
 	r.network.everywhere(rule{delay: longWay / 2}) // so that always something is on its way to it
 	time.Sleep(calm)
 	n.Pause()
-	time.Sleep(calm)
-	r.network.around(n, rule{hold: true})
+	time.Sleep(calm) // too short for an election, of which the other nodes would hear
+	r.network.isolate(rule{hold: true}, append(with, n)...)
 	time.Sleep(longest)
 	var clients sync.WaitGroup
 	for i := range 4 * registers {

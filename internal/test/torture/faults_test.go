@@ -56,6 +56,7 @@ var breakages = []fault{
 	{"the master is killed", killing, func(r *round) { r.killMaster(r.moment()) }},
 	{"the master is killed and comes back at once", killing, func(r *round) { r.killMaster(0) }},
 	{"a slave is killed", killing, func(r *round) { r.killFor(r.moment(), r.slave()) }},
+	{"the non-voter is killed", killing, func(r *round) { r.killFor(r.moment(), r.nonVoter) }},
 	{"a slave is killed again while it catches up", killing, func(r *round) {
 		slave := r.slave()
 		r.killFor(r.moment(), slave)
@@ -74,7 +75,16 @@ var breakages = []fault{
 	}},
 	{"the master hangs", hanging, func(r *round) { r.hang(r.Master()) }},
 	{"a slave hangs", hanging, func(r *round) { r.hang(r.slave()) }},
-	{"the master hangs, and is cut off and asked when it wakes up", hanging, (*round).wakeAlone},
+	{"the master hangs, and is cut off and asked when it wakes up", hanging, func(r *round) { r.wakeCutOff() }},
+	{"the master hangs, and wakes up with only the non-voter in reach", hanging, func(r *round) {
+		r.slow.Store(true)
+		r.wakeCutOff(r.nonVoter)
+	}},
+	{"the master and the non-voter are cut off in silence", badWays, func(r *round) {
+		r.slow.Store(true)
+		r.network.isolate(rule{hold: true}, r.Master(), r.nonVoter)
+		r.heal(longest)
+	}},
 	{"the master is cut off", badWays, func(r *round) { r.cutOff(r.Master(), rule{cut: true}) }},
 	{"the master is cut off in silence", badWays, func(r *round) { r.cutOff(r.Master(), rule{hold: true}) }},
 	{"a slave is cut off in silence", badWays, func(r *round) { r.cutOff(r.slave(), rule{hold: true}) }},
@@ -184,9 +194,9 @@ func (r *round) moment() time.Duration {
 	return time.Duration(100+r.rng.IntN(1_500)) * time.Millisecond
 }
 
-// slave returns a random slave.
+// slave returns a random slave with a vote.
 func (r *round) slave() *clustertest.Node {
-	slaves := r.Slaves()
+	slaves := slices.DeleteFunc(r.Slaves(), func(n *clustertest.Node) bool { return n == r.nonVoter })
 	return slaves[r.rng.IntN(len(slaves))]
 }
 

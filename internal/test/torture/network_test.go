@@ -5,6 +5,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -168,6 +169,16 @@ func (n *network) everywhere(r rule) {
 func (n *network) around(node *clustertest.Node, r rule) {
 	n.set(func(from, to *clustertest.Node) rule {
 		if from == node || to == node {
+			return r
+		}
+		return rule{}
+	})
+}
+
+// isolate sets the rule of the links between some nodes and all others, in both directions.
+func (n *network) isolate(r rule, nodes ...*clustertest.Node) {
+	n.set(func(from, to *clustertest.Node) rule {
+		if slices.Contains(nodes, from) != slices.Contains(nodes, to) {
 			return r
 		}
 		return rule{}

@@ -63,18 +63,18 @@ func (r *round) hangUp() {
 	}
 }
 
-// joinAndLeave adds a fourth node until it has a vote, and removes it.
+// joinAndLeave adds another node until it has a vote, and removes it.
 func (r *round) joinAndLeave() {
-	three := r.Nodes
+	before := r.Nodes
 	n := r.Add()
 	n.Start()
-	r.Within(n.Name+" has a vote", func() bool { return n.Ready() && n.Stats()["voters"] == float64(len(three)+1) })
+	r.Within(n.Name+" has a vote", func() bool { return n.Ready() && n.Stats()["voters"] == float64(voters+1) })
 	r.remove(n.Name, n.ID())
 	r.silent(n)
 	n.Kill()
 	n.Wipe()
-	r.Nodes = three
-	r.Within("three voters are left", func() bool { return r.Master().Stats()["voters"] == float64(len(three)) })
+	r.Nodes = before
+	r.Within("three voters are left", func() bool { return r.Master().Stats()["voters"] == float64(voters) })
 }
 
 // silent waits until a node that was removed answers no query any more: it learns of no write.

@@ -19,8 +19,9 @@ import (
 // rig is a cluster behind a network, with its clients.
 type rig struct {
 	*clustertest.Cluster
-	t       testing.TB
-	network *network
+	t        testing.TB
+	network  *network
+	nonVoter *clustertest.Node // the member that never gets a vote; nil: there is none
 	// file systems of the nodes; empty if mounting is not possible
 	disks   map[*clustertest.Node]*faultfs.FS
 	ledger  *ledger
@@ -51,15 +52,24 @@ type rigOptions struct {
 	prepare  func(n *clustertest.Node) // called for each node before it starts; default none
 	sameDisk bool                      // the nodes have no disks of their own, and those no faults
 	pause    time.Duration             // of readers between two queries; default readPause
+	nonVoter bool                      // the cluster has a member without a vote, besides its voters
 }
+
+// voters is the number of nodes with a vote.
+const voters = 3
 
 // newRig starts a cluster whose nodes take snapshots often and keep little of their log.
 func newRig(t testing.TB, rng *rand.Rand, o rigOptions) *rig {
 	t.Helper()
-	c := clustertest.New(t, clustertest.Options{Program: o.program, Args: []string{
+	c := clustertest.New(t, clustertest.Options{Nodes: voters, Program: o.program, Args: []string{
 		"-set", "cluster.snapshot_entries=1500", "-set", "cluster.trailing_entries=300", "-set", "cache.snapshot_interval=1s",
 		"-set", "cache.reply_bytes=32MiB", // three copies of it must fit on a small disk
 		"-set", "server.admin_port=0"}})
+	var nonVoter *clustertest.Node
+	if o.nonVoter {
+		nonVoter = c.Add()
+		nonVoter.Args = []string{"-set", "server.voter=false"}
+	}
 	var disks map[*clustertest.Node]*faultfs.FS
 	if !o.sameDisk {
 		disks = mountDisks(t, c.Nodes)
@@ -70,7 +80,7 @@ func newRig(t testing.TB, rng *rand.Rand, o rigOptions) *rig {
 			o.prepare(n)
 		}
 	}
-	r := &rig{Cluster: c, disks: disks, t: t, readPause: cmp.Or(o.pause, readPause), network: newNetwork(t, c.Nodes), ledger: newLedger(), floors: map[string]*atomic.Uint64{},
+	r := &rig{Cluster: c, nonVoter: nonVoter, disks: disks, t: t, readPause: cmp.Or(o.pause, readPause), network: newNetwork(t, c.Nodes), ledger: newLedger(), floors: map[string]*atomic.Uint64{},
 		held: map[int]usage{}, places: map[int]map[string]int{}, read: map[string]int{}, masters: map[uint64]string{}}
 	c.StartEtcd()
 	c.StartAll()

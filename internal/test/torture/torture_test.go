@@ -44,7 +44,7 @@ func TestTorture(t *testing.T) {
 	}
 	t.Logf("again with: go test ./internal/test/torture -v -rounds %d -seed %d", *rounds, *seed)
 	rng := rand.New(rand.NewPCG(*seed, 0))
-	r := newRig(t, rng, rigOptions{})
+	r := newRig(t, rng, rigOptions{nonVoter: true})
 	var stood []time.Duration
 	for i, f := range order(rng, *rounds) {
 		took := r.suffer(rng, i+1, f)

@@ -61,8 +61,10 @@ var known = []mutant{
 		"func CompareKeys(a, b string) int { return strings.Compare(a, b) }\n",
 		"func CompareKeys(a, b string) int {\n	if mutated() {\n		a, b = b, a\n	}\n	return strings.Compare(a, b)\n}\n"}}},
 	{"reads without asking a majority", promises, "asked when it wakes up", "", []edit{{"server/replica/reads.go",
-		"		err := r.lib().VerifyLeader().Error()\n",
-		"		if mutated() {\n			return index, nil\n		}\n		err := r.lib().VerifyLeader().Error()\n"}}},
+		"		err := r.confirmLead(term)\n",
+		"		if mutated() {\n			return index, nil\n		}\n		err := r.confirmLead(term)\n"}}},
+	{"counts non-voters for a read", promises, "with only the non-voter in reach", "", []edit{{"server/replica/quorum.go",
+		"		if s.Suffrage == raft.Voter && (", "		if (s.Suffrage == raft.Voter || mutated()) && ("}}},
 	{"does not wait for the index of a read", promises, "entries reach a slave late", "", []edit{{"server/replica/reads.go",
 		"	return r.o.Machine.WaitApplied(ctx, index)\n", "	if mutated() {\n		return nil\n	}\n	return r.o.Machine.WaitApplied(ctx, index)\n"}}},
 	{"answers before it has caught up", promises, "a slave is away for so long", "", []edit{{"server/replica/leaderloop.go",
@@ -116,7 +118,7 @@ var known = []mutant{
 var simulated = []string{
 	"acknowledges before the log is on disk", "skips an entry", "applies a repeated write again", "forgets a vote", "does not sync a vote",
 	"acknowledges before a majority has it", "writes the applied index before the data", "drops the tail of the log at a start",
-	"does not wait for the index of a read",
+	"does not wait for the index of a read", "counts non-voters for a read",
 }
 
 // judges are the judges of the suites, each with what it says. The first that matches counts.
