@@ -18,7 +18,8 @@ import (
 //   - by a node that hears no master, since the cluster's address for its id may lead elsewhere.
 //
 // The process that the cluster's address leads to keeps the id, and the other one stops with
-// ErrDuplicate. A member that does not respond counts as gone; if it returns, it is the one to stop.
+// ErrDuplicate. A member that does not respond counts as gone; if it returns, it is the one to
+// stop.
 //
 //	holder   ""   -> instance:16 address     the process and the address that it advertises
 

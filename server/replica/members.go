@@ -35,9 +35,9 @@ func count(c raft.Configuration) (voters, others int) {
 
 // Join adds a node to the cluster without a vote. The node gets a vote when it has caught up,
 // unless it asked to be a read copy. address is where other nodes reach it; a member that joins
-// again with another address has moved, unless it still runs at the old one. A node that was removed
-// cannot join under its old id. Only the master can add a node. Errors are those of Append, or wrap
-// ErrMember or ErrDuplicate.
+// again with another address has moved, unless it still runs at the old one. A node that was
+// removed cannot join under its old id. Only the master can add a node. Errors are those of Append,
+// or wrap ErrMember or ErrDuplicate.
 func (r *Raft) Join(ctx context.Context, node, address string) error {
 	who, err := parseID(node)
 	if err != nil {

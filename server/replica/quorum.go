@@ -58,7 +58,8 @@ func (a *acks) record(node raft.ServerID, accepted ack) {
 	a.changed.Notify()
 }
 
-// has reports whether a member has accepted a request of that term and of that epoch or a later one.
+// has reports whether a member has accepted a request of that term and of that epoch or a later
+// one.
 func (a *acks) has(node raft.ServerID, since ack) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -136,8 +136,8 @@ var _ Log = (*Raft)(nil)
 //
 // With Bootstrap a node without a log forms a cluster of its own; its machine keeps its data.
 // Without Bootstrap such a node waits until the master adds it (Join), and its machine must be
-// empty. Errors wrap ErrRaftOptions, ErrStateLost, ErrHasData, ErrDuplicate or ErrOtherCluster, or are
-// those of the file system and the network.
+// empty. Errors wrap ErrRaftOptions, ErrStateLost, ErrHasData, ErrDuplicate or ErrOtherCluster, or
+// are those of the file system and the network.
 func Open(o RaftOptions) (_ *Raft, err error) {
 	if err := o.Validate(); err != nil {
 		return nil, err

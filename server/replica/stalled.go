@@ -16,7 +16,8 @@ import (
 // reports that itself.
 
 const (
-	// idleBeats is the number of heartbeat timeouts without progress after which the master is asked.
+	// idleBeats is the number of heartbeat timeouts without progress after which the master is
+	// asked.
 	idleBeats = 3
 	// stalledBeats is the number of heartbeat timeouts for which a node may then be behind without
 	// progress. The library waits up to 10 s before it sends entries again after failures.

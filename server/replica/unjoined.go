@@ -7,7 +7,8 @@ import (
 )
 
 // A new node records its cluster's id before it asks to join. If that was the wrong cluster and
-// no master ever contacted the node, it has promised nothing to anybody and may be given another id.
+// no master ever contacted the node, it has promised nothing to anybody and may be given another
+// id.
 
 // NeverJoined reports whether dir has the log of a node that has neither formed a cluster nor
 // heard from a master. It returns false if the log cannot be read; Open reports why.

@@ -7,9 +7,8 @@
 //
 // A run has three voters and a non-voter, with the log, the state machine and the store of the
 // product. Network, disks and clocks are simulated, and the seed says what happens to them and
-// when. Clients write and read registers meanwhile.
-// Time is that of a bubble of testing/synctest: it passes when all
-// goroutines wait, so half a minute of a cluster takes a fraction of a second.
+// when. Clients write and read registers meanwhile. Time is that of a bubble of testing/synctest:
+// it passes when all goroutines wait, so half a minute of a cluster takes a fraction of a second.
 //
 // At the end everything works again, and the judges look: the nodes get level, no acknowledged
 // write is lost, what clients saw is linearizable, all nodes have the same rows, no term had two

@@ -24,7 +24,8 @@ func cutOffWithNonVoter(c *cluster, random *rand.Rand) (string, func()) {
 
 // strandAtHandOver leaves a master alone with the non-voter just when its successor stands for
 // election. Until its lease ends it takes itself for the master, and the non-voter agrees, while
-// the successor acknowledges writes. A client writes there, and then reads from both stranded nodes.
+// the successor acknowledges writes. A client writes there, and then reads from both stranded
+// nodes.
 func strandAtHandOver(c *cluster, random *rand.Rand) (string, func()) {
 	lasts, register := span(random, time.Second, longest), random.IntN(registerCount)
 	what := fmt.Sprintf("the master hands over, and is cut off with the non-voter for %v", lasts)
@@ -57,7 +58,8 @@ func (c *cluster) successorOf(old *process) *process {
 	return nil
 }
 
-// writeAt makes one attempt to write a new value at a node, and reports whether it was acknowledged.
+// writeAt makes one attempt to write a new value at a node, and reports whether it was
+// acknowledged.
 func (c *cluster) writeAt(p *process, register int) bool {
 	o := c.newWrite(clerks, register)
 	acknowledged := c.tryWrite(p, &o, protocol.Origin{})

@@ -4,9 +4,8 @@
 //	go test ./internal/test/torture -v                       # 20 rounds
 //	go test ./internal/test/torture -v -rounds 100 -seed 7   # more rounds, with a known seed
 //
-// The cluster has three voters and a non-voter.
-// A round writes to it and reads from it, breaks something (see faults_test.go), repairs it,
-// waits until all nodes are level, and then judges:
+// The cluster has three voters and a non-voter. A round writes to it and reads from it, breaks
+// something (see faults_test.go), repairs it, waits until all nodes are level, and then judges:
 //
 //   - Writers have subjects of their own, and repeat a write until it is acknowledged, with the
 //     same client id and sequence. The oracle gets every acknowledged write with its index. It can
