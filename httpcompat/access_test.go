@@ -174,7 +174,7 @@ func checkTables(t *testing.T, b Backend) {
 		{"GET", "/api/v1/tables", "", false},
 	} {
 		if got := ask(t, c.method, url+c.path, c.body, narrow); strings.Contains(got.body, "may not use") != c.forbidden &&
-			strings.Contains(got.body, "is about all tables") != c.forbidden && strings.Contains(got.body, "needs the role") != c.forbidden {
+			strings.Contains(got.body, "requires access to all tables") != c.forbidden && strings.Contains(got.body, "requires the role") != c.forbidden {
 			t.Errorf("%s %s %s: %d %s", c.method, c.path, c.body, got.status, got.body)
 		}
 	}

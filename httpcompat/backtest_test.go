@@ -35,7 +35,7 @@ func (l *longDates) Backtest(ctx context.Context, q *protocol.Backtest, r *proto
 				return ctx.Err()
 			}
 		case l.fails:
-			return protocol.Errorf(protocol.CodeDeadline, "the screen had not ended")
+			return protocol.Errorf(protocol.CodeDeadline, "the screen did not finish")
 		}
 		*r = protocol.ScreenResult{Applied: 9, Total: 1, Rows: []protocol.ScreenRow{{Subject: "33:1", Name: strings.Repeat("n", pieceBytes/2)}}}
 		if err := each(); err != nil {
@@ -61,7 +61,7 @@ func TestBacktestsComeInPieces(t *testing.T) {
 		fails int64
 		dates int
 		last  string
-	}{{"to the end", 0, 10, ""}, {"up to an error", 31 + 7, 7, "the screen had not ended"}} {
+	}{{"to the end", 0, 10, ""}, {"up to an error", 31 + 7, 7, "the screen did not finish"}} {
 		t.Run(test.name, func(t *testing.T) {
 			b := &longDates{modelBackend: newModelBackend(), waits: 31 + 5, fails: test.fails, taken: make(chan struct{})}
 			_, url := start(t, b, quiet())
@@ -95,7 +95,7 @@ func TestBacktestsComeInPieces(t *testing.T) {
 // of any request.
 func TestBacktestsThatFailAtOnceAreErrors(t *testing.T) {
 	_, url := start(t, &longDates{modelBackend: newModelBackend(), fails: 31}, quiet())
-	if r := send(t, "POST", url+"/api/v1/screen", datesBody()); r.status != 503 || !strings.HasPrefix(r.body, `{"status_code":503,"status_msg":"the screen had not ended"`) {
+	if r := send(t, "POST", url+"/api/v1/screen", datesBody()); r.status != 503 || !strings.HasPrefix(r.body, `{"status_code":503,"status_msg":"the screen did not finish"`) {
 		t.Errorf("HTTP %d %s", r.status, r.body)
 	}
 	_, url = start(t, newModelBackend().load(t), quiet())

@@ -72,5 +72,5 @@ func refusal(wait time.Duration, why string) error {
 	}
 	wait = wait.Round(time.Millisecond)
 	return &protocol.Error{Code: protocol.CodeOverloaded, Detail: wait.String(),
-		Message: fmt.Sprintf("too many requests: this one would wait for about %v%s; try again later", wait, why)}
+		Message: fmt.Sprintf("too many requests: this one would wait about %v%s; try again later", wait, why)}
 }

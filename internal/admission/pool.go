@@ -128,7 +128,7 @@ func (p *Pool) Do(j Job) error {
 	return nil
 }
 
-var errClosed = protocol.Errorf(protocol.CodeUnavailable, "shutting down; ask another node")
+var errClosed = protocol.Errorf(protocol.CodeUnavailable, "shutting down; try another node")
 
 // Run is Do for a goroutine that waits until the request is computed. A panic of compute is its
 // own. Without a pool the goroutine computes itself.

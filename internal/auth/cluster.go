@@ -21,7 +21,7 @@ const (
 
 // ErrSecret means that the file with the secret of a cluster is missing or too short, or that other
 // users may read it.
-var ErrSecret = errors.New("secret of the cluster")
+var ErrSecret = errors.New("cluster secret")
 
 // Secret returns the secret of a cluster in a file, without the space around it. If create is set
 // and the file is not there it is made; of several nodes that start at once one makes it.
@@ -29,13 +29,14 @@ func Secret(file string, create bool) ([]byte, error) {
 	text, err := readPrivate(file, maxSecretFile)
 	if errors.Is(err, fs.ErrNotExist) && create {
 		if err := makeSecret(file); err != nil {
-			return nil, fmt.Errorf("%w: cannot make it: %w; name another file in secret_file of [cluster]", ErrSecret, err)
+			return nil, fmt.Errorf("%w: cannot create it: %w; set secret_file in [cluster] to another file", ErrSecret, err)
 		}
 		text, err = readPrivate(file, maxSecretFile)
 	}
 	switch text = bytes.TrimSpace(text); {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("%w: %w; copy it from another node, or make one for all nodes: (umask 077; openssl rand -hex 32 > %s)", ErrSecret, err, file)
+		return nil, fmt.Errorf("%w: %w; copy it from another node, or create one for all nodes: (umask 077; openssl rand "+
+			"-hex 32 > %s)", ErrSecret, err, file)
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrSecret, err)
 	case len(text) < minSecret:

@@ -39,7 +39,8 @@ func Add(file string, n NewUser) (token string, err error) {
 	}
 	return token, edit(file, true, func(text []byte, all *users) ([]byte, error) {
 		if all.byName[n.Name] != nil {
-			return nil, fmt.Errorf("%w: %s has a user %s; `kamaitachi user password` changes its password, `user remove` removes it",
+			return nil, fmt.Errorf("%w: %s already has a user %s; change its password with `kamaitachi user password`, or remove it "+
+				"with `user remove`",
 				ErrUser, file, n.Name)
 		}
 		if len(text) > 0 && !bytes.HasSuffix(text, []byte{'\n'}) {
@@ -87,7 +88,7 @@ func List(file string) ([]*User, error) {
 func (u *User) HasToken() bool { return u.secret.token }
 
 func unknownUser(file, name string) error {
-	return fmt.Errorf("%w: %s has no user %s; `kamaitachi user list` shows who is there", ErrUser, file, name)
+	return fmt.Errorf("%w: %s has no user %s; `kamaitachi user list` lists the users", ErrUser, file, name)
 }
 
 // newSecret returns the secret of a password or, with "", of a new token.
@@ -96,7 +97,7 @@ func newSecret(password string) (token string, s secret, err error) {
 	case password == "":
 		token, s = newToken()
 	case len(password) < minPassword || len(password) > maxPassword:
-		err = fmt.Errorf("%w: a password has %d to %d bytes, this one has %d", ErrUser, minPassword, maxPassword, len(password))
+		err = fmt.Errorf("%w: a password must have %d to %d bytes, this one has %d", ErrUser, minPassword, maxPassword, len(password))
 	default:
 		s = newPassword(password)
 	}
@@ -124,7 +125,7 @@ func edit(file string, create bool, change func(text []byte, all *users) ([]byte
 	beside := file + ".new"
 	f, err := os.OpenFile(beside, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("%w: %s is there: another command changes the file now, or was killed; if none runs, delete it",
+		return fmt.Errorf("%w: %s exists: another command is editing the file, or was killed; if none is running, delete it",
 			ErrUsersFile, beside)
 	}
 	if err != nil {
@@ -160,11 +161,11 @@ func write(f *os.File, file string, create bool, change func(text []byte, all *u
 		return err
 	}
 	if len(text) > maxUsersFile {
-		return fmt.Errorf("%w: %s would have %d bytes, at most %d are read", ErrUsersFile, file, len(text), maxUsersFile)
+		return fmt.Errorf("%w: %s would have %d bytes, the maximum is %d", ErrUsersFile, file, len(text), maxUsersFile)
 	}
 	if old != nil {
 		if err := keepOwner(f, old); err != nil {
-			return fmt.Errorf("keep the owner and permissions of %s: %w", file, err)
+			return fmt.Errorf("preserve the owner and permissions of %s: %w", file, err)
 		}
 	}
 	if _, err := f.Write(text); err != nil {

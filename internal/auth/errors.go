@@ -12,9 +12,9 @@ var (
 	// ErrUsersFile: the file cannot be read, other users may read it, or a line of it is none.
 	ErrUsersFile = errors.New("users file")
 	// ErrUser: there is no user of that name, or there is one already.
-	ErrUser = errors.New("no such change of users")
+	ErrUser = errors.New("invalid user change")
 	// ErrToken: a file or variable that should hold a token does not.
-	ErrToken = errors.New("no token")
+	ErrToken = errors.New("invalid token")
 )
 
 // Answers to credentials. They do not say what of them was wrong.
@@ -24,6 +24,6 @@ var (
 	errWrong = protocol.Errorf(protocol.CodeUnauthenticated, "the user name, password or token is wrong")
 	errEnded = protocol.Errorf(protocol.CodeUnavailable, "the password was not checked")
 	// ErrRevoked answers a user of whom User.Revoked reports so.
-	ErrRevoked = protocol.Errorf(protocol.CodeUnauthenticated, "the user was changed or removed; connect again")
-	errCrowd   = protocol.Errorf(protocol.CodeOverloaded, "too many passwords wait to be checked; try again, or use a token")
+	ErrRevoked = protocol.Errorf(protocol.CodeUnauthenticated, "the user was changed or removed; reconnect")
+	errCrowd   = protocol.Errorf(protocol.CodeOverloaded, "too many password checks are pending; try again, or use a token")
 )

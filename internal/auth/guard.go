@@ -130,14 +130,14 @@ func (g *Guard) Reload() error {
 	if err != nil {
 		if text := err.Error(); g.broken != text && g.users.Load().byName != nil {
 			g.broken = text
-			g.log.Error("cannot read the users file again; the users that it had before still count", "error", err)
+			g.log.Error("cannot reload the users file; keeping the previous users", "error", err)
 		}
 		g.mu.Unlock()
 		return err
 	}
 	if g.broken != "" {
 		g.broken = ""
-		g.log.Info("the users file can be read again", "file", g.file)
+		g.log.Info("the users file is readable again", "file", g.file)
 	}
 	changed := g.replace(next)
 	changes := g.changes

@@ -159,13 +159,13 @@ func TestTheLastGoodFileCounts(t *testing.T) {
 	if _, err := g.Verify(t.Context(), alice, Client{}); err != nil {
 		t.Errorf("alice: %v", err)
 	}
-	if n := strings.Count(log.String(), "the users that it had before still count"); n != 2 {
+	if n := strings.Count(log.String(), "keeping the previous users"); n != 2 {
 		t.Errorf("the log says %d times why, want once for each reason: %s", n, log)
 	}
 	if err := os.WriteFile(file, good, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := g.Reload(); err != nil || !strings.Contains(log.String(), "can be read again") {
+	if err := g.Reload(); err != nil || !strings.Contains(log.String(), "is readable again") {
 		t.Errorf("the good file again: %v; %s", err, log)
 	}
 }

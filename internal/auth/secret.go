@@ -103,7 +103,7 @@ func Token(text, where string) (string, error) {
 	random, isToken := strings.CutPrefix(token, tokenPrefix)
 	_, err := base64.RawURLEncoding.DecodeString(random)
 	if !isToken || err != nil || len(token) != tokenText {
-		return "", fmt.Errorf("%s: %w: expected %s and %d letters, digits, - or _, as `kamaitachi user add -token` prints them",
+		return "", fmt.Errorf("%s: %w: expected %s and %d letters, digits, - or _, as printed by `kamaitachi user add -token`",
 			where, ErrToken, tokenPrefix, tokenText-len(tokenPrefix))
 	}
 	return token, nil
@@ -128,13 +128,13 @@ func readPrivate(file string, most int64) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is no file", file)
+		return nil, fmt.Errorf("%s is not a regular file", file)
 	}
 	if open := info.Mode().Perm() & othersMay; open != 0 {
-		return nil, fmt.Errorf("%s: its permissions %04o let other users in; chmod 600 %s", file, info.Mode().Perm(), file)
+		return nil, fmt.Errorf("%s: permissions %04o allow access by other users; chmod 600 %s", file, info.Mode().Perm(), file)
 	}
 	if info.Size() > most {
-		return nil, fmt.Errorf("%s has %d bytes, at most %d are read", file, info.Size(), most)
+		return nil, fmt.Errorf("%s has %d bytes, the maximum is %d", file, info.Size(), most)
 	}
 	return os.ReadFile(file)
 }

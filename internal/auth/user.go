@@ -88,7 +88,7 @@ func (u *User) Permit(op protocol.Op, m protocol.Message) error {
 	}
 	switch {
 	case !o.Takes(u.Roles) || u.Roles&(need|protocol.RolePeer) == 0:
-		return protocol.Errorf(protocol.CodeForbidden, "%s needs the role %s; user %s has %s",
+		return protocol.Errorf(protocol.CodeForbidden, "%s requires the role %s; user %s has %s",
 			op, strings.ReplaceAll(need.String(), ",", " or "), u.Name, u.Roles)
 	case len(u.Tables) == 0 || !ofTables(op) || need&^(protocol.RoleRead|protocol.RoleWrite) != 0:
 		return nil
@@ -98,16 +98,17 @@ func (u *User) Permit(op protocol.Op, m protocol.Message) error {
 	case err != nil:
 		return err
 	case !one:
-		return protocol.Errorf(protocol.CodeForbidden, "%s is about all tables; user %s may use %s only",
+		return protocol.Errorf(protocol.CodeForbidden, "%s requires access to all tables; user %s may use only %s",
 			op, u.Name, strings.Join(u.Tables, ", "))
 	case !slices.Contains(u.Tables, table):
-		return protocol.Errorf(protocol.CodeForbidden, "user %s may not use table %.80q, only %s; name it as the users file does",
+		return protocol.Errorf(protocol.CodeForbidden, "user %s may not use table %.80q, only %s; refer to the table as the "+
+			"users file does",
 			u.Name, table, strings.Join(u.Tables, ", "))
 	}
 	return nil
 }
 
-var errOtherTable = protocol.Errorf(protocol.CodeForbidden, "expressions that name another table are for users of all tables")
+var errOtherTable = protocol.Errorf(protocol.CodeForbidden, "expressions that refer to another table require access to all tables")
 
 // firstTable is the table of requests that name none.
 const firstTable = "1"

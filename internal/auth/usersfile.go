@@ -45,7 +45,7 @@ func parseUsers(text []byte, file string) (*users, error) {
 	for line := range bytes.Lines(text) {
 		number++
 		if !utf8.Valid(line) {
-			return nil, lineFault(file, number, "it is not UTF-8")
+			return nil, lineFault(file, number, "invalid UTF-8")
 		}
 		words := strings.Fields(string(line))
 		if len(words) == 0 || strings.HasPrefix(words[0], comment) {
@@ -56,7 +56,7 @@ func parseUsers(text []byte, file string) (*users, error) {
 			return nil, lineFault(file, number, err.Error())
 		}
 		if u.byName[user.Name] != nil {
-			return nil, lineFault(file, number, "user "+user.Name+" is there twice; delete one of the lines")
+			return nil, lineFault(file, number, "user "+user.Name+" appears twice; delete one of the lines")
 		}
 		u.all, u.byName[user.Name] = append(u.all, user), user
 		if user.secret.token {
@@ -84,13 +84,14 @@ func parseUser(words []string) (*User, error) {
 	}
 	s, ok := parseSecret(words[2])
 	if !ok {
-		return nil, protocol.Errorf(protocol.CodeBadRequest, "the third word is no hash; set a new password with `kamaitachi user password`")
+		return nil, protocol.Errorf(protocol.CodeBadRequest, "the third field is not a hash; set a new password with `kamaitachi "+
+			"user password`")
 	}
 	var tables []string
 	if len(words) == 4 {
 		list, found := strings.CutPrefix(words[3], tablesWord)
 		if !found {
-			return nil, protocol.Errorf(protocol.CodeBadRequest, "%.40q is not known; expected tables=A,B", words[3])
+			return nil, protocol.Errorf(protocol.CodeBadRequest, "unknown field %.40q; expected tables=A,B", words[3])
 		}
 		tables = strings.Split(list, ",")
 	}
@@ -107,8 +108,8 @@ func checkName(name string) error {
 	}
 	if name == "" || len(name) > maxName || strings.HasPrefix(name, comment) || strings.HasPrefix(name, tokenPrefix) ||
 		!utf8.ValidString(name) || strings.ContainsFunc(name, odd) {
-		return protocol.Errorf(protocol.CodeBadRequest, "%.80q is no user name: that has up to %d bytes without spaces, colons, slashes and @, "+
-			"and does not begin with # or kt_", name, maxName)
+		return protocol.Errorf(protocol.CodeBadRequest, "invalid user name %.80q: a name has up to %d bytes without spaces, colons, "+
+			"slashes and @, and does not begin with # or kt_", name, maxName)
 	}
 	return nil
 }
@@ -123,7 +124,8 @@ func checkTables(roles protocol.Role, tables []string) error {
 	}):
 		return protocol.Errorf(protocol.CodeBadRequest, "tables: a name is empty or has a space or comma; use the table's number")
 	case roles&narrowed == 0 || roles&protocol.RolePeer != 0:
-		return protocol.Errorf(protocol.CodeBadRequest, "tables= narrows the roles read and write; a user with %s cannot have it", roles)
+		return protocol.Errorf(protocol.CodeBadRequest, "tables= restricts only the roles read and write; a user with %s "+
+			"cannot have it", roles)
 	}
 	return nil
 }

@@ -26,19 +26,19 @@ func TestAnErrorNamesFileLineAndCure(t *testing.T) {
 		{"alice", "users:1: expected NAME ROLE[,ROLE] HASH [tables=A,B]; `kamaitachi user add` writes such a line"},
 		{"# comment\n\nalice reed " + hash, `users:3: role "reed" is not known; expected read,write,admin,monitor,peer`},
 		{"alice read, " + hash, `role "" is not known`},
-		{"alice read s3cret-password", "the third word is no hash; set a new password with `kamaitachi user password`"},
-		{"alice read " + strings.Replace(hash, "m=19456", "m=4194304", 1), "the third word is no hash"},
-		{"alice read " + hash[:len(hash)-1], "the third word is no hash"},
-		{"alice read " + tokenHash + "00", "the third word is no hash"},
-		{"a:b read " + hash, "is no user name"},
-		{"kt_x read " + hash, "is no user name"},
+		{"alice read s3cret-password", "the third field is not a hash; set a new password with `kamaitachi user password`"},
+		{"alice read " + strings.Replace(hash, "m=19456", "m=4194304", 1), "the third field is not a hash"},
+		{"alice read " + hash[:len(hash)-1], "the third field is not a hash"},
+		{"alice read " + tokenHash + "00", "the third field is not a hash"},
+		{"a:b read " + hash, "invalid user name"},
+		{"kt_x read " + hash, "invalid user name"},
 		{"alice read " + hash + " table=a", "expected tables=A,B"},
 		{"alice read " + hash + " tables=a,,b", "use the table's number"},
-		{"alice admin " + hash + " tables=a", "narrows the roles read and write"},
-		{"alice read,peer " + hash + " tables=a", "narrows the roles read and write"},
+		{"alice admin " + hash + " tables=a", "restricts only the roles read and write"},
+		{"alice read,peer " + hash + " tables=a", "restricts only the roles read and write"},
 		{"alice read " + hash + " tables=a b", "expected NAME"},
-		{"alice read " + hash + "\nalice write " + hash, "users:2: user alice is there twice"},
-		{"alice read \xff", "users:1: it is not UTF-8"},
+		{"alice read " + hash + "\nalice write " + hash, "users:2: user alice appears twice"},
+		{"alice read \xff", "users:1: invalid UTF-8"},
 	} {
 		_, err := readUsers(usersFile(t, c.text))
 		if !errors.Is(err, ErrUsersFile) || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "s3cret") ||
@@ -62,7 +62,7 @@ func TestAFileThatOthersMayReadIsRefused(t *testing.T) {
 			t.Errorf("%04o: %v", mode, err)
 		}
 	}
-	if _, err := readUsers(t.TempDir()); err == nil || !strings.Contains(err.Error(), "is no file") {
+	if _, err := readUsers(t.TempDir()); err == nil || !strings.Contains(err.Error(), "is not a regular file") {
 		t.Errorf("of a directory: %v", err)
 	}
 }
@@ -123,8 +123,8 @@ func TestWhatCannotBeChangedLeavesTheFile(t *testing.T) {
 	}
 	before := string(read(t, file))
 	for what, change := range map[string]func() error{
-		"there twice": func() error { return second(Add(file, NewUser{Name: "alice", Roles: protocol.RoleRead})) },
-		"not a name":  func() error { return second(Add(file, NewUser{Name: "a b", Roles: protocol.RoleRead})) },
+		"appears twice": func() error { return second(Add(file, NewUser{Name: "alice", Roles: protocol.RoleRead})) },
+		"not a name":    func() error { return second(Add(file, NewUser{Name: "a b", Roles: protocol.RoleRead})) },
 		"a short password": func() error {
 			return second(Add(file, NewUser{Name: "bob", Roles: protocol.RoleRead, Password: "short"}))
 		},

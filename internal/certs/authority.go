@@ -52,7 +52,7 @@ func OpenAuthority(dir string) (*Authority, error) {
 	}
 	key, ok := pair.PrivateKey.(*ecdsa.PrivateKey)
 	if !ok || !pair.Leaf.IsCA {
-		return nil, fmt.Errorf("%w: %s is no authority that this program has made", ErrCertificate, certFile)
+		return nil, fmt.Errorf("%w: %s is not a certificate authority created by this program", ErrCertificate, certFile)
 	}
 	return &Authority{pair.Leaf, key}, nil
 }

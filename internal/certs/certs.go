@@ -65,7 +65,7 @@ func readAuthorities(file string) (*x509.CertPool, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("%w: %s has no certificate of an authority; expected PEM", ErrCertificate, file)
+		return nil, fmt.Errorf("%w: %s contains no CA certificate; expected PEM", ErrCertificate, file)
 	}
 	return pool, nil
 }
@@ -78,15 +78,16 @@ func readPair(cert, key string) (*tls.Certificate, error) {
 	}
 	keyText, err := os.ReadFile(key)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s is of no use without its key: %w", ErrCertificate, cert, err)
+		return nil, fmt.Errorf("%w: %s cannot be used without its key: %w", ErrCertificate, cert, err)
 	}
 	pair, err := tls.X509KeyPair(certText, keyText)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s and the key %s do not make a pair, name files that were issued together: %w", ErrCertificate, cert, key, err)
+		return nil, fmt.Errorf("%w: %s and the key %s do not match, use files that were issued "+
+			"together: %w", ErrCertificate, cert, key, err)
 	}
 	now, leaf := time.Now(), pair.Leaf
 	if now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
-		return nil, fmt.Errorf("%w: %s holds from %s to %s, and the clock of this machine says %s; renew it, or set the clock", ErrCertificate,
+		return nil, fmt.Errorf("%w: %s is valid from %s to %s, but the system time is %s; renew it, or set the clock", ErrCertificate,
 			cert, leaf.NotBefore.Format(time.DateOnly), leaf.NotAfter.Format(time.DateOnly), now.Format(time.DateOnly))
 	}
 	return &pair, nil

@@ -142,10 +142,10 @@ func (s *Store) again() error {
 	switch changed := text != s.broken; {
 	case err != nil && changed:
 		s.broken = text
-		s.log.Error("cannot read the files of TLS again; the certificates that were read before still count", "error", err)
+		s.log.Error("cannot reload the TLS files; keeping the previous certificates", "error", err)
 	case err == nil:
 		s.broken = ""
-		s.log.Info("read the certificates of TLS again", "files", s.o.list())
+		s.log.Info("reloaded the TLS certificates", "files", s.o.list())
 	}
 	return err
 }

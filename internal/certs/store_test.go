@@ -110,12 +110,12 @@ func TestWhatIsRefusedWithWhichReason(t *testing.T) {
 		{"a server for another name", server(files(ours, "elsewhere")), client(trusting), "bad certificate", "127.0.0.1"},
 		{"a server that has expired", raw("expired", &tls.Config{}), client(trusting), "bad certificate", "expired"},
 		{"a server of tomorrow", raw("early", &tls.Config{}), client(trusting), "bad certificate", "not yet valid"},
-		{"a client without a certificate", server(asking), client(trusting), "didn't provide a certificate", "was shown none"},
+		{"a client without a certificate", server(asking), client(trusting), "didn't provide a certificate", "none was presented"},
 		{"a client of another authority", server(asking), client(certs.Files{CA: trusting.CA, Cert: files(strange, "node").Cert, Key: files(strange, "node").Key}),
 			"unknown authority", "does not trust"},
-		{"a client that has expired", server(asking), raw("expired", client(trusting)), "expired", "does not hold now"},
+		{"a client that has expired", server(asking), raw("expired", client(trusting)), "expired", "expired or not yet valid"},
 		{"an older version than is spoken", open(t, certs.Options{Files: files(ours, "node"), MinVersion: tls.VersionTLS13}).Server(), old,
-			"unsupported versions", "another version"},
+			"unsupported versions", "another TLS version"},
 	} {
 		_, atServer, atClient := greet(t, c.server, c.client)
 		for side, err := range map[string]error{c.atServer: atServer, c.atClient: atClient} {

@@ -42,7 +42,7 @@ func TestImportSuggestsTables(t *testing.T) {
 
 // An import is often what overloads a node, and waits until it is let in.
 func TestImportsWaitForABusyNode(t *testing.T) {
-	busy := protocol.Errorf(protocol.CodeOverloaded, "this one would wait for about 392ms")
+	busy := protocol.Errorf(protocol.CodeOverloaded, "this one would wait about 392ms")
 	for _, c := range []struct {
 		refused int
 		then    error

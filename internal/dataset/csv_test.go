@@ -85,7 +85,7 @@ func newCSV(t testing.TB, text string, o dataset.SourceOptions) (dataset.Source,
 const toUTF8 = "name the encoding of the file, for example: -encoding gb18030"
 
 // noTime is why what is no time is refused.
-const noTime = "it is neither a date nor UTC seconds: write " + times.Forms
+const noTime = "not a date or UTC seconds: use " + times.Forms
 
 func TestCSVCanonicalRows(t *testing.T) {
 	const text = "\xef\xbb\xbfsubject,report_date,report_type,declare_date,period,year,name,status,listing_date,category,topics," +
@@ -129,11 +129,11 @@ func TestCSVBadRowNamesItsPlace(t *testing.T) {
 		{"report_date", "", "column report_date: it is empty", dataset.ErrEmpty},
 		{"report_date", "2023-02-30", `column report_date: "2023-02-30": ` + noTime,
 			dataset.ErrDate},
-		{"report_date", "31.12.2023", `column report_date: "31.12.2023": it is neither a date nor UTC seconds: -date-layout DD.MM.YYYY reads it`,
+		{"report_date", "31.12.2023", `column report_date: "31.12.2023": not a date or UTC seconds: -date-layout DD.MM.YYYY reads it`,
 			dataset.ErrDate},
 		{"report_date", "1.5", `column report_date: "1.5": ` + noTime, dataset.ErrDate},
 		{"report_date", "0000-12-31", `column report_date: "0000-12-31": ` + noTime, dataset.ErrDate},
-		{"report_date", "253402300800", `column report_date: "253402300800": it is outside the years 0001 to 9999`, dataset.ErrTimeRange},
+		{"report_date", "253402300800", `column report_date: "253402300800": outside the years 0001 to 9999`, dataset.ErrTimeRange},
 		{"report_date", "99999999999999999999", `column report_date: "99999999999999999999": ` + noTime,
 			dataset.ErrDate},
 		{"declare_date", "soon", `column declare_date: "soon": ` + noTime, dataset.ErrDate},

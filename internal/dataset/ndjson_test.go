@@ -79,9 +79,9 @@ func TestNDJSONBadObjectIsOneRow(t *testing.T) {
 		`{"subject":"33:1","topics":["a;b"]}`:           `column topics: "a;b": it has a semicolon, which separates several`,
 		`{"subject":"33:1","debt":1}`:                   `column debt: unknown column "debt": table small has no such indicator; -create adds it`,
 		`{"subject":"33:1","report_date":"2023-13-01"}`: `column report_date: "2023-13-01": ` + noTime,
-		`{"subject":"33:1","report_date":20231231}`: `column report_date: "20231231": it is neither a date nor UTC seconds: ` +
-			`a day is given as text: "2023-12-31"`,
-		`{"subject":"33:1","report_date":1.7e9}`:         `column report_date: "1.7e9": it is neither a date nor UTC seconds`,
+		`{"subject":"33:1","report_date":20231231}`: `column report_date: "20231231": not a date or UTC seconds: ` +
+			`write a day as text: "2023-12-31"`,
+		`{"subject":"33:1","report_date":1.7e9}`:         `column report_date: "1.7e9": not a date or UTC seconds`,
 		`{"subject":"33:1","income":1}`:                  "column report_date: it is empty",
 		`{"report_date":0}`:                              "column subject: it is empty",
 		"{\"subject\":\"\xff\"}":                         `column subject: "\xff": it is not valid UTF-8; ` + toUTF8,

@@ -153,7 +153,8 @@ func begin(catalog Catalog, items []Item) (c *compiler, shown []Item, err error)
 		c.item = i
 		w := c.measure(items[i].Tree.root)
 		if c.program.work += w.work; c.program.work > maxWork {
-			return nil, nil, c.fail(items[i].Tree.root, ErrLimit, "found %.0f nodes times the periods they are evaluated at, expected at most %d in all", c.program.work, maxWork)
+			return nil, nil, c.fail(items[i].Tree.root, ErrLimit, "found %.0f nodes times the periods they are evaluated at, expected "+
+				"at most %d in total", c.program.work, maxWork)
 		}
 		depth = max(depth, w.universe)
 	}
@@ -201,7 +202,7 @@ func (c *compiler) root(i int, at context) (value, error) {
 	case item.Where && v.typ != Condition:
 		err = c.fail(root, ErrType, "found %s, expected a condition such as pe < 30", v.typ)
 	case item.Grouped && v.varies:
-		err = c.fail(root, ErrType, "found a value that differs within a group, expected functions of the group such as median(pe) or count()")
+		err = c.fail(root, ErrType, "found a value that varies within a group, expected an aggregate such as median(pe) or count()")
 	}
 	return v, err
 }
@@ -224,7 +225,8 @@ func (c *compiler) checkName(i int) error {
 	twice := slices.ContainsFunc(c.items[:i], func(other Item) bool { return other.As == as })
 	if isAttribute || isIndicator || twice {
 		c.item = i
-		return c.fail(c.items[i].Tree.root, ErrName, "the column is called %q, which is the name of an indicator, an attribute or another column", as)
+		return c.fail(c.items[i].Tree.root, ErrName, "the column name %q is already used by an indicator, an attribute or "+
+			"another column", as)
 	}
 	return nil
 }

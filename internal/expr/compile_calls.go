@@ -106,7 +106,8 @@ func (c *compiler) acrossUniverse(n *node, at context) (value, error) {
 		}
 		switch {
 		case a.fn == fnCount && arg.typ == Condition:
-			return arg, c.fail(n.args[0], ErrType, "found a condition, expected a value to count; what fulfils a condition is counted by sum(if(condition, 1, 0))")
+			return arg, c.fail(n.args[0], ErrType, "found a condition, expected a value to count; to count matches, use "+
+				"sum(if(condition, 1, 0))")
 		case a.fn == fnCount:
 			arg.id = c.choose(inner, Number, c.missing(arg, inner), -1, c.immediate(1, inner))
 		case arg.typ != Number:
@@ -117,7 +118,7 @@ func (c *compiler) acrossUniverse(n *node, at context) (value, error) {
 		pass.kept = append(pass.kept, arg.id)
 	}
 	if n.by != nil && c.items[c.item].Grouped {
-		return v, c.fail(n, ErrType, "found \"by\", expected none: functions look at the subjects of one group")
+		return v, c.fail(n, ErrType, "found \"by\", which is not allowed here: functions already apply to the subjects of one group")
 	}
 	if n.by != nil {
 		by, err := c.groupKey(n.by)

@@ -147,11 +147,11 @@ func (c *compiler) search(n *node, at context) (value, error) {
 	code, ok := codes[n.op]
 	switch {
 	case left.typ != Text && left.typ != Set:
-		return left, c.fail(n.args[0], ErrType, "found %s, expected a text or a set of texts in front of %q", left.typ, name)
+		return left, c.fail(n.args[0], ErrType, "found %s, expected a text or a set of texts before %q", left.typ, name)
 	case !ok && left.typ == Set:
-		return left, c.fail(n, ErrType, `found %q behind a set, expected "has" or "contains"`, name)
+		return left, c.fail(n, ErrType, `found %q after a set, expected "has" or "contains"`, name)
 	case !ok:
-		return left, c.fail(n, ErrType, `found "has" behind a text, expected "=" or "contains"`)
+		return left, c.fail(n, ErrType, `found "has" after a text, expected "=" or "contains"`)
 	}
 	right, err := c.operand(n.args[1], at, Text)
 	if err != nil {
@@ -168,7 +168,7 @@ func (c *compiler) comparison(n *node, at context) (value, error) {
 		return left, err
 	}
 	if left.typ == Set || left.typ == Condition {
-		hint := `"has" or "contains" behind it`
+		hint := `"has" or "contains" after it`
 		if left.typ == Condition {
 			hint = "a number, a text or a date: conditions are joined by and, or and not"
 		}

@@ -13,7 +13,8 @@ func (c *compiler) overPeriods(n *node, at context) (value, error) {
 	}
 	step := n.step()
 	if step%quarterMonths != 0 && !c.own.Monthly {
-		return value{}, c.fail(n, ErrType, "found %s, expected a span in whole quarters, such as 2q: the table has a report for each", n.span)
+		return value{}, c.fail(n, ErrType, "found %s, expected a span in whole quarters, such as 2q: the table has one "+
+			"report per quarter", n.span)
 	}
 	if n.fn.steps == 0 {
 		return c.window(n, at, step)
@@ -128,7 +129,7 @@ func (c *compiler) ofFlow(n *node, at context) (value, error) {
 	x := n.args[0]
 	_, isAttribute := attributeOf(x.name)
 	if x.op != opName || isAttribute && !x.quoted && x.table == "" || c.named(x) >= 0 {
-		return value{}, c.fail(x, ErrType, "found an expression, expected the name of an indicator: %s takes nothing else", n.fn.name)
+		return value{}, c.fail(x, ErrType, "found an expression, expected the name of an indicator: %s accepts nothing else", n.fn.name)
 	}
 	place, in, err := c.indicator(x, at)
 	if err != nil {
@@ -138,7 +139,8 @@ func (c *compiler) ofFlow(n *node, at context) (value, error) {
 		return value{}, c.fail(x, ErrType, "found an indicator of a table without fiscal quarters, which %s needs", n.fn.name)
 	}
 	if in.Kind != YTD && in.Kind != Flow {
-		found := map[Kind]string{NoKind: "an indicator without a kind", Stock: "a stock, a state at the report date", Ratio: "a ratio"}[in.Kind]
+		found := map[Kind]string{NoKind: "an indicator without a kind", Stock: "a stock (a balance at the " +
+			"report date)", Ratio: "a ratio"}[in.Kind]
 		return value{}, c.fail(x, ErrType, "found %q, %s, expected one of kind ytd or flow; POST /api/v1/tables or \"kamaitachi catalog set\" sets the kind", x.name, found)
 	}
 	f := flow{c, at, place, in}

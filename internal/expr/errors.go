@@ -15,7 +15,7 @@ var (
 	// ErrType: an operator or a function cannot take a value of this type or kind.
 	ErrType = errors.New("wrong type")
 	// ErrLimit: the text, its nesting or what it would cost is over a limit.
-	ErrLimit = errors.New("expression over a limit")
+	ErrLimit = errors.New("expression exceeds a limit")
 )
 
 // Error says what is wrong with an expression, and where.

@@ -49,5 +49,5 @@ func (c *compiler) checkTagKind(n *node) error {
 	if c.catalog.HasTagKind(n.name) {
 		return nil
 	}
-	return c.fail(n, ErrName, "found %q, expected a kind of tag%s", n.name, c.like(n.name, c.catalog.TagKinds()))
+	return c.fail(n, ErrName, "found %q, expected a tag kind%s", n.name, c.like(n.name, c.catalog.TagKinds()))
 }

@@ -133,7 +133,7 @@ func (l *lexer) symbol() (string, error) {
 	case "'":
 		hint = `a text in double quotes: "text"`
 	case "%":
-		hint = "a number in front of it, without space: 10%"
+		hint = "a number directly before it: 10%"
 	}
 	return "", errorAt(l.text, l.pos, ErrSyntax, "found %q, expected %s", found, hint)
 }
@@ -154,11 +154,12 @@ func (l *lexer) quoted(mark byte, what string) (string, error) {
 		l.pos++
 		if inside == "" {
 			return "", errorAt(l.text, from, ErrSyntax,
-				"found an empty %s, expected one with letters; an empty attribute is missing, which \"is missing\" asks for", what)
+				"found an empty %s, expected at least one character; an empty attribute counts as missing, so test it with "+
+					"\"is missing\"", what)
 		}
 		return strings.ReplaceAll(inside, marks+marks, marks), nil
 	}
-	return "", errorAt(l.text, from, ErrSyntax, "found a %s without end, expected %s behind it", what, marks)
+	return "", errorAt(l.text, from, ErrSyntax, "found an unterminated %s, expected a closing %s", what, marks)
 }
 
 // number reads digits as a number, a percentage or a span.
@@ -191,7 +192,8 @@ func (l *lexer) number(t *token) error {
 		if l.pos == whole+1 && strings.IndexByte("dmqy", l.text[whole]) >= 0 {
 			return l.span(t, whole)
 		}
-		return errorAt(l.text, t.pos, ErrSyntax, "found %q, expected a number; a name that begins with a digit stands in backquotes", l.text[t.pos:l.pos])
+		return errorAt(l.text, t.pos, ErrSyntax, "found %q, expected a number; put a name that begins with a digit "+
+			"in backquotes", l.text[t.pos:l.pos])
 	}
 	t.kind = tokenNumber
 	literal := l.text[t.pos:l.pos]

@@ -101,7 +101,7 @@ func Parse(text string) (*Tree, error) {
 	}
 	for i, c := range text {
 		if c == utf8.RuneError {
-			return nil, errorAt(text, i, ErrSyntax, "found a character that is not UTF-8")
+			return nil, errorAt(text, i, ErrSyntax, "found invalid UTF-8")
 		}
 	}
 	p := parser{lexer: lexer{text: text}}
@@ -185,7 +185,7 @@ func (p *parser) add(op op, pos int, args ...*node) (*node, error) {
 // nested is expression one level further in.
 func (p *parser) nested(level int) (*node, error) {
 	if p.depth++; p.depth > maxDepth {
-		return nil, errorAt(p.text, p.tok.pos, ErrLimit, "found more than %d brackets, calls, signs, powers and nots inside each other", maxDepth)
+		return nil, errorAt(p.text, p.tok.pos, ErrLimit, "found more than %d nested brackets, calls, signs, powers and nots", maxDepth)
 	}
 	defer func() { p.depth-- }()
 	return p.expression(level)

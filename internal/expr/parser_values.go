@@ -36,9 +36,9 @@ func (p *parser) value() (*node, error) {
 		}
 		return n, p.expect(")")
 	case t.kind == tokenSpan:
-		return nil, p.unexpected("a value: a span stands behind the first argument of a function over periods")
+		return nil, p.unexpected("a value: a span is allowed only after the first argument of a function over periods")
 	case t.kind == tokenSymbol && isReserved(t.text) && p.text[t.pos:t.end] == t.text:
-		return nil, p.unexpected("a value; an indicator of this name stands in backquotes")
+		return nil, p.unexpected("a value; put an indicator of this name in backquotes")
 	}
 	return nil, p.unexpected("a value")
 }
@@ -61,7 +61,7 @@ func (p *parser) name() (*node, error) {
 		return n, err
 	}
 	if !isTableName(first.text) {
-		return nil, errorAt(p.text, first.pos, ErrName, "found %q, expected a table: this name is that of a function or a set", first.text)
+		return nil, errorAt(p.text, first.pos, ErrName, "found %q, expected a table: this is the name of a function or a set", first.text)
 	}
 	if p.tok.kind != tokenName && p.tok.kind != tokenQuoted {
 		return nil, p.unexpected("an indicator of the table")
@@ -86,7 +86,7 @@ func (p *parser) call(name *token) (*node, error) {
 	case name.text == "date":
 		return p.date(name)
 	case name.text == "tag":
-		n, err := p.textCall(name, `a kind of tag: tag("industry")`)
+		n, err := p.textCall(name, `a tag kind: tag("industry")`)
 		if err == nil {
 			n.op = opTag
 		}
@@ -118,7 +118,8 @@ func (p *parser) call(name *token) (*node, error) {
 	}
 	f := pick(name.text, &args)
 	if f == nil {
-		return nil, errorAt(p.text, name.pos, ErrSyntax, "found other arguments than %s takes, expected %s", name.text, functions[name.text][0].usage)
+		return nil, errorAt(p.text, name.pos, ErrSyntax, "found invalid arguments for "+
+			"%s, expected %s", name.text, functions[name.text][0].usage)
 	}
 	if f.span && args.counted && (args.count < 1 || args.count > args.span.N) {
 		return nil, errorAt(p.text, name.pos, ErrSyntax, "found %d values of %s, expected 1 to %d", args.count, args.span, args.span.N)
@@ -191,7 +192,7 @@ func (p *parser) by(args *arguments) error {
 	if err := p.expect("="); err != nil {
 		return err
 	}
-	key, err := p.group(` behind "by ="`)
+	key, err := p.group(` after "by ="`)
 	args.by = key
 	return err
 }
@@ -214,7 +215,7 @@ func dayOf(text string, pos int, date string) (float64, error) {
 		return 0, errorAt(text, pos, ErrSyntax, "found date(%q): %v", date, err)
 	}
 	if span.Upper()-span.Lower() != secondsPerDay-1 {
-		return 0, errorAt(text, pos, ErrSyntax, `found date(%q), which is no single day, expected one such as date("2023-12-31")`, date)
+		return 0, errorAt(text, pos, ErrSyntax, `found date(%q), expected a single day such as date("2023-12-31")`, date)
 	}
 	return float64(floorDay(span.Lower())), nil
 }

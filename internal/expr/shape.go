@@ -41,7 +41,7 @@ func (s *Shape) Add(text string) error {
 		return errorAt(text, 0, ErrLimit, "found %d bytes, expected at most %d", len(text), MaxBytes)
 	}
 	if i := strings.IndexRune(text, utf8.RuneError); i >= 0 {
-		return errorAt(text, i, ErrSyntax, "found a character that is not UTF-8")
+		return errorAt(text, i, ErrSyntax, "found invalid UTF-8")
 	}
 	p := surroundings{lexer: lexer{text: text}}
 	for {
@@ -92,7 +92,7 @@ func (s *surroundings) pass(t *token) error {
 	switch {
 	case t.is("("):
 		if s.depth++; s.depth > maxDepth+1 {
-			return errorAt(s.text, t.pos, ErrLimit, "found more than %d brackets inside each other", maxDepth)
+			return errorAt(s.text, t.pos, ErrLimit, "found more than %d nested brackets", maxDepth)
 		}
 		if s.last.kind == tokenName {
 			called = s.last.text

@@ -14,7 +14,7 @@ type pauses struct{ desc *prometheus.Desc }
 var pauseBounds = []float64{25e-6, 50e-6, 1e-4, 2e-4, 3e-4, 5e-4, 1e-3, 2e-3, 5e-3, 1e-2, 5e-2, 0.1, 1}
 
 func newPauses() pauses {
-	return pauses{prometheus.NewDesc("go_gc_pauses_seconds", "Pauses of the process for the garbage collector.", nil, nil)}
+	return pauses{prometheus.NewDesc("go_gc_pauses_seconds", "Garbage collection pauses of the process.", nil, nil)}
 }
 
 // Describe implements prometheus.Collector.

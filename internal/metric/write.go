@@ -28,7 +28,7 @@ type Timed struct {
 // DurationName is the name of the histograms of requests.
 const DurationName = Prefix + "request_duration_seconds"
 
-const durationHelp = "Time from the arrival of a request to its answer, by protocol, operation and outcome."
+const durationHelp = "Time from the arrival of a request to its response, by protocol, operation and outcome."
 
 // process has the metrics of Go and of the process.
 var process = func() *prometheus.Registry {
@@ -67,8 +67,8 @@ func Write(w io.Writer, stats protocol.StatList, gateway bool, requests []Timed)
 				{Name: ptr("operation"), Value: &r.Operation}, {Name: ptr("outcome"), Value: &r.Outcome}, {Name: ptr("protocol"), Value: &r.Protocol}}})
 		}
 	}
-	all.one("info", "Texts about the process.", info)
-	all.one("build_info", "The build of the program.", map[string]string{
+	all.one("info", "Information about the process, as labels.", info)
+	all.one("build_info", "Build information of the program.", map[string]string{
 		"version": version.Number(), "revision": version.Commit(), "goversion": runtime.Version()})
 	own, err := process.Gather()
 	if err != nil {

@@ -65,7 +65,7 @@ func (e *engine) take(nc net.Conn, t *taking, room chan struct{}) {
 		defer func() { <-room }()
 	}
 	if err := e.enroll(nc, t.loop, t); err != nil {
-		e.s.o.Logger.Debug("a connection was not taken", "error", err)
+		e.s.o.Logger.Debug("cannot accept a connection", "error", err)
 	}
 }
 
@@ -105,7 +105,7 @@ func (e *engine) handshake(nc net.Conn, t *taking) bool {
 		e.s.late.Add(1)
 	case !errors.Is(err, io.EOF) && ctx.Err() == nil: // otherwise a client that only looked whether the port is open
 		e.s.refused.Add(1)
-		e.s.lines.Warn("tls "+t.peer, "a client was refused, because its TLS does not fit", "address", e.addr().String(),
+		e.s.lines.Warn("tls "+t.peer, "rejected a client: TLS handshake failed", "address", e.addr().String(),
 			"client", known(nc.RemoteAddr()).String(), "error", tlsconn.Explain(err))
 	}
 	return false

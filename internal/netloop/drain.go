@@ -14,7 +14,7 @@ const (
 )
 
 // errStopped is returned by a drain if the event loops have stopped.
-var errStopped = errors.New("the listener had stopped by itself")
+var errStopped = errors.New("the listener had already stopped")
 
 // Shutdown drains the server and stops it. All requests that were read are answered and their
 // replies written, unless ctx ends first; then Shutdown returns the error of ctx. requests returns
@@ -25,7 +25,7 @@ func (s *Server) Shutdown(ctx context.Context, requests func() uint64) error {
 	s.stopWaits()
 	err := s.drain(ctx, requests)
 	if err != nil {
-		err = fmt.Errorf("drain the listener at %s: %d requests were in flight and %d bytes of replies not sent: %w",
+		err = fmt.Errorf("drain the listener at %s: %d requests were in flight and %d bytes of responses unsent: %w",
 			s.Addr(), s.inFlight.Load(), s.queued.Load(), err)
 	}
 	s.engine.stop()

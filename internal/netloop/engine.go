@@ -64,7 +64,7 @@ func (e *engine) start(addr sockets.Address) (err error) {
 	// SO_REUSEPORT it does not let two programs listen at one port.
 	if e.listener, err = sockets.Listen(addr, e.slots, e.s.o.Logger); err != nil {
 		if errors.Is(err, syscall.EADDRINUSE) {
-			return fmt.Errorf("listen at %s: %w: another program listens there; stop it or choose another port", addr, ErrBusy)
+			return fmt.Errorf("listen at %s: %w: another program is listening there; stop it or choose another port", addr, ErrBusy)
 		}
 		return fmt.Errorf("listen at %s: %w", addr, err)
 	}
@@ -111,7 +111,7 @@ func (e *engine) stopLoops() {
 	for _, loop := range e.loops {
 		stopping.Go(func() {
 			if err := loop.Stop(); err != nil {
-				e.s.o.Logger.Debug("an event loop has stopped with an error", "error", err)
+				e.s.o.Logger.Debug("an event loop stopped with an error", "error", err)
 			}
 		})
 	}

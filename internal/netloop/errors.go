@@ -10,20 +10,20 @@ var (
 	// ErrBusy is returned by Start where another program listens at the address.
 	ErrBusy = errors.New("address is in use")
 	// ErrStopped is returned where the event loops do not run.
-	ErrStopped = errors.New("the event loops do not run")
+	ErrStopped = errors.New("the event loops are not running")
 )
 
 // Errors that Codec.Fault answers, besides those of Next.
 var (
 	// ErrPlain says that a client does not speak TLS at a port that does. Its first bytes are the
 	// input, and the answer is not encrypted either.
-	ErrPlain = errors.New("the port speaks TLS")
+	ErrPlain = errors.New("the port requires TLS")
 	// ErrDraining says that the server shuts down.
-	ErrDraining = errors.New("the server shuts down")
+	ErrDraining = errors.New("the server is shutting down")
 	// ErrHelloTimeout says that a connection did not begin within Limits.HelloTimeout.
-	ErrHelloTimeout = errors.New("the connection did not begin in time")
+	ErrHelloTimeout = errors.New("timed out waiting for the start of the connection")
 	// ErrFrameTimeout says that the rest of a frame did not come within Limits.FrameTimeout.
-	ErrFrameTimeout = errors.New("the rest of a frame did not come in time")
+	ErrFrameTimeout = errors.New("timed out waiting for the rest of a frame")
 )
 
 // Limit identifies the limit of a LimitError.
@@ -52,14 +52,14 @@ type LimitError struct {
 // limitTexts are formats for the current number and the limit.
 var limitTexts = [...]string{
 	LimitConns:         "%d connections are open, the limit is %d",
-	LimitConnsPerPeer:  "%d connections of one address are open, the limit is %d",
-	LimitInFlight:      "%d requests of this connection wait to be answered, the limit is %d",
-	LimitInFlightTotal: "%d requests wait to be answered, the limit is %d",
-	LimitInFlightBytes: "requests of %d bytes wait to be answered, the limit is %d",
-	LimitInputBytes:    "requests of %d bytes are arriving, the limit is %d",
-	LimitQueuedBytes:   "%d bytes of replies wait to be read, the limit is %d; read them first",
-	LimitQueuedTotal:   "%d bytes of replies wait for clients to read them, the limit is %d",
-	LimitMemory:        "clients take %d bytes of memory, the limit is %d",
+	LimitConnsPerPeer:  "%d connections from one address are open, the limit is %d",
+	LimitInFlight:      "%d requests are in flight on this connection, the limit is %d",
+	LimitInFlightTotal: "%d requests are in flight, the limit is %d",
+	LimitInFlightBytes: "%d bytes of requests are in flight, the limit is %d",
+	LimitInputBytes:    "%d bytes of requests are being received, the limit is %d",
+	LimitQueuedBytes:   "%d bytes of responses are unread, the limit is %d; read them first",
+	LimitQueuedTotal:   "%d bytes of responses are unread by all clients, the limit is %d",
+	LimitMemory:        "clients use %d bytes of memory, the limit is %d",
 }
 
 // Error implements error.

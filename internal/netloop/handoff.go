@@ -41,7 +41,7 @@ func (c *Conn) handOff(owed, read []byte) (kept bool) {
 	}
 	nc, err := dup(c.gc)
 	if err != nil {
-		c.s.lines.Warn("dup", "a connection is closed, for want of a file descriptor", "error", err)
+		c.s.lines.Warn("dup", "closing a connection: no file descriptor is available", "error", err)
 		return false
 	}
 	c.s.engine.slots.Take() // the loop frees its own slot when it closes its descriptor

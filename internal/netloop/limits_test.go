@@ -178,7 +178,7 @@ func TestServerBoundsRequestsThatArrive(t *testing.T) {
 				answers <- string(text)
 			}()
 		}
-		if text := <-answers; !strings.Contains(text, "are arriving, the limit is 1048576") {
+		if text := <-answers; !strings.Contains(text, "are being received, the limit is 1048576") {
 			t.Errorf("told %q", text)
 		}
 		for _, nc := range both {
@@ -192,7 +192,7 @@ func TestServerBoundsRequestsThatArrive(t *testing.T) {
 			_, err := io.WriteString(nc, f.long)
 			var answer [1 << 10]byte
 			n, _ := nc.Read(answer[:])
-			return err == nil && n > 0 && !strings.Contains(string(answer[:n]), "are arriving")
+			return err == nil && n > 0 && !strings.Contains(string(answer[:n]), "are being received")
 		})
 	})
 }

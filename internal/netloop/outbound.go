@@ -65,7 +65,7 @@ func (s *Server) Adopt(nc net.Conn, number int, h LoopHandler) error {
 		return err
 	}
 	if c.gc == nil { // gnet hides the reason: the system could not register another event
-		return errors.New("the event loop has not taken the connection")
+		return errors.New("the event loop did not accept the connection")
 	}
 	return nil
 }

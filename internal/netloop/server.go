@@ -57,7 +57,7 @@ func New(p Protocol, o Options) *Server {
 	}
 	s := &Server{protocol: p, o: o, begin: time.Now(), every: o.Limits.sweepEvery(), lines: throttle.New(o.Logger)}
 	if most := sockets.Served(o.MaxSockets); o.MaxSockets > 0 && s.o.Limits.MaxConns > most {
-		o.Logger.Warn("fewer connections are allowed than configured, since descriptors could run out; raise `ulimit -n`",
+		o.Logger.Warn("lowered the connection limit to avoid running out of file descriptors; raise `ulimit -n`",
 			"configured", s.o.Limits.MaxConns, "allowed", most)
 		s.o.Limits.MaxConns = most
 	}
@@ -320,7 +320,7 @@ func (s *Server) open(gc gnet.Conn, t *taking) gnet.Action {
 	if idle := s.o.Limits.KeepAlive; idle > 0 {
 		idle = max(idle, time.Second)
 		if err := gc.SetKeepAlive(true, idle, max(idle/4, time.Second), 4); err != nil {
-			s.o.Logger.Debug("keepalive was not set", "error", err)
+			s.o.Logger.Debug("cannot set keepalive", "error", err)
 		}
 	}
 	return gnet.None

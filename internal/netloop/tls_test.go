@@ -50,7 +50,7 @@ func TestClientsWithTLSAreToldThatThePortHasNone(t *testing.T) {
 	for _, name := range []string{"native", "HTTP"} {
 		nc := fronts[name](t, limits{}).dial(t)
 		_, err := tlsconn.Dial(t.Context(), nc, &tls.Config{ServerName: "127.0.0.1"})
-		if !errors.Is(err, tlsconn.ErrRefused) || !strings.Contains(err.Error(), "the port speaks no TLS") {
+		if !errors.Is(err, tlsconn.ErrRefused) || !strings.Contains(err.Error(), "the port does not use TLS") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

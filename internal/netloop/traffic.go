@@ -302,7 +302,7 @@ func (c *Conn) sendOrHandOff(out, rest []byte, v Verdict) gnet.Action {
 // dropSlow closes a connection whose peer does not read.
 func (c *Conn) dropSlow() gnet.Action {
 	c.s.slow.Add(1)
-	c.s.o.Logger.Debug("closing a connection whose peer does not read", "peer", c.Remote().String())
+	c.s.o.Logger.Debug("closing a connection whose peer is not reading", "peer", c.Remote().String())
 	return gnet.Close
 }
 

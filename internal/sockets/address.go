@@ -61,12 +61,12 @@ var warned sync.Map
 
 // warnIPv4Only logs once that a port listens at 127.0.0.1 only.
 func warnIPv4Only(log *slog.Logger, port int, err error) {
-	key, hint := port, "another program listens there"
+	key, hint := port, "another program is listening there"
 	if !errors.Is(err, syscall.EADDRINUSE) {
 		key, hint = 0, "the machine has no such address"
 	}
 	if _, already := warned.LoadOrStore(key, true); !already {
-		log.Warn("localhost is 127.0.0.1 only: ::1 cannot be listened at; `bind = 127.0.0.1` in [server] asks for no more",
+		log.Warn("cannot listen on ::1, so localhost is 127.0.0.1 only; set `bind = 127.0.0.1` in [server] to listen on that address alone",
 			"port", port, "because", hint, "error", err)
 	}
 }

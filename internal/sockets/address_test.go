@@ -125,7 +125,7 @@ func TestListenLocalhostWithoutIPv6WarnsOnce(t *testing.T) {
 		c.Close()
 		l.Close()
 	}
-	if text := log.String(); strings.Count(text, "level=WARN") != 1 || !strings.Contains(text, "another program listens there") ||
+	if text := log.String(); strings.Count(text, "level=WARN") != 1 || !strings.Contains(text, "another program is listening there") ||
 		!strings.Contains(text, fmt.Sprintf("port=%d", port)) {
 		t.Errorf("the log says %q", text)
 	}

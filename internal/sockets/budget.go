@@ -7,7 +7,7 @@ import (
 )
 
 // ErrLimit is wrapped by the error of Divide when the limit is too low.
-var ErrLimit = errors.New("too few file descriptors are allowed")
+var ErrLimit = errors.New("the file descriptor limit is too low")
 
 const (
 	// minPort is the fewest descriptors that a port can work with.
@@ -80,8 +80,8 @@ func (b *Budget) Divide(ports []*Port) error {
 	}
 	left := b.limit - b.taken
 	if left < minPort*len(ports) {
-		return fmt.Errorf("%w: the limit is %d, at least %d are needed (%s, and %d for each of %d ports); raise it with "+
-			"`ulimit -n 4096`, or LimitNOFILE= of a systemd unit", ErrLimit, b.limit, b.taken+minPort*len(ports), b.Reserved(),
+		return fmt.Errorf("%w: the limit is %d, at least %d are needed (%s, and %d for each of %d ports); raise it with `ulimit -n "+
+			"4096`, or LimitNOFILE= in a systemd unit", ErrLimit, b.limit, b.taken+minPort*len(ports), b.Reserved(),
 			minPort, len(ports))
 	}
 	for open := len(ports); open > 0; {

@@ -23,8 +23,8 @@ func NewDialer(most int) *Dialer { return &Dialer{slots: NewSlots(most)} }
 // it does not wait for one to close.
 func (d *Dialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	if !d.slots.TryTake() {
-		return nil, fmt.Errorf("%w: %d, which is all that the file descriptors allow; raise them with `ulimit -n`, or LimitNOFILE= "+
-			"of a systemd unit", ErrDials, d.slots.Taken())
+		return nil, fmt.Errorf("%w: %d, the maximum that the file descriptor limit allows; raise it with `ulimit -n`, or LimitNOFILE= "+
+			"in a systemd unit", ErrDials, d.slots.Taken())
 	}
 	c, err := d.dialer.DialContext(ctx, network, address)
 	if err != nil {

@@ -60,7 +60,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 		case err == nil:
 			if l.pause > 0 {
 				l.pause = 0
-				l.lines.Ended("accept", "connections are accepted again", "address", l.Addr().String())
+				l.lines.Ended("accept", "accepting connections again", "address", l.Addr().String())
 			}
 			l.slots.Take()
 			return c, nil
@@ -68,7 +68,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 			return nil, net.ErrClosed
 		}
 		l.pause = min(max(2*l.pause, minPause), maxPause)
-		l.lines.Warn("accept", "no connection can be accepted; accepting is tried again", "address", l.Addr().String(), "error", err)
+		l.lines.Warn("accept", "cannot accept connections; retrying", "address", l.Addr().String(), "error", err)
 		select {
 		case <-time.After(l.pause):
 		case <-l.closed:
@@ -82,7 +82,7 @@ func (l *Listener) awaitSlot() error {
 	if !l.slots.full() {
 		return nil
 	}
-	l.lines.Warn("slots", "all connections that the file descriptors allow are open; further ones wait until some close",
+	l.lines.Warn("slots", "reached the connection limit set by file descriptors; new connections wait until others close",
 		"address", l.Addr().String(), "open", l.slots.Taken())
 	for l.slots.full() {
 		select {
@@ -91,7 +91,7 @@ func (l *Listener) awaitSlot() error {
 			return net.ErrClosed
 		}
 	}
-	l.lines.Ended("slots", "connections are accepted again", "address", l.Addr().String())
+	l.lines.Ended("slots", "accepting connections again", "address", l.Addr().String())
 	return nil
 }
 

@@ -12,7 +12,7 @@ import (
 func parseClock(text string) (Span, error) {
 	seconds, fraction, ok := clock(text)
 	if !ok {
-		return Span{}, fmt.Errorf("%w: write %s", ErrForm, Forms)
+		return Span{}, fmt.Errorf("%w: use %s", ErrForm, Forms)
 	}
 	span := Moment(seconds)
 	if fraction {

@@ -19,9 +19,9 @@ import "errors"
 // told.
 var (
 	// ErrForm: the text or number is not a time in a known form.
-	ErrForm = errors.New("it is neither a date nor UTC seconds")
+	ErrForm = errors.New("not a date or UTC seconds")
 	// ErrRange: the time is outside the years 0001 to 9999.
-	ErrRange = errors.New("it is outside the years 0001 to 9999")
+	ErrRange = errors.New("outside the years 0001 to 9999")
 )
 
 // Forms names the forms that Parse reads, for messages and help texts.

@@ -100,7 +100,7 @@ func parseDigits(text string) (Span, error) {
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || text[0] == '0' && len(text) > 1 || text[0] == '-' && text[1] == '0' {
-		return Span{}, fmt.Errorf("%w: write %s", ErrForm, Forms)
+		return Span{}, fmt.Errorf("%w: use %s", ErrForm, Forms)
 	}
 	seconds, err := checkSeconds(n)
 	if err != nil {
@@ -125,11 +125,11 @@ func Number(n int64) (int64, error) {
 		return n, nil
 	}
 	if n >= 1_000 && n <= 9_999 {
-		return 0, fmt.Errorf("%w: a year is given as text: %q", ErrForm, strconv.FormatInt(n, 10))
+		return 0, fmt.Errorf("%w: write a year as text: %q", ErrForm, strconv.FormatInt(n, 10))
 	}
 	if n >= 19000101 && n <= 20991231 {
 		if span, ok := compactDay(int(n)); ok {
-			return 0, fmt.Errorf("%w: a day is given as text: %q", ErrForm, Format(span.Date()))
+			return 0, fmt.Errorf("%w: write a day as text: %q", ErrForm, Format(span.Date()))
 		}
 	}
 	return checkSeconds(n)
@@ -162,10 +162,10 @@ func refuse(n, size int64) error {
 	const firstDay, lastDay, epoch = 10_000, 100_000, 25_569 // spreadsheets count days, and 1970-01-01 is number 25,569
 	switch {
 	case n >= firstDay && n < lastDay:
-		return fmt.Errorf("%w: as the day number of a spreadsheet it would be written %s", ErrForm,
+		return fmt.Errorf("%w: if it is a spreadsheet day number, write %s", ErrForm,
 			Format((n-epoch)*protocol.SecondsPerDay))
 	case size >= maxSeconds && size < 1_000*maxSeconds && n/1_000 >= protocol.MinTime:
-		return fmt.Errorf("%w: as milliseconds it would be written %s, or %d seconds", ErrForm, Format(n/1_000), n/1_000)
+		return fmt.Errorf("%w: if it is milliseconds, write %s, or %d seconds", ErrForm, Format(n/1_000), n/1_000)
 	}
-	return fmt.Errorf("%w: write %s", ErrForm, Forms)
+	return fmt.Errorf("%w: use %s", ErrForm, Forms)
 }

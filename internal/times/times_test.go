@@ -78,10 +78,10 @@ func TestRefused(t *testing.T) {
 		why  error
 		hint string
 	}{
-		{"45291", times.ErrForm, "as the day number of a spreadsheet it would be written 2023-12-31"},
-		{"1703980800000", times.ErrForm, "as milliseconds it would be written 2023-12-31, or 1703980800 seconds"},
-		{"1704038400123", times.ErrForm, "as milliseconds it would be written 2023-12-31T16:00:00Z, or 1704038400 seconds"},
-		{"157766400000", times.ErrForm, "as milliseconds it would be written 1975-01-01, or 157766400 seconds"},
+		{"45291", times.ErrForm, "if it is a spreadsheet day number, write 2023-12-31"},
+		{"1703980800000", times.ErrForm, "if it is milliseconds, write 2023-12-31, or 1703980800 seconds"},
+		{"1704038400123", times.ErrForm, "if it is milliseconds, write 2023-12-31T16:00:00Z, or 1704038400 seconds"},
+		{"157766400000", times.ErrForm, "if it is milliseconds, write 1975-01-01, or 157766400 seconds"},
 		{"1703980800000000", times.ErrForm, "write 2023-12-31"},
 		{"99999999999", nil, ""},
 		{"-99999999999", times.ErrRange, ""},
@@ -120,9 +120,9 @@ func TestNumbers(t *testing.T) {
 		}
 	}
 	for n, hint := range map[int64]string{
-		2023: `a year is given as text: "2023"`, 20231231: `a day is given as text: "2023-12-31"`,
-		45291:         "as the day number of a spreadsheet it would be written 2023-12-31",
-		1703980800000: "as milliseconds it would be written 2023-12-31, or 1703980800 seconds",
+		2023: `write a year as text: "2023"`, 20231231: `write a day as text: "2023-12-31"`,
+		45291:         "if it is a spreadsheet day number, write 2023-12-31",
+		1703980800000: "if it is milliseconds, write 2023-12-31, or 1703980800 seconds",
 		1:             "write " + times.Forms, 12345678: "write " + times.Forms, -1: "write " + times.Forms,
 		-9223372036854775808: "write " + times.Forms,
 	} {

@@ -10,17 +10,17 @@ import (
 
 // ErrRefused is wrapped by the errors of sides that do not agree on TLS: trying again does not help
 // until somebody changes a certificate, a clock or the configuration.
-var ErrRefused = errors.New("TLS was refused")
+var ErrRefused = errors.New("TLS handshake rejected")
 
 // cures say what an alert of the other side means (RFC 8446, section 6.2).
 var cures = map[uint64]string{
-	40:  "the port speaks no TLS, or nothing that this side accepts",
-	42:  "the other side does not accept the certificate that it was shown, or wants one",
-	45:  "for the other side the certificate that it was shown does not hold now; renew it, or set the clocks",
-	46:  "the other side does not accept the certificate that it was shown",
-	48:  "the certificate that the other side was shown is of an authority that it does not trust",
-	70:  "the other side wants another version of TLS",
-	116: "the other side asks for a certificate, and was shown none",
+	40:  "the port does not use TLS, or supports no parameters that this side accepts",
+	42:  "the peer rejected the certificate, or requires one",
+	45:  "the peer considers the certificate expired or not yet valid; renew it, or set the clocks",
+	46:  "the peer rejected the certificate",
+	48:  "the peer does not trust the authority that issued the certificate",
+	70:  "the peer requires another TLS version",
+	116: "the peer requires a certificate, and none was presented",
 }
 
 // alertOf returns the alert of the other side that an error reports. crypto/tls has no exported
@@ -50,9 +50,9 @@ func Explain(err error) error {
 	case alerted:
 		return fmt.Errorf("%w: %w", ErrRefused, err)
 	case errors.As(err, &header):
-		return fmt.Errorf("%w: the port speaks no TLS: %w", ErrRefused, err)
+		return fmt.Errorf("%w: the port does not use TLS: %w", ErrRefused, err)
 	case errors.As(err, &invalid):
-		return fmt.Errorf("%w: the certificate of the server is not accepted: %w", ErrRefused, err)
+		return fmt.Errorf("%w: the server's certificate was rejected: %w", ErrRefused, err)
 	}
 	return err
 }

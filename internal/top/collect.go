@@ -101,7 +101,7 @@ func (c *collector) take(ctx context.Context) (*sample, error) {
 			}
 		}
 		if n.HTTP == "" {
-			n.why = "its HTTP port is off"
+			n.why = "its HTTP port is disabled"
 			continue
 		}
 		w, err := c.web(n.HTTP)
@@ -224,7 +224,7 @@ func (c *collector) get(ctx context.Context, w *web, path string, read func(io.R
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answers %s", path, answer.Status)
+		return fmt.Errorf("%s returned %s", path, answer.Status)
 	}
 	err = read(answer.Body)
 	_, _ = io.Copy(io.Discard, io.LimitReader(answer.Body, 1<<20)) // so that the connection is used again

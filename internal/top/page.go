@@ -31,7 +31,7 @@ func page(before, now *sample) (string, error) {
 		}
 	}
 	seconds := now.at.Sub(before.at).Seconds()
-	fmt.Fprintf(&b, "%s  %s  %d of %d nodes answer; figures of the last %.0f s\n", strings.TrimSpace("cluster "+now.view.Name),
+	fmt.Fprintf(&b, "%s  %s  %d of %d nodes respond; metrics for the last %.0f s\n", strings.TrimSpace("cluster "+now.view.Name),
 		now.at.Format(time.TimeOnly), up, len(now.nodes), math.Max(seconds, 1))
 	if fault := now.view.Fault(); fault != nil {
 		fmt.Fprintf(&b, "%v\n", fault)
@@ -111,7 +111,7 @@ func between(before, now *node) (all []metric.Counted) {
 
 func writeNodes(b *strings.Builder, before, now *sample) error {
 	seconds := math.Max(now.at.Sub(before.at).Seconds(), 0.001)
-	t := table.New("NODE", "ROLE", "STATE", "LAG", "REQUESTS/S", "FAILED/S", "REFUSED/S", "IN FLIGHT", "DISK FREE", "SYNC", "MEMORY", "DATA", "UP FOR")
+	t := table.New("NODE", "ROLE", "STATE", "LAG", "REQUESTS/S", "FAILED/S", "REFUSED/S", "IN FLIGHT", "DISK FREE", "SYNC", "MEMORY", "DATA", "UPTIME")
 	for i := range now.nodes {
 		n := &now.nodes[i]
 		if !n.up() {
@@ -136,7 +136,7 @@ func writeNodes(b *strings.Builder, before, now *sample) error {
 	}
 	for i := range now.nodes {
 		if n := &now.nodes[i]; n.why != "" {
-			fmt.Fprintf(b, "%s gives no times of its requests: %s\n", name(n), n.why)
+			fmt.Fprintf(b, "%s reports no request latencies: %s\n", name(n), n.why)
 		}
 		for _, w := range now.nodes[i].Warnings {
 			fmt.Fprintf(b, "%s: %s\n", name(&now.nodes[i]), w)
@@ -152,7 +152,7 @@ var caches = []struct{ title, hits, misses string }{
 }
 
 func writeCaches(b *strings.Builder, before, now *sample) error {
-	header := []string{"HITS OF CACHES"}
+	header := []string{"CACHE HITS"}
 	for _, c := range caches {
 		header = append(header, c.title)
 	}

@@ -148,7 +148,7 @@ func draw(screen *os.File, before, now *sample) error {
 	if err != nil {
 		return err
 	}
-	lines := strings.Split(strings.TrimRight(text, "\n")+"\n\nq ends", "\n")
+	lines := strings.Split(strings.TrimRight(text, "\n")+"\n\nq quits", "\n")
 	var b strings.Builder
 	b.WriteString(home)
 	for i, line := range lines[:min(len(lines), rows)] {

@@ -70,7 +70,7 @@ func (w *Writer) Add(name string, size int64, r io.Reader) error {
 		return err
 	}
 	if !plainName(name) || size < 0 || size > maxFile {
-		return fmt.Errorf("archive %q of %d bytes: not a file that can be in an archive", name, size)
+		return fmt.Errorf("archive %q of %d bytes: invalid name or size for an archive entry", name, size)
 	}
 	sum := crc32.New(castagnoli)
 	both := io.MultiWriter(w.out, sum)
@@ -79,7 +79,7 @@ func (w *Writer) Add(name string, size int64, r io.Reader) error {
 		return err
 	}
 	if n, err := io.Copy(both, io.LimitReader(r, size)); err != nil || n != size {
-		return fmt.Errorf("archive %s: %w", name, errors.Join(err, fmt.Errorf("%d of %d bytes are there", n, size)))
+		return fmt.Errorf("archive %s: %w", name, errors.Join(err, fmt.Errorf("found %d of %d bytes", n, size)))
 	}
 	w.files++
 	_, err := w.out.Write(sum.Sum(nil))
@@ -186,7 +186,7 @@ func NewReader(r io.Reader) (*Reader, error) {
 		return nil, err
 	}
 	if string(head[:len(magic)]) != magic || head[len(magic)] != version {
-		return nil, fmt.Errorf("%w: it begins with %q: it is of another program or a newer version", ErrDamaged, head)
+		return nil, fmt.Errorf("%w: it begins with %q: it was written by another program or a newer version", ErrDamaged, head)
 	}
 	return &Reader{in: in}, nil
 }
@@ -225,7 +225,7 @@ func (r *Reader) Next() (name string, size int64, err error) {
 	bytes := binary.BigEndian.Uint64(head[1+length:])
 	r.name = string(head[1 : 1+length])
 	if !plainName(r.name) || bytes > maxFile {
-		return "", 0, fmt.Errorf("%w: a file %q of %d bytes", ErrDamaged, r.name, bytes)
+		return "", 0, fmt.Errorf("%w: invalid entry %q of %d bytes", ErrDamaged, r.name, bytes)
 	}
 	r.left, r.sum = int64(bytes), crc32.New(castagnoli)
 	r.sum.Write(head)
@@ -246,7 +246,7 @@ func (r *Reader) Read(b []byte) (int, error) {
 		got := r.sum.Sum32()
 		r.sum = nil
 		if binary.BigEndian.Uint32(want) != got {
-			return 0, fmt.Errorf("%w: file %s has another checksum than was written", ErrDamaged, r.name)
+			return 0, fmt.Errorf("%w: checksum mismatch in file %s", ErrDamaged, r.name)
 		}
 		return 0, io.EOF
 	}
@@ -263,10 +263,10 @@ func (r *Reader) readEnd() error {
 		return err
 	}
 	if crc32.Checksum(end[:4], castagnoli) != binary.BigEndian.Uint32(end[4:]) || binary.BigEndian.Uint32(end) != r.files {
-		return fmt.Errorf("%w: its end is wrong after %d files", ErrDamaged, r.files)
+		return fmt.Errorf("%w: invalid trailer after %d files", ErrDamaged, r.files)
 	}
 	if _, err := r.in.ReadByte(); err != io.EOF {
-		return fmt.Errorf("%w: it has bytes after its end", ErrDamaged)
+		return fmt.Errorf("%w: it has trailing data", ErrDamaged)
 	}
 	return nil
 }
@@ -295,7 +295,7 @@ func ReadDir(from io.Reader, fsys vfs.FS, dir string) error {
 // WriteFile writes the current file to path, which must not exist, and syncs it.
 func (r *Reader) WriteFile(fsys vfs.FS, path string) error {
 	if _, err := fsys.Stat(path); err == nil {
-		return fmt.Errorf("%w: it has file %q twice", ErrDamaged, fsys.PathBase(path))
+		return fmt.Errorf("%w: file %q appears twice", ErrDamaged, fsys.PathBase(path))
 	}
 	f, err := fsys.Create(path, vfs.WriteCategoryUnspecified)
 	if err != nil {

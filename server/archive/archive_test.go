@@ -78,7 +78,7 @@ func TestArchiveFilesStayInTheirDirectory(t *testing.T) {
 		head := append([]byte(magic), version, byte(len(name)))
 		bad := binary.BigEndian.AppendUint64(append(head, name...), 0)
 		if err := ReadDir(bytes.NewReader(append(bad, 0, 0, 0, 0)), vfs.Default, t.TempDir()); !errors.Is(err, ErrDamaged) ||
-			!strings.Contains(err.Error(), "a file ") {
+			!strings.Contains(err.Error(), "invalid entry ") {
 			t.Errorf("%q: %v", name, err)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 // ErrUnfinished is why a store is not saved: writing a snapshot has hung, now or earlier, and has
 // not ended. After a write that failed it never does.
-var ErrUnfinished = errors.New("writing the snapshot hangs, as it does after a full disk; the caches are saved again once the node has restarted")
+var ErrUnfinished = errors.New("writing the snapshot is stuck, which happens after a full disk; restart the node to save the caches again")
 
 const (
 	lookEvery = 100 * time.Millisecond // at the size of what is written

@@ -65,7 +65,7 @@ func (b *ballast) restore(log *slog.Logger) {
 		err = errors.Join(occupy(f, b.want), f.Close())
 	}
 	if err != nil {
-		log.Debug("no space is set aside for a full disk", "file", b.path, "error", errors.Join(err, os.Remove(b.path)))
+		log.Debug("cannot set aside space for a full disk", "file", b.path, "error", errors.Join(err, os.Remove(b.path)))
 		b.size = 0
 		return
 	}
@@ -100,7 +100,7 @@ func (d *Disk) Unload() {
 	if d == nil || d.look() != nil || d.RoomFor(0) == nil {
 		return
 	}
-	d.removeBallast("the node starts on a full disk")
+	d.removeBallast("the node is starting on a full disk")
 }
 
 // removeBallast deletes the ballast and reports whether there was one.
@@ -109,7 +109,7 @@ func (d *Disk) removeBallast(why string) bool {
 	had := d.ballast.remove()
 	d.mu.Unlock()
 	if had {
-		d.log.Warn("the disk is full: the space that was set aside is given up", "why", why, "file", d.ballast.path)
+		d.log.Warn("the disk is full: released the space that was set aside", "why", why, "file", d.ballast.path)
 	}
 	_ = d.look() // watch logs errors
 	return had

@@ -136,7 +136,7 @@ func Open(o Options) (*Disk, error) {
 	d.syncs.init(o.SlowSync)
 	d.ballast.path = filepath.Join(o.Dir, BallastName)
 	if err := d.look(); err != nil {
-		return nil, fmt.Errorf("look for space on the file system of %s: %w", o.Dir, err)
+		return nil, fmt.Errorf("check free space on the file system of %s: %w", o.Dir, err)
 	}
 	d.ended.Go(d.watch)
 	return d, nil
@@ -163,7 +163,7 @@ func (d *Disk) watch() {
 		case <-tick.C:
 		}
 		if err := d.look(); err != nil && !failed {
-			d.log.Warn("the free space of the disk cannot be read", "dir", d.o.Dir, "error", err)
+			d.log.Warn("cannot read the free disk space", "dir", d.o.Dir, "error", err)
 			failed = true
 		} else if err == nil {
 			failed = false
@@ -177,7 +177,7 @@ func (d *Disk) judgeSyncs() {
 	slow, median, changed := d.judge(time.Now())
 	switch {
 	case changed && slow:
-		d.log.Warn("the disk is slow: syncs take long; a master hands its lead over where another node's disk is faster",
+		d.log.Warn("the disk is slow to sync; a master transfers leadership if another node's disk is faster",
 			"dir", d.o.Dir, "sync", median.Round(time.Millisecond), "limit", d.limit)
 	case changed:
 		d.log.Info("the disk is no longer slow", "dir", d.o.Dir, "sync", median.Round(time.Millisecond))
@@ -234,12 +234,12 @@ func (d *Disk) logChange() {
 	}
 	switch {
 	case d.gone != "":
-		d.log.Error("the data directory was deleted or replaced while the node runs: writes are refused and reads answered",
+		d.log.Error("the data directory was deleted or replaced while the node was running: rejecting writes, still serving reads",
 			"dir", d.o.Dir, "missing", d.gone)
 	case d.low:
-		d.log.Error("the disk is full: writes are refused and reads answered until there is space again", attrs...)
+		d.log.Error("the disk is full: rejecting writes until there is space, still serving reads", attrs...)
 	default:
-		d.log.Info("the disk has space again: writes are taken", attrs...)
+		d.log.Info("the disk has space again: accepting writes", attrs...)
 	}
 }
 
@@ -313,14 +313,14 @@ func (d *Disk) RoomFor(bytes int64) error {
 // full returns why the disk takes no writes. d.mu must be held.
 func (d *Disk) full() error {
 	if d.gone != "" {
-		return fmt.Errorf("%w: %s was deleted, moved or replaced while the node runs, which still answers reads; put the "+
-			"directory back, or save its tables (kamaitachi export) before the node ends", ErrGone, d.gone)
+		return fmt.Errorf("%w: %s was deleted, moved or replaced while the node was running, and only reads are served; restore the "+
+			"directory, or export the tables (kamaitachi export) before the node stops", ErrGone, d.gone)
 	}
 	if d.files.short(leaveNum, leaveDen) && d.left() >= d.reserve {
-		return fmt.Errorf("%w: the file system of %s can take %d more files (inodes), %d are the reserve; delete files there, and "+
-			"writes are taken again", ErrFull, d.o.Dir, d.files.free, d.files.reserve())
+		return fmt.Errorf("%w: the file system of %s has %d free inodes, the reserve is %d; delete files there to "+
+			"resume writes", ErrFull, d.o.Dir, d.files.free, d.files.reserve())
 	}
-	return fmt.Errorf("%w: %s has %s free, %s is the reserve; free space there, and writes are taken again", ErrFull, d.o.Dir,
+	return fmt.Errorf("%w: %s has %s free, the reserve is %s; free up space there to resume writes", ErrFull, d.o.Dir,
 		size(int64(d.space.AvailBytes)), size(d.reserve))
 }
 

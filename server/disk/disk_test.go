@@ -54,10 +54,10 @@ func TestLowUntilQuarterAboveReserve(t *testing.T) {
 			}
 		}
 	}
-	if n := log.Count("writes are refused"); n != 2 {
+	if n := log.Count("rejecting writes"); n != 2 {
 		t.Errorf("it was low twice and said so %d times", n)
 	}
-	if n := log.Count("writes are taken"); n != 2 {
+	if n := log.Count("accepting writes"); n != 2 {
 		t.Errorf("it had space again twice and said so %d times", n)
 	}
 }

@@ -24,7 +24,7 @@ func TestLowWhileNoMoreFilesFit(t *testing.T) {
 	for _, room := range []func() error{d.Room, func() error { return d.RoomFor(0) }} {
 		wait.Until(t, "no room for want of files", func() bool {
 			err := room()
-			return errors.Is(err, ErrFull) && strings.Contains(err.Error(), "can take 0 more files (inodes), 32 are the reserve")
+			return errors.Is(err, ErrFull) && strings.Contains(err.Error(), "has 0 free inodes, the reserve is 32")
 		})
 	}
 	if !d.State().Low || log.Count("reserve_files=32") != 1 {

@@ -233,7 +233,7 @@ func (d *Disk) insist(c class, bytes int64, write func() error) error {
 		time.Sleep(dataPause)
 		return err
 	}
-	if d.removeBallast("a write failed for want of space") {
+	if d.removeBallast("a write failed for lack of space") {
 		err = write()
 	}
 	if c == entries || !IsFull(err) {
@@ -242,7 +242,7 @@ func (d *Disk) insist(c class, bytes int64, write func() error) error {
 	end, first := d.waiting.begin()
 	defer end()
 	if first {
-		d.log.Warn("a file cannot be written for want of space, and the node waits for it: free space there, and it goes on",
+		d.log.Warn("cannot write a file for lack of space, and the node is waiting: free up space there to continue",
 			"dir", d.o.Dir)
 	}
 	for {

@@ -163,7 +163,7 @@ func (d *draft) write(w *protocol.Write) error {
 		w.Removed = protocol.Removed{}
 		return d.rename(w.Rename, &w.Removed)
 	}
-	return badRequest("a write that writes nothing")
+	return badRequest("empty write: no operation is set")
 }
 
 func (d *draft) putTables(p *protocol.PutTables) error {

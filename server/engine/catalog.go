@@ -76,10 +76,10 @@ func createTable(tables []*protocol.Table, t *protocol.Table) (*protocol.Table, 
 		return nil, err
 	}
 	if allDigits(t.Name) {
-		return nil, badRequest("a name of digits would be taken for a number")
+		return nil, badRequest("a name of only digits would be mistaken for a table number")
 	}
 	if n := tablesOf(tables); n >= protocol.MaxTables {
-		return nil, badRequest("there are %d tables already, at most %d are allowed", n, protocol.MaxTables)
+		return nil, badRequest("%d tables already exist, at most %d are allowed", n, protocol.MaxTables)
 	}
 	fresh := &protocol.Table{Number: t.Number, Name: strings.Clone(t.Name), DefaultReportType: protocol.DefaultReportType}
 	if t.DefaultReportType != "" {
@@ -91,7 +91,7 @@ func createTable(tables []*protocol.Table, t *protocol.Table) (*protocol.Table, 
 	greatest := uint32(0)
 	for _, have := range tables {
 		if have != noTable && have.Number == t.Number {
-			return nil, badRequest("number %d is that of table %q", t.Number, have.Name)
+			return nil, badRequest("number %d belongs to table %q", t.Number, have.Name)
 		}
 		greatest = max(greatest, have.Number)
 	}
@@ -118,7 +118,7 @@ func tablesOf(tables []*protocol.Table) (n int) {
 // is given.
 func addIndicator(t *protocol.Table, ind protocol.Indicator) error {
 	if ind.Kind > protocol.MeasureNone {
-		return badRequest("indicator %q: kind %d is not known", ind.ID, ind.Kind)
+		return badRequest("indicator %q: unknown kind %d", ind.ID, ind.Kind)
 	}
 	have := slices.IndexFunc(t.Indicators, func(have protocol.Indicator) bool { return have.ID == ind.ID })
 	if have >= 0 && (ind.Retired || !t.Indicators[have].Retired) {
@@ -143,8 +143,8 @@ func addIndicator(t *protocol.Table, ind protocol.Indicator) error {
 	for place, have := range t.Indicators {
 		taken := have.Code == ind.ID || ind.Code != "" && (have.ID == ind.Code || have.Code == ind.Code)
 		if have.Retired && (taken || have.ID == ind.ID) {
-			return badRequest("indicator %q with code %q: the name was that of indicator %q with code %q, which was deleted; its "+
-				"position, %d, stays empty for ever, and its names are not given again: choose another name", ind.ID, ind.Code,
+			return badRequest("indicator %q with code %q: the name belonged to deleted indicator %q with code %q; its position, %d, "+
+				"stays empty and its names cannot be reused: choose another name", ind.ID, ind.Code,
 				have.ID, have.Code, place)
 		}
 		if taken {

@@ -46,7 +46,7 @@ func checkWrite(rt *root, w *protocol.Write) error {
 	case w.Rename != nil:
 		return checkRename(rt, w.Rename)
 	}
-	return protocol.Errorf(protocol.CodeBadRequest, "a write that writes nothing")
+	return protocol.Errorf(protocol.CodeBadRequest, "empty write: no operation is set")
 }
 
 func badRequest(format string, args ...any) error {
@@ -71,7 +71,7 @@ func checkPut(c *catalog, p *protocol.Put) (putPlan, error) {
 		return plan, err
 	}
 	if p.Source != "" && !p.Import.Given() {
-		return plan, badRequest("source %q is of an import, and none is named", p.Source)
+		return plan, badRequest("source %q requires an import ID", p.Source)
 	}
 	if err := checkText("source", p.Source); err != nil {
 		return plan, err
@@ -81,7 +81,7 @@ func checkPut(c *catalog, p *protocol.Put) (putPlan, error) {
 		return plan, badRequest("%d reports in one write, at most %d are allowed", len(p.Reports), protocol.MaxWriteRows)
 	}
 	if p.Keep&^protocol.Merge != 0 {
-		return plan, badRequest("keep %d, of which this version knows the bits %d", p.Keep, protocol.Merge)
+		return plan, badRequest("keep: unknown bits in %d; this version supports the mask %d", p.Keep, protocol.Merge)
 	}
 	if err := checkInstant("create_time", p.CreateTime); err != nil {
 		return plan, err
@@ -184,7 +184,7 @@ func checkReport(r, before *protocol.Report, c *catalog, plan *putPlan) error {
 	indicators := c.tables[plan.slot].Indicators
 	for i, v := range r.Values {
 		if plan.retired && indicators[plan.columns[i]].Retired && !protocol.IsMissing(v) {
-			return badRequest("subject %q: position %d was that of indicator %q, which was deleted; its value must be null",
+			return badRequest("subject %q: position %d belonged to deleted indicator %q; its value must be null",
 				r.Subject, plan.columns[i], indicators[plan.columns[i]].ID)
 		}
 		if !protocol.Storable(v) {
@@ -246,7 +246,7 @@ func checkUpdate(u *protocol.SubjectUpdate) error {
 		return err
 	}
 	if u.FiscalYearEnd > 12 {
-		return badRequest("subject %q: fiscal_year_end: %d is no month, 1 to 12", u.Key, u.FiscalYearEnd)
+		return badRequest("subject %q: fiscal_year_end: %d is not a month from 1 to 12", u.Key, u.FiscalYearEnd)
 	}
 	if len(u.Topics) > protocol.MaxTopics || len(u.Tags) > protocol.MaxTags {
 		return badRequest("subject %q: %d topics and %d tags, at most %d and %d are allowed", u.Key,

@@ -42,9 +42,9 @@ func checkPage(offset, limit, def, most int) (skip, n int, err error) {
 	case offset < 0 && offset != protocol.All:
 		return 0, 0, protocol.Errorf(protocol.CodeBadRequest, "offset: %d is negative", offset)
 	case limit < 0 && limit != protocol.All:
-		return 0, 0, protocol.Errorf(protocol.CodeBadRequest, "limit: %d is negative; -1 asks for the first %d", limit, most)
+		return 0, 0, protocol.Errorf(protocol.CodeBadRequest, "limit: %d is negative; use -1 for the first %d", limit, most)
 	case limit > most:
-		return 0, 0, protocol.Errorf(protocol.CodeBadRequest, "limit: %d is above %d", limit, most)
+		return 0, 0, protocol.Errorf(protocol.CodeBadRequest, "limit: %d exceeds the maximum of %d", limit, most)
 	}
 	return max(0, offset), protocol.PageLimit(limit, def, most), nil
 }
@@ -68,8 +68,8 @@ func periodDays(periods []int64) ([]int64, error) {
 // checkSize refuses an answer over the limit before its memory is taken.
 func (e *Engine) checkSize(rows, columns int) error {
 	if rows > protocol.MaxResultRows || rows*columns > e.maxValues {
-		return protocol.Errorf(protocol.CodeTooLarge, "the answer has %d rows of %d indicators, at most %d rows and %d "+
-			"values are allowed; ask for fewer subjects or a shorter range", rows, columns, protocol.MaxResultRows, e.maxValues)
+		return protocol.Errorf(protocol.CodeTooLarge, "the result has %d rows of %d indicators, at most %d rows and %d values are "+
+			"allowed; request fewer subjects or a shorter range", rows, columns, protocol.MaxResultRows, e.maxValues)
 	}
 	return nil
 }

@@ -61,7 +61,7 @@ type walk struct {
 }
 
 func (w *walk) fail(format string, args ...any) {
-	panic(fmt.Sprintf("engine: index %d after %d contradicts itself: %s", w.after.applied, w.before.applied,
+	panic(fmt.Sprintf("engine: index %d after %d is inconsistent: %s", w.after.applied, w.before.applied,
 		w.where+fmt.Sprintf(format, args...)))
 }
 
@@ -72,7 +72,7 @@ func sameMembers(a, b members) bool { return len(a) == len(b) && (len(a) == 0 ||
 func (w *walk) subjects() {
 	r := w.after
 	if len(r.subjects) != len(r.subjectEdits) {
-		w.fail("%d chunks of subjects, %d numbers of what changed them last", len(r.subjects), len(r.subjectEdits))
+		w.fail("%d chunks of subjects, %d last-edit numbers", len(r.subjects), len(r.subjectEdits))
 	}
 	if len(r.subjects)*chunkRows < int(r.count) {
 		w.fail("%d subjects in %d chunks", r.count, len(r.subjects))
@@ -88,10 +88,10 @@ func (w *walk) subjects() {
 			if s != nil && number < r.count {
 				there++
 				if c.keys[row] != protocol.ShortKeyOf(s.Key) {
-					w.fail("subject %d has the short key of another than %q", number, s.Key)
+					w.fail("subject %d has a short key that does not match %q", number, s.Key)
 				}
 				if n, ok := r.numbers.find(c.numbers[row]); c.numbers[row] != 0 && (!ok || n != number) {
-					w.fail("clients know subject %d as %d, and that is %d (%t)", number, c.numbers[row], n, ok)
+					w.fail("subject %d has client number %d, which resolves to %d (%t)", number, c.numbers[row], n, ok)
 				}
 				if n, ok := r.find(s.Key); !ok || n != number {
 					w.fail("subject %q has number %d and is found as %d (%t)", s.Key, number, n, ok)
@@ -112,7 +112,7 @@ func (w *walk) members(what string, m members, belongs func(*protocol.Subject) b
 	for i, n := range m {
 		s := w.after.known(n)
 		if s == nil {
-			w.fail("%s: number %d is no subject", what, n)
+			w.fail("%s: number %d is not a subject", what, n)
 		}
 		if i > 0 && w.after.keyOf(m[i-1]) >= s.Key {
 			w.fail("%s: %q does not come after %q", what, s.Key, w.after.keyOf(m[i-1]))
@@ -179,7 +179,7 @@ func (w *walk) chunk(i int, c *chunk, whole bool) {
 	for row := range chunkRows {
 		number, sum := uint32(i)<<chunkBits|uint32(row), *c.sums.of(row)
 		if (c.date(row) == noDate) != (sum.reports == 0) {
-			w.fail("subject %d has %d reports and the newest is of %d", number, sum.reports, c.date(row))
+			w.fail("subject %d has %d reports and the newest is dated %d", number, sum.reports, c.date(row))
 		}
 		if sum.reports == 0 {
 			if c.series[row] != nil {
@@ -188,10 +188,10 @@ func (w *walk) chunk(i int, c *chunk, whole bool) {
 			continue
 		}
 		if w.after.known(number) == nil {
-			w.fail("number %d has reports and is no subject", number)
+			w.fail("number %d has reports but is not a subject", number)
 		}
 		if sum.head.date != c.date(row) {
-			w.fail("the newest report of subject %d is of %d and of %d", number, c.date(row), sum.head.date)
+			w.fail("the newest report of subject %d has two dates, %d and %d", number, c.date(row), sum.head.date)
 		}
 		if s := c.series[row]; s != nil && whole {
 			w.series(number, c, row, s)
@@ -256,9 +256,9 @@ func (w *walk) index(o *sortedIndex, f columnKeys) {
 			case !ok || name == "":
 				w.fail("sorted index %+v: subject %d has no report", o.key, number)
 			case i == 0 && block.first != key:
-				w.fail("sorted index %+v: leaf %d begins with %d and says %d", o.key, b, key, block.first)
+				w.fail("sorted index %+v: leaf %d begins with %d but records %d", o.key, b, key, block.first)
 			case count > 0 && w.after.compare(number, key, last) <= 0:
-				w.fail("sorted index %+v: %q is not in its place, %d", o.key, name, count)
+				w.fail("sorted index %+v: %q is out of order at position %d", o.key, name, count)
 			case entry.tied() != (count > 0 && key == last.key):
 				w.fail("sorted index %+v: %q is marked as tied: %t", o.key, name, entry.tied())
 			}
@@ -278,7 +278,7 @@ func (w *walk) index(o *sortedIndex, f columnKeys) {
 		}
 	}
 	if count != want || present != o.present {
-		w.fail("sorted index %+v: %d subjects, %d with a value; it should have %d and says %d", o.key, count, present, want, o.present)
+		w.fail("sorted index %+v: %d subjects, %d with a value; it should have %d and records %d", o.key, count, present, want, o.present)
 	}
 }
 
@@ -305,7 +305,7 @@ func (w *walk) ranks(r *rankColumn) {
 	last := -1
 	for _, old := range slices.Sorted(maps.Keys(places)) {
 		if s := places[old]; s.least < last {
-			w.fail("rank column %+v: the subjects of rank %d are not in their place", r.key, old)
+			w.fail("rank column %+v: the subjects of rank %d are out of order", r.key, old)
 		}
 		last = places[old].most
 	}
@@ -324,11 +324,11 @@ func (w *walk) rows(r *rowCache) {
 			continue
 		}
 		if *r.key(n) != *w.after.shortKey(n) {
-			w.fail("row cache of table %d: subject %d has another key", r.slot, n)
+			w.fail("row cache of table %d: subject %d has the wrong key", r.slot, n)
 		}
 		for _, column := range slices.Concat(r.shape.columns, want.shape.columns) {
 			if r.bits(n, int(column)) != want.bits(int(column)) {
-				w.fail("row cache of table %d: subject %d has another value in column %d", r.slot, n, column)
+				w.fail("row cache of table %d: subject %d has the wrong value in column %d", r.slot, n, column)
 			}
 		}
 	}

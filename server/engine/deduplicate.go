@@ -43,8 +43,8 @@ func (d *deduplicator) check(o protocol.Origin) error {
 		return &protocol.Repeated{Index: index}
 	}
 	if s := d.clients[o.Client]; s != nil && o.Sequence <= s.floor() {
-		return badRequest("write %d of this client comes after its write %d: writes that are more than %d behind are "+
-			"remembered no more, so it is not known whether this one was carried out", o.Sequence, s.highest, protocol.RepeatWindow)
+		return badRequest("write %d of this client arrived after its write %d: writes more than %d behind are no longer tracked, so it "+
+			"is unknown whether this one was applied", o.Sequence, s.highest, protocol.RepeatWindow)
 	}
 	return nil
 }

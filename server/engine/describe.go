@@ -22,7 +22,7 @@ func describeTable(t *protocol.Table, by *protocol.Table) error {
 	case protocol.CadenceMonth, protocol.CadenceDay:
 		t.Cadence = by.Cadence
 	default:
-		return badRequest("cadence %d is not known", by.Cadence)
+		return badRequest("unknown cadence %d", by.Cadence)
 	}
 	return nil
 }

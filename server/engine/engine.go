@@ -164,7 +164,7 @@ func (e *Engine) reload(st *store.Store) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("load the repeats: %w", err)
+		return fmt.Errorf("load the deduplication records: %w", err)
 	}
 	rt, err := e.load(st)
 	if err != nil {

@@ -6,12 +6,12 @@ import "errors"
 var (
 	// ErrNotResident is returned by a Reader of Engine.Memory for a query that needs history from
 	// the store, or an index that is not built yet. The Engine itself answers the same query.
-	ErrNotResident = errors.New("engine: the answer needs history that is not in memory")
+	ErrNotResident = errors.New("engine: the query needs history that is not in memory")
 	// ErrExpensive is returned by a Reader of Engine.Quick for a screen that would hold up an event
 	// loop. That of Memory answers it.
-	ErrExpensive = errors.New("engine: the screen computes more than an event loop may")
+	ErrExpensive = errors.New("engine: the screen is too expensive for an event loop")
 	// ErrHeapBytes means that Options.HeapBytes cannot hold the columns, which must be in memory.
-	ErrHeapBytes = errors.New("engine: the columns need more memory than they may have")
+	ErrHeapBytes = errors.New("engine: the columns exceed the memory limit")
 	// ErrDamaged means that the store does not hold what it held when the engine was opened.
 	ErrDamaged = errors.New("engine: the store has lost reports; run kamaitachi verify")
 

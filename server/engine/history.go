@@ -183,7 +183,7 @@ func (e *Engine) readSeries(rt *root, slot int, number uint32) (*series, error) 
 		return packMeta(typ, period, r.Year, r.ReportDate), known && named
 	})
 	if err == nil && int(s.count) != int(want.reports) {
-		err = fmt.Errorf("%w: %d of %d rows are there", ErrDamaged, int(s.count), want.reports)
+		err = fmt.Errorf("%w: found %d of %d rows", ErrDamaged, int(s.count), want.reports)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("table %q, subject %q: %w", info.Name, key, err)

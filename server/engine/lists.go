@@ -35,7 +35,7 @@ func (e *Engine) Subjects(q *protocol.ListSubjects, l *protocol.SubjectList) err
 	}
 	for _, t := range q.Tags {
 		if t.Kind == "" {
-			return protocol.Errorf(protocol.CodeBadRequest, "tags: a tag without kind")
+			return protocol.Errorf(protocol.CodeBadRequest, "tags: a tag has no kind")
 		}
 	}
 	start := 0
@@ -53,7 +53,8 @@ func (e *Engine) Subjects(q *protocol.ListSubjects, l *protocol.SubjectList) err
 		l.Subjects = append(l.Subjects, s)
 		if t := rt.dated.of(n); t != nil && q.History {
 			if l.History = t.appendTo(l.History); len(l.History) > protocol.MaxResultRows {
-				return protocol.Errorf(protocol.CodeTooLarge, "history: more than %d versions; ask for fewer subjects", protocol.MaxResultRows)
+				return protocol.Errorf(protocol.CodeTooLarge, "history: more than %d versions; request "+
+					"fewer subjects", protocol.MaxResultRows)
 			}
 		}
 		if q.Numbered {

@@ -271,7 +271,7 @@ func (s *series) gather(rows []protocol.Report, columns int, all *shapes, likely
 		r := &rows[first+i*step]
 		packed, known := meta(r)
 		if !known {
-			return fmt.Errorf("%w: a row of type %q and period %q, which no index knows", ErrDamaged, r.Type, r.Period)
+			return fmt.Errorf("%w: a row of type %q and period %q, which is in no index", ErrDamaged, r.Type, r.Period)
 		}
 		s.appendTable(report{date: r.ReportDate, declare: declared(r), meta: packed}, r.Values)
 	}

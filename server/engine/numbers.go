@@ -62,7 +62,7 @@ func (r *root) loadNumbers(st *store.Store) error {
 			next++
 		}
 		if next == r.count || r.keyOf(next) != string(key) || number >= n.Next || r.numbers.of[number] != 0 {
-			return fmt.Errorf("%w: subject %q has the number %d of %d, and is not there or not the only one", ErrDamaged, key, number, n.Next)
+			return fmt.Errorf("%w: subject %q has number %d of %d, but is missing or not unique", ErrDamaged, key, number, n.Next)
 		}
 		r.numbers.of[number] = next + 1
 		*r.numberOf(next) = number
@@ -130,7 +130,7 @@ func (d *draft) putNumbering() {
 
 // unknownNumber returns the error of a query whose numbers are not understood.
 func (r *root) unknownNumber(format string, args ...any) error {
-	e := protocol.Errorf(protocol.CodeUnknownNumber, "numbers: "+format+"; name the subjects", args...)
+	e := protocol.Errorf(protocol.CodeUnknownNumber, "numbers: "+format+"; specify the subjects by key", args...)
 	e.Detail = protocol.EpochText(r.numbers.epoch)
 	return e
 }
@@ -142,7 +142,7 @@ func (s *scratch) findNumbers(rt *root, asked protocol.Numbers) ([]uint32, error
 		return nil, err
 	}
 	if epoch := asked.Epoch(); epoch != rt.numbers.epoch || epoch == 0 {
-		return nil, rt.unknownNumber("they are of another epoch than those of this node")
+		return nil, rt.unknownNumber("their epoch differs from this node's")
 	}
 	n := asked.Len()
 	if cap(s.numbers) < n {
@@ -183,7 +183,7 @@ func (p *plan) resolveList(q protocol.Query, v *protocol.View, keys []string, sc
 	}
 	topic, _ := q.Scope()
 	if len(keys) > 0 || topic != "" {
-		return protocol.Errorf(protocol.CodeBadRequest, "numbers: the query says otherwise too which subjects it is about")
+		return protocol.Errorf(protocol.CodeBadRequest, "numbers: cannot be combined with subjects or a topic")
 	}
 	p.numbers, err = sc.findNumbers(p.root, v.Numbers)
 	return err

@@ -102,7 +102,7 @@ func TestUnknownNumbersAreErrorsAndNeverOtherSubjects(t *testing.T) {
 	}
 	for name, err := range map[string]error{
 		"of a deleted subject": ask(x.Epoch(), 6, 3), "of a renamed subject": ask(x.Epoch(), 1), "no number": ask(x.Epoch(), 0),
-		"not given yet": ask(x.Epoch(), 10), "out of all ranges": ask(x.Epoch(), 1<<32-1), "of another epoch": ask(x.Epoch()+1, 6), "of no epoch": ask(0, 6),
+		"not given yet": ask(x.Epoch(), 10), "out of all ranges": ask(x.Epoch(), 1<<32-1), "their epoch differs": ask(x.Epoch()+1, 6), "of no epoch": ask(0, 6),
 	} {
 		var e *protocol.Error
 		if !errors.As(err, &e) || e.Code != protocol.CodeUnknownNumber || e.Detail != protocol.EpochText(x.Epoch()) {

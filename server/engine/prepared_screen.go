@@ -61,7 +61,7 @@ func (r Reader) ExecuteScreen(ctx context.Context, p *PreparedScreen, c *protoco
 			return s.backtest(&q, &done, result, each)
 		}
 		if c.Known != protocol.KnownUnsaid || c.Lag != 0 {
-			return badRequest("known: only a back-test has it, and dates")
+			return badRequest("known: allowed only in a back-test with dates")
 		}
 		result.Reset()
 		s.executed.single = c.Screen(p.question)
@@ -104,14 +104,14 @@ func replaceConstants(constants []expr.Constant, c *protocol.ScreenChange) error
 		default:
 			if numbers < len(c.Numbers) && !protocol.IsMissing(c.Numbers[numbers]) {
 				if one.Number = c.Numbers[numbers]; !protocol.Storable(one.Number) {
-					return badRequest("numbers: the number %d is %v, expected a finite one", numbers+1, one.Number)
+					return badRequest("numbers: number %d is %v, expected a finite value", numbers+1, one.Number)
 				}
 			}
 			numbers++
 		}
 	}
 	if len(c.Numbers) > numbers || len(c.Texts) > texts {
-		return badRequest("found %d numbers and %d texts, expected at most %d and %d: the prepared expressions have so many literals",
+		return badRequest("found %d numbers and %d texts, expected at most %d and %d, the number of literals in the prepared expressions",
 			len(c.Numbers), len(c.Texts), numbers, texts)
 	}
 	return nil

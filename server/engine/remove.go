@@ -43,14 +43,14 @@ func checkRemove(rt *root, r *protocol.Remove) (p removal, err error) {
 		return p, checkConditions(r)
 	case protocol.RemoveImport:
 		if !slices.ContainsFunc(rt.imports, func(m *protocol.Import) bool { return m.ID == r.Import }) {
-			err = protocol.Errorf(protocol.CodeNotFound, "unknown import %q; the newest %d are remembered until they are taken back",
+			err = protocol.Errorf(protocol.CodeNotFound, "unknown import %q; only the newest %d are kept, until they are undone",
 				r.Import, protocol.MaxImports)
 		}
 	case protocol.RemoveIndicator:
 		p.column, err = rt.catalog.column(p.slot, r.Indicator)
 	case protocol.RemoveTable:
 		if t := rt.catalog.tables[p.slot]; t.Number == 1 {
-			err = badRequest("table %q is number 1, which requests that name no table mean; it cannot be deleted", t.Name)
+			err = badRequest("table %q is number 1, the default for requests that name no table; it cannot be deleted", t.Name)
 		}
 	}
 	return p, err
@@ -62,21 +62,21 @@ func checkRemoveFields(r *protocol.Remove) error {
 	table := r.Kind == protocol.RemoveReports || r.Kind == protocol.RemoveIndicator || r.Kind == protocol.RemoveTable
 	switch {
 	case r.Kind < protocol.RemoveReports || r.Kind > protocol.RemoveImport:
-		return badRequest("remove: kind %d is not known", r.Kind)
+		return badRequest("remove: unknown kind %d", r.Kind)
 	case table && r.Table == "":
-		return badRequest("remove: a delete names its table")
+		return badRequest("remove: a table is required")
 	case !table && r.Table != "":
-		return badRequest("remove: table %q is given, and this kind of delete has none", r.Table)
+		return badRequest("remove: table %q must not be set for this kind of delete", r.Table)
 	case r.Kind != protocol.RemoveReports && conditions:
-		return badRequest("remove: only a delete of reports has dates and report types")
+		return badRequest("remove: dates and report types must be set only when deleting reports")
 	case (r.Kind == protocol.RemoveIndicator) != (r.Indicator != ""):
-		return badRequest("remove: an indicator is what a delete of an indicator names, and no other")
+		return badRequest("remove: indicator must be set when deleting an indicator, and only then")
 	case (r.Kind == protocol.RemoveImport) != r.Import.Given():
-		return badRequest("remove: an import is what a delete of an import names, and no other")
+		return badRequest("remove: import must be set when deleting an import, and only then")
 	case r.Kind == protocol.RemoveSubjects && len(r.Subjects) == 0:
-		return badRequest("remove: no subject is named")
+		return badRequest("remove: at least one subject is required")
 	case r.Kind > protocol.RemoveSubjects && len(r.Subjects) > 0:
-		return badRequest("remove: subjects are what a delete of reports or of subjects names, and no other")
+		return badRequest("remove: subjects must be set only when deleting reports or subjects")
 	}
 	return checkKeys(r.Subjects)
 }
@@ -92,7 +92,7 @@ func checkConditions(r *protocol.Remove) error {
 		}
 	}
 	if r.Undeclared && r.Declared != (protocol.Range{}) {
-		return badRequest("remove: a report has a declare date within a range or has none, not both")
+		return badRequest("remove: a range of declare dates cannot be combined with selecting reports that have no declare date")
 	}
 	if len(r.Types) > protocol.MaxWriteRows {
 		return badRequest("remove: %d report types, at most %d are allowed", len(r.Types), protocol.MaxWriteRows)

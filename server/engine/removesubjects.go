@@ -80,7 +80,7 @@ func checkRename(rt *root, r *protocol.Rename) error {
 		return err
 	}
 	if _, ok := rt.find(r.To); ok {
-		return badRequest("subject %q exists; a rename does not join two subjects", r.To)
+		return badRequest("subject %q already exists; a rename does not merge two subjects", r.To)
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ func (p *plan) resolveNames(q protocol.Query, sc *scratch, r *protocol.Result) e
 		return err
 	}
 	if unknown := v.With &^ protocol.AskWith; unknown != 0 {
-		return protocol.Errorf(protocol.CodeBadRequest, "with: the bits %#x are not known", uint8(unknown))
+		return protocol.Errorf(protocol.CodeBadRequest, "with: unknown bits %#x", uint8(unknown))
 	}
 	p.more = v.With&protocol.WithMore != 0
 	r.With = v.With &^ (protocol.WithMore | protocol.WithNumbers)
@@ -227,7 +227,7 @@ func (p *plan) resolveValues(q protocol.Query, c *protocol.Change, sc *scratch) 
 }
 
 func unsupported(q protocol.Query) error {
-	return protocol.Errorf(protocol.CodeUnsupported, "%s is not answered by this node", q.Op())
+	return protocol.Errorf(protocol.CodeUnsupported, "%s is not supported by this node", q.Op())
 }
 
 // resolveSeries resolves what queries that are grouped by subject have in common.

@@ -135,8 +135,8 @@ func (e *Engine) checkScreen(p *screenProgram, subjects, dates int) error {
 	if dates > 1 {
 		times += fmt.Sprintf(", times %d dates", dates)
 	}
-	return protocol.Errorf(protocol.CodeBadRequest, "the screen costs %.0f (names, literals, operators and functions, times periods, %s), "+
-		"at most %d is allowed by [limits] screen_cost; ask of fewer subjects, periods or dates", cost, times, e.screenCost)
+	return protocol.Errorf(protocol.CodeBadRequest, "the screen costs %.0f (names, literals, operators and functions, times periods, "+
+		"%s), at most %d is allowed by [limits] screen_cost; use fewer subjects, periods or dates", cost, times, e.screenCost)
 }
 
 // pick gathers the subjects that satisfy the condition, with their sort keys.

@@ -24,13 +24,13 @@ func (r Reader) Backtest(ctx context.Context, q *protocol.Backtest, result *prot
 func checkBacktest(q *protocol.Backtest) error {
 	switch {
 	case q.At.Given:
-		return badRequest("at: a back-test has dates in its place")
+		return badRequest("at: not allowed in a back-test; use dates")
 	case len(q.Dates) == 0:
 		return badRequest("dates: at least one is required")
 	case q.Known == protocol.KnownUnsaid || q.Known > protocol.KnownLatest || q.Known == protocol.KnownByDay && !q.KnownAt.Given:
-		return badRequest(`known_at: a back-test requires it: "at", "at+30d", a day, or "latest", which looks ahead`)
+		return badRequest(`known_at: required in a back-test: "at", "at+30d", a day, or "latest", which looks ahead`)
 	case q.Lag < 0 || q.Lag > protocol.MaxLag:
-		return badRequest("known_at: found %d days behind the date, expected 0 to %d", q.Lag, protocol.MaxLag)
+		return badRequest("known_at: found %d days after the date, expected 0 to %d", q.Lag, protocol.MaxLag)
 	}
 	return nil
 }

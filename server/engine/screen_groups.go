@@ -35,7 +35,7 @@ func (s *screening) answerGroups(q *protocol.Groups, r *protocol.GroupList) (err
 		return err
 	}
 	if q.TopPer != (protocol.TopPer{}) {
-		return badRequest("top_per: groups have none; limit says how many groups are answered")
+		return badRequest("top_per: not allowed with groups; use limit to set the number of groups")
 	}
 	names, err := s.open(&q.Screen)
 	if err != nil {

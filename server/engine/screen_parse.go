@@ -144,7 +144,7 @@ func parseColumn(c *protocol.ScreenColumn, names screenCatalog) (expr.Item, erro
 	}
 	tree, err := expr.Parse(c.Of)
 	if err == nil && c.As == "" && !tree.IsName() {
-		err = errors.New(`found an expression, expected a name; an expression has a name of its own: {"as": "margin", "of": "net_profit / revenue"}`)
+		err = errors.New(`found an expression, expected a name; give the expression a name: {"as": "margin", "of": "net_profit / revenue"}`)
 	}
 	return expr.Item{Tree: tree, As: c.As}, err
 }
@@ -163,7 +163,7 @@ func (e *expressions) checkColumns(q *protocol.Screen) error {
 	for i := range q.Columns {
 		name := columnName(&q.Columns[i])
 		if seen[name] {
-			return badRequest("columns: %q is there twice", name)
+			return badRequest("columns: %q appears twice", name)
 		}
 		seen[name] = true
 	}

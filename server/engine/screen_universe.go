@@ -192,7 +192,7 @@ func (u *universe) Blocks() int {
 // Block implements expr.Universe.
 func (u *universe) Block(i int) (expr.Block, error) {
 	if err := u.ctx.Err(); err != nil {
-		return expr.Block{}, fmt.Errorf("the screen had not ended: %w", err)
+		return expr.Block{}, fmt.Errorf("the screen did not finish: %w", err)
 	}
 	if u.err != nil {
 		return expr.Block{}, u.err

@@ -120,7 +120,7 @@ func (p *plan) refOf(number uint32) (*protocol.Subject, protocol.ShortKey) {
 func (p *plan) resolveSelection(s *protocol.Selection, sc *scratch) error {
 	switch {
 	case s.Kind == "":
-		return protocol.Errorf(protocol.CodeBadRequest, "selection.id: a kind of tag is required")
+		return protocol.Errorf(protocol.CodeBadRequest, "selection.id: a tag kind is required")
 	case s.Topic == "":
 		return protocol.Errorf(protocol.CodeBadRequest, "selection.topic: a topic is required")
 	case s.Match > protocol.MatchExact:

@@ -12,7 +12,7 @@ import (
 
 // ErrVersions is returned by LoadVersions for what SaveVersions did not write, or wrote at another
 // index.
-var ErrVersions = errors.New("versions are not those of this moment")
+var ErrVersions = errors.New("the saved versions do not match the current state")
 
 const versionsMagic = "kamaitachi versions 1\n"
 
@@ -40,16 +40,16 @@ func (e *Engine) LoadVersions(r io.Reader) error {
 	}
 	body, sum := in[:len(in)-4], binary.LittleEndian.Uint32(in[len(in)-4:])
 	if string(body[:len(versionsMagic)]) != versionsMagic || crc32.ChecksumIEEE(body) != sum {
-		return fmt.Errorf("%w: the text or the checksum is wrong", ErrVersions)
+		return fmt.Errorf("%w: invalid header or checksum", ErrVersions)
 	}
 	body = body[len(versionsMagic):]
 	e.applying.Lock()
 	defer e.applying.Unlock()
 	if saved := binary.LittleEndian.Uint64(body); saved != e.Applied() {
-		return fmt.Errorf("%w: they are of index %d, the store is at %d", ErrVersions, saved, e.Applied())
+		return fmt.Errorf("%w: they were saved at index %d, the store is at %d", ErrVersions, saved, e.Applied())
 	}
 	if rt := e.root.Load(); rt.dated != nil && rt.dated.span(e.time) != rt.dated.span(rt.today) {
-		return fmt.Errorf("%w: attributes of subjects have changed with the day since", ErrVersions)
+		return fmt.Errorf("%w: dated attributes of subjects have changed since", ErrVersions)
 	}
 	return e.versions.Decode(body[8:])
 }

@@ -37,7 +37,7 @@ func TestReplicationOverTLS(t *testing.T) {
 	}{
 		"a node without TLS":             {nil, "it speaks TLS; set cert_file"},
 		"a node of another authority":    {certified(t, t.TempDir(), "127.0.0.1"), "certificate"},
-		"a node that trusts, and has no": {trusting(t, dir), "was shown none"},
+		"a node that trusts, and has no": {trusting(t, dir), "none was presented"},
 	} {
 		o := options()
 		o.Secret, o.TLS, o.ClusterID = secret, wrong.tls, c.nodes[0].ClusterID()
@@ -65,7 +65,7 @@ func TestANodeWithTLSIsToldThatAnotherHasNone(t *testing.T) {
 	c := lone(t, o)
 	o.TLS, o.ClusterID = certified(t, t.TempDir(), "127.0.0.1"), c.nodes[0].ClusterID()
 	n := mustNode(t, t.TempDir(), o)
-	if err := n.JoinBy(t.Context(), c.nodes[0].Addr()); err == nil || !strings.Contains(err.Error(), "the port speaks no TLS") {
+	if err := n.JoinBy(t.Context(), c.nodes[0].Addr()); err == nil || !strings.Contains(err.Error(), "the port does not use TLS") {
 		t.Error(err)
 	}
 }

@@ -29,7 +29,7 @@ import (
 
 // ErrOtherCluster is returned if a copy, or the id that a node is to adopt, belongs to another
 // cluster than its data.
-var ErrOtherCluster = errors.New("the data are of another cluster")
+var ErrOtherCluster = errors.New("the data belongs to another cluster")
 
 // State is an open state. Its methods are safe for concurrent use, except that calls of Restore and
 // Adopt must not overlap each other or calls of Apply.
@@ -105,7 +105,7 @@ func (s *State) Adopt(cluster string) error {
 		return nil
 	}
 	if s.Applied() > 0 || s.Member() {
-		return fmt.Errorf("%s: %w: they are of cluster %s, not of %s", s.dir, ErrOtherCluster, ours, cluster)
+		return fmt.Errorf("%s: %w: found cluster %s, expected %s", s.dir, ErrOtherCluster, ours, cluster)
 	}
 	return s.Store().Identify(cluster, node)
 }
@@ -183,7 +183,7 @@ func (s *State) replace(from string, index uint64, member bool) error {
 	// The new state is current from here on. Files that cannot be removed now are removed at the
 	// next start.
 	if err := errors.Join(old.Close(), store.Tidy(s.o.FS, s.dir)); err != nil {
-		s.logger().Warn("the data before the restored ones could not be removed", "dir", s.dir, "error", err)
+		s.logger().Warn("cannot remove the old data after the restore", "dir", s.dir, "error", err)
 	}
 	return nil
 }
@@ -210,7 +210,7 @@ func (s *State) enter(dir string, index uint64, member bool) (_ *store.Store, er
 	}()
 	cluster, node := s.Identity()
 	if st.ClusterID() != cluster {
-		return nil, fmt.Errorf("%w: %s, this node is of %s", ErrOtherCluster, st.ClusterID(), cluster)
+		return nil, fmt.Errorf("%w: %s, but this node belongs to %s", ErrOtherCluster, st.ClusterID(), cluster)
 	}
 	if err := st.Identify(cluster, node); err != nil {
 		return nil, err

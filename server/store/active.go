@@ -50,7 +50,7 @@ func active(fsys vfs.FS, dir string) (string, error) {
 	}
 	name, _, ok := parseActive(string(text))
 	if !ok {
-		return "", damagedFile(path, "its text or checksum is wrong")
+		return "", damagedFile(path, "invalid contents or checksum")
 	}
 	if _, err := fsys.Stat(fsys.PathJoin(dir, name)); err != nil {
 		return "", damagedFile(path, "it names %s: %w", name, err)

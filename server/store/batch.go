@@ -189,7 +189,7 @@ func (b *Batch) Commit(applied uint64, sync bool) error {
 		return fmt.Errorf("commit %d: %w", applied, b.err)
 	}
 	if b.used {
-		return fmt.Errorf("commit %d: %w: the batch was committed before", applied, ErrInvalid)
+		return fmt.Errorf("commit %d: %w: the batch was already committed", applied, ErrInvalid)
 	}
 	if err := s.enter(); err != nil {
 		return fmt.Errorf("commit %d: %w", applied, err)
@@ -204,7 +204,7 @@ func (b *Batch) Commit(applied uint64, sync bool) error {
 	s.committing.Lock()
 	defer s.committing.Unlock()
 	if newest := s.applied.Load(); applied < newest {
-		return fmt.Errorf("commit %d: %w: the applied index is %d already", applied, ErrInvalid, newest)
+		return fmt.Errorf("commit %d: %w: the applied index is already %d", applied, ErrInvalid, newest)
 	}
 	if b.catalogAt == 0 {
 		b.catalogAt = applied

@@ -97,7 +97,7 @@ func readMark(fsys vfs.FS, dir string) (mark, error) {
 	}
 	m, err := parseMark(string(text))
 	if errors.Is(err, ErrDamaged) {
-		return mark{}, damagedFile(path, "its text or checksum is wrong")
+		return mark{}, damagedFile(path, "invalid contents or checksum")
 	}
 	if err != nil {
 		return mark{}, fmt.Errorf("file %s: %w", path, err)
@@ -109,7 +109,7 @@ func readMark(fsys vfs.FS, dir string) (mark, error) {
 // begins with a copy of the previous one's state.
 func (m mark) checkManifest(got manifest) error {
 	if got.name == m.manifest.name && got.whole < m.manifest.whole {
-		return damagedFile(got.name, "it is whole up to byte %d only, it was up to %d", got.whole, m.manifest.whole)
+		return damagedFile(got.name, "it is intact only up to byte %d, expected %d", got.whole, m.manifest.whole)
 	}
 	return nil
 }
@@ -118,10 +118,10 @@ func (m mark) checkManifest(got manifest) error {
 func (m mark) checkMeta(got meta) error {
 	switch {
 	case m.cluster != got.cluster || m.node != got.node:
-		return damagedFile(durableName, "it is of node %s of cluster %s, the records are of node %s of cluster %s",
+		return damagedFile(durableName, "it belongs to node %s of cluster %s, but the records belong to node %s of cluster %s",
 			m.node, m.cluster, got.node, got.cluster)
 	case m.applied > got.applied:
-		return fmt.Errorf("%w: it had applied %d on disk and now ends at %d: the end of a MANIFEST or .log file is lost",
+		return fmt.Errorf("%w: it had applied %d on disk and now ends at %d: a MANIFEST or .log file is truncated",
 			ErrDamaged, m.applied, got.applied)
 	}
 	return nil

@@ -73,7 +73,7 @@ func checkPebbleFormat(fsys vfs.FS, dir string) error {
 		return damagedFile("marker."+markerFormat+".*", "it names version %q", text)
 	}
 	if v := pebble.FormatMajorVersion(version); v < pebble.FormatMinSupported || v > pebble.FormatNewest {
-		return fmt.Errorf("%w: Pebble format %d, this program knows %d to %d: use the version that wrote it, or a newer one",
+		return fmt.Errorf("%w: Pebble format %d, this program supports %d to %d: use the version that wrote it, or a newer one",
 			ErrFormat, v, pebble.FormatMinSupported, pebble.FormatNewest)
 	}
 	return nil
@@ -100,7 +100,7 @@ func scanManifest(fsys vfs.FS, dir string) (manifestScan, error) {
 		return m, openError(err)
 	}
 	if scan.whole == 0 || scan.laterRecord {
-		return m, damagedFile(path, "the record at byte %d", max(scan.bad, 0))
+		return m, damagedFile(path, "invalid record at byte %d", max(scan.bad, 0))
 	}
 	m.manifest, m.bad = manifest{name: name, whole: scan.whole}, scan.bad
 	return m, nil

@@ -77,7 +77,7 @@ func (r *RowView) Hash(from []byte) (sum [sha256.Size]byte, next []byte, err err
 }
 
 // errPieceEnds ends the reading of a piece.
-var errPieceEnds = errors.New("the piece ends")
+var errPieceEnds = errors.New("end of the range")
 
 // Close ends the view.
 func (r *RowView) Close() error {

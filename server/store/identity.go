@@ -33,7 +33,7 @@ func (s *Store) identify(cluster, node string) error {
 	for key, id := range map[string]string{string(keyCluster): cluster, string(keyNode): node} {
 		raw, err := hex.DecodeString(id)
 		if err != nil || len(raw) != idBytes {
-			return fmt.Errorf("%w: the id %q has not %d hexadecimal digits", ErrInvalid, id, 2*idBytes)
+			return fmt.Errorf("%w: the id %q must have %d hexadecimal digits", ErrInvalid, id, 2*idBytes)
 		}
 		if err := b.Set([]byte(key), raw, nil); err != nil {
 			return err
@@ -94,7 +94,7 @@ func (s *Store) renumber(to Origin) error {
 		if r.is == nil {
 			raw, err := hex.DecodeString(r.text)
 			if err != nil || len(raw) != idBytes {
-				return fmt.Errorf("%w: the id %q has not %d hexadecimal digits", ErrInvalid, r.text, 2*idBytes)
+				return fmt.Errorf("%w: the id %q must have %d hexadecimal digits", ErrInvalid, r.text, 2*idBytes)
 			}
 			r.is = raw
 		}
@@ -165,7 +165,7 @@ func (s *Store) SetMark(mark string) error {
 	}
 	raw, err := hex.DecodeString(mark)
 	if err != nil || len(raw) != markBytes {
-		return fmt.Errorf("%w: the mark %q has not %d hexadecimal digits", ErrInvalid, mark, 2*markBytes)
+		return fmt.Errorf("%w: the mark %q must have %d hexadecimal digits", ErrInvalid, mark, 2*markBytes)
 	}
 	if err := s.use(); err != nil {
 		return err

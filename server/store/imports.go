@@ -146,7 +146,7 @@ func flagOf(set bool) uint64 {
 
 func decodeImport(key, value []byte) (m protocol.Import, err error) {
 	if len(key) != len(prefixImport)+importBytes {
-		return m, damagedKey(key, "its key has not the form of an import's")
+		return m, damagedKey(key, "malformed import key")
 	}
 	copy(m.ID[:], key[len(prefixImport):])
 	r := reader{b: value}
@@ -155,7 +155,7 @@ func decodeImport(key, value []byte) (m protocol.Import, err error) {
 	for _, n := range []*int{&m.Reports, &m.Created, &m.Changed} {
 		v := r.uvarint()
 		if v > math.MaxInt64 {
-			r.fail(fmt.Errorf("it counts %d reports", v))
+			r.fail(fmt.Errorf("invalid report count %d", v))
 		}
 		*n = int(v)
 	}
@@ -186,7 +186,7 @@ func decodeCreated(key, value []byte) ([]Created, error) {
 		c.ReportDate, c.Type = r.varint(), r.text()
 		flags := r.uvarint()
 		if flags&^(createdDeclared|createdOther) != 0 {
-			r.fail(fmt.Errorf("flags %d", flags))
+			r.fail(fmt.Errorf("invalid flags %d", flags))
 		}
 		c.Other = flags&createdOther != 0
 		if flags&createdDeclared != 0 {
@@ -222,7 +222,7 @@ func (s *Store) EachCreated(id protocol.ImportID, fn func(table uint32, subject 
 	return s.each(lower, behind(lower), func(key, value []byte) error {
 		_, table, subject, ok := createdKey(key)
 		if !ok {
-			return damagedKey(key, "its key has not the form of that of what an import created")
+			return damagedKey(key, "malformed key of an item created by an import")
 		}
 		list, err := decodeCreated(key, value)
 		if err != nil {

@@ -20,7 +20,7 @@ func inspect(fsys vfs.FS, dir string, readOnly bool) (found bool, err error) {
 	info, err := fsys.Stat(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		if readOnly {
-			return false, fmt.Errorf("%w: there is no such directory", ErrNotStore)
+			return false, fmt.Errorf("%w: no such directory", ErrNotStore)
 		}
 		return false, fsys.MkdirAll(dir, 0o755)
 	}
@@ -54,23 +54,23 @@ func classify(names []string, readOnly bool) (found bool, err error) {
 		case strings.HasSuffix(name, tableSuffix), strings.HasSuffix(name, ".blob"):
 			data = name
 		case name == "CURRENT":
-			return false, fmt.Errorf("%w: it holds CURRENT, a file of LevelDB, RocksDB or an old Pebble", ErrFormat)
+			return false, fmt.Errorf("%w: it contains CURRENT, a file of LevelDB, RocksDB or an old Pebble", ErrFormat)
 		case !pebbleName(name):
 			foreign = name
 		}
 	}
 	switch {
 	case found && ours && !version:
-		return true, damagedFile("marker."+markerFormat+".*", "it is missing, and there is %s", data)
+		return true, damagedFile("marker."+markerFormat+".*", "it is missing, but %s exists", data)
 	case found:
 		return true, nil
 	case foreign != "" && !ours:
-		return false, fmt.Errorf("%w: it holds %q and no database; name an empty or new directory", ErrNotStore, foreign)
+		return false, fmt.Errorf("%w: it contains %q and no database; use an empty or new directory", ErrNotStore, foreign)
 	case data != "":
 		// Pebble would take this for a new database and delete the data files.
-		return false, damagedFile("marker."+markerManifest+".*", "it is missing, and there is %s", data)
+		return false, damagedFile("marker."+markerManifest+".*", "it is missing, but %s exists", data)
 	case readOnly:
-		return false, fmt.Errorf("%w: the directory holds no database", ErrNotStore)
+		return false, fmt.Errorf("%w: the directory contains no database", ErrNotStore)
 	}
 	return false, nil
 }

@@ -58,9 +58,9 @@ func (s *Store) startKeeper() {
 // less.
 func (s *Store) keep() {
 	if err := s.advanceMark(); err != nil {
-		s.lines.Warn("mark", "cannot write the mark of what is on disk", "dir", s.dir, "file", durableName, "error", err)
+		s.lines.Warn("mark", "cannot write the durability mark", "dir", s.dir, "file", durableName, "error", err)
 	} else {
-		s.lines.Ended("mark", "the mark of what is on disk is written again", "dir", s.dir)
+		s.lines.Ended("mark", "writing the durability mark works again", "dir", s.dir)
 	}
 }
 
@@ -68,9 +68,9 @@ func (s *Store) keep() {
 // covers earlier ones.
 func (s *Store) syncPromises() {
 	if err := s.synced.sync(); err != nil {
-		s.lines.Warn("acknowledged", "cannot sync what was acknowledged", "dir", s.dir, "error", err)
+		s.lines.Warn("acknowledged", "cannot sync acknowledged writes", "dir", s.dir, "error", err)
 	} else {
-		s.lines.Ended("acknowledged", "what was acknowledged is synced again", "dir", s.dir)
+		s.lines.Ended("acknowledged", "syncing acknowledged writes works again", "dir", s.dir)
 	}
 }
 
@@ -108,7 +108,7 @@ func (s *Store) finalMark() {
 		err = writeMark(s.fs, s.dir, m)
 	}
 	if err != nil {
-		s.log.Debug("closing with an old mark of what is on disk", "dir", s.dir, "error", err)
+		s.log.Debug("closing with an outdated durability mark", "dir", s.dir, "error", err)
 	}
 }
 
@@ -124,7 +124,7 @@ func (s *Store) flush() error {
 	case <-done:
 		return nil
 	case <-timeout.C:
-		return errors.New("flush: not done after " + flushWait.String())
+		return errors.New("flush: timed out after " + flushWait.String())
 	}
 }
 
@@ -140,11 +140,11 @@ func (s *Store) settle() {
 		return
 	}
 	if s.disk.Room() != nil {
-		s.log.Info("the disk is full: closing with records in the log", "dir", s.dir)
+		s.log.Info("the disk is full: closing with unflushed records in the log", "dir", s.dir)
 		return
 	}
 	if err := s.flush(); err != nil {
-		s.log.Warn("closing with records in the log", "dir", s.dir, "error", err)
+		s.log.Warn("closing with unflushed records in the log", "dir", s.dir, "error", err)
 		return
 	}
 	s.keep()

@@ -41,6 +41,6 @@ func (p pebbleLogger) Errorf(format string, args ...any) {
 // continue, for example when it cannot write the log or the manifest. If it returned, Pebble would
 // continue with a state that is not on disk.
 func (p pebbleLogger) Fatalf(format string, args ...any) {
-	fatal.Log(p.log, "the store cannot go on, the process ends: "+fmt.Sprintf(format, args...))
+	fatal.Log(p.log, "fatal store error, exiting: "+fmt.Sprintf(format, args...))
 	os.Exit(1)
 }

@@ -77,7 +77,7 @@ func scanLogs(fsys vfs.FS, dir string, first uint64) (history, error) {
 		}
 		if !closed && i < len(logs)-1 && h.unclosed == "" {
 			h.torn = place{h.path, h.at}
-			h.unclosed = fmt.Sprintf("file %s, which others follow, cannot be read to its end from byte %d on", h.path, h.at)
+			h.unclosed = fmt.Sprintf("file %s, which is not the last log file, is unreadable from byte %d", h.path, h.at)
 		}
 	}
 	return h, nil
@@ -105,10 +105,10 @@ func (h *history) scan(fsys vfs.FS, path string, number uint64, records *int) (c
 		switch {
 		case !h.known || !ok || n.before == h.ends || gap != nil:
 		case first && h.torn.path != "":
-			gap = damagedFile(h.torn.path, "it cannot be read from byte %d on: it ends at commit %d, and the log after it follows commit %d",
+			gap = damagedFile(h.torn.path, "it is unreadable from byte %d: it ends at commit %d, and the next log follows commit %d",
 				h.torn.at, h.ends, n.before)
 		default:
-			gap = damagedFile(path, "after commit %d comes one that follows commit %d: a record or a whole .log file is lost",
+			gap = damagedFile(path, "commit %d is followed by the successor of commit %d: a record or a whole .log file is lost",
 				h.ends, n.before)
 		}
 		h.known, h.ends = h.known && ok, n.applied
@@ -126,7 +126,7 @@ func (h *history) scan(fsys vfs.FS, path string, number uint64, records *int) (c
 	case gap != nil:
 		return closed, gap
 	case scan.bad >= 0 && scan.laterSynced > uint64(scan.bad):
-		return closed, damagedFile(path, "the record at byte %d", scan.bad)
+		return closed, damagedFile(path, "invalid record at byte %d", scan.bad)
 	}
 	return closed, nil
 }
@@ -149,7 +149,8 @@ func (s *Store) doubtful() bool {
 func (s *Store) checkAcknowledged(applied, inFiles uint64) error {
 	h := s.history
 	if h.known && h.begins > inFiles && h.torn.path != "" {
-		return damagedFile(h.torn.path, "it cannot be read from byte %d on, the data files end at commit %d, and the log after it follows commit %d",
+		return damagedFile(h.torn.path, "it is unreadable from byte %d, the data files end at commit %d, and the next log "+
+			"follows commit %d",
 			h.torn.at, inFiles, h.begins)
 	}
 	if h.known && h.begins > inFiles {
@@ -159,14 +160,14 @@ func (s *Store) checkAcknowledged(applied, inFiles uint64) error {
 	if applied >= s.expected() {
 		return nil
 	}
-	file, where := "*.log", "it is missing or cut"
+	file, where := "*.log", "it is missing or truncated"
 	switch {
 	case h.at >= 0:
-		file, where = h.path, fmt.Sprintf("it cannot be read from byte %d on", h.at)
+		file, where = h.path, fmt.Sprintf("it is unreadable from byte %d", h.at)
 	case h.path != "":
-		file, where = h.path, "it ends too early"
+		file, where = h.path, "it is truncated"
 	}
-	return damagedFile(file, "%s: what can be read ends at commit %d, and commit %d was acknowledged", where, applied, s.expected())
+	return damagedFile(file, "%s: the readable data ends at commit %d, but commit %d was acknowledged", where, applied, s.expected())
 }
 
 // probe opens the database read-only to see what Pebble can read from doubtful logs. In normal mode

@@ -117,7 +117,7 @@ func checkFormat(format []byte) error {
 		return fmt.Errorf("%w: its format is %q, not %s%d: it belongs to another program",
 			ErrFormat, format, formatName, FormatVersion)
 	case version != FormatVersion:
-		return fmt.Errorf("%w: its format is %s%d, this program knows %s%d: use the version that wrote it, or a newer one",
+		return fmt.Errorf("%w: its format is %s%d, this program supports %s%d: use the version that wrote it, or a newer one",
 			ErrFormat, formatName, version, formatName, FormatVersion)
 	}
 	return nil
@@ -137,7 +137,7 @@ func readID(db pebble.Reader, key []byte) (string, error) {
 // needed turns "not found" into damage, for a record that every store with a format has.
 func needed(key []byte, err error) error {
 	if errors.Is(err, pebble.ErrNotFound) {
-		return damagedKey(key, "it is not there")
+		return damagedKey(key, "it is missing")
 	}
 	return err
 }

@@ -43,7 +43,7 @@ func decodeNumbering(value []byte) (n Numbering, applied uint64, err error) {
 	}
 	n = Numbering{Epoch: binary.BigEndian.Uint64(value[8:]), Next: binary.BigEndian.Uint32(value[16:])}
 	if n.Next > MaxNumbers {
-		return n, 0, damagedKey(keyNumbering, "%d numbers were given, more than %d", n.Next, MaxNumbers)
+		return n, 0, damagedKey(keyNumbering, "%d numbers were assigned, more than %d", n.Next, MaxNumbers)
 	}
 	return n, binary.BigEndian.Uint64(value), nil
 }
@@ -105,7 +105,7 @@ func (s *Store) EachNumber(fn func(subject []byte, number uint32) error) error {
 func parseNumber(key, value []byte) (subject []byte, number uint32, err error) {
 	subject = key[len(prefixNumber):]
 	if !validName(subject) || len(value) != 4 || binary.BigEndian.Uint32(value) == 0 {
-		return nil, 0, damagedKey(key, "it is no number of a subject")
+		return nil, 0, damagedKey(key, "invalid subject number")
 	}
 	return subject, binary.BigEndian.Uint32(value), nil
 }

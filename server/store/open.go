@@ -154,7 +154,7 @@ func (s *Store) readMarks() (p promised, err error) {
 // checkMarks checks the open database against the marks. ok reports whether it has meta records.
 func (s *Store) checkMarks(ok bool) error {
 	if !ok {
-		return damagedFile(durableName, "it says what the store held, and no record is there")
+		return damagedFile(durableName, "it shows that the store held data, but no records exist")
 	}
 	if s.lossAccepted {
 		return nil
@@ -197,7 +197,7 @@ func (s *Store) create() error {
 		return err
 	}
 	if s.readOnly {
-		return fmt.Errorf("%w: it was never wholly created; open it for writing once", ErrNotStore)
+		return fmt.Errorf("%w: its creation did not finish; open it for writing once", ErrNotStore)
 	}
 	// The interrupted creation may have stopped before the newest format was set.
 	err := s.db.RatchetFormatMajorVersion(pebble.FormatNewest)
@@ -221,7 +221,7 @@ func (s *Store) checkEmpty() error {
 	}
 	defer it.Close()
 	if it.First() {
-		return fmt.Errorf("%w: a Pebble database without our format record: it belongs to another program", ErrFormat)
+		return fmt.Errorf("%w: a Pebble database without a Kamaitachi format record: it belongs to another program", ErrFormat)
 	}
 	return readError("look for records", it.Error())
 }
@@ -302,7 +302,7 @@ func (s *Store) compatible(options *pebble.Options, path string) error {
 func (s *Store) noteDamage(info pebble.DataCorruptionInfo) {
 	var err error = damagedFile(info.Path, "%w", info.Details)
 	if s.damage.CompareAndSwap(nil, &err) {
-		s.log.Error("the store is damaged; nothing more is written", "file", info.Path, "error", info.Details)
+		s.log.Error("the store is damaged; writes have stopped", "file", info.Path, "error", info.Details)
 	}
 }
 

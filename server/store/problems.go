@@ -139,12 +139,12 @@ func (v *verifier) unexpected(fsys vfs.FS, dir string, others []string, counts s
 		reason := ""
 		switch {
 		case name == acceptName:
-			reason = "the next start gives up what cannot be read, and removes it"
+			reason = "the next start discards unreadable data and removes this file"
 		case name == activeName, name == activeTemp, name == "LOCK", name == counts, slices.Contains(others, name):
 		case sub, databaseFile(name) && counts != "":
-			reason = "of a database that counts no more; the next start removes it"
+			reason = "part of an obsolete database; the next start removes it"
 		case !databaseFile(name):
-			reason = "it does not belong to a node; nothing reads it"
+			reason = "not a file of a node; it is ignored"
 		}
 		if reason != "" {
 			v.note(fsys.PathJoin(dir, name), "%s", reason)
@@ -161,7 +161,7 @@ func (v *verifier) note(path, format string, args ...any) {
 // marks checks that DURABLE exists and that the options file matches it.
 func (v *verifier) marks(s *Store) {
 	if s.keepsMarks() && s.marked == (mark{}) && s.found.usable {
-		v.file(durableName, errors.New("it is missing; "+syncedName+" is there, and the next start makes it anew"))
+		v.file(durableName, errors.New("it is missing; "+syncedName+" exists, and the next start recreates it"))
 	}
 	name, _, _ := strings.Cut(s.marked.options, " ")
 	if name == "" {
@@ -172,21 +172,21 @@ func (v *verifier) marks(s *Store) {
 	case errors.Is(err, fs.ErrNotExist):
 		// An interrupted start may have replaced the options file.
 		if names, err := s.fs.List(s.dir); err == nil && optionsFile(names) == optionsPrefix+"*" {
-			v.file(name, errors.New("it is missing; the next start makes it anew"))
+			v.file(name, errors.New("it is missing; the next start recreates it"))
 		}
 	case err != nil:
 		v.file(name, err)
 	case sumOfOptions(name, text) != s.marked.options:
-		v.file(name, errors.New("it has another checksum than was written; the next start makes it anew where it can be read"))
+		v.file(name, errors.New("checksum mismatch; the next start recreates it if it is readable"))
 	}
 }
 
 // tails records where the manifest and the logs become unreadable. If the store opens, the rest
 // cannot contain anything acknowledged.
 func (v *verifier) tails(s *Store, opens bool) {
-	unread := "byte %d: it cannot be read from here on: mostly the end of a write that a crash cut short; nothing that counts is missing"
+	unread := "byte %d: unreadable from here on: usually a write interrupted by a crash; no required data is missing"
 	if !opens {
-		unread = "byte %d: it cannot be read from here on: a crash cut a write short, or it is damaged and causes other problems"
+		unread = "byte %d: unreadable from here on: a crash interrupted a write, or the file is damaged and causes other problems"
 	}
 	if m, err := scanManifest(s.fs, s.dir); err == nil && m.bad >= 0 {
 		v.note(m.name, unread, m.bad)

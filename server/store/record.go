@@ -113,7 +113,7 @@ func (r *reader) view() []byte {
 func (r *reader) count(limit, size int) int {
 	n := r.uvarint()
 	if n > uint64(limit) {
-		r.fail(fmt.Errorf("it counts %d entries, over the limit of %d", n, limit))
+		r.fail(fmt.Errorf("it has %d entries, over the limit of %d", n, limit))
 		return 0
 	}
 	if int(n)*size > len(r.b) {
@@ -126,7 +126,7 @@ func (r *reader) count(limit, size int) int {
 // end returns the first error. Remaining bytes are an error too.
 func (r *reader) end() error {
 	if r.err == nil && len(r.b) != 0 {
-		r.err = fmt.Errorf("%d bytes follow its end", len(r.b))
+		r.err = fmt.Errorf("%d trailing bytes", len(r.b))
 	}
 	return r.err
 }

@@ -25,7 +25,7 @@ func appendRepeatKey(dst []byte, o protocol.Origin) []byte {
 func parseRepeat(key, value []byte) (o protocol.Origin, index uint64, err error) {
 	name, ok := bytes.CutPrefix(key, prefixRepeat)
 	if !ok || len(name) != clientBytes+8 {
-		return o, 0, damagedKey(key, "its key has not the form of a repeat's")
+		return o, 0, damagedKey(key, "malformed deduplication key")
 	}
 	if len(value) != 8 {
 		return o, 0, damagedKey(key, "it has %d bytes, not 8", len(value))

@@ -14,7 +14,7 @@ const writableEvery = time.Second
 // then the disk refuses writes.
 func (s *Store) awaitRoom(o Options) {
 	o.ReadOnly = false
-	s.log.Warn("the disk is full: the store is opened for reads only until there is space", "dir", s.dir)
+	s.log.Warn("the disk is full: opening the store read-only until there is space", "dir", s.dir)
 	var (
 		release = o.Disk.Hold()
 		stop    = make(chan struct{})
@@ -28,7 +28,7 @@ func (s *Store) awaitRoom(o Options) {
 				s.log.Info("the store is writable", "dir", s.dir)
 				return
 			}
-			s.log.Warn("the store stays open for reads only", "dir", s.dir, "error", err)
+			s.log.Warn("the store stays read-only", "dir", s.dir, "error", err)
 			select {
 			case <-stop:
 				return
@@ -51,7 +51,7 @@ func (s *Store) becomeWritable(o Options) error {
 	defer s.yield()
 	if s.db != nil {
 		if err := s.db.Close(); err != nil {
-			s.log.Debug("closing the store that was open for reads", "dir", s.dir, "error", err)
+			s.log.Debug("closing the read-only store", "dir", s.dir, "error", err)
 		}
 		s.db = nil
 	}
@@ -67,7 +67,7 @@ func (s *Store) becomeWritable(o Options) error {
 	o.ReadOnly = true
 	var again error
 	if s.db, again = s.openPebble(o, true); again != nil {
-		return fmt.Errorf("%w; and not for reads either: %w", err, again)
+		return fmt.Errorf("%w; opening it read-only also failed: %w", err, again)
 	}
 	return err
 }
@@ -82,7 +82,7 @@ func (s *Store) reopen(o Options) (err error) {
 		return err
 	}
 	if !ok || m != s.meta {
-		return fmt.Errorf("%w: its records are not those that were there before it was opened for writing", ErrDamaged)
+		return fmt.Errorf("%w: its records changed while it was reopened for writing", ErrDamaged)
 	}
 	return s.openMarks()
 }

@@ -13,7 +13,7 @@ import (
 const rowVersion = 1
 
 // errCut is the error of a record that ends too early.
-var errCut = errors.New("it ends too early")
+var errCut = errors.New("it is truncated")
 
 // rowHead is the part of a row's value before the numbers. period refers to the value.
 type rowHead struct {
@@ -82,7 +82,7 @@ func decodeValues(b []byte, width int, values []float64) ([]float64, error) {
 	}
 	bitmap, b := b[:size], b[size:]
 	if width%8 != 0 && bitmap[size-1]>>(width%8) != 0 {
-		return values, errors.New("its bitmap names values beyond its width")
+		return values, errors.New("its bitmap marks values beyond its width")
 	}
 	if width > 0 && bitmap[size-1]>>((width-1)%8) == 0 {
 		return values, errors.New("its last value is missing")
@@ -102,7 +102,7 @@ func decodeValues(b []byte, width int, values []float64) ([]float64, error) {
 		values, b = append(values, v), b[8:]
 	}
 	if len(b) != 0 {
-		return values, fmt.Errorf("%d bytes follow its values", len(b))
+		return values, fmt.Errorf("%d trailing bytes after its values", len(b))
 	}
 	return values, nil
 }

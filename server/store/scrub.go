@@ -143,7 +143,7 @@ func (s *Store) scrubMarks(fsys *disk.Paced) (*Damage, error) {
 	case err != nil:
 		return damageOf(s.fs.PathJoin(s.dir, file), err)
 	case first != nil:
-		s.log.Warn("a file of the store was damaged and is made anew", "dir", s.dir, "error", first)
+		s.log.Warn("recreating a damaged file of the store", "dir", s.dir, "error", first)
 	}
 	return nil, nil
 }
@@ -177,7 +177,7 @@ func (s *Store) readRecords(fsys vfs.FS) (file string, err error) {
 		path := s.fs.PathJoin(s.dir, name)
 		text, err := readAll(fsys, path, maxOptions)
 		if err == nil && sumOfOptions(name, text) != m.options {
-			err = damagedFile(path, "it has another checksum than was written")
+			err = damagedFile(path, "checksum mismatch")
 		}
 		if err != nil {
 			return name, err

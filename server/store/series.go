@@ -66,7 +66,7 @@ type seriesWalk struct {
 func (s *seriesWalk) row(key, value []byte) error {
 	k, ok := parseRowKey(key)
 	if !ok {
-		return damagedKey(key, "its key has not the form of a row's")
+		return damagedKey(key, "malformed row key")
 	}
 	if s.subject != string(k.subject) {
 		if err := s.flush(); err != nil {
@@ -153,7 +153,7 @@ func (s *Store) Series(table uint32, subject string) (found Series, err error) {
 	err = s.eachOf(snapshot, lower, successor(lower), func(key, value []byte) error {
 		k, ok := parseRowKey(key)
 		if !ok {
-			return damagedKey(key, "its key has not the form of a row's")
+			return damagedKey(key, "malformed row key")
 		}
 		return r.add(subject, &k, key, value)
 	})
@@ -208,7 +208,7 @@ func (s *stampReader) find(subject string) (protocol.Stamp, error) {
 		key := s.it.Key()
 		_, name, ok := parseStampKey(key)
 		if !ok {
-			return protocol.Stamp{}, damagedKey(key, "its key has not the form of a stamp's")
+			return protocol.Stamp{}, damagedKey(key, "malformed stamp key")
 		}
 		order := bytes.Compare(name, []byte(subject))
 		if order < 0 {

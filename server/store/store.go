@@ -84,7 +84,7 @@ func (s *Store) enter() error {
 		return fmt.Errorf("%s: %w", s.dir, ErrClosed)
 	}
 	if s.db == nil {
-		return fmt.Errorf("%s: %w: it could not be opened again", s.dir, ErrClosed)
+		return fmt.Errorf("%s: %w: it could not be reopened", s.dir, ErrClosed)
 	}
 	s.users++
 	return nil
@@ -119,7 +119,7 @@ func (s *Store) Tables() ([]protocol.Table, error) {
 	err := s.each([]byte{prefixTable}, []byte{prefixTable + 1}, func(key, value []byte) error {
 		number, ok := parseTableKey(key)
 		if !ok {
-			return damagedKey(key, "its key has not the form of a table's")
+			return damagedKey(key, "malformed table key")
 		}
 		t, err := decodeTable(number, value)
 		if err != nil {
@@ -139,7 +139,7 @@ func (s *Store) EachSubject(fn func(*protocol.Subject, []protocol.SubjectVersion
 	var a subjectInterner
 	return s.each([]byte{prefixSubject}, []byte{prefixSubject + 1}, func(key, value []byte) error {
 		if !validName(key[1:]) {
-			return damagedKey(key, "its key has not the form of a subject's")
+			return damagedKey(key, "malformed subject key")
 		}
 		subject, versions, err := decodeSubject(string(key[1:]), value, &a)
 		if err != nil {

@@ -73,7 +73,7 @@ func decodeSubject(key string, b []byte, a *subjectInterner) (*protocol.Subject,
 func (r *reader) month() uint8 {
 	month := r.small("fiscal year end", 12)
 	if month == 0 && r.err == nil {
-		r.fail(errors.New("its version has the end of the fiscal year, and it says none"))
+		r.fail(errors.New("its format version requires a fiscal year end, but it has none"))
 	}
 	return uint8(month)
 }

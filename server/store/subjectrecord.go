@@ -71,7 +71,7 @@ func appendVersion(dst []byte, v *protocol.SubjectVersion) []byte {
 func (r *reader) versionList(a *subjectInterner) []protocol.SubjectVersion {
 	n := r.count(protocol.MaxVersions, 3)
 	if n == 0 {
-		r.fail(errors.New("its version has dated versions, and there is none"))
+		r.fail(errors.New("its format version requires dated versions, but it has none"))
 		return nil
 	}
 	versions := make([]protocol.SubjectVersion, n)
@@ -79,12 +79,12 @@ func (r *reader) versionList(a *subjectInterner) []protocol.SubjectVersion {
 		v := &versions[i]
 		day := r.varint()
 		if day < protocol.MinTime/protocol.SecondsPerDay || day > protocol.MaxTime/protocol.SecondsPerDay {
-			r.fail(fmt.Errorf("a version of day %d, outside of the years 1 to 9999", day))
+			r.fail(fmt.Errorf("a version dated day %d, outside the years 1 to 9999", day))
 			return nil
 		}
 		v.Effective = protocol.At(day * protocol.SecondsPerDay)
 		if i > 0 && v.Effective.Seconds <= versions[i-1].Effective.Seconds {
-			r.fail(errors.New("its versions are not in the order of their days"))
+			r.fail(errors.New("its versions are not in date order"))
 			return nil
 		}
 		r.versionOf(v, a)
@@ -96,7 +96,7 @@ func (r *reader) versionList(a *subjectInterner) []protocol.SubjectVersion {
 func (r *reader) versionOf(v *protocol.SubjectVersion, a *subjectInterner) {
 	set := r.small("fields of a version", uint64(protocol.AllSubjectFields))
 	if v.Set = protocol.SubjectField(set); v.Set == 0 || v.Set&^protocol.VersionedFields != 0 {
-		r.fail(fmt.Errorf("a version of the fields %#x", set))
+		r.fail(fmt.Errorf("a version with invalid fields %#x", set))
 		return
 	}
 	if v.Set&protocol.FieldName != 0 {

@@ -136,7 +136,7 @@ func TestVerifyCallsTheLostEndOfAManifestHarmlessOnlyIfTheStoreOpens(t *testing.
 		layOut(t, fs, "db", now)
 		r, err := verify("db", memOptions(fs))
 		notes := strings.Join(r.Notes, "\n")
-		if !strings.Contains(notes, "MANIFEST") || (err == nil) != opens || strings.Contains(notes, "nothing that counts") != opens {
+		if !strings.Contains(notes, "MANIFEST") || (err == nil) != opens || strings.Contains(notes, "no required data") != opens {
 			t.Errorf("%s lost: error %v, notes %q", lost, err, r.Notes)
 		}
 	}

@@ -83,7 +83,7 @@ func readSynced(fsys vfs.FS, dir, nonce string) (promised, error) {
 		return p, nil
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return p, damagedFile(path, "it is missing, which says what was acknowledged, and file %s says that it was there", durableName)
+		return p, damagedFile(path, "this record of acknowledged writes is missing, but file %s shows that it existed", durableName)
 	}
 	if err != nil {
 		return p, err
@@ -92,9 +92,9 @@ func readSynced(fsys vfs.FS, dir, nonce string) (promised, error) {
 	for i := range slots {
 		slot := data[min(len(data), i*slotBlock):min(len(data), (i+1)*slotBlock)]
 		of, applied, err := parseSlot(slot)
-		wrong := "its checksum is wrong"
+		wrong := "checksum mismatch"
 		if err == nil && len(slot) < slotBlock {
-			err, wrong = ErrDamaged, "it is cut"
+			err, wrong = ErrDamaged, "it is truncated"
 		}
 		switch {
 		case errors.Is(err, ErrFormat):
@@ -102,7 +102,7 @@ func readSynced(fsys vfs.FS, dir, nonce string) (promised, error) {
 		case err != nil:
 			p.broken = damagedFile(path, "slot %d: %s", i, wrong)
 		case nonce != "" && hex.EncodeToString(of) != nonce:
-			return p, damagedFile(path, "it is of another store than file %s", durableName)
+			return p, damagedFile(path, "it does not belong to the same store as file %s", durableName)
 		default:
 			p.applied, p.usable = max(p.applied, applied), true
 			right++

@@ -89,7 +89,7 @@ func decodeTable(number uint32, b []byte) (protocol.Table, error) {
 		t.Indicators[i] = in
 	}
 	if r.err == nil && version != versionOf(&t) {
-		r.fail(errors.New("its version is newer than what it says"))
+		r.fail(errors.New("its format version is newer than its contents require"))
 	}
 	return t, r.end()
 }

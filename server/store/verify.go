@@ -76,7 +76,7 @@ func (v *verifier) verify(dir string, o Options, others []string) error {
 	}
 	if s != nil {
 		if failed == nil && s.found.broken != nil {
-			v.file(syncedName, fmt.Errorf("%w; the other slot counts, and the next start of the node mends it", s.found.broken))
+			v.file(syncedName, fmt.Errorf("%w; the other slot is used, and the next start of the node repairs it", s.found.broken))
 		}
 		v.read(s, failed == nil)
 	}
@@ -187,7 +187,7 @@ func (v *verifier) imports(key, value []byte) bool {
 		_, err = decodeImport(key, value)
 	case bytes.HasPrefix(key, prefixCreated):
 		if _, _, _, ok := createdKey(key); !ok {
-			err = damagedKey(key, "its key has not the form of that of what an import created")
+			err = damagedKey(key, "malformed key of an item created by an import")
 		} else {
 			_, err = decodeCreated(key, value)
 		}
@@ -204,7 +204,7 @@ func (v *verifier) catalog() {
 	v.each([]byte{prefixTable}, []byte{prefixTable + 1}, func(key, value []byte) {
 		number, ok := parseTableKey(key)
 		if !ok || number == 0 {
-			v.problem("its key has not the form of a table's: %s", describeKey(key))
+			v.problem("malformed table key: %s", describeKey(key))
 			return
 		}
 		v.report.Tables++
@@ -222,7 +222,7 @@ func (v *verifier) listSubjects() {
 		v.report.Subjects++
 		v.subjects[string(key[1:])] = struct{}{}
 		if !validName(key[1:]) {
-			v.problem("its key has not the form of a subject's: %s", describeKey(key))
+			v.problem("malformed subject key: %s", describeKey(key))
 		}
 		if _, _, err := decodeSubject(string(key[1:]), value, &a); err != nil {
 			v.problem("%w", damagedKey(key, "%w", err))
@@ -246,7 +246,7 @@ func (v *verifier) series() {
 		v.hash.add(key, value)
 		k, ok := parseRowKey(key)
 		if !ok {
-			v.problem("its key has not the form of a row's: %s", describeKey(key))
+			v.problem("malformed row key: %s", describeKey(key))
 			return
 		}
 		v.enter(&k, key)
@@ -279,7 +279,7 @@ func (v *verifier) enter(k *rowKey, key []byte) {
 	want := appendStampKey(nil, k.table, string(k.subject))
 	v.skipStamps(want)
 	if !v.stamp.Valid() || !bytes.Equal(v.stamp.Key(), want) {
-		v.mismatch("%s is missing, there are rows", describeKey(want))
+		v.mismatch("%s is missing, but rows exist", describeKey(want))
 		return
 	}
 	if value, err := v.stamp.ValueAndErr(); err != nil {

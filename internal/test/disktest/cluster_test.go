@@ -191,7 +191,7 @@ func TestFullDiskAtStartOfMember(t *testing.T) {
 			t.Errorf("a read of a node that waits: %d %s", status, body)
 		}
 		// It answers that it waits a moment before it logs that.
-		c.Within("its log says that it waits", func() bool { return n.Said("the node waits for it") > 0 })
+		c.Within("its log says that it waits", func() bool { return n.Said("the node is waiting") > 0 })
 		if end == "told to" {
 			terminate(t, n, 0)
 		}

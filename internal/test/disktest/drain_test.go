@@ -17,7 +17,7 @@ func TestNativeWriteThatWaitsForSpaceDoesNotFailTheShutdown(t *testing.T) {
 	f.Set(faultfs.Faults{WriteError: syscall.ENOSPC})
 	written := make(chan error, 1)
 	go func() { written <- put(t.Context(), sdk, &ledger{}, "never", 1) }()
-	c.Within("the write waits", func() bool { return n.Said("the node waits for it") > 0 })
+	c.Within("the write waits", func() bool { return n.Said("the node is waiting") > 0 })
 	terminate(t, n, 0)
 	if n.Said("without answering the writes that wait for space") != 1 {
 		t.Error("the log does not say that a write was not answered")

@@ -25,7 +25,7 @@ func TestFullDiskForWantOfFiles(t *testing.T) {
 	}
 	refused := func() bool {
 		status, body := save(n, &l, "refused", 1)
-		return status == 507 && strings.Contains(body, "more files (inodes)")
+		return status == 507 && strings.Contains(body, "free inodes")
 	}
 	remove := faultfs.FillFiles(t, root)
 	c.Within("it refuses writes and says why", func() bool { return refused() && full(n) })

@@ -97,7 +97,7 @@ func full(n *clustertest.Node) bool {
 	_, checks := n.Get("/readyz?verbose")
 	_, metrics := n.Get("/metrics")
 	return strings.Contains(checks, "[!]disk warns: ") && strings.Contains(metrics, "\nkamaitachi_disk_low 1\n") &&
-		n.Said("writes are refused and reads answered") > 0
+		n.Said("rejecting writes until there is space, still serving reads") > 0
 }
 
 // roomy reports whether a node says in its checks and metrics that its disk has room.

@@ -31,7 +31,7 @@ func TestNodeAndGatewaySpeakTLS(t *testing.T) {
 			args []string
 			want string
 		}{
-			"no certificate":  {append(asked, trusting...), "was shown none"},
+			"no certificate":  {append(asked, trusting...), "none was presented"},
 			"a stranger's":    {append(asked, shown...), "unknown authority"},
 			"no TLS":          {[]string{"query", "tables", "-addr", p.addrs["native"]}, "kamas://"},
 			"the key alone":   {append(asked, "-key", file("client.key")), "want both or none"},
@@ -73,7 +73,7 @@ func TestAPairThatDoesNotFitIsOneLine(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	must(t, "cert", "-dir", dir, "node", "other")
-	for key, want := range map[string]string{"none.key": "without its key", "other.key": "do not make a pair"} {
+	for key, want := range map[string]string{"none.key": "without its key", "other.key": "do not match"} {
 		args := []string{"node", "-db", filepath.Join(dir, "data"), "-set", "tls.cert_file=" + filepath.Join(dir, "node.pem"),
 			"-set", "tls.key_file=" + filepath.Join(dir, key)}
 		for _, more := range [][]string{{"-check-config"}, {}} {

@@ -21,7 +21,7 @@ func TestTopShowsANode(t *testing.T) {
 	must(t, "import", "-addr", native, market(t, 50))
 	must(t, "query", "subjects", "-addr", native)
 	out := must(t, "top", "-addr", native, "-interval", "100ms")
-	for _, want := range []string{"1 of 1 nodes answer", "standalone  ready", "\nsubjects ", "\nSLOWEST ", "  PUT  ", " MiB"} {
+	for _, want := range []string{"1 of 1 nodes respond", "standalone  ready", "\nsubjects ", "\nSLOWEST ", "  PUT  ", " MiB"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("a page does not have %q:\n%s", want, out)
 		}
@@ -56,7 +56,7 @@ func TestTopWithUsersOverTLS(t *testing.T) {
 		times, slowest bool
 	}{"ann": {true, true}, "watch": {true, false}, "reader": {false, false}} {
 		out := must(t, "top", "-interval", "100ms", "-ca", file("ca.pem"), "-addr", address(user, password))
-		for text, want := range map[string]bool{"1 of 1 nodes answer": true, "\ntables ": c.times, "gives no times of its requests": !c.times,
+		for text, want := range map[string]bool{"1 of 1 nodes respond": true, "\ntables ": c.times, "reports no request latencies": !c.times,
 			"\nSLOWEST ": c.slowest, "hidden": false} {
 			if strings.Contains(out, text) != want {
 				t.Errorf("%s: a page has %q: %v, want %v:\n%s", user, text, !want, want, out)
@@ -82,10 +82,10 @@ func TestTopOnATerminal(t *testing.T) {
 	args := []string{"top", "-set", "etcd.endpoints=" + c.Etcd(), "-interval", "200ms", "-timeout", "1s"}
 	d := converse(t, nil, args...)
 	d.await("\x1b[?1049h")
-	d.await("3 of 3 nodes answer")
-	d.await("q ends")
+	d.await("3 of 3 nodes respond")
+	d.await("q quits")
 	c.Slaves()[0].Kill()
-	d.await("2 of 3 nodes answer")
+	d.await("2 of 3 nodes respond")
 	d.await("  away")
 	if err := unix.IoctlSetWinsize(int(d.program.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 5, Col: 30}); err != nil {
 		t.Fatal(err)
@@ -99,7 +99,7 @@ func TestTopOnATerminal(t *testing.T) {
 	d.ends(0)
 
 	d = converse(t, nil, args...)
-	d.await("nodes answer")
+	d.await("nodes respond")
 	d.cmd.Process.Signal(syscall.SIGTERM)
 	d.await("\x1b[?1049l")
 	d.ends(1)

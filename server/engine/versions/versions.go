@@ -88,7 +88,7 @@ func (t *Table) AppendTo(dst []byte) []byte {
 	return dst
 }
 
-var errLength = errors.New("versions: the length is wrong")
+var errLength = errors.New("versions: invalid length")
 
 // Decode replaces all versions by those that AppendTo appended. After an error nothing has changed.
 func (t *Table) Decode(src []byte) error {

@@ -53,7 +53,7 @@ func TestDescriptorsUsedUp(t *testing.T) {
 					closeAll()
 					p.alive()
 					kept.ask(t)
-					if n := strings.Count(p.log.String(), "further ones wait"); n > 6 {
+					if n := strings.Count(p.log.String(), "new connections wait"); n > 6 {
 						t.Errorf("the log says %d times that connections wait", n)
 					}
 				})
