@@ -15,7 +15,7 @@ import (
 func Cores() (cores []int, err error) {
 	var set unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &set); err != nil {
-		return nil, fmt.Errorf("cores of this process: %w", err)
+		return nil, fmt.Errorf("get the CPU affinity of this process: %w", err)
 	}
 	for core := 0; len(cores) < set.Count(); core++ {
 		if set.IsSet(core) {

@@ -4,7 +4,7 @@ package bench
 
 import "errors"
 
-var errAffinity = errors.New("this system does not bind threads to cores")
+var errAffinity = errors.New("CPU affinity is not supported on this system")
 
 // Cores returns the numbers of the cores that this process may use. This system does not tell them.
 func Cores() ([]int, error) { return nil, errAffinity }

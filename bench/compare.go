@@ -24,7 +24,7 @@ func Compare(rounds int, a, b func() (*Outcome, error)) (as, bs []*Outcome, rati
 		}
 	}
 	if len(ratios) == 0 {
-		return as, bs, ratio, fmt.Errorf("bench: the peer answered nothing in %d rounds", rounds)
+		return as, bs, ratio, fmt.Errorf("bench: the peer completed no request in %d rounds", rounds)
 	}
 	return as, bs, SpreadOf(ratios), nil
 }

@@ -9,5 +9,5 @@ import (
 
 // ProcessCPU works on Linux only.
 func ProcessCPU(int) (time.Duration, error) {
-	return 0, errors.New("the CPU time of another process is known on Linux only")
+	return 0, errors.New("the CPU time of another process is available only on Linux")
 }

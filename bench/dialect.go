@@ -56,7 +56,7 @@ func (a Address) String() string { return a.Scheme + "://" + a.Host + a.Path }
 func ParseAddress(text string) (Address, error) {
 	if u, err := url.Parse(text); err == nil && u.Host != "" {
 		if !slices.Contains([]string{"kama", "kamas", "http", "https"}, u.Scheme) {
-			return Address{}, fmt.Errorf("address %q: scheme %q is neither kama nor http, nor one of them with an s for TLS", text, u.Scheme)
+			return Address{}, fmt.Errorf("address %q: unknown scheme %q; expected kama, kamas, http or https", text, u.Scheme)
 		}
 		if u.Port() == "" {
 			return Address{}, fmt.Errorf("address %q: a port is required", text)
@@ -113,7 +113,7 @@ func dial(ctx context.Context, a Address, d Dialect) (net.Conn, error) {
 	}
 	if err := d.Greet(c); err != nil {
 		c.Close()
-		return nil, fmt.Errorf("greet %s: %w", a, err)
+		return nil, fmt.Errorf("handshake with %s: %w", a, err)
 	}
 	c.SetDeadline(time.Time{})
 	return c, nil

@@ -160,7 +160,7 @@ func measure(buf []byte) (headSize, size int, err error) {
 	head := buf[:end]
 	at := bytes.Index(head, contentLength)
 	if at < 0 || len(head) < len("HTTP/1.1 200") {
-		return 0, 0, fmt.Errorf("an HTTP reply without Content-Length: %.80q", head)
+		return 0, 0, fmt.Errorf("an HTTP response without Content-Length: %.80q", head)
 	}
 	line := head[at+len(contentLength):]
 	if cr := bytes.IndexByte(line, '\r'); cr >= 0 {
@@ -168,7 +168,7 @@ func measure(buf []byte) (headSize, size int, err error) {
 	}
 	length, err := strconv.Atoi(string(bytes.TrimSpace(line)))
 	if err != nil {
-		return 0, 0, fmt.Errorf("an HTTP reply with Content-Length %q", line)
+		return 0, 0, fmt.Errorf("an HTTP response with Content-Length %q", line)
 	}
 	headSize = end + len(headEnd)
 	return headSize, headSize + length, nil

@@ -25,7 +25,7 @@ func (k *kamaAsker) close() { k.c.Close() }
 func (k *kamaAsker) subjects(ctx context.Context, after string) ([]string, error) {
 	var list protocol.SubjectList
 	if err := k.c.Subjects(ctx, &protocol.ListSubjects{After: after, Limit: marketPage}, &list); err != nil {
-		return nil, fmt.Errorf("ask for subjects: %w", err)
+		return nil, fmt.Errorf("query subjects: %w", err)
 	}
 	keys := make([]string, len(list.Subjects))
 	for i, s := range list.Subjects {
@@ -37,7 +37,7 @@ func (k *kamaAsker) subjects(ctx context.Context, after string) ([]string, error
 func (k *kamaAsker) indicators(ctx context.Context) ([]string, error) {
 	var catalog protocol.Catalog
 	if err := k.c.Catalog(ctx, &catalog); err != nil {
-		return nil, fmt.Errorf("ask for tables: %w", err)
+		return nil, fmt.Errorf("query tables: %w", err)
 	}
 	for _, t := range catalog.Tables {
 		if t.Number == 1 {
@@ -50,7 +50,7 @@ func (k *kamaAsker) indicators(ctx context.Context) ([]string, error) {
 func (k *kamaAsker) reports(ctx context.Context, keys, ids []string, seen func(int64, []string)) error {
 	var r protocol.Result
 	if err := k.c.Period(ctx, &protocol.Period{View: protocol.View{IDs: ids}, Subjects: keys}, &r); err != nil {
-		return fmt.Errorf("ask for a sample of reports: %w", err)
+		return fmt.Errorf("query a sample of reports: %w", err)
 	}
 	var have []string
 	for row := range r.Subjects {

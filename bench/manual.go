@@ -20,7 +20,7 @@ import (
 var manualNodes = []string{"http://localhost:8080", "http://localhost:8081", "http://localhost:8082"}
 
 // ErrFailed is wrapped by the error of FailedRequests.
-var ErrFailed = errors.New("requests failed: answered with an error or without data")
+var ErrFailed = errors.New("requests failed: the response was an error or had no data")
 
 // manualFlags are the flags of both tools.
 type manualFlags struct {
@@ -42,20 +42,20 @@ func manualCommand(name string, chooses bool, out, errs io.Writer) *cobra.Comman
 	if chooses {
 		example = "  " + name + " -scenario 3 -requests 1500 -concurrent 150\n"
 	}
-	t := command.Text{Name: name, Args: "[flags]", Short: "measure nodes under load, as the reference's tool of that name does",
+	t := command.Text{Name: name, Args: "[flags]", Short: "measure nodes under load, like the legacy server's tool of the same name",
 		Examples: example + "  " + name + " -nodesAddr http://localhost:8080,kama://localhost:7081\n"}
 	return command.New(t, 0, func(f *pflag.FlagSet) command.Run {
 		m := manualFlags{scenario: int(OneSubject)}
 		if chooses {
 			f.IntVar(&m.scenario, "scenario", int(RankingOfMany), "`number` of the scenario: 1 period, 2 recent, 3 ranking, 4 at a date")
 		}
-		f.IntVar(&m.requests, "requests", 10_000, "requests in all")
-		f.IntVar(&m.concurrent, "concurrent", 150, "connections, a request in flight on each")
+		f.IntVar(&m.requests, "requests", 10_000, "total number of requests")
+		f.IntVar(&m.concurrent, "concurrent", 150, "number of connections, each with one request in flight")
 		f.IntVar(&m.nodes, "nodes", 1, "load the first `N` of localhost:8080, 8081, 8082")
 		f.StringVar(&m.nodesAddr, "nodesAddr", "", "load these `addresses` instead, comma separated: http:// or kama://")
-		f.StringVar(&m.nodesAddr, "target", "", "another name of -nodesAddr")
-		f.StringVar(&m.pathPrefix, "pathPrefix", "", "comes before every path")
-		f.IntVar(&m.repeat, "repeat", 0, "send `N` distinct requests over and over; 0 = every request is new")
+		f.StringVar(&m.nodesAddr, "target", "", "alias of -nodesAddr")
+		f.StringVar(&m.pathPrefix, "pathPrefix", "", "prefix for every path")
+		f.IntVar(&m.repeat, "repeat", 0, "cycle through `N` distinct requests; 0 = every request is new")
 		return func(ctx context.Context, _ []string) error {
 			if first, last := PeriodOfSome, SnapshotAtDate; chooses && (m.scenario < int(first) || m.scenario > int(last)) {
 				return command.UsageError("-scenario %d: want %d to %d", m.scenario, first, last)
@@ -128,7 +128,7 @@ func (m *manualFlags) addresses() ([]Address, error) {
 		out = append(out, a)
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("-nodesAddr %q: it names no address", m.nodesAddr)
+		return nil, fmt.Errorf("-nodesAddr %q: no address given", m.nodesAddr)
 	}
 	return out, nil
 }

@@ -19,7 +19,7 @@ type Market struct {
 }
 
 // ErrEmptyMarket is returned by AskMarket if the servers have no reports.
-var ErrEmptyMarket = errors.New("nothing is loaded: import or generate data first")
+var ErrEmptyMarket = errors.New("no data is loaded: import or generate data first")
 
 const (
 	// marketSample is the number of subjects from which the indicators with values are determined.

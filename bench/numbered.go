@@ -33,7 +33,7 @@ func (n *numberedDialect) Greet(c net.Conn) error {
 	for q := (protocol.ListSubjects{Limit: protocol.All, Numbered: true}); ; {
 		var l protocol.SubjectList
 		if err := ask(c, protocol.OpSubjects, &q, &l); err != nil {
-			return fmt.Errorf("ask for the numbers of subjects: %w", err)
+			return fmt.Errorf("query the subject numbers: %w", err)
 		}
 		for i, s := range l.Subjects {
 			n.numbers[s.Key] = l.Numbers.At(i)

@@ -43,7 +43,7 @@ func (w *worker) open(start time.Time) error {
 				return err
 			}
 			if total >= 0 && time.Since(start) > w.lastSent(start)+replyWait {
-				return fmt.Errorf("%d of %d requests were not answered within %s", total-got, total, replyWait)
+				return fmt.Errorf("%d of %d requests got no response within %s", total-got, total, replyWait)
 			}
 			continue
 		}

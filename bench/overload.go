@@ -92,7 +92,7 @@ func (s *Session) Overload(ctx context.Context, targets []string) (all []*Overlo
 func CheckOverloadTargets(targets []string) error {
 	for _, t := range targets {
 		if !slices.Contains(OverloadTargets, t) {
-			return fmt.Errorf("%q is none of %s", t, strings.Join(OverloadTargets, ", "))
+			return fmt.Errorf("%q is not one of %s", t, strings.Join(OverloadTargets, ", "))
 		}
 	}
 	return nil
@@ -211,7 +211,7 @@ func WriteOverload(w io.Writer, outcomes []*OverloadOutcome) error {
 	if err := t.Write(w); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintln(w, "Medians of the rounds, and their range. The load generator takes its share of the machine's processors from the servers.")
+	_, err := fmt.Fprintln(w, "Medians and ranges over the rounds. The load generator shares the machine's processors with the servers.")
 	return err
 }
 
@@ -231,8 +231,8 @@ var overloadFigures = []overloadFigure{
 	{"failed", "%.0f", func(o *OverloadOutcome) float64 {
 		return float64(o.Expensive.Failed - o.Expensive.Refused + o.Cheap.Failed)
 	}},
-	{"refusal P99 ms", "%.1f", func(o *OverloadOutcome) float64 { return float64(o.Expensive.Refusals.ValueAtPercentile(99)) / 1000 }},
-	{"answer P99 ms", "%.0f", func(o *OverloadOutcome) float64 { return o.Expensive.Millis(99) }},
+	{"reject P99 ms", "%.1f", func(o *OverloadOutcome) float64 { return float64(o.Expensive.Refusals.ValueAtPercentile(99)) / 1000 }},
+	{"success P99 ms", "%.0f", func(o *OverloadOutcome) float64 { return o.Expensive.Millis(99) }},
 	{"cheap P99 ms", "%.1f", func(o *OverloadOutcome) float64 { return o.Cheap.Millis(99) }},
 	{"without load", "%.1f", func(o *OverloadOutcome) float64 { return o.Alone.Millis(99) }},
 	{"times", "%.1f", func(o *OverloadOutcome) float64 { return o.Cheap.Millis(99) / max(o.Alone.Millis(99), 0.001) }},

@@ -17,18 +17,19 @@ type Auth struct {
 
 func (a *Auth) keys() []Key {
 	return append([]Key{
-		{Name: "users_file", Default: "", Doc: "File of the users, which `kamaitachi user add` writes; the same on every node and gateway. It is read again " +
-			"when it changes. Empty = nobody is asked for credentials.",
+		{Name: "users_file", Default: "", Doc: "Users file, written by `kamaitachi user add`; the same on every node and gateway. It is " +
+			"reloaded when it changes. Empty = no authentication.",
 			setting: textSetting{&a.UsersFile, false, "a file"}},
-		{Name: "token_file", Default: "", Doc: "File with the token that a gateway, or a node of a cluster, shows to the nodes that it passes requests on to. " +
-			"Its user needs the role `peer`.",
+		{Name: "token_file", Default: "", Doc: "File with the token that a gateway or cluster node presents when it forwards requests " +
+			"to nodes. Its user needs the role `peer`.",
 			setting: textSetting{&a.TokenFile, false, "a file"}},
 	}, a.reserved()...)
 }
 
 func (a *Auth) reserved() []Key {
 	token := func(name string, p *string) Key {
-		return Key{Name: name, Secret: true, Doc: "Refused: tokens are those of users, in `users_file`.", setting: textSetting{p, false, "nothing"}}
+		return Key{Name: name, Secret: true, Doc: "Not supported: tokens belong to users in " +
+			"`users_file`.", setting: textSetting{p, false, "nothing"}}
 	}
 	return []Key{token("read_token", &a.ReadToken), token("write_token", &a.WriteToken), token("admin_token", &a.AdminToken)}
 }
@@ -41,13 +42,13 @@ func (a *Auth) Validate() error {
 	}
 	for _, k := range a.reserved() {
 		if value := k.text(); value != "" {
-			return &Error{Section: "auth", Key: k.Name, Value: k.shown(value), Err: fmt.Errorf("%w: tokens are those of users; set users_file, "+
-				"and write it with `kamaitachi user add -token`", ErrUnsupported)}
+			return &Error{Section: "auth", Key: k.Name, Value: k.shown(value), Err: fmt.Errorf("%w: tokens belong to users; set "+
+				"users_file, and create it with `kamaitachi user add -token`", ErrUnsupported)}
 		}
 	}
 	if a.TokenFile != "" && a.UsersFile == "" {
-		return &Error{Section: "auth", Key: "token_file", Value: a.TokenFile, Err: fmt.Errorf("%w: users_file is not set, so that "+
-			"whoever reaches this program could do what the token may; set it to a copy of the nodes' file", ErrConflict)}
+		return &Error{Section: "auth", Key: "token_file", Value: a.TokenFile, Err: fmt.Errorf("%w: users_file is not set, so anyone who "+
+			"can reach this program would get the token's permissions; set it to a copy of the nodes' file", ErrConflict)}
 	}
 	return nil
 }
@@ -60,13 +61,13 @@ type HTTP struct {
 
 func (h *HTTP) keys() []Key {
 	return []Key{
-		{Name: "allowed_hosts", Default: "", Doc: "Names by which clients may address the HTTP port, separated by commas, besides `localhost`, IP addresses, " +
-			"the name of the machine and the host of `service_addr`. A request for another name gets 421: it may come from a web page " +
-			"that lets its own name stand for this address.",
-			setting: wordsSetting{&h.AllowedHosts, "names of hosts, without ports"}},
-		{Name: "allowed_origins", Default: "", Doc: "Sites whose web pages may use the HTTP port (CORS), separated by commas: `https://console.example`. " +
-			"Empty = none: pages of other sites can neither write nor read answers.",
-			setting: wordsSetting{&h.AllowedOrigins, "sites such as https://console.example"}},
+		{Name: "allowed_hosts", Default: "", Doc: "Comma-separated host names that clients may use for the HTTP port, in addition to " +
+			"`localhost`, IP addresses, the machine's name and the host of `service_addr`. Requests for other names get 421, to prevent " +
+			"DNS rebinding.",
+			setting: wordsSetting{&h.AllowedHosts, "host names, without ports"}},
+		{Name: "allowed_origins", Default: "", Doc: "Comma-separated origins whose web pages may use the HTTP port (CORS): " +
+			"`https://console.example`. Empty = none: pages from other origins can neither write nor read responses.",
+			setting: wordsSetting{&h.AllowedOrigins, "origins such as https://console.example"}},
 	}
 }
 
@@ -77,14 +78,15 @@ func (h *HTTP) Validate() error {
 	}
 	for _, host := range h.AllowedHosts {
 		if strings.ContainsAny(host, ":/*") {
-			return &Error{Section: "http", Key: "allowed_hosts", Value: host, Err: fmt.Errorf("%w: expected a name without port and path", ErrBadValue)}
+			return &Error{Section: "http", Key: "allowed_hosts", Value: host, Err: fmt.Errorf("%w: expected a host name without "+
+				"port or path", ErrBadValue)}
 		}
 	}
 	for _, origin := range h.AllowedOrigins {
 		scheme, rest, found := strings.Cut(origin, "://")
 		if !found || scheme != "http" && scheme != "https" || rest == "" || strings.ContainsAny(rest, "/*") {
 			return &Error{Section: "http", Key: "allowed_origins", Value: origin,
-				Err: fmt.Errorf("%w: expected http:// or https://, a host, and its port if it has one", ErrBadValue)}
+				Err: fmt.Errorf("%w: expected http:// or https://, a host, and an optional port", ErrBadValue)}
 		}
 	}
 	return nil
@@ -98,7 +100,7 @@ type wordsSetting struct {
 
 func (w wordsSetting) set(text string) bool { return addrsSetting{p: w.p}.set(text) }
 func (w wordsSetting) text() string         { return strings.Join(*w.p, ", ") }
-func (w wordsSetting) expect() string       { return w.what + ", with commas between, or nothing" }
+func (w wordsSetting) expect() string       { return w.what + ", comma-separated, or empty" }
 func (w wordsSetting) valid() bool {
 	return !slices.ContainsFunc(*w.p, func(s string) bool { return s == "" || strings.ContainsAny(s, " \t,\"'`;#") || !isLine(s) })
 }
@@ -111,14 +113,14 @@ func (c *Config) validateAccess() error {
 	passesOn := s.Mode.replicated() || s.Mode == Gateway
 	switch {
 	case a.UsersFile != "" && a.TokenFile == "" && passesOn:
-		return &Error{Section: "auth", Key: "token_file", Err: fmt.Errorf("%w: nodes with users_file ask a %s for a token too; "+
-			"write one with `kamaitachi user add -role peer -token-file FILE %s %s`", ErrConflict, s.Mode, a.UsersFile, s.Mode)}
+		return &Error{Section: "auth", Key: "token_file", Err: fmt.Errorf("%w: nodes with users_file also require a token from a %s; "+
+			"create one with `kamaitachi user add -role peer -token-file FILE %s %s`", ErrConflict, s.Mode, a.UsersFile, s.Mode)}
 	case s.Loopback() || s.Insecure:
 		return nil
 	case a.UsersFile == "":
-		return s.errorAt("bind", s.Bind, "%w: it is beyond loopback, and nobody would be asked for credentials; run `kamaitachi user add "+
-			"-role read,write,admin users NAME`, and write the two lines \"[auth]\" and \"users_file = users\"; or, where the network is "+
-			"trusted, set insecure = true", ErrInsecure)
+		return s.errorAt("bind", s.Bind, "%w: it is not a loopback address, and authentication is off; run `kamaitachi user add -role "+
+			"read,write,admin users NAME`, and add the two lines \"[auth]\" and \"users_file = users\"; or, on a trusted network, set "+
+			"insecure = true", ErrInsecure)
 	}
 	return nil
 }
@@ -130,15 +132,15 @@ func (c *Config) warnOfAccess() {
 		return
 	}
 	if c.Auth.UsersFile == "" && s.Insecure {
-		c.Warnings = append(c.Warnings, "insecure = true: whoever reaches "+s.Bind+" can read and write everything; "+
-			"[auth] users_file asks for credentials")
+		c.Warnings = append(c.Warnings, "insecure = true: anyone who can reach "+s.Bind+" can read and write everything; set [auth] "+
+			"users_file to require credentials")
 	}
 	if s.Mode.replicated() && c.Cluster.AcceptUnproven {
-		c.Warnings = append(c.Warnings, "accept_unproven = true: whoever reaches the replication port can change everything; "+
-			"set it to false once every node runs this version")
+		c.Warnings = append(c.Warnings, "accept_unproven = true: anyone who can reach the replication port can change everything; set "+
+			"it to false once every node runs this version")
 	}
 	if c.TLS.CertFile == "" {
-		c.Warnings = append(c.Warnings, "credentials and data are not encrypted on their way to "+s.Bind+"; write the three lines \"[tls]\", "+
-			"\"cert_file = FILE\" and \"key_file = FILE\"")
+		c.Warnings = append(c.Warnings, "credentials and data are sent unencrypted to "+s.Bind+"; add the three lines "+
+			"\"[tls]\", \"cert_file = FILE\" and \"key_file = FILE\"")
 	}
 }

@@ -91,10 +91,10 @@ func (c *catalogParser) refuse(section string, v parsedValue, part string, reaso
 // readTable reads [table.NAME].
 func (c *catalogParser) readTable(s parsedSection, name string) error {
 	if err := protocol.CheckName(name); err != nil {
-		return c.fault(s.name, "", fmt.Errorf("%w: the name of a table: %w", ErrBadValue, err))
+		return c.fault(s.name, "", fmt.Errorf("%w: table name: %w", ErrBadValue, err))
 	}
 	if isDigits(name) {
-		return c.fault(s.name, "", fmt.Errorf("%w: expected a name of a table that is not digits alone", ErrBadValue))
+		return c.fault(s.name, "", fmt.Errorf("%w: a table name must not consist of digits only", ErrBadValue))
 	}
 	t := protocol.Table{Name: name}
 	for _, v := range s.values {
@@ -102,7 +102,7 @@ func (c *catalogParser) readTable(s parsedSection, name string) error {
 		case "number":
 			n, err := strconv.ParseUint(v.text, 10, 32)
 			if err != nil || n == 0 {
-				return c.bad(s.name, v.key, v.text, "a whole number from 1")
+				return c.bad(s.name, v.key, v.text, "a positive integer")
 			}
 			t.Number = uint32(n)
 		case "default_report_type":
@@ -122,7 +122,7 @@ func (c *catalogParser) readTable(s parsedSection, name string) error {
 				return c.refuse(s.name, v, "the cadence", err)
 			}
 		default:
-			return c.fault(s.name, v.key, fmt.Errorf("%w; known are number, default_report_type, series and cadence", ErrUnknownKey))
+			return c.fault(s.name, v.key, fmt.Errorf("%w; expected number, default_report_type, series or cadence", ErrUnknownKey))
 		}
 	}
 	if t.Number == 0 {
@@ -133,7 +133,7 @@ func (c *catalogParser) readTable(s parsedSection, name string) error {
 	}
 	if i := slices.IndexFunc(c.tables, func(o protocol.Table) bool { return o.Number == t.Number }); i >= 0 {
 		return &Error{Source: c.source, Section: s.name, Key: "number", Value: fmt.Sprint(t.Number),
-			Err: fmt.Errorf("%w: [%s%s] has this number", ErrConflict, tablePrefix, c.tables[i].Name)}
+			Err: fmt.Errorf("%w: [%s%s] already has this number", ErrConflict, tablePrefix, c.tables[i].Name)}
 	}
 	c.tables = append(c.tables, t)
 	return nil
@@ -171,7 +171,7 @@ func (c *catalogParser) readIndicators(s parsedSection) ([]protocol.Indicator, e
 // readIndicator reads id = code | title | unit | kind.
 func (c *catalogParser) readIndicator(section string, v parsedValue) (protocol.Indicator, error) {
 	if err := checkKey(v.key); err != nil {
-		return protocol.Indicator{}, c.fault(section, v.key, fmt.Errorf("%w: the id of an indicator: %w", ErrBadValue, err))
+		return protocol.Indicator{}, c.fault(section, v.key, fmt.Errorf("%w: indicator id: %w", ErrBadValue, err))
 	}
 	parts := strings.Split(v.text, "|")
 	if len(parts) > 4 {
@@ -212,7 +212,7 @@ func (c *catalogParser) join() ([]protocol.Table, error) {
 		delete(c.indicators, t.Name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.indicators)) {
-		return nil, c.fault(tablePrefix+name, "", fmt.Errorf("%w: its indicators are given", ErrMissing))
+		return nil, c.fault(tablePrefix+name, "", fmt.Errorf("%w: required by its indicators section", ErrMissing))
 	}
 	if len(c.tables) == 0 || len(c.tables) > protocol.MaxTables {
 		return nil, fmt.Errorf("%s: %w: %d tables; expected 1 to %d", c.source, ErrBadValue, len(c.tables), protocol.MaxTables)
@@ -223,7 +223,7 @@ func (c *catalogParser) join() ([]protocol.Table, error) {
 
 // errComment refuses a name that would be read as a comment at the beginning of a line. ini.v1
 // returns such a name for a line with only a dash.
-var errComment = errors.New("it begins with a #, as a comment does")
+var errComment = errors.New("it begins with #, which starts a comment")
 
 // checkKey returns an error if text cannot be the id of an indicator.
 func checkKey(text string) error {

@@ -34,8 +34,8 @@ func (l *loader) env(environ []string) {
 		i := slices.IndexFunc(l.keys, func(k Key) bool { return k.envName() == name })
 		switch {
 		case isServiceLink(value) && i >= 0:
-			l.c.Warnings = append(l.c.Warnings, fmt.Sprintf("environment %s = %q is passed over: it comes from a service of that "+
-				"name (Kubernetes, Docker), not from an operator; %s keeps its value", name, shorten(value), l.keys[i].id()))
+			l.c.Warnings = append(l.c.Warnings, fmt.Sprintf("environment %s = %q is ignored: Kubernetes or Docker set it for a service "+
+				"of that name; %s keeps its value", name, shorten(value), l.keys[i].id()))
 		case i >= 0:
 			k := &l.keys[i]
 			l.assign(k.Section, k.Name, value, origin{source: "environment " + name, shown: "environment " + name})
@@ -44,12 +44,12 @@ func (l *loader) env(environ []string) {
 		default:
 			near := closest(name, l.keys, (*Key).envName)
 			l.c.Warnings = append(l.c.Warnings,
-				fmt.Sprintf("environment %s sets no key; the closest known is %s", shorten(name), near.envName()))
+				fmt.Sprintf("environment %s matches no key; did you mean %s?", shorten(name), near.envName()))
 		}
 	}
 	if len(links) > 0 {
-		l.c.Warnings = append(l.c.Warnings, fmt.Sprintf("environment: %d variables of a service are passed over, %s the first; "+
-			"enableServiceLinks: false in the pod's specification keeps Kubernetes from setting them", len(links), links[0]))
+		l.c.Warnings = append(l.c.Warnings, fmt.Sprintf("environment: ignored %d service variables, starting with %s; set "+
+			"enableServiceLinks: false in the pod spec to stop Kubernetes from setting them", len(links), links[0]))
 	}
 }
 

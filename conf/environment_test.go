@@ -43,7 +43,7 @@ func TestEnvironmentOfAServiceIsIgnoredForEveryKey(t *testing.T) {
 		for i := range keys {
 			k := &keys[i]
 			c := mustLoad(t, "", LoadOptions{Env: []string{k.envName() + "=" + scheme + "10.0.0.1:8080"}})
-			if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], k.envName()) || !strings.Contains(c.Warnings[0], "passed over") {
+			if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], k.envName()) || !strings.Contains(c.Warnings[0], "ignored") {
 				t.Errorf("%s=%s...: warnings are %q, want one that names it", k.envName(), scheme, c.Warnings)
 			}
 			if from, set := c.origins[k.id()]; set {
@@ -55,8 +55,8 @@ func TestEnvironmentOfAServiceIsIgnoredForEveryKey(t *testing.T) {
 
 func TestEnvironmentOfAServiceCausesOneWarning(t *testing.T) {
 	c := mustLoad(t, "", LoadOptions{Env: serviceVariables("kamaitachi-server")[:10]})
-	if len(c.Warnings) != 2 || !strings.HasPrefix(c.Warnings[0], `environment KAMAITACHI_SERVER_PORT = "tcp://10.0.0.1:8080" is passed over`) ||
-		!strings.HasPrefix(c.Warnings[1], "environment: 9 variables of a service are passed over") {
+	if len(c.Warnings) != 2 || !strings.HasPrefix(c.Warnings[0], `environment KAMAITACHI_SERVER_PORT = "tcp://10.0.0.1:8080" is ignored`) ||
+		!strings.HasPrefix(c.Warnings[1], "environment: ignored 9 service variables") {
 		t.Errorf("warnings are %q", c.Warnings)
 	}
 }

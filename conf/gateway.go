@@ -11,12 +11,12 @@ type GatewayKeys struct {
 
 func (g *GatewayKeys) keys() []Key {
 	return []Key{
-		{Name: "nodes", Default: "", Doc: "Native addresses of the nodes, separated by commas. Empty = those registered in etcd.",
+		{Name: "nodes", Default: "", Doc: "Comma-separated native addresses of the nodes. Empty = those registered in etcd.",
 			setting: addrsSetting{p: &g.Nodes, none: true}},
-		{Name: "timeout", Default: "10s", Doc: "Time limit from receiving a request to answering it, if the client sets no deadline.",
+		{Name: "timeout", Default: "10s", Doc: "Timeout from receiving a request to responding, if the client sets no deadline.",
 			setting: timeSetting{&g.Timeout, "s", time.Millisecond, time.Hour}},
-		{Name: "connections", Default: "2", Doc: "Connections to each node that small reads share. " +
-			"With as many as the gateway has processors, each of its event loops has its own.",
+		{Name: "connections", Default: "2", Doc: "Connections to each node, shared by small reads. If this equals the gateway's number " +
+			"of processors, each event loop has its own.",
 			setting: countSetting{&g.Connections, 1, 64}},
 	}
 }

@@ -44,35 +44,36 @@ func (l *Limits) keys() []Key {
 
 func (l *Limits) sizeKeys() []Key {
 	return []Key{
-		{Name: "max_request", Default: formatSize(protocol.DefaultMaxRequest), Doc: "Size of a request of the native protocol.",
+		{Name: "max_request", Default: formatSize(protocol.DefaultMaxRequest), Doc: "Maximum size of a native protocol request.",
 			setting: sizeSetting{&l.MaxRequest, protocol.MaxHelloFrame, maxFrame}},
-		{Name: "max_reply", Default: formatSize(protocol.DefaultMaxReply), Doc: "Size of a reply of the native protocol; a larger reply is answered with an error.",
+		{Name: "max_reply", Default: formatSize(protocol.DefaultMaxReply), Doc: "Maximum size of a native protocol response; a larger " +
+			"one is replaced by an error.",
 			setting: sizeSetting{&l.MaxReply, 64 << 10, maxFrame}},
-		{Name: "max_body", Default: "1MiB", Doc: "Size of the body of an HTTP request; a larger one is answered with 413.",
+		{Name: "max_body", Default: "1MiB", Doc: "Maximum size of an HTTP request body; a larger one gets 413.",
 			setting: sizeSetting{&l.MaxBody, 1 << 10, maxFrame}},
-		{Name: "max_connections", Default: "10000", Doc: "Connections to one listener.",
+		{Name: "max_connections", Default: "10000", Doc: "Maximum connections per listener.",
 			setting: countSetting{&l.MaxConnections, 1, maxSockets}},
-		{Name: "max_in_flight", Default: "1024", Doc: "Unanswered requests of one native connection.",
+		{Name: "max_in_flight", Default: "1024", Doc: "Maximum requests in flight per native connection.",
 			setting: countSetting{&l.MaxInFlight, 1, maxSockets}},
-		{Name: "max_in_flight_total", Default: "16384", Doc: "Unanswered requests of all native connections together.",
+		{Name: "max_in_flight_total", Default: "16384", Doc: "Maximum requests in flight across all native connections.",
 			setting: countSetting{&l.MaxInFlightTotal, 1, maxSockets}},
-		{Name: "max_in_flight_bytes", Default: "256MiB", Doc: "Memory of those requests, and at each port of all requests that have not arrived completely; further ones are answered with " +
-			"`overloaded` (503).",
+		{Name: "max_in_flight_bytes", Default: "256MiB", Doc: "Maximum memory for requests in flight and, per port, for partly received " +
+			"requests; further requests get `overloaded` (503).",
 			setting: sizeSetting{&l.MaxInFlightBytes, protocol.MaxHelloFrame, 1 << 40}},
-		{Name: "max_queued_bytes", Default: "128MiB", Doc: "Size of the replies that one native connection has not read; at least twice `max_reply`, " +
-			"so that one reply can be sent while another waits. A connection that reaches it is " +
-			"closed.",
+		{Name: "max_queued_bytes", Default: "128MiB", Doc: "Maximum size of unread responses per native connection; at least twice " +
+			"`max_reply`, so that one response can be sent while another waits. A connection that reaches it is closed.",
 			setting: sizeSetting{&l.MaxQueuedBytes, 128 << 10, 1 << 40}},
-		{Name: "max_queued_total", Default: "1GiB", Doc: "Size of the replies that all native connections together have not read.",
+		{Name: "max_queued_total", Default: "1GiB", Doc: "Maximum size of unread responses across all native connections.",
 			setting: sizeSetting{&l.MaxQueuedTotal, 128 << 10, 1 << 40}},
-		{Name: "max_prepared", Default: "256", Doc: "Prepared queries of one native connection; one more is refused.",
+		{Name: "max_prepared", Default: "256", Doc: "Maximum prepared queries per native connection; further ones are rejected.",
 			setting: countSetting{&l.MaxPrepared, 1, maxSockets}},
-		{Name: "max_prepared_bytes", Default: "4MiB", Doc: "Memory of those queries.",
+		{Name: "max_prepared_bytes", Default: "4MiB", Doc: "Maximum memory for prepared queries per native connection.",
 			setting: sizeSetting{&l.MaxPreparedBytes, 16 << 10, 1 << 40}},
-		{Name: "max_prepared_total", Default: "256MiB", Doc: "Memory of the prepared queries of all native connections.",
+		{Name: "max_prepared_total", Default: "256MiB", Doc: "Maximum memory for prepared queries across all native connections.",
 			setting: sizeSetting{&l.MaxPreparedTotal, 16 << 10, 1 << 40}},
-		{Name: "screen_cost", Default: "1000000000", Doc: "Names, literals, operators and functions of a screen, times the periods that they look at, times its " +
-			"subjects; one that costs more is refused before it runs. A billion takes a core some seconds.",
+		{Name: "screen_cost", Default: "1000000000", Doc: "Maximum cost of a screen: its names, literals, operators and functions, " +
+			"times the periods they read, times its subjects. A screen that costs more is rejected before it runs. A billion takes a " +
+			"few seconds on one core.",
 			setting: countSetting{&l.ScreenCost, 1_000, 1<<31 - 1}},
 	}
 }
@@ -80,23 +81,24 @@ func (l *Limits) sizeKeys() []Key {
 func (l *Limits) timeKeys() []Key {
 	const day = 24 * time.Hour
 	return []Key{
-		{Name: "hello_timeout", Default: "5s", Doc: "From connecting to the first frame of the native protocol.",
+		{Name: "hello_timeout", Default: "5s", Doc: "Timeout from connecting to the first native protocol frame.",
 			setting: timeSetting{&l.HelloTimeout, "s", time.Millisecond, day}},
-		{Name: "half_frame_timeout", Default: "10s", Doc: "From the first byte of a native frame to its last.",
+		{Name: "half_frame_timeout", Default: "10s", Doc: "Timeout from the first byte of a native frame to its last.",
 			setting: timeSetting{&l.HalfFrameTimeout, "s", time.Millisecond, day}},
-		{Name: "idle_timeout", Default: "10m", Doc: "A native connection without a request for this long is closed; 0 = never.",
+		{Name: "idle_timeout", Default: "10m", Doc: "A native connection that is idle for this long is closed; 0 = never.",
 			setting: timeSetting{&l.IdleTimeout, "s", 0, 30 * day}},
-		{Name: "max_wait", Default: "30s", Doc: "Time limit of a native request that must wait (a write, or a read of newer data) and has " +
+		{Name: "max_wait", Default: "30s", Doc: "Timeout of a native request that must wait (a write, or a read of newer data) and has " +
 			"no deadline of its own.",
 			setting: timeSetting{&l.MaxWait, "s", time.Millisecond, day}},
-		{Name: "max_queue_age", Default: "50ms", Doc: "How long a request may wait for its turn while more come than can be computed. One that would wait longer, or beyond its " +
-			"deadline, is refused at once as overloaded (HTTP: 503 with `Retry-After`); a burst may take 20 times as long. 0 = never.",
+		{Name: "max_queue_age", Default: "50ms", Doc: "How long a request may be queued under overload. One that would wait longer, or " +
+			"past its deadline, is rejected immediately as overloaded (HTTP: 503 with `Retry-After`); a burst may wait 20 times as " +
+			"long. 0 = never reject.",
 			setting: timeSetting{&l.MaxQueueAge, "s", 0, day}},
-		{Name: "http_read_timeout", Default: "5s", Doc: "From the first byte of an HTTP request to its last.",
+		{Name: "http_read_timeout", Default: "5s", Doc: "Timeout from the first byte of an HTTP request to its last.",
 			setting: timeSetting{&l.HTTPReadTimeout, "s", time.Millisecond, day}},
-		{Name: "http_write_timeout", Default: "10s", Doc: "Time for a client to receive the answer to its HTTP request.",
+		{Name: "http_write_timeout", Default: "10s", Doc: "Timeout for a client to receive an HTTP response.",
 			setting: timeSetting{&l.HTTPWriteTimeout, "s", time.Millisecond, day}},
-		{Name: "http_idle_timeout", Default: "1m", Doc: "An HTTP connection without a request for this long is closed.",
+		{Name: "http_idle_timeout", Default: "1m", Doc: "An HTTP connection that is idle for this long is closed.",
 			setting: timeSetting{&l.HTTPIdleTimeout, "s", time.Millisecond, day}},
 	}
 }

@@ -43,13 +43,13 @@ func TestErrorsNameFaultAndPlace(t *testing.T) {
 		want       string
 	}{
 		{name: "a key that is not there", file: "[server]\nprot = 1", is: ErrUnknownKey,
-			want: "node.ini: [server] prot: unknown key; the closest known is port"},
+			want: "node.ini: [server] prot: unknown key; did you mean port?"},
 		{name: "a key of another section", file: "[cache]\nnative_port = 1", is: ErrUnknownKey,
-			want: "node.ini: [cache] native_port: unknown key; it is known in [server]"},
+			want: "node.ini: [cache] native_port: unknown key; it belongs in [server]"},
 		{name: "a section that is not there", file: "[sever]\nport = 1", is: ErrUnknownSection,
-			want: "node.ini: [sever]: unknown section; the closest known is [server]"},
+			want: "node.ini: [sever]: unknown section; did you mean [server]?"},
 		{name: "a section in capitals", file: "[Server]\nport = 1", is: ErrUnknownSection,
-			want: "node.ini: [Server]: unknown section; the closest known is [server]"},
+			want: "node.ini: [Server]: unknown section; did you mean [server]?"},
 		{name: "a key before any section", file: "port = 1", is: ErrUnknownSection,
 			want: "node.ini: unknown section: port stands before the first [section]"},
 		{name: "a key twice", file: "[server]\nport = 1\nport = 2", is: ErrDuplicateKey,
@@ -77,55 +77,55 @@ func TestErrorsNameFaultAndPlace(t *testing.T) {
 			want: `node.ini: [cache] max_bytes = "1MiB": bad value: expected a size from 32MiB to 1TiB: ` +
 				"bytes, or with a unit as in 64KiB, 256MiB, 1GB"},
 		{name: "a time without sense", file: "[etcd]\nttl = soon", is: ErrBadValue,
-			want: `node.ini: [etcd] ttl = "soon": bad value: expected a time from 1s to 1h: ` +
+			want: `node.ini: [etcd] ttl = "soon": bad value: expected a duration from 1s to 1h: ` +
 				"seconds, or with a unit as in 250ms, 10s, 5m, 1h30m"},
 		{name: "a negative time", file: "[limits]\nidle_timeout = -5s", is: ErrBadValue,
-			want: `node.ini: [limits] idle_timeout = "-5s": bad value: expected a time from 0s to 720h: ` +
+			want: `node.ini: [limits] idle_timeout = "-5s": bad value: expected a duration from 0s to 720h: ` +
 				"seconds, or with a unit as in 250ms, 10s, 5m, 1h30m"},
 		{name: "a bool that is a number", file: "[server]\nvoter = 1", is: ErrBadValue,
 			want: `node.ini: [server] voter = "1": bad value: expected true or false`},
 		{name: "a count out of bounds", file: "[limits]\nmax_in_flight = 0", is: ErrBadValue,
-			want: `node.ini: [limits] max_in_flight = "0": bad value: expected a whole number from 1 to 1048576`},
+			want: `node.ini: [limits] max_in_flight = "0": bad value: expected an integer from 1 to 1048576`},
 		{name: "a host that is a word", file: "[server]\nbind = somewhere", is: ErrBadValue,
 			want: `node.ini: [server] bind = "somewhere": bad value: expected an IP address or localhost`},
 		{name: "an address without port", file: "[etcd]\nendpoints = localhost:2379, other", is: ErrBadValue,
-			want: `node.ini: [etcd] endpoints = "localhost:2379, other": bad value: expected one host:port or more, with commas between`},
+			want: `node.ini: [etcd] endpoints = "localhost:2379, other": bad value: expected one or more host:port, comma-separated`},
 		{name: "a service address with a scheme", file: "[server]\nservice_addr = http://a:1", is: ErrBadValue,
-			want: `node.ini: [server] service_addr = "http://a:1": bad value: expected host:port, or nothing`},
+			want: `node.ini: [server] service_addr = "http://a:1": bad value: expected host:port, or empty`},
 		{name: "a prefix that is no path", file: "[etcd]\nprefix = kamaitachi", is: ErrBadValue,
 			want: `node.ini: [etcd] prefix = "kamaitachi": bad value: expected a path that begins with a slash and ends without one`},
 		{name: "nothing where something must be", file: "[server]\ndata_dir =", is: ErrBadValue,
 			want: `node.ini: [server] data_dir = "": bad value: expected a directory: ` +
 				"UTF-8 without control characters, and without both kinds of quotation marks"},
 		{name: "every address of the machine", file: "[server]\nbind = 0.0.0.0", is: ErrInsecure,
-			want: `node.ini: [server] bind = "0.0.0.0": insecure: it is beyond loopback, and nobody would be asked for credentials; ` +
-				"run `kamaitachi user add -role read,write,admin users NAME`, and write the two lines \"[auth]\" and \"users_file = users\"; " +
-				"or, where the network is trusted, set insecure = true"},
+			want: `node.ini: [server] bind = "0.0.0.0": insecure: it is not a loopback address, and authentication is off; ` +
+				"run `kamaitachi user add -role read,write,admin users NAME`, and add the two lines \"[auth]\" and \"users_file = users\"; " +
+				"or, on a trusted network, set insecure = true"},
 		{name: "a gateway that nodes would refuse", file: "[server]\nmode = gateway\n[auth]\nusers_file = users", is: ErrConflict,
-			want: `node.ini (by default): [auth] token_file = "": conflict: nodes with users_file ask a gateway for a token too; ` +
-				"write one with `kamaitachi user add -role peer -token-file FILE users gateway`"},
+			want: `node.ini (by default): [auth] token_file = "": conflict: nodes with users_file also require a token from a gateway; ` +
+				"create one with `kamaitachi user add -role peer -token-file FILE users gateway`"},
 		{name: "a gateway that lets everybody do what it may", file: "[server]\nmode = gateway\n[auth]\ntoken_file = token", is: ErrConflict,
-			want: `node.ini: [auth] token_file = "token": conflict: users_file is not set, so that whoever reaches this program could do what ` +
-				"the token may; set it to a copy of the nodes' file"},
+			want: `node.ini: [auth] token_file = "token": conflict: users_file is not set, so anyone who can reach this program would get ` +
+				"the token's permissions; set it to a copy of the nodes' file"},
 		{name: "a host with a port", file: "[http]\nallowed_hosts = cache.example, cache.example:80", is: ErrBadValue,
-			want: `node.ini: [http] allowed_hosts = "cache.example:80": bad value: expected a name without port and path`},
+			want: `node.ini: [http] allowed_hosts = "cache.example:80": bad value: expected a host name without port or path`},
 		{name: "every site", file: "[http]\nallowed_origins = *", is: ErrBadValue,
-			want: `node.ini: [http] allowed_origins = "*": bad value: expected http:// or https://, a host, and its port if it has one`},
+			want: `node.ini: [http] allowed_origins = "*": bad value: expected http:// or https://, a host, and an optional port`},
 		{name: "two listeners on one port", file: "[server]\nport = 7000\nnative_port = 7000", is: ErrConflict,
-			want: `node.ini: [server] native_port = "7000": conflict: port listens there too`},
+			want: `node.ini: [server] native_port = "7000": conflict: port uses the same port`},
 		{name: "no listener at all", file: "[server]\nport = off\nnative_port = off", is: ErrConflict,
 			want: `node.ini: [server] native_port = "off": conflict: port is off too, so nothing could reach the program`},
 		{name: "a standalone node of three", file: "[server]\nexpect = 3", is: ErrConflict,
 			want: `node.ini: [server] expect = "3": conflict: a standalone node has one voter; expected 1`},
 		{name: "a slave that founds a cluster", file: "[server]\nmode = slave\nbootstrap = true", is: ErrConflict,
-			want: `node.ini: [server] bootstrap = "true": conflict: only a master founds a cluster, and mode is slave`},
+			want: `node.ini: [server] bootstrap = "true": conflict: only a master can bootstrap a cluster, and mode is slave`},
 		{name: "a master without a vote", file: "[server]\nmode = master\nvoter = false", is: ErrConflict,
-			want: `node.ini: [server] voter = "false": conflict: a master votes; a read copy is a slave`},
+			want: `node.ini: [server] voter = "false": conflict: a master must be a voter; for a read replica, use mode slave`},
 		{name: "a slave that clients cannot reach", file: "[server]\nmode = slave\nnative_port = off", is: ErrConflict,
 			want: `node.ini: [server] native_port = "off": conflict: a slave needs it, for gateways and writes; expected a port`},
 		{name: "a slave that is everywhere", file: "[server]\nmode = slave\nbind = ::\ninsecure = true", is: ErrConflict,
 			want: `node.ini (by default): [server] service_addr = "": conflict: others cannot reach a slave at ::; ` +
-				"expected the host:port at which they can"},
+				"expected a reachable host:port"},
 		{name: "a time that etcd cannot count", file: "[etcd]\nttl = 1500ms", is: ErrBadValue,
 			want: `node.ini: [etcd] ttl = "1.5s": bad value: expected whole seconds`},
 		{name: "a cluster whose name is a path", file: "[cluster]\nname = a/b", is: ErrBadValue,
@@ -136,7 +136,7 @@ func TestErrorsNameFaultAndPlace(t *testing.T) {
 		{name: "an id that is a name", file: "[cluster]\nid = main", is: ErrBadValue,
 			want: `node.ini: [cluster] id = "main": bad value: expected 32 hexadecimal digits in lower case`},
 		{name: "a peer without port", file: "[cluster]\npeers = a:1, b", is: ErrBadValue,
-			want: `node.ini: [cluster] peers = "a:1, b": bad value: expected host:port, with commas between, or nothing`},
+			want: `node.ini: [cluster] peers = "a:1, b": bad value: expected comma-separated host:port, or empty`},
 		{name: "a slave without replication", file: "[server]\nmode = slave\nreplication_port = off", is: ErrConflict,
 			want: `node.ini: [server] replication_port = "off": conflict: a slave needs it; expected a port`},
 		{name: "more in flight on one connection than on all", file: "[limits]\nmax_in_flight_total = 8", is: ErrConflict,
@@ -149,12 +149,12 @@ func TestErrorsNameFaultAndPlace(t *testing.T) {
 		{name: "a request larger than all requests", file: "[limits]\nmax_in_flight_bytes = 64KiB", is: ErrConflict,
 			want: `node.ini (by default): [limits] max_request = "1MiB": conflict: expected at most max_in_flight_bytes, which is 64KiB`},
 		{name: "a token that would guard nothing", file: "[auth]\nadmin_token = s3cret", is: ErrUnsupported,
-			want: `node.ini: [auth] admin_token = "********": not supported by this version: tokens are those of users; set users_file, ` +
-				"and write it with `kamaitachi user add -token`"},
+			want: `node.ini: [auth] admin_token = "********": not supported by this version: tokens belong to users; set users_file, ` +
+				"and create it with `kamaitachi user add -token`"},
 		{name: "a certificate without its key", file: "[tls]\ncert_file = a.pem", is: ErrConflict,
-			want: `node.ini (by default): [tls] key_file = "": conflict: cert_file is set; name the file with its private key`},
+			want: `node.ini (by default): [tls] key_file = "": conflict: cert_file is set; specify the file with its private key`},
 		{name: "certificates of clients that nobody asks for", file: "[tls]\nclient_ca_file = ca.pem", is: ErrConflict,
-			want: `node.ini: [tls] client_ca_file = "ca.pem": conflict: the ports speak no TLS without cert_file and key_file, and ask nobody for a certificate`},
+			want: `node.ini: [tls] client_ca_file = "ca.pem": conflict: client certificates require TLS, which is off without cert_file and key_file`},
 		{name: "a version of TLS that is broken", file: "[tls]\nmin_version = 1.1", is: ErrBadValue,
 			want: `node.ini: [tls] min_version = "1.1": bad value: expected one of 1.2, 1.3`},
 		{name: "a bad value of the environment", options: LoadOptions{Env: []string{"KAMAITACHI_SERVER_PORT=10.0.0.1:80"}},
@@ -163,9 +163,9 @@ func TestErrorsNameFaultAndPlace(t *testing.T) {
 		{name: "a bad value of a flag", options: LoadOptions{Set: []string{"log.level=loud"}}, is: ErrBadValue,
 			want: `-set: [log] level = "loud": bad value: expected one of debug, info, warn, error`},
 		{name: "an unknown key of a flag", options: LoadOptions{Set: []string{"log.levle=info"}}, is: ErrUnknownKey,
-			want: "-set: [log] levle: unknown key; the closest known is level"},
+			want: "-set: [log] levle: unknown key; did you mean level?"},
 		{name: "an unknown section of a flag", options: LoadOptions{Set: []string{"logs.level=info"}}, is: ErrUnknownSection,
-			want: "-set: [logs]: unknown section; the closest known is [log]"},
+			want: "-set: [logs]: unknown section; did you mean [log]?"},
 		{name: "a flag without value", options: LoadOptions{Set: []string{"log.level"}}, is: ErrSyntax,
 			want: `-set "log.level": bad syntax: expected section.key=value`},
 		{name: "a flag without section", options: LoadOptions{Set: []string{"level=info"}}, is: ErrSyntax,
@@ -177,7 +177,7 @@ func TestErrorsNameFaultAndPlace(t *testing.T) {
 			want: `node.ini: [server] port = "a": bad value: expected a port: 1 to 65535, 0 = any free one, or off` + "\n" +
 				`node.ini: [server] native_port = "b": bad value: expected a port: 1 to 65535, 0 = any free one, or off`},
 		{name: "a name that would break the line", file: "[server]\n\"po\trt\" = 1", is: ErrUnknownKey,
-			want: `node.ini: [server] "po\trt": unknown key; the closest known is port`},
+			want: `node.ini: [server] "po\trt": unknown key; did you mean port?`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c, err := loadText(t, test.file, test.options)
@@ -288,7 +288,7 @@ func TestDatabaseSectionOfTheReferenceIsIgnoredWithOneWarning(t *testing.T) {
 
 func TestEnvironmentWithoutAKeyIsAWarning(t *testing.T) {
 	c := mustLoad(t, "", LoadOptions{Env: []string{"KAMAITACHI_ADDR=localhost:7080", "KAMAITACHI_SERVER_PROT=1", "OTHER_SERVER_PROT=1", "broken"}})
-	want := "environment KAMAITACHI_SERVER_PROT sets no key; the closest known is KAMAITACHI_SERVER_PORT"
+	want := "environment KAMAITACHI_SERVER_PROT matches no key; did you mean KAMAITACHI_SERVER_PORT?"
 	if len(c.Warnings) != 1 || c.Warnings[0] != want {
 		t.Errorf("warnings are %q, want %q", c.Warnings, want)
 	}
@@ -367,7 +367,7 @@ func TestValidateNamesNoSourceForAHandMadeConfig(t *testing.T) {
 	limits := Default().Limits
 	limits.HelloTimeout = -time.Second
 	err := limits.Validate()
-	want := `[limits] hello_timeout = "-1s": bad value: expected a time from 1ms to 24h: ` +
+	want := `[limits] hello_timeout = "-1s": bad value: expected a duration from 1ms to 24h: ` +
 		"seconds, or with a unit as in 250ms, 10s, 5m, 1h30m"
 	if err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)

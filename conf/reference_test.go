@@ -13,34 +13,36 @@ const referenceHead = `# Configuration
 
 <!-- Generated from the table of keys in conf/ by: go test ./conf -update -->
 
-A node or gateway reads one ini file, ` + "`-config FILE`" + `. A value comes from the first of these that gives one:
+A node or gateway reads one ini file, ` + "`-config FILE`" + `. Each key takes its value from the first of these that sets it:
 
-1. ` + "`-set section.key=value`" + ` on the command line (of two for one key the last counts);
+1. ` + "`-set section.key=value`" + ` on the command line (if repeated for a key, the last one wins);
 2. the environment variable ` + "`KAMAITACHI_SECTION_KEY`" + `, for example ` + "`KAMAITACHI_SERVER_NATIVE_PORT=7090`" + `;
 3. the file;
 4. the default.
 
-` + "`-print-config`" + ` prints every value as a file that loads again, with where each came from, secrets masked.
-` + "`-check-config`" + ` loads and checks the configuration and ends.
+` + "`-print-config`" + ` prints a loadable file with every value and its source; secrets are masked.
+` + "`-check-config`" + ` validates the configuration and exits.
 
-An unknown section or key, a key that is given twice and a bad value are errors that name file, section and key.
-An environment variable ` + "`KAMAITACHI_...`" + ` that fits no key is a warning; ` + "`KAMAITACHI_ADDR`" + ` is not of the configuration: it
-has the address of the node that commands like ` + "`kamaitachi query`" + ` ask, as ` + "`KAMAITACHI_TOKEN`" + ` has their credentials. Variables that Kubernetes or
-Docker set for a service (a value that begins with ` + "`tcp://`" + `, or a name like ` + "`KAMAITACHI_SERVER_SERVICE_HOST`" + `) are passed
-over with a warning. The section ` + "`[database]`" + ` of older files
-is read and ignored with a warning. Configuration files of the product that Kamaitachi replaces are accepted unchanged: bytes of comments that are not UTF-8 are passed over, ` + "`max_bytes = \"0\"`" + ` and
-` + "`snapshot_interval = \"0s\"`" + ` mean the default, and ports and data directory that they do not name follow the HTTP port.
+An unknown section or key, a duplicate key or an invalid value is an error that names the file, section and key.
+A ` + "`KAMAITACHI_...`" + ` variable that matches no key causes a warning. ` + "`KAMAITACHI_ADDR`" + ` and ` + "`KAMAITACHI_TOKEN`" + ` are not
+configuration keys: they give the node address and credentials to commands such as ` + "`kamaitachi query`" + `.
+Variables that Kubernetes or Docker set for a service (a value that begins with ` + "`tcp://`" + `, or a name such as
+` + "`KAMAITACHI_SERVER_SERVICE_HOST`" + `) are ignored with a warning.
 
-**Sizes** are bytes, or carry a unit: ` + "`KiB MiB GiB TiB`" + ` (1024) or ` + "`kB MB GB TB`" + ` (1000). **Times** are seconds (where
-it says so minutes), or carry a unit: ` + "`250ms 10s 5m 1h30m`" + `. **Comments** begin with ` + "`;` or `#`" + ` in front or after a space; a
-value that holds such a thing goes between quotation marks.
+Configuration files of the legacy server (KamaitachiGo) are accepted unchanged: ` + "`[database]`" + ` is ignored with a warning,
+comments need not be UTF-8, ` + "`max_bytes = \"0\"`" + ` and ` + "`snapshot_interval = \"0s\"`" + ` mean the default, and
+ports and a data directory that are not set are derived from the HTTP port.
 
-A program that gets **SIGHUP** reads its configuration again: the keys that are marked *Live* change at once, and one line
-of its log says which did and which of the others wait for a restart. A configuration that cannot be read or is wrong changes
-nothing, and the log says what is wrong.
+**Sizes** are in bytes, or have a unit: ` + "`KiB MiB GiB TiB`" + ` (1024) or ` + "`kB MB GB TB`" + ` (1000).
+**Durations** are in seconds (minutes where noted), or have a unit: ` + "`250ms 10s 5m 1h30m`" + `.
+**Comments** begin with ` + "`;`" + ` or ` + "`#`" + ` at the start of a line or after a space; quote a value that contains one.
 
-The shipped files in ` + "`conf/`" + ` are also inside the program: without ` + "`-config`" + ` a node is the one of
-` + "`standalone.ini`, a gateway that of `gateway.ini`" + `.
+On **SIGHUP**, a program reloads its configuration. Keys marked *Live* take effect immediately, and one log line lists
+the keys that changed and those that need a restart. If the configuration is unreadable or invalid, nothing changes and the error is
+logged.
+
+The shipped files in ` + "`conf/`" + ` are embedded in the program: without ` + "`-config`" + `, a node uses
+` + "`standalone.ini`" + ` and a gateway uses ` + "`gateway.ini`" + `.
 
 `
 
@@ -50,7 +52,7 @@ func reference() string {
 	b.WriteString(referenceHead)
 	c := Default()
 	for _, s := range c.sections() {
-		fmt.Fprintf(&b, "## [%s]\n\n%s\n\n| key | default | expected | what it is |\n| --- | --- | --- | --- |\n", s.name, s.doc)
+		fmt.Fprintf(&b, "## [%s]\n\n%s\n\n| key | default | expected | description |\n| --- | --- | --- | --- |\n", s.name, s.doc)
 		for _, k := range s.keys() {
 			name := "`" + k.Name + "`"
 			if k.Secret {

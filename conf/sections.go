@@ -13,14 +13,14 @@ type Cache struct {
 func (c *Cache) keys() []Key {
 	return []Key{
 		{Name: "max_bytes", Default: "256MiB", ZeroIsDefault: true,
-			Doc:     "Off-heap memory of series blocks and encoded replies together; `0` means the default, with a warning.",
+			Doc:     "Total off-heap memory for series blocks and encoded responses; `0` means the default, with a warning.",
 			setting: sizeSetting{&c.MaxBytes, 32 << 20, 1 << 40}},
-		{Name: "reply_bytes", Default: "128MiB", Doc: "Part of `max_bytes` that encoded replies may use; a reply is kept when the same request " +
-			"comes a second time. At least 32 MiB are used; `0` keeps none.",
+		{Name: "reply_bytes", Default: "128MiB", Doc: "Part of `max_bytes` available for encoded responses; a response is cached the " +
+			"second time the same request arrives. At least 32 MiB are used; `0` disables this cache.",
 			setting: sizeSetting{&c.ReplyBytes, 0, 1 << 40}},
-		{Name: "snapshot_path", Default: "", Doc: "File from which a restarted node warms its caches, if it was last written by a node with " +
-			"the same data. It is only a hint and may be deleted. With `-db DIR` it is " +
-			"`DIR_snapshot.dat` unless `-set` names one. Empty = none.",
+		{Name: "snapshot_path", Default: "", Doc: "File from which a restarted node warms its caches, if it was last written by a node " +
+			"with the same data. It is only a hint and may be deleted. With `-db DIR` it is `DIR_snapshot.dat` unless `-set` overrides " +
+			"it. Empty = none.",
 			setting: textSetting{&c.SnapshotPath, false, "a file"}},
 		{Name: "snapshot_interval", Default: "10m", ZeroIsDefault: true, Doc: "Time between writes of `snapshot_path`; a number without a unit is in minutes, and `0` " +
 			"means the default, with a warning.",
@@ -40,16 +40,16 @@ type Memory struct {
 
 func (m *Memory) keys() []Key {
 	return []Key{
-		{Name: "limit", Default: "0", Doc: "Memory of the whole node, including `cache.max_bytes`, or of a gateway; `0` = no limit. Subjects and " +
-			"newest values must fit, or the node does not start; as much history as fits is kept in " +
-			"memory, and the rest is read from `cache.max_bytes` or from disk. It also sets " +
-			"GOMEMLIMIT, unless the environment does, and lowers the `max_` limits of `[limits]` that are for all connections together " +
-			"so far that unread replies, requests and prepared queries fit.",
+		{Name: "limit", Default: "0", Doc: "Memory limit of the whole node, including `cache.max_bytes`, or of a gateway; `0` = no " +
+			"limit. Subjects and newest values must fit, or the node does not start; as much history as fits is kept in memory, and the " +
+			"rest is read from the cache or from disk. It also sets GOMEMLIMIT, unless the environment does, and lowers the `max_` " +
+			"limits of `[limits]` that apply across all connections until unread responses, requests and prepared queries fit.",
 			setting: sizeSetting{&m.Limit, 0, 1 << 44}},
-		{Name: "history", Default: "0", Doc: "Part of the history of reports that may be on the heap, where queries read it directly; " +
-			"the rest is read from `cache.max_bytes` or from disk. `0` = as much as `limit` leaves.",
+		{Name: "history", Default: "0", Doc: "Maximum report history on the heap, where queries read it directly; the rest is read from " +
+			"the cache (`cache.max_bytes`) or from disk. `0` = as much as `limit` allows.",
 			setting: sizeSetting{&m.History, 0, 1 << 44}},
-		{Name: "columns", Default: "64MiB", Doc: "Columns that screens read often, and what `yoy`, `ttm` and the like come to; with a `limit` they take at most a sixteenth of what the data may take.",
+		{Name: "columns", Default: "64MiB", Doc: "Memory for columns that screens read often, and for results of `yoy`, `ttm` and " +
+			"similar functions; with a `limit`, at most a sixteenth of the memory available for data.",
 			setting: sizeSetting{&m.Columns, 4 << 10, 1 << 44}},
 	}
 }
@@ -68,17 +68,18 @@ type Disk struct {
 
 func (d *Disk) keys() []Key {
 	return []Key{
-		{Name: "reserve", Default: "0", Doc: "Free space of the file system of `server.data_dir` below which a node refuses writes, answers reads " +
-			"and transfers leadership, until a quarter more is free. `0` = 2 % of the file system, at most 1 GiB. In addition, up to " +
-			"64 MiB are reserved in the file `BALLAST`, in case others fill the disk.",
+		{Name: "reserve", Default: "0", Doc: "Free space on the file system of `server.data_dir` below which a node rejects writes and " +
+			"transfers leadership, until 25 % more than this is free; reads continue. `0` = 2 % of the file system, at most 1 GiB. In " +
+			"addition, up to 64 MiB are reserved in the file `BALLAST`, in case other programs fill the disk.",
 			setting: sizeSetting{&d.Reserve, 0, 1 << 44}},
 		{Name: "slow_sync", Default: "150ms", Doc: "A master whose disk takes this long for most of its syncs transfers leadership to a " +
 			"voter with a faster disk; `0` = never.",
 			setting: timeSetting{&d.SlowSync, "s", 0, time.Minute}},
-		{Name: "scrub_every", Default: "24h", Doc: "Time between two rounds in which a node reads all its files against their checksums. What is damaged is " +
-			"logged, and replaced from the other nodes. The first round begins after ten minutes at most; `0` = never.",
+		{Name: "scrub_every", Default: "24h", Doc: "Interval between scrubs, in which a node verifies the checksums of all its files. " +
+			"Damaged data is logged and replaced from the other nodes. The first scrub starts within ten minutes; `0` = never.",
 			setting: timeSetting{&d.ScrubEvery, "s", 0, 90 * 24 * time.Hour}},
-		{Name: "scrub_rate", Default: "8MiB", Doc: "How much a node reads for that in a second. It pauses while requests wait or the disk is slow.",
+		{Name: "scrub_rate", Default: "8MiB", Doc: "Bytes per second that a scrub reads. It pauses while requests are waiting or the " +
+			"disk is slow.",
 			setting: sizeSetting{&d.ScrubRate, 64 << 10, 1 << 40}},
 	}
 }
@@ -112,9 +113,9 @@ func (r *RateLimit) keys() []Key {
 		{"rows", "Saving, getting, deleting and searching rows.", &r.Rows, "0", "0"},
 	} {
 		keys = append(keys,
-			Key{Name: g.name, Live: true, Default: g.limit, Doc: g.doc + " Requests a second; 0 = no limit.",
+			Key{Name: g.name, Live: true, Default: g.limit, Doc: g.doc + " Requests per second; 0 = no limit.",
 				setting: countSetting{&g.rate.PerSecond, 0, 1e9}},
-			Key{Name: g.name + "_burst", Live: true, Default: g.most, Doc: "Requests at once; 0 = as many as `" + g.name + "`.",
+			Key{Name: g.name + "_burst", Live: true, Default: g.most, Doc: "Burst size; 0 = same as `" + g.name + "`.",
 				setting: countSetting{&g.rate.Burst, 0, 1e9}})
 	}
 	return keys
@@ -142,7 +143,7 @@ func (b *Breaker) keys() []Key {
 			setting: countSetting{&b.FailurePercent, 1, 100}},
 		{Name: "pause", Default: "30s", Doc: "How long an open breaker rejects requests.",
 			setting: timeSetting{&b.Pause, "s", time.Millisecond, time.Hour}},
-		{Name: "probes", Default: "5", Doc: "Number of requests that it then lets through; if they succeed, it closes.",
+		{Name: "probes", Default: "5", Doc: "Number of trial requests allowed after the pause; if they succeed, the breaker closes.",
 			setting: countSetting{&b.Probes, 1, 1000}},
 	}
 }

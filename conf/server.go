@@ -42,11 +42,11 @@ func (s *Server) keys() []Key {
 	return []Key{
 		{Name: "mode", Default: "standalone", Doc: "Role of the program.",
 			setting: choiceSetting[Mode]{&s.Mode, []Mode{Standalone, Master, Slave, Gateway}}},
-		{Name: "bind", Default: "localhost", Doc: "Address of every listener: an IP address, or `localhost` for both 127.0.0.1 and ::1. An " +
-			"address beyond loopback requires `[auth] users_file`, or `insecure = true`.",
+		{Name: "bind", Default: "localhost", Doc: "Address of every listener: an IP address, or `localhost` for both 127.0.0.1 and ::1. " +
+			"A non-loopback address requires `[auth] users_file` or `insecure = true`.",
 			setting: textSetting{&s.Bind, true, "an IP address or localhost"}},
-		{Name: "insecure", Default: "false", Doc: "Allow listening beyond loopback where a port asks for no credentials: anyone who reaches it can read " +
-			"and write everything. The log warns of it at each start.",
+		{Name: "insecure", Default: "false", Doc: "Allow listening on a non-loopback address without authentication: anyone who can " +
+			"reach the port can read and write everything. A warning is logged at each start.",
 			setting: boolSetting{&s.Insecure}},
 		{Name: "port", Default: "8080", Doc: "HTTP port. For every port, `0` means any free port and `off` means none.",
 			setting: portSetting{&s.Port}},
@@ -62,22 +62,20 @@ func (s *Server) keys() []Key {
 			setting: countSetting{&s.Expect, 1, 9}},
 		{Name: "service_name", Default: "kamaitachi", Doc: "Name of the program in lists of nodes.",
 			setting: textSetting{&s.ServiceName, true, "a name"}},
-		{Name: "service_addr", Default: "", Doc: "HTTP address at which others reach the program; its host also applies to the other " +
-			"ports. Empty = `bind` and `port`.",
+		{Name: "service_addr", Default: "", Doc: "HTTP address advertised to others; its host also applies to the other ports. Empty = " +
+			"`bind` and `port`.",
 			setting: addrSetting{&s.ServiceAddr}},
-		{Name: "replication_addr", Default: "", Doc: "Address at which other nodes reach the replication port, if a proxy or a mapped port " +
-			"stands in front of it. Empty = the host of `service_addr`, or `bind`, and " +
-			"`replication_port`.",
+		{Name: "replication_addr", Default: "", Doc: "Address at which other nodes reach the replication port, if it is behind a proxy " +
+			"or a port mapping. Empty = the host of `service_addr`, or `bind`, and `replication_port`.",
 			setting: addrSetting{&s.ReplicationAddr}},
-		{Name: "voter", Default: "true", Doc: "The node counts towards the majority of writes. A node without a vote only answers " +
-			"reads.",
+		{Name: "voter", Default: "true", Doc: "Whether the node counts towards the write quorum. A non-voter only serves reads.",
 			setting: boolSetting{&s.Voter}},
-		{Name: "bootstrap", Default: "false", Doc: "Found a cluster if the node has no cluster data and etcd knows no cluster by the name in " +
-			"`[cluster]`. One etcd transaction decides: of several nodes, one founds the cluster and " +
-			"the others join it. It can stay true.",
+		{Name: "bootstrap", Default: "false", Doc: "Create a cluster if the node has no cluster data and etcd has no cluster with the " +
+			"name in `[cluster]`. If several nodes try, an etcd transaction lets one create the cluster, and the others join it. It is " +
+			"safe to leave true.",
 			setting: boolSetting{&s.Bootstrap}},
-		{Name: "data_dir", Default: "./data/standalone", Doc: "Directory of the node's data; `-db` overrides it. A gateway has none. If it is not given " +
-			"but `service_name` or `port` is, it is `./data/SERVICE_NAME-PORT`, with a warning.",
+		{Name: "data_dir", Default: "./data/standalone", Doc: "Directory of the node's data; `-db` overrides it. A gateway has none. If " +
+			"it is not set but `service_name` or `port` is, it is `./data/SERVICE_NAME-PORT`, with a warning.",
 			setting: textSetting{&s.DataDir, true, "a directory"}},
 	}
 }
@@ -118,15 +116,15 @@ func (s *Server) validateMode() error {
 	case s.Mode == Standalone && s.Expect != 1:
 		return s.errorAt("expect", fmt.Sprint(s.Expect), "%w: a standalone node has one voter; expected 1", ErrConflict)
 	case s.Bootstrap && s.Mode != Master:
-		return s.errorAt("bootstrap", "true", "%w: only a master founds a cluster, and mode is %s", ErrConflict, s.Mode)
+		return s.errorAt("bootstrap", "true", "%w: only a master can bootstrap a cluster, and mode is %s", ErrConflict, s.Mode)
 	case s.Mode == Master && !s.Voter:
-		return s.errorAt("voter", "false", "%w: a master votes; a read copy is a slave", ErrConflict)
+		return s.errorAt("voter", "false", "%w: a master must be a voter; for a read replica, use mode slave", ErrConflict)
 	case s.Mode.replicated() && !s.ReplicationPort.On():
 		return s.errorAt("replication_port", "off", "%w: a %s needs it; expected a port", ErrConflict, s.Mode)
 	case s.Mode.replicated() && !s.NativePort.On():
 		return s.errorAt("native_port", "off", "%w: a %s needs it, for gateways and writes; expected a port", ErrConflict, s.Mode)
 	case s.Mode.replicated() && s.ServiceAddr == "" && s.bindsAll():
-		return s.errorAt("service_addr", "", "%w: others cannot reach a %s at %s; expected the host:port at which they can",
+		return s.errorAt("service_addr", "", "%w: others cannot reach a %s at %s; expected a reachable host:port",
 			ErrConflict, s.Mode, s.Bind)
 	case !s.Port.On() && !s.NativePort.On():
 		return s.errorAt("native_port", "off", "%w: port is off too, so nothing could reach the program", ErrConflict)
@@ -168,7 +166,7 @@ func (s *Server) validatePorts() error {
 			continue
 		}
 		if other, ok := taken[l.port]; ok {
-			return s.errorAt(l.key, l.port.String(), "%w: %s listens there too", ErrConflict, other)
+			return s.errorAt(l.key, l.port.String(), "%w: %s uses the same port", ErrConflict, other)
 		}
 		taken[l.port] = l.key
 	}

@@ -86,7 +86,7 @@ func (c countSetting) set(text string) bool {
 func (c countSetting) text() string { return strconv.Itoa(*c.p) }
 func (c countSetting) valid() bool  { return *c.p >= c.min && *c.p <= c.max }
 func (c countSetting) expect() string {
-	return fmt.Sprintf("a whole number from %d to %d", c.min, c.max)
+	return fmt.Sprintf("an integer from %d to %d", c.min, c.max)
 }
 
 // sizeUnits are the units of a size, greatest first, binary ones before decimal ones. A number
@@ -169,7 +169,7 @@ func (t timeSetting) text() string { return formatTime(*t.p) }
 func (t timeSetting) valid() bool  { return *t.p >= t.min && *t.p <= t.max }
 func (t timeSetting) expect() string {
 	bare := map[string]string{"s": "seconds", "m": "minutes"}[t.bare]
-	return fmt.Sprintf("a time from %s to %s: %s, or with a unit as in 250ms, 10s, 5m, 1h30m",
+	return fmt.Sprintf("a duration from %s to %s: %s, or with a unit as in 250ms, 10s, 5m, 1h30m",
 		formatTime(t.min), formatTime(t.max), bare)
 }
 
@@ -266,9 +266,9 @@ func (a addrsSetting) set(text string) bool {
 func (a addrsSetting) text() string { return strings.Join(*a.p, ", ") }
 func (a addrsSetting) expect() string {
 	if a.none {
-		return "host:port, with commas between, or nothing"
+		return "comma-separated host:port, or empty"
 	}
-	return "one host:port or more, with commas between"
+	return "one or more host:port, comma-separated"
 }
 func (a addrsSetting) valid() bool {
 	return (a.none || len(*a.p) > 0) && !slices.ContainsFunc(*a.p, func(text string) bool { return !isAddr(text) })
@@ -291,4 +291,4 @@ func (a addrSetting) set(text string) bool {
 }
 func (a addrSetting) text() string   { return *a.p }
 func (a addrSetting) valid() bool    { return *a.p == "" || isAddr(*a.p) }
-func (a addrSetting) expect() string { return "host:port, or nothing" }
+func (a addrSetting) expect() string { return "host:port, or empty" }

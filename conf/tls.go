@@ -21,17 +21,18 @@ const (
 
 func (t *TLS) keys() []Key {
 	return []Key{
-		{Name: "cert_file", Default: "", Doc: "Certificate (PEM) of this program, followed by those between it and its authority. With it, all ports speak TLS, and so do the " +
-			"connections to nodes. The files of this section are read again when they change. Empty = nothing is encrypted.",
+		{Name: "cert_file", Default: "", Doc: "Certificate (PEM) of this program, followed by any intermediate certificates. Setting it " +
+			"enables TLS on all ports and on connections to nodes. The files in this section are reloaded when they change. Empty = " +
+			"no encryption.",
 			setting: textSetting{&t.CertFile, false, "a file"}},
 		{Name: "key_file", Default: "", Doc: "Private key (PEM) of `cert_file`.", setting: textSetting{&t.KeyFile, false, "a file"}},
-		{Name: "ca_file", Default: "", Doc: "Certificates (PEM) of the authorities that the certificates of nodes may come from. A gateway with it speaks TLS to nodes also without " +
-			"`cert_file`; a node without that has no use for it. Empty = those that the system trusts.",
+		{Name: "ca_file", Default: "", Doc: "CA certificates (PEM) used to verify the certificates of nodes. On a gateway it enables " +
+			"TLS to nodes even without `cert_file`; on a node it has no effect without `cert_file`. Empty = the system's trusted CAs.",
 			setting: textSetting{&t.CAFile, false, "a file"}},
-		{Name: "client_ca_file", Default: "", Doc: "Certificates (PEM) of the authorities that the certificates of clients must come from; gateways and other nodes are clients too. " +
-			"Empty = clients need none.",
+		{Name: "client_ca_file", Default: "", Doc: "CA certificates (PEM) used to verify client certificates; gateways and other nodes " +
+			"are clients too. Empty = no client certificate is required.",
 			setting: textSetting{&t.ClientCAFile, false, "a file"}},
-		{Name: "min_version", Default: string(TLS12), Doc: "Lowest version of TLS that is spoken.",
+		{Name: "min_version", Default: string(TLS12), Doc: "Minimum TLS version.",
 			setting: choiceSetting[TLSVersion]{&t.MinVersion, []TLSVersion{TLS12, TLS13}}},
 	}
 }
@@ -54,11 +55,11 @@ func (t *TLS) Validate() error {
 	}
 	switch {
 	case t.CertFile != "" && t.KeyFile == "":
-		return conflict("key_file", "", "cert_file is set; name the file with its private key")
+		return conflict("key_file", "", "cert_file is set; specify the file with its private key")
 	case t.KeyFile != "" && t.CertFile == "":
-		return conflict("cert_file", "", "key_file is set; name the file with its certificate")
+		return conflict("cert_file", "", "key_file is set; specify the file with its certificate")
 	case t.ClientCAFile != "" && t.CertFile == "":
-		return conflict("client_ca_file", t.ClientCAFile, "the ports speak no TLS without cert_file and key_file, and ask nobody for a certificate")
+		return conflict("client_ca_file", t.ClientCAFile, "client certificates require TLS, which is off without cert_file and key_file")
 	}
 	return nil
 }

@@ -50,7 +50,7 @@ func AskOrders(ctx context.Context, addr string, fields []string) (map[string][]
 	orders := map[string][]string{}
 	for _, field := range fields {
 		if orders[field], err = c.Do("ZREVRANGE", zsetKey(field), "0", "-1"); err != nil {
-			return nil, fmt.Errorf("ask redis for the order of %s: %w", field, err)
+			return nil, fmt.Errorf("query redis for the order of %s: %w", field, err)
 		}
 	}
 	return orders, nil

@@ -81,7 +81,7 @@ func next(buf []byte) (e element, err error) {
 		return element{}, nil
 	}
 	if !bytes.Equal(buf[whole-len(crlf):whole], crlf) {
-		return element{}, fmt.Errorf("%w with a string of %d bytes that does not end there", ErrReply, e.n)
+		return element{}, fmt.Errorf("%w with an unterminated string of %d bytes", ErrReply, e.n)
 	}
 	e.text, e.size = buf[e.size:e.size+e.n], whole
 	return e, nil

@@ -119,9 +119,9 @@ func (s *Server) ready(ctx context.Context) error {
 		select {
 		case ended := <-s.done:
 			s.done <- ended
-			return fmt.Errorf("redis-server ended before it answered: %w", err)
+			return fmt.Errorf("redis-server exited before it responded: %w", err)
 		case <-ctx.Done():
-			return fmt.Errorf("redis-server did not answer within %s: %w", readyWait, err)
+			return fmt.Errorf("redis-server did not respond within %s: %w", readyWait, err)
 		case <-time.After(readyTick):
 		}
 	}

@@ -94,7 +94,7 @@ func browsers(c *conf.Config) *httpcompat.Browsers {
 func guarded(h http.Handler, guard *auth.Guard, b *httpcompat.Browsers) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !b.Knows(r.Host) {
-			http.Error(w, "this server is not known by that host; see allowed_hosts in [http]", http.StatusMisdirectedRequest)
+			http.Error(w, "unknown host name for this server; see allowed_hosts in [http]", http.StatusMisdirectedRequest)
 			return
 		}
 		if guard == nil {
@@ -108,7 +108,8 @@ func guarded(h http.Handler, guard *auth.Guard, b *httpcompat.Browsers) http.Han
 			return
 		}
 		if u.Roles&protocol.RoleAdmin == 0 {
-			err := protocol.Errorf(protocol.CodeForbidden, "profiles need the role %s; user %s has %s", protocol.RoleAdmin, u.Name, u.Roles)
+			err := protocol.Errorf(protocol.CodeForbidden, "profiles require the role %s; "+
+				"user %s has %s", protocol.RoleAdmin, u.Name, u.Roles)
 			guard.Refused(u, "profiles", adminClient(r), err)
 			http.Error(w, err.Error(), http.StatusForbidden)
 			return

@@ -49,9 +49,9 @@ func openLog(c *conf.Log, s command.Streams) (*programLog, error) {
 		return line.Bytes()
 	}
 	l.std = newLineQueue(s.Err, func(dropped uint64) []byte {
-		return notice("dropped log lines because nobody reads standard error", dropped)
+		return notice("dropped log lines because standard error is not being read", dropped)
 	})
-	l.lines = &repeats{w: l, notice: func(n int) []byte { return notice("the line before was repeated", n) }}
+	l.lines = &repeats{w: l, notice: func(n int) []byte { return notice("the previous line was repeated", n) }}
 	l.Logger = slog.New(handler(l.lines))
 	if err := l.change(c); err != nil {
 		l.close()
@@ -153,7 +153,7 @@ func (p *programLog) fatal(err error) {
 	file := p.file != nil
 	p.mu.Unlock()
 	if err != nil && file {
-		p.Error("the program ends", "error", err)
+		p.Error("exiting with an error", "error", err)
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 func LimitHeap(bytes int64, env []string, log *slog.Logger) bool {
 	for _, v := range env {
 		if limit, ok := strings.CutPrefix(v, "GOMEMLIMIT="); ok && limit != "" {
-			log.Info("GOMEMLIMIT of the environment takes precedence over memory.limit", "GOMEMLIMIT", limit, "by_memory_limit", bytes)
+			log.Info("GOMEMLIMIT in the environment takes precedence over memory.limit", "GOMEMLIMIT", limit, "by_memory_limit", bytes)
 			return false
 		}
 	}

@@ -11,7 +11,8 @@ import (
 // portHint adds to the error of a port that another program has how to take another one.
 func portHint(err error) error {
 	if errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, netloop.ErrBusy) {
-		return fmt.Errorf("%w; -set server.port=18080 takes another port, which the others follow ([server] port in the configuration file)", err)
+		return fmt.Errorf("%w; choose another port with -set server.port=18080 ([server] port in the configuration file), and the other "+
+			"ports follow it", err)
 	}
 	return err
 }

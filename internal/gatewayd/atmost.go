@@ -28,7 +28,7 @@ func (a atMost) Watch(ctx context.Context, deliver func([]transport.Member)) err
 			}
 			members = members[:a.most]
 			if all != before {
-				a.log.Warn("not all nodes are used, for want of file descriptors; raise them with `ulimit -n`, or LimitNOFILE= of a "+
+				a.log.Warn("too few file descriptors to use all nodes; raise the limit with `ulimit -n`, or LimitNOFILE= in a "+
 					"systemd unit", "nodes", all, "used", a.most)
 			}
 		}

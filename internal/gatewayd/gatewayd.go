@@ -55,9 +55,9 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 		return errors.Join(err, g.shutdown(context.Background()))
 	}
 	g.Follow(r)
-	log.Info("the gateway listens", "at", g.Addrs, "waits_for", g.gateway.WaitsFor())
+	log.Info("the gateway is listening", "at", g.Addrs, "waits_for", g.gateway.WaitsFor())
 	if g.gateway.AwaitReady(ctx) == nil { // otherwise ctx has ended
-		log.Info("the gateway answers")
+		log.Info("the gateway is serving requests")
 		daemon.PrintReady(s.Out, g.Addrs...)
 	}
 	failed := g.Wait(ctx, g.gateway.Done())

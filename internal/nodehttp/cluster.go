@@ -16,7 +16,7 @@ import (
 const askTimeout = 2 * time.Second
 
 // errUnheard is why a member has no figures that has never told its address for clients.
-var errUnheard = errors.New("the node has not been heard of yet")
+var errUnheard = errors.New("no contact with the node yet")
 
 // members returns the nodes of the cluster, or the node alone, and their names.
 func (b *Backend) members(ctx context.Context) (members []protocol.ClusterNode, names []string, err error) {

@@ -128,7 +128,7 @@ func (f *Forwarder) show(ctx context.Context, index uint64) {
 	ctx, cancel := context.WithTimeout(ctx, showWait)
 	defer cancel()
 	if err := f.node.WaitApplied(ctx, index); err != nil {
-		f.log.Debug("this node does not show a write yet", "index", index, "error", err)
+		f.log.Debug("a write is not yet visible on this node", "index", index, "error", err)
 	}
 }
 

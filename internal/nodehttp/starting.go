@@ -46,16 +46,16 @@ func (s *Starting) why() error {
 		return waits
 	}
 	if full := s.full(); full != nil {
-		return fmt.Errorf("%w its data, and waits for space: %w", errOpening, full)
+		return fmt.Errorf("%w its data and waiting for disk space: %w", errOpening, full)
 	}
 	return fmt.Errorf("%w its data in %s", errOpening, s.c.Server.DataDir)
 }
 
-var errOpening = errors.New("the node opens")
+var errOpening = errors.New("the node is opening")
 
 // unavailable returns the error of every query and write.
 func (s *Starting) unavailable() error {
-	return protocol.Errorf(protocol.CodeUnavailable, "the node starts: %v", s.why())
+	return protocol.Errorf(protocol.CodeUnavailable, "the node is starting: %v", s.why())
 }
 
 // Health reports that the process runs.

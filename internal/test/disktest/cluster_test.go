@@ -184,10 +184,10 @@ func TestFullDiskAtStartOfMember(t *testing.T) {
 				return false
 			}
 			status, body := n.Get("/readyz?verbose")
-			return status == 503 && strings.Contains(body, "[-]data failed: the node opens its data, and waits for space: the disk is full: ") &&
+			return status == 503 && strings.Contains(body, "[-]data failed: the node is opening its data and waiting for disk space: the disk is full: ") &&
 				strings.Contains(body, n.Dir+" has 0 KiB free")
 		})
-		if status, body := read(n, "s7"); status != 503 || !strings.Contains(body, "waits for space") {
+		if status, body := read(n, "s7"); status != 503 || !strings.Contains(body, "waiting for disk space") {
 			t.Errorf("a read of a node that waits: %d %s", status, body)
 		}
 		// It answers that it waits a moment before it logs that.

@@ -56,9 +56,9 @@ func TestFullDiskAtFirstStartOfMember(t *testing.T) {
 
 	faultfs.Fill(t, roots[2], 0)
 	launchNew(t, c, late)
-	c.Within("it says that it waits for space", func() bool {
+	c.Within("it says that it waiting for disk space", func() bool {
 		status, body := late.Get("/readyz?verbose")
-		return status == 503 && strings.Contains(body, "waits for space: the disk is full: ")
+		return status == 503 && strings.Contains(body, "waiting for disk space: the disk is full: ")
 	})
 	terminate(t, late, 0)
 

@@ -49,7 +49,7 @@ func TestDoctorNamesFaultsWithTheirCure(t *testing.T) {
 		"a foreign directory": {"", "-db " + in("mounted"), `it holds "notes.txt" and no database`,
 			"use an empty or new directory"},
 		"a mounted disk": {"", "-db " + in("disk"), `it holds "lost+found" and no database`, "use an empty or new directory"},
-		"a misspelt key": {"", "-set server.prot=1", "unknown key", "the closest known is port"},
+		"a misspelt key": {"", "-set server.prot=1", "unknown key", "did you mean port?"},
 		"no such file":   {"", "-config " + in("none.ini"), "none.ini", "->"},
 	} {
 		t.Run(what, func(t *testing.T) {

@@ -55,7 +55,7 @@ func launchGateway(t *testing.T, etcd, lastKnown string, args ...string) *gate {
 			t.Logf("the gateway's log:\n%s", g.said())
 		}
 	})
-	g.within("the gateway listens", func() bool {
+	g.within("the gateway is listening", func() bool {
 		at := listensAt.FindStringSubmatch(g.said())
 		if at != nil {
 			g.native, g.http = at[1], at[2]

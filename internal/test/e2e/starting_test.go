@@ -62,7 +62,7 @@ func TestStartingNodeReportsThatItWaitsForEtcd(t *testing.T) {
 		text, _ := io.ReadAll(answer.Body)
 		answer.Body.Close()
 		var envelope map[string]any
-		if err := json.Unmarshal(text, &envelope); err != nil || answer.StatusCode != 503 || !strings.Contains(string(text), "the node starts: ") {
+		if err := json.Unmarshal(text, &envelope); err != nil || answer.StatusCode != 503 || !strings.Contains(string(text), "the node is starting: ") {
 			t.Errorf("%s: %d %s (%v), want 503 with the reason", path, answer.StatusCode, text, err)
 		}
 	}

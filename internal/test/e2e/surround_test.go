@@ -164,7 +164,7 @@ func addressOf(t *testing.T, p *launched, name string) string {
 		_, rest, _ := strings.Cut(line, `"at":"`)
 		return rest[:strings.Index(rest, `"`)]
 	case "gateway":
-		return addressIn(t, p.awaitLine(t, "the gateway listens"), "http")
+		return addressIn(t, p.awaitLine(t, "the gateway is listening"), "http")
 	}
 	return addressIn(t, p.awaitLine(t, "the node answers"), "http")
 }
@@ -206,7 +206,7 @@ func TestLogHasTheErrorThatEndsAServer(t *testing.T) {
 			args = append(args, "-set", "log.file="+file, "-set", "server.port="+port)
 		}
 		status, _, errs := run(t, args...)
-		line := awaitInFile(t, file, "the program ends")
+		line := awaitInFile(t, file, "exiting with an error")
 		if status != 1 || !strings.Contains(line, port) || !strings.Contains(errs, port) {
 			t.Errorf("%s on a taken port: status %d, standard error %q, log %q", name, status, errs, line)
 		}
@@ -224,7 +224,7 @@ func TestLogHasTheStackOfACrash(t *testing.T) {
 		case "etcd":
 			args = append(args, "-log-file", file)
 		case "gateway":
-			args, said = append(args, "-set", "log.file="+file), "the gateway listens"
+			args, said = append(args, "-set", "log.file="+file), "the gateway is listening"
 		default:
 			args = append(args, "-set", "log.file="+file, "-set", "log.max_size=1MiB")
 		}
@@ -298,7 +298,7 @@ func TestSIGHUPReloadsLogAndConfiguration(t *testing.T) {
 			write("")
 			command, ready := "node", "the node answers"
 			if mode == "gateway" {
-				command, ready = mode, "the gateway listens"
+				command, ready = mode, "the gateway is listening"
 			}
 			p := launch(t, command, "-config", config)
 			addr := addressIn(t, awaitInFile(t, file, ready), "http")
@@ -361,7 +361,7 @@ func TestNodeStartsInTheEnvironmentOfAServiceOfItsName(t *testing.T) {
 	for name, args := range servers(t) {
 		p := launch(t, args...)
 		if name != "etcd" { // which reads no environment
-			p.awaitLine(t, "KAMAITACHI_SERVER_PORT = \\\"tcp://10.0.0.1:8080\\\" is passed over")
+			p.awaitLine(t, "KAMAITACHI_SERVER_PORT = \\\"tcp://10.0.0.1:8080\\\" is ignored")
 		}
 		addressOf(t, p, name)
 		p.drained(t)
