@@ -78,7 +78,8 @@ func (e *exchange) allowed() error {
 	if u.Roles&e.endpoint.roles != 0 {
 		return nil
 	}
-	err := protocol.Errorf(protocol.CodeForbidden, "%s needs the role %s; user %s has %s", e.endpoint.path, e.endpoint.roles, u.Name, u.Roles)
+	err := protocol.Errorf(protocol.CodeForbidden, "%s requires the role %s; "+
+		"user %s has %s", e.endpoint.path, e.endpoint.roles, u.Name, u.Roles)
 	guard.Refused(u, e.endpoint.path, e.client(), err)
 	return err
 }

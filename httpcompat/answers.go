@@ -39,7 +39,7 @@ func (h *Handler) NewAnswers(q Querier, c ReplyCache) *Answers {
 func (a *Answers) Find(op protocol.Op, body []byte) (applied uint64, ok bool) {
 	defer func() {
 		if p := recover(); p != nil { // the gateway meets it again, and tells its client
-			a.x.h.lines.Panic("query of a gateway", p)
+			a.x.h.lines.Panic("gateway query", p)
 			ok = false
 		}
 		if !ok {
@@ -83,7 +83,7 @@ func (a *Answers) AppendTo(dst []byte) (out []byte) {
 	start, x := len(dst), a.x
 	defer func() {
 		if p := recover(); p != nil {
-			x.h.lines.Panic("answer to a gateway", p)
+			x.h.lines.Panic("gateway response", p)
 			out = protocol.JSON(nil).AppendTo(dst[:start])
 		}
 		a.clear()

@@ -68,7 +68,7 @@ const (
 )
 
 // errPiece ends a piece of an answer.
-var errPiece = errors.New("the answer goes on")
+var errPiece = errors.New("the response continues")
 
 // backtest answers a screen at a list of dates. The connections of fasthttp take what is not
 // answered at once in pieces.
@@ -93,7 +93,8 @@ func (e *exchange) backtest(q *protocol.Backtest) error {
 			return e.leaveRest(m)
 		}
 		if len(e.out) > maxWholeDates {
-			return protocol.Errorf(protocol.CodeTooLarge, "the answer has more than %d bytes; ask for fewer dates, rows or columns", maxWholeDates)
+			return protocol.Errorf(protocol.CodeTooLarge, "the response exceeds %d bytes; request fewer dates, "+
+				"rows or columns", maxWholeDates)
 		}
 	}
 	e.showApplied(m.applied)
@@ -227,5 +228,5 @@ func (m *moreDates) errorText(err error) string {
 		return strings.ToValidUTF8(known.Error(), "?")
 	}
 	m.h.options.Logger.Error("back-test failed", "error", err)
-	return "internal error; the server's log has more"
+	return "internal error; see the server log"
 }

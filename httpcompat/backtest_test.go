@@ -104,7 +104,7 @@ func TestBacktestsThatFailAtOnceAreErrors(t *testing.T) {
 		`{"at":["2020-01-31"]}`: "known_at is missing",
 		`{"at":["2020-01-31"],"known_at":"at+3"}`:     `found \"at+3\", expected a date, \"at\", \"at+30d\" or \"latest\"`,
 		`{"at":["2020-01-31",null],"known_at":"at"}`:  "expected a date",
-		`{"at":"2020-01-31","known_at":"latest"}`:     `\"at\" and \"latest\" belong to a list of dates`,
+		`{"at":"2020-01-31","known_at":"latest"}`:     `\"at\" and \"latest\" require a list of dates`,
 		`{"at":["2020-01-31"],"known_at":"tomorrow"}`: "tomorrow",
 		`{"universe_at":"then"}`:                      `found \"then\", expected \"now\"`,
 	} {

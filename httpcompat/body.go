@@ -93,7 +93,7 @@ var selectionField = fieldSet{"selection": (*body).readSelection}
 func (b *body) nameTable(r *reader) {
 	name := r.name()
 	if b.table != "" && name != "" && name != b.table {
-		r.fail("the table is %.40q here and %.40q in another field; give one of them", name, b.table)
+		r.fail("the table is %.40q here and %.40q in another field; specify only one", name, b.table)
 	}
 	if name != "" {
 		b.table = name
@@ -141,7 +141,7 @@ func readOrder(r *reader) protocol.Order {
 	case number || what == "" || strings.EqualFold(what, "desc"):
 		return protocol.Descending
 	}
-	r.fail(`order %.40q is not known; expected a whole number (above 0 = ascending), "asc" or "desc"`, what)
+	r.fail(`order %.40q is not known; expected an integer (above 0 = ascending), "asc" or "desc"`, what)
 	return protocol.Descending
 }
 
@@ -291,7 +291,7 @@ func agreed(nameA string, a []string, nameB string, b []string) ([]string, error
 }
 
 func disagreement(a, b string) error {
-	return protocol.Errorf(protocol.CodeBadRequest, "%s and %s are given with different values; give one of them", a, b)
+	return protocol.Errorf(protocol.CodeBadRequest, "%s and %s have different values; specify only one", a, b)
 }
 
 // distinct returns the items of a list without repetitions.

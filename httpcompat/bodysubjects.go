@@ -79,7 +79,7 @@ func readFiscalYearEnd(r *reader, u *protocol.SubjectUpdate) {
 	}
 	month := r.integer()
 	if month < 0 || month > 12 {
-		r.fail("%d is no month: expected 1 to 12, or 0 to remove it", month)
+		r.fail("%d is not a month: expected 1 to 12, or 0 to remove it", month)
 	}
 	u.FiscalYearEnd, u.Set = uint8(month), u.Set|protocol.FieldFiscalYearEnd
 }
@@ -93,7 +93,7 @@ func readTopics(r *reader, u *protocol.SubjectUpdate) {
 	u.Set |= protocol.FieldTopics
 	for first := true; r.next(']', &first); {
 		if len(u.Topics) == protocol.MaxTopics {
-			r.fail("more than %d topics of one subject", protocol.MaxTopics)
+			r.fail("more than %d topics for one subject", protocol.MaxTopics)
 			return
 		}
 		u.Topics = append(u.Topics, r.text())
@@ -105,7 +105,7 @@ func readTopics(r *reader, u *protocol.SubjectUpdate) {
 // tags.
 func readTags(r *reader, u *protocol.SubjectUpdate) {
 	u.Tags, u.Set = nil, u.Set&^protocol.FieldTags
-	if r.null() || !r.open('{', "an object from kind to texts") {
+	if r.null() || !r.open('{', "an object that maps kinds to texts") {
 		return
 	}
 	u.Set |= protocol.FieldTags
@@ -133,7 +133,7 @@ func readTags(r *reader, u *protocol.SubjectUpdate) {
 
 func addTag(r *reader, u *protocol.SubjectUpdate, kind, text string) {
 	if len(u.Tags) == protocol.MaxTags {
-		r.fail("more than %d tags of one subject", protocol.MaxTags)
+		r.fail("more than %d tags for one subject", protocol.MaxTags)
 		return
 	}
 	u.Tags = append(u.Tags, protocol.Tag{Kind: kind, Text: text})

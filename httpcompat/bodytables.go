@@ -74,7 +74,7 @@ func readIndicators(t *protocol.Table, r *reader) {
 	}
 	for first := true; r.next(']', &first); {
 		if len(t.Indicators) == protocol.MaxIndicators {
-			r.fail("more than %d indicators of one table", protocol.MaxIndicators)
+			r.fail("more than %d indicators in one table", protocol.MaxIndicators)
 			return
 		}
 		var i protocol.Indicator

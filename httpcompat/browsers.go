@@ -31,8 +31,8 @@ func (e *exchange) anotherSite() (code int, why string) {
 	}
 	h := &e.http.Request.Header
 	if host := h.Host(); !b.knows(host) {
-		return fasthttp.StatusMisdirectedRequest, fmt.Sprintf("host %.80q is none by which this server is known; "+
-			"add it to allowed_hosts in [http] if it is", host)
+		return fasthttp.StatusMisdirectedRequest, fmt.Sprintf("host %.80q is not a known name of this server; to allow it, add it to "+
+			"allowed_hosts in [http]", host)
 	}
 	origin := e.fields.origin
 	switch {
@@ -40,8 +40,8 @@ func (e *exchange) anotherSite() (code int, why string) {
 	case slices.Contains(b.Origins, string(origin)):
 		e.allowOrigin(origin)
 	case e.endpoint.changes() && !sameSite(origin, h.Host()):
-		return fasthttp.StatusForbidden, fmt.Sprintf("a page of %.80q may not change anything here; "+
-			"add it to allowed_origins in [http] if it should", origin)
+		return fasthttp.StatusForbidden, fmt.Sprintf("origin %.80q is not allowed to write; to allow it, add it to "+
+			"allowed_origins in [http]", origin)
 	}
 	return 0, ""
 }

@@ -109,7 +109,7 @@ type codec struct {
 }
 
 // errNotPlain is the error of a request that is not answered on a loop.
-var errNotPlain = errors.New("the request is not plain")
+var errNotPlain = errors.New("the request is not simple enough for an event loop")
 
 // headEnd ends the head of a request.
 var headEnd = []byte("\r\n\r\n")
@@ -257,16 +257,16 @@ func (c *codec) Serve(conn *netloop.Conn, out, frame []byte) ([]byte, netloop.Ve
 func (c *codec) Fault(conn *netloop.Conn, out, in []byte, err error) ([]byte, netloop.Verdict) {
 	if kind := foreign.NotHTTP(in); len(in) > 0 && kind != foreign.None && !conn.Greeted() {
 		text := c.v.ports.AtHTTP(kind)
-		c.v.lines.Warn("foreign "+kind.String(), "a client came to the wrong port", "text", text, "client", conn.Remote().String())
+		c.v.lines.Warn("foreign "+kind.String(), "a client connected to the wrong port", "text", text, "client", conn.Remote().String())
 		return append(out, foreign.AnswerAtHTTP(kind, text)...), netloop.Close
 	}
 	var limit *netloop.LimitError
 	switch {
 	case errors.Is(err, netloop.ErrPlain):
-		c.v.lines.Warn("plain", "a client without TLS came to a port with TLS", "client", conn.Remote().String())
+		c.v.lines.Warn("plain", "a client connected without TLS to a TLS port", "client", conn.Remote().String())
 		return append(out, foreign.Refusal(foreign.NeedsTLS)...), netloop.Close
 	case errors.Is(err, netloop.ErrDraining):
-		return appendRefusal(out, fasthttp.StatusServiceUnavailable, "the server shuts down; ask another one"), netloop.Close
+		return appendRefusal(out, fasthttp.StatusServiceUnavailable, "the server is shutting down; try another one"), netloop.Close
 	case !errors.As(err, &limit):
 		return out, netloop.HandOff
 	case limit.Limit == netloop.LimitInputBytes:

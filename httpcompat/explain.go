@@ -39,7 +39,7 @@ func (e *exchange) explain() error {
 		return err
 	}
 	if q.Subject == "" {
-		return badField("subject", "the key of a subject is required")
+		return badField("subject", "a subject key is required")
 	}
 	ctx, cancel := e.querying()
 	defer cancel()

@@ -38,7 +38,7 @@ var exportFormats = map[string]form{"csv": formCSV, "ndjson": formNDJSON, "arrow
 // anything is answered, so that most errors are told as those of other requests.
 func (e *exchange) export() error {
 	if !e.http.Request.Header.IsHTTP11() {
-		return protocol.Errorf(protocol.CodeBadRequest, "an export is a stream, which needs HTTP/1.1")
+		return protocol.Errorf(protocol.CodeBadRequest, "an export is streamed and requires HTTP/1.1")
 	}
 	form, err := e.exportForm()
 	if err != nil {
@@ -52,7 +52,7 @@ func (e *exchange) export() error {
 	select {
 	case e.h.exports <- struct{}{}:
 	default:
-		return protocol.Errorf(protocol.CodeOverloaded, "%d exports are under way; try again later", maxExports)
+		return protocol.Errorf(protocol.CodeOverloaded, "%d exports are in progress; try again later", maxExports)
 	}
 	s := &exportStream{h: e.h, conn: connOf(e.http), id: string(e.id), encoder: forms[form].encoder()}
 	if s.export, err = export.Open(e.h.base, reader, o); err == nil {
@@ -145,7 +145,7 @@ func (e *exchange) exportedTable(name string) (t protocol.Table, as string, err 
 			return *t, name, nil
 		}
 	}
-	return t, "", protocol.Errorf(protocol.CodeNotFound, "there is no table %.80q", name)
+	return t, "", protocol.Errorf(protocol.CodeNotFound, "unknown table %.80q", name)
 }
 
 // exportReader asks the backend for the pages of an export, each as a request of its own that a
@@ -256,7 +256,7 @@ func (e *exportStream) WriteTo(w io.Writer) (n int64, err error) {
 		}
 		e.text = e.page[:0]
 		if err := e.advance(); err != nil {
-			e.h.options.Logger.Warn("an export ends early", slog.String("request_id", e.id), slog.Any("error", err))
+			e.h.options.Logger.Warn("an export ended early", slog.String("request_id", e.id), slog.Any("error", err))
 			return n, err
 		}
 	}

@@ -35,7 +35,7 @@ func TestExportFiltersWhatItStreams(t *testing.T) {
 			`{"subject":"33:00000009","report_date":"2023-12-31","report_type":"0408","period":"596001","year":2023,"name":"Ninth \"Co\"","status":"213001",` +
 				`"listing_date":"2009-10-30","category":"stock","topics":["stock_a_listing_pool"],"tag.concept":["internet finance"],"operating_income":350000000}` + "\n"},
 		{"?table=macro", header + "gdp\n"},
-		{"?table=nothing", `{"status_code":404,"status_msg":"there is no table \"nothing\"","data":null}`},
+		{"?table=nothing", `{"status_code":404,"status_msg":"unknown table \"nothing\"","data":null}`},
 		{"?ids=nothing", `{"status_code":400,"status_msg":"table finance has no indicator \"nothing\"","data":null}`},
 		{"?subjects=nobody", `{"status_code":404,"status_msg":"there is no subject \"nobody\"","data":null}`},
 		{"?topic=nothing", `"status_code":404`},
@@ -54,7 +54,7 @@ func TestExportFiltersWhatItStreams(t *testing.T) {
 			t.Errorf("%s: %s %s, want %s", c.query, r.header.Get("Content-Type"), r.body, c.want)
 		}
 	}
-	if r := sendAs(t, "GET", url+exportPath, "", "application/json"); r.status != 406 || !strings.Contains(r.body, "this path answers text/csv,") {
+	if r := sendAs(t, "GET", url+exportPath, "", "application/json"); r.status != 406 || !strings.Contains(r.body, "this path returns text/csv,") {
 		t.Errorf("an export as JSON: %d %s", r.status, r.body)
 	}
 }
@@ -62,7 +62,7 @@ func TestExportFiltersWhatItStreams(t *testing.T) {
 // A user with rights to some tables exports those alone.
 func TestExportAsksForTheRightsOfItsTable(t *testing.T) {
 	url, tokens := guardedServer(t, newModelBackend().load(t), io.Discard)
-	for query, want := range map[string]string{"": `"status_code":403`, "?table=macro": `"status_code":403`, "?table=ops": `there is no table`} {
+	for query, want := range map[string]string{"": `"status_code":403`, "?table=macro": `"status_code":403`, "?table=ops": `unknown table`} {
 		if r := ask(t, "GET", url+exportPath+query, "", "Authorization: Bearer "+tokens["narrow"]); !strings.Contains(r.body, want) {
 			t.Errorf("%q by a user with rights to ops: %s", query, r.body)
 		}
@@ -187,7 +187,7 @@ func TestExportOfAnOldClientIsRefused(t *testing.T) {
 	}
 	defer r.Body.Close()
 	text, err := bufio.NewReader(r.Body).ReadString('}')
-	if err != nil || !strings.Contains(text, "which needs HTTP/1.1") {
+	if err != nil || !strings.Contains(text, "requires HTTP/1.1") {
 		t.Errorf("%s (%v)", text, err)
 	}
 }

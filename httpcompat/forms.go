@@ -42,11 +42,11 @@ type notAcceptable string
 
 func (n notAcceptable) Error() string { return string(n) }
 
-const errRows notAcceptable = "this answer is no table; it is there as application/json alone"
+const errRows notAcceptable = "this response is not a table; it is available only as application/json"
 
 // errForm returns the error of a path whose forms begin with first.
 func errForm(first form) error {
-	return notAcceptable("none of the types in Accept is there; this path answers " + mediaTypes(first))
+	return notAcceptable("none of the types in Accept is available; this path returns " + mediaTypes(first))
 }
 
 // mediaTypes lists the media types of forms from first on.

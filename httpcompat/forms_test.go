@@ -32,7 +32,7 @@ func sendAs(t *testing.T, method, url, body string, accept ...string) reply {
 
 func TestAcceptChoosesTheForm(t *testing.T) {
 	_, url := start(t, newModelBackend().load(t), quiet())
-	const none = "none of the types in Accept is there; this path answers application/json, text/csv, application/x-ndjson, application/vnd.apache.arrow.stream"
+	const none = "none of the types in Accept is available; this path returns application/json, text/csv, application/x-ndjson, application/vnd.apache.arrow.stream"
 	for accept, want := range map[string]form{
 		"*/*": formJSON, "application/json": formJSON, "application/json, text/plain, */*": formJSON,
 		"text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8": formJSON,

@@ -167,7 +167,8 @@ func (e *exchange) find() bool {
 		if e.page(path) {
 			return false
 		}
-		e.tell(e.h.sites.envelopeOf(path), fasthttp.StatusNotFound, fmt.Sprintf("there is nothing at %.200q; /openapi.json lists what there is", path))
+		e.tell(e.h.sites.envelopeOf(path), fasthttp.StatusNotFound, fmt.Sprintf("path %.200q not found; /openapi.json lists the "+
+			"available paths", path))
 		return false
 	}
 	if e.preflight(site) {
@@ -301,7 +302,7 @@ func (e *exchange) fault(what ...any) {
 }
 
 // underID begins the message of an answer whose error is only in the log.
-const underID = "the server's log has more under request id "
+const underID = "see the server log for request id "
 
 // internal answers with 500.
 func (e *exchange) internal(more string) {
@@ -340,7 +341,7 @@ func (e *exchange) finish() {
 // panicked answers a request whose handler panicked.
 func (e *exchange) panicked(p any) {
 	e.header().SetContentType(jsonType)
-	more := "like others of this minute, of which the server's log has one"
+	more := "the server log has a similar error from the last minute"
 	if e.h.lines.Panic("http request", p, e.attributes()...) {
 		more = underID + string(e.id)
 	}

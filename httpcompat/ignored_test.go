@@ -27,7 +27,7 @@ func TestIgnoredFieldsSuggestNames(t *testing.T) {
 	}
 	for _, path := range []string{"/kamaitachi/api/data/v1/snapshot", "/kamaitachi/api/data/v1/period", "/kamaitachi/api/selection/v1/period",
 		"/kamaitachi/api/data/v1/cache/reset"} {
-		if r := send(t, "POST", url+path+"?limit=1", `{}`); !strings.Contains(r.body, `unknown query parameter \"limit\"; this path has none`) {
+		if r := send(t, "POST", url+path+"?limit=1", `{}`); !strings.Contains(r.body, `unknown query parameter \"limit\"; this path accepts none`) {
 			t.Errorf("%s?limit=1: %s", path, r.body)
 		}
 	}

@@ -31,10 +31,10 @@ type onLoop struct {
 // Errors of handlers that defer the answer.
 var (
 	// errWorker: a goroutine that may wait must answer.
-	errWorker = errors.New("not at once")
+	errWorker = errors.New("the request needs a worker")
 	// errAsked: the forwarder has the query and calls Answered. The caller must not touch the
 	// exchange any more.
-	errAsked = errors.New("asked elsewhere")
+	errAsked = errors.New("the request was forwarded")
 )
 
 // looping answers requests on one event loop.

@@ -110,7 +110,7 @@ var defaultRate = Rate{PerSecond: 100, Burst: 50}
 // Validate returns an error for invalid options. It wraps ErrOptions.
 func (o *Options) Validate() error {
 	if o.Prefix != "" && (!strings.HasPrefix(o.Prefix, "/") || strings.HasSuffix(o.Prefix, "/")) {
-		return fmt.Errorf("httpcompat: %w: Prefix is %q, expected a path that begins with a slash and ends without one",
+		return fmt.Errorf("httpcompat: %w: Prefix is %q, expected a path that begins with a slash and does not end with one",
 			ErrOptions, o.Prefix)
 	}
 	for name, n := range map[string]int{
@@ -143,7 +143,7 @@ func (r *Rates) validate() error {
 		"Rows": r.Rows,
 	} {
 		if rate.PerSecond < 0 && rate.PerSecond != NoLimit || rate.PerSecond != rate.PerSecond || rate.Burst < 0 {
-			return fmt.Errorf("httpcompat: %w: Rates.%s is %v a second with burst %d, expected positive numbers or NoLimit",
+			return fmt.Errorf("httpcompat: %w: Rates.%s is %v per second with burst %d, expected positive numbers or NoLimit",
 				ErrOptions, name, rate.PerSecond, rate.Burst)
 		}
 	}

@@ -57,11 +57,11 @@ func isParameter(known, name string) bool {
 
 func unknownParameter(name string, known []string) error {
 	if len(known) == 0 {
-		return protocol.Errorf(protocol.CodeBadRequest, "unknown query parameter %.40q; this path has none", name)
+		return protocol.Errorf(protocol.CodeBadRequest, "unknown query parameter %.40q; this path accepts none", name)
 	}
 	list := strings.Join(known, ", ")
 	list = strings.Replace(list, protocol.TagPrefix, protocol.TagPrefix+"KIND", 1)
-	return protocol.Errorf(protocol.CodeBadRequest, "unknown query parameter %.40q; this path knows %s%s", name, list,
+	return protocol.Errorf(protocol.CodeBadRequest, "unknown query parameter %.40q; this path accepts %s%s", name, list,
 		closest.Hint(name, slices.Values(known)))
 }
 
@@ -77,7 +77,7 @@ func (e *exchange) queryTable() (string, error) {
 				continue
 			}
 			if table != "" && text != table {
-				return "", protocol.Errorf(protocol.CodeBadRequest, "%s=%.40s and %s=%.40s are different tables; give one of them",
+				return "", protocol.Errorf(protocol.CodeBadRequest, "%s=%.40s and %s=%.40s are different tables; specify only one",
 					as, table, name, text)
 			}
 			table, as = text, name

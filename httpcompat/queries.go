@@ -139,7 +139,7 @@ func (e *exchange) queryLimit() (int, error) {
 	}
 	limit, err := strconv.Atoi(text)
 	if err != nil {
-		return 0, badField("limit", "%.40q is not a whole number", text)
+		return 0, badField("limit", "%.40q is not an integer", text)
 	}
 	return limit, nil
 }

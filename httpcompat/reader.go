@@ -149,7 +149,7 @@ func (r *reader) next(end byte, first *bool) bool {
 // key reads the name of a field and the colon.
 func (r *reader) key() string {
 	if r.peek() != '"' {
-		r.expected("the name of a field in quotes")
+		r.expected("a quoted field name")
 		return ""
 	}
 	key := r.text()
@@ -248,7 +248,7 @@ func (r *reader) digits() bool {
 		r.pos++
 	}
 	if r.pos == start {
-		r.fail("a number that is cut short")
+		r.fail("incomplete number")
 		return false
 	}
 	return true
@@ -262,7 +262,7 @@ func (r *reader) integer() int64 {
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		r.fail("expected a whole number of 64 bits, found %.40s", text)
+		r.fail("expected a 64-bit integer, found %.40s", text)
 	}
 	return n
 }
@@ -275,7 +275,7 @@ func (r *reader) float() float64 {
 	}
 	f, err := strconv.ParseFloat(text, 64)
 	if err != nil || math.IsInf(f, 0) {
-		r.fail("%.40s is more than a float64 can hold", text)
+		r.fail("%.40s is out of range for a float64", text)
 	}
 	return f
 }

@@ -32,7 +32,7 @@ func (r *reader) oddText(start, pos int) string {
 	for {
 		r.pos = pos
 		if pos >= len(r.data) {
-			r.fail("a string without end")
+			r.fail("unterminated string")
 			return ""
 		}
 		switch c := r.data[pos]; {
@@ -46,7 +46,7 @@ func (r *reader) oddText(start, pos int) string {
 			escaped = true
 			pos += 2 // an escaped quote does not end the string
 		case c < 0x20:
-			r.fail("a control character in a string; write it as \\u%04x", c)
+			r.fail("control character in a string; write it as \\u%04x", c)
 			return ""
 		default:
 			pos++
@@ -64,13 +64,13 @@ func (r *reader) unescape(start, end int) string {
 		if c == '\\' {
 			if r.exact && loneSurrogate(raw[i:]) {
 				r.pos = start + i
-				r.fail("%.6s is half of a surrogate pair without the other half", raw[i:])
+				r.fail("%.6s is an unpaired surrogate", raw[i:])
 				return ""
 			}
 			n := r.escape(raw[i:])
 			if n == 0 {
 				r.pos = start + i
-				r.fail("an escape that JSON does not know: %.6q", raw[i:])
+				r.fail("invalid JSON escape: %.6q", raw[i:])
 				return ""
 			}
 			i += n
@@ -84,7 +84,7 @@ func (r *reader) unescape(start, end int) string {
 		char, size := utf8.DecodeRune(raw[i:]) // U+FFFD where it is not UTF-8
 		if r.exact && char == utf8.RuneError && size <= 1 {
 			r.pos = start + i
-			r.fail("a string that is not valid UTF-8")
+			r.fail("invalid UTF-8 in a string")
 			return ""
 		}
 		r.arena = utf8.AppendRune(r.arena, char)

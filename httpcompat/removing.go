@@ -110,9 +110,10 @@ func (e *exchange) remove() error {
 	case w.Kind == 0:
 		return badField("what", "one of reports, subjects, indicator, table and import is required")
 	case w.Kind == protocol.RemoveReports && !w.all && !w.Narrowed(): // an empty list of subjects is none
-		return badField("all", "true is required to delete every report of a table; no condition is given")
+		return badField("all", "must be true to delete every report of a table; no condition is given")
 	case w.all && (w.Kind != protocol.RemoveReports || w.Narrowed()):
-		return badField("all", "it means every report of a table, without conditions; leave it out to delete some")
+		return badField("all", "cannot be combined with conditions, because it deletes every report of a table; omit it to "+
+			"delete only some")
 	}
 	return removing(e, &w.Remove, w.Dry, e.backend().Remove)
 }

@@ -9,12 +9,12 @@ import (
 func TestDeleteOfEveryReportSaysSo(t *testing.T) {
 	_, url := start(t, newModelBackend().load(t), quiet())
 	for body, want := range map[string]string{
-		`"what":"reports"`:                               "true is required",
-		`"what":"reports","subjects":[]`:                 "true is required",
-		`"what":"reports","subjects":"","from":null`:     "true is required",
-		`"what":"reports","all":false`:                   "true is required",
-		`"what":"reports","all":true,"from":"2023"`:      "leave it out to delete some",
-		`"what":"table","all":true`:                      "leave it out to delete some",
+		`"what":"reports"`:                               "must be true",
+		`"what":"reports","subjects":[]`:                 "must be true",
+		`"what":"reports","subjects":"","from":null`:     "must be true",
+		`"what":"reports","all":false`:                   "must be true",
+		`"what":"reports","all":true,"from":"2023"`:      "omit it to delete only some",
+		`"what":"table","all":true`:                      "omit it to delete only some",
 		`"what":"reports","all":true,"dry_run":true`:     `"status_code":0`,
 		`"what":"reports","from":"2023","dry_run":true`:  `"status_code":0`,
 		`"what":"reports","undeclared":true,"all":false`: `"status_code":0`,

@@ -58,7 +58,7 @@ func (r *request) leave() (w Waker) {
 	answer, over := pending, true // should it panic: the request is lost, and so is its connection
 	defer func() {
 		if p := recover(); p != nil {
-			v.Panicked("http answer", p)
+			v.Panicked("http response", p)
 		}
 		if c.EndReply(&token, answer, over) {
 			w = c

@@ -98,7 +98,7 @@ func (s *saveBody) checkKeys(r *reader) {
 	for i, key := range s.keys {
 		date := s.reports[i].ReportDate
 		if other, ok := spelled[date]; ok && other != key {
-			r.fail("%q and %q are the same date; give one of them", other, key)
+			r.fail("%q and %q are the same date; specify only one", other, key)
 			return
 		}
 		spelled[date] = key

@@ -15,7 +15,7 @@ var (
 		"known_at": func(q *protocol.Screen, r *reader) { q.KnownAt = r.time(times.Span.Upper) },
 		"universe_at": func(q *protocol.Screen, r *reader) {
 			if at := r.optionalText(); at != "" && at != "now" {
-				r.fail(`found %.40q, expected "now"; without it the universe is that of the day`, at)
+				r.fail(`found %.40q, expected "now"; omit it to use the universe as of the screen's date`, at)
 			} else {
 				q.Today = at != ""
 			}
@@ -36,7 +36,7 @@ var (
 		"topic": func(q *protocol.Screen, r *reader) { q.Topic = r.text() },
 		"subjects": func(q *protocol.Screen, r *reader) {
 			if q.Subjects = r.list(nil); len(q.Subjects) == 0 {
-				r.fail("at least one subject is required; without a universe a screen is asked of all")
+				r.fail("at least one subject is required; omit the universe to screen all subjects")
 			}
 		},
 		"selection": func(q *protocol.Screen, r *reader) { readObject(r, &q.Selection, selectionFields) },
@@ -108,7 +108,7 @@ func (e *exchange) screen() error {
 	case q.Dates != nil:
 		return e.backtest(&q)
 	case q.Known != protocol.KnownUnsaid:
-		return badField("known_at", `expected a date: "at" and "latest" belong to a list of dates in the field "at"`)
+		return badField("known_at", `expected a date: "at" and "latest" require a list of dates in the field "at"`)
 	}
 	ctx, cancel := e.querying()
 	defer cancel()

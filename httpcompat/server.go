@@ -66,8 +66,8 @@ func checkAddress(address string, insecure bool) (tcp sockets.Address, err error
 		return tcp, fmt.Errorf("httpcompat: listen on %q: %w", address, err)
 	}
 	if !tcp.IP.IsLoopback() && !insecure {
-		return tcp, fmt.Errorf("httpcompat: listen on %q: %w: nobody is asked for credentials; "+
-			"bind to 127.0.0.1, name a users_file in [auth], or set insecure if the network is yours", address, ErrInsecure)
+		return tcp, fmt.Errorf("httpcompat: listen on %q: %w: authentication is off; bind to 127.0.0.1, set users_file in [auth], or "+
+			"set insecure on a trusted network", address, ErrInsecure)
 	}
 	return tcp, nil
 }
@@ -148,11 +148,11 @@ func (s *Server) Shutdown(ctx context.Context) error {
 func (s *Server) unreadable(c *fasthttp.RequestCtx, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			s.handler.lines.Panic("http refusal", p)
+			s.handler.lines.Panic("http rejection", p)
 			c.SetConnectionClose()
 		}
 	}()
-	code, message := fasthttp.StatusBadRequest, "the request is not HTTP that can be read"
+	code, message := fasthttp.StatusBadRequest, "malformed HTTP request"
 	var small *fasthttp.ErrSmallBuffer
 	var network net.Error
 	var limit *netloop.LimitError
@@ -161,10 +161,10 @@ func (s *Server) unreadable(c *fasthttp.RequestCtx, err error) {
 		code, message = fasthttp.StatusServiceUnavailable, limit.Error()+"; try again later"
 	case errors.Is(err, fasthttp.ErrBodyTooLarge):
 		code, message = fasthttp.StatusRequestEntityTooLarge,
-			fmt.Sprintf("the body is longer than %d bytes; ask for less at once", s.handler.options.MaxBody)
+			fmt.Sprintf("the body is longer than %d bytes; split the request", s.handler.options.MaxBody)
 	case errors.As(err, &small):
 		code, message = fasthttp.StatusRequestHeaderFieldsTooLarge,
-			fmt.Sprintf("the head is longer than %d bytes", s.handler.options.MaxHeader)
+			fmt.Sprintf("the header is longer than %d bytes", s.handler.options.MaxHeader)
 	case errors.As(err, &network) && network.Timeout():
 		code, message = fasthttp.StatusRequestTimeout,
 			fmt.Sprintf("the request did not arrive within %v", s.handler.options.ReadTimeout)
@@ -172,7 +172,7 @@ func (s *Server) unreadable(c *fasthttp.RequestCtx, err error) {
 	restore(c)
 	s.listener.linger(c)
 	s.handler.refuse(c, code, message)
-	s.handler.options.Logger.Debug("request could not be read", slog.String("client", c.RemoteAddr().String()), slog.Any("error", err))
+	s.handler.options.Logger.Debug("cannot read a request", slog.String("client", c.RemoteAddr().String()), slog.Any("error", err))
 }
 
 // refuse answers a request that did not reach Serve, in the envelope of its path if the request

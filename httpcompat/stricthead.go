@@ -11,8 +11,8 @@ import (
 
 // Errors of strictHead, which wraps one of them.
 var (
-	errHead        = errors.New("the head of the request is not accepted")
-	errExpectation = errors.New("the request expects what is not known")
+	errHead        = errors.New("invalid request header")
+	errExpectation = errors.New("unsupported Expect header")
 )
 
 // singleFields may be in a head once. Of several, one server takes the first and another the last,
@@ -53,9 +53,9 @@ func strictHead(head []byte) error {
 		case place < 0:
 			continue
 		case seen[place]:
-			return fmt.Errorf("%w: %s is there twice", errHead, singleFields[place])
+			return fmt.Errorf("%w: %s appears twice", errHead, singleFields[place])
 		case place == codingPlace && !sameText(value, "chunked"):
-			return fmt.Errorf("%w: the Transfer-Encoding %.64q is not known", errHead, value)
+			return fmt.Errorf("%w: unsupported Transfer-Encoding %.64q", errHead, value)
 		case place == expectPlace && len(value) > 0 && !sameText(value, "100-continue"):
 			return fmt.Errorf("%w: %.64q", errExpectation, value)
 		}
@@ -81,7 +81,7 @@ func strictField(line []byte) (name, value []byte, err error) {
 	case line[0] == ' ' || line[0] == '\t':
 		return nil, nil, fmt.Errorf("%w: a field is folded over two lines", errHead)
 	case bytes.IndexByte(line, '\r') >= 0 || bytes.IndexByte(line, 0) >= 0:
-		return nil, nil, fmt.Errorf("%w: a line has a CR or NUL in it", errHead)
+		return nil, nil, fmt.Errorf("%w: a line contains CR or NUL", errHead)
 	}
 	name, value, found := bytes.Cut(line, []byte{':'})
 	if !found {
@@ -89,7 +89,7 @@ func strictField(line []byte) (name, value []byte, err error) {
 	}
 	for _, b := range name {
 		if b <= ' ' || b >= 0x7f {
-			return nil, nil, fmt.Errorf("%w: the name of a field has a space or another byte that no name has", errHead)
+			return nil, nil, fmt.Errorf("%w: a field name contains a space or another invalid byte", errHead)
 		}
 	}
 	return name, value, nil

@@ -103,7 +103,7 @@ func TestSaveKeys(t *testing.T) {
 		}
 	}
 	for data, want := range map[string]string{
-		`{"2023":[1],"20231231":[2]}`:            `"2023" and "20231231" are the same date; give one of them`,
+		`{"2023":[1],"20231231":[2]}`:            `"2023" and "20231231" are the same date; specify only one`,
 		`{"2023":[1],"2022":[3],"2023":[2]}`:     "",
 		`{"1703980800":[1],"2023-12-30":[null]}`: "",
 	} {
