@@ -55,9 +55,9 @@ var (
 		{"a stalled chunk", chunkedHead, "100\r\n ", 408, "within 500ms"},
 		{"chunks without end", chunkedHead, "1\r\n \r\n", 408, "within 500ms"},
 		{"a stalled head", " HTTP/1.1\r\nHost: x\r\nConte", "", 408, "within 500ms"},
-		{"a broken chunk", chunkedHead, "nonsense\r\n", 400, "not HTTP"},
-		{"a broken head", " HTTP/1.1\r\nHost: x\r\nnonsense\r\n\r\n", "", 400, "not HTTP"},
-		{"no host", " HTTP/1.1\r\nA: b\r\n\r\n", "", 400, "not HTTP"},
+		{"a broken chunk", chunkedHead, "nonsense\r\n", 400, "malformed HTTP request"},
+		{"a broken head", " HTTP/1.1\r\nHost: x\r\nnonsense\r\n\r\n", "", 400, "malformed HTTP request"},
+		{"no host", " HTTP/1.1\r\nA: b\r\n\r\n", "", 400, "malformed HTTP request"},
 		{"a long head", " HTTP/1.1\r\nHost: x\r\nX: " + strings.Repeat("x", 9000), "", 431, "8192 bytes"},
 	}
 )

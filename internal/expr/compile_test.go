@@ -47,7 +47,7 @@ func TestCompileErrorsSayWhatIsWrong(t *testing.T) {
 		{"ago(a, 4m)", "column 1: found 4m, expected a span in whole quarters, such as 2q: the table has one report per quarter", expr.ErrType},
 		{"yoy(rank(a))", "column 1: found a function of the universe inside yoy, expected an expression of one subject", expr.ErrType},
 		{"count(a > 1)", "column 9: found a condition, expected a value to count; to count matches, use sum(if(condition, 1, 0))", expr.ErrType},
-		{"mean(mean(mean(a, 40q), 40q), 40q)", "column 1: found 129640 nodes times the periods they are evaluated at, expected at most 16384 in all", expr.ErrLimit},
+		{"mean(mean(mean(a, 40q), 40q), 40q)", "column 1: found 129640 nodes times the periods they are evaluated at, expected at most 16384 in total", expr.ErrLimit},
 	} {
 		_, err := compile(test.text, expr.Item{})
 		if err == nil || err.Error() != test.want || !errors.Is(err, test.kind) {
