@@ -24,21 +24,22 @@ type Etcd struct {
 
 func (e *Etcd) keys() []Key {
 	return []Key{
-		{Name: "endpoints", Default: "localhost:2379", Doc: "Addresses of the etcd members, separated by commas.",
+		{Name: "endpoints", Default: "localhost:2379", Doc: "Comma-separated addresses of the etcd members.",
 			setting: addrsSetting{p: &e.Endpoints}},
-		{Name: "prefix", Default: "/kamaitachi", Doc: "Prefix of every key that clusters keep in etcd.",
+		{Name: "prefix", Default: "/kamaitachi", Doc: "Prefix of all keys that clusters store in etcd.",
 			setting: textSetting{&e.Prefix, true, "a path"}},
-		{Name: "ttl", Default: "10s", Doc: "A node that has not been heard of for this long is removed from the list; whole seconds.",
+		{Name: "ttl", Default: "10s", Doc: "A node that is silent for this long is removed from the list; whole seconds.",
 			setting: timeSetting{&e.TTL, "s", time.Second, time.Hour}},
-		{Name: "timeout", Default: "3s", Doc: "Time limit for connecting to etcd and for each request to it.",
+		{Name: "timeout", Default: "3s", Doc: "Timeout for connecting to etcd and for each request to it.",
 			setting: timeSetting{&e.Timeout, "s", 100 * time.Millisecond, time.Minute}},
-		{Name: "last_known", Default: "", Doc: "File with the last known list of nodes, used at a start while etcd is unavailable. It is " +
+		{Name: "last_known", Default: "", Doc: "File with the last known list of nodes, used at startup if etcd is unavailable. It is " +
 			"only a hint and may be deleted. Empty = none.",
 			setting: textSetting{&e.LastKnown, false, "a file"}},
-		{Name: "ca_file", Default: "", Doc: "Certificates (PEM) of the authorities that etcd's certificate may come from. With it, or with `cert_file`, etcd is " +
-			"spoken to over TLS.",
+		{Name: "ca_file", Default: "", Doc: "CA certificates (PEM) used to verify etcd's certificate. Setting this or `cert_file` " +
+			"enables TLS to etcd.",
 			setting: textSetting{&e.CAFile, false, "a file"}},
-		{Name: "cert_file", Default: "", Doc: "Certificate (PEM) that is shown to an etcd that asks its clients for one. It is read again at each connection.",
+		{Name: "cert_file", Default: "", Doc: "Client certificate (PEM) presented to etcd if it requires one. It is reloaded for " +
+			"each connection.",
 			setting: textSetting{&e.CertFile, false, "a file"}},
 		{Name: "key_file", Default: "", Doc: "Private key (PEM) of `cert_file`.", setting: textSetting{&e.KeyFile, false, "a file"}},
 		{Name: "user", Default: "", Doc: "User for an etcd with authentication enabled. It needs read and write access to the keys below `prefix`. Empty = none.",
@@ -60,10 +61,11 @@ func (e *Etcd) Validate() error {
 	}
 	if !strings.HasPrefix(e.Prefix, "/") || strings.HasSuffix(e.Prefix, "/") {
 		return &Error{Section: "etcd", Key: "prefix", Value: e.Prefix,
-			Err: fmt.Errorf("%w: expected a path that begins with a slash and ends without one", ErrBadValue)}
+			Err: fmt.Errorf("%w: expected a path that begins with a slash and does not end with one", ErrBadValue)}
 	}
 	if (e.CertFile == "") != (e.KeyFile == "") {
-		return &Error{Section: "etcd", Key: "key_file", Value: e.KeyFile, Err: fmt.Errorf("%w: cert_file and key_file belong together", ErrConflict)}
+		return &Error{Section: "etcd", Key: "key_file", Value: e.KeyFile, Err: fmt.Errorf("%w: cert_file and key_file must be "+
+			"set together", ErrConflict)}
 	}
 	if e.TTL%time.Second != 0 {
 		return &Error{Section: "etcd", Key: "ttl", Value: formatTime(e.TTL),
@@ -120,19 +122,20 @@ const ClusterIDDigits = 32
 
 func (c *Cluster) keys() []Key {
 	return slices.Concat(c.placeKeys(), c.secretKeys(), c.Log.keys(), []Key{
-		{Name: "compare_every", Default: "30s", Doc: "How often the master compares 4 MiB of the rows of all nodes, at the same index. A node that differs from a majority " +
-			"answers no queries until it has copied the data of another; `0` = never.",
+		{Name: "compare_every", Default: "30s", Doc: "How often the master compares 4 MiB of rows across all nodes, at the same index. " +
+			"A node that differs from the majority serves no queries until it has copied another node's data; `0` = never.",
 			setting: timeSetting{&c.CompareEvery, "s", 0, 24 * time.Hour}},
 	})
 }
 
 func (c *Cluster) secretKeys() []Key {
 	return []Key{
-		{Name: "secret_file", Default: "", Doc: "File with the secret that the nodes prove to each other, the same on all of them; at least 32 bytes that only the " +
-			"owner can read. Empty = `cluster.secret` beside `server.data_dir`. On loopback the first node makes it.",
+		{Name: "secret_file", Default: "", Doc: "File with the shared secret that nodes use to authenticate each other: at least 32 " +
+			"bytes, readable only by its owner. Empty = `cluster.secret` next to `server.data_dir`. On loopback, the first " +
+			"node creates it.",
 			setting: textSetting{&c.SecretFile, false, "a file"}},
-		{Name: "accept_unproven", Default: "false", Doc: "Let in nodes of versions that cannot prove the secret, while a cluster is brought from such a version to this one. " +
-			"Whoever reaches the replication port can then change everything.",
+		{Name: "accept_unproven", Default: "false", Doc: "Accept nodes of versions that cannot authenticate with the secret, during an " +
+			"upgrade from such a version. Anyone who can reach the replication port can then change everything.",
 			setting: boolSetting{&c.AcceptUnproven}},
 	}
 }
@@ -143,10 +146,10 @@ func (c *ClusterLog) keys() []Key {
 			setting: sizeSetting{&c.SnapshotBytes, 1 << 10, 1 << 40}},
 		{Name: "snapshot_entries", Default: "65536", Doc: "Number of log entries that triggers a snapshot.",
 			setting: countSetting{&c.SnapshotEntries, 1, maxEntries}},
-		{Name: "trailing_bytes", Default: "1GiB", Doc: "Size of the log kept behind a snapshot for nodes that were away; a node that needs more " +
-			"copies a snapshot. The lesser of this and `trailing_entries` applies.",
+		{Name: "trailing_bytes", Default: "1GiB", Doc: "Size of the log retained after a snapshot so that lagging nodes can catch up; a " +
+			"node that needs more copies a snapshot. The smaller of this and `trailing_entries` applies.",
 			setting: sizeSetting{&c.TrailingBytes, 1 << 10, 1 << 40}},
-		{Name: "trailing_entries", Default: "16384", Doc: "Number of log entries kept behind a snapshot.",
+		{Name: "trailing_entries", Default: "16384", Doc: "Number of log entries retained after a snapshot.",
 			setting: countSetting{&c.TrailingEntries, 1, maxEntries}},
 	}
 }
@@ -157,13 +160,13 @@ func (c *Cluster) placeKeys() []Key {
 		{Name: "name", Default: "main", Doc: "Name of the cluster; all nodes and gateways of a cluster use the same name. Two clusters " +
 			"on one etcd need different names.",
 			setting: textSetting{&c.Name, true, "a name"}},
-		{Name: "id", Default: "", Doc: "Id of the cluster that a new node joins. Empty = the one registered in etcd under the " +
-			"name. A node with data knows its own.",
-			setting: textSetting{&c.ID, false, "32 hexadecimal digits, or nothing"}},
-		{Name: "peers", Default: "", Doc: "Replication addresses of nodes that a new node asks to join, in addition to those in " +
-			"etcd; separated by commas.",
+		{Name: "id", Default: "", Doc: "ID of the cluster that a new node joins. Empty = the one registered in etcd under the name. A " +
+			"node with data uses its stored ID.",
+			setting: textSetting{&c.ID, false, "32 hexadecimal digits, or empty"}},
+		{Name: "peers", Default: "", Doc: "Comma-separated replication addresses of nodes that a new node contacts to join, in addition " +
+			"to those in etcd.",
 			setting: addrsSetting{p: &c.Peers, none: true}},
-		{Name: "zone", Default: "", Doc: "Location of the program, for people; the node is listed with it. Empty = unknown.",
+		{Name: "zone", Default: "", Doc: "Location of the program, shown in lists of nodes; informational only. Empty = unknown.",
 			setting: textSetting{&c.Zone, false, "a name"}},
 	}
 }
@@ -175,11 +178,11 @@ func (c *Cluster) Validate() error {
 	}
 	if len(c.Name) > maxClusterName || strings.ContainsAny(c.Name, "/ ") {
 		return &Error{Section: "cluster", Key: "name", Value: c.Name,
-			Err: fmt.Errorf("%w: expected up to %d bytes without slashes and spaces", ErrBadValue, maxClusterName)}
+			Err: fmt.Errorf("%w: expected up to %d bytes without slashes or spaces", ErrBadValue, maxClusterName)}
 	}
 	if c.ID != "" && (len(c.ID) != ClusterIDDigits || strings.Trim(c.ID, "0123456789abcdef") != "") {
 		return &Error{Section: "cluster", Key: "id", Value: c.ID,
-			Err: fmt.Errorf("%w: expected %d hexadecimal digits in lower case", ErrBadValue, ClusterIDDigits)}
+			Err: fmt.Errorf("%w: expected %d lowercase hexadecimal digits", ErrBadValue, ClusterIDDigits)}
 	}
 	return nil
 }

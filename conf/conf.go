@@ -108,7 +108,7 @@ func load(data []byte, path, source string, o LoadOptions) (*Config, error) {
 	if len(o.Modes) > 0 && !slices.Contains(o.Modes, c.Server.Mode) {
 		allowed := choiceSetting[Mode]{of: o.Modes}.expect()
 		return nil, c.locate(c.Server.errorAt("mode", string(c.Server.Mode),
-			"%w: this program does not run it; expected %s", ErrConflict, allowed))
+			"%w: this program does not support this mode; expected %s", ErrConflict, allowed))
 	}
 	return c, nil
 }
@@ -181,10 +181,10 @@ func (l *loader) file(data []byte, source string) {
 	for _, s := range sections {
 		switch {
 		case s.name == "database":
-			l.c.Warnings = append(l.c.Warnings, source+": [database] is read and ignored: "+
-				"rows are kept in server.data_dir, not in a database server")
+			l.c.Warnings = append(l.c.Warnings, source+": [database] is ignored: rows are stored in server.data_dir, not in a "+
+				"database server")
 		case s.name == noSection:
-			l.fault(fmt.Errorf("%s: %w: %s stands before the first [section]",
+			l.fault(fmt.Errorf("%s: %w: %s appears before the first [section]",
 				source, ErrUnknownSection, oneLine(s.values[0].key)))
 		case !l.hasSection(s.name):
 			l.fault(&Error{Source: source, Section: s.name, NoValue: true, Err: l.unknownSection(s.name)})

@@ -23,7 +23,7 @@ func TestLoadReadsFilesOfTheReference(t *testing.T) {
 	if len(c.Warnings) != 4 {
 		t.Errorf("warnings %q", c.Warnings)
 	}
-	for i, want := range []string{"[database] is read and ignored", `[cache] max_bytes = "0" means the default, 256MiB`,
+	for i, want := range []string{"[database] is ignored", `[cache] max_bytes = "0" means the default, 256MiB`,
 		`[cache] snapshot_interval = "0s" means the default, 10m`, "derived from service_name and port, it is ./data/kamaitachi-slave1-18081"} {
 		if i < len(c.Warnings) && !strings.Contains(c.Warnings[i], want) {
 			t.Errorf("warning %d is %q, want %q", i, c.Warnings[i], want)

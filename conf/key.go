@@ -39,21 +39,21 @@ func (c *Config) sections() []namedSection {
 	return []namedSection{
 		{"server", "The role of the program, and where it listens.", &c.Server},
 		{"cache", "The off-heap caches. Everything in them can be rebuilt from disk.", &c.Cache},
-		{"memory", "The memory that a node may use.", &c.Memory},
-		{"disk", "The disk of a node's data.", &c.Disk},
+		{"memory", "Memory limits of a node.", &c.Memory},
+		{"disk", "The disk that holds a node's data.", &c.Disk},
 		{"etcd", "Where nodes register and find each other. A standalone node does not use it.", &c.Etcd},
 		{"cluster", "The cluster that a master, a slave or a gateway belongs to. A standalone node does not use it.", &c.Cluster},
 		{"gateway", "The nodes behind a gateway. Only gateways use it.", &c.Gateway},
-		{"ratelimit", "Requests a second that the HTTP endpoints accept, by operation, for each process. " +
-			"A request over the limit is answered with 429.", &c.RateLimit},
+		{"ratelimit", "Requests per second that each process accepts on the HTTP endpoints, by operation. Requests over the " +
+			"limit get 429.", &c.RateLimit},
 		{"breaker", "The circuit breakers.", &c.Breaker},
 		{"limits", "The resources that one client, and all clients together, may use. An error names the limit that a request exceeds.",
 			&c.Limits},
-		{"http", "What pages in browsers may do with the HTTP port.", &c.HTTP},
-		{"auth", "Who may do what (docs/security.md). Without `users_file` nobody is asked for credentials.", &c.Auth},
+		{"http", "Browser access to the HTTP port.", &c.HTTP},
+		{"auth", "Authentication and authorization (docs/security.md). Without `users_file`, no credentials are required.", &c.Auth},
 		{"tls", "Encryption.", &c.TLS},
 		{"log", "Logs.", &c.Log},
-		{"trace", "Traces of requests.", &c.Trace},
+		{"trace", "Request tracing.", &c.Trace},
 	}
 }
 

@@ -51,7 +51,7 @@ func TestErrorsNameFaultAndPlace(t *testing.T) {
 		{name: "a section in capitals", file: "[Server]\nport = 1", is: ErrUnknownSection,
 			want: "node.ini: [Server]: unknown section; did you mean [server]?"},
 		{name: "a key before any section", file: "port = 1", is: ErrUnknownSection,
-			want: "node.ini: unknown section: port stands before the first [section]"},
+			want: "node.ini: unknown section: port appears before the first [section]"},
 		{name: "a key twice", file: "[server]\nport = 1\nport = 2", is: ErrDuplicateKey,
 			want: "node.ini: [server] port: given twice"},
 		{name: "a key twice with one value", file: "[server]\nport = 1\n[log]\n[server]\nport = 1", is: ErrDuplicateKey,
@@ -93,7 +93,7 @@ func TestErrorsNameFaultAndPlace(t *testing.T) {
 		{name: "a service address with a scheme", file: "[server]\nservice_addr = http://a:1", is: ErrBadValue,
 			want: `node.ini: [server] service_addr = "http://a:1": bad value: expected host:port, or empty`},
 		{name: "a prefix that is no path", file: "[etcd]\nprefix = kamaitachi", is: ErrBadValue,
-			want: `node.ini: [etcd] prefix = "kamaitachi": bad value: expected a path that begins with a slash and ends without one`},
+			want: `node.ini: [etcd] prefix = "kamaitachi": bad value: expected a path that begins with a slash and does not end with one`},
 		{name: "nothing where something must be", file: "[server]\ndata_dir =", is: ErrBadValue,
 			want: `node.ini: [server] data_dir = "": bad value: expected a directory: ` +
 				"UTF-8 without control characters, and without both kinds of quotation marks"},
@@ -129,12 +129,12 @@ func TestErrorsNameFaultAndPlace(t *testing.T) {
 		{name: "a time that etcd cannot count", file: "[etcd]\nttl = 1500ms", is: ErrBadValue,
 			want: `node.ini: [etcd] ttl = "1.5s": bad value: expected whole seconds`},
 		{name: "a cluster whose name is a path", file: "[cluster]\nname = a/b", is: ErrBadValue,
-			want: `node.ini: [cluster] name = "a/b": bad value: expected up to 255 bytes without slashes and spaces`},
+			want: `node.ini: [cluster] name = "a/b": bad value: expected up to 255 bytes without slashes or spaces`},
 		{name: "a cluster without a name", file: "[cluster]\nname =", is: ErrBadValue,
 			want: `node.ini: [cluster] name = "": bad value: expected a name: ` +
 				"UTF-8 without control characters, and without both kinds of quotation marks"},
 		{name: "an id that is a name", file: "[cluster]\nid = main", is: ErrBadValue,
-			want: `node.ini: [cluster] id = "main": bad value: expected 32 hexadecimal digits in lower case`},
+			want: `node.ini: [cluster] id = "main": bad value: expected 32 lowercase hexadecimal digits`},
 		{name: "a peer without port", file: "[cluster]\npeers = a:1, b", is: ErrBadValue,
 			want: `node.ini: [cluster] peers = "a:1, b": bad value: expected comma-separated host:port, or empty`},
 		{name: "a slave without replication", file: "[server]\nmode = slave\nreplication_port = off", is: ErrConflict,
@@ -172,7 +172,7 @@ func TestErrorsNameFaultAndPlace(t *testing.T) {
 			want: `-set "level": bad syntax: expected section.key=value`},
 		{name: "a mode of another program", file: "[server]\nmode = slave", is: ErrConflict,
 			options: LoadOptions{Modes: []Mode{Gateway}},
-			want:    `node.ini: [server] mode = "slave": conflict: this program does not run it; expected one of gateway`},
+			want:    `node.ini: [server] mode = "slave": conflict: this program does not support this mode; expected one of gateway`},
 		{name: "two things at once", file: "[server]\nport = a\nnative_port = b", is: ErrBadValue,
 			want: `node.ini: [server] port = "a": bad value: expected a port: 1 to 65535, 0 = any free one, or off` + "\n" +
 				`node.ini: [server] native_port = "b": bad value: expected a port: 1 to 65535, 0 = any free one, or off`},
@@ -278,7 +278,7 @@ func commentOf(t *testing.T, text, prefix string) string {
 
 func TestDatabaseSectionOfTheReferenceIsIgnoredWithOneWarning(t *testing.T) {
 	c := mustLoad(t, "[database]\nhost = db\nport = 3306\nusername = root\n[server]\nport = 0", LoadOptions{})
-	if len(c.Warnings) != 1 || !strings.HasPrefix(c.Warnings[0], "node.ini: [database] is read and ignored") {
+	if len(c.Warnings) != 1 || !strings.HasPrefix(c.Warnings[0], "node.ini: [database] is ignored") {
 		t.Errorf("warnings are %q, want one about [database]", c.Warnings)
 	}
 	if c.Server.Port != PortAny {

@@ -45,14 +45,15 @@ func (l *Log) keys() []Key {
 			setting: choiceSetting[LogFormat]{&l.Format, []LogFormat{LogAuto, LogText, LogJSON}}},
 		{Name: "file", Live: true, Default: "", Doc: "Log file. Empty = standard error.",
 			setting: textSetting{&l.File, false, "a file"}},
-		{Name: "max_size", Live: true, Default: "64MiB", Doc: "A log file of this size is rotated.",
+		{Name: "max_size", Live: true, Default: "64MiB", Doc: "Size at which the log file is rotated.",
 			setting: sizeSetting{&l.MaxSize, 1 << 20, 1 << 40}},
 		{Name: "keep", Live: true, Default: "5", Doc: "Number of rotated log files to keep.",
 			setting: countSetting{&l.Keep, 1, 10_000}},
 		{Name: "access_log", Live: true, Default: "false", Doc: "Log every HTTP request.", setting: boolSetting{&l.AccessLog}},
-		{Name: "slow_log", Live: true, Default: "1s", Doc: "Log requests of both protocols that take longer, with what they ask and who asks; 0 = none.",
+		{Name: "slow_log", Live: true, Default: "1s", Doc: "Log requests of either protocol that take longer than this, with the query " +
+			"and the client; 0 = none.",
 			setting: timeSetting{&l.SlowLog, "s", 0, 24 * time.Hour}},
-		{Name: "large_log", Live: true, Default: "16MiB", Doc: "Log requests with a larger reply in the same way; 0 = none.",
+		{Name: "large_log", Live: true, Default: "16MiB", Doc: "Likewise, log requests whose response is larger than this; 0 = none.",
 			setting: sizeSetting{&l.LargeLog, 0, 1 << 40}},
 	}
 }
@@ -72,7 +73,7 @@ func (t *Trace) keys() []Key {
 			"traces it (OTLP over HTTP). Request headers come from `OTEL_EXPORTER_OTLP_TRACES_HEADERS` or `OTEL_EXPORTER_OTLP_HEADERS`. " +
 			"Credentials in the URL are never printed. Empty = none.",
 			setting: urlSetting{textSetting{&t.Endpoint, false, "a URL"}}},
-		{Name: "sample", Default: "0", Doc: "Also begin a trace for one in so many requests that come without one; `1` = for all, `0` = for none.",
+		{Name: "sample", Default: "0", Doc: "Also start a trace for one in this many untraced requests; `1` = all, `0` = none.",
 			setting: countSetting{&t.Sample, 0, 1e9}},
 	}
 }

@@ -35,7 +35,7 @@ func (s *Store) endAcceptingLoss() error {
 		return err
 	}
 	s.lossAccepted = false
-	s.log.Warn("opened the store without its unreadable data", "dir", s.dir, "applied", s.meta.applied)
+	s.log.Warn("the store is open without what could not be read", "dir", s.dir, "applied", s.meta.applied)
 	return nil
 }
 
@@ -46,11 +46,11 @@ func (s *Store) checkKept() error {
 		return nil
 	}
 	if !s.found.usable {
-		return damagedFile(s.fs.PathJoin(s.dir, durableName), "it and %s, which record what the store must contain, are missing or "+
-			"damaged; to accept the possible loss, create an empty file %s in the directory", syncedName, acceptName)
+		return damagedFile(s.fs.PathJoin(s.dir, durableName), "it and %s are missing or damaged, which say what must be there; "+
+			"where that cannot be known any more an empty file %s in the directory says that it is given up", syncedName, acceptName)
 	}
 	if !s.readOnly {
-		s.log.Warn("recreating a missing file", "file", s.fs.PathJoin(s.dir, durableName))
+		s.log.Warn("a file is missing and is made anew", "file", s.fs.PathJoin(s.dir, durableName))
 	}
 	return nil
 }
@@ -68,7 +68,7 @@ func (s *Store) noteKept() error {
 		return err
 	}
 	if err := s.flush(); err != nil {
-		return fmt.Errorf("record that %s is maintained: %w", durableName, err)
+		return fmt.Errorf("note that %s is kept: %w", durableName, err)
 	}
 	s.meta.kept = true
 	return nil

@@ -19,8 +19,8 @@ import (
 func TestParityOfConfigurationFiles(t *testing.T) {
 	t.Parallel()
 	node := startWithFile(t, "standalone", -1000, "", `[cache] max_bytes = "0" means the default`, `[cache] snapshot_interval = "0s" means the default`,
-		"[database] is read and ignored", "derived from service_name and port, it is ./data/kamaitachi-x-")
-	gateway := startWithFile(t, "gateway", +100, fmt.Sprintf("[gateway]\nnodes = %q\n", node), "[database] is read and ignored")
+		"[database] is ignored", "derived from service_name and port, it is ./data/kamaitachi-x-")
+	gateway := startWithFile(t, "gateway", +100, fmt.Sprintf("[gateway]\nnodes = %q\n", node), "[database] is ignored")
 	if out := must(t, "query", "tables", "-addr", gateway); !strings.Contains(out, "finance") {
 		t.Errorf("tables through the gateway: %s", out)
 	}
