@@ -1,6 +1,7 @@
 package client
 
 import (
+	"github.com/kamaitachi/kamaitachi/internal/credentials"
 	"github.com/kamaitachi/kamaitachi/internal/transport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -21,9 +22,17 @@ func Linearizable() CallOption {
 	return CallOption{transport.CallOptions{Flags: protocol.FlagLinearizable}}
 }
 
-// Via sends a call to one node only, by its address as Nodes lists it (host:port): for what each
-// node knows of itself. The call is not tried elsewhere. Of several the last counts.
-func Via(addr string) CallOption { return CallOption{transport.CallOptions{Via: addr}} }
+// Via sends a call to one of the client's nodes only: for what each node knows of itself. addr has
+// any form of Options.Addresses, and localhost is the same as 127.0.0.1 or ::1. It only selects the
+// node: TLS and credentials are those of the client. The call is not tried elsewhere. Of several the
+// last counts.
+func Via(addr string) CallOption {
+	hostPort, _ := credentials.Split(addr)
+	if hostPort == "" && addr != "" {
+		hostPort = ":" // an address without a host matches no node, whereas "" would mean any
+	}
+	return CallOption{transport.CallOptions{Via: hostPort}}
+}
 
 // Logged has the gateway and the node that answer a call write a line about it to their logs: what
 // it asks, who asks, and how long it took.

@@ -40,7 +40,8 @@ func addrFlag(f *pflag.FlagSet, s Streams, dst *string) {
 	if address == "" {
 		address = client.DefaultAddress
 	}
-	f.StringVar(dst, "addr", address, "native `address` of a node, kamas://host:port over TLS; the environment variable "+addrVariable+" overrides the default")
+	f.StringVar(dst, "addr", address, "native `address` of a node, or several with commas: host:port, kama://host:port, or kamas://host:port "+
+		"for TLS; the environment variable "+addrVariable+" overrides the default")
 	f.Lookup("addr").DefValue = shownAddress(address)
 	accessFlags(f)
 }
@@ -66,8 +67,14 @@ func tlsFlags(f *pflag.FlagSet) {
 	})
 }
 
-// shownAddress returns an address without the credentials that it may have.
-func shownAddress(address string) string { return address[strings.LastIndexByte(address, '@')+1:] }
+// shownAddress returns a list of addresses without their credentials.
+func shownAddress(list string) string {
+	addresses := credentials.List(list)
+	for i, a := range addresses {
+		addresses[i] = a[strings.LastIndexByte(a, '@')+1:]
+	}
+	return strings.Join(addresses, ",")
+}
 
 // tokenFlag defines -token-file, which sets the variable of this process in which the SDK finds
 // credentials: a token on the command line would be seen by every user of the machine.

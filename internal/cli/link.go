@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/credentials"
 )
 
 // link is how a command reaches the node that it asks: over a connection of its own, or over that
@@ -29,7 +30,7 @@ func (l *link) connect(ctx context.Context) (c *client.Client, done func(), err 
 	if l.shared != nil {
 		return l.shared, func() {}, nil
 	}
-	c, err = client.Connect(ctx, client.Options{Addresses: []string{l.addr}, Name: "kamaitachi query"})
+	c, err = client.Connect(ctx, client.Options{Addresses: credentials.List(l.addr), Name: "kamaitachi query"})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/command"
+	"github.com/kamaitachi/kamaitachi/internal/credentials"
 	"github.com/kamaitachi/kamaitachi/internal/shell"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -24,7 +25,7 @@ func shellCommand(s Streams) *cobra.Command {
 		keep := f.Bool("keep-going", false, "go on behind commands of a pipe that fail (default false)")
 		return func(ctx context.Context, _ []string) error {
 			return shell.Run(ctx, shell.Options{
-				Streams: s, Client: client.Options{Addresses: []string{addr}, Name: "kamaitachi shell"}, Address: shownAddress(addr),
+				Streams: s, Client: client.Options{Addresses: credentials.List(addr), Name: "kamaitachi shell"}, Address: shownAddress(addr),
 				Commands: shellCommands, LookUp: lookUp, KeepGoing: *keep,
 			})
 		}

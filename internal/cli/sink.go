@@ -20,6 +20,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/internal/closest"
+	"github.com/kamaitachi/kamaitachi/internal/credentials"
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/filekind"
 	"github.com/kamaitachi/kamaitachi/internal/pause"
@@ -129,7 +130,7 @@ type remote struct{ c *client.Client }
 const importTimeout = time.Minute
 
 func openRemote(ctx context.Context, addr string) (*remote, error) {
-	c, err := client.Connect(ctx, client.Options{Addresses: []string{addr}, Name: "kamaitachi import", Timeouts: client.Timeouts{Request: importTimeout}})
+	c, err := client.Connect(ctx, client.Options{Addresses: credentials.List(addr), Name: "kamaitachi import", Timeouts: client.Timeouts{Request: importTimeout}})
 	if err != nil {
 		return nil, err
 	}

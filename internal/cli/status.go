@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/internal/clusterview"
 	"github.com/kamaitachi/kamaitachi/internal/command"
+	"github.com/kamaitachi/kamaitachi/internal/credentials"
 )
 
 // where are the flags that identify a cluster.
@@ -34,7 +36,7 @@ func (w *where) asker(s Streams) (*clusterview.Asker, error) {
 		return nil, usageError("-timeout %v: want more than 0", w.timeout)
 	}
 	if env := nodeAddress(s); env != "" && len(w.addresses) == 0 && w.config == "" && len(w.set) == 0 {
-		w.addresses = []string{env}
+		w.addresses = credentials.List(env)
 	}
 	if file := filepath.Join(conf.Dir, conf.MasterFile); w.config == "" {
 		if _, err := os.Stat(file); err == nil {
@@ -50,8 +52,11 @@ func (w *where) asker(s Streams) (*clusterview.Asker, error) {
 
 // flags defines the flags that identify a cluster.
 func (w *where) flags(f *pflag.FlagSet) {
-	listVar(f, &w.addresses, "addr", "native `addresses` of the nodes to ask, comma separated, instead of those that etcd lists (default: "+
-		addrVariable+" of the environment, unless -config or -set is given)")
+	f.Func("addr", "native `addresses` of the nodes to ask, comma separated, instead of those that etcd lists (default: "+
+		addrVariable+" of the environment, unless -config or -set is given)", func(list string) error {
+		w.addresses = append(w.addresses, slices.DeleteFunc(credentials.List(list), func(a string) bool { return a == "" })...)
+		return nil
+	})
 	f.StringVar(&w.config, "config", "", "configuration `file` that says where etcd is (default: conf/"+conf.MasterFile+", or a built-in one)")
 	f.Var(&w.set, "set", "override a key: `section.key=value`; may be repeated")
 	accessFlags(f)

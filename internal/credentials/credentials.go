@@ -4,6 +4,7 @@
 package credentials
 
 import (
+	"net"
 	"net/url"
 	"os"
 	"strings"
@@ -34,7 +35,32 @@ func Find(given string, addresses []string) (found string, ambient bool) {
 	return strings.TrimSpace(os.Getenv(Variable)), true
 }
 
-// Split returns an address without its credentials, and these: a token, or NAME:PASSWORD. Bytes
+// List splits comma-separated addresses. A comma within credentials does not separate. The result
+// has at least one element.
+func List(text string) (addresses []string) {
+	start := 0
+	for i := range len(text) {
+		if text[i] == ',' && separates(text[start:i], strings.TrimSpace(text[i+1:])) {
+			addresses, start = append(addresses, strings.TrimSpace(text[start:i])), i+1
+		}
+	}
+	if last := strings.TrimSpace(text[start:]); last != "" || len(addresses) == 0 {
+		addresses = append(addresses, last)
+	}
+	return addresses
+}
+
+// separates reports whether the comma between before and after ends an address.
+func separates(before, after string) bool {
+	if !strings.Contains(after, "@") || strings.HasPrefix(after, Scheme) || strings.HasPrefix(after, SecureScheme) {
+		return true
+	}
+	at := strings.LastIndexByte(before, '@')
+	_, port, err := net.SplitHostPort(strings.TrimSpace(before[at+1:]))
+	return at >= 0 && err == nil && strings.Trim(port, "0123456789") == ""
+}
+
+// Split returns the host:port of an address, and its credentials: a token, or NAME:PASSWORD. Bytes
 // that an address cannot have are written %XX in them.
 func Split(address string) (bare, credentials string) {
 	rest, secure := strings.CutPrefix(address, SecureScheme)
@@ -42,11 +68,8 @@ func Split(address string) (bare, credentials string) {
 		rest = strings.TrimPrefix(address, Scheme)
 	}
 	at := strings.LastIndexByte(rest, '@')
-	switch {
-	case at < 0 && secure:
+	if at < 0 {
 		return rest, ""
-	case at < 0:
-		return address, ""
 	}
 	name, password, named := strings.Cut(rest[:at], ":")
 	credentials = unescaped(name)

@@ -1,6 +1,24 @@
 package credentials
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
+
+func TestListsOfAddresses(t *testing.T) {
+	for text, want := range map[string][]string{
+		"":                                 {""},
+		"a:1":                              {"a:1"},
+		" a:1, kama://b:2 ,[::1]:3,":       {"a:1", "kama://b:2", "[::1]:3"},
+		"kama://u:12,3@a:1":                {"kama://u:12,3@a:1"},
+		"kama://u:p@x,y@a:1,b:2":           {"kama://u:p@x,y@a:1", "b:2"},
+		"a:1,kamas://u:p,q@b:2, u:p,q@c:3": {"a:1", "kamas://u:p,q@b:2", "u:p,q@c:3"},
+	} {
+		if got := List(text); !slices.Equal(got, want) {
+			t.Errorf("%q: %q, want %q", text, got, want)
+		}
+	}
+}
 
 func TestAddressesMayHaveCredentials(t *testing.T) {
 	for address, want := range map[string][2]string{
@@ -11,7 +29,7 @@ func TestAddressesMayHaveCredentials(t *testing.T) {
 		"kama://alice:p@ss/word@host:1":       {"host:1", "alice:p@ss/word"},
 		"kama://kt_token@[::1]:1":             {"[::1]:1", "kt_token"},
 		"kama://:kt_token@host:1":             {"host:1", ":kt_token"},
-		"kama://host:1":                       {"kama://host:1", ""},
+		"kama://host:1":                       {"host:1", ""},
 		"kamas://host:1":                      {"host:1", ""},
 		"kamas://alice:secret@host:1":         {"host:1", "alice:secret"},
 		"host:1":                              {"host:1", ""},

@@ -28,3 +28,16 @@ func parseAddress(address string) (string, error) {
 	}
 	return hostPort, nil
 }
+
+// sameAddress reports whether two host:port addresses are spellings of one, without resolving names.
+func sameAddress(a, b string) bool {
+	hostA, portA, errA := net.SplitHostPort(a)
+	hostB, portB, errB := net.SplitHostPort(b)
+	return errA == nil && errB == nil && portA == portB &&
+		(strings.EqualFold(hostA, hostB) || isLocalhost(hostA, hostB) || isLocalhost(hostB, hostA))
+}
+
+// isLocalhost reports whether name is localhost and ip one of its addresses.
+func isLocalhost(name, ip string) bool {
+	return strings.EqualFold(name, "localhost") && (ip == "127.0.0.1" || ip == "::1")
+}

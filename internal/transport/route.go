@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -90,11 +91,17 @@ func (c *Client) route(call *call, q *request, past *history) (n *node, err erro
 // pinned returns the node that a call names (CallOptions.Via); nil while there are no members at
 // all.
 func (t *topology) pinned(addr string) (*node, error) {
-	n := t.find(addr)
-	if n == nil && len(t.nodes) > 0 {
-		return nil, fmt.Errorf("%w: %s is no member", ErrUnreachable, addr)
+	if n := t.find(addr); n != nil || len(t.nodes) == 0 {
+		return n, nil
 	}
-	return n, nil
+	var known []string
+	for _, n := range t.all() {
+		if sameAddress(n.addr, addr) {
+			return n, nil
+		}
+		known = append(known, n.addr)
+	}
+	return nil, fmt.Errorf("%w: %s is no member; the client's nodes are %s", ErrUnreachable, addr, strings.Join(known, ", "))
 }
 
 // others reports whether another node than the last one may do, so that waiting for this one is a
