@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -12,10 +13,12 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/command"
+	"github.com/kamaitachi/kamaitachi/internal/credentials"
 	"github.com/kamaitachi/kamaitachi/internal/filekind"
 	"github.com/kamaitachi/kamaitachi/internal/progress"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/backup"
+	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
 // progressEvery is the time between two lines about the progress, without a terminal.
@@ -27,33 +30,22 @@ const backupTimeout = 30 * time.Minute
 
 func backupCommand(s Streams) *cobra.Command {
 	return command.New(backupText, 1, func(f *pflag.FlagSet) command.Run {
-		var addr string
-		addrFlag(f, s, &addr)
+		var from origin
+		from.flags(f, s)
 		return func(ctx context.Context, args []string) error {
 			path := command.First(args)
 			if path == "" {
 				return usageError("name the file or directory of the backup")
 			}
-			c, err := client.Connect(ctx, client.Options{Addresses: []string{addr}, Name: "kamaitachi backup", Timeouts: client.Timeouts{Request: backupTimeout}})
-			if err != nil {
+			if err := from.check(); err != nil {
 				return err
 			}
-			defer c.Close()
-			began := time.Now()
-			show, finish := byteProgress(s.Err, "backup")
-			in, out := io.Pipe()
-			asked := make(chan error, 1)
-			go func() {
-				_, err := c.Backup(ctx, out, show, client.Via(addr))
-				out.CloseWithError(err)
-				asked <- err
-			}()
-			m, err := backup.Write(path, in)
-			in.CloseWithError(err) // unblocks a writer
-			finish()
-			if cause := <-asked; cause != nil {
-				err = askNode(addr, cause) // the reason why the file is incomplete
+			save := backupRunning
+			if from.db != "" {
+				save = backupStopped
 			}
+			began := time.Now()
+			m, err := save(ctx, &from, path, s)
 			if errors.Is(err, backup.ErrNotEmpty) {
 				return fmt.Errorf("%w: give the backup another name; none is ever overwritten", err)
 			}
@@ -65,6 +57,47 @@ func backupCommand(s Streams) *cobra.Command {
 			return nil
 		}
 	})
+}
+
+// backupRunning writes a backup of one of the nodes of -addr.
+func backupRunning(ctx context.Context, from *origin, path string, s Streams) (backup.Meta, error) {
+	c, err := client.Connect(ctx, client.Options{Addresses: credentials.List(from.addr), Name: "kamaitachi backup",
+		Timeouts: client.Timeouts{Request: backupTimeout}})
+	if err != nil {
+		return backup.Meta{}, err
+	}
+	defer c.Close()
+	show, finish := byteProgress(s.Err, "backup")
+	in, out := io.Pipe()
+	asked := make(chan error, 1)
+	go func() {
+		_, err := c.Backup(ctx, out, show)
+		out.CloseWithError(err)
+		asked <- err
+	}()
+	m, err := backup.Write(path, in)
+	in.CloseWithError(err) // unblocks a writer
+	finish()
+	if cause := <-asked; cause != nil {
+		err = askNode(from.addr, cause) // the reason why the file is incomplete
+	}
+	if errors.Is(err, protocol.ErrUnavailable) {
+		err = fmt.Errorf("%w; if the node cannot become ready, stop it and use kamaitachi backup -db DIR", err)
+	}
+	return m, err
+}
+
+// backupStopped writes a backup of the directory of -db. Its temporary copy lies beside the backup.
+func backupStopped(ctx context.Context, from *origin, path string, s Streams) (backup.Meta, error) {
+	c, err := from.openStopped(ctx, filepath.Dir(filepath.Clean(path)), s.Out)
+	if err != nil {
+		return backup.Meta{}, err
+	}
+	m, err := c.Backup(path, s.Version)
+	if errors.Is(err, store.ErrDamaged) {
+		err = fmt.Errorf("%w; kamaitachi export -db may still read the tables", err)
+	}
+	return m, errors.Join(err, c.Close())
 }
 
 // askNode adds the probable reason to the error of an address that does not support backups.
@@ -99,11 +132,15 @@ func byteProgress(w io.Writer, what string) (show func(done, total uint64), fini
 func restoreCommand(s Streams) *cobra.Command {
 	return command.New(restoreText, 1, func(f *pflag.FlagSet) command.Run {
 		db := f.String("db", "", "data `directory` of a stopped node")
-		addr := f.String("addr", "", "native `address` of a node of a running cluster")
-		force := f.Bool("force", false, "replace existing data; -db keeps the old directory under another name, -addr keeps nothing")
-		tokenFlag(f)
+		addr := f.String("addr", "", "native `addresses` of nodes of a running cluster, comma separated (default: "+addrVariable+
+			" of the environment, unless -db or -force is given)")
+		force := f.Bool("force", false, "replace existing data; -db keeps the old directory under another name, -addr keeps nothing: run kamaitachi backup first")
+		accessFlags(f)
 		return func(ctx context.Context, args []string) error {
 			path := command.First(args)
+			if !f.Changed("db") && !f.Changed("addr") && !*force { // the environment never chooses data to overwrite
+				*addr = nodeAddress(s)
+			}
 			switch {
 			case path == "":
 				return usageError("name the backup to restore")
@@ -142,7 +179,7 @@ func restoreCluster(ctx context.Context, path, addr string, force bool, s Stream
 		return err
 	}
 	defer r.Close()
-	c, err := client.Connect(ctx, client.Options{Addresses: []string{addr}, Name: "kamaitachi restore", Timeouts: client.Timeouts{Request: backupTimeout}})
+	c, err := client.Connect(ctx, client.Options{Addresses: credentials.List(addr), Name: "kamaitachi restore", Timeouts: client.Timeouts{Request: backupTimeout}})
 	if err != nil {
 		return err
 	}

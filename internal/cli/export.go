@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +22,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/export"
+	"github.com/kamaitachi/kamaitachi/internal/rescue"
 	"github.com/kamaitachi/kamaitachi/internal/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -30,15 +32,16 @@ var otherForms = []string{".bz2", ".db", ".kama", ".sql", ".sqlite", ".tsv", ".x
 
 // exporter has the flags of `kamaitachi export`.
 type exporter struct {
-	addr, table, format, catalog string
-	superseded                   bool
-	o                            export.Options
+	from                   origin
+	table, format, catalog string
+	superseded             bool
+	o                      export.Options
 }
 
 func exportCommand(s Streams) *cobra.Command {
 	return command.New(exportText, 1, func(f *pflag.FlagSet) command.Run {
 		e := &exporter{}
-		addrFlag(f, s, &e.addr)
+		e.from.flags(f, s)
 		f.StringVar(&e.table, "table", "1", "`table` by name or number")
 		f.StringVar(&e.format, "format", "", "`form`: csv, ndjson, arrow or parquet (default: by the file's name)")
 		choices(f, "format", formatCSV, formatNDJSON, formatArrow, formatParquet)
@@ -57,33 +60,65 @@ func exportCommand(s Streams) *cobra.Command {
 }
 
 func (e *exporter) run(ctx context.Context, path string, s Streams) error {
-	toOutput := path == "" || path == dataset.Stdin
 	err := e.chooseFormat(path)
-	if err == nil && toOutput {
+	if err == nil && isOutput(path) {
 		err = checkTerminal(s.Out, e.format)
+	}
+	if err == nil {
+		err = e.from.check()
 	}
 	if err != nil {
 		return err
 	}
-	r, err := openRemote(ctx, e.addr)
+	if e.from.db != "" {
+		return e.runStopped(ctx, path, s)
+	}
+	r, err := openRemote(ctx, e.from.addr)
 	if err != nil {
 		return err
 	}
 	defer r.close()
-	if e.o.Table, err = tableOf(ctx, r, e.table, false); err != nil {
+	return e.export(ctx, r, sdkReader{r.c}, path, s)
+}
+
+// runStopped exports from the directory of -db. Its temporary copy lies beside the output file, or
+// else in the system's temporary directory.
+func (e *exporter) runStopped(ctx context.Context, path string, s Streams) error {
+	parent := os.TempDir()
+	if !isOutput(path) {
+		parent = filepath.Dir(path)
+	}
+	if e.catalog != "" {
+		if err := rescue.CheckOutside(e.from.db, filepath.Dir(e.catalog)); err != nil {
+			return fmt.Errorf("-catalog %s: %w", e.catalog, err)
+		}
+	}
+	c, err := e.from.openStopped(ctx, parent, s.Err)
+	if err != nil {
+		return err
+	}
+	return errors.Join(e.export(ctx, &local{engine: c.Engine()}, c, path, s), c.Close())
+}
+
+// isOutput reports whether path means standard output.
+func isOutput(path string) bool { return path == "" || path == dataset.Stdin }
+
+// export looks the table up in catalog and writes its rows from r.
+func (e *exporter) export(ctx context.Context, catalog destination, r export.Reader, path string, s Streams) (err error) {
+	if e.o.Table, err = tableOf(ctx, catalog, e.table, false); err != nil {
 		return err
 	}
 	e.o.Latest, e.o.Ahead = !e.superseded, true
 	e.o.Described = e.format == formatArrow || e.format == formatParquet
 	began := time.Now()
-	x, err := export.Open(ctx, sdkReader{r.c}, e.o)
+	x, err := export.Open(ctx, r, e.o)
 	if err != nil {
 		return err
 	}
 	if e.catalog != "" {
 		err = os.WriteFile(e.catalog, append(dataframe.Described(x.Columns().Table), '\n'), 0o600)
 	}
-	if err == nil && toOutput {
+	if err == nil && isOutput(path) {
 		err = e.write(ctx, x, s.Out, false)
 	} else if err == nil {
 		err = e.writeFile(ctx, x, path)

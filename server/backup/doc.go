@@ -5,6 +5,7 @@
 //
 //	node: Sender.Part  -> protocol -> Take -> a file or directory
 //	node: Receiver.Take <- protocol <- Send <- a file or directory
+//	                  Save -> a file or directory, from the data of a stopped node
 //	                  RestoreDir <- a file or directory, into the data of a stopped node
 //
 // Before a backup replaces any data, the checksums of all its bytes are compared, and every block

@@ -147,15 +147,7 @@ func (s *Sender) checkpoint(session uint64) (_ *sending, err error) {
 	if err := s.source.Checkpoint(b.dir); err != nil {
 		return nil, err
 	}
-	// The index is read from the copy, since the node continues to apply writes.
-	st, err := store.Open(b.dir, store.Options{ReadOnly: true, Logger: s.log})
-	if err != nil {
-		return nil, err
-	}
-	b.applied = st.Applied()
-	m := Meta{Format: format, Program: s.program, Cluster: st.ClusterID(), Node: st.NodeID(), Applied: b.applied,
-		Time: time.Now().UTC().Truncate(time.Second)}
-	if err := errors.Join(st.Close(), writeMeta(b.dir, m)); err != nil {
+	if b.applied, err = describe(b.dir, s.program, s.log); err != nil {
 		return nil, err
 	}
 	if b.total, err = archive.DirSize(vfs.Default, b.dir); err != nil {
@@ -168,6 +160,18 @@ func (s *Sender) checkpoint(session uint64) (_ *sending, err error) {
 		out.CloseWithError(archive.WriteDir(out, vfs.Default, b.dir))
 	}()
 	return b, nil
+}
+
+// describe writes BACKUP into a checkpoint and returns its index. The index is read from the
+// checkpoint, since a node continues to apply writes.
+func describe(dir, program string, log *slog.Logger) (applied uint64, err error) {
+	st, err := store.Open(dir, store.Options{ReadOnly: true, Logger: log})
+	if err != nil {
+		return 0, err
+	}
+	m := Meta{Format: format, Program: program, Cluster: st.ClusterID(), Node: st.NodeID(), Applied: st.Applied(),
+		Time: time.Now().UTC().Truncate(time.Second)}
+	return m.Applied, errors.Join(st.Close(), writeMeta(dir, m))
 }
 
 // read appends the part at offset to dst.

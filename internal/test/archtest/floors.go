@@ -13,7 +13,7 @@ var floors = []floor{
 	{"programs and what tests them", []string{"cmd/...", "docs/pictures", "docs/upstream/...", "examples/...", "internal/test/...", "tools"}},
 	{"commands", []string{"internal/cli/...", "internal/manpages", "internal/shell", "internal/top"}},
 	{"processes", []string{"bench/...", "internal/clusterview", "internal/daemon", "internal/demo", "internal/doctor", "internal/gatewayd",
-		"internal/localcluster", "internal/membership", "internal/noded", "internal/nodehttp"}},
+		"internal/localcluster", "internal/membership", "internal/noded", "internal/nodehttp", "internal/rescue"}},
 	{"node and gateway", []string{"server", "gateway/...", "internal/discovery"}},
 	{"protocols and engines", []string{"client/...", "httpcompat/...", "internal/dataset/...", "internal/expr", "internal/transport/...",
 		"server/backup", "server/engine/...", "server/replica/...", "server/state", "server/wire"}},
