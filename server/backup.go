@@ -41,7 +41,7 @@ func (r restoring) Replaceable(ctx context.Context, force bool) error {
 	}
 	if s := r.n.engine.Stats(); !force && (s.Subjects > 0 || s.Reports > 0) {
 		return protocol.Errorf(protocol.CodeBadRequest, "the cluster holds %d subjects and %d reports, which a restore would replace: "+
-			"restore into an empty one, or force it", s.Subjects, s.Reports)
+			"restore into an empty one, or save the data (kamaitachi backup) and then force it", s.Subjects, s.Reports)
 	}
 	return nil
 }

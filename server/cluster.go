@@ -53,7 +53,8 @@ func (o Options) validateCluster() error {
 func (o Options) openLog(st *state.State) (replica.Log, *replica.Raft, error) {
 	if o.Cluster == nil {
 		if st.Member() {
-			return nil, nil, fmt.Errorf("open the node in %s: %w, and are not used alone: the others would never learn of a write",
+			return nil, nil, fmt.Errorf("open the node in %s: %w, and are not used alone: the others would never learn of a write. "+
+				"kamaitachi backup -db DIR FILE saves them, and kamaitachi restore -db NEW FILE makes a directory that runs alone",
 				o.Dir, ErrMember)
 		}
 		single, err := replica.NewSingle(st, o.Log)

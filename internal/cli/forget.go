@@ -76,8 +76,11 @@ func (f *forgetting) forget(ctx context.Context, r *registry.Registry, v *cluste
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(f.Out, "Deleted %s and %d records of nodes. Now empty the data directory of every node that was to join "+
-		"that cluster, and start the nodes again: the one with bootstrap = true founds a new cluster.\n", r.FoundingKey(), records)
+	_, err = fmt.Fprintf(f.Out, "Deleted %s and %d records of nodes. No data directory was changed.\n"+
+		"1. Save the data of every node that has any: kamaitachi backup -db DIR FILE\n"+
+		"2. Move the data directory of every node of that cluster away.\n"+
+		"3. Restore the newest backup on the node with bootstrap = true: kamaitachi restore -db DIR FILE\n"+
+		"4. Then start the nodes again: that node founds a new cluster.\n", r.FoundingKey(), records)
 	return err
 }
 
@@ -110,7 +113,8 @@ func (f *forgetting) confirm(name string) error {
 	if in, ok := f.In.(*os.File); !ok || !progress.OnTerminal(in) {
 		return usageError("standard input is not a terminal: confirm with -yes")
 	}
-	fmt.Fprintf(f.Out, "Every node of it has lost its data for good? Type the cluster's name to go on: ")
+	fmt.Fprintf(f.Out, "Has it lost its majority for good, and are the data of its survivors saved (kamaitachi backup -db DIR FILE)? "+
+		"Type the cluster's name to go on: ")
 	line, err := bufio.NewReader(io.LimitReader(f.In, 1<<10)).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err

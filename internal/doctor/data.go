@@ -63,15 +63,16 @@ func (p *program) verify(dir string, bytes int64) {
 	v, err := server.Verify(dir, p.conf.Cache.SnapshotPath)
 	switch {
 	case errors.Is(err, store.ErrDamaged):
-		cure := "restore it from a backup: kamaitachi restore -h"
+		cure := " restore it from a backup with kamaitachi restore -force -db, which keeps the damaged directory"
 		if p.conf.Server.Mode != conf.Standalone {
-			cure = "move the directory away and start the node, which then copies its data from the others"
+			cure = ", if the other nodes have a majority, move the directory away and start the node, which copies its data from them"
 		}
 		found := err.Error()
 		if len(v.Problems) > 0 {
 			found = v.Problems[0]
 		}
-		p.problem("data", "`kamaitachi verify -db "+dir+"` lists all that is damaged; "+cure, "%s is damaged: %s", dir, found)
+		p.problem("data", "`kamaitachi verify -db "+dir+"` lists all that is damaged; first save what is readable with "+
+			"`kamaitachi backup -db "+dir+" FILE`; then"+cure, "%s is damaged: %s", dir, found)
 	case err != nil:
 		p.fault("data", err, "name the directory of the node in data_dir of [server]")
 	default:

@@ -136,7 +136,7 @@ func replaceable(path string) error {
 	defer f.Close()
 	magic := make([]byte, len(snapshotMagic))
 	if n, err := io.ReadFull(f, magic); n > 0 && string(magic) != snapshotMagic {
-		return fmt.Errorf("%w: %s is something else; remove it, or name another file", ErrSnapshot, path)
+		return fmt.Errorf("%w: %s is something else; move it away, or name another file", ErrSnapshot, path)
 	} else if n == 0 && !errors.Is(err, io.EOF) {
 		return err // a directory, for one
 	}

@@ -53,7 +53,7 @@ var (
 	// ErrRaftOptions is wrapped by RaftOptions.Validate.
 	ErrRaftOptions = errors.New("invalid options of the replicated log")
 	// ErrStateLost: the data belong to a log that is missing, ends too early or belongs to another
-	// node. The node must be removed from its cluster, emptied, and join again.
+	// node. Its data must be saved before it leaves its cluster and joins again without them.
 	ErrStateLost = errors.New("log and data do not belong together")
 	// ErrFormat: a newer version of the program wrote the log.
 	ErrFormat = errors.New("the log's format is not supported")
@@ -61,7 +61,8 @@ var (
 	// it.
 	ErrDamaged = errors.New("the log is damaged")
 	// ErrHasData: a node that is to join a cluster already has data.
-	ErrHasData = errors.New("the node has data of its own; bootstrap a cluster with it, or empty its directory to join one")
+	ErrHasData = errors.New("the node has data of its own; bootstrap a cluster with it, or save the data " +
+		"(kamaitachi backup -db DIR FILE) and then move its directory away to join one")
 	// ErrOtherCluster: a peer or the data belong to another cluster.
 	ErrOtherCluster = errors.New("of another cluster")
 	// ErrSecret: a node does not know RaftOptions.Secret, or has another one.

@@ -47,8 +47,7 @@ func (r *Raft) identify() error {
 func (r *Raft) checkEmpty() error {
 	_, err := r.files.Get(keyNode)
 	if errors.Is(err, raftfiles.ErrNotFound) || err == nil && r.o.Machine.Applied() > 0 {
-		return fmt.Errorf("%w: the data are of a member of a cluster, and its log is gone. Remove the node from its cluster, "+
-			"empty its directory and let it join anew", ErrStateLost)
+		return fmt.Errorf("%w: the data are of a member of a cluster, and its log is gone. %s", ErrStateLost, saveThenRejoin)
 	}
 	return err
 }
@@ -96,8 +95,7 @@ func (r *Raft) checkState() error {
 		last = max(last, newest.Index)
 	}
 	if applied := r.o.Machine.Applied(); applied > last && r.Repairing() == "" {
-		return fmt.Errorf("%w: the data end at entry %d, the log at %d. Remove the node from its cluster, empty its directory "+
-			"and let it join anew", ErrStateLost, applied, last)
+		return fmt.Errorf("%w: the data end at entry %d, the log at %d. %s", ErrStateLost, applied, last, saveThenRejoin)
 	}
 	formed, err := r.files.GetUint64(keyFormed)
 	if formed == 1 {

@@ -27,8 +27,12 @@ import (
 // were committed, since this node has no part in electing it.
 
 // wayOut tells an operator what to do with a directory that cannot be opened.
-const wayOut = "kamaitachi verify -db DIR lists what is damaged. Where the cluster has a majority without this node, remove the " +
-	"node from it, empty its directory and let it join anew; a node that is alone is restored from a backup"
+const wayOut = "kamaitachi verify -db DIR lists what is damaged. " + saveThenRejoin
+
+// saveThenRejoin is the remedy for a node that cannot start. Its directory may be the last copy.
+const saveThenRejoin = "First save the node's data: kamaitachi backup -db DIR FILE. If the cluster has a majority without this node, " +
+	"remove the node from it, move its directory away and let it join anew; otherwise restore FILE as a new cluster " +
+	"(docs/operations.md, Recover from the loss of a majority)"
 
 // noElection is the heartbeat timeout of a node that repairs its log, so that it never stands for
 // election.

@@ -47,7 +47,7 @@ func (s *Store) checkKept() error {
 	}
 	if !s.found.usable {
 		return damagedFile(s.fs.PathJoin(s.dir, durableName), "it and %s are missing or damaged, which say what must be there; "+
-			"where that cannot be known any more an empty file %s in the directory says that it is given up", syncedName, acceptName)
+			"copy the directory first; an empty file %s in it then lets the store open without this check", syncedName, acceptName)
 	}
 	if !s.readOnly {
 		s.log.Warn("a file is missing and is made anew", "file", s.fs.PathJoin(s.dir, durableName))

@@ -32,7 +32,7 @@ func TestForgetClusterLetsANewOneBeFounded(t *testing.T) {
 		t.Errorf("forget without a terminal and without -yes: status %d, %s", code, errs)
 	}
 	out := must(t, "member", "forget-cluster", "-yes", "-set", etcd)
-	for _, want := range []string{old.(string), "Deleted /kamaitachi/", "empty the data directory", "start the nodes again"} {
+	for _, want := range []string{old.(string), "Deleted /kamaitachi/", "backup -db DIR", "Move the data directory", "start the nodes again"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("%q is not in %s", want, out)
 		}
