@@ -73,12 +73,14 @@ var importText = command.Text{
 var exportText = command.Text{
 	Name: "export", Args: "[flags] [FILE]", Short: "write the reports of a table as CSV, NDJSON, Arrow or Parquet",
 	Long: "Writes the reports of one table, every declaration of them, to standard output or to FILE, whose name says the format. A name\n" +
-		"that ends with .gz is compressed. kamaitachi backup writes all tables.",
+		"that ends with .gz is compressed. kamaitachi backup writes all tables. With -db it reads the directory of a stopped\n" +
+		"node, as kamaitachi backup does.",
 	Examples: `
   kamaitachi export all.ndjson.gz -addr localhost:7080
   kamaitachi export -table finance finance.parquet
   kamaitachi export -topic stock_a_listing_pool -ids operating_income,1002 -from 2022 -superseded=false pool.csv
   kamaitachi export -format ndjson | head
+  kamaitachi export -db data/slave1 survivor.csv
 `}
 
 var generateText = command.Text{
@@ -221,7 +223,8 @@ var memberRemoveText = command.Text{
 var forgetText = command.Text{
 	Name: "forget-cluster", Args: "[flags]", Short: "delete a lost cluster from etcd",
 	Long: "Deletes the founding record of the cluster named in [cluster] from etcd, so that a new cluster can be founded under that name.\n" +
-		"Use it only when every node has lost its data: a node that still has data would form a cluster of its own afterwards.",
+		"Use it only when the cluster has lost its majority for good. First save the data of every survivor with kamaitachi backup -db,\n" +
+		"then move its directory away: a node that still has data would form a cluster of its own afterwards.",
 	Examples: `
   kamaitachi member forget-cluster -config conf/master.ini
   kamaitachi member forget-cluster -set cluster.name=test -yes
@@ -268,12 +271,15 @@ var certText = command.Text{
 `}
 
 var backupText = command.Text{
-	Name: "backup", Args: "[flags] PATH", Short: "back up everything that a running node holds",
+	Name: "backup", Args: "[flags] PATH", Short: "back up everything that a node holds, running or stopped",
 	Long: "Writes all tables, subjects, attributes and reports (every declaration) at one index, with checksums. PATH is a new file, or a\n" +
-		"directory if it exists as one or ends with a slash. Writes go on during the backup.",
+		"directory if it exists as one or ends with a slash. Writes go on during the backup.\n\n" +
+		"With -db it reads the directory of a stopped node, including the entries that are only in its Raft log, and prints what it\n" +
+		"included. It needs no cluster and does not change the directory. A temporary copy of the store is created beside PATH.",
 	Examples: `
   kamaitachi backup monday.kama                        # from the node on this machine
   kamaitachi backup -addr 10.0.0.7:7080 /backups/monday/
+  kamaitachi backup -db data/slave1 survivor.kama      # from a stopped node
   kamaitachi verify monday.kama
   kamaitachi restore -db data/master monday.kama       # see kamaitachi restore -h
 `}
