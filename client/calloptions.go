@@ -24,8 +24,8 @@ func Linearizable() CallOption {
 
 // Via sends a call to one of the client's nodes only: for what each node knows of itself. addr has
 // any form of Options.Addresses, and localhost is the same as 127.0.0.1 or ::1. It only selects the
-// node: TLS and credentials are those of the client. The call is not tried elsewhere. Of several the
-// last counts.
+// node: TLS and credentials are those of the client. The call is not tried elsewhere. Of several
+// the last counts.
 func Via(addr string) CallOption {
 	hostPort, _ := credentials.Split(addr)
 	if hostPort == "" && addr != "" {

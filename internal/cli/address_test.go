@@ -122,7 +122,7 @@ func TestCommandsTakeEverySpellingOfAnAddress(t *testing.T) {
 
 // A new command with -addr must join the table above.
 func TestEveryCommandWithAnAddressIsTested(t *testing.T) {
-	// Queries share their flags. The others listen at the address, or need more than one node.
+	// Queries share their flags, bench has its own test, and forget-cluster has the flags of status.
 	known := []string{"query", "bench", "member forget-cluster"}
 	for _, c := range addressed {
 		known = append(known, c.command)

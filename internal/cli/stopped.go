@@ -36,7 +36,8 @@ func (o *origin) check() error {
 	return nil
 }
 
-// openStopped opens a temporary copy of the directory of -db in parent, and prints what it includes.
+// openStopped opens a temporary copy of the directory of -db in parent, and prints what it
+// includes.
 func (o *origin) openStopped(ctx context.Context, parent string, report io.Writer) (*rescue.Copy, error) {
 	if err := filekind.CheckDataDir(o.db); err != nil {
 		return nil, err

@@ -29,7 +29,8 @@ func parseAddress(address string) (string, error) {
 	return hostPort, nil
 }
 
-// sameAddress reports whether two host:port addresses are spellings of one, without resolving names.
+// sameAddress reports whether two host:port addresses are spellings of one, without resolving
+// names.
 func sameAddress(a, b string) bool {
 	hostA, portA, errA := net.SplitHostPort(a)
 	hostB, portB, errB := net.SplitHostPort(b)

@@ -14,8 +14,8 @@ import (
 )
 
 // Save writes a backup of source to path, as Write does, after checking every block and record.
-// program is the version of this program. scratch is a path on source's file system at which nothing
-// exists; Save removes what it puts there.
+// program is the version of this program. scratch is a path on source's file system at which
+// nothing exists; Save removes what it puts there.
 func Save(path, program string, source Source, scratch string) (m Meta, err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 	if err := source.Checkpoint(scratch); err != nil {

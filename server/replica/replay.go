@@ -17,7 +17,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/replica/raftfiles"
 )
 
-// A node does not store its commit index, so without a majority nothing can tell whether the entries
+// A node does not store its commit index, so without a majority it is unknown which entries
 // after its applied index were committed. Replay applies them all: leaving out a committed entry
 // loses an acknowledged write, whereas an uncommitted one is a write whose client was told that its
 // outcome is unknown. The result is always the state after a gapless prefix of the node's log.
@@ -52,9 +52,9 @@ type replay struct {
 }
 
 // Replay applies to m what the log in dir has beyond m's applied index: a newer snapshot, and then
-// the entries up to the end of the log or the first damage. It does not change or lock dir, which no
-// node may use meanwhile. m must be a copy of the node's data, or empty, and must never join that
-// cluster again. scratch is a path on m's file system at which nothing exists.
+// the entries up to the end of the log or the first damage. It does not change or lock dir, which
+// no node may use meanwhile. m must be a copy of the node's data, or empty, and must never join
+// that cluster again. scratch is a path on m's file system at which nothing exists.
 func Replay(ctx context.Context, dir string, m Machine, scratch string) (Replayed, error) {
 	log, err := raftfiles.ReadStored(vfs.Default, dir)
 	if err != nil {

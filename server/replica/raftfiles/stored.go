@@ -32,7 +32,8 @@ type unlocked struct{ vfs.FS }
 // Lock implements vfs.FS.
 func (unlocked) Lock(string) (io.Closer, error) { return io.NopCloser(nil), nil }
 
-// ReadStored reads the votes and the snapshot metadata in dir. Its error is that of the file system.
+// ReadStored reads the votes and the snapshot metadata in dir. Its error is that of the file
+// system.
 func ReadStored(fsys vfs.FS, dir string) (*Stored, error) {
 	s := &Stored{fs: unlocked{fsys}, dir: dir}
 	state, err := ReadState(fsys, dir)
