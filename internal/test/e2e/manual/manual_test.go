@@ -27,7 +27,7 @@ var pages = []page{
 	{"docs/tools.md", 8, true}, {"docs/concepts.md", 3, false}, {"docs/http-api.md", 2, false}, {"docs/security.md", 3, false},
 	{"docs/quickstart.md", 14, true}, {"docs/comparison.md", 2, false},
 	{"clients/python/README.md", 2, true},
-	{"docs/manual.md", 35, true}, {"docs/operations.md", 22, false}, {"docs/importing.md", 15, false},
+	{"docs/manual.md", 35, true}, {"docs/operations.md", 22, true}, {"docs/importing.md", 15, false},
 }
 
 // only has some pages run while they are written.
