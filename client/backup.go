@@ -35,7 +35,7 @@ func (c *Client) Backup(ctx context.Context, w io.Writer, progress func(done, to
 		}
 	}
 	if q.Offset != part.Total {
-		return 0, protocol.Errorf(protocol.CodeInternal, "the node sent %d bytes of a backup of %d", q.Offset, part.Total)
+		return 0, protocol.Errorf(protocol.CodeInternal, "the node sent %d of %d bytes of a backup", q.Offset, part.Total)
 	}
 	q.End = true
 	_, err = ask()

@@ -86,7 +86,7 @@ func TestAnAnswerThatCannotBeDecodedBreaksTheConnection(t *testing.T) {
 				}
 			}
 			c := open(t, o)
-			r := one("left over")
+			r := one("trailing bytes")
 			wantError(t, c.Recent(background(), recent("a"), r), client.StageRead, protocol.ErrProtocol)
 			if r.Rows() != 0 {
 				t.Errorf("after the error the result has %d rows", r.Rows())

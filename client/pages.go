@@ -83,7 +83,7 @@ func backtest(ask func(r *protocol.ScreenResult, each func(applied uint64) error
 }
 
 // errEnough ends a call whose caller wants no more of its answer.
-var errEnough = errors.New("the caller wants no more")
+var errEnough = errors.New("the caller stopped iterating")
 
 // SubjectPages lists subjects page after page, from q.After on, each as long as q.Limit. The list
 // is used again for the next page. An error ends the pages.

@@ -45,7 +45,7 @@ func (o *Options) certificates() (*certs.Store, error) {
 		e.Cert, e.Key = t.CertFile, t.KeyFile
 	}
 	if (e.Cert == "") != (e.Key == "") {
-		return nil, fmt.Errorf("%w: TLS: CertFile is %q and KeyFile %q, want both or none", ErrOptions, e.Cert, e.Key)
+		return nil, fmt.Errorf("%w: TLS: CertFile is %q and KeyFile %q, want both or neither", ErrOptions, e.Cert, e.Key)
 	}
 	s, err := certs.Open(e)
 	if err != nil {

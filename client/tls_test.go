@@ -60,7 +60,7 @@ func TestTLSIsRefusedWithAReason(t *testing.T) {
 		"an unknown authority": {"kamas://" + n.addr(), client.TLS{}, "unknown authority"},
 		"another name":         {n.addr(), client.TLS{CAFile: trusted, ServerName: "other"}, "match other"},
 		"no such file":         {n.addr(), client.TLS{CAFile: "none.pem"}, "none.pem"},
-		"half a pair":          {n.addr(), client.TLS{CertFile: "a.pem"}, "want both or none"},
+		"half a pair":          {n.addr(), client.TLS{CertFile: "a.pem"}, "want both or neither"},
 	} {
 		o := optionsOf(c.addr)
 		o.TLS = c.tls

@@ -210,7 +210,7 @@ func (a *asyncQuery) decode() (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			a.g.log.Panic("reply", p)
-			err = protocol.Errorf(protocol.CodeInternal, "a node's reply could not be read; the log says why")
+			err = protocol.Errorf(protocol.CodeInternal, "cannot decode a node's response; see the gateway's log")
 		}
 	}()
 	if err = a.Decode(a.result); err == nil {

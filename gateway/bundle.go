@@ -105,7 +105,7 @@ func (c *call) passBundle() (wake bool) {
 	var replies protocol.Bundle
 	if c.Err == nil && c.Reply.Code == protocol.CodeOK {
 		if err := replies.Decode(c.Reply.Payload); err != nil {
-			replies, c.Err = nil, protocol.Errorf(protocol.CodeInternal, "the reply of node %s is malformed: %v", c.Reply.Addr, err)
+			replies, c.Err = nil, protocol.Errorf(protocol.CodeInternal, "malformed response from node %s: %v", c.Reply.Addr, err)
 		}
 	}
 	if replies.Len() == c.bundled {

@@ -12,11 +12,11 @@ import (
 )
 
 // ErrClosed answers requests of a gateway that is shut down.
-var ErrClosed = protocol.Errorf(protocol.CodeUnavailable, "the gateway is shut down; ask another one")
+var ErrClosed = protocol.Errorf(protocol.CodeUnavailable, "the gateway is shut down; try another one")
 
 // errNoMaster answers a write that a node refused as "not master", after the master was looked for
 // in vain: where it is concerns the gateway alone.
-var errNoMaster = protocol.Errorf(protocol.CodeUnavailable, "no node takes writes at present; try again")
+var errNoMaster = protocol.Errorf(protocol.CodeUnavailable, "no node is currently accepting writes; try again")
 
 // native returns an error as the native protocol has it.
 func native(err error) *protocol.Error { return wire.ErrorOf(answered(err)) }

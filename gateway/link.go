@@ -33,14 +33,14 @@ func (l *link) connect(ctx context.Context, log *throttle.Log) {
 		err := l.client.Connect(ctx)
 		if err == nil {
 			l.connected.Store(true)
-			log.Ended("link", "a node answers")
+			log.Ended("link", "a node is responding")
 			return
 		}
 		if ctx.Err() != nil {
 			return
 		}
 		l.why.Store(&err)
-		log.Warn("link", "waits for a node to answer", "error", err)
+		log.Warn("link", "waiting for a node to respond", "error", err)
 		select {
 		case <-time.After(lookEvery):
 		case <-ctx.Done():
@@ -55,9 +55,9 @@ func (l *link) get() (*transport.Client, error) {
 		return l.client, nil
 	}
 	if why := l.why.Load(); why != nil {
-		return nil, protocol.Errorf(protocol.CodeUnavailable, "the gateway waits for a node to answer: %v", *why)
+		return nil, protocol.Errorf(protocol.CodeUnavailable, "the gateway is waiting for a node to respond: %v", *why)
 	}
-	return nil, protocol.Errorf(protocol.CodeUnavailable, "the gateway waits for %s", l.waitsFor)
+	return nil, protocol.Errorf(protocol.CodeUnavailable, "the gateway is waiting for %s", l.waitsFor)
 }
 
 // close closes the client.

@@ -40,7 +40,7 @@ func (g *Gateway) Ready(context.Context) []httpcompat.Check {
 		}
 	}
 	if check.Err == nil && len(faults) == len(peers) {
-		check.Err = fmt.Errorf("none of %d answers: %w", len(faults), transport.OneLine(faults))
+		check.Err = fmt.Errorf("none of %d responds: %w", len(faults), transport.OneLine(faults))
 	}
 	return []httpcompat.Check{check}
 }

@@ -90,7 +90,7 @@ func (o Options) withDefaults() Options {
 	if o.WaitsFor == "" && o.Client.Discovery == nil {
 		o.WaitsFor = strings.Join(o.Client.Addresses, ", ")
 	}
-	setDefault(&o.WaitsFor, "the discovery to name nodes")
+	setDefault(&o.WaitsFor, "discovery to list nodes")
 	if o.Logger == nil {
 		o.Logger = slog.Default()
 	}

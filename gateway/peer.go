@@ -22,7 +22,7 @@ type peer struct {
 }
 
 // errUnprobed is the error of a peer before the first look.
-var errUnprobed = errors.New("not asked yet")
+var errUnprobed = errors.New("not probed yet")
 
 func (p *peer) note(err error) {
 	if err == nil {

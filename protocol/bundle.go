@@ -29,7 +29,7 @@ func (b *Bundle) Decode(payload []byte) error {
 		if n == MaxBundled {
 			c.fail(CodeTooLarge, "more than %d frames", MaxBundled)
 		} else if body := rest.first(); len(body) == 0 {
-			c.fail(CodeProtocol, "frame %d is empty or not whole", n)
+			c.fail(CodeProtocol, "frame %d is empty or truncated", n)
 		} else {
 			rest = rest[FramePrefix+len(body):]
 		}

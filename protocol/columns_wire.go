@@ -105,7 +105,7 @@ func notNumber(v float64) byte {
 func (r *Result) decodeColumns(c *cursor, rows int, values, missing []byte) {
 	n := len(values) / 8
 	if len(values)%8 != 0 || rows == 0 && n > 0 || rows > 0 && n%rows != 0 {
-		c.fail(CodeProtocol, "%d bytes are no columns of %d rows of 8 bytes", len(values), rows)
+		c.fail(CodeProtocol, "%d bytes do not form whole columns of %d rows of 8 bytes", len(values), rows)
 		return
 	}
 	r.Values = resize(r.Values, n)
@@ -115,7 +115,7 @@ func (r *Result) decodeColumns(c *cursor, rows int, values, missing []byte) {
 		return
 	}
 	if anyMissing(r.Values) {
-		c.fail(CodeProtocol, "a value is not a number and not marked as missing")
+		c.fail(CodeProtocol, "a value is NaN but not marked as missing")
 	}
 }
 
@@ -127,12 +127,12 @@ func (r *Result) decodeMissing(c *cursor, missing []byte) {
 		return
 	}
 	if spare := 8*len(missing) - n; missing[len(missing)-1]>>(8-spare) != 0 {
-		c.fail(CodeProtocol, "a missing bit is set behind the last of %d values", n)
+		c.fail(CodeProtocol, "a missing bit is set after the last of %d values", n)
 		return
 	}
 	putWhere(r.Values, missing, 0) // few bits are set, so two passes over them cost less than one over all values
 	if anyMissing(r.Values) {
-		c.fail(CodeProtocol, "value %d is not a number and not marked as missing", slices.IndexFunc(r.Values, math.IsNaN))
+		c.fail(CodeProtocol, "value %d is NaN but not marked as missing", slices.IndexFunc(r.Values, math.IsNaN))
 		return
 	}
 	putWhere(r.Values, missing, Missing)

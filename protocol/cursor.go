@@ -43,17 +43,17 @@ func (c *cursor) name(field string) {
 // failType says that the next value is not of the kind that is wanted here.
 func (c *cursor) failType(want string) {
 	if c.pos >= len(c.buf) {
-		c.fail(CodeProtocol, "the bytes end where %s should be", want)
+		c.fail(CodeProtocol, "unexpected end of data, expected %s", want)
 		return
 	}
-	c.fail(CodeProtocol, "%s where %s should be", kindOf(c.buf[c.pos]), want)
+	c.fail(CodeProtocol, "found %s, expected %s", kindOf(c.buf[c.pos]), want)
 }
 
 // end returns what went wrong, or an error if bytes are left over.
 func (c *cursor) end() error {
 	if c.err == nil && c.pos < len(c.buf) {
 		c.field = ""
-		c.fail(CodeProtocol, "%d bytes are left over after the message", len(c.buf)-c.pos)
+		c.fail(CodeProtocol, "%d trailing bytes after the message", len(c.buf)-c.pos)
 	}
 	if c.err == nil {
 		return nil
@@ -77,7 +77,7 @@ func (c *cursor) remaining() int { return len(c.buf) - c.pos }
 // take returns the next n bytes, or nil and fails.
 func (c *cursor) take(n int) []byte {
 	if n > len(c.buf)-c.pos {
-		c.fail(CodeProtocol, "%d bytes are announced and %d remain", n, len(c.buf)-c.pos)
+		c.fail(CodeProtocol, "%d bytes are declared but %d remain", n, len(c.buf)-c.pos)
 		return nil
 	}
 	b := c.buf[c.pos : c.pos+n : c.pos+n]
@@ -146,9 +146,9 @@ func (c *cursor) uint(max uint64) uint64 {
 	v, negative := c.integer()
 	if negative || v > max {
 		if negative {
-			c.fail(CodeProtocol, "%d is below zero", int64(v))
+			c.fail(CodeProtocol, "%d is negative", int64(v))
 		} else {
-			c.fail(CodeProtocol, "%d is more than the greatest that fits, %d", v, max)
+			c.fail(CodeProtocol, "%d exceeds the maximum of %d", v, max)
 		}
 		return 0
 	}
@@ -175,7 +175,7 @@ func (c *cursor) int32() int32 { return int32(c.int(math.MinInt32, math.MaxInt32
 func (c *cursor) int64() int64 {
 	v, negative := c.integer()
 	if !negative && v > math.MaxInt64 {
-		c.fail(CodeProtocol, "%d is more than the greatest that fits, %d", v, int64(math.MaxInt64))
+		c.fail(CodeProtocol, "%d exceeds the maximum of %d", v, int64(math.MaxInt64))
 		return 0
 	}
 	return int64(v)
@@ -280,7 +280,7 @@ func (c *cursor) array(limit int) int {
 		c.failType("an array")
 	}
 	if uint(n) > uint(c.remaining()) {
-		c.fail(CodeProtocol, "%d elements are announced and %d bytes remain", n, c.remaining())
+		c.fail(CodeProtocol, "%d elements are declared but %d bytes remain", n, c.remaining())
 		return 0
 	}
 	if n > limit {

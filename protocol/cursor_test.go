@@ -46,15 +46,15 @@ func TestIntegersOutsideTheirField(t *testing.T) {
 		read func(c *cursor)
 		say  string
 	}{
-		{"int64", big, func(c *cursor) { c.int64() }, "9223372036854775808 is more"},
+		{"int64", big, func(c *cursor) { c.int64() }, "9223372036854775808 exceeds"},
 		{"int", big, func(c *cursor) { c.count() }, "an integer outside"},
 		{"int32", []byte{markUint32, 0x80, 0, 0, 0}, func(c *cursor) { c.int32() }, "an integer outside"},
-		{"uint32", []byte{markUint64, 0, 0, 0, 1, 0, 0, 0, 0}, func(c *cursor) { c.uint32() }, "4294967296 is more"},
-		{"below zero", []byte{markInt8, 0xfe}, func(c *cursor) { c.uint32() }, "-2 is below zero"},
+		{"uint32", []byte{markUint64, 0, 0, 0, 1, 0, 0, 0, 0}, func(c *cursor) { c.uint32() }, "4294967296 exceeds"},
+		{"is negative", []byte{markInt8, 0xfe}, func(c *cursor) { c.uint32() }, "-2 is negative"},
 		{"a float", []byte{markFloat32, 0, 0, 0, 0}, func(c *cursor) { c.int64() }, "a float where an integer"},
 		{"an extension", []byte{0xd4, 0, 0}, func(c *cursor) { c.int64() }, "an extension where an integer"},
 		{"a boolean", []byte{0xc3}, func(c *cursor) { c.int64() }, "a boolean where an integer"},
-		{"cut off", []byte{markUint32, 1, 2}, func(c *cursor) { c.int64() }, "4 bytes are announced and 2 remain"},
+		{"cut off", []byte{markUint32, 1, 2}, func(c *cursor) { c.int64() }, "4 bytes are declared but 2 remain"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			k := cursor{buf: c.in, message: "Message", field: "field"}

@@ -23,7 +23,7 @@ func TestEveryMessageThatIsCutOffIsAProtocolError(t *testing.T) {
 
 func TestEveryMessageWithBytesLeftOverIsAProtocolError(t *testing.T) {
 	for _, s := range samples() {
-		checkError(t, s.empty().Decode(append(s.payload(), markNil)), CodeProtocol, "1 bytes are left over")
+		checkError(t, s.empty().Decode(append(s.payload(), markNil)), CodeProtocol, "1 trailing bytes")
 	}
 }
 
@@ -108,7 +108,7 @@ func TestMessagesHaveTheFieldsOfTheSpecification(t *testing.T) {
 		if diff := cmp.Diff(empty(), m, equal); diff != "" {
 			t.Errorf("%s of nils (-default +decoded):\n%s", name, diff)
 		}
-		checkError(t, m.Decode(nils(n+1)), CodeProtocol, name, strconv.Itoa(n+1)+" fields, this version knows "+strconv.Itoa(n))
+		checkError(t, m.Decode(nils(n+1)), CodeProtocol, name, strconv.Itoa(n+1)+" fields, this version supports "+strconv.Itoa(n))
 	}
 }
 

@@ -135,7 +135,7 @@ func (w *Write) decode(c *cursor) {
 		return
 	}
 	if !op.Writes() {
-		c.fail(CodeProtocol, "%s is no write", op)
+		c.fail(CodeProtocol, "%s is not a write", op)
 		return
 	}
 	var m WriteMessage

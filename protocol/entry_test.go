@@ -69,10 +69,10 @@ func TestAnEntryOfImpossibleWritesIsRefused(t *testing.T) {
 		payload []byte
 		says    string
 	}{
-		"a read":           {[]byte{markFixArray | 2, 1, markFixArray | 2, byte(OpGet), markNil}, "GET is no write"},
-		"an unknown write": {[]byte{markFixArray | 2, 1, markFixArray | 2, 22, markNil}, "operation 22 is no write"},
+		"a read":           {[]byte{markFixArray | 2, 1, markFixArray | 2, byte(OpGet), markNil}, "GET is not a write"},
+		"an unknown write": {[]byte{markFixArray | 2, 1, markFixArray | 2, 22, markNil}, "operation 22 is not a write"},
 		"half a write":     {[]byte{markFixArray | 2, 1, markFixArray | 1, byte(OpPut)}, "without its message"},
-		"newer":            {newer, "3 fields, this version knows 2"},
+		"newer":            {newer, "3 fields, this version supports 2"},
 	} {
 		if err := new(Entry).Decode(tt.payload); !errors.Is(err, ErrProtocol) || !strings.Contains(err.Error(), tt.says) {
 			t.Errorf("%s: %v, want %q in it", name, err, tt.says)

@@ -12,7 +12,7 @@ type fields struct {
 func (c *cursor) fields(max int) fields {
 	n := c.array(maxFixArray)
 	if n > max {
-		c.fail(CodeProtocol, "%d fields, this version knows %d", n, max)
+		c.fail(CodeProtocol, "%d fields, this version supports %d", n, max)
 		n = 0
 	}
 	return fields{left: n}

@@ -11,7 +11,7 @@ import (
 func (l *layout) decode(c *cursor, p unsafe.Pointer) {
 	n := c.array(maxFixArray)
 	if n > len(l.fields) { // it comes from a version that we do not speak
-		c.fail(CodeProtocol, "%d fields, this version knows %d", n, len(l.fields))
+		c.fail(CodeProtocol, "%d fields, this version supports %d", n, len(l.fields))
 		return
 	}
 	for i := range l.fields[:n] {

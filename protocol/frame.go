@@ -59,7 +59,7 @@ func FrameSize(prefix []byte, max int) (int, error) {
 		return 0, Errorf(CodeProtocol, "frame: its length is zero")
 	}
 	if uint64(size) > uint64(max) {
-		return 0, Errorf(CodeProtocol, "frame: %d bytes are more than the limit of %d; split the request", size, max)
+		return 0, Errorf(CodeProtocol, "frame: %d bytes exceed the limit of %d; split the request", size, max)
 	}
 	return int(size), nil
 }
@@ -133,10 +133,10 @@ func (r *RequestHeader) Read(body []byte) (payload []byte, err error) {
 	c.field = "flags"
 	flags := c.uint(math.MaxUint64)
 	if c.err == nil && op > uint64(MaxOp) {
-		c.fail(CodeUnsupported, "operation %d is not spoken here", op)
+		c.fail(CodeUnsupported, "operation %d is not supported", op)
 	}
 	if c.err == nil && flags&^uint64(knownFlags) != 0 {
-		c.fail(CodeUnsupported, "flags %#x are not spoken here", flags&^uint64(knownFlags))
+		c.fail(CodeUnsupported, "flags %#x are not supported", flags&^uint64(knownFlags))
 	}
 	r.Op, r.Flags = Op(op), Flags(flags)
 	c.field = "deadline"
@@ -199,10 +199,10 @@ func (c *cursor) short(most int) []byte {
 func (c *cursor) payload(n, want int) ([]byte, error) {
 	c.field = ""
 	if c.err == nil && n != want {
-		c.fail(CodeProtocol, "%d elements, its header asks for %d", n, want)
+		c.fail(CodeProtocol, "%d elements, its header requires %d", n, want)
 	}
 	if c.err == nil && c.remaining() == 0 {
-		c.fail(CodeProtocol, "the payload is not there")
+		c.fail(CodeProtocol, "the payload is missing")
 	}
 	if c.err != nil {
 		return nil, c.failure()

@@ -36,7 +36,7 @@ func TestFrameSizeIsHeldAgainstTheLimit(t *testing.T) {
 		{"exactly the limit", []byte{0, 0, 0, 10}, 10, 10, ""},
 		{"what follows is not looked at", []byte{0, 0, 1, 0, 255, 255}, 1000, 256, ""},
 		{"zero", []byte{0, 0, 0, 0}, 10, 0, "zero"},
-		{"one over the limit", []byte{0, 0, 0, 11}, 10, 0, "11 bytes are more than the limit of 10"},
+		{"one over the limit", []byte{0, 0, 0, 11}, 10, 0, "11 bytes exceed the limit of 10"},
 		{"all bits", []byte{255, 255, 255, 255}, DefaultMaxReply, 0, "4294967295"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -105,23 +105,23 @@ func TestMalformedRequestHeaders(t *testing.T) {
 		id   uint64 // that the header has nevertheless
 		say  string
 	}{
-		{"nothing", nil, CodeProtocol, 0, "request.id: the bytes end"},
+		{"nothing", nil, CodeProtocol, 0, "request.id: unexpected end of data"},
 		{"a map", []byte{0x80}, CodeProtocol, 0, "a map where an array should be"},
-		{"only an id", body(7), CodeProtocol, 7, "request.operation: the bytes end"},
-		{"an id below zero", body(0xff, 2, 0, 0, markNil), CodeProtocol, 0, "request.id: -1 is below zero"},
+		{"only an id", body(7), CodeProtocol, 7, "request.operation: unexpected end of data"},
+		{"an id below zero", body(0xff, 2, 0, 0, markNil), CodeProtocol, 0, "request.id: -1 is negative"},
 		{"a string as operation", body(7, 0xa0, 0, 0, markNil), CodeProtocol, 7, "request.operation: a string where an integer"},
 		{"an unknown operation", body(7, 64, 0, 0, markNil), CodeUnsupported, 7, "operation 64"},
 		{"an operation beyond a byte", []byte{0x95, 7, markUint16, 1, 3, 0, 0, markNil}, CodeUnsupported, 7, "operation 259"},
 		{"an unknown flag", body(7, 2, 64, 0, markNil), CodeUnsupported, 7, "flags 0x40"},
-		{"a user beyond the end", body(7, 2, byte(FlagUser), 0, markBin8, 200), CodeProtocol, 7, "200 bytes are announced"},
+		{"a user beyond the end", body(7, 2, byte(FlagUser), 0, markBin8, 200), CodeProtocol, 7, "200 bytes are declared"},
 		{"a flag beyond a byte", []byte{0x95, 7, 2, markUint16, 1, 0, 0, markNil}, CodeUnsupported, 7, "flags 0x100"},
 		{"a deadline beyond 32 bits", []byte{0x95, 7, 2, 0, markUint64, 0, 0, 0, 1, 0, 0, 0, 0, markNil}, CodeProtocol, 7, "request.deadline"},
-		{"no payload", []byte{0x95, 7, 2, 0, 0}, CodeProtocol, 0, "request.id: 5 elements are announced and 4 bytes remain"},
+		{"no payload", []byte{0x95, 7, 2, 0, 0}, CodeProtocol, 0, "request.id: 5 elements are declared but 4 bytes remain"},
 		{"no payload in the count either", body(7, 2, 0, 0), CodeProtocol, 7, "4 elements"},
 		{"an element too many", body(7, 2, 0, 0, markNil, markNil), CodeProtocol, 7, "6 elements"},
 		{"a flag without its element", body(7, 2, byte(FlagAtLeast), 0, markNil), CodeProtocol, 7, "request.min_index"},
 		{"a trace that is too long", long, CodeTooLarge, 7, "request.trace: 257 bytes, the limit is 256"},
-		{"a trace beyond the end", body(7, 2, byte(FlagTrace), 0, markBin8, 200), CodeProtocol, 7, "200 bytes are announced"},
+		{"a trace beyond the end", body(7, 2, byte(FlagTrace), 0, markBin8, 200), CodeProtocol, 7, "200 bytes are declared"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			h, _, err := DecodeRequest(c.body)

@@ -41,7 +41,7 @@ func (d *dictionary) read(c *cursor) string {
 		if i, negative := c.integer(); !negative && i < uint64(d.n) {
 			return d.texts[i]
 		}
-		c.fail(CodeProtocol, "a number that none of the %d texts before has", d.n)
+		c.fail(CodeProtocol, "reference beyond the %d preceding texts", d.n)
 		return ""
 	}
 	text := c.str()

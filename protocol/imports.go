@@ -30,7 +30,7 @@ func (i ImportID) String() string { return hex.EncodeToString(i[:]) }
 func ParseImportID(text string) (id ImportID, err error) {
 	b, err := hex.DecodeString(text)
 	if err != nil || len(b) != len(id) {
-		return id, fmt.Errorf("%q is no import id: that has %d hexadecimal digits", text, 2*len(id))
+		return id, fmt.Errorf("invalid import id %q: expected %d hexadecimal digits", text, 2*len(id))
 	}
 	copy(id[:], b)
 	return id, nil

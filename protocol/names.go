@@ -14,12 +14,12 @@ import (
 var (
 	ErrNameEmpty    = errors.New("it is empty")
 	ErrTooLong      = errors.New("it is too long")
-	ErrNameComma    = errors.New("it has a comma, which separates several")
-	ErrNameSpace    = errors.New("it has space at its start or end")
-	ErrListed       = errors.New("it has a semicolon, which separates several")
+	ErrNameComma    = errors.New("it contains a comma, which is a list separator")
+	ErrNameSpace    = errors.New("it has leading or trailing whitespace")
+	ErrListed       = errors.New("it contains a semicolon, which is a list separator")
 	ErrNotUTF8      = errors.New("it is not valid UTF-8")
-	ErrControl      = errors.New("it has a control character")
-	ErrReservedName = errors.New("answers and imports use it for something else")
+	ErrControl      = errors.New("it contains a control character")
+	ErrReservedName = errors.New("it is reserved in results and imports")
 )
 
 // TagPrefix begins the name of a column that holds the tags of a kind: tag.concept.

@@ -53,7 +53,7 @@ func (n Numbers) At(i int) uint32 {
 func (n Numbers) Check() error {
 	switch {
 	case len(n) < epochBytes+numberBytes || (len(n)-epochBytes)%numberBytes != 0:
-		return Errorf(CodeBadRequest, "numbers: %d bytes, want 8 of an epoch and 4 for each subject", len(n))
+		return Errorf(CodeBadRequest, "numbers: %d bytes, want 8 for the epoch and 4 for each subject", len(n))
 	case n.Len() > maxList:
 		return Errorf(CodeTooLarge, "numbers: %d subjects, at most %d are allowed", n.Len(), maxList)
 	}

@@ -47,7 +47,7 @@ type Repeated struct {
 
 // Error says so.
 func (r *Repeated) Error() string {
-	return fmt.Sprintf("this write was carried out before, by log entry %d", r.Index)
+	return fmt.Sprintf("this write was already applied, by log entry %d", r.Index)
 }
 
 // Answer returns what the writer is told of a write that had an outcome in the entry index. A

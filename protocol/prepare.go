@@ -95,7 +95,7 @@ func (c *Change) Fits(op Op) error {
 		{"field", c.Field.Given, paged},
 	} {
 		if f.given && !f.has {
-			return Errorf(CodeBadRequest, "%s: a prepared %s has none that could be changed; leave it out", f.name, op)
+			return Errorf(CodeBadRequest, "%s: cannot be changed in a prepared %s; omit it", f.name, op)
 		}
 	}
 	return nil

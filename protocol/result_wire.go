@@ -90,7 +90,7 @@ func (r *Result) Decode(payload []byte) error {
 func (c *cursor) rows() int {
 	n := c.uint(MaxResultRows)
 	if n > uint64(c.remaining()) {
-		c.fail(CodeProtocol, "%d rows are announced and %d bytes remain", n, c.remaining())
+		c.fail(CodeProtocol, "%d rows are declared but %d bytes remain", n, c.remaining())
 		return 0
 	}
 	return int(n)
@@ -104,7 +104,7 @@ func (r *Result) decodeRows(c *cursor, f *fields, rows int) {
 	}
 	attributes := f.next(c, "attributes")
 	if with := r.With&WithSubjects != 0; attributes && !with || with && !attributes && len(subjects) > 0 {
-		c.fail(CodeProtocol, "they are there: %t; the answer says that it carries them: %t", attributes, with)
+		c.fail(CodeProtocol, "present: %t, but declared by the result: %t", attributes, with)
 	}
 	if attributes {
 		c.attributes(subjects)
@@ -126,13 +126,13 @@ func (r *Result) decodeRows(c *cursor, f *fields, rows int) {
 	if f.next(c, "ids") {
 		r.IDs = c.strings(r.IDs, MaxIndicators)
 		if len(r.IDs) > 0 && r.With&WithIDs == 0 {
-			c.fail(CodeProtocol, "%d ids, which its with does not announce", len(r.IDs))
+			c.fail(CodeProtocol, "%d ids, which the field with does not declare", len(r.IDs))
 		}
 	}
 	if f.next(c, "numbers") {
 		r.Numbers = append(r.Numbers, c.bin()...)
 		if r.With&WithNumbers == 0 {
-			c.fail(CodeProtocol, "they are there, and its with does not announce them")
+			c.fail(CodeProtocol, "present, but the field with does not declare them")
 		}
 	}
 }

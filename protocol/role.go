@@ -42,7 +42,7 @@ next:
 				continue next
 			}
 		}
-		return 0, Errorf(CodeBadRequest, "role %.40q is not known; expected %s, with commas between them", name, AnyRole)
+		return 0, Errorf(CodeBadRequest, "role %.40q is not known; expected %s, comma-separated", name, AnyRole)
 	}
 	return all, nil
 }

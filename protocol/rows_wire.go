@@ -153,7 +153,7 @@ func (c *cursor) groups(dst []int32, rows int) []int32 {
 		dst[i] = int32(end)
 	}
 	if len(dst) > 0 && end != uint64(rows) {
-		c.fail(CodeProtocol, "groups of %d rows in an answer of %d", end, rows)
+		c.fail(CodeProtocol, "groups of %d rows in a result of %d", end, rows)
 	}
 	return dst
 }

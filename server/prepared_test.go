@@ -144,7 +144,7 @@ func TestPreparedQueriesOfAConnectionAreLimited(t *testing.T) {
 	for _, h := range handles {
 		p.ask(protocol.OpForget, &protocol.Handle{Number: h}).decode(t, &protocol.Empty{})
 	}
-	p.prepare(top(400)).wantMessage(t, protocol.CodeTooLarge, "the limit of a connection is 16384")
+	p.prepare(top(400)).wantMessage(t, protocol.CodeTooLarge, "the limit per connection is 16384")
 	p.handle(top(120))
 	p.prepare(top(120)).wantMessage(t, protocol.CodeOverloaded, "over the limit of 16384; FORGET some")
 	p.handle(top(1))

@@ -121,8 +121,8 @@ func TestCSVBadRowNamesItsPlace(t *testing.T) {
 		is            error
 	}{
 		{"subject", "", "column subject: it is empty", dataset.ErrEmpty},
-		{"subject", `"a,b"`, `column subject: "a,b": it has a comma, which separates several; say what to write in its place, such as nothing: -comma ''`, protocol.ErrNameComma},
-		{"subject", "a\x01", `column subject: "a\x01": it has a control character`, protocol.ErrControl},
+		{"subject", `"a,b"`, `column subject: "a,b": it contains a comma, which is a list separator; say what to write in its place, such as nothing: -comma ''`, protocol.ErrNameComma},
+		{"subject", "a\x01", `column subject: "a\x01": it contains a control character`, protocol.ErrControl},
 		{"subject", "a\xff", `column subject: "a\xff": it is not valid UTF-8; ` + toUTF8, protocol.ErrNotUTF8},
 		{"subject", long, `column subject: "` + long[:60] + `... (256 bytes)": it is too long: 256 bytes, at most 255 are allowed`,
 			protocol.ErrTooLong},
@@ -137,8 +137,8 @@ func TestCSVBadRowNamesItsPlace(t *testing.T) {
 		{"report_date", "99999999999999999999", `column report_date: "99999999999999999999": ` + noTime,
 			dataset.ErrDate},
 		{"declare_date", "soon", `column declare_date: "soon": ` + noTime, dataset.ErrDate},
-		{"report_type", "a\tb", `column report_type: "a\tb": it has a control character`, protocol.ErrControl},
-		{"period", `"Q1,Q2"`, `column period: "Q1,Q2": it has a comma, which separates several; say what to write in its place, such as nothing: -comma ''`, protocol.ErrNameComma},
+		{"report_type", "a\tb", `column report_type: "a\tb": it contains a control character`, protocol.ErrControl},
+		{"period", `"Q1,Q2"`, `column period: "Q1,Q2": it contains a comma, which is a list separator; say what to write in its place, such as nothing: -comma ''`, protocol.ErrNameComma},
 		{"year", "2023.0", `column year: "2023.0": it is not a year from 0 to 9999`, dataset.ErrYear},
 		{"year", "-1", `column year: "-1": it is not a year from 0 to 9999`, dataset.ErrYear},
 		{"year", "10000", `column year: "10000": it is not a year from 0 to 9999`, dataset.ErrYear},
@@ -152,10 +152,10 @@ func TestCSVBadRowNamesItsPlace(t *testing.T) {
 		{"income", "1e999", `column income: "1e999": it is too large for a 64-bit float`, dataset.ErrNumberRange},
 		{"income", "-Inf", `column income: "-Inf": NaN and infinities cannot be stored`, dataset.ErrNotFinite},
 		{"income", "infinity", `column income: "infinity": NaN and infinities cannot be stored`, dataset.ErrNotFinite},
-		{"name", "a\x7f", `column name: "a\x7f": it has a control character`, protocol.ErrControl},
+		{"name", "a\x7f", `column name: "a\x7f": it contains a control character`, protocol.ErrControl},
 		{"name", strings.Repeat("x", 5000), `column name: "` + long[:60] +
 			`... (5000 bytes)": it is too long: 5000 bytes, at most 4096 are allowed`, protocol.ErrTooLong},
-		{"topics", `"p,q"`, `column topics: "p,q": it has a comma, which separates several; separate topics by semicolons`, protocol.ErrNameComma},
+		{"topics", `"p,q"`, `column topics: "p,q": it contains a comma, which is a list separator; separate topics by semicolons`, protocol.ErrNameComma},
 		{"topics", "a;" + long, `column topics: "a;` + long[:58] +
 			`... (258 bytes)": it is too long: 256 bytes, at most 255 are allowed`, protocol.ErrTooLong},
 		{"topics", strings.Repeat("a;", protocol.MaxTopics+1), `column topics: "` + strings.Repeat("a;", 30) +

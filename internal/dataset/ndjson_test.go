@@ -26,7 +26,7 @@ func TestNDJSONRows(t *testing.T) {
 		` { "report_date" : -86400 , "subject" : "33:2" , "1001" : -0.0 , "topics" : [ ] , "period":"" } ` + "\n" +
 		`{"subject":"33:3","name":"名字"}`
 	want := []string{
-		`error test.ndjson:1: column name: "Aé\n": it has a control character`,
+		`error test.ndjson:1: column name: "Aé\n": it contains a control character`,
 		`33:1 @1703980800 declared 100000000 type 0409 period 596001 year 2023 income=1.5 1002=-2000` +
 			` {"A, \"B\" 金" "" "" "" ["p" "q"] [{"concept" "internet finance"} {"concept" "金融"}] set 110001}`,
 		`33:2 @-86400 income=-0`,
@@ -76,7 +76,7 @@ func TestNDJSONBadObjectIsOneRow(t *testing.T) {
 		`{"subject":"33:1","year":2.5}`:                 `column year: "2.5": it is not a year from 0 to 9999`,
 		`{"subject":"33:1","topics":["a",1]}`:           "column topics: " + object + ": expected a list of texts",
 		`{"subject":"33:1","topics":["a" "b"]}`:         "column topics: " + object,
-		`{"subject":"33:1","topics":["a;b"]}`:           `column topics: "a;b": it has a semicolon, which separates several`,
+		`{"subject":"33:1","topics":["a;b"]}`:           `column topics: "a;b": it contains a semicolon, which is a list separator`,
 		`{"subject":"33:1","debt":1}`:                   `column debt: unknown column "debt": table small has no such indicator; -create adds it`,
 		`{"subject":"33:1","report_date":"2023-13-01"}`: `column report_date: "2023-13-01": ` + noTime,
 		`{"subject":"33:1","report_date":20231231}`: `column report_date: "20231231": not a date or UTC seconds: ` +

@@ -32,9 +32,9 @@ var (
 	ErrCircuitOpen error = unreachable("circuit open: too many requests to the nodes failed")
 	// ErrRetryBudget is wrapped beside the fault of a call that was not repeated because too many
 	// others were. It is a sign of a cluster in trouble.
-	ErrRetryBudget = errors.New("not tried again: the retry budget is spent")
+	ErrRetryBudget = errors.New("not retried: the retry budget is exhausted")
 	// ErrUnguarded is returned when credentials were given and the node does not check any.
-	ErrUnguarded = errors.New("the node checks no credentials, so they guard nothing")
+	ErrUnguarded = errors.New("the node does not check credentials, so they protect nothing")
 	// ErrOptions is returned by Options.Validate and Open; the text names the option.
 	ErrOptions = errors.New("invalid client options")
 )
@@ -55,9 +55,9 @@ var (
 	// errLoopStopped ends the connections of an event loop that stops. It says nothing of the node.
 	errLoopStopped = errors.New("the event loop of this program has stopped")
 	// errHangs is wrapped beside the deadline of a call to a node that does not even answer PING.
-	errHangs error = unreachable("the node hangs: it does not answer PING either")
+	errHangs error = unreachable("the node is unresponsive: it does not respond to PING either")
 	// errSlowTry ends a try whose node took too long.
-	errSlowTry = errors.New("no answer")
+	errSlowTry = errors.New("no response")
 	// errSilent ends a try early, since its node answers nothing at present. It says nothing of the
 	// node to a breaker: it may only be busy.
 	errSilent = fmt.Errorf("%w yet", errSlowTry)

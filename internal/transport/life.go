@@ -63,7 +63,7 @@ func (c *conn) sweep(now time.Time, o *Options) {
 	c.endCalls(func(call *call) error {
 		switch {
 		case call.swept && now.After(call.deadline):
-			return c.late(fmt.Errorf("no answer in time (Timeouts.Request is %v): %w", o.Timeouts.Request, context.DeadlineExceeded))
+			return c.late(fmt.Errorf("no response in time (Timeouts.Request is %v): %w", o.Timeouts.Request, context.DeadlineExceeded))
 		case !call.cut.IsZero() && now.After(call.cut):
 			return fmt.Errorf("%w within Timeouts.Try of %v", errSlowTry, o.Timeouts.Try)
 		}
@@ -114,7 +114,7 @@ func (c *conn) checkLife(now time.Time, o *Options) {
 			c.life.pinged = now
 		}
 	case now.Sub(c.life.pinged) >= may.lost:
-		c.fail(fmt.Errorf("the node has sent nothing for %v, and did not answer PING within %v",
+		c.fail(fmt.Errorf("the node has sent nothing for %v, and did not respond to PING within %v",
 			now.Sub(c.life.heard).Round(time.Millisecond), may.lost))
 	case now.Sub(c.life.pinged) >= may.hang:
 		c.hangs.Store(true)

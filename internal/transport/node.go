@@ -83,7 +83,7 @@ func (n *node) dial(ctx context.Context) (*conn, error) {
 	}
 	if err != nil {
 		_ = nc.Close() // its error would say nothing that err does not
-		return nil, fmt.Errorf("greeting: %w", tlsconn.Explain(err))
+		return nil, fmt.Errorf("handshake: %w", tlsconn.Explain(err))
 	}
 	n.greeted(w)
 	conn := newConn(n.addr, nc, w, o)
@@ -209,7 +209,7 @@ func (n *node) report(err error) {
 	}
 	if err != nil {
 		log.Warn("connection "+n.addr, "no connection to the node", "addr", n.addr, "error", err)
-	} else if !log.Ended("connection "+n.addr, "connected to the node again", "addr", n.addr) {
+	} else if !log.Ended("connection "+n.addr, "reconnected to the node", "addr", n.addr) {
 		o.Logger.Debug("connected to the node", "addr", n.addr)
 	}
 }

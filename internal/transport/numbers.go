@@ -24,7 +24,7 @@ const (
 )
 
 // errNoNumbers refuses to pass numbers on to a node that would not understand them.
-var errNoNumbers = protocol.Errorf(protocol.CodeUnknownNumber, "the node that is asked knows no numbers; name the subjects")
+var errNoNumbers = protocol.Errorf(protocol.CodeUnknownNumber, "the node does not support subject numbers; specify the subjects by key")
 
 // numberable returns the keys of a query that may travel as numbers.
 func numberable(q protocol.Query) []string {

@@ -154,10 +154,10 @@ func (o *Options) Validate() error {
 // checkAddresses checks what says which nodes there are.
 func (o *Options) checkAddresses(f *faults) {
 	if len(o.Addresses) > 0 && o.Discovery != nil {
-		f.add("Addresses and Discovery are both given, want one of them")
+		f.add("Addresses and Discovery are both set, want only one")
 	}
 	if len(o.Addresses) > MaxMembers {
-		f.add("Addresses are %d, at most %d", len(o.Addresses), MaxMembers)
+		f.add("Addresses has %d entries, at most %d", len(o.Addresses), MaxMembers)
 	}
 	seen := map[string]bool{}
 	for _, a := range o.Addresses {
@@ -165,7 +165,7 @@ func (o *Options) checkAddresses(f *faults) {
 		if err != nil {
 			f.add("Addresses: %w", err)
 		} else if seen[hostPort] {
-			f.add("Addresses: %s is there twice", hostPort)
+			f.add("Addresses: %s appears twice", hostPort)
 		}
 		seen[hostPort] = true
 	}

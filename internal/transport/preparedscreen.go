@@ -25,7 +25,8 @@ func (p *Prepared) ofScreen(change *protocol.ScreenChange, how CallOptions) requ
 func (p *Prepared) ExecuteScreen(ctx context.Context, change *protocol.ScreenChange, r *protocol.ScreenResult, how CallOptions) error {
 	q := p.ofScreen(change, how)
 	if q.replies > 1 {
-		return &Error{Op: q.op, Stage: StageCheck, Unsent: true, Err: protocol.Errorf(protocol.CodeBadRequest, "dates: only a back-test has several")}
+		return &Error{Op: q.op, Stage: StageCheck, Unsent: true, Err: protocol.Errorf(protocol.CodeBadRequest, "dates: only a back-test "+
+			"accepts several")}
 	}
 	q.out = r
 	applied, err := p.c.do(ctx, &q)

@@ -171,7 +171,7 @@ func grown(buf []byte, have, need int) []byte {
 func readFault(err error, have int) error {
 	switch {
 	case errors.Is(err, io.EOF) && have > 0:
-		return fmt.Errorf("the node closed the connection inside a reply: %w", io.ErrUnexpectedEOF)
+		return fmt.Errorf("the node closed the connection in the middle of a response: %w", io.ErrUnexpectedEOF)
 	case errors.Is(err, io.EOF):
 		return fmt.Errorf("the node closed the connection: %w", err)
 	}
@@ -260,13 +260,13 @@ func newest(batch []arrival) (applied uint64) {
 // a fault of the node.
 func unasked(a *arrival) error {
 	if a.header.ID == 0 && a.header.Code != protocol.CodeOK {
-		return fmt.Errorf("the node closes the connection: %w", serverError(a.header.Code, a.payload))
+		return fmt.Errorf("the node is closing the connection: %w", serverError(a.header.Code, a.payload))
 	}
-	return malformed(protocol.Errorf(protocol.CodeProtocol, "reply to request %d, which is not in flight", a.header.ID))
+	return malformed(protocol.Errorf(protocol.CodeProtocol, "response to request %d, which is not in flight", a.header.ID))
 }
 
 // malformed returns the error of a node that does not speak the protocol.
-func malformed(err error) error { return fmt.Errorf("malformed reply: %w", err) }
+func malformed(err error) error { return fmt.Errorf("malformed response: %w", err) }
 
 // serverError returns the error that a reply of the code carries.
 func serverError(code protocol.Code, payload []byte) error {
@@ -281,7 +281,8 @@ func serverError(code protocol.Code, payload []byte) error {
 // refuse ends the call of a reply of size bytes that is greater than MaxReply, of which head has
 // come. A reply that belongs to no call breaks the connection.
 func (c *conn) refuse(size int, head []byte) error {
-	limit := protocol.Errorf(protocol.CodeTooLarge, "reply of %d bytes, more than Pool.MaxReply %d; ask for less, or raise it", size, c.maxReply)
+	limit := protocol.Errorf(protocol.CodeTooLarge, "response of %d bytes exceeds Pool.MaxReply %d; request less "+
+		"data, or raise it", size, c.maxReply)
 	h, _, err := protocol.DecodeReply(head)
 	if err != nil {
 		return malformed(errors.Join(err, limit))

@@ -53,7 +53,7 @@ func (c *Client) again(ctx context.Context, call *call, fault *Error, past *hist
 	}
 	if pause > 0 && !sleep(ctx, c.closing, pause) {
 		if err := ctx.Err(); err != nil {
-			fault.Err = fmt.Errorf("%w before it was tried again after: %w", err, fault.Err)
+			fault.Err = fmt.Errorf("%w while waiting to retry after: %w", err, fault.Err)
 		}
 		return false
 	}
@@ -187,7 +187,7 @@ func (h *history) summary(fault *Error) *Error {
 		return fault
 	}
 	both := *h.begun
-	both.Err = fmt.Errorf("%w; sent again: %w", h.begun.Err, fault.Err)
+	both.Err = fmt.Errorf("%w; retried: %w", h.begun.Err, fault.Err)
 	return &both
 }
 
@@ -205,7 +205,7 @@ func (c *Client) redirect(call *call, refused *protocol.Error, past *history) (p
 	}
 	n, err := c.namedMaster(refused.Detail)
 	if err != nil {
-		c.log.Warn("master "+past.node.addr, "a node names a master with an unusable address", "addr", past.node.addr, "error", err)
+		c.log.Warn("master "+past.node.addr, "a node reported a master with an unusable address", "addr", past.node.addr, "error", err)
 		return 0, false
 	}
 	if _, _, lost := n.sets[classWrite].outcome(); lost != nil && !n.ready() {

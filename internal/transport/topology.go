@@ -59,13 +59,13 @@ func (c *Client) follow() {
 		err := c.o.Discovery.Watch(c.ctx, func(members []Member) {
 			failures = 0
 			if err := c.adopt(members); err != nil {
-				c.log.Warn("members", "the last known members stand", "error", err)
+				c.log.Warn("members", "keeping the last known members", "error", err)
 			}
 		})
 		if c.ctx.Err() != nil {
 			return
 		}
-		c.log.Warn("discovery", "discovery stopped and is called again", "error", err)
+		c.log.Warn("discovery", "discovery stopped; restarting it", "error", err)
 		if !sleep(c.ctx, c.closing, pauses.pause(failures)) {
 			return
 		}

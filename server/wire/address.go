@@ -23,8 +23,8 @@ func Resolve(address string, insecure bool) (addr sockets.Address, err error) {
 		if where == "" {
 			where = "every interface"
 		}
-		return addr, fmt.Errorf("%w: %q is %s; listen at 127.0.0.1, name a users_file in [auth], or set `insecure = true` "+
-			"in [server] where everyone who can reach the port may read and write", ErrInsecure, address, where)
+		return addr, fmt.Errorf("%w: %q is %s; listen on 127.0.0.1, set users_file in [auth], or set `insecure = true` in [server] if "+
+			"everyone who can reach the port may read and write", ErrInsecure, address, where)
 	}
 	return addr, nil
 }

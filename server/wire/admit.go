@@ -67,7 +67,7 @@ func (l *Listener) Expired(h *protocol.RequestHeader, began int64) error {
 	if h.Deadline == 0 || l.Now()-began < int64(h.Deadline)*int64(time.Millisecond) {
 		return nil
 	}
-	return protocol.Errorf(protocol.CodeDeadline, "the deadline of %d ms passed while the request waited its turn", h.Deadline)
+	return protocol.Errorf(protocol.CodeDeadline, "the deadline of %d ms passed while the request was queued", h.Deadline)
 }
 
 // Deadline returns a context that ends with the connection and at the deadline of a request that
@@ -86,7 +86,7 @@ func (l *Listener) Deadline(c *Conn, h *protocol.RequestHeader, began int64) (co
 func (l *Listener) Rescue(c *Conn, t *Token, h *protocol.RequestHeader, p any) {
 	l.Panicked(h.Op.String(), p)
 	l.Deliver(c, t, h.ID, l.AppendError(nil, &l.shared, h.ID, protocol.Errorf(protocol.CodeInternal,
-		"%s failed inside the %s; its log says where", h.Op, l.o.Who)), true)
+		"%s failed inside the %s; see its log", h.Op, l.o.Who)), true)
 }
 
 // Deliver leaves the reply to request id with its connection and releases the token of the request.

@@ -20,7 +20,7 @@ type Bundler interface {
 	Ready() error
 }
 
-var errBundle = protocol.Errorf(protocol.CodeUnsupported, "flag BUNDLE: send the requests alone")
+var errBundle = protocol.Errorf(protocol.CodeUnsupported, "flag BUNDLE: send the requests individually")
 
 // answerBundle appends the reply to a request with protocol.FlagBundle.
 func (l *Loop) answerBundle(c *Conn, out []byte, h *protocol.RequestHeader, payload []byte) (_ []byte, hangup bool) {

@@ -108,7 +108,7 @@ func (l *Loop) frame(c *Conn, out, body []byte) (_ []byte, hangup bool) {
 		return l.listener.AppendError(out, &l.counters, h.ID, e), hangup
 	case h.ID == 0:
 		return l.listener.AppendError(out, &l.counters, 0, protocol.Errorf(protocol.CodeProtocol,
-			"request: id 0 is the connection's own; number requests from 1")), true
+			"request: id 0 is reserved for the connection; number requests from 1")), true
 	case h.Op == protocol.OpHello || !c.Greeted():
 		return l.answerHello(c, out, h, payload)
 	case h.Flags&protocol.FlagBundle != 0:
@@ -125,7 +125,7 @@ func (l *Loop) dispatch(c *Conn, out []byte, h *protocol.RequestHeader, payload,
 	on := l.listener
 	if !on.service.Speaks(h.Op) {
 		return on.AppendError(out, &l.counters, h.ID, protocol.Errorf(protocol.CodeUnsupported,
-			"%s is not spoken by this %s", h.Op, on.o.Who)), false
+			"%s is not supported by this %s", h.Op, on.o.Who)), false
 	}
 	l.asked(h.Op)
 	if h.Flags&protocol.FlagJSON != 0 && !(on.o.JSON && (on.guard == nil || c.May(uint8(h.Op)))) {
@@ -168,14 +168,14 @@ func (l *Loop) Fault(c *Conn, out, in []byte, err error) ([]byte, netloop.Verdic
 	var limit *netloop.LimitError
 	switch limits := &l.listener.limits; {
 	case errors.Is(err, netloop.ErrPlain):
-		l.listener.lines.Warn("plain", "a client without TLS came to a port with TLS", "client", c.Remote().String())
-		err = protocol.Errorf(protocol.CodeProtocol, "this port speaks TLS; connect to kamas://host:port")
+		l.listener.lines.Warn("plain", "a client connected without TLS to a TLS port", "client", c.Remote().String())
+		err = protocol.Errorf(protocol.CodeProtocol, "this port requires TLS; connect to kamas://host:port")
 	case errors.Is(err, netloop.ErrDraining):
 		err = ErrDraining
 	case errors.Is(err, netloop.ErrHelloTimeout):
-		err = protocol.Errorf(protocol.CodeProtocol, "no HELLO came within %s", limits.HelloTimeout)
+		err = protocol.Errorf(protocol.CodeProtocol, "no HELLO received within %s", limits.HelloTimeout)
 	case errors.Is(err, netloop.ErrFrameTimeout):
-		err = protocol.Errorf(protocol.CodeProtocol, "the rest of a frame did not come within %s", limits.FrameTimeout)
+		err = protocol.Errorf(protocol.CodeProtocol, "the rest of a frame did not arrive within %s", limits.FrameTimeout)
 	case errors.As(err, &limit):
 		err = overloaded(limit)
 	}

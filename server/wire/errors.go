@@ -13,11 +13,11 @@ var (
 	// ErrOptions is wrapped by the errors of Options.Validate.
 	ErrOptions = errors.New("listener options")
 	// ErrInsecure is returned for an address beyond loopback without Options.Insecure.
-	ErrInsecure = errors.New("listening beyond loopback without credentials")
+	ErrInsecure = errors.New("listening on a non-loopback address without authentication")
 	// ErrBusy is returned when another program listens at the address.
 	ErrBusy = netloop.ErrBusy
 	// ErrDraining answers requests while the listener shuts down.
-	ErrDraining = protocol.Errorf(protocol.CodeUnavailable, "shutting down; ask another node")
+	ErrDraining = protocol.Errorf(protocol.CodeUnavailable, "shutting down; try another node")
 )
 
 // ErrorOf returns err as it is sent to clients. The end of a context means that the request's

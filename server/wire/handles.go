@@ -76,16 +76,16 @@ func (p *Prepared[Q]) Room(bytes int) error {
 	limits := p.all.limits
 	switch {
 	case bytes > limits.MaxPreparedBytes:
-		return protocol.Errorf(protocol.CodeTooLarge, "the prepared query would take %d bytes, the limit of a connection is %d; "+
-			"send it unprepared, or prepare it in parts", bytes, limits.MaxPreparedBytes)
+		return protocol.Errorf(protocol.CodeTooLarge, "the prepared query would use %d bytes, the limit per connection is %d; send it "+
+			"unprepared, or prepare it in parts", bytes, limits.MaxPreparedBytes)
 	case len(p.by) >= limits.MaxPrepared:
 		return protocol.Errorf(protocol.CodeOverloaded, "%d queries are prepared on this connection, the limit is %d; FORGET one",
 			len(p.by), limits.MaxPrepared)
 	case p.bytes+bytes > limits.MaxPreparedBytes:
-		return protocol.Errorf(protocol.CodeOverloaded, "prepared queries of this connection take %d bytes, %d more would be "+
-			"over the limit of %d; FORGET some", p.bytes, bytes, limits.MaxPreparedBytes)
+		return protocol.Errorf(protocol.CodeOverloaded, "prepared queries of this connection use %d bytes, %d more would exceed the "+
+			"limit of %d; FORGET some", p.bytes, bytes, limits.MaxPreparedBytes)
 	case p.all.bytes.Load()+int64(bytes) > int64(limits.MaxPreparedTotal):
-		return protocol.Errorf(protocol.CodeOverloaded, "prepared queries of all connections take %d bytes, the limit is %d",
+		return protocol.Errorf(protocol.CodeOverloaded, "prepared queries of all connections use %d bytes, the limit is %d",
 			p.all.bytes.Load(), limits.MaxPreparedTotal)
 	}
 	if err := limits.Memory.Room(bytes); err != nil {
@@ -145,6 +145,6 @@ func (p *Prepared[Q]) Close() (queries []Q) {
 
 // UnknownHandle returns the error of an EXECUTE whose handle is not known on its connection.
 func UnknownHandle(handle uint64) error {
-	return protocol.Errorf(protocol.CodeUnknownHandle, "no query is prepared under handle %d on this connection; "+
-		"handles end with their connection: PREPARE the query again", handle)
+	return protocol.Errorf(protocol.CodeUnknownHandle, "no query is prepared under handle %d on this connection; handles are valid only "+
+		"on their own connection: PREPARE the query again", handle)
 }

@@ -155,7 +155,7 @@ func (l Limits) Validate() error {
 	case l.MaxReply < protocol.MaxHelloFrame:
 		return fmt.Errorf("%w: MaxReply is %d, must be at least %d", ErrOptions, l.MaxReply, protocol.MaxHelloFrame)
 	case l.MaxReply > l.MaxQueuedBytes/2:
-		return fmt.Errorf("%w: MaxReply is %d, must be at most half of MaxQueuedBytes (%d), for a reply to be sent while "+
+		return fmt.Errorf("%w: MaxReply is %d, must be at most half of MaxQueuedBytes (%d), so that a response can be sent while "+
 			"another waits", ErrOptions, l.MaxReply, l.MaxQueuedBytes)
 	case l.MaxQueuedBytes > l.MaxQueuedTotal:
 		return fmt.Errorf("%w: MaxQueuedBytes is %d, must be at most MaxQueuedTotal (%d)", ErrOptions, l.MaxQueuedBytes, l.MaxQueuedTotal)

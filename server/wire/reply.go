@@ -29,7 +29,7 @@ func (l *Listener) AppendReply(dst []byte, cs *Counters, id, applied uint64, m R
 }
 
 func tooLarge(size, limit int) error {
-	return protocol.Errorf(protocol.CodeTooLarge, "the reply would have %d bytes, the limit is %d; ask for less", size, limit)
+	return protocol.Errorf(protocol.CodeTooLarge, "the response would have %d bytes, the limit is %d; request less data", size, limit)
 }
 
 // AppendError appends the error reply to a request, or to the connection if id is 0. It skips

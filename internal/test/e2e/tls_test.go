@@ -34,7 +34,7 @@ func TestNodeAndGatewaySpeakTLS(t *testing.T) {
 			"no certificate":  {append(asked, trusting...), "none was presented"},
 			"a stranger's":    {append(asked, shown...), "unknown authority"},
 			"no TLS":          {[]string{"query", "tables", "-addr", p.addrs["native"]}, "kamas://"},
-			"the key alone":   {append(asked, "-key", file("client.key")), "want both or none"},
+			"the key alone":   {append(asked, "-key", file("client.key")), "want both or neither"},
 			"no such a file":  {append(asked, "-ca", file("none.pem")), "none.pem"},
 			"the HTTP port":   {append(append([]string{"query", "tables", "-addr", "kamas://" + p.addrs["http"]}, trusting...), shown...), "that is the HTTP port"},
 			"HTTP, not HTTPS": {[]string{"query", "tables", "-addr", p.addrs["http"]}, "that is the HTTP port"},
