@@ -30,7 +30,7 @@ func TestEveryMessageWithBytesLeftOverIsAProtocolError(t *testing.T) {
 func TestEveryMessageOfAWrongKindIsAProtocolError(t *testing.T) {
 	for _, s := range samples() {
 		for _, payload := range [][]byte{{0x80}, {7}, {0xa0}, {0xc3}, {0xd4, 0, 0}} {
-			checkError(t, s.empty().Decode(payload), CodeProtocol, "where an array should be")
+			checkError(t, s.empty().Decode(payload), CodeProtocol, ", expected an array")
 		}
 	}
 }
@@ -118,13 +118,13 @@ func TestErrorsNameTheMessageAndTheField(t *testing.T) {
 		payload []byte
 		want    string
 	}{
-		{&Snapshot{}, []byte{0x92, markNil, 0x94, 0xa0, 0, 0, 0xa1, 'x'}, "Snapshot.limit: a string where an integer should be"},
-		{&Snapshot{}, []byte{0x91, 0x92, 0xa0, 0x91, 7}, "Snapshot.ids: an integer where a string should be"},
+		{&Snapshot{}, []byte{0x92, markNil, 0x94, 0xa0, 0, 0, 0xa1, 'x'}, "Snapshot.limit: found a string, expected an integer"},
+		{&Snapshot{}, []byte{0x91, 0x92, 0xa0, 0x91, 7}, "Snapshot.ids: found an integer, expected a string"},
 		{&Snapshot{}, []byte{0x92, markNil, 0x92, 0xa0, markUint8, 200}, "Snapshot.order: an integer outside -128 to 127"},
-		{&Recent{}, []byte{0x93, markNil, markNil, 0x91, 0xa0}, "Recent.periods: a string where an integer should be"},
+		{&Recent{}, []byte{0x93, markNil, markNil, 0x91, 0xa0}, "Recent.periods: found a string, expected an integer"},
 		{&Put{}, []byte{0x93, markNil, markNil, 0x91, 0x97, 0xa0, 0, 0xa0, markNil, 0xa0, 0, 0x91, 0xa0},
-			"Put.reports.values: a string where an integer should be"},
-		{&PutTables{}, []byte{0x91, 0x91, 0x94, 0, 0xa0, 0xa0, 0x91, 0x91, 7}, "PutTables.tables.indicators.id: an integer where a string should be"},
+			"Put.reports.values: found a string, expected an integer"},
+		{&PutTables{}, []byte{0x91, 0x91, 0x94, 0, 0xa0, 0xa0, 0x91, 0x91, 7}, "PutTables.tables.indicators.id: found an integer, expected a string"},
 	} {
 		err := c.message.Decode(c.payload)
 		checkError(t, err, CodeProtocol)

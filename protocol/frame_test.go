@@ -106,10 +106,10 @@ func TestMalformedRequestHeaders(t *testing.T) {
 		say  string
 	}{
 		{"nothing", nil, CodeProtocol, 0, "request.id: unexpected end of data"},
-		{"a map", []byte{0x80}, CodeProtocol, 0, "a map where an array should be"},
+		{"a map", []byte{0x80}, CodeProtocol, 0, "found a map, expected an array"},
 		{"only an id", body(7), CodeProtocol, 7, "request.operation: unexpected end of data"},
 		{"an id below zero", body(0xff, 2, 0, 0, markNil), CodeProtocol, 0, "request.id: -1 is negative"},
-		{"a string as operation", body(7, 0xa0, 0, 0, markNil), CodeProtocol, 7, "request.operation: a string where an integer"},
+		{"a string as operation", body(7, 0xa0, 0, 0, markNil), CodeProtocol, 7, "request.operation: found a string, expected an integer"},
 		{"an unknown operation", body(7, 64, 0, 0, markNil), CodeUnsupported, 7, "operation 64"},
 		{"an operation beyond a byte", []byte{0x95, 7, markUint16, 1, 3, 0, 0, markNil}, CodeUnsupported, 7, "operation 259"},
 		{"an unknown flag", body(7, 2, 64, 0, markNil), CodeUnsupported, 7, "flags 0x40"},

@@ -75,7 +75,7 @@ func TestMalformedResults(t *testing.T) {
 		{"a text that refers to none before", func(w *wireResult) { w.attributes = []byte{0x94, 0x92, 0xa1, 'x', 1, 0x90, 0x90, 0x90} },
 			"Result.attributes.names: reference beyond the 1 preceding texts"},
 		{"a text that refers below zero", func(w *wireResult) { w.attributes = []byte{0x94, 0x92, 0xa1, 'x', 0xff, 0x90, 0x90, 0x90} },
-			"Result.attributes.names: a number"},
+			"Result.attributes.names: reference beyond"},
 		{"heads of no columns", func(w *wireResult) { w.heads = []byte{0x90} }, "Result.heads: 0 columns, not 5"},
 		{"heads of one row", func(w *wireResult) { w.heads = heads("\x91\x00", "\x91\xc0", "\x91\xa0", "\x91\xa0", "\x91\x01") },
 			"Result.heads.report_dates: 1 elements for 2 rows"},
@@ -84,7 +84,7 @@ func TestMalformedResults(t *testing.T) {
 		},
 			"Result.heads.periods: 1 elements for 2 rows"},
 		{"stamps without groups", func(w *wireResult) { w.stamps = []byte{0x92, 0, 0} }, "Result.stamps: 2 times for 0 groups"},
-		{"a total that is no number", func(w *wireResult) { w.total = []byte{0xa0} }, "Result.total: a string"},
+		{"a total that is no number", func(w *wireResult) { w.total = []byte{0xa0} }, "Result.total: found a string"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWireResult()

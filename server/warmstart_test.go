@@ -259,7 +259,7 @@ func TestADamagedSnapshotIsNoError(t *testing.T) {
 		why     string
 	}{
 		{whole[:len(whole)/2], "cut"}, {flipped, "checksum"}, {nil, "cut"}, {append(bytes.Clone(whole), 0), "follows"},
-		{[]byte("a letter to a friend of mine"), "begins as none"},
+		{[]byte("a letter to a friend of mine"), "not of this format version"},
 	} {
 		if err := os.WriteFile(o.SnapshotPath, c.content, 0o600); err != nil {
 			t.Fatal(err)

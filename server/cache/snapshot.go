@@ -42,7 +42,7 @@ const versionsPart = "versions"
 
 // ErrSnapshot is why a snapshot is not read: it is cut, damaged, not one at all, or of another
 // origin.
-var ErrSnapshot = errors.New("it is no snapshot that could be used")
+var ErrSnapshot = errors.New("unusable cache snapshot")
 
 // Origin is where the replies of a snapshot come from. Those of any other origin are never read: an
 // answer that was right there need not be right here.
@@ -282,7 +282,7 @@ func (o Origin) unlike(want Origin) error {
 		{"mark", o.Mark, want.Mark}, {"index", fmt.Sprint(o.Applied), fmt.Sprint(want.Applied)},
 	} {
 		if f.have != f.want {
-			return fmt.Errorf("%w: it is of another %s, %q instead of %q", ErrSnapshot, f.name, f.have, f.want)
+			return fmt.Errorf("%w: it was saved with another %s, %q instead of %q", ErrSnapshot, f.name, f.have, f.want)
 		}
 	}
 	return nil
@@ -299,35 +299,35 @@ type unpacker struct {
 func (u *unpacker) head(size int64, maxBytes int) (*head, error) {
 	start := make([]byte, len(snapshotMagic)+4)
 	if _, err := io.ReadFull(u.r, start); err != nil {
-		return nil, fmt.Errorf("%w: it is cut", ErrSnapshot)
+		return nil, fmt.Errorf("%w: it is truncated", ErrSnapshot)
 	}
 	length := binary.LittleEndian.Uint32(start[len(snapshotMagic):])
 	if string(start[:len(snapshotMagic)]) != snapshotMagic || length > maxHead {
-		return nil, fmt.Errorf("%w: it begins as none of this version", ErrSnapshot)
+		return nil, fmt.Errorf("%w: its header is not of this format version", ErrSnapshot)
 	}
 	text := make([]byte, length)
 	if _, err := io.ReadFull(u.r, text); err != nil {
-		return nil, fmt.Errorf("%w: it is cut", ErrSnapshot)
+		return nil, fmt.Errorf("%w: it is truncated", ErrSnapshot)
 	}
 	h := &head{}
 	if err := json.Unmarshal(text, h); err != nil {
-		return nil, fmt.Errorf("%w: its head: %w", ErrSnapshot, err)
+		return nil, fmt.Errorf("%w: invalid header: %w", ErrSnapshot, err)
 	}
 	left := size - int64(len(start)) - int64(length) - 8
 	if len(h.Parts) > maxParts || left > 2*int64(max(maxBytes, MinBytes))+maxOverhead {
-		return nil, fmt.Errorf("%w: it has %d bytes in %d parts, too many", ErrSnapshot, size, len(h.Parts))
+		return nil, fmt.Errorf("%w: too large: %d bytes in %d parts", ErrSnapshot, size, len(h.Parts))
 	}
 	for _, p := range h.Parts {
 		if p.Name == "" || p.Name != filepath.Base(p.Name) || !filepath.IsLocal(p.Name) || p.Bytes < 0 ||
 			p.Name == versionsPart && p.Bytes > maxVersions {
-			return nil, fmt.Errorf("%w: a part %q of %d bytes", ErrSnapshot, p.Name, p.Bytes)
+			return nil, fmt.Errorf("%w: invalid part %q of %d bytes", ErrSnapshot, p.Name, p.Bytes)
 		}
 		if left -= p.Bytes; left < 0 {
 			break
 		}
 	}
 	if left != 0 {
-		return nil, fmt.Errorf("%w: it is cut, or something follows", ErrSnapshot)
+		return nil, fmt.Errorf("%w: it is truncated or has trailing data", ErrSnapshot)
 	}
 	return h, nil
 }
@@ -356,7 +356,7 @@ func (u *unpacker) unpack(h *head, dir string) (versions []byte, err error) {
 func (u *unpacker) checkSum() error {
 	computed, sum := u.sum.Sum64(), make([]byte, 8)
 	if _, err := io.ReadFull(u.r, sum); err != nil || binary.LittleEndian.Uint64(sum) != computed {
-		return fmt.Errorf("%w: its checksum is wrong", ErrSnapshot)
+		return fmt.Errorf("%w: checksum mismatch", ErrSnapshot)
 	}
 	return nil
 }

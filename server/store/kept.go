@@ -35,7 +35,7 @@ func (s *Store) endAcceptingLoss() error {
 		return err
 	}
 	s.lossAccepted = false
-	s.log.Warn("the store is open without what could not be read", "dir", s.dir, "applied", s.meta.applied)
+	s.log.Warn("opened the store without its unreadable data", "dir", s.dir, "applied", s.meta.applied)
 	return nil
 }
 
@@ -50,7 +50,7 @@ func (s *Store) checkKept() error {
 			"copy the directory first; an empty file %s in it then lets the store open without this check", syncedName, acceptName)
 	}
 	if !s.readOnly {
-		s.log.Warn("a file is missing and is made anew", "file", s.fs.PathJoin(s.dir, durableName))
+		s.log.Warn("recreating a missing file", "file", s.fs.PathJoin(s.dir, durableName))
 	}
 	return nil
 }
@@ -68,7 +68,7 @@ func (s *Store) noteKept() error {
 		return err
 	}
 	if err := s.flush(); err != nil {
-		return fmt.Errorf("note that %s is kept: %w", durableName, err)
+		return fmt.Errorf("record that %s is maintained: %w", durableName, err)
 	}
 	s.meta.kept = true
 	return nil
