@@ -47,6 +47,7 @@ func testLoneFormat(t *testing.T, formats, name string) {
 	dir := unpack(t, formats, name)
 	node := start(t, dir)
 	compareWithOlder(t, formats, node)
+	compareImports(t, formats, name, node)
 	must(t, "query", "stats", "-addr", node.addrs["native"])
 	if status := node.stop(t); status != 0 {
 		t.Errorf("the node ends with status %d", status)
@@ -64,6 +65,7 @@ func testLoneFormat(t *testing.T, formats, name string) {
 func testClusterFormat(t *testing.T, formats, name string, net int) {
 	lockAddresses(t)
 	dir := unpack(t, formats, name)
+	port := nativePort(t, formats)
 	var nodes []*process
 	for i := 1; i <= 3; i++ {
 		mode := "slave"
@@ -72,8 +74,9 @@ func testClusterFormat(t *testing.T, formats, name string, net int) {
 		}
 		args := []string{"node", "-db", filepath.Join(dir, fmt.Sprint(i))}
 		for _, pair := range []string{
-			"server.mode=" + mode, fmt.Sprintf("server.bind=127.77.%d.%d", net, i), "server.port=7380", "server.native_port=7370",
-			"server.replication_port=7390", "server.expect=2", fmt.Sprint("server.bootstrap=", i == 1), "ratelimit.default=0",
+			"server.mode=" + mode, fmt.Sprintf("server.bind=127.77.%d.%d", net, i), fmt.Sprint("server.native_port=", port),
+			fmt.Sprint("server.port=", port+10), fmt.Sprint("server.replication_port=", port+20),
+			"server.expect=2", fmt.Sprint("server.bootstrap=", i == 1), "ratelimit.default=0",
 			"etcd.endpoints=127.0.0.1:1", "etcd.timeout=1s", "log.level=error",
 		} {
 			args = append(args, "-set", pair)
@@ -84,6 +87,51 @@ func testClusterFormat(t *testing.T, formats, name string, net int) {
 		awaitReady(t, node)
 		t.Log("node", i+1)
 		compareWithOlder(t, formats, node)
+		compareImports(t, formats, name, node)
+	}
+}
+
+// nativePort returns the port with which a version's data were written. The other ports follow it.
+func nativePort(t *testing.T, formats string) int {
+	t.Helper()
+	if !hasVersion3(formats) {
+		return 7370
+	}
+	port, err := strconv.Atoi(strings.TrimSpace(string(read(t, filepath.Join(formats, "port.txt")))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return port
+}
+
+// hasVersion3 reports whether a version's data have dated attributes and expected imports. Only the
+// two oldest do not.
+func hasVersion3(formats string) bool {
+	name := filepath.Base(formats)
+	return name != "89bf829" && name != "0.1.0"
+}
+
+// compareImports checks the imports that a node lists for the archive name and, on a standalone
+// node, that it still knows which reports the first import created.
+func compareImports(t *testing.T, formats, name string, node *process) {
+	t.Helper()
+	if !hasVersion3(formats) {
+		return
+	}
+	want := read(t, filepath.Join(formats, "imports."+name+".json"))
+	if _, got := ask(t, node.addrs["http"], "GET /api/v1/imports", ""); !sameJSON(t, []byte(got), want) {
+		t.Errorf("the imports are\n%s\nwant\n%s", got, want)
+	}
+	if !strings.HasPrefix(name, "lone-") {
+		return
+	}
+	var imports struct{ Data []struct{ ID string } }
+	if err := json.Unmarshal(want, &imports); err != nil || len(imports.Data) == 0 {
+		t.Fatalf("no imports in %s (%v)", want, err)
+	}
+	_, got := ask(t, node.addrs["http"], "POST /api/v1/delete", fmt.Sprintf(`{"what":"import","import":%q,"dry_run":true}`, imports.Data[0].ID))
+	if want := read(t, filepath.Join(formats, "undo.json")); !sameJSON(t, []byte(got), want) {
+		t.Errorf("undoing the first import would delete\n%s\nwant\n%s", got, want)
 	}
 }
 
@@ -114,7 +162,12 @@ func compareWithOlder(t *testing.T, formats string, node *process) {
 			t.Errorf("the rows of table %s are not those of %s (-want +got):\n%s", table, file, d)
 		}
 	}
-	for file, path := range map[string]string{"subjects.json": "/api/v1/subjects?limit=1000", "tables.json": "/api/v1/tables"} {
+	paths := map[string]string{"subjects.json": "/api/v1/subjects?limit=1000", "tables.json": "/api/v1/tables"}
+	if hasVersion3(formats) {
+		paths["history.json"] = "/api/v1/subjects?limit=1000&history=true"
+		paths["universe.json"] = "/api/v1/subjects?topic=index&at=2024-02-15"
+	}
+	for file, path := range paths {
 		status, got := ask(t, node.addrs["http"], "GET "+path, "")
 		if want := read(t, filepath.Join(formats, file)); !sameJSON(t, []byte(got), want) {
 			t.Errorf("%s: %s, which is not what is in %s:\n%s", path, status, file, got)
