@@ -60,7 +60,7 @@ func peerText(name, short string) command.Text {
 var importText = command.Text{
 	Name: "import", Args: "[flags] FILE...", Short: "load files into a running node or into a data directory",
 	Long: "Loads CSV, JSON, workbooks (.xlsx), Parquet and SQLite files, packed or not. A FILE of - is standard input. Every row of a\n" +
-		"regular file is checked before the first row is written. docs/your-data.md has the flags for a dozen shapes of files.",
+		"regular file is checked before the first row is written. docs/importing.md has the flags for a dozen shapes of files.",
 	Examples: `
   kamaitachi import reports.csv -dry-run                     # checks every row and says what would change
   kamaitachi import all.ndjson.gz -addr localhost:7080
@@ -161,7 +161,7 @@ var groupsText = command.Text{
 var shellText = command.Text{
 	Name: "shell", Args: "[flags]", Short: "ask a node again and again, with history and completion",
 	Long: "Runs the commands query, screen, explain and groups over one connection, as they are typed or come from a pipe, and some of its own,\n" +
-		"which \\help lists. In a pipe the first command that fails ends the shell, with its exit status. docs/shell.md shows a session.",
+		"which \\help lists. In a pipe the first command that fails ends the shell, with its exit status. docs/tools.md shows a session.",
 	Examples: `
   kamaitachi shell                                           # Tab completes, Ctrl-C ends a query, Ctrl-D the shell
   kamaitachi shell -addr kamas://10.0.0.7:7080 -token-file token
