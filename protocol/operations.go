@@ -124,7 +124,7 @@ const (
 
 // Operation is a row of the table of operations. Server, client, gateway, JSON endpoints, command
 // line and documents read it; tests of each compare what it says with what is there
-// (docs/adding-an-operation.md).
+// (CONTRIBUTING.md).
 type Operation struct {
 	Name    string // as SPEC.md writes it; "" = the number is free
 	Kind    Kind
