@@ -28,15 +28,9 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 	if !priority.SlowSysmon() {
 		log.Debug("Go's sysmon thread keeps its usual timer slack")
 	}
-	if err := filekind.CheckDataDir(c.Server.DataDir); err != nil {
-		return err // before its mode is changed
-	}
-	if err := RaiseFileSize(log); err != nil {
+	if err := prepareFiles(c, log); err != nil {
 		return err
 	}
-	private.Tree(c.Server.DataDir, log)
-	private.File(c.Cache.SnapshotPath, log)
-	private.File(c.Etcd.LastKnown, log)
 	o, err := nodeOptions(c, log)
 	if err != nil {
 		return err
@@ -85,6 +79,20 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 		r.Ready(&n.Fronts)
 	}
 	return n.serve(ctx, s.Env, log)
+}
+
+// prepareFiles checks the data directory and restricts the node's files to their owner.
+func prepareFiles(c *conf.Config, log *slog.Logger) error {
+	if err := filekind.CheckDataDir(c.Server.DataDir); err != nil {
+		return err // before its mode is changed
+	}
+	if err := RaiseFileSize(log); err != nil {
+		return err
+	}
+	private.Tree(c.Server.DataDir, log)
+	private.File(c.Cache.SnapshotPath, log)
+	private.File(c.Etcd.LastKnown, log)
+	return nil
 }
 
 // openShared opens what all ports of a node have in common.

@@ -1,4 +1,4 @@
-// Package bundled holds the data that `demo` and `node -sample` load: us-reports, quarterly and annual
+// Package bundled holds the data of `demo` and `node -sample`: us-reports, quarterly and annual
 // figures of US companies from SEC filings, 2015 to 2017. It is from pystock-data, (c) Chang-Hung
 // Liang, under CC BY-SA 4.0 (LICENSE.txt, and NOTICE in the module's root): only what shows the
 // data links this package.
