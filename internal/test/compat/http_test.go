@@ -1,0 +1,268 @@
+package compat
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"mime"
+	"net/http"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+)
+
+// TestReleaseHTTP sends the requests of each release to a standalone node and to a gateway, and
+// its monitoring requests also to the cluster member behind that gateway.
+func TestReleaseHTTP(t *testing.T) {
+	t.Parallel()
+	for _, release := range releases(t) {
+		t.Run(release, func(t *testing.T) {
+			requests := parseRequests(read(t, filepath.Join("testdata", release, "requests.txt")))
+			program := product(t)
+			// Every response counts as large, so that /api/v1/requests is not empty.
+			o := clustertest.Options{Nodes: 1, Program: program, Args: []string{"-set", "log.large_log=1"}}
+			cluster := clustertest.Start(t, o)
+			gateway := cluster.StartGateway()
+			o.Alone = true
+			alone := clustertest.New(t, o)
+			alone.StartAll()
+			alone.AwaitReady()
+			cluster.Within("the gateway is ready", gateway.Ready)
+			load(t, program, alone.Nodes[0].Native)
+			load(t, program, gateway.Native)
+
+			routes, metrics := facts{}, facts{}
+			for _, s := range []struct{ role, address string }{
+				{"node", alone.Nodes[0].HTTP}, {"gateway", gateway.HTTP}, {"member", cluster.Nodes[0].HTTP},
+			} {
+				for _, r := range requests {
+					if s.role != "member" || r.monitoring {
+						routes.add(s.role+" "+r.name, r.shape(t, s.address)...)
+					}
+				}
+				addMetrics(t, metrics, s.role, get(t, s.address, "/metrics"))
+			}
+			for _, route := range addOpenAPI(t, routes, get(t, alone.Nodes[0].HTTP, "/openapi.json")) {
+				if *record != "" && !slices.ContainsFunc(requests, func(r request) bool { return r.covers(route) }) {
+					t.Errorf("testdata/%s/requests.txt has no request for %s", release, route)
+				}
+			}
+			guard(t, release, "routes", routes.String(), lostFacts)
+			guard(t, release, "metrics", metrics.String(), lostFacts)
+		})
+	}
+}
+
+// load imports a small generated market.
+func load(t *testing.T, program, address string) {
+	t.Helper()
+	cmd := exec.Command(program, "import", "-addr", address, "-")
+	cmd.Stdin = strings.NewReader(output(t, exec.Command(program, "generate", "-subjects", "40", "-quarters", "12")))
+	output(t, cmd)
+}
+
+// request is an entry of requests.txt.
+type request struct {
+	name                       string // its first line: method, path, and an optional note
+	method, path, accept, body string
+	monitoring                 bool
+}
+
+func parseRequests(text string) (all []request) {
+	monitoring := false
+	for line := range strings.Lines(text) {
+		switch line = strings.TrimSpace(line); {
+		case line == "" || line[0] == '#':
+		case line == "monitoring:":
+			monitoring = true
+		case line[0] == '{' || line[0] == '[':
+			all[len(all)-1].body = line
+		case strings.HasPrefix(line, "Accept: "):
+			all[len(all)-1].accept = strings.TrimPrefix(line, "Accept: ")
+		default:
+			words := strings.Fields(line)
+			all = append(all, request{name: line, method: words[0], path: words[1], monitoring: monitoring})
+		}
+	}
+	return all
+}
+
+// covers reports whether the request goes to a route, given as "GET /path/{parameter}".
+func (r request) covers(route string) bool {
+	sent, _, _ := strings.Cut(r.method+" "+r.path, "?")
+	start, _, parameter := strings.Cut(route, "{")
+	return sent == route || parameter && strings.HasPrefix(sent, start)
+}
+
+var httpClient = &http.Client{
+	Timeout:       clustertest.Timeout,
+	Transport:     &http.Transport{DisableKeepAlives: true},
+	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+}
+
+// shape sends the request and returns the status, media type and fields of the response.
+func (r request) shape(t *testing.T, address string) []string {
+	t.Helper()
+	q, err := http.NewRequestWithContext(t.Context(), r.method, "http://"+address+r.path, strings.NewReader(r.body))
+	check(t, err)
+	if r.accept != "" {
+		q.Header.Set("Accept", r.accept)
+	}
+	response, err := httpClient.Do(q)
+	check(t, err)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	check(t, err)
+	media, _, _ := mime.ParseMediaType(response.Header.Get("Content-Type")) // "" if there is none
+	shape := []string{strings.TrimSpace(fmt.Sprint("status ", response.StatusCode, " ", media))}
+	first, _, _ := strings.Cut(string(body), "\n")
+	switch {
+	case r.path == "/openapi.json" || len(body) == 0:
+	case media == "text/csv":
+		for column := range strings.SplitSeq(strings.TrimSpace(first), ",") {
+			shape = append(shape, "column "+column)
+		}
+	case media == "application/x-ndjson":
+		body = []byte(first)
+		fallthrough
+	case media == "application/json":
+		var value any
+		check(t, json.Unmarshal(body, &value))
+		shape = appendShape(shape, "", value)
+	}
+	return shape
+}
+
+// variableKeys replace the keys of JSON objects that are data and not field names.
+var variableKeys = []struct {
+	pattern *regexp.Regexp
+	name    string
+}{
+	{regexp.MustCompile(`^\S+:\d+( .*)?$`), "<address>"},
+	{regexp.MustCompile(`^\d{4}-\d\d-\d\d$`), "<date>"},
+}
+
+// appendShape appends the path and type of each value in a JSON document. The codes in envelopes
+// count with their values.
+func appendShape(shape []string, path string, value any) []string {
+	switch value := value.(type) {
+	case map[string]any:
+		for key, inner := range value {
+			for _, v := range variableKeys {
+				key = v.pattern.ReplaceAllString(key, v.name)
+			}
+			shape = appendShape(shape, path+"."+key, inner)
+		}
+		return append(shape, path+"{}")
+	case []any:
+		for _, inner := range value {
+			shape = appendShape(shape, path+"[]", inner)
+		}
+		return append(shape, path+"[]")
+	case float64:
+		if path == ".code" || path == ".status_code" {
+			return append(shape, fmt.Sprint(path, " = ", value))
+		}
+		return append(shape, path+" number")
+	case nil:
+		return append(shape, path+" null")
+	}
+	return append(shape, fmt.Sprintf("%s %T", path, value))
+}
+
+func get(t *testing.T, address, path string) string {
+	t.Helper()
+	status, body := clustertest.Ask(address, http.MethodGet, path, "")
+	if status != http.StatusOK {
+		t.Fatalf("GET %s: status %d: %s", path, status, body)
+	}
+	return body
+}
+
+// schema is the part of a JSON schema that names fields.
+type schema struct {
+	Ref        string `json:"$ref"`
+	Properties map[string]*schema
+	Required   []string
+	Items      *schema
+}
+
+// addOpenAPI adds the query parameters and body fields of each documented route, and returns the
+// routes.
+func addOpenAPI(t *testing.T, f facts, text string) (routes []string) {
+	t.Helper()
+	var document struct {
+		Paths map[string]map[string]struct {
+			Parameters  []struct{ Name, In string }
+			RequestBody struct {
+				Content map[string]struct{ Schema *schema }
+			}
+		}
+		Components struct{ Schemas map[string]*schema }
+	}
+	check(t, json.Unmarshal([]byte(text), &document))
+	var addFields func(part, path string, s *schema)
+	addFields = func(part, path string, s *schema) {
+		if s == nil || strings.Count(path, ".") > 4 { // schemas may be recursive
+			return
+		}
+		addFields(part, path, document.Components.Schemas[strings.TrimPrefix(s.Ref, "#/components/schemas/")])
+		addFields(part, path+"[]", s.Items)
+		for name, inner := range s.Properties {
+			f.add(part, "field "+path+"."+name)
+			addFields(part, path+"."+name, inner)
+		}
+		for _, name := range s.Required {
+			if !strings.Contains(path, ".") { // a new optional object may have required fields
+				f.add(part, requiredPrefix+path+"."+name)
+			}
+		}
+	}
+	for path, methods := range document.Paths {
+		for method, operation := range methods {
+			route := strings.ToUpper(method) + " " + path
+			routes = append(routes, route)
+			f.add("request " + route)
+			for _, p := range operation.Parameters {
+				f.add("request "+route, p.In+" parameter "+p.Name)
+			}
+			addFields("request "+route, "", operation.RequestBody.Content["application/json"].Schema)
+		}
+	}
+	return routes
+}
+
+// fixedLabels are the labels whose values depend neither on the machine nor on timing.
+var fixedLabels = []string{"cache", "protocol", "read", "reason"}
+
+// addMetrics adds the type and the label names of each metric. The process_ metrics are omitted,
+// since they depend on the operating system.
+func addMetrics(t *testing.T, f facts, role, text string) {
+	t.Helper()
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(strings.NewReader(text))
+	check(t, err)
+	for name, family := range families {
+		if strings.HasPrefix(name, "process_") {
+			continue
+		}
+		f.add(role, name+" "+strings.ToLower(family.GetType().String()))
+		for _, m := range family.GetMetric() {
+			for _, label := range m.GetLabel() {
+				if slices.Contains(fixedLabels, label.GetName()) {
+					f.add(role, fmt.Sprintf("%s{%s=%q}", name, label.GetName(), label.GetValue()))
+				} else {
+					f.add(role, fmt.Sprintf("%s{%s}", name, label.GetName()))
+				}
+			}
+		}
+	}
+}
