@@ -8,9 +8,11 @@ COPY . .
 ARG COMMIT=""
 RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -tags grpcnotrace,slim \
     -ldflags "-s -w -X github.com/kamaitachi/kamaitachi/internal/version.commit=${COMMIT}" -o /out/kamaitachi ./cmd/kamaitachi \
-    && mkdir /out/data
+    && mkdir /out/data /out/root && mkdir -m 1777 /out/root/tmp
 
 FROM scratch
+# /tmp, for backup, verify, restore and import. Copying its parent keeps its mode.
+COPY --from=build /out/root/ /
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
 COPY --from=build /out/kamaitachi /usr/bin/kamaitachi
 COPY --from=build --chown=65532:65532 --chmod=700 /out/data /var/lib/kamaitachi

@@ -8,11 +8,12 @@ x-program: &program
   build: {context: ../.., dockerfile: deploy/docker/Dockerfile}
   restart: unless-stopped
   stop_grace_period: 60s
-  read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   depends_on: [etcd]
 
+# Nodes are not read_only: Compose copies a secret from the environment into the container's root file system. A secret from a file
+# would keep its owner on the host, so the node could not read it. The node's user can write only to its volume and /tmp.
 x-node: &node
   <<: *program
   command: [node]
@@ -52,6 +53,7 @@ services:
   gateway:
     <<: *program
     command: [gateway]
+    read_only: true
     environment:
       KAMAITACHI_SERVER_BIND: 0.0.0.0
       KAMAITACHI_SERVER_INSECURE: "true"
@@ -59,7 +61,7 @@ services:
       KAMAITACHI_ETCD_ENDPOINTS: etcd:2379
       KAMAITACHI_ETCD_LAST_KNOWN: /var/lib/kamaitachi/nodes.json
     ports: ["127.0.0.1:9000:9000", "127.0.0.1:9100:9100"]
-    volumes: ["gateway:/var/lib/kamaitachi"]
+    volumes: ["gateway:/var/lib/kamaitachi", /tmp]
 
   etcd:
     image: quay.io/coreos/etcd:v3.6.5

@@ -53,11 +53,15 @@ spec:
           ports:
             - {name: native, containerPort: 9100}
             - {name: http, containerPort: 9000}
+          # The Service sends new connections to a terminating pod until every proxy has seen the change. The kubelet sleeps; no shell is needed.
+          lifecycle: {preStop: {sleep: {seconds: 10}}}
           livenessProbe: {httpGet: {path: /livez, port: http}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 5, timeoutSeconds: 3}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:
             - {name: access, mountPath: /run/kamaitachi, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
       volumes:
+        - {name: tmp, emptyDir: {}}
         - name: access
           secret: {secretName: access, defaultMode: 0400, items: [{key: users, path: users}, {key: peer.token, path: peer.token}]}

@@ -25,10 +25,10 @@ metadata: {name: kamaitachi}
 spec:
   serviceName: nodes
   replicas: 3
-  # All start at once, since none is ready before three are there. An update still replaces one after the other, each once it is ready:
-  # it has every write that the cluster had acknowledged when it started, and answers.
+  # Pods start in parallel, because none is ready without the others. With that policy a RollingUpdate deletes a pod even while another
+  # is unready, which loses the majority, and it ignores the PodDisruptionBudget. So update.sh replaces the pods instead.
   podManagementPolicy: Parallel
-  updateStrategy: {type: RollingUpdate}
+  updateStrategy: {type: OnDelete}
   minReadySeconds: 10
   selector: {matchLabels: {app.kubernetes.io/name: node}}
   template:
@@ -68,7 +68,9 @@ spec:
             - {name: data, mountPath: /var/lib/kamaitachi}
             - {name: config, mountPath: /etc/kamaitachi, readOnly: true}
             - {name: access, mountPath: /run/kamaitachi, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
       volumes:
+        - {name: tmp, emptyDir: {}}
         - {name: config, configMap: {name: nodes}}
         - {name: access, secret: {secretName: access, defaultMode: 0400}}
   volumeClaimTemplates:

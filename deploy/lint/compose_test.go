@@ -5,11 +5,12 @@ import (
 	"testing"
 
 	"github.com/compose-spec/compose-go/v2/cli"
+	"github.com/compose-spec/compose-go/v2/types"
 )
 
-// TestComposeFileHoldsUp loads it as `docker compose config` does, and has the program check the
-// configuration of each of its services.
-func TestComposeFileHoldsUp(t *testing.T) {
+// composeProject loads the Compose file as `docker compose config` does.
+func composeProject(t *testing.T) *types.Project {
+	t.Helper()
 	o, err := cli.NewProjectOptions([]string{"../docker/docker-compose.yml"}, cli.WithEnv([]string{"KAMAITACHI_SECRET=" + strings.Repeat("0", 64)}))
 	if err != nil {
 		t.Fatal(err)
@@ -18,6 +19,12 @@ func TestComposeFileHoldsUp(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return p
+}
+
+// TestComposeFileHoldsUp has the program check the configuration of each of its services.
+func TestComposeFileHoldsUp(t *testing.T) {
+	p := composeProject(t)
 	ours := 0
 	for name, s := range p.Services {
 		if s.Image != "kamaitachi" {

@@ -1,4 +1,4 @@
-# Alerts for Prometheus. docs/operations.md, "Alerts", says of each what it means and what to do.
+# Alerts for Prometheus. docs/operations.md, "Alerts", explains each one and its remedy.
 groups:
   - name: kamaitachi
     rules:
@@ -6,17 +6,17 @@ groups:
         expr: up{job="kamaitachi"} == 0
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "{{ $labels.instance }} does not answer /metrics"}
+        annotations: {summary: "{{ $labels.instance }} does not respond at /metrics"}
       - alert: KamaitachiNoMaster
         expr: count(kamaitachi_info{role=~"master|slave"}) > 0 unless count(kamaitachi_info{role="master"}) > 0
         for: 30s
         labels: {severity: critical}
-        annotations: {summary: "the cluster has no master and takes no writes"}
+        annotations: {summary: "the cluster has no master and rejects writes"}
       - alert: KamaitachiMemberLost
-        expr: kamaitachi_raft_members_heard < kamaitachi_raft_members
+        expr: kamaitachi_raft_members - kamaitachi_raft_members_heard > 0
         for: 2m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} does not hear {{ $value }} of the cluster's nodes"}
+        annotations: {summary: "{{ $labels.instance }} has lost contact with {{ $value }} of the cluster's nodes"}
       - alert: KamaitachiNodeBehind
         expr: kamaitachi_raft_lag_entries > 1000
         for: 2m
@@ -25,22 +25,22 @@ groups:
       - alert: KamaitachiDiskFull
         expr: kamaitachi_disk_low == 1
         labels: {severity: critical}
-        annotations: {summary: "{{ $labels.instance }} takes no writes for want of disk space"}
+        annotations: {summary: "{{ $labels.instance }} rejects writes because its disk is full"}
       - alert: KamaitachiDiskFillsUp
         expr: predict_linear(kamaitachi_disk_free_bytes[6h], 86400) < kamaitachi_disk_reserve_bytes
         for: 30m
         labels: {severity: warning}
-        annotations: {summary: "the disk of {{ $labels.instance }} is full within a day"}
+        annotations: {summary: "the disk of {{ $labels.instance }} will be full within a day"}
       - alert: KamaitachiDiskSlow
         expr: kamaitachi_disk_slow == 1
         for: 1m
         labels: {severity: warning}
-        annotations: {summary: "the disk of {{ $labels.instance }} takes long to sync"}
+        annotations: {summary: "the disk of {{ $labels.instance }} syncs slowly"}
       - alert: KamaitachiDataDamaged
         expr: kamaitachi_data_damaged == 1
         for: 5m
         labels: {severity: critical}
-        annotations: {summary: "files of {{ $labels.instance }} are damaged and not replaced"}
+        annotations: {summary: "files of {{ $labels.instance }} are damaged and have not been repaired"}
       - alert: KamaitachiRowsDiffer
         expr: kamaitachi_rows_differ == 1
         labels: {severity: critical}
@@ -51,23 +51,23 @@ groups:
           / sum by (instance) (rate(kamaitachi_request_duration_seconds_count[5m])) > 0.05
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} refuses {{ $value | humanizePercentage }} of its requests"}
+        annotations: {summary: "{{ $labels.instance }} rejects {{ $value | humanizePercentage }} of its requests"}
       - alert: KamaitachiRequestsFail
         expr: sum by (instance) (rate(kamaitachi_request_duration_seconds_count{outcome="server_error"}[5m])) > 0
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "requests fail inside {{ $labels.instance }}; its log says why"}
+        annotations: {summary: "{{ $labels.instance }} has internal errors; see its log"}
       - alert: KamaitachiRequestsSlow
         expr: >-
           histogram_quantile(0.99, sum by (instance, le) (rate(kamaitachi_request_duration_seconds_bucket{operation!~"put|put_subjects|backup|restore|save"}[5m]))) > 0.25
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: "one read in a hundred takes over {{ $value }} s at {{ $labels.instance }}"}
+        annotations: {summary: "the p99 read latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}"}
       - alert: KamaitachiGatewayLacksNodes
         expr: kamaitachi_gateway_nodes_up < kamaitachi_gateway_nodes
         for: 2m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} reaches {{ $value }} of its nodes"}
+        annotations: {summary: "{{ $labels.instance }} reaches only {{ $value }} of its nodes"}
       - alert: KamaitachiDescriptorsScarce
         expr: process_open_fds{job="kamaitachi"} / process_max_fds{job="kamaitachi"} > 0.8
         for: 5m

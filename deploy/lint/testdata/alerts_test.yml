@@ -1,0 +1,44 @@
+# Unit tests for promtool: the rendered text of every alert that prints a value.
+rule_files: [../../prometheus/alerts.yml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'kamaitachi_raft_members{instance="a"}', values: 5x20}
+      - {series: 'kamaitachi_raft_members_heard{instance="a"}', values: 4x20}
+      - {series: 'kamaitachi_raft_members{instance="healthy"}', values: 5x20}
+      - {series: 'kamaitachi_raft_members_heard{instance="healthy"}', values: 5x20}
+      - {series: 'kamaitachi_raft_lag_entries{instance="a"}', values: 1500x20}
+      - {series: 'kamaitachi_gateway_nodes{instance="g"}', values: 5x20}
+      - {series: 'kamaitachi_gateway_nodes_up{instance="g"}', values: 4x20}
+      - {series: 'kamaitachi_request_duration_seconds_count{instance="a",outcome="unavailable"}', values: 0+60x20}
+      - {series: 'kamaitachi_request_duration_seconds_count{instance="a",outcome="success"}', values: 0+180x20}
+      - {series: 'kamaitachi_request_duration_seconds_bucket{instance="a",operation="snapshot",le="1"}', values: 0+60x20}
+      - {series: 'kamaitachi_request_duration_seconds_bucket{instance="a",operation="snapshot",le="+Inf"}', values: 0+120x20}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: KamaitachiMemberLost, exp_alerts: []}
+      - eval_time: 20m
+        alertname: KamaitachiMemberLost
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "a has lost contact with 1 of the cluster's nodes"}
+      - eval_time: 20m
+        alertname: KamaitachiNodeBehind
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "a is 1500 entries behind the master"}
+      - eval_time: 20m
+        alertname: KamaitachiGatewayLacksNodes
+        exp_alerts:
+          - exp_labels: {instance: g, severity: warning}
+            exp_annotations: {summary: "g reaches only 4 of its nodes"}
+      - eval_time: 20m
+        alertname: KamaitachiRequestsRefused
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "a rejects 25% of its requests"}
+      - eval_time: 20m
+        alertname: KamaitachiRequestsSlow
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "the p99 read latency of a is 1s"}
