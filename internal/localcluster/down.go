@@ -17,7 +17,7 @@ func (c *Cluster) Down(ctx context.Context) error {
 		err = errors.Join(err, ending)
 	}
 	if !any && err == nil {
-		c.say("nothing runs")
+		c.say("nothing is running")
 	}
 	return err
 }

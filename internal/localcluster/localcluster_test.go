@@ -146,15 +146,15 @@ func TestClusterFromUpToDown(t *testing.T) {
 	pid := pidOf(t, o, "slave1")
 	remove(t, o, "slave1")
 	kill(t, o, "gateway")
-	must(open(t, o).Up(ctx), fmt.Sprintf("slave1 runs already, as process %d", pid), "master runs already", "etcd answers at",
-		"gateway did not end properly the last time: data/gateway.pid is stale", "gateway is ready")
+	must(open(t, o).Up(ctx), fmt.Sprintf("slave1 is already running, as process %d", pid), "master is already running", "etcd is running at",
+		"gateway did not shut down cleanly: data/gateway.pid is stale", "gateway is ready")
 	if again := pidOf(t, o, "slave1"); again != pid {
 		t.Errorf("data/slave1.pid says %d, want %d", again, pid)
 	}
 
-	must(open(t, o).Restart(ctx), "slave1 has ended", "slave1 is ready", "master has ended", "master is ready", "gateway has ended")
-	must(open(t, o).Down(ctx), "gateway has ended", "slave1 has ended", "master has ended", "etcd has ended")
-	must(open(t, o).Down(ctx), "nothing runs")
+	must(open(t, o).Restart(ctx), "slave1 has stopped", "slave1 is ready", "master has stopped", "master is ready", "gateway has stopped")
+	must(open(t, o).Down(ctx), "gateway has stopped", "slave1 has stopped", "master has stopped", "etcd has stopped")
+	must(open(t, o).Down(ctx), "nothing is running")
 	if err := open(t, o).Restart(ctx); !errors.Is(err, localcluster.ErrNotRunning) {
 		t.Errorf("restarting nothing: %v", err)
 	}
@@ -276,7 +276,7 @@ func TestDownIgnoresThePidFileOfAnotherProgram(t *testing.T) {
 	if err := open(t, o).Down(context.Background()); err != nil {
 		t.Fatal(err)
 	}
-	if text := said.Take(); !strings.Contains(text, "nothing runs") {
+	if text := said.Take(); !strings.Contains(text, "nothing is running") {
 		t.Errorf("it said %q", text)
 	}
 	select {

@@ -13,9 +13,9 @@ import (
 // Errors of the package. They are returned wrapped, with the member or port concerned.
 var (
 	// ErrOptions: the options are wrong.
-	ErrOptions = errors.New("wrong options")
+	ErrOptions = errors.New("invalid options")
 	// ErrPortBusy: another process listens at a port of a member.
-	ErrPortBusy = errors.New("the port is taken")
+	ErrPortBusy = errors.New("the port is in use")
 	// ErrNotReady: a member ended, or did not answer in time.
 	ErrNotReady = errors.New("not ready")
 	// ErrNotRunning: a member that is needed does not run.
@@ -59,11 +59,11 @@ type Options struct {
 func (o *Options) Validate() error {
 	switch {
 	case o.Nodes < 0 || o.Nodes > MaxNodes:
-		return fmt.Errorf("%w: nodes is %d, want 1 to %d", ErrOptions, o.Nodes, MaxNodes)
+		return fmt.Errorf("%w: nodes is %d, expected 1 to %d", ErrOptions, o.Nodes, MaxNodes)
 	case o.Wait < 0:
-		return fmt.Errorf("%w: wait is %s, want a positive time", ErrOptions, o.Wait)
+		return fmt.Errorf("%w: wait is %s, expected a positive duration", ErrOptions, o.Wait)
 	case o.Program == "":
-		return fmt.Errorf("%w: no program is given", ErrOptions)
+		return fmt.Errorf("%w: Program is required", ErrOptions)
 	}
 	return nil
 }

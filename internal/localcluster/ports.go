@@ -23,7 +23,7 @@ func (m *member) checkPorts() error {
 			l.Close()
 			continue
 		}
-		return fmt.Errorf("%s, the %s port of %s: %w%s; end that, or give %s another in %s", p.addr, p.what, m.name, ErrPortBusy,
+		return fmt.Errorf("%s, the %s port of %s: %w%s; stop that process, or change the port of %s in %s", p.addr, p.what, m.name, ErrPortBusy,
 			holder(p.addr), m.name, m.configFile())
 	}
 	return nil

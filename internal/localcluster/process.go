@@ -63,11 +63,11 @@ func (m *member) stale() bool {
 // the process runs already, start only writes a missing pid file.
 func (m *member) start() error {
 	if pid, running := m.pid(); running {
-		m.c.say("%s runs already, as process %d", m.name, pid)
+		m.c.say("%s is already running, as process %d", m.name, pid)
 		return os.WriteFile(m.pidFile(), []byte(strconv.Itoa(pid)+"\n"), 0o600)
 	}
 	if m.stale() {
-		m.c.say("%s did not end properly the last time: %s is stale", m.name, filepath.Join("data", m.name+".pid"))
+		m.c.say("%s did not shut down cleanly: %s is stale", m.name, filepath.Join("data", m.name+".pid"))
 		if err := os.Remove(m.pidFile()); err != nil {
 			return err
 		}
@@ -123,10 +123,10 @@ func (m *member) stop(ctx context.Context) (was bool, err error) {
 		return false, err
 	}
 	if err := terminate(pid); err != nil {
-		return true, fmt.Errorf("end %s, process %d: %w", m.name, pid, err)
+		return true, fmt.Errorf("stop %s, process %d: %w", m.name, pid, err)
 	}
 	if !m.awaitEnd(ctx, drainWait) {
-		m.c.say("%s did not end within %s: it is killed", m.name, drainWait)
+		m.c.say("%s did not stop within %s: killing it", m.name, drainWait)
 		if err := kill(pid); err != nil {
 			return true, fmt.Errorf("kill %s, process %d: %w", m.name, pid, err)
 		}
@@ -134,7 +134,7 @@ func (m *member) stop(ctx context.Context) (was bool, err error) {
 			return true, fmt.Errorf("%s, process %d: %w: it cannot be killed", m.name, pid, ErrStillRunning)
 		}
 	}
-	m.c.say("%s has ended", m.name)
+	m.c.say("%s has stopped", m.name)
 	if err := os.Remove(m.pidFile()); !errors.Is(err, fs.ErrNotExist) {
 		return true, err
 	}

@@ -14,7 +14,28 @@ import (
 )
 
 // detach runs a process in a session of its own, so that it outlives this process and its terminal.
-func detach(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} }
+// It also keeps it from inheriting the descriptors that this process inherited, which os/exec does
+// not close: a daemon would hold a calling script's pipes and locks for as long as it runs.
+func detach(cmd *exec.Cmd) {
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	last := highestDescriptor()
+	for fd := syscall.Stderr + 1; fd <= last; fd++ {
+		syscall.CloseOnExec(fd)
+	}
+}
+
+// highestDescriptor returns an upper bound of the open file descriptors. /dev/fd is missing or
+// incomplete on some systems, so the bound always covers the usual limit of a shell.
+func highestDescriptor() int {
+	highest := 1023
+	entries, _ := os.ReadDir("/dev/fd")
+	for _, e := range entries {
+		if fd, err := strconv.Atoi(e.Name()); err == nil {
+			highest = max(highest, fd)
+		}
+	}
+	return highest
+}
 
 // terminate asks a process to end.
 func terminate(pid int) error { return signal(pid, syscall.SIGTERM) }

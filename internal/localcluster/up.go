@@ -91,7 +91,7 @@ func (c *Cluster) startEtcd(ctx context.Context) error {
 	endpoints := c.endpoints()
 	for _, e := range endpoints {
 		if _, err := ask(ctx, web, etcdURL(e)); err == nil {
-			c.say("etcd answers at %s", e)
+			c.say("etcd is running at %s", e)
 			return nil
 		}
 	}
@@ -100,7 +100,7 @@ func (c *Cluster) startEtcd(ctx context.Context) error {
 		return fmt.Errorf("%w: etcd endpoint %q: %w", ErrOptions, endpoints[0], err)
 	}
 	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-		return fmt.Errorf("no etcd answers at %s, which is another machine: start it there, or set [etcd] endpoints in %s: %w",
+		return fmt.Errorf("etcd does not respond at %s, which is another machine: start it there, or set [etcd] endpoints in %s: %w",
 			strings.Join(endpoints, ", "), c.nodes[0].configFile(), ErrNotReady)
 	}
 	if err := c.etcd.start(); err != nil {
@@ -134,7 +134,7 @@ func (m *member) await(ctx context.Context, get func(ctx context.Context, more s
 		}
 		for _, other := range append([]*member{m}, m.c.started...) {
 			if other.ended() {
-				return other.failure("it has ended")
+				return other.failure("the process exited")
 			}
 		}
 		if pause.For(ctx, pollEvery) != nil {
@@ -145,7 +145,7 @@ func (m *member) await(ctx context.Context, get func(ctx context.Context, more s
 			if err != nil {
 				text = err.Error()
 			}
-			return m.failure(fmt.Sprintf("after %s it says: %s", m.c.o.Wait, strings.Join(strings.Fields(text), " ")))
+			return m.failure(fmt.Sprintf("after %s it reports: %s", m.c.o.Wait, strings.Join(strings.Fields(text), " ")))
 		}
 	}
 	if pid, running := m.pid(); running && m.done != nil {
@@ -160,7 +160,7 @@ func (m *member) failure(what string) error {
 	if said == "" {
 		said = endOfFile(m.c.path(m.logFile()))
 	}
-	return fmt.Errorf("%s is %w: %s; the end of %s and %s:\n%s", m.name, ErrNotReady, what,
+	return fmt.Errorf("%s is %w: %s; last lines of %s or %s:\n%s", m.name, ErrNotReady, what,
 		filepath.Join("logs", m.name+".out"), m.logFile(), said)
 }
 
@@ -179,10 +179,10 @@ func (c *Cluster) loadMarket(ctx context.Context) error {
 		err = json.Unmarshal([]byte(text), &stats)
 	}
 	if err == nil && stats.Reports == nil {
-		err = errors.New("it does not say how many reports there are")
+		err = errors.New("the response has no report count")
 	}
 	if err != nil {
-		return fmt.Errorf("ask %s for its statistics: %w", c.nodes[0].name, err)
+		return fmt.Errorf("read the statistics of %s: %w", c.nodes[0].name, err)
 	}
 	loading, loaded := c.path("data", "loading"), c.path("data", "loaded")
 	if _, err := os.Stat(loading); *stats.Reports > 0 && err != nil {
