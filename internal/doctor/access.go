@@ -22,13 +22,13 @@ func (p *program) access() {
 	a := &p.conf.Auth
 	if a.UsersFile != "" {
 		if users, err := auth.List(a.UsersFile); err != nil {
-			p.fault("users", err, "look at "+a.UsersFile)
+			p.fault("users", err, "check "+a.UsersFile)
 		} else {
 			p.ok("users", "%d in %s", len(users), a.UsersFile)
 		}
 	}
 	if _, err := daemon.Token(p.conf); err != nil {
-		p.fault("users", err, "write it anew: kamaitachi user password -token -token-file "+a.TokenFile+" "+a.UsersFile+" NAME")
+		p.fault("users", err, "create a new token: kamaitachi user password -token -token-file "+a.TokenFile+" "+a.UsersFile+" NAME")
 	}
 	p.secret()
 	if p.conf.Encrypted() {
@@ -53,7 +53,7 @@ func (p *program) secret() {
 // whether others will trust them.
 func (p *program) certificates() {
 	t := &p.conf.TLS
-	const cure = "issue a new one, as `kamaitachi cert` does for tests; a running program takes it over by itself"
+	const cure = "issue a new certificate (`kamaitachi cert` makes one for testing); a running program reloads it automatically"
 	if _, err := certs.Open(certs.Options{Files: certs.Files{Cert: t.CertFile, Key: t.KeyFile, CA: t.CAFile, ClientCA: t.ClientCAFile}}); err != nil {
 		p.fault("certificates", err, cure)
 		return
@@ -69,14 +69,14 @@ func (p *program) certificates() {
 	leaf, host := pair.Leaf, p.conf.Server.Host()
 	switch until := leaf.NotAfter.Format(time.DateOnly); {
 	case leaf.VerifyHostname(host) != nil:
-		p.problem("certificates", "issue one that has "+host+" among its names", "%s is not for %s, at which others reach this program", t.CertFile, host)
+		p.problem("certificates", "issue a certificate that includes the name "+host, "%s is not valid for %s, the address of this program", t.CertFile, host)
 	case !trusted(&pair, t.CAFile):
-		p.problem("certificates", "have it signed by that authority, or name its own in ca_file of [tls]",
-			"%s is not signed by an authority in %s, so that nodes and gateways with the same file refuse it", t.CertFile, t.CAFile)
+		p.problem("certificates", "have that authority sign it, or add its issuer to [tls] ca_file",
+			"%s is not signed by an authority in %s, so nodes and gateways that use that file reject it", t.CertFile, t.CAFile)
 	case time.Until(leaf.NotAfter) < renewBefore:
 		p.warn("certificates", cure, "%s expires on %s", t.CertFile, until)
 	default:
-		p.ok("certificates", "%s holds until %s", t.CertFile, until)
+		p.ok("certificates", "%s is valid until %s", t.CertFile, until)
 	}
 }
 

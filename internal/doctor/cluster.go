@@ -40,16 +40,16 @@ func examineCluster(ctx context.Context, s subject, all []*program, o *Options) 
 	}
 	switch {
 	case silent && !runs:
-		s.ok("state", "none of its programs answers, and none runs here")
+		s.ok("state", "no program of the cluster responds, and none is running on this machine")
 		return
 	case v.Mixed() != nil:
 		s.fault("state", fault, "`kamaitachi status` shows the nodes of each cluster")
 	case fault != nil:
-		s.fault("state", fault, "`kamaitachi status` shows who is missing: start those nodes, or mend the network between the replication ports")
+		s.fault("state", fault, "`kamaitachi status` lists the missing nodes: start them, or fix the network between the replication ports")
 	case v.Voters == 1:
-		s.ok("state", "one voter, which takes writes")
+		s.ok("state", "one voter, which accepts writes")
 	default:
-		s.ok("state", "%d voters, and a master that reaches a majority of them", v.Voters)
+		s.ok("state", "%d voters, and the master reaches a majority", v.Voters)
 	}
 	s.nodes(v.Nodes)
 	s.versions(v.Nodes, o.Version)
@@ -63,8 +63,8 @@ func (s subject) etcd(e *clusterview.Etcd, needed bool) {
 	if needed {
 		level = Problem
 	}
-	s.add(level, "etcd", strings.Join(e.Endpoints, ", ")+" does not answer: "+e.Error,
-		"start it, or correct endpoints of [etcd]; nodes that have data go on without it, new ones and new gateways wait")
+	s.add(level, "etcd", strings.Join(e.Endpoints, ", ")+" is not usable: "+e.Error,
+		"start etcd, or correct the endpoints and credentials in [etcd]; nodes with data keep running without it, but new nodes and gateways wait")
 }
 
 // nodes reports nodes that are silent, and what the others warn of.
@@ -72,8 +72,8 @@ func (s subject) nodes(nodes []clusterview.Node) {
 	for _, n := range nodes {
 		name := cmp.Or(n.Name, n.Native, n.ID)
 		if n.State == clusterview.Unreachable && n.Vote != "none" {
-			s.problem("nodes", "look whether it runs, and read the end of its log; if it never comes back: kamaitachi member remove "+n.ID,
-				"%s does not answer at %s", name, n.Native)
+			s.problem("nodes", "check that it is running, and read the end of its log; if it is lost for good: kamaitachi member remove "+n.ID,
+				"%s does not respond at %s", name, n.Native)
 		}
 		for _, warning := range n.Warnings {
 			found, cure, _ := strings.Cut(warning, "; ")
@@ -96,9 +96,9 @@ func (s subject) versions(nodes []clusterview.Node, own string) {
 		for _, v := range versions {
 			parts = append(parts, v+" on "+strings.Join(by[v], ", "))
 		}
-		s.warn("versions", "bring the others to the newest, one after the other", "the nodes run different ones: %s", strings.Join(parts, "; "))
+		s.warn("versions", "upgrade the older nodes, one at a time", "the nodes run different versions: %s", strings.Join(parts, "; "))
 	case len(versions) == 1 && versions[0] != own:
-		s.warn("versions", "restart them if this one was meant to replace it", "the nodes run %s, and this program is %s", versions[0], own)
+		s.warn("versions", "restart the nodes if they should run this version", "the nodes run %s, but this program is %s", versions[0], own)
 	case len(versions) == 1:
 		s.ok("versions", "all nodes run %s", versions[0])
 	}
@@ -125,13 +125,13 @@ func (s subject) clocks(ctx context.Context, nodes []clusterview.Node, w *web, t
 			if ahead < 0 {
 				where = "behind"
 			}
-			s.problem("clocks", "have chrony or systemd-timesyncd keep the clocks of all machines", "that of this machine is %s %s that of %s",
+			s.problem("clocks", "run chrony or systemd-timesyncd on every machine", "the clock of this machine is %s %s that of %s",
 				ahead.Abs().Round(time.Second), where, name)
 			compared = -len(nodes) // not all are right
 		}
 	}
 	if compared > 0 {
-		s.ok("clocks", "those of %d nodes are within %s of this one", compared, maxSkew)
+		s.ok("clocks", "the clocks of %d nodes are within %s of this machine's", compared, maxSkew)
 	}
 }
 

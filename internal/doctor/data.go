@@ -30,19 +30,19 @@ func (p *program) data() {
 	bytes, foreign, err := sizeOf(dir)
 	switch {
 	case p.isNew():
-		p.ok("data", "%s has none yet: the first start makes it", dir)
+		p.ok("data", "%s has no data yet: the first start creates the database", dir)
 		return
 	case err != nil:
-		p.problem("data", "run this as the user of the node, or as root", "%s cannot be read: %v", dir, err)
+		p.problem("data", "run doctor as the node's user, or as root", "%s cannot be read: %v", dir, err)
 		return
 	case foreign != "":
-		p.problem("data", "give it to the user of the node: chown -R USER "+dir, "%s belongs to another user than %s, and the node may not be able to write it", foreign, dir)
+		p.problem("data", "change its owner to the node's user: chown -R USER "+dir, "%s has a different owner than %s, so the node may be unable to write to it", foreign, dir)
 	}
 	switch {
 	case p.runs:
 		p.ok("data", "%s, %s, in use by %s", dir, size(bytes), process(p.pid))
 	case bytes > maxRead:
-		p.ok("data", "%s, %s, was not read: `kamaitachi verify -db %s` reads all of it", dir, size(bytes), dir)
+		p.ok("data", "%s, %s, was not verified because of its size: run `kamaitachi verify -db %s`", dir, size(bytes), dir)
 	default:
 		p.verify(dir, bytes)
 	}
@@ -71,12 +71,12 @@ func (p *program) verify(dir string, bytes int64) {
 		if len(v.Problems) > 0 {
 			found = v.Problems[0]
 		}
-		p.problem("data", "`kamaitachi verify -db "+dir+"` lists all that is damaged; first save what is readable with "+
+		p.problem("data", "`kamaitachi verify -db "+dir+"` lists all damage; first save what is readable with "+
 			"`kamaitachi backup -db "+dir+" FILE`; then"+cure, "%s is damaged: %s", dir, found)
 	case err != nil:
-		p.fault("data", err, "name the directory of the node in data_dir of [server]")
+		p.fault("data", err, "set [server] data_dir to the node's directory")
 	default:
-		p.ok("data", "%s, %s, is whole: %d reports of %d subjects", dir, size(bytes), v.Store.Reports, v.Store.Subjects)
+		p.ok("data", "%s, %s, is intact: %d reports of %d subjects", dir, size(bytes), v.Store.Reports, v.Store.Subjects)
 	}
 }
 
@@ -125,20 +125,20 @@ func (p *program) disk() {
 	}
 	defer d.Close()
 	if err := d.Room(); err != nil {
-		p.fault("disk", err, "make room on the file system of "+dir)
+		p.fault("disk", err, "free up space on the file system of "+dir)
 		return
 	}
 	took, err := syncTime(dir)
 	s := d.State()
 	switch slow := p.conf.Disk.SlowSync; {
 	case err != nil && p.runs:
-		p.warn("disk", "run this as the user of the node", "%s free; how fast it is cannot be seen: %v", size(s.Free), err)
+		p.warn("disk", "run doctor as the node's user", "%s free; cannot measure the sync time: %v", size(s.Free), err)
 	case err != nil:
-		p.problem("disk", "run this as the user of the node; if that is so, give the directory to it", "the node cannot write there: %v", err)
+		p.problem("disk", "run doctor as the node's user; if you already do, make that user the owner of the directory", "the node cannot write to its data directory: %v", err)
 	case inMemory(dir):
-		p.warn("disk", "name a directory on a disk in data_dir of [server]", "%s is in memory: all data are gone when the machine restarts", dir)
+		p.warn("disk", "set [server] data_dir to a directory on a disk", "%s is on a memory file system: all data is lost when the machine restarts", dir)
 	case slow > 0 && took >= slow:
-		p.warn("disk", "find who else writes to it, or take a faster one", "a sync takes %s, and every write waits for one", took.Round(time.Millisecond))
+		p.warn("disk", "check what else writes to the disk, or use a faster disk", "a sync takes %s, and every write waits for one", took.Round(time.Millisecond))
 	default:
 		p.ok("disk", "%s of %s free, a sync takes %s", size(s.Free), size(s.Total), took.Round(10*time.Microsecond))
 	}

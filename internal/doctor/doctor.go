@@ -116,7 +116,7 @@ func (s subject) fault(about string, err error, cure string) {
 	case says:
 		cure = do
 	case errors.Is(err, fs.ErrPermission):
-		cure = "run this as the user of the program; if that is so, let it read the file"
+		cure = "run doctor as the program's user; if you already do, give that user read access to the file"
 	}
 	s.problem(about, cure, "%s", found)
 }

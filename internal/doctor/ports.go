@@ -37,7 +37,7 @@ func (p *program) ports() {
 		}
 	}
 	if len(silent) > 0 {
-		p.warn("ports", "name its configuration with -config, or restart it", "nobody listens at %s: the %s, %s, was started with another configuration, or is starting",
+		p.warn("ports", "pass its configuration with -config, or restart it", "nothing is listening on %s: the %s, %s, uses a different configuration or is still starting",
 			strings.Join(silent, ", "), p.kind(), process(p.pid))
 	}
 	if len(good) == 0 {
@@ -65,18 +65,18 @@ func (p *program) port(key, addr string) (free, faulty bool) {
 		l.Close()
 		return true, false
 	case !errors.Is(err, syscall.EADDRINUSE):
-		p.problem("ports", "correct bind or "+key+" of [server]", "nobody can listen at %s: %v", addr, errors.Unwrap(err))
+		p.problem("ports", "correct [server] bind or "+key, "cannot listen on %s: %v", addr, errors.Unwrap(err))
 		return false, true
 	}
 	pid := sockets.Holder(addr)
 	if p.runs && (pid == 0 || p.pid == 0 || pid == p.pid) {
 		return false, false
 	}
-	cure := "end that, or set another " + key + " in [server]"
+	cure := "stop that process, or change [server] " + key
 	if isOurs(pid) {
-		cure = "if that is the program you mean, name its configuration with -config, or its directory with -db; else " + cure
+		cure = "to check that program, pass its configuration with -config or its directory with -db; otherwise " + cure
 	}
-	p.problem("ports", cure, "%s is taken by %s", addr, process(pid))
+	p.problem("ports", cure, "%s is in use by %s", addr, process(pid))
 	return false, true
 }
 

@@ -35,7 +35,7 @@ func (o *Options) programs(r *Report) (all []*program) {
 		c, err := o.load(file)
 		if err != nil {
 			for line := range strings.Lines(err.Error()) {
-				s.fault("configuration", errors.New(strings.TrimSpace(line)), "correct it; docs/configuration.md has every key")
+				s.fault("configuration", errors.New(strings.TrimSpace(line)), "correct it; docs/configuration.md lists every key")
 			}
 			continue
 		}
@@ -139,9 +139,9 @@ func (p *program) examine(ctx context.Context, timeout time.Duration) {
 // what it needs.
 func (p *program) descriptors() {
 	limit, known := sockets.Limit()
-	where := "here"
+	where := "in this shell"
 	if n := openFiles(p.pid); n > 0 {
-		limit, known, where = n, true, "to its process"
+		limit, known, where = n, true, "for its process"
 	}
 	if !known {
 		return
@@ -157,7 +157,7 @@ func (p *program) descriptors() {
 		return
 	}
 	if few := ports.Few(); few != nil {
-		p.warn("limits", cure, "%d file descriptors are allowed %s, enough for %d connections to the %s port", limit, where, few.Serve, few.Name)
+		p.warn("limits", cure, "the file descriptor limit %s is %d, enough for only %d connections to the %s port", where, limit, few.Serve, few.Name)
 		return
 	}
 	if !p.runs {
@@ -166,5 +166,5 @@ func (p *program) descriptors() {
 			return
 		}
 	}
-	p.ok("limits", "%d file descriptors are allowed %s", limit, where)
+	p.ok("limits", "the file descriptor limit %s is %d", where, limit)
 }

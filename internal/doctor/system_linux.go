@@ -18,15 +18,9 @@ func clockIsKept() (kept, known bool) {
 	return state != unsynchronized, err == nil
 }
 
-// memory returns how much memory the programs here may have, in bytes: that of the machine, or of
-// the control group; 0 = not known.
+// memory returns the memory of the machine, in bytes; 0 = not known.
 func memory() int64 {
 	total, _ := procfile.Bytes("/proc/meminfo", "MemTotal")
-	if text, err := os.ReadFile("/sys/fs/cgroup/memory.max"); err == nil {
-		if most, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil {
-			return min(most, total)
-		}
-	}
 	return total
 }
 

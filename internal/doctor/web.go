@@ -67,7 +67,7 @@ func (w *web) get(ctx context.Context, addr, path string) (text string, clock ti
 	}
 	clock, _ = http.ParseTime(answer.Header.Get("Date")) // zero = it does not say
 	if answer.StatusCode != http.StatusOK && answer.StatusCode != http.StatusServiceUnavailable {
-		return "", clock, fmt.Errorf("%s answers %s", addr, answer.Status)
+		return "", clock, fmt.Errorf("%s responded with %s", addr, answer.Status)
 	}
 	return string(body), clock, nil
 }
@@ -85,7 +85,7 @@ func (w *web) isGateway(ctx context.Context) bool {
 func (p *program) ready(ctx context.Context) {
 	text, _, err := p.web.get(ctx, p.web.addr, "/readyz?verbose")
 	if err != nil {
-		p.problem("ready", "read the end of its log", "it does not answer at its HTTP port: %v", err)
+		p.problem("ready", "read the end of its log", "no response on its HTTP port: %v", err)
 		return
 	}
 	good := true
@@ -99,6 +99,6 @@ func (p *program) ready(ctx context.Context) {
 		}
 	}
 	if good {
-		p.ok("ready", "it answers at %s", p.web.addr)
+		p.ok("ready", "responding at %s", p.web.addr)
 	}
 }

@@ -1,5 +1,6 @@
 // Package procfile reads the files of Linux's /proc that have a line "name: value" for each figure,
-// such as /proc/meminfo and /proc/PID/status. On other systems it finds nothing.
+// such as /proc/meminfo and /proc/PID/status, and the limits of control groups. On other systems it
+// finds nothing.
 package procfile
 
 import (

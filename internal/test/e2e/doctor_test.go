@@ -44,8 +44,8 @@ func TestDoctorNamesFaultsWithTheirCure(t *testing.T) {
 		"small files":        {"ulimit -f 1000; ", "", "limits: the system allows files that are too small", "ulimit -f unlimited"},
 		"users for all":      {"", "-set auth.users_file=" + in("users"), "let other users in", "chmod 600"},
 		"an old certificate": {"", tls("old"), "old.pem holds from", "renew it"},
-		"another's":          {"", tls("elsewhere"), "is not for 127.0.0.1", "among its names"},
-		"a taken port":       {"", "-set server.port=" + port(taken), "is taken by process", "end that, or set another port"},
+		"another's":          {"", tls("elsewhere"), "is not valid for 127.0.0.1", "includes the name"},
+		"a taken port":       {"", "-set server.port=" + port(taken), "is in use by process", "stop that process, or change [server] port"},
 		"a foreign directory": {"", "-db " + in("mounted"), `it holds "notes.txt" and no database`,
 			"name an empty or new directory"},
 		"a mounted disk": {"", "-db " + in("disk"), `it holds "lost+found" and no database`, "name an empty or new directory"},
@@ -74,13 +74,13 @@ func TestDoctorOfANode(t *testing.T) {
 	_, native, _ := net.SplitHostPort(node.addrs["native"])
 	ask := []string{"doctor", "-db", dir, "-set", "server.port=" + http, "-set", "server.native_port=" + native}
 	out := must(t, ask...)
-	for _, want := range []string{"in use by process", "ready: it answers at", http + ", " + native + " at 127.0.0.1: in use by the node"} {
+	for _, want := range []string{"in use by process", "ready: responding at", http + ", " + native + " at 127.0.0.1: in use by the node"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("of a running node, want %q:\n%s", want, out)
 		}
 	}
 	node.stop(t)
-	if out := must(t, ask...); !strings.Contains(out, "is whole: ") || !strings.Contains(out, "of 50 subjects") {
+	if out := must(t, ask...); !strings.Contains(out, "is intact: ") || !strings.Contains(out, "of 50 subjects") {
 		t.Errorf("of a stopped node:\n%s", out)
 	}
 	tables, err := filepath.Glob(filepath.Join(dir, "*.sst"))
@@ -121,15 +121,15 @@ func TestDoctorOfACluster(t *testing.T) {
 		t.Errorf("want %s %s %q:\n%s", level, about, found, out)
 	}
 	has(doctor.OK, "state", "3 voters")
-	has(doctor.OK, "clocks", "those of 3 nodes")
+	has(doctor.OK, "clocks", "the clocks of 3 nodes")
 	has(doctor.OK, "versions", "all nodes run")
 	c.Nodes[2].Kill()
 	c.Within("the master misses the node", func() bool {
 		_, out, _ := run(t, ask...)
-		return strings.Contains(out, "does not answer at "+c.Nodes[2].Native)
+		return strings.Contains(out, "does not respond at "+c.Nodes[2].Native)
 	})
 	c.KillEtcd()
-	has(doctor.Problem, "etcd", "does not answer")
+	has(doctor.Problem, "etcd", "is not usable")
 }
 
 // TestDoctorShowsNoSecret gives it every file with a secret, whole and broken.
