@@ -40,16 +40,16 @@ func TestDoctorNamesFaultsWithTheirCure(t *testing.T) {
 		return "-set tls.cert_file=" + in(name+".pem") + " -set tls.key_file=" + in(name+".key") + " -set tls.ca_file=" + in("ca.pem")
 	}
 	for what, c := range map[string]struct{ before, args, found, cure string }{
-		"few files":          {"ulimit -n 100; ", "", "limits: too few file descriptors are allowed", "ulimit -n"},
-		"small files":        {"ulimit -f 1000; ", "", "limits: the system allows files that are too small", "ulimit -f unlimited"},
-		"users for all":      {"", "-set auth.users_file=" + in("users"), "let other users in", "chmod 600"},
-		"an old certificate": {"", tls("old"), "old.pem holds from", "renew it"},
+		"few files":          {"ulimit -n 100; ", "", "limits: the file descriptor limit is too low", "ulimit -n"},
+		"small files":        {"ulimit -f 1000; ", "", "limits: the system allows files that are too small for a node", "ulimit -f unlimited"},
+		"users for all":      {"", "-set auth.users_file=" + in("users"), "allow access by other users", "chmod 600"},
+		"an old certificate": {"", tls("old"), "old.pem is valid from", "renew it"},
 		"another's":          {"", tls("elsewhere"), "is not valid for 127.0.0.1", "includes the name"},
 		"a taken port":       {"", "-set server.port=" + port(taken), "is in use by process", "stop that process, or change [server] port"},
-		"a foreign directory": {"", "-db " + in("mounted"), `it holds "notes.txt" and no database`,
-			"name an empty or new directory"},
-		"a mounted disk": {"", "-db " + in("disk"), `it holds "lost+found" and no database`, "name an empty or new directory"},
-		"a misspelt key": {"", "-set server.prot=1", "unknown key", "the closest known is port"},
+		"a foreign directory": {"", "-db " + in("mounted"), `it contains "notes.txt" and no database`,
+			"use an empty or new directory"},
+		"a mounted disk": {"", "-db " + in("disk"), `it contains "lost+found" and no database`, "use an empty or new directory"},
+		"a misspelt key": {"", "-set server.prot=1", "unknown key", "did you mean port?"},
 		"no such file":   {"", "-config " + in("none.ini"), "none.ini", "->"},
 	} {
 		t.Run(what, func(t *testing.T) {
