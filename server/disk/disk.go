@@ -317,8 +317,8 @@ func (d *Disk) full() error {
 			"directory, or export the tables (kamaitachi export) before the node stops", ErrGone, d.gone)
 	}
 	if d.files.short(leaveNum, leaveDen) && d.left() >= d.reserve {
-		return fmt.Errorf("%w: the file system of %s has %d free inodes, the reserve is %d; delete files there to "+
-			"resume writes", ErrFull, d.o.Dir, d.files.free, d.files.reserve())
+		return fmt.Errorf("%w: the file system of %s has %d free inodes, the reserve is %d; to resume writes, delete "+
+			"unrelated files there, never those of the data directory", ErrFull, d.o.Dir, d.files.free, d.files.reserve())
 	}
 	return fmt.Errorf("%w: %s has %s free, the reserve is %s; free up space there to resume writes", ErrFull, d.o.Dir,
 		size(int64(d.space.AvailBytes)), size(d.reserve))
