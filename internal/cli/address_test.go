@@ -122,7 +122,7 @@ func TestCommandsTakeEverySpellingOfAnAddress(t *testing.T) {
 
 // A new command with -addr must join the table above.
 func TestEveryCommandWithAnAddressIsTested(t *testing.T) {
-	// Queries share their flags, bench has its own test, and forget-cluster has the flags of status.
+	// Queries share their flags, and forget-cluster shares those of status. bench is tested below.
 	known := []string{"query", "bench", "member forget-cluster"}
 	for _, c := range addressed {
 		known = append(known, c.command)

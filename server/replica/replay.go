@@ -29,7 +29,7 @@ const replayBytes = 4 << 20
 type Replayed struct {
 	// Snapshot is the index of the snapshot that replaced the machine's older data; 0: none did.
 	Snapshot uint64
-	// First and Last are the range of entries that were applied; 0, 0: none. They may be uncommitted.
+	// First and Last are the range of applied entries, which may be uncommitted; 0, 0: none.
 	First, Last uint64
 	// Writes is the number of writes in those entries.
 	Writes int

@@ -18,7 +18,7 @@ type Stored struct {
 	Values map[string][]byte
 	// Damage is the damage of entries and snapshots that has been found so far.
 	Damage []*Damage
-	// Last is the highest index that the log is known to have had, readable or not. Entries sets it.
+	// Last is the highest index that the log had, readable or not. Entries sets it.
 	Last uint64
 
 	fs       vfs.FS
