@@ -32,7 +32,7 @@ func TestScreensThatCannotBeAnsweredSayWhy(t *testing.T) {
 		{"a wrong type", where("name > 5"), "where: column 8: found a number, expected a text", 0},
 		{"a number where a condition belongs", where("indicator_1"), "where: column 1: found a number, expected a condition such as pe < 30", 0},
 		{"ttm of what has no kind", where("ttm(indicator_1) > 0"), `where: column 5: found "indicator_1", an indicator without a kind`, 0},
-		{"4,096 bytes of brackets", where(strings.Repeat("(", 4096)), "where: column 34: found more than 32 brackets", 0},
+		{"4,096 bytes of brackets", where(strings.Repeat("(", 4096)), "where: column 34: found more than 32 nested brackets", 0},
 		{"a longer text", where(strings.Repeat("(", 4097)), "where: column 1: found 4097 bytes, expected at most 4096", 0},
 		{"a cost over the limit", where("sum(indicator_1, 40q) > 0 and min(indicator_2, 40q) > 0"),
 			"the screen costs 49500 (names, literals, operators and functions, times periods, times 300 subjects), at most 20000 is allowed", 0},
