@@ -14,7 +14,7 @@ const scheme = "kama://"
 func parseAddress(address string) (string, error) {
 	hostPort := strings.TrimPrefix(address, scheme)
 	if other, _, ok := strings.Cut(hostPort, "://"); ok {
-		return "", fmt.Errorf("%q has scheme %s, want %shost:port: this client speaks the native protocol only", address, other, scheme)
+		return "", fmt.Errorf("%q has scheme %s, want %shost:port: this client supports only the native protocol", address, other, scheme)
 	}
 	host, port, err := net.SplitHostPort(hostPort)
 	if err != nil {

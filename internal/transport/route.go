@@ -101,7 +101,7 @@ func (t *topology) pinned(addr string) (*node, error) {
 		}
 		known = append(known, n.addr)
 	}
-	return nil, fmt.Errorf("%w: %s is no member; the client's nodes are %s", ErrUnreachable, addr, strings.Join(known, ", "))
+	return nil, fmt.Errorf("%w: %s is not a member; the client's nodes are %s", ErrUnreachable, addr, strings.Join(known, ", "))
 }
 
 // others reports whether another node than the last one may do, so that waiting for this one is a
