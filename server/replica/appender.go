@@ -37,6 +37,9 @@ func (r *Raft) Append(ctx context.Context, w *protocol.Write) (uint64, error) {
 	if err := r.room(); err != nil {
 		return 0, err
 	}
+	if err := r.allowKind(ctx, w); err != nil {
+		return 0, err
+	}
 	return r.queue.Append(ctx, w)
 }
 

@@ -24,6 +24,7 @@ import (
 //	join     node:16 flags:1 address        -> ""                              the master adds the node (members.go)
 //	removed  node:16                        -> ""                              the node is told that it was removed
 //	end      ""                             -> index:8                         of the master: the last entry of its log (repair.go)
+//	levels   node:16 required:8 enabled:8   -> supported:8                     write levels (levels.go)
 //	rows, differs                                                              see compare.go
 //	holder                                                                     see duplicate.go
 const (
@@ -34,6 +35,7 @@ const (
 	askEnd     = 5
 	askRows    = 6
 	askDiffers = 7
+	askLevels  = 8
 	askHolder  = 9
 
 	answerOK        = 0
@@ -267,7 +269,8 @@ func (r *Raft) serveControl(nc net.Conn, g greeting) {
 }
 
 func (r *Raft) answer(ctx context.Context, g greeting, question byte, payload []byte) ([]byte, error) {
-	if len(r.o.Secret) > 0 && g.version != provenVersion && (question == askJoin || question == askRemoved || question == askDiffers) {
+	if len(r.o.Secret) > 0 && g.version != provenVersion &&
+		(question == askJoin || question == askRemoved || question == askDiffers || question == askLevels) {
 		r.lines.Warn("unproven question", "refused what a node asked that has not proved to know the secret of the cluster",
 			"question", question, "says_it_is", g.node.String())
 		return nil, ErrSecret
@@ -289,6 +292,8 @@ func (r *Raft) answer(ctx context.Context, g greeting, question byte, payload []
 			r.leave()
 		}
 		return nil, nil
+	case askLevels:
+		return r.answerLevels(payload)
 	case askHolder:
 		return append(r.instance[:idBytes:idBytes], r.Addr()...), nil
 	case askRows:

@@ -2,10 +2,12 @@ package replica
 
 import (
 	"path/filepath"
+	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica/raftfiles"
 )
 
@@ -34,4 +36,18 @@ func (r *Raft) Differ(why string) { r.differ(why) }
 // SetVoter calls setVoter.
 func (r *Raft) SetVoter(node, address string) error {
 	return r.setVoter(raft.ServerID(node), raft.ServerAddress(address))
+}
+
+// LogFormat is the newest format of the directory.
+const LogFormat = logFormat
+
+// SupportKinds gives a node one kind of write for each prefix, in place of the real ones: a Put
+// whose first subject has that prefix.
+func SupportKinds(o *RaftOptions, prefixes ...string) {
+	o.kinds = []writeKind{}
+	for _, prefix := range prefixes {
+		o.kinds = append(o.kinds, writeKind{"writing " + prefix, func(w *protocol.Write) bool {
+			return w.Put != nil && strings.HasPrefix(w.Put.Reports[0].Subject, prefix)
+		}})
+	}
 }

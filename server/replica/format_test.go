@@ -26,7 +26,7 @@ func TestLogOfNewerFormatIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(s.SetUint64([]byte("kamaitachi/format"), 2), s.Close()); err != nil {
+	if err := errors.Join(s.SetUint64([]byte("kamaitachi/format"), replica.LogFormat+1), s.Close()); err != nil {
 		t.Fatal(err)
 	}
 	_, err = openNode(t, n.dir, options())

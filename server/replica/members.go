@@ -65,7 +65,7 @@ func (r *Raft) Join(ctx context.Context, node, address string) error {
 		return err
 	}
 	return r.change(ctx, func() raft.Future {
-		return r.lib().AddNonvoter(raft.ServerID(node), raft.ServerAddress(address), 0, controlTimeout)
+		return r.addSupporting(ctx, raft.Server{ID: raft.ServerID(node), Address: raft.ServerAddress(address)})
 	})
 }
 

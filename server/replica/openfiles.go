@@ -11,9 +11,18 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/replica/raftfiles"
 )
 
-// logFormat is the format of the files of the log, the votes and the snapshots, and of the entries
-// in them (FORMAT.md). It rises when an older version could not read them.
-const logFormat = 1
+// logFormat is the newest format of the files of the log, the votes and the snapshots (FORMAT.md).
+// It rises when an older version could not read them.
+const logFormat = 2
+
+// formatFor returns the format of a directory that requires a write level. Format 2 adds only that
+// level, so a directory without one stays in format 1, which release 0.1.0 opens.
+func formatFor(required uint64) uint64 {
+	if required == 0 {
+		return 1
+	}
+	return logFormat
+}
 
 // keyFormat is the key of the format of the directory; without a value it is 1.
 var keyFormat = []byte("kamaitachi/format")
@@ -61,7 +70,8 @@ func (r *Raft) openFiles() (err error) {
 		return err
 	}
 	r.logs = &watchedLog{LogStore: r.entries, disk: r.o.Log.Disk, overtaken: r.overtaken}
-	return r.files.State.SetAll(map[string][]byte{string(keyLog): {1}, string(keyFormat): binary.BigEndian.AppendUint64(nil, logFormat)})
+	format := binary.BigEndian.AppendUint64(nil, formatFor(r.levels.required.Load()))
+	return r.files.State.SetAll(map[string][]byte{string(keyLog): {1}, string(keyFormat): format})
 }
 
 // examine reads all files in the directory.
@@ -74,6 +84,9 @@ func (r *Raft) examine() (*onDisk, error) {
 	}
 	if format := d.state.Uint64(string(keyFormat)); format > logFormat {
 		return nil, fmt.Errorf("%w: it is %d, this program knows up to %d: use the version that wrote it, or a newer one", ErrFormat, format, logFormat)
+	}
+	if err := r.loadLevels(d.state); err != nil {
+		return nil, err
 	}
 	snaps, wrong, err := raftfiles.OpenSnapshots(fsys, dir, r.o.Logger)
 	if err != nil {

@@ -92,6 +92,7 @@ type Raft struct {
 	acks      acks
 	stall     stall
 	duplicate atomic.Bool // another process holds the id
+	levels    levels
 
 	ctx     context.Context // ends when Close starts to stop goroutines
 	cancel  context.CancelFunc

@@ -1,0 +1,24 @@
+package replica
+
+import "github.com/kamaitachi/kamaitachi/protocol"
+
+// writeKind is a kind of write that release 0.1.0 cannot apply, or would apply differently: a new
+// operation, or a new option of an existing one.
+type writeKind struct {
+	name string                       // for error messages, such as "joining two subjects"
+	is   func(w *protocol.Write) bool // called for every write, so it must be cheap
+}
+
+// writeKinds lists the kinds in the order in which they were added. The level of a kind is its
+// position, counted from 1. Levels are stored and sent to other nodes, so rows are only appended.
+var writeKinds = []writeKind{}
+
+// levelOf returns the level that a node needs to apply w; 0 = every version can.
+func levelOf(kinds []writeKind, w *protocol.Write) uint64 {
+	for i := len(kinds); i > 0; i-- {
+		if kinds[i-1].is(w) {
+			return uint64(i)
+		}
+	}
+	return 0
+}
