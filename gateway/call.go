@@ -136,20 +136,24 @@ func pass(calls ...*call) (wake bool) {
 	}()
 	replies := make([]wire.Passed, 0, passBatch)
 	for _, c := range calls {
-		if err := c.failure(); err != nil {
+		payload, err := c.response()
+		if err != nil {
 			f.Deliver(conn, &c.token, c.id, f.AppendError(nil, f.Shared(), c.id, native(err)), false)
 			continue
 		}
 		h := protocol.ReplyHeader{ID: c.id, Code: c.Reply.Code, Applied: c.Reply.Applied}
-		replies = append(replies, wire.Passed{Token: &c.token, Header: h, Payload: c.Reply.Payload})
+		replies = append(replies, wire.Passed{Token: &c.token, Header: h, Payload: payload})
 	}
 	return len(replies) > 0 && f.Pass(conn, replies...)
 }
 
-// failure returns why the call has no reply for its client, or nil.
-func (c *call) failure() error {
-	if c.Err == nil && c.Reply.Code == protocol.CodeNotMaster {
-		return errNoMaster
+// response returns the payload for the client of the call, or why there is none.
+func (c *call) response() ([]byte, error) {
+	switch {
+	case c.Err != nil:
+		return nil, c.Err
+	case c.Reply.Code == protocol.CodeNotMaster:
+		return nil, errNoMaster
 	}
-	return c.Err
+	return downgrade(c.conn, c.Op, c.Reply.Code, c.Reply.Payload)
 }

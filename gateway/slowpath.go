@@ -44,6 +44,9 @@ func (f *front) slowPath(conn *wire.Conn, token wire.Token, h *protocol.RequestH
 			return
 		}
 		m, err := answer(f, ctx, c)
+		if err == nil {
+			m, err = c.h.Op.Downgrade(m, wire.FeaturesOf(conn))
+		}
 		if err != nil {
 			f.refuse(c, err)
 			return
@@ -65,6 +68,10 @@ func (f *front) forward(ctx context.Context, c *slowCall) {
 	var r transport.RawReply
 	sent := 0
 	pass := func(applied uint64, payload []byte) error { // a reply that others follow
+		payload, err := downgrade(c.conn, c.h.Op, protocol.CodeOK, payload)
+		if err != nil {
+			return err
+		}
 		return f.Part(c.conn, &protocol.ReplyHeader{ID: c.h.ID, Applied: applied}, &sent, func(dst []byte) []byte { return append(dst, payload...) })
 	}
 	if err == nil {
@@ -83,8 +90,13 @@ func (f *front) forward(ctx context.Context, c *slowCall) {
 		return
 	}
 	defer buffers.Put(r.Payload)
+	payload, err := downgrade(c.conn, c.h.Op, r.Code, r.Payload)
+	if err != nil {
+		f.refuse(c, err)
+		return
+	}
 	h := protocol.ReplyHeader{ID: c.h.ID, Code: r.Code, Applied: r.Applied}
-	if f.Pass(c.conn, wire.Passed{Token: &c.token, Header: h, Payload: r.Payload}) {
+	if f.Pass(c.conn, wire.Passed{Token: &c.token, Header: h, Payload: payload}) {
 		c.conn.Wake()
 	}
 }

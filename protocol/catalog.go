@@ -52,9 +52,9 @@ type Indicator struct {
 	Unit  string `wire:"unit"`  // "CNY", "USD/share", ...; may be empty
 	// Retired says that the indicator was deleted. Its position in the table stays and has no
 	// values; neither its id nor its code names anything or may be given to another.
-	Retired bool `wire:"retired"`
+	Retired bool `wire:"retired,feature=numbers"`
 	// Kind is what its values measure.
-	Kind Measure `wire:"kind"`
+	Kind Measure `wire:"kind,feature=numbers"`
 }
 
 // Table is a numbered, named, ordered set of indicators that are reported together. Its indicators
@@ -64,8 +64,8 @@ type Table struct {
 	Name              string      `wire:"name"`                // not all digits
 	DefaultReportType string      `wire:"default_report_type"` // of reports that are written without one
 	Indicators        []Indicator `wire:"indicators,max=MaxIndicators"`
-	Series            string      `wire:"series"` // the form of ParseSeries; "" = each report type is alone
-	Cadence           Cadence     `wire:"cadence"`
+	Series            string      `wire:"series,feature=numbers"` // the form of ParseSeries; "" = each report type is alone
+	Cadence           Cadence     `wire:"cadence,feature=numbers"`
 }
 
 // IDs returns the ids of the indicators that were not deleted, in table order.
@@ -97,7 +97,7 @@ type Subject struct {
 	Topics      []string `wire:"topics,max=MaxTopics"`
 	Tags        []Tag    `wire:"tags,max=MaxTags"`
 	// FiscalYearEnd is the month, 1 to 12, in which the fiscal year ends; 0 = not said.
-	FiscalYearEnd uint8 `wire:"fiscal_year_end"`
+	FiscalYearEnd uint8 `wire:"fiscal_year_end,feature=numbers"`
 }
 
 // NewSubject returns the subject that exists by being written without attributes

@@ -30,5 +30,5 @@ type Welcome struct {
 	MaxRequest     uint32   `wire:"max_request"`              // bytes of a request's body
 	MaxReply       uint32   `wire:"max_reply"`                // bytes of a reply's body
 	MaxInFlight    uint32   `wire:"max_in_flight"`            // requests of the connection that may wait for their replies
-	Epoch          uint64   `wire:"epoch"`                    // with FeatureNumbers: of the subjects' numbers; 0 = they have none
+	Epoch          uint64   `wire:"epoch,feature=numbers"`    // with FeatureNumbers: of the subjects' numbers; 0 = they have none
 }

@@ -20,6 +20,7 @@ import (
 //	Formed bool    `wire:"+"`                the next bit of it
 //	Set   uint8    `wire:"set,at=1"`         at another place than in the struct
 //	Data  []byte   `wire:"data,copy"`        is the message's own and is used again
+//	Kind  Measure  `wire:"kind,feature=x"`   is sent only to peers with that feature (features.go)
 //
 // A field without a tag does not travel. The type of a field says how it is written (fit).
 type layout struct {
@@ -137,6 +138,7 @@ func (l *layout) add(s reflect.StructField, offset uintptr, prefix string) {
 			f.limit = limits[value]
 		case "at":
 			at = place(value)
+		case "feature": // does not change the encoding (features.go)
 		case "copy":
 			f.kind = kindBytesCopied
 		default:

@@ -210,7 +210,11 @@ func (s *scratch) eachDate(dates *[]int64) func() error {
 			return nil
 		}
 		last, j.parts = last-1, j.parts+1
-		return j.f.Part(j.c, &protocol.ReplyHeader{ID: j.h.ID, Applied: s.screened.Applied}, &j.sent, s.screened.AppendTo)
+		part, err := j.h.Op.Downgrade(&s.screened, wire.FeaturesOf(j.c))
+		if err != nil {
+			return err
+		}
+		return j.f.Part(j.c, &protocol.ReplyHeader{ID: j.h.ID, Applied: s.screened.Applied}, &j.sent, part.AppendTo)
 	}
 }
 

@@ -319,6 +319,9 @@ func (f *front) rescue(j *job) {
 func (f *front) answer(ctx context.Context, out []byte, cs *wire.Counters, sc *scratch, h *protocol.RequestHeader,
 	m protocol.Message, request []byte) (_ []byte, left error) {
 	reply, applied, err := sc.answer(ctx, f.node, h.Op, m)
+	if err == nil {
+		reply, err = h.Op.Downgrade(reply, wire.FeaturesOf(sc.conn))
+	}
 	switch {
 	case err == nil:
 	case errors.Is(err, engine.ErrNotResident), errors.Is(err, engine.ErrExpensive):

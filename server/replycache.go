@@ -6,7 +6,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine"
 )
 
-// replies are the replies that a node keeps.
+// replies are the replies that a node keeps. Clients of all versions share them: the cache has only
+// protocol.Result, whose fields depend on the request and never on the features of a connection.
 type replies = cache.Replies[engine.Dependency]
 
 // repliesScratch is working memory of finding a reply and keeping it.

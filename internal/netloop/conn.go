@@ -38,6 +38,7 @@ type Conn struct {
 	asked    atomic.Int64  // time of the last complete frame, or up to a sweep later
 	partial  atomic.Int64  // since when an incomplete frame waits for its rest; 0 = none does
 	may      atomic.Uint64 // which requests the peer may make (Identify)
+	features atomic.Uint64 // that the peer has negotiated (SetFeatures)
 
 	unread    int64        // queued, as the last sweep found it; the sweep's
 	lingering atomic.Int64 // since when it is closing; 0 = it is not

@@ -38,6 +38,8 @@ type conn struct {
 	lacks       protocol.Flags // of requests: those that the node does not take
 	epoch       atomic.Uint64  // of the node's numbers, as it said last; 0 = it has none
 
+	features protocol.FeatureSet // that the node has agreed to
+
 	wake  chan struct{} // of capacity 1, for the writer
 	lost  chan struct{} // closed when the connection broke
 	empty chan struct{} // closed when it drains and no call is left
@@ -76,6 +78,7 @@ func newConn(addr string, nc net.Conn, w *protocol.Welcome, o *Options) *conn {
 		repeats:     slices.Contains(w.Features, protocol.FeatureRepeats),
 		audits:      slices.Contains(w.Features, protocol.FeatureCredentials),
 		numbers:     slices.Contains(w.Features, protocol.FeatureNumbers),
+		features:    protocol.FeatureSetOf(w.Features...),
 		lacks:       lackedFlags(w.Features),
 		wake:        make(chan struct{}, 1),
 		lost:        make(chan struct{}),

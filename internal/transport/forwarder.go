@@ -89,6 +89,7 @@ func (f *Forwarder) SendQuery(a *AsyncCall, q protocol.Query) {
 	a.Op, a.Payload, a.ids = q.Op(), q.AppendTo(a.Payload[:0]), columnsOf(q)
 	a.q = request{op: a.Op, raw: &a.RawRequest, reply: &a.Reply}
 	a.q.class, a.q.key = routeOf(a.Op, q)
+	a.q.needs = a.Op.RequestFeatures(q)
 	f.send(a)
 }
 
@@ -96,6 +97,7 @@ func (f *Forwarder) SendQuery(a *AsyncCall, q protocol.Query) {
 func (f *Forwarder) SendPrepared(a *AsyncCall, p *Prepared) {
 	a.Op = protocol.OpExecute
 	a.q = request{op: a.Op, class: p.class(&a.Change), key: p.key, prepared: p, change: &a.Change, raw: &a.RawRequest, reply: &a.Reply}
+	a.q.noteFeatures()
 	f.send(a)
 }
 
@@ -170,10 +172,10 @@ func (a *AsyncCall) pickConn(loop any) *conn {
 		return nil
 	}
 	conn := n.sets[a.q.class].near(loop)
-	if conn == nil || a.q.numbers && !conn.numbers || a.Flags&conn.lacks != 0 {
+	if conn == nil || a.q.numbers && !conn.numbers || a.Flags&conn.lacks != 0 || a.q.needs&^conn.features != 0 {
 		return nil
 	}
-	call.numbers = a.q.numbers
+	call.numbers, call.needs = a.q.numbers, a.q.needs
 	if p := a.q.prepared; p != nil {
 		if a.q.handle = p.bound(conn); a.q.handle == 0 {
 			return nil

@@ -50,9 +50,9 @@ func greet(ctx context.Context, nc net.Conn, o *Options) (_ *protocol.Welcome, e
 
 // helloOf returns the greeting of a client with these options.
 func helloOf(o *Options) protocol.Hello {
+	features := protocol.AllFeatures() &^ protocol.FeatureSetOf(protocol.FeatureCredentials)
 	h := protocol.Hello{MinVersion: protocol.Version, MaxVersion: protocol.Version, Client: o.Name,
-		ClusterID: o.ClusterID, Token: o.Credentials.Token,
-		Features: []string{protocol.FeatureRepeats, protocol.FeatureNumbers, protocol.FeatureJSON, protocol.FeatureBundles}}
+		ClusterID: o.ClusterID, Token: o.Credentials.Token, Features: features.Names()}
 	if o.Credentials.given() {
 		h.Features = append(h.Features, protocol.FeatureCredentials)
 	}

@@ -228,7 +228,8 @@ type hedge struct {
 func newHedge(c *conn, id uint64, call *call) *hedge {
 	h := &hedge{first: c, id: id, raw: RawRequest{Op: call.op, Flags: call.flags, MinIndex: call.index, Trace: bytes.Clone(call.trace),
 		User: call.user, Deadline: call.deadline, Payload: bytes.Clone(call.payload)}}
-	h.q = request{op: call.op, class: call.class, numbers: call.numbers, raw: &h.raw, reply: &h.reply, prepared: call.prepared, change: &h.change}
+	h.q = request{op: call.op, class: call.class, numbers: call.numbers, needs: call.needs, raw: &h.raw, reply: &h.reply,
+		prepared: call.prepared, change: &h.change}
 	return h
 }
 

@@ -55,5 +55,6 @@ func (i *inspector) inspect(raw *RawRequest, q *request) error {
 		q.numbers = v != nil && (len(v.Numbers) > 0 || v.With&protocol.WithNumbers != 0)
 	}
 	q.class, q.key = routeOf(raw.Op, m)
+	q.needs = raw.Op.RequestFeatures(m)
 	return nil
 }

@@ -33,7 +33,7 @@ type routeKind struct {
 // routeKind returns the kind of a short query for which any node will do, and false for other
 // requests. A bundle has enough queries for a route of its own.
 func (a *AsyncCall) routeKind() (_ routeKind, ok bool) {
-	ok = a.q.key == "" && a.q.class == classQuick && a.q.prepared == nil && a.Flags&protocol.FlagBundle == 0
+	ok = a.q.key == "" && a.q.needs == 0 && a.q.class == classQuick && a.q.prepared == nil && a.Flags&protocol.FlagBundle == 0
 	return routeKind{a.Op, a.Flags, a.MinIndex, a.q.numbers}, ok
 }
 

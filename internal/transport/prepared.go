@@ -26,7 +26,8 @@ type Prepared struct {
 	size  answerSize
 	limit int
 
-	columns int // of the answer
+	columns int                 // of the answer
+	needs   protocol.FeatureSet // of the fields that the query sets
 
 	bindings sync.Map // *conn -> *binding
 
@@ -62,7 +63,7 @@ func (c *Client) Prepare(ctx context.Context, m protocol.Message, how CallOption
 	case *protocol.Screen:
 		p.size, p.limit, p.columns = sizeOfPage, q.Limit, len(q.Columns)
 	}
-	p.query = m.AppendTo(nil)
+	p.query, p.needs = m.AppendTo(nil), p.op.RequestFeatures(m)
 	ask := request{op: protocol.OpPrepare, class: p.class(&protocol.Change{}), key: p.key, prepared: p, how: how}
 	if _, err := c.do(ctx, &ask); err != nil {
 		return nil, err

@@ -27,6 +27,8 @@ type request struct {
 	numbered bool     // the payload has their numbers
 	numbers  bool     // the payload is for nodes with protocol.FeatureNumbers alone
 
+	needs protocol.FeatureSet // of the fields that it sets
+
 	prepared *Prepared        // in place of in: of EXECUTE, and of PREPARE
 	change   *protocol.Change // of EXECUTE
 	handle   uint64           // of EXECUTE and EXECUTE_SCREEN, on the connection of the try
@@ -142,6 +144,7 @@ func (c *Client) repeat(ctx context.Context, q *request) (applied uint64, past h
 	if err := ctx.Err(); err != nil {
 		return 0, past, &Error{Op: q.op, Stage: StageCheck, Err: err, Unsent: true}
 	}
+	q.noteFeatures()
 	call := newCall(q.op)
 	defer call.release()
 	call.began = c.now()
@@ -236,6 +239,9 @@ func (c *Client) try(ctx context.Context, call *call, q *request, past *history)
 	if q.raw != nil && q.raw.Flags&conn.lacks != 0 {
 		return past.fault(call, StageCheck, errLacksFlag, true)
 	}
+	if q.needs&^conn.features != 0 {
+		return past.fault(call, StageCheck, errTooOld(conn, q.needs), true)
+	}
 	past.conn = conn
 	past.repeatable = q.setOrigin(conn)
 	if past.begun != nil && !past.repeatable {
@@ -274,7 +280,7 @@ func (c *Client) exchange(ctx context.Context, call *call, q *request, past *his
 	} else {
 		q.encode(call)
 	}
-	call.numbers = q.numbers
+	call.numbers, call.needs = q.numbers, q.needs
 	if call.parts != nil {
 		conn.submit(call)
 		call.parts.wait(ctx, conn, call)

@@ -1,25 +1,9 @@
 package wire
 
 import (
-	"slices"
-
 	"github.com/kamaitachi/kamaitachi/internal/foreign"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// spoken are the features of this version. A connection has a part of them.
-var spoken = []string{protocol.FeatureRepeats, protocol.FeatureCredentials, protocol.FeatureNumbers, protocol.FeatureJSON, protocol.FeatureBundles}
-
-// features returns the features of a connection that asked for some.
-func (l *Listener) features(asked []string) (have []string) {
-	lacks := map[string]bool{protocol.FeatureCredentials: l.guard == nil, protocol.FeatureJSON: !l.o.JSON, protocol.FeatureBundles: l.bundler == nil}
-	for _, feature := range spoken {
-		if slices.Contains(asked, feature) && !lacks[feature] {
-			have = append(have, feature)
-		}
-	}
-	return have
-}
 
 // answerHello answers the first frame of a connection, which must be HELLO, and refuses a second
 // HELLO. Any error here closes the connection.
@@ -28,6 +12,7 @@ func (l *Loop) answerHello(c *Conn, out []byte, h *protocol.RequestHeader, paylo
 	l.asked(h.Op)
 	err, later := l.greet(c, h, payload), false
 	if err == nil {
+		on.negotiate(c, l.hello.Features)
 		later, err = l.identify(c, h, payload)
 	}
 	if err != nil {
@@ -37,20 +22,21 @@ func (l *Loop) answerHello(c *Conn, out []byte, h *protocol.RequestHeader, paylo
 		return out, false
 	}
 	c.Greet()
-	return on.welcome(out, &l.counters, &l.welcome, h.ID, on.features(l.hello.Features)), false
+	return on.welcome(c, out, &l.counters, &l.welcome, h.ID), false
 }
 
 // welcome appends the answer to an accepted HELLO, which it builds in w.
-func (l *Listener) welcome(out []byte, cs *Counters, w *protocol.Welcome, id uint64, features []string) []byte {
+func (l *Listener) welcome(c *Conn, out []byte, cs *Counters, w *protocol.Welcome, id uint64) []byte {
 	*w = protocol.Welcome{
 		MaxRequest: uint32(l.limits.MaxRequest), MaxReply: uint32(l.limits.MaxReply), MaxInFlight: uint32(l.limits.MaxInFlight),
 	}
 	applied := l.service.Welcome(w)
-	w.Version, w.Features = protocol.Version, features
-	if !slices.Contains(features, protocol.FeatureNumbers) {
-		w.Epoch = 0 // a field that older clients refuse
+	w.Version, w.Features = protocol.Version, FeaturesOf(c).Names()
+	m, err := protocol.OpHello.Downgrade(w, FeaturesOf(c))
+	if err != nil {
+		return l.AppendError(out, cs, id, err)
 	}
-	out, _ = l.AppendReply(out, cs, id, applied, w)
+	out, _ = l.AppendReply(out, cs, id, applied, m)
 	return out
 }
 

@@ -37,10 +37,7 @@ func (l *Loop) identify(c *Conn, h *protocol.RequestHeader, payload []byte) (lat
 		return false, err
 	}
 	c.Identify(checking, 0)
-	v := verification{
-		c: c, id: h.ID, credentials: strings.Clone(credentials), from: clientOf(c),
-		features: on.features(l.hello.Features),
-	}
+	v := verification{c: c, id: h.ID, credentials: strings.Clone(credentials), from: clientOf(c)}
 	on.verifying.Go(func() { on.verify(&v, t) })
 	return true, nil
 }
@@ -51,7 +48,6 @@ type verification struct {
 	id          uint64 // of the request
 	credentials string
 	from        auth.Client
-	features    []string
 }
 
 // verify verifies a password and answers the HELLO.
@@ -70,7 +66,7 @@ func (l *Listener) verify(v *verification, t Token) {
 	l.grant(v.c, u)
 	v.c.Greet()
 	var w protocol.Welcome
-	l.Deliver(v.c, &t, v.id, l.welcome(nil, &l.shared, &w, v.id, v.features), false)
+	l.Deliver(v.c, &t, v.id, l.welcome(v.c, nil, &l.shared, &w, v.id), false)
 }
 
 // grant gives a connection the rights of a user.
