@@ -1,14 +1,42 @@
 #!/usr/bin/env bash
-# upgrade.sh COMMIT: builds the program of a commit, and has TestRollingUpgradeLosesNothing bring a cluster from it to this version.
+# upgrade.sh COMMIT: tests this version against the nodes, gateway, CLI and Go SDK of a commit, and against the oldest supported CLI.
+# It needs the git history, and keeps what it builds in bin/test.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-commit=$(git rev-parse --short "$1")
-old=$PWD/bin/test/kamaitachi-$commit
-if [ ! -x "$old" ]; then
-	source=$(mktemp -d)
-	trap 'rm -rf "$source"' EXIT
-	git archive "$commit" | tar -x -C "$source"
-	mkdir -p bin/test
-	(cd "$source" && CGO_ENABLED=0 go build -trimpath -buildvcs=false -o "$old" ./cmd/kamaitachi)
+release=c4584d39 # 0.1.0, the first commit whose Go API later versions keep
+oldest=89bf829
+sdkclient=internal/test/e2e/testdata/sdkclient
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+mkdir -p bin/test
+
+# build COMMIT PACKAGE FILE builds a package in the source of a commit, unless FILE exists.
+build() {
+	[ -x "$3" ] && return
+	if [ ! -d "$work/$1" ]; then
+		mkdir "$work/$1"
+		git archive "$1" | tar -x -C "$work/$1"
+		mkdir -p "$work/$1/$sdkclient"
+		cp "$sdkclient/main.go" "$work/$1/$sdkclient"
+	fi
+	(cd "$work/$1" && CGO_ENABLED=0 go build -trimpath -buildvcs=false -o "$3" "./$2")
+}
+
+for commit in "${1:?usage: $0 COMMIT}" $release $oldest; do
+	git cat-file -e "$commit^{commit}" || { echo "$0: commit $commit is not in this clone; fetch the full history" >&2; exit 1; }
+done
+from=$(git rev-parse --short=8 "$1")
+old=$PWD/bin/test/kamaitachi-$from
+build "$from" cmd/kamaitachi "$old"
+build $oldest cmd/kamaitachi "$PWD/bin/test/kamaitachi-$oldest"
+flags=(-old "$old" -oldest-cli "$PWD/bin/test/kamaitachi-$oldest")
+tests='RollingUpgrade|OldestCLI'
+if git merge-base --is-ancestor $release "$from"; then
+	sdk=$PWD/bin/test/sdkclient-$from-$(git hash-object "$sdkclient/main.go" | cut -c1-8)
+	build "$from" $sdkclient "$sdk"
+	flags+=(-old-sdk "$sdk")
+	tests+='|SnapshotsPassBetweenVersions'
+else
+	echo "$from is older than 0.1.0: its Go SDK and the exchange of snapshots are not tested"
 fi
-go test ./internal/test/e2e -run 'RollingUpgrade' -v -timeout 10m -old "$old"
+go test ./internal/test/e2e -run "$tests" -v -count=1 -timeout 15m "${flags[@]}"

@@ -11,14 +11,21 @@ type Gateway struct {
 	HTTP, Native string // host:port, from the first start on
 	Log          string // file with its standard error
 
-	c *Cluster
-	p *process
+	program, name string
+	c             *Cluster
+	p             *process
 }
 
 // StartGateway starts a gateway and waits until it answers. It ends with the test.
 func (c *Cluster) StartGateway() *Gateway {
 	c.t.Helper()
-	g := &Gateway{Log: filepath.Join(c.Dir, "gateway.log"), c: c}
+	return c.StartGatewayOf(c.program, "gateway")
+}
+
+// StartGatewayOf is StartGateway for any program. The name distinguishes the files of several gateways.
+func (c *Cluster) StartGatewayOf(program, name string) *Gateway {
+	c.t.Helper()
+	g := &Gateway{Log: filepath.Join(c.Dir, name+".log"), program: program, name: name, c: c}
 	g.Start()
 	c.t.Cleanup(func() {
 		g.Kill()
@@ -32,9 +39,9 @@ func (c *Cluster) StartGateway() *Gateway {
 // Start starts a gateway that was killed, at the same ports.
 func (g *Gateway) Start() {
 	g.c.t.Helper()
-	p, err := launch(g.c.program, g.Log, nil, "gateway", "-set", "server.port="+g.c.port(g.HTTP), "-set", "server.native_port="+g.c.port(g.Native),
+	p, err := launch(g.program, g.Log, nil, "gateway", "-set", "server.port="+g.c.port(g.HTTP), "-set", "server.native_port="+g.c.port(g.Native),
 		"-set", "ratelimit.default=0", "-set", "etcd.endpoints="+g.c.Etcd(), "-set", "etcd.timeout=1s", "-set", "log.level="+g.c.o.LogLevel,
-		"-set", "etcd.last_known="+filepath.Join(g.c.Dir, "gateway_nodes.json"))
+		"-set", "etcd.last_known="+filepath.Join(g.c.Dir, g.name+"_nodes.json"))
 	if err != nil {
 		g.c.t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
-var oldProgram = flag.String("old", "", "the program from which TestRollingUpgradeLosesNothing upgrades; default: that of this version. make upgrade FROM=COMMIT builds one")
+var oldProgram = flag.String("old", "", "the program of an older version; make upgrade builds it. Without it, the rolling upgrade starts from this version")
 
 // Backups of older versions are restored into a new directory, and a node answers from it what the
 // older version answered.
@@ -90,17 +90,78 @@ func listing(t *testing.T, dir string) string {
 	return all.String()
 }
 
-// The nodes of a cluster are brought to this version one after the other, while clients write and
-// read: every write that is acknowledged is there afterwards, on every node.
+// runOld makes a node run the program of -old from its next start on. It reports whether that
+// version authenticates its peers, as 0.1.0 does; the node then has the cluster's secret.
+func runOld(c *clustertest.Cluster, n *clustertest.Node) (hasSecret bool) {
+	if n.Program = *oldProgram; n.Program == "" {
+		return true
+	}
+	secret := []string{"-set", "cluster.secret_file=" + filepath.Join(c.Dir, "cluster.secret")}
+	if exec.Command(n.Program, append([]string{"node", "-print-config"}, secret...)...).Run() != nil {
+		return false
+	}
+	n.Args = secret
+	return true
+}
+
+// startOldClients starts a gateway of each version, and the old SDK against the nodes and against
+// each gateway. check waits until these and the old CLI have written and read at every address.
+func startOldClients(t *testing.T, c *clustertest.Cluster) (check, stop func()) {
+	t.Helper()
+	if *oldProgram == "" {
+		return func() {}, func() {}
+	}
+	routes := map[string][]string{}
+	gateways := map[string]string{"new-gateway": kamaitachi(t)}
+	if *oldSDK != "" { // gateways before 0.1.0 have other configuration keys
+		gateways["old-gateway"] = *oldProgram
+	}
+	for name, program := range gateways {
+		g := c.StartGatewayOf(program, name)
+		c.Within(name+" is ready", g.Ready)
+		routes[name] = []string{g.Native}
+	}
+	for _, n := range c.Nodes {
+		routes["nodes"] = append(routes["nodes"], n.Native)
+	}
+	var clients []*sdkClient
+	if *oldSDK != "" {
+		for name, addresses := range routes {
+			clients = append(clients, startSDKClient(t, name, addresses...))
+		}
+	}
+	cli := &oldCLI{t: t, program: *oldProgram}
+	check = func() {
+		for _, s := range clients {
+			s.progresses(t, c)
+		}
+		for _, addresses := range routes {
+			for _, addr := range addresses {
+				cli.works(addr)
+			}
+		}
+	}
+	return check, func() {
+		for _, s := range clients {
+			s.stop()
+		}
+	}
+}
+
+// The nodes of a cluster are upgraded one after the other, while clients of both versions write and
+// read. Afterwards every node has every acknowledged write.
 func TestRollingUpgradeLosesNothing(t *testing.T) {
 	t.Parallel()
 	c := clustertest.New(t, clustertest.Options{})
+	hasSecret := true
 	for _, n := range c.Nodes {
-		n.Program = *oldProgram
+		hasSecret = runOld(c, n)
 	}
 	c.StartEtcd()
 	c.StartAll()
 	c.AwaitReady()
+	checkOldClients, stopOldClients := startOldClients(t, c)
+	checkOldClients()
 	sdk := c.Client()
 	put(t, sdk, "33:1", 1)
 	ctx, stop := context.WithCancel(t.Context())
@@ -120,10 +181,11 @@ func TestRollingUpgradeLosesNothing(t *testing.T) {
 		if status := n.Stop(); status != 0 {
 			t.Errorf("%s ends with status %d", n.Name, status)
 		}
-		n.Program, n.Args = "", []string{"-set", "cluster.accept_unproven=" + fmt.Sprint(*oldProgram != "")}
+		n.Program, n.Args = "", []string{"-set", "cluster.accept_unproven=" + fmt.Sprint(!hasSecret)}
 		n.Start()
 		c.Within(n.Name+" is ready", n.Ready)
 		c.Within("writes go on", func() bool { return acknowledged.Load() > before+5 })
+		checkOldClients()
 	}
 	for _, n := range c.Nodes {
 		if n != last {
@@ -131,6 +193,7 @@ func TestRollingUpgradeLosesNothing(t *testing.T) {
 		}
 	}
 	upgrade(last)
+	stopOldClients()
 	stop()
 	writer.Wait()
 	c.Level()
@@ -143,4 +206,46 @@ func TestRollingUpgradeLosesNothing(t *testing.T) {
 		}
 	}
 	sameRows(t, c)
+}
+
+// A node that joins after the master has truncated its log receives a snapshot. It must install one
+// of the other version, and continue with the log.
+func TestSnapshotsPassBetweenVersions(t *testing.T) {
+	if *oldProgram == "" {
+		t.Skip("needs the program of an older version; run make upgrade")
+	}
+	for name, old := range map[string]int{"old to new": 0, "new to old": 1} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			const trailing = 16
+			c := clustertest.New(t, clustertest.Options{Nodes: 2, Expect: 1,
+				Args: []string{"-set", "cluster.snapshot_entries=10", "-set", fmt.Sprint("cluster.trailing_entries=", trailing)}})
+			runOld(c, c.Nodes[old])
+			master, joiner := c.Nodes[0], c.Nodes[1]
+			c.StartEtcd()
+			master.Start()
+			c.AwaitReady()
+			loadMarket(t, master.Native)
+			sdk, loaded := c.Client(), master.Applied()
+			c.Within("a snapshot replaces the beginning of the log", func() bool {
+				put(t, sdk, "filler", 1)
+				index, _ := master.Stats()["snapshot_index"].(float64)
+				return uint64(index) > loaded+3*trailing
+			})
+
+			joiner.Start()
+			c.AwaitReady()
+			if _, err := os.Stat(filepath.Join(joiner.Dir, "ACTIVE")); err != nil {
+				t.Errorf("the node that joined has not installed a snapshot: %v", err)
+			}
+			sees(t, c.Client(), joiner, put(t, sdk, "after", 2), "after", 2)
+			c.Level()
+			for _, command := range [][]string{{"query", "tables"}, {"query", "subjects", "-limit", "10000"}} {
+				if must(t, append(command, "-addr", joiner.Native)...) != must(t, append(command, "-addr", master.Native)...) {
+					t.Errorf("%s differs between the nodes", strings.Join(command, " "))
+				}
+			}
+			sameRows(t, c)
+		})
+	}
 }
