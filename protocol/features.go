@@ -36,16 +36,16 @@ func FeatureSetOf(names ...string) (s FeatureSet) {
 }
 
 // Names returns the names of the features, as HELLO carries them.
-func (s FeatureSet) Names() (names []string) {
+func (f FeatureSet) Names() (names []string) {
 	for i, name := range features {
-		if s&(1<<i) != 0 {
+		if f&(1<<i) != 0 {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// HasRequestFeatures reports whether the request of the operation has fields that belong to features.
+// HasRequestFeatures reports whether any field of the operation's request has a feature.
 func (o Op) HasRequestFeatures() bool { return o <= MaxOp && requestGates[o].all != 0 }
 
 // RequestFeatures returns the features that a node needs to decode the request m of the operation.

@@ -20,8 +20,8 @@ const releasedFile = "testdata/released-fields.txt"
 // wireField is a field of a message or group, or one bit of a field of flags.
 type wireField struct{ group, name, feature string }
 
-func (f wireField) String() string {
-	return strings.TrimSpace(f.group + " " + f.name + " " + f.feature)
+func (w wireField) String() string {
+	return strings.TrimSpace(w.group + " " + w.name + " " + w.feature)
 }
 
 // wireFields returns the fields of all requests and responses, those of each group in their order.

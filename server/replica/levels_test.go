@@ -43,7 +43,7 @@ func (c *cluster) rejected(subject string) string {
 	return err.Error()
 }
 
-// storedFormat returns the format of a stopped node's log, the only value that release 0.1.0 checks.
+// storedFormat returns the format of a stopped node's log, which release 0.1.0 checks.
 func storedFormat(t *testing.T, n *node) uint64 {
 	t.Helper()
 	found, err := raftfiles.ReadState(vfs.Default, filepath.Join(n.dir, "raft"))

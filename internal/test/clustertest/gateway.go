@@ -22,7 +22,7 @@ func (c *Cluster) StartGateway() *Gateway {
 	return c.StartGatewayOf(c.program, "gateway")
 }
 
-// StartGatewayOf is StartGateway for any program. The name distinguishes the files of several gateways.
+// StartGatewayOf is StartGateway for any program. Each gateway needs a name of its own.
 func (c *Cluster) StartGatewayOf(program, name string) *Gateway {
 	c.t.Helper()
 	g := &Gateway{Log: filepath.Join(c.Dir, name+".log"), program: program, name: name, c: c}
