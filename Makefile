@@ -25,7 +25,7 @@ SHORT    ?= -short
 ROUNDS   ?= 100
 MINUTES  ?= 1
 SEED     ?= 0
-FROM     ?= 89bf829
+FROM     ?= c4584d39
 CHECKS   ?= 1000
 SUM_ARGS ?=
 # SKIP is a pattern of test names to leave out.
@@ -104,7 +104,7 @@ torture: ## inject faults into clusters of real processes under load (ROUNDS=100
 soak: ## run a cluster under mixed load and report leaks and growing latencies (MINUTES=1)
 	go test ./internal/test/torture -run TestSoak$$ -v -timeout 0 -soak $(MINUTES)m
 
-upgrade: ## a cluster is brought from the version of the commit FROM=89bf829 to this one under load, node by node
+upgrade: ## a rolling upgrade under load from the commit FROM=c4584d39, with old clients; snapshots between the versions
 	scripts/upgrade.sh $(FROM)
 
 torture-mutants: ## check that the torture suite catches each deliberate bug (ARGS='-only vote')
