@@ -11,7 +11,7 @@ import (
 // describe prints a mapping for each file, and says which questions it has.
 func (i *importFlags) describe(ctx context.Context, s Streams, paths []string) error {
 	if i.mapping != "" {
-		return usageError("-detect writes a mapping, and -map has one")
+		return usageError("-detect writes a mapping and cannot be combined with -map")
 	}
 	for _, path := range paths {
 		m, err := files.Detect(ctx, path, s.In, i.words.given())
@@ -20,7 +20,7 @@ func (i *importFlags) describe(ctx context.Context, s Streams, paths []string) e
 		}
 		fmt.Fprint(s.Out, m.Text)
 		if len(m.Questions) > 0 {
-			fmt.Fprintf(s.Err, "%s: the mapping has open questions, marked with ?: %s\n", path, strings.Join(m.Questions, ", "))
+			fmt.Fprintf(s.Err, "%s: the mapping has unresolved settings, marked with ?: %s\n", path, strings.Join(m.Questions, ", "))
 		}
 	}
 	return nil

@@ -44,11 +44,11 @@ func (i *importFlags) define(f *pflag.FlagSet, s Streams) {
 	f.StringVar(&i.db, "db", "", "load into this data `directory` of a stopped node, instead of -addr")
 	f.StringVar(&i.table, "table", "1", "`table` by name or number")
 	i.words.define(f)
-	f.StringVar(&i.mapping, "map", "", "`mapping` of a foreign file: a shipped one by name ("+strings.Join(maps.Names(), ", ")+") or a file")
-	f.BoolVar(&i.detect, "detect", false, "look at the first rows of a file, print a mapping for it that can be edited, and import nothing")
+	f.StringVar(&i.mapping, "map", "", "column `mapping`: the name of a built-in one ("+strings.Join(maps.Names(), ", ")+") or a file")
+	f.BoolVar(&i.detect, "detect", false, "inspect the first rows of a file and print an editable mapping for it; import nothing")
 	f.BoolVar(&i.create, "create", false, "create indicators for unknown columns, and the table if it is unknown")
 	f.StringVar(&i.catalog, "catalog", "", "with -create: codes, titles, units and kinds of the indicators, from a `file` that export -catalog wrote")
-	f.BoolVar(&i.dryRun, "dry-run", false, "check every row, say what would change, and write nothing")
+	f.BoolVar(&i.dryRun, "dry-run", false, "check every row and report what would change; write nothing")
 	f.BoolVar(&i.replace, "replace", false, "replace stored reports entirely; by default values of columns that the file lacks are kept")
 	f.BoolVar(&i.partial, "partial", false, "write rows as they are read, without checking the file first")
 	f.IntVar(&i.maxErrors, "max-errors", 0, "skip up to this many bad rows; -1 = any number")
@@ -65,7 +65,7 @@ func importCommand(s Streams) *cobra.Command {
 
 func (i *importFlags) run(ctx context.Context, args []string, s Streams) error {
 	if len(args) == 0 {
-		return usageError("name a file; - is standard input")
+		return usageError("specify a file; - is standard input")
 	}
 	if i.detect {
 		return i.describe(ctx, s, args)
@@ -102,7 +102,7 @@ func (i *importFlags) open(ctx context.Context) (destination, error) {
 func (i *importFlags) file(ctx context.Context, s Streams, d destination, bad *rejects, path string) error {
 	table, err := tableOf(ctx, d, i.table, i.create)
 	if errors.Is(err, errUnknownTable) {
-		return fmt.Errorf("%w; -create makes a new one", err)
+		return fmt.Errorf("%w; -create creates it", err)
 	}
 	if err != nil {
 		return err
@@ -199,21 +199,23 @@ func (i *importFlags) warn(w io.Writer, path string, sum *dataset.Summary, err e
 			path, sum.ZeroDates, sum.FirstZeroDate)
 	}
 	if sum.FirstSuperseded != "" {
-		fmt.Fprintf(w, "%s: warning: rows of one report (same subject, report_date, report_type, declare_date) differ, and the last one counts; "+
-			"the first that replaces another is on %s\n", path, sum.FirstSuperseded)
+		fmt.Fprintf(w, "%s: warning: rows of one report (same subject, report_date, report_type, declare_date) differ, and the last one "+
+			"wins; the first that replaces another is on %s\n", path, sum.FirstSuperseded)
 	}
 	if sum.Overwritten > 0 {
-		fmt.Fprintf(w, "%s: warning: %d values stand in the file twice, and differently; the last one counts; the first is of the report of %s\n", path,
+		fmt.Fprintf(w, "%s: warning: %d values appear twice in the file and differ; the last one wins; the first is in the "+
+			"report of %s\n", path,
 			sum.Overwritten, sum.FirstOverwritten)
 	}
 	for _, name := range sum.Created {
 		if column := dataset.LikeColumn(name); column != "" {
-			fmt.Fprintf(w, "%s: warning: %q is a new indicator; if %s is meant, rename the column, delete the indicator and import the file again\n",
+			fmt.Fprintf(w, "%s: warning: %q is a new indicator; if you meant %s, rename the column, delete the indicator and import the "+
+				"file again\n",
 				path, name, column)
 		}
 	}
 	if err == nil && sum.Rows == 0 {
-		fmt.Fprintf(w, "%s: warning: there is no row, only a header\n", path)
+		fmt.Fprintf(w, "%s: warning: the file has a header but no rows\n", path)
 	}
 }
 
@@ -276,7 +278,7 @@ func printSummary(w io.Writer, path, did string, dry bool, s *dataset.Summary) {
 		written = fmt.Sprintf("would write %s%d reports of %d subjects", about, s.Written, s.Subjects)
 	}
 	if s.Described > 0 {
-		written += fmt.Sprintf(" and %d rows of attributes alone", s.Described)
+		written += fmt.Sprintf(" and %d rows with only attributes", s.Described)
 	}
 	written += changesText(&s.Changes)
 	fmt.Fprintf(w, "%s: %s %d rows: %s, %s%d superseded, %s%d repeated, %d rejected, %d skipped in %.2f s (%.0f rows/s)\n",

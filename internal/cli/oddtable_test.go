@@ -23,7 +23,7 @@ docs/importing.md explains the flags. TestOddFiles writes this file.
 `
 
 // wroteReports matches what is said of an import that wrote something.
-var wroteReports = regexp.MustCompile(`rows: (.*) written( and \d+ rows of attributes alone)?`)
+var wroteReports = regexp.MustCompile(`rows: (.*) written( and \d+ rows with only attributes)?`)
 
 // add adds what was said of an import.
 func (o *oddTable) add(file, mapping string, flags []string, said string, status int) {

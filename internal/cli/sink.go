@@ -68,14 +68,14 @@ func newTable(name string) (protocol.Table, error) {
 		return protocol.Table{}, fmt.Errorf("%q cannot be the name of a new table: %w", name, err)
 	}
 	if strings.Trim(name, "0123456789") == "" {
-		return protocol.Table{}, fmt.Errorf("there is no table of the number %s, and a new one needs a name that is not digits alone", name)
+		return protocol.Table{}, fmt.Errorf("there is no table number %s, and the name of a new table cannot consist only of digits", name)
 	}
 	return protocol.Table{Name: name}, nil
 }
 
 // unknownTable returns the error about an unknown table, with the known ones.
 func unknownTable(ref string, known []string) error {
-	return fmt.Errorf("%w %q; there are %s%s", errUnknownTable, ref, strings.Join(known, ", "),
+	return fmt.Errorf("%w %q; the tables are %s%s", errUnknownTable, ref, strings.Join(known, ", "),
 		closest.Hint(ref, slices.Values(known)))
 }
 
@@ -277,7 +277,7 @@ func (l *local) close() error { return notDurable(l.store.Close()) }
 
 func notDurable(err error) error {
 	if err != nil {
-		return fmt.Errorf("what was written may not be durable; import it again: %w", err)
+		return fmt.Errorf("the written data may not be durable; import it again: %w", err)
 	}
 	return nil
 }

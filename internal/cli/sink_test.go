@@ -19,7 +19,7 @@ func TestImportRefusesNamesOfNewTablesInADryRun(t *testing.T) {
 	}
 	env := []string{addrVariable + "=" + openMarket(t).Addr().String()}
 	for name, want := range map[string]string{
-		"a,b": `"a,b" cannot be the name of a new table: it contains a comma`, "99": "there is no table of the number 99", "ops": "",
+		"a,b": `"a,b" cannot be the name of a new table: it contains a comma`, "99": "there is no table number 99", "ops": "",
 	} {
 		status, out, err := run(t, env, "import", file, "-create", "-dry-run", "-table", name)
 		if (status == 0) != (want == "") || !strings.Contains(err, want) || status != 0 && out != "" {

@@ -50,12 +50,12 @@ func TestImportFailureSaysWhatIsStored(t *testing.T) {
 		stores bool
 		says   string // with one write at once
 	}{
-		{3, errLost, false, "the first 300 (to line 301) are in, at least 300 reports in all; up to 100 more may be in, as the last writes were not " +
-			"answered; the same command again completes it: the node is gone"},
-		{3, errLost, true, "the first 300 (to line 301) are in, at least 300 reports in all; up to 100 more may be in"},
-		{3, refused, false, "the first 300 (to line 301) are in, 300 reports in all; the same command again completes it: nothing was written: no"},
-		{0, errLost, true, "no report is known to be in, up to 100 may be, as the last writes were not answered; the same command again completes it"},
-		{0, refused, false, "no report is in: nothing was written: no"},
+		{3, errLost, false, "the first 300 (to line 301) are stored, at least 300 reports in total; up to 100 more may be stored, as the last writes were not " +
+			"acknowledged; run the same command again to complete it: the node is gone"},
+		{3, errLost, true, "the first 300 (to line 301) are stored, at least 300 reports in total; up to 100 more may be stored"},
+		{3, refused, false, "the first 300 (to line 301) are stored, 300 reports in total; run the same command again to complete it: nothing was written: no"},
+		{0, errLost, true, "no report is known to be stored, up to 100 may be, as the last writes were not acknowledged; run the same command again to complete it"},
+		{0, refused, false, "no report is stored: nothing was written: no"},
 	} {
 		for _, inFlight := range []int{1, 4} {
 			name := fmt.Sprintf("%d good, then %v, stored %v, %d at once", c.good, c.fault, c.stores, inFlight)

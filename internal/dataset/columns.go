@@ -68,24 +68,25 @@ func (c *columns) resolve(name string) (column int, old bool, err error) {
 // add makes an unknown name a new indicator if create is set.
 func (c *columns) add(name string) (place int, err error) {
 	if name == "end_date" {
-		return 0, fmt.Errorf("%w %q: the end of a report's period is its report_date; name it so (-date end_date), or leave it out (-ignore end_date)", ErrUnknownColumn, name)
+		return 0, fmt.Errorf("%w %q: the end of a report's period is its report_date; use the column as such (-date end_date), or "+
+			"ignore it (-ignore end_date)", ErrUnknownColumn, name)
 	}
 	if place, ok := c.deleted[name]; ok {
-		return 0, fmt.Errorf("%w %q: table %s had an indicator of that name, which was deleted; its position, %d, stays empty for ever, and "+
-			"its id and code are not given again: rename the column, or take it out", ErrUnknownColumn, name, c.table, place)
+		return 0, fmt.Errorf("%w %q: table %s had an indicator of that name, which was deleted; its position, %d, stays empty, and its "+
+			"id and code cannot be reused: rename or remove the column", ErrUnknownColumn, name, c.table, place)
 	}
 	if err := protocol.CheckIndicator(name); errors.Is(err, protocol.ErrNameComma) {
-		return 0, fmt.Errorf("%w %q: it cannot be an indicator: %w; say what to write in its place, such as nothing (-comma ''), or name the "+
+		return 0, fmt.Errorf("%w %q: invalid indicator name: %w; specify a replacement, which may be empty (-comma ''), or name the "+
 			"indicator in a mapping (-map)", ErrUnknownColumn, name, err)
 	} else if err != nil {
-		return 0, fmt.Errorf("%w %q: it cannot be an indicator: %w; rename it, or name its indicator in a mapping (-map)", ErrUnknownColumn,
+		return 0, fmt.Errorf("%w %q: invalid indicator name: %w; rename it, or name its indicator in a mapping (-map)", ErrUnknownColumn,
 			name, err)
 	}
 	if !c.create {
 		return 0, errNoIndicator
 	}
 	if c.width >= protocol.MaxIndicators {
-		return 0, fmt.Errorf("%w %q: table %s has %d indicators, and more are not allowed", ErrUnknownColumn, name,
+		return 0, fmt.Errorf("%w %q: table %s already has the maximum of %d indicators", ErrUnknownColumn, name,
 			c.table, c.width)
 	}
 	place = c.width

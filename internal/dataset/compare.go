@@ -80,7 +80,7 @@ func (i *importer) compare(b *batch) error {
 	slices.Sort(subjects)
 	for some := range slices.Chunk(slices.Compact(subjects), compareSubjects) {
 		if err := c.ask(some); err != nil {
-			return fmt.Errorf("compare with what is stored: %w", err)
+			return fmt.Errorf("compare with the stored data: %w", err)
 		}
 	}
 	if i.unique && c.stored == nil {

@@ -137,7 +137,7 @@ func (c *compilation) indicator(column, id string) (*action, error) {
 	case errors.Is(err, errNoIndicator):
 		c.unknown = append(c.unknown, id)
 	case err == nil && old:
-		err = fmt.Errorf("%w: column %q is the indicator %s, which another column already is", ErrHeader, column, id)
+		err = fmt.Errorf("%w: column %q maps to the indicator %s, as does another column", ErrHeader, column, id)
 	}
 	return &action{kind: kindValue, column: column, slot: slot}, err
 }
@@ -148,7 +148,7 @@ func (c *compilation) spreadColumn(i int, name string) (err error) {
 	if c.form.Names == NamesSubjects {
 		s.subject = c.a.plainName(name)
 		if err := protocol.CheckName(s.subject); err != nil {
-			return fmt.Errorf("%w: column %q is no subject: %w", ErrHeader, name, err)
+			return fmt.Errorf("%w: column %q is not a valid subject: %w", ErrHeader, name, err)
 		}
 	} else if s.date, err = c.form.dates.Parse(name); err != nil {
 		if !c.ignoresAll {
@@ -210,7 +210,7 @@ func (c *compilation) hasSubject() bool {
 // checkSpread prepares the indicator of values that belong to columns named by dates or subjects.
 func (c *compilation) checkSpread() (err error) {
 	if len(c.a.spread) == 0 {
-		return fmt.Errorf("%w: no column is named by a %s", ErrHeader, strings.TrimSuffix(string(c.form.Names), "s"))
+		return fmt.Errorf("%w: no column name is a %s", ErrHeader, strings.TrimSuffix(string(c.form.Names), "s"))
 	}
 	if c.valueID == "" {
 		return nil
@@ -231,6 +231,6 @@ func (c *compilation) lacking(missing, header []string) error {
 	if len(header) > most {
 		header, more = header[:most], ", ..."
 	}
-	return fmt.Errorf("%w: there is no column %s among %s%s; a text that all rows have is written with =, such as =%s", ErrHeader, quoted(missing),
+	return fmt.Errorf("%w: there is no column %s among %s%s; write a constant for all rows with =, such as =%s", ErrHeader, quoted(missing),
 		quoted(header), more, missing[0])
 }

@@ -138,7 +138,7 @@ func (a *Assembler) otherWidth(line int64, fields [][]byte) error {
 func (a *Assembler) badField(line int64, fields [][]byte, field []byte, act *action, err error) error {
 	switch {
 	case a.lacks(kindSubject, fields):
-		reason := fmt.Errorf("%w: the line is no report; if it has units, totals or notes, leave such lines out: -skip notes", ErrEmpty)
+		reason := fmt.Errorf("%w: the line is not a report; to skip lines with units, totals or notes, use -skip notes", ErrEmpty)
 		return &RowError{File: a.file, Line: line, Column: subjectColumn, Reason: reason, Skip: a.skipNoSubject}
 	case a.skipNoDate && a.lacks(kindReportDate, fields):
 		return &RowError{File: a.file, Line: line, Column: protocol.ReportDateField, Reason: ErrEmpty, Skip: true}
@@ -185,7 +185,7 @@ func (a *assembler) compile(header []string) ([][]*action, error) {
 		}
 		act, old, err := a.canonicalAction(name)
 		if err == nil && old {
-			err = fmt.Errorf("%w: column %q is an indicator that another column already is", ErrHeader, name)
+			err = fmt.Errorf("%w: column %q maps to the same indicator as another column", ErrHeader, name)
 		}
 		if errors.Is(err, errNoIndicator) {
 			unknown = append(unknown, name)
@@ -211,8 +211,8 @@ func (a *assembler) checkCanonical(header, unknown []string) error {
 		return a.columns.unknown(unknown)
 	}
 	if len(a.columns.ids) > 0 && !a.uses[kindReportDate] {
-		return fmt.Errorf("%w: there is no column %s, which indicators need: each row is the report of one date; name the column that has it: "+
-			"-date COLUMN, or give the date of all rows: -date =2023-12-31%s", ErrHeader, protocol.ReportDateField, datesInNames(header))
+		return fmt.Errorf("%w: there is no column %s, which indicators need: each row is the report of one date; specify the date "+
+			"column: -date COLUMN, or the date of all rows: -date =2023-12-31%s", ErrHeader, protocol.ReportDateField, datesInNames(header))
 	}
 	return nil
 }
@@ -239,9 +239,9 @@ func (a *assembler) bad(line int64, column, value string, reason error) error {
 	case errors.Is(reason, protocol.ErrNotUTF8):
 		reason = fmt.Errorf("%w; %s", reason, toUTF8)
 	case errors.Is(reason, protocol.ErrNameComma) && column == "topics":
-		reason = fmt.Errorf("%w; separate topics by semicolons", reason)
+		reason = fmt.Errorf("%w; separate topics with semicolons", reason)
 	case errors.Is(reason, protocol.ErrNameComma) && !errors.Is(reason, ErrUnknownColumn):
-		reason = fmt.Errorf("%w; say what to write in its place, such as nothing: -comma ''", reason)
+		reason = fmt.Errorf("%w; specify a replacement, which may be empty: -comma ''", reason)
 	case errors.Is(reason, ErrNumber), errors.Is(reason, ErrText):
 		if meant := LikeColumn(column); meant != "" {
 			reason = fmt.Errorf("%w; did you mean the column %s?", reason, meant)
@@ -256,14 +256,14 @@ func (a *assembler) unreadable(err error, s *scanner) error {
 	case err == io.EOF:
 		return err
 	case errors.Is(err, ErrFields):
-		return a.bad(s.line, "", "", fmt.Errorf("%w: more than %d; a text with a comma needs quotation marks, and a comma at the end of the "+
-			"line begins another field, which -skip commas leaves out", err, s.maxFields))
+		return a.bad(s.line, "", "", fmt.Errorf("%w: more than %d; quote any text that contains a comma, and use -skip commas if lines "+
+			"end with a comma, which starts another field", err, s.maxFields))
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return fmt.Errorf("%s: the packed file is cut short behind line %d: %w", a.file, s.lines, err)
+		return fmt.Errorf("%s: the compressed file is truncated after line %d: %w", a.file, s.lines, err)
 	case errors.Is(err, ErrQuote):
 		return a.bad(s.line, "", "", err)
 	case errors.Is(err, ErrRowLength):
 		return a.bad(s.line, "", "", fmt.Errorf("%w: more than %d bytes", err, MaxRowBytes))
 	}
-	return fmt.Errorf("%s: behind line %d: %w", a.file, s.lines, err)
+	return fmt.Errorf("%s: after line %d: %w", a.file, s.lines, err)
 }

@@ -82,7 +82,7 @@ func newCSV(t testing.TB, text string, o dataset.SourceOptions) (dataset.Source,
 }
 
 // toUTF8 is what to do about text in another encoding.
-const toUTF8 = "name the encoding of the file, for example: -encoding gb18030"
+const toUTF8 = "specify the encoding of the file, for example: -encoding gb18030"
 
 // noTime is why what is no time is refused.
 const noTime = "not a date or UTC seconds: use " + times.Forms
@@ -121,7 +121,7 @@ func TestCSVBadRowNamesItsPlace(t *testing.T) {
 		is            error
 	}{
 		{"subject", "", "column subject: it is empty", dataset.ErrEmpty},
-		{"subject", `"a,b"`, `column subject: "a,b": it contains a comma, which is a list separator; say what to write in its place, such as nothing: -comma ''`, protocol.ErrNameComma},
+		{"subject", `"a,b"`, `column subject: "a,b": it contains a comma, which is a list separator; specify a replacement, which may be empty: -comma ''`, protocol.ErrNameComma},
 		{"subject", "a\x01", `column subject: "a\x01": it contains a control character`, protocol.ErrControl},
 		{"subject", "a\xff", `column subject: "a\xff": it is not valid UTF-8; ` + toUTF8, protocol.ErrNotUTF8},
 		{"subject", long, `column subject: "` + long[:60] + `... (256 bytes)": it is too long: 256 bytes, at most 255 are allowed`,
@@ -138,34 +138,34 @@ func TestCSVBadRowNamesItsPlace(t *testing.T) {
 			dataset.ErrDate},
 		{"declare_date", "soon", `column declare_date: "soon": ` + noTime, dataset.ErrDate},
 		{"report_type", "a\tb", `column report_type: "a\tb": it contains a control character`, protocol.ErrControl},
-		{"period", `"Q1,Q2"`, `column period: "Q1,Q2": it contains a comma, which is a list separator; say what to write in its place, such as nothing: -comma ''`, protocol.ErrNameComma},
-		{"year", "2023.0", `column year: "2023.0": it is not a year from 0 to 9999`, dataset.ErrYear},
-		{"year", "-1", `column year: "-1": it is not a year from 0 to 9999`, dataset.ErrYear},
-		{"year", "10000", `column year: "10000": it is not a year from 0 to 9999`, dataset.ErrYear},
-		{"income", "12x", `column income: "12x": it is not a decimal number`, dataset.ErrNumber},
-		{"income", `"1,5"`, `column income: "1,5": it is not a decimal number: -decimal , reads 1.5`, dataset.ErrNumber},
-		{"income", "see text", `column income: "see text": it is not a decimal number: correct it, or say that it means no value ` +
-			`(-missing); a whole column of texts cannot be an indicator: leave it out (-ignore)`, dataset.ErrNumber},
-		{"income", "0x10", `column income: "0x10": it is not a decimal number`, dataset.ErrNumber},
-		{"income", "-0X1p-2", `column income: "-0X1p-2": it is not a decimal number`, dataset.ErrNumber},
-		{"income", "1_0", `column income: "1_0": it is not a decimal number`, dataset.ErrNumber},
-		{"income", "1e999", `column income: "1e999": it is too large for a 64-bit float`, dataset.ErrNumberRange},
+		{"period", `"Q1,Q2"`, `column period: "Q1,Q2": it contains a comma, which is a list separator; specify a replacement, which may be empty: -comma ''`, protocol.ErrNameComma},
+		{"year", "2023.0", `column year: "2023.0": not a year from 0 to 9999`, dataset.ErrYear},
+		{"year", "-1", `column year: "-1": not a year from 0 to 9999`, dataset.ErrYear},
+		{"year", "10000", `column year: "10000": not a year from 0 to 9999`, dataset.ErrYear},
+		{"income", "12x", `column income: "12x": not a decimal number`, dataset.ErrNumber},
+		{"income", `"1,5"`, `column income: "1,5": not a decimal number: -decimal , reads 1.5`, dataset.ErrNumber},
+		{"income", "see text", `column income: "see text": not a decimal number: correct it, or declare that it means no value ` +
+			`(-missing); a text column cannot be an indicator: ignore it (-ignore)`, dataset.ErrNumber},
+		{"income", "0x10", `column income: "0x10": not a decimal number`, dataset.ErrNumber},
+		{"income", "-0X1p-2", `column income: "-0X1p-2": not a decimal number`, dataset.ErrNumber},
+		{"income", "1_0", `column income: "1_0": not a decimal number`, dataset.ErrNumber},
+		{"income", "1e999", `column income: "1e999": too large for a 64-bit float`, dataset.ErrNumberRange},
 		{"income", "-Inf", `column income: "-Inf": NaN and infinities cannot be stored`, dataset.ErrNotFinite},
 		{"income", "infinity", `column income: "infinity": NaN and infinities cannot be stored`, dataset.ErrNotFinite},
 		{"name", "a\x7f", `column name: "a\x7f": it contains a control character`, protocol.ErrControl},
 		{"name", strings.Repeat("x", 5000), `column name: "` + long[:60] +
 			`... (5000 bytes)": it is too long: 5000 bytes, at most 4096 are allowed`, protocol.ErrTooLong},
-		{"topics", `"p,q"`, `column topics: "p,q": it contains a comma, which is a list separator; separate topics by semicolons`, protocol.ErrNameComma},
+		{"topics", `"p,q"`, `column topics: "p,q": it contains a comma, which is a list separator; separate topics with semicolons`, protocol.ErrNameComma},
 		{"topics", "a;" + long, `column topics: "a;` + long[:58] +
 			`... (258 bytes)": it is too long: 256 bytes, at most 255 are allowed`, protocol.ErrTooLong},
 		{"topics", strings.Repeat("a;", protocol.MaxTopics+1), `column topics: "` + strings.Repeat("a;", 30) +
-			`... (2050 bytes)": there are too many of them`, dataset.ErrTooMany},
+			`... (2050 bytes)": too many items`, dataset.ErrTooMany},
 		{"tag.k", strings.Repeat("a;", protocol.MaxTags+1), `column tag.k: "` + strings.Repeat("a;", 30) +
-			`... (2050 bytes)": there are too many of them`, dataset.ErrTooMany},
-		{"income", "1,2", "the number of fields is not that of the header: more than 3; a text with a comma needs quotation marks, and a " +
-			"comma at the end of the line begins another field, which -skip commas leaves out", dataset.ErrFields},
-		{"income", `a"b`, "a quotation mark is out of place or never closed", dataset.ErrQuote},
-		{"income", `"1`, "a quotation mark is out of place or never closed", dataset.ErrQuote},
+			`... (2050 bytes)": too many items`, dataset.ErrTooMany},
+		{"income", "1,2", "the number of fields differs from the header: more than 3; quote any text that contains a comma, and " +
+			"use -skip commas if lines end with a comma, which starts another field", dataset.ErrFields},
+		{"income", `a"b`, "misplaced or unclosed quotation mark", dataset.ErrQuote},
+		{"income", `"1`, "misplaced or unclosed quotation mark", dataset.ErrQuote},
 	} {
 		t.Run(test.column+"="+test.value[:min(20, len(test.value))], func(t *testing.T) {
 			header, row := "subject,report_date,"+test.column, "33:1,2023-12-31,"+test.value
@@ -199,7 +199,7 @@ func TestCSVRowWithoutDate(t *testing.T) {
 		"33:1,,0408,,name,": "error test.csv:2: column report_date: it is empty",
 		"33:1,,,2023,name,": "error test.csv:2: column report_date: it is empty",
 		"33:1,,,,,":         "error test.csv:2: column report_date: it is empty",
-		"33:1,0,,,name":     "error test.csv:2: the number of fields is not that of the header: 5 instead of 6",
+		"33:1,0,,,name":     "error test.csv:2: the number of fields differs from the header: 5 instead of 6",
 	} {
 		src, err := newCSV(t, header+row, dataset.SourceOptions{})
 		if err != nil {
@@ -214,7 +214,7 @@ func TestCSVRowWithoutDate(t *testing.T) {
 // TestCSVLineWithoutSubjectIsNoReport holds that a line of units or notes is refused for what it
 // is, not for its texts, and is left out where a mapping skips rows without a subject or date.
 func TestCSVLineWithoutSubjectIsNoReport(t *testing.T) {
-	const units = "error test.csv:2: column subject: it is empty: the line is no report; if it has units, totals or notes, leave such lines out: -skip notes"
+	const units = "error test.csv:2: column subject: it is empty: the line is not a report; to skip lines with units, totals or notes, use -skip notes"
 	src, err := newCSV(t, "subject,report_date,income\n,,CNY\n33:1,0,1\n", dataset.SourceOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -259,7 +259,7 @@ func TestCSVCutShortInItsArchive(t *testing.T) {
 			t.Fatal("the end is not noticed")
 		}
 	}
-	if !errors.Is(err, io.ErrUnexpectedEOF) || !strings.HasPrefix(err.Error(), "a.csv.gz: the packed file is cut short behind line ") {
+	if !errors.Is(err, io.ErrUnexpectedEOF) || !strings.HasPrefix(err.Error(), "a.csv.gz: the compressed file is truncated after line ") {
 		t.Error(err)
 	}
 }
@@ -288,29 +288,29 @@ func TestCSVHeaderErrors(t *testing.T) {
 		header, want string
 		is           error
 	}{
-		{"", "bad header: there is none, the file is empty", dataset.ErrHeader},
+		{"", "bad header: the file is empty", dataset.ErrHeader},
 		{"a,subject", `unknown column "a": table small has no such indicator; -create adds it`, dataset.ErrUnknownColumn},
 		{"subject,report_date,proft", `unknown column "proft": table small has no such indicator; -create adds it; did you mean "profit" for "proft"?`,
 			dataset.ErrUnknownColumn},
 		{"subject,report_date,declared_date,a,icnome", `unknown columns: "declared_date", "a", "icnome": table small has no such indicators; -create ` +
 			`adds them; did you mean "declare_date" for "declared_date", "income" for "icnome"?`, dataset.ErrUnknownColumn},
-		{"subject,report_date,end_date", `unknown column "end_date": the end of a report's period is its report_date; name it so (-date end_date), or leave it out (-ignore end_date)`,
+		{"subject,report_date,end_date", `unknown column "end_date": the end of a report's period is its report_date; use the column as such (-date end_date), or ignore it (-ignore end_date)`,
 			dataset.ErrUnknownColumn},
-		{"report_date,income", `bad header: there is no column subject among "report_date", "income"; name the column that has the subjects ` +
-			"(-subject), or let import -detect look what the file is", dataset.ErrHeader},
-		{"Subject,report_date", `bad header: there is no column subject, but "Subject"; names of columns are written in small letters, or name it: -subject Subject`, dataset.ErrHeader},
+		{"report_date,income", `bad header: there is no column subject among "report_date", "income"; specify the subject column ` +
+			"(-subject), or run import -detect to inspect the file", dataset.ErrHeader},
+		{"Subject,report_date", `bad header: there is no column subject, but "Subject"; write column names in lower case, or specify it: -subject Subject`, dataset.ErrHeader},
 		{"subject;report_date;income", `bad header: the first line, "subject;report_date;income", has semicolons and no comma: -delimiter ';' reads it`, dataset.ErrHeader},
 		{"subject\treport_date", `bad header: the first line, "subject\treport_date", has tabs and no comma: -delimiter tab reads it`, dataset.ErrHeader},
-		{"sep=;\nsubject", `bad header: the first line, "sep=;", is meant for a spreadsheet: -skip 1 -delimiter ";" reads what is behind it`,
+		{"sep=;\nsubject", `bad header: the first line, "sep=;", is a hint for spreadsheets: -skip 1 -delimiter ";" reads the rest`,
 			dataset.ErrHeader},
-		{"subject,income", "bad header: there is no column report_date, which indicators need: each row is the report of one date; name the column that " +
-			"has it: -date COLUMN, or give the date of all rows: -date =2023-12-31", dataset.ErrHeader},
-		{"subject,,income", "bad header: column 2 has no name; name it, or leave it out: -ignore 'column 2' (pandas: to_csv(..., index=False))", dataset.ErrHeader},
-		{"subject,subject", `bad header: column "subject" is there twice; rename one of the two, or leave it out by its place: -ignore 'column 2'`, dataset.ErrHeader},
-		{"subject,report_date,income,1001", `bad header: column "1001" is an indicator that another column already is`, dataset.ErrHeader},
+		{"subject,income", "bad header: there is no column report_date, which indicators need: each row is the report of one date; specify the date " +
+			"column: -date COLUMN, or the date of all rows: -date =2023-12-31", dataset.ErrHeader},
+		{"subject,,income", "bad header: column 2 has no name; name it, or ignore it: -ignore 'column 2' (pandas: to_csv(..., index=False))", dataset.ErrHeader},
+		{"subject,subject", `bad header: column "subject" appears twice; rename one of them, or ignore it by position: -ignore 'column 2'`, dataset.ErrHeader},
+		{"subject,report_date,income,1001", `bad header: column "1001" maps to the same indicator as another column`, dataset.ErrHeader},
 		{"subject,\xff", `bad header: column 2, "\xff", is not UTF-8; ` + toUTF8, dataset.ErrHeader},
 		{"subject,tag.", "it is empty", protocol.ErrNameEmpty},
-		{`subject,"a`, "bad header: a quotation mark is out of place or never closed", dataset.ErrHeader},
+		{`subject,"a`, "bad header: misplaced or unclosed quotation mark", dataset.ErrHeader},
 		{strings.Repeat("a", dataset.MaxRowBytes+1), "bad header: the row is too long", dataset.ErrHeader},
 		{strings.Repeat(",", dataset.MaxColumns), "bad header: more than 5136 columns; if they are named by dates or subjects, say so: -columns dates, -columns subjects", dataset.ErrHeader},
 	} {
@@ -362,8 +362,8 @@ func TestImportStopsAtBadDate(t *testing.T) {
 	}
 	store := newMemory()
 	s, err := dataset.Import(context.Background(), src, store, dataset.ImportOptions{Table: smallTable, BatchRows: 100})
-	const want = "the import ended after 999 rows: the first 900 (to line 901) are in, 900 reports in all: too many bad rows: 1, " +
-		"and at most 0 are skipped (-max-errors); the last is test.csv:1000"
+	const want = "the import stopped after 999 rows: the first 900 (to line 901) are stored, 900 reports in total: too many bad rows: 1, " +
+		"and at most 0 may be skipped (-max-errors); the last is test.csv:1000"
 	if err == nil || err.Error() != want {
 		t.Errorf("got  %v\nwant %s", err, want)
 	}

@@ -39,21 +39,21 @@ var (
 	ErrNumber      = cells.ErrNumber
 	ErrTwoNumbers  = cells.ErrTwoNumbers
 	ErrPercent     = cells.ErrPercent
-	ErrText        = errors.New("it is a text, and the value of an indicator is a number")
+	ErrText        = errors.New("expected a number as the value of an indicator, got a string")
 	ErrNumberRange = cells.ErrNumberRange
 	ErrNotFinite   = cells.ErrNotFinite
-	ErrUnnamed     = errors.New("the column has no name, and should be empty")
-	ErrYear        = errors.New("it is not a year from 0 to 9999")
-	ErrMonth       = errors.New("it is not a month from 1 to 12")
-	ErrCalculation = errors.New("it is a calculation, and the name of an indicator is expected: values are taken as they are")
+	ErrUnnamed     = errors.New("the column has no name, so it must be empty")
+	ErrYear        = errors.New("not a year from 0 to 9999")
+	ErrMonth       = errors.New("not a month from 1 to 12")
+	ErrCalculation = errors.New("expected an indicator name, got an expression: values are imported unchanged")
 	ErrUnmapped    = errors.New("the mapping has neither a value for it nor a default")
-	ErrFields      = errors.New("the number of fields is not that of the header")
+	ErrFields      = errors.New("the number of fields differs from the header")
 	ErrRowLength   = errors.New("the row is too long")
-	ErrQuote       = errors.New("a quotation mark is out of place or never closed")
-	ErrJSON        = errors.New("it is not a JSON object of texts, numbers and lists of texts")
-	ErrSurrogate   = errors.New("it has half of a surrogate pair (\\ud800 to \\udfff) without the other half")
+	ErrQuote       = errors.New("misplaced or unclosed quotation mark")
+	ErrJSON        = errors.New("not a JSON object of strings, numbers and arrays of strings")
+	ErrSurrogate   = errors.New("unpaired surrogate (\\ud800 to \\udfff)")
 	ErrTwice       = errors.New("it is given twice")
-	ErrTooMany     = errors.New("there are too many of them")
+	ErrTooMany     = errors.New("too many items")
 )
 
 // RowError says why one row is bad. The Source continues with the next row.

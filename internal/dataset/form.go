@@ -15,31 +15,31 @@ type Word struct{ Name, Usage string }
 
 // Words are all of them.
 var Words = []Word{
-	{"format", "`form` of the file: csv, ndjson, json, xlsx, parquet, sqlite or companyfacts (default: by its content)"},
-	{"encoding", "`encoding` of the text: utf-8, utf-16, gb18030, big5, windows-1252, ... (default: UTF-8, or by the byte order mark)"},
+	{"format", "file `format`: csv, ndjson, json, xlsx, parquet, sqlite or companyfacts (default: detected from the content)"},
+	{"encoding", "text `encoding`: utf-8, utf-16, gb18030, big5, windows-1252, ... (default: UTF-8, or as the byte order mark indicates)"},
 	{"delimiter", "`character` between columns: ;, |, tab, ... (default: a comma)"},
-	{"decimal", "decimal `sign`: . or ,"},
-	{"thousands", "`sign` between thousands: , or . or ' or space"},
-	{"percent", "what 12 % `is`: fraction (0.12) or number (12)"},
-	{"missing", "`texts` that mean no value, with commas between, beside NA, N/A, NULL, None, nan, - and . (example: x,-200)"},
+	{"decimal", "decimal `separator`: . or ,"},
+	{"thousands", "thousands `separator`: , or . or ' or space"},
+	{"percent", "`mode` for reading 12 %: fraction (0.12) or number (12)"},
+	{"missing", "comma-separated `strings` that mean no value, in addition to NA, N/A, NULL, None, nan, - and . (example: x,-200)"},
 	{"date-layout", "`layout` of dates: DD/MM/YYYY, M/D/YY, YYYY年MM月DD日, D-MMM-YYYY, seconds, ..."},
 	{"pivot", "first two-digit `year` of the 1900s (default: 69)"},
-	{"time-zone", "`zone` of times of day that have none: UTC, Asia/Shanghai, ..."},
-	{"skip", "`what` to leave out: a number of lines at the beginning, units (the line behind the names of columns), notes (lines without a " +
-		"subject or date), commas (at the ends of lines)"},
+	{"time-zone", "time `zone` of times that have none: UTC, Asia/Shanghai, ..."},
+	{"skip", "`what` to skip: a number of leading lines, units (the line after the header), notes (lines without a subject or date), " +
+		"commas (at the ends of lines)"},
 	{"sheet", "`name` of the sheet of a workbook, or of the file in a zip archive"},
-	{"merged", "what merged cells of a workbook `are`: fill (each has the value) or first (only the first has it)"},
+	{"merged", "`mode` for merged cells of a workbook: fill (each gets the value) or first (only the first gets it)"},
 	{"query", "`SQL` that reads a SQLite database"},
 	{"path", "`path` of the rows in JSON: data.items"},
-	{"columns", "what the names of the columns `are`: indicators (default), dates, subjects or reports (a transposed file)"},
+	{"columns", "`meaning` of the column names: indicators (default), dates, subjects or reports (a transposed file)"},
 	{"subject", "`column` with the subjects, or =TEXT for all rows"},
 	{"date", "`column` with the report dates, or =DATE for all rows; two columns are written 'A + B'"},
 	{"report-type", "`column` with the report types, or =TYPE for all rows"},
 	{"topic", "`column` with the topics, or =TOPIC for all subjects"},
 	{"indicator", "`column` that names the indicator of each value, or =ID for all values"},
-	{"value", "`column` with the values, where -indicator names a column"},
-	{"comma", "`text` in place of commas in names of subjects and indicators, which cannot have any"},
-	{"ignore", "`columns` without a use, with commas between; * is all others"},
+	{"value", "`column` with the values, when -indicator names a column"},
+	{"comma", "`text` that replaces commas in subject and indicator names, which cannot contain any"},
+	{"ignore", "comma-separated `columns` to ignore; * means all unused columns"},
 }
 
 // Formats are the values of the word format.
@@ -184,7 +184,7 @@ func choose[T ~string](dst *T, text string, values []T) error {
 		}
 		known = append(known, string(v))
 	}
-	return fmt.Errorf("known are %s", strings.Join(known, ", "))
+	return fmt.Errorf("expected one of %s", strings.Join(known, ", "))
 }
 
 // list returns the parts of a text between commas that are not empty.

@@ -44,11 +44,11 @@ func TestWords(t *testing.T) {
 			[]string{"delimiter=;", "thousands=.", "subject=code", "date=d", "date-layout=DD.MM.YYYY"}, []string{day + "income=1234.5"}},
 		{"tabs", "subject\treport_date\tincome\n33:1\t2023\t1.5\n", []string{"delimiter=tab"}, []string{day + "income=1.5"}},
 		{"a preamble, units and notes", "Source, \"us\n\nsubject,report_date,income\n,,USD\n33:1,2023,1\n\nFootnote\n", []string{"skip=2,units,notes"},
-			[]string{day + "income=1", "error test.csv:7: the number of fields is not that of the header: 1 instead of 3"}},
+			[]string{day + "income=1", "error test.csv:7: the number of fields differs from the header: 1 instead of 3"}},
 		{"commas at the ends of lines", "subject,report_date,income\n33:1,2023,1,\n33:1,2022,2,,\n", []string{"skip=commas"},
 			[]string{day + "income=1", "33:1 @1672444800 income=2"}},
 		{"an empty column at the end", "subject,report_date,income,,\n33:1,2023,1,,\n33:1,2022,2,x,\n", []string{"percent=number"},
-			[]string{day + "income=1", `error test.csv:3: column column 4: "x": the column has no name, and should be empty`}},
+			[]string{day + "income=1", `error test.csv:3: column column 4: "x": the column has no name, so it must be empty`}},
 		{"words for no value", "subject,report_date,income,profit\n33:1,2023,x,-200\n33:1,2022,NA,1\n", []string{"missing=x,-200"},
 			[]string{day[:len(day)-1], "33:1 @1672444800 profit=1"}},
 		{"one subject", "DATE,income\n2023-12-31,.\n2022-12-31,5\n", []string{"subject==33:1", "date=DATE"},
@@ -84,7 +84,7 @@ func TestShapes(t *testing.T) {
 		want       []string
 	}{
 		{"dates in columns", "subject,note,2022,2023,\n33:1,x,1,\n33:2,,..,4,\n", []string{"columns=dates", "indicator==income", "ignore=note", "skip=commas"},
-			[]string{"error test.csv:2: the number of fields is not that of the header: 4 instead of 5", "33:2 " + last + " income=4"}},
+			[]string{"error test.csv:2: the number of fields differs from the header: 4 instead of 5", "33:2 " + last + " income=4"}},
 		{"dates in columns, indicators in rows", "code,item,2022,2023\n33:1,income,1,2\n33:2,income,5,\n33:1,profit,3,4\n",
 			[]string{"columns=dates", "subject=code", "indicator=item"},
 			[]string{"33:1 " + before + " income=1 profit=3", "33:1 " + last + " income=2 profit=4", "33:2 " + before + " income=5"}},
@@ -113,20 +113,20 @@ func TestShapes(t *testing.T) {
 // TestWordsThatDoNotFit holds one line that says what is wrong, and which word mends it.
 func TestWordsThatDoNotFit(t *testing.T) {
 	for _, c := range []struct{ text, words, want string }{
-		{"a,b\n", "subject=c", `there is no column "c" among "a", "b"; a text that all rows have is written with =, such as =c`},
-		{"subject,2022\n", "columns=dates", "-columns dates: say what the values are: -indicator =ID"},
-		{"subject,report_date,a,b\n", "indicator=a", "-indicator a: say which column has the values: -value COLUMN"},
-		{"subject,report_date,a,b,c\n", "indicator=a value=b", `"c": each row has one value, in another column; leave these out: -ignore "c"`},
-		{"subject,2022,x\n", "columns=dates indicator==income", `"x": no date; leave such columns out (-ignore)`},
+		{"a,b\n", "subject=c", `there is no column "c" among "a", "b"; write a constant for all rows with =, such as =c`},
+		{"subject,2022\n", "columns=dates", "-columns dates: specify the indicator of the values: -indicator =ID"},
+		{"subject,report_date,a,b\n", "indicator=a", "-indicator a: specify the value column: -value COLUMN"},
+		{"subject,report_date,a,b,c\n", "indicator=a value=b", `"c": each row has a single value, in another column; ignore these: -ignore "c"`},
+		{"subject,2022,x\n", "columns=dates indicator==income", `"x": not a date; ignore such columns (-ignore)`},
 		{"subject\n", "decimal=;", "-decimal ;: expected one of . ,"},
 		{"subject\n", "thousands=x", "-thousands x: expected one of . , space '"},
 		{"subject\n", "percent=x", "-percent x: expected fraction or number"},
 		{"subject\n", "skip=x", `-skip x: "x": expected a number of lines, units, notes or commas`},
-		{"subject\n", "format=xls", "-format xls: known are csv, ndjson, json, xlsx, parquet, sqlite, companyfacts"},
+		{"subject\n", "format=xls", "-format xls: expected one of csv, ndjson, json, xlsx, parquet, sqlite, companyfacts"},
 		{"subject\n", "time-zone=Nowhere", "-time-zone Nowhere: unknown time zone Nowhere; expected a name such as UTC or Asia/Shanghai"},
-		{"subject\n", "date-layout=QQ", `-date-layout QQ: layout "QQ": "Q" is not known`},
+		{"subject\n", "date-layout=QQ", `-date-layout QQ: layout "QQ": unknown element "Q"`},
 		{"subject,2022\n", "", `there is no column report_date`},
-		{"subject,a,2022\n", "", `if columns such as "2022" are named by their dates: -columns dates -indicator =ID`},
+		{"subject,a,2022\n", "", `if column names such as "2022" are dates: -columns dates -indicator =ID`},
 	} {
 		_, err := read(t, c.text, strings.Fields("percent=number "+c.words)...)
 		if err == nil || !strings.Contains(err.Error(), c.want) {
@@ -139,7 +139,7 @@ func TestWordsThatDoNotFit(t *testing.T) {
 // used.
 func TestMappingsAnswerTheirQuestions(t *testing.T) {
 	_, err := dataset.ParseMapping([]byte("[file]\ndecimal = ?\n"), "m.ini")
-	if !errors.Is(err, dataset.ErrMapping) || !strings.Contains(err.Error(), "[file]: decimal = ?: this question is open") {
+	if !errors.Is(err, dataset.ErrMapping) || !strings.Contains(err.Error(), "[file]: decimal = ?: unresolved setting") {
 		t.Error(err)
 	}
 	path := filepath.Join(t.TempDir(), "m.ini")

@@ -14,7 +14,7 @@ import (
 )
 
 // toUTF8 says what to do about a file in another encoding.
-const toUTF8 = "name the encoding of the file, for example: -encoding gb18030"
+const toUTF8 = "specify the encoding of the file, for example: -encoding gb18030"
 
 // openNames reads the header of a file of names.
 func openNames(in Input) (s *scanner, header []string, err error) {
@@ -24,7 +24,7 @@ func openNames(in Input) (s *scanner, header []string, err error) {
 	fields, err := s.readRecord()
 	switch {
 	case err == io.EOF:
-		err = fmt.Errorf("%w: there is none, the file is empty", ErrHeader)
+		err = fmt.Errorf("%w: the file is empty", ErrHeader)
 	case errors.Is(err, ErrQuote), errors.Is(err, ErrRowLength), errors.Is(err, ErrFields):
 		err = fmt.Errorf("%w: %w", ErrHeader, err)
 	case err == nil:
@@ -50,12 +50,13 @@ func headerOf(fields [][]byte, m *Mapping) (header []string, err error) {
 		switch {
 		case m != nil && m.ignores(name), name == "" && i >= named && named > 0:
 		case name == "":
-			return nil, fmt.Errorf("%w: column %d has no name; name it, or leave it out: -ignore '%s' (pandas: to_csv(..., index=False))", ErrHeader, i+1,
+			return nil, fmt.Errorf("%w: column %d has no name; name it, or ignore it: -ignore '%s' (pandas: to_csv(..., "+
+				"index=False))", ErrHeader, i+1,
 				placeOf(i))
 		case !utf8.ValidString(name):
 			return nil, fmt.Errorf("%w: column %d, %q, is not UTF-8; %s", ErrHeader, i+1, shown(name), toUTF8)
 		case seen[name]:
-			return nil, fmt.Errorf("%w: column %q is there twice; rename one of the two, or leave it out by its place: -ignore '%s'", ErrHeader,
+			return nil, fmt.Errorf("%w: column %q appears twice; rename one of them, or ignore it by position: -ignore '%s'", ErrHeader,
 				shown(name), placeOf(i))
 		}
 		seen[name] = true
@@ -72,7 +73,8 @@ var otherSeparators = []struct{ char, name, word string }{{";", "semicolons", "'
 // first field.
 func checkSeparator(first string, fields int) error {
 	if strings.HasPrefix(first, "sep=") && fields <= 2 {
-		return fmt.Errorf("%w: the first line, %q, is meant for a spreadsheet: -skip 1 -delimiter %q reads what is behind it", ErrHeader, shown(first),
+		return fmt.Errorf("%w: the first line, %q, is a hint for spreadsheets: -skip 1 -delimiter %q "+
+			"reads the rest", ErrHeader, shown(first),
 			strings.TrimPrefix(first, "sep="))
 	}
 	for _, s := range otherSeparators {
@@ -87,7 +89,8 @@ func checkSeparator(first string, fields int) error {
 func withoutSubject(header []string) error {
 	for _, name := range header {
 		if strings.EqualFold(name, subjectColumn) {
-			return fmt.Errorf("%w: there is no column %s, but %q; names of columns are written in small letters, or name it: -subject %s", ErrHeader,
+			return fmt.Errorf("%w: there is no column %s, but there is %q; write column names in lower case, or specify "+
+				"it: -subject %s", ErrHeader,
 				subjectColumn, name, name)
 		}
 	}
@@ -96,7 +99,8 @@ func withoutSubject(header []string) error {
 	if len(header) > most {
 		header, more = header[:most], ", ..."
 	}
-	return fmt.Errorf("%w: there is no column %s among %s%s; name the column that has the subjects (-subject), or let import -detect look what the file is",
+	return fmt.Errorf("%w: there is no column %s among %s%s; specify the subject column (-subject), or run import -detect to "+
+		"inspect the file",
 		ErrHeader, subjectColumn, quoted(header), more)
 }
 
@@ -104,7 +108,7 @@ func withoutSubject(header []string) error {
 func datesInNames(header []string) string {
 	for _, name := range header {
 		if _, err := times.Date(name); err == nil && name != "" {
-			return fmt.Sprintf("; if columns such as %q are named by their dates: -columns dates -indicator =ID", name)
+			return fmt.Sprintf("; if column names such as %q are dates: -columns dates -indicator =ID", name)
 		}
 	}
 	return ""

@@ -243,7 +243,7 @@ func (i *importer) reject(row *RowError) error {
 		i.o.OnReject(row)
 	}
 	if i.o.MaxErrors >= 0 && i.sum.Rejected > i.o.MaxErrors {
-		return fmt.Errorf("%w: %d, and at most %d are skipped (-max-errors); the last is %s:%d", ErrTooManyErrors, i.sum.Rejected,
+		return fmt.Errorf("%w: %d, and at most %d may be skipped (-max-errors); the last is %s:%d", ErrTooManyErrors, i.sum.Rejected,
 			i.o.MaxErrors, row.File, row.Line)
 	}
 	return nil

@@ -225,8 +225,8 @@ func TestImportCountsDatesThatAreZero(t *testing.T) {
 func TestCSVColumnOfDeletedIndicator(t *testing.T) {
 	table := wideTable
 	table.Indicators = []protocol.Indicator{{ID: "a", Code: "1", Retired: true}, {ID: "b"}}
-	reason := `: table wide had an indicator of that name, which was deleted; its position, 0, stays empty for ever, and its id and code are not ` +
-		`given again: rename the column, or take it out`
+	reason := `: table wide had an indicator of that name, which was deleted; its position, 0, stays empty, and its id and code cannot be ` +
+		`reused: rename or remove the column`
 	for _, c := range []struct{ text, column string }{
 		{"subject,report_date,a\nx,2023,1\n", "a"}, {"subject,report_date,1\nx,2023,1\n", "1"},
 		{`{"subject":"x","report_date":"2023","a":1}` + "\n", "a"},
@@ -303,7 +303,7 @@ func TestMappingIgnoresColumnsWhateverTheirNames(t *testing.T) {
 	for ignore, want := range map[string]string{
 		"[ignore]\ncolumns = x,\n": "",
 		"[ignore]\ncolumns = x\n":  "column 1 has no name",
-		"[ignore]\ncolumns =\n":    `column "x" is there twice`,
+		"[ignore]\ncolumns =\n":    `column "x" appears twice`,
 		"":                         "column 1 has no name",
 	} {
 		mapping, err := dataset.ParseMapping([]byte(text+ignore), "m.ini")
@@ -340,8 +340,8 @@ func TestMappingHints(t *testing.T) {
 	}
 	const unmentioned = ": mapping m.ini does not mention it; list it under [indicators] or [ignore]"
 	for header, want := range map[string]string{
-		"s,d,A":                  `t.csv: unknown column "A"` + unmentioned + `; it mentions "a", and the case of letters counts`,
-		"s,d,EURUSD=X":           `t.csv: unknown column "EURUSD=X"` + unmentioned + `; names with = # or ; need quotation marks there: "EURUSD=X" = ID`,
+		"s,d,A":                  `t.csv: unknown column "A"` + unmentioned + `; it mentions "a", and names are case-sensitive`,
+		"s,d,EURUSD=X":           `t.csv: unknown column "EURUSD=X"` + unmentioned + `; names with = # or ; must be quoted there: "EURUSD=X" = ID`,
 		`s,d,"more, less"`:       `t.csv: unknown column "more, less"` + unmentioned,
 		`s,d,"junk, more",other`: "t.csv: bad mapping m.ini: the file has no column EURUSD, a",
 	} {

@@ -64,7 +64,7 @@ func NewInput(r io.Reader, owned bool) (Input, error) {
 	}
 	if bytes.Equal(head, gzipMagic) {
 		if s.Reader, err = gzip.NewReader(buffered); err != nil {
-			return nil, fmt.Errorf("unpack gzip: %w", err)
+			return nil, fmt.Errorf("decompress gzip: %w", err)
 		}
 	}
 	return s, nil

@@ -16,9 +16,11 @@ func (m *Mapping) unmentioned(names []string) error {
 	case len(names) == 0:
 		return nil
 	case m.name == "" && m.form.Names == NamesDates:
-		return fmt.Errorf("%w: %s: no date; leave such columns out (-ignore), or say how dates are written (-date-layout)", ErrUnknownColumns, quoted(names))
+		return fmt.Errorf("%w: %s: not a date; ignore such columns (-ignore), or specify the date format "+
+			"(-date-layout)", ErrUnknownColumns, quoted(names))
 	case m.name == "":
-		return fmt.Errorf("%w: %s: each row has one value, in another column; leave these out: -ignore %q", ErrUnknownColumns, quoted(names),
+		return fmt.Errorf("%w: %s: each row has a single value, in another column; ignore "+
+			"these: -ignore %q", ErrUnknownColumns, quoted(names),
 			strings.Join(names, ","))
 	case len(names) == 1:
 		return fmt.Errorf("%w %q: mapping %s does not mention it; list it under [indicators] or [ignore]%s",
@@ -34,11 +36,11 @@ func (m *Mapping) unlike(names []string) string {
 	known := append(slices.Sorted(maps.Keys(m.uses)), slices.Sorted(maps.Keys(m.indicators))...)
 	for _, name := range names {
 		if strings.ContainsAny(name, "=#;") {
-			return `; names with = # or ; need quotation marks there: "` + name + `" = ID`
+			return `; names with = # or ; must be quoted there: "` + name + `" = ID`
 		}
 		for _, column := range known {
 			if strings.EqualFold(column, name) {
-				return fmt.Sprintf("; it mentions %q, and the case of letters counts", column)
+				return fmt.Sprintf("; it mentions %q, and names are case-sensitive", column)
 			}
 		}
 	}
@@ -51,15 +53,15 @@ func (m *Mapping) readNames(a *assembler, o *SourceOptions) error {
 		return nil
 	}
 	if o.Names == nil {
-		return fmt.Errorf("%w %s: it needs the file of names %s, which cannot be opened here", ErrMapping, m.name, m.join.file)
+		return fmt.Errorf("%w %s: it needs the names file %s, which cannot be opened here", ErrMapping, m.name, m.join.file)
 	}
 	in, err := o.Names(m.join.file)
 	if err != nil {
-		return fmt.Errorf("%w %s: file of names (without it, take [names] out of the mapping): %w", ErrMapping, m.name, err)
+		return fmt.Errorf("%w %s: names file (to import without it, remove [names] from the mapping): %w", ErrMapping, m.name, err)
 	}
 	defer in.Close()
 	if a.names, err = m.join.read(in); err != nil {
-		return fmt.Errorf("file of names %s: %w", m.join.file, err)
+		return fmt.Errorf("names file %s: %w", m.join.file, err)
 	}
 	return nil
 }

@@ -10,7 +10,8 @@ import (
 func checkKind(head []byte) error {
 	switch {
 	case filekind.IsSQLite(head):
-		return fmt.Errorf("%w: it is a SQLite database, not CSV; name it as a file, not packed and not on standard input, with -format sqlite",
+		return fmt.Errorf("%w: it is a SQLite database, not CSV; pass it as an uncompressed file, not on standard input, with "+
+			"-format sqlite",
 			ErrFormat)
 	case filekind.IsSQL(head):
 		return fmt.Errorf("%w: it is SQL, not CSV; %s", ErrFormat, filekind.SQLAdvice)

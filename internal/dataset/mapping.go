@@ -81,7 +81,7 @@ func mappingText(name string) ([]byte, error) {
 	}
 	f, err := os.Open(name)
 	if os.IsNotExist(err) {
-		return nil, fmt.Errorf("%w %s: no such file; shipped are %s", ErrMapping, name, strings.Join(maps.Names(), ", "))
+		return nil, fmt.Errorf("%w %s: no such file; the built-in mappings are %s", ErrMapping, name, strings.Join(maps.Names(), ", "))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMapping, err)
@@ -192,10 +192,11 @@ func (m *mappingParser) checkSection(s *ini.Section) error {
 			return fmt.Errorf("%s is given twice", k.Name())
 		}
 		if _, answered := m.flags[k.Name()]; k.Value() == openQuestion && !(answered && s.Name() == "file") {
-			return fmt.Errorf("%s = %s: this question is open: replace the mark by what the comment there offers", k.Name(), openQuestion)
+			return fmt.Errorf("%s = %s: unresolved setting: replace the question mark with a value that its "+
+				"comment suggests", k.Name(), openQuestion)
 		}
 		if ok && !hasWord(fixed, k.Name()) {
-			return fmt.Errorf("unknown key %s; known are %s", k.Name(), strings.ReplaceAll(fixed, " ", ", "))
+			return fmt.Errorf("unknown key %s; expected one of %s", k.Name(), strings.ReplaceAll(fixed, " ", ", "))
 		}
 	}
 	return nil

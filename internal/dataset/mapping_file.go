@@ -11,8 +11,8 @@ import (
 
 // Faults of sections, which come wrapped with the section.
 var (
-	errNoColumn = errors.New("column is missing; what all rows have is given with =, such as -subject =ID or -date =2023-12-31")
-	errTwice    = errors.New("[file] and this section say it twice")
+	errNoColumn = errors.New("column is missing; give a constant for all rows with =, such as -subject =ID or -date =2023-12-31")
+	errTwice    = errors.New("set both in [file] and in this section")
 )
 
 // fileKeys returns the keys of section [file].
@@ -94,19 +94,20 @@ func (m *mappingParser) shape(section) error {
 	case err != nil:
 		return fmt.Errorf("%s: %w", m.called("indicator"), err)
 	case spread && value != "":
-		return fmt.Errorf("%s: the values are in the columns that are named by %s", m.called("value"), m.form.Names)
+		return fmt.Errorf("%s: the values are in the columns whose names are %s", m.called("value"), m.form.Names)
 	case spread && column == "" && id == "":
-		return fmt.Errorf("%s: say what the values are: -indicator =ID, or -indicator COLUMN where a column names it", m.called("columns"))
+		return fmt.Errorf("%s: specify the indicator of the values: -indicator =ID, or -indicator COLUMN if a "+
+			"column names it", m.called("columns"))
 	case !spread && column != "" && value == "":
-		return fmt.Errorf("%s: say which column has the values: -value COLUMN", m.called("indicator"))
+		return fmt.Errorf("%s: specify the value column: -value COLUMN", m.called("indicator"))
 	case !spread && column == "" && value != "":
 		if id == "" {
-			return fmt.Errorf("%s: say what the values are: -indicator =ID", m.called("value"))
+			return fmt.Errorf("%s: specify the indicator of the values: -indicator =ID", m.called("value"))
 		}
 		m.indicators[value] = id
 		return nil
 	case !spread && id != "":
-		return fmt.Errorf("%s: say which column has the values: -value COLUMN", m.called("indicator"))
+		return fmt.Errorf("%s: specify the value column: -value COLUMN", m.called("indicator"))
 	}
 	m.named, m.value, m.valueID = column, value, id
 	if column != "" {

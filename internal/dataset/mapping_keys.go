@@ -160,7 +160,7 @@ func (m *mappingParser) constant(s section) error {
 	for _, key := range s.order {
 		act, err := attributeAction(key)
 		if err == nil && act.kind == kindEffective {
-			err = fmt.Errorf("the day comes from a column: it belongs into [attributes]")
+			err = fmt.Errorf("the day comes from a column: it belongs in [attributes]")
 		}
 		if err == nil {
 			err = a.set(act, s.values[key])
@@ -205,7 +205,8 @@ func attributeAction(name string) (*action, error) {
 	if k := canonical[name]; k >= kindName && k <= kindTopics {
 		return &action{kind: k}, nil
 	}
-	return nil, fmt.Errorf("no such attribute; known are name, status, listing_date, category, fiscal_year_end, effective, topics and %sKIND", protocol.TagPrefix)
+	return nil, fmt.Errorf("no such attribute; expected name, status, listing_date, category, fiscal_year_end, effective, "+
+		"topics or %sKIND", protocol.TagPrefix)
 }
 
 func (m *mappingParser) names(s section) error {
@@ -253,7 +254,7 @@ func (m *mappingParser) ignore(s section) error {
 	for column := range strings.SplitSeq(columns, ",") {
 		column = strings.TrimSpace(column)
 		if _, used := m.indicators[column]; used || m.uses[column] != nil {
-			return fmt.Errorf("column %s has a use", column)
+			return fmt.Errorf("column %s is in use", column)
 		}
 		m.ignoresAll = m.ignoresAll || column == "*"
 	}

@@ -17,7 +17,7 @@ func (m *mappingParser) use(column string, act action) error {
 		act.from, _ = strconv.Atoi(match[2]) // empty = 0
 		act.to, _ = strconv.Atoi(match[3])
 		if act.from >= MaxRowBytes || act.to >= MaxRowBytes || act.to != 0 && act.from >= act.to {
-			return fmt.Errorf("%s: there is nothing from byte %s to byte %s", match[0], match[2], match[3])
+			return fmt.Errorf("%s: the range from byte %s to byte %s is empty", match[0], match[2], match[3])
 		}
 	}
 	act.column = column

@@ -71,7 +71,7 @@ func (n *ndjsonSource) object() error {
 	c := &n.json
 	if !c.skip('{') {
 		if c.next() == '[' {
-			return fmt.Errorf("%w: it begins an array, and each line must be an object: jq -c '.[]' FILE makes them", ErrJSON)
+			return fmt.Errorf("%w: it starts an array, but each line must be an object: jq -c '.[]' FILE converts it", ErrJSON)
 		}
 		return ErrJSON
 	}
@@ -91,7 +91,7 @@ func (n *ndjsonSource) object() error {
 		}
 	}
 	if c.next() != 0 {
-		return fmt.Errorf("%w: something follows it", ErrJSON)
+		return fmt.Errorf("%w: unexpected data after it", ErrJSON)
 	}
 	return nil
 }
@@ -171,11 +171,11 @@ func (n *ndjsonSource) value(k kind) (text string, err error) {
 		case kindReportDate, kindDeclareDate, kindEffective:
 			return text, checkNumberTime(text)
 		}
-		return text, fmt.Errorf("%w: expected a text", ErrJSON)
+		return text, fmt.Errorf("%w: expected a string", ErrJSON)
 	case first == '[' && (k == kindTopics || k == kindTag):
 		return n.list()
 	case first == '{':
-		return "", fmt.Errorf("%w: an object within it is not read; -format json makes columns of its members, such as a.b", ErrJSON)
+		return "", fmt.Errorf("%w: nested objects are not supported; -format json flattens them into columns such as a.b", ErrJSON)
 	case c.null():
 		return "", nil
 	}
@@ -185,7 +185,7 @@ func (n *ndjsonSource) value(k kind) (text string, err error) {
 // quotedNumber returns the error about a text where a number is expected.
 func quotedNumber(text string) error {
 	if _, err := cells.Plain(text); err != nil {
-		return fmt.Errorf("%w: take it out if it is none", ErrText)
+		return fmt.Errorf("%w: remove it if it is not an indicator", ErrText)
 	}
 	return fmt.Errorf("%w: write it without quotation marks, or read the file with -format json", ErrText)
 }
@@ -209,7 +209,7 @@ func (n *ndjsonSource) list() (string, error) {
 	for more := !c.skip(']'); more; {
 		text, ok := c.string()
 		if !ok {
-			return "", fmt.Errorf("%w: expected a list of texts", ErrJSON)
+			return "", fmt.Errorf("%w: expected an array of strings", ErrJSON)
 		}
 		if strings.Contains(text, ";") {
 			return text, protocol.ErrListed

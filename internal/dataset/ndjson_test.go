@@ -41,30 +41,30 @@ func TestNDJSONRows(t *testing.T) {
 func TestNDJSONBadObjectIsOneRow(t *testing.T) {
 	const (
 		fine   = `{"subject":"33:1","report_date":0,"income":1}`
-		object = "it is not a JSON object of texts, numbers and lists of texts"
-		text   = "it is a text, and the value of an indicator is a number"
+		object = "not a JSON object of strings, numbers and arrays of strings"
+		text   = "expected a number as the value of an indicator, got a string"
 		lone   = `it has half of a surrogate pair (\ud800 to \udfff) without the other half`
 	)
 	for text, want := range map[string]string{
-		`[]`:                                            object + ": it begins an array, and each line must be an object: jq -c '.[]' FILE makes them",
+		`[]`:                                            object + ": it starts an array, but each line must be an object: jq -c '.[]' FILE converts it",
 		`{`:                                             object,
 		`{"subject"}`:                                   object,
 		`{"subject":"33:1",}`:                           object,
 		`{"subject":"33:1" "period"}`:                   object,
 		`{"subject":"33:1"`:                             object,
-		`{"subject":"33:1"}}`:                           object + ": something follows it",
-		"{\"subject\":\"33:1\"}\x00":                    object + ": something follows it",
+		`{"subject":"33:1"}}`:                           object + ": unexpected data after it",
+		"{\"subject\":\"33:1\"}\x00":                    object + ": unexpected data after it",
 		`{"subject":"a` + "\t" + `b"}`:                  "column subject: " + object,
 		`{"subject":"\x"}`:                              "column subject: " + object,
 		`{"subject":"a\"}`:                              "column subject: " + object,
-		`{"subject":331}`:                               `column subject: "331": ` + object + ": expected a text",
+		`{"subject":331}`:                               `column subject: "331": ` + object + ": expected a string",
 		`{"subject":true}`:                              "column subject: " + object,
 		`{"subject":["33:1"]}`:                          "column subject: " + object,
-		`{"subject":{}}`:                                "column subject: " + object + ": an object within it is not read; -format json makes columns of its members, such as a.b",
+		`{"subject":{}}`:                                "column subject: " + object + ": nested objects are not supported; -format json flattens them into columns such as a.b",
 		`{"subject":"33:1","subject":"33:2"}`:           "column subject: it is given twice",
 		`{"subject":"33:1","income":1,"1001":1}`:        "column income: it is given twice",
 		`{"subject":"33:1","income":"1"}`:               `column income: "1": ` + text + ": write it without quotation marks, or read the file with -format json",
-		`{"subject":"33:1","income":"much"}`:            `column income: "much": ` + text + ": take it out if it is none",
+		`{"subject":"33:1","income":"much"}`:            `column income: "much": ` + text + ": remove it if it is not an indicator",
 		`{"subject":"33:1","income":01}`:                object,
 		`{"subject":"33:1","income":1.}`:                "column income: " + object,
 		`{"subject":"33:1","income":.5}`:                "column income: " + object,
@@ -72,9 +72,9 @@ func TestNDJSONBadObjectIsOneRow(t *testing.T) {
 		`{"subject":"33:1","income":1e}`:                "column income: " + object,
 		`{"subject":"33:1","income":NaN}`:               "column income: " + object,
 		`{"subject":"33:1","income":nul}`:               "column income: " + object,
-		`{"subject":"33:1","income":1e999}`:             `column income: "1e999": it is too large for a 64-bit float`,
-		`{"subject":"33:1","year":2.5}`:                 `column year: "2.5": it is not a year from 0 to 9999`,
-		`{"subject":"33:1","topics":["a",1]}`:           "column topics: " + object + ": expected a list of texts",
+		`{"subject":"33:1","income":1e999}`:             `column income: "1e999": too large for a 64-bit float`,
+		`{"subject":"33:1","year":2.5}`:                 `column year: "2.5": not a year from 0 to 9999`,
+		`{"subject":"33:1","topics":["a",1]}`:           "column topics: " + object + ": expected an array of strings",
 		`{"subject":"33:1","topics":["a" "b"]}`:         "column topics: " + object,
 		`{"subject":"33:1","topics":["a;b"]}`:           `column topics: "a;b": it contains a semicolon, which is a list separator`,
 		`{"subject":"33:1","debt":1}`:                   `column debt: unknown column "debt": table small has no such indicator; -create adds it`,
@@ -87,7 +87,7 @@ func TestNDJSONBadObjectIsOneRow(t *testing.T) {
 		"{\"subject\":\"\xff\"}":                         `column subject: "\xff": it is not valid UTF-8; ` + toUTF8,
 		"{\"subject\":\"33:1\",\"name\":\"a\\n\xc3\"}":   `column name: "a\n�": it is not valid UTF-8; ` + toUTF8,
 		"{\"su\xffbject\":\"33:1\"}":                     "column su\ufffdbject: it is not valid UTF-8; " + toUTF8,
-		"{\"subject\":\"33:1\"}\xff":                     object + ": something follows it",
+		"{\"subject\":\"33:1\"}\xff":                     object + ": unexpected data after it",
 		`{"subject":"33:\ud800"}`:                        `column subject: "33:�": ` + lone,
 		`{"subject":"33:\udc00\ud800"}`:                  `column subject: "33:��": ` + lone,
 		`{"subject":"33:1","topics":["\ud800\\udc00"]}`:  `column topics: "�\\udc00;": ` + lone,

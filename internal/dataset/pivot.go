@@ -124,7 +124,8 @@ func (p *pivot) add(rec *Record) error {
 		return nil
 	}
 	if p.count == MaxPivoted {
-		return fmt.Errorf("%s:%d: %w: the file has more than %d values with names of indicators in rows; import it in parts", p.file, rec.Line, ErrTooMany,
+		return fmt.Errorf("%s:%d: %w: the file has more than %d values in long format (indicator names in rows); "+
+			"import it in parts", p.file, rec.Line, ErrTooMany,
 			MaxPivoted)
 	}
 	r := &rec.Report
@@ -132,7 +133,8 @@ func (p *pivot) add(rec *Record) error {
 	place, ok := p.places[key]
 	if !ok {
 		if len(p.groups) == MaxPivotedReports {
-			return fmt.Errorf("%s:%d: %w: the file has more than %d reports with names of indicators in rows; import it in parts", p.file, rec.Line,
+			return fmt.Errorf("%s:%d: %w: the file has more than %d reports in long format (indicator names in rows); "+
+				"import it in parts", p.file, rec.Line,
 				ErrTooMany, MaxPivotedReports)
 		}
 		place = int32(len(p.groups))

@@ -43,24 +43,25 @@ type Summary struct {
 // broken says how far an import came before an error: what is written, and what may be.
 func (s *Summary) broken(dry bool, err error) string {
 	if dry {
-		return fmt.Sprintf("the check ended after %d rows, nothing was written", s.Rows)
+		return fmt.Sprintf("the check stopped after %d rows, nothing was written", s.Rows)
 	}
-	text := fmt.Sprintf("the import ended after %d rows: ", s.Rows)
+	text := fmt.Sprintf("the import stopped after %d rows: ", s.Rows)
 	if s.Prefix.Rows > 0 {
-		text += fmt.Sprintf("the first %d (to line %d) are in, ", s.Prefix.Rows, s.Prefix.Line)
+		text += fmt.Sprintf("the first %d (to line %d) are stored, ", s.Prefix.Rows, s.Prefix.Line)
 	}
 	switch {
 	case s.Written == 0 && s.Unknown > 0:
-		text += fmt.Sprintf("no report is known to be in, up to %d may be, as the last writes were not answered", s.Unknown)
+		text += fmt.Sprintf("no report is known to be stored, up to %d may be, as the last writes were not acknowledged", s.Unknown)
 	case s.Written == 0:
-		text += "no report is in"
+		text += "no report is stored"
 	case s.Unknown > 0:
-		text += fmt.Sprintf("at least %d reports in all; up to %d more may be in, as the last writes were not answered", s.Written, s.Unknown)
+		text += fmt.Sprintf("at least %d reports in total; up to %d more may be stored, as the last writes were not "+
+			"acknowledged", s.Written, s.Unknown)
 	default:
-		text += fmt.Sprintf("%d reports in all", s.Written)
+		text += fmt.Sprintf("%d reports in total", s.Written)
 	}
 	if s.Written+s.Unknown > 0 && !errors.Is(err, ErrTooManyErrors) {
-		text += "; the same command again completes it"
+		text += "; run the same command again to complete it"
 	}
 	return text
 }

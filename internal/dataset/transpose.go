@@ -33,7 +33,8 @@ func transpose(t Table) (*transposed, error) {
 			continue
 		}
 		if count += len(row.Fields); count > MaxTransposed {
-			return nil, fmt.Errorf("%w: it has more than %d cells, and all of a transposed one are read at once", ErrFormat, MaxTransposed)
+			return nil, fmt.Errorf("%w: it has more than %d cells, and a transposed file is read into "+
+				"memory whole", ErrFormat, MaxTransposed)
 		}
 		own := make([][]byte, len(row.Fields))
 		for i, f := range row.Fields {

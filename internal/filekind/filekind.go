@@ -19,8 +19,8 @@ const HeadBytes = 64
 var ErrNotDataDir = errors.New("not a data directory")
 
 // SQLAdvice says how to import an SQL dump.
-const SQLAdvice = "make a database of the dump (sqlite3 finance.db < FILE) and import that (kamaitachi import finance.db), or export its " +
-	"table as CSV"
+const SQLAdvice = "load the dump into a database (sqlite3 finance.db < FILE) and import that (kamaitachi import finance.db), or export " +
+	"its table as CSV"
 
 // sqliteMark begins every SQLite database.
 const sqliteMark = "SQLite format 3\x00"
@@ -53,9 +53,9 @@ var notText = []struct {
 	mark         string
 	kind, advice string
 }{
-	{4, "1AY&SY", "packed by bzip2", "unpack it first: bunzip2 FILE; only gzip is read as it is"},
-	{0, "\xfd7zXZ\x00", "packed by xz", "unpack it first: unxz FILE; only gzip is read as it is"},
-	{0, "\x28\xb5\x2f\xfd", "packed by zstd", "unpack it first: unzstd FILE; only gzip is read as it is"},
+	{4, "1AY&SY", "compressed with bzip2", "unpack it first: bunzip2 FILE; only gzip is read directly"},
+	{0, "\xfd7zXZ\x00", "compressed with xz", "unpack it first: unxz FILE; only gzip is read directly"},
+	{0, "\x28\xb5\x2f\xfd", "compressed with zstd", "unpack it first: unzstd FILE; only gzip is read directly"},
 	{0, "7z\xbc\xaf\x27\x1c", "a 7z archive", "unpack it first"},
 	{30, "[Content_Types].xml", workbook, saveSheet}, // names of the first entry of a zip archive
 	{30, "_rels/", workbook, saveSheet},
@@ -66,13 +66,13 @@ var notText = []struct {
 	{0, "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", workbook, saveSheet},
 	{0, "PAR1", "Parquet", "write it as CSV first, for example with pandas: read_parquet(FILE).to_csv(..., index=False)"},
 	{0, "ARROW1", "Arrow", saveParquet},
-	{0, "\xff\xff\xff\xff", "a stream of Arrow", saveParquet},
+	{0, "\xff\xff\xff\xff", "an Arrow stream", saveParquet},
 	{0, "\xff\xfe", "UTF-16", "convert it to UTF-8: iconv -f UTF-16 -t UTF-8 FILE"},
 	{0, "\xfe\xff", "UTF-16", "convert it to UTF-8: iconv -f UTF-16 -t UTF-8 FILE"},
 }
 
 const (
-	workbook  = "a workbook of a spreadsheet"
+	workbook  = "a spreadsheet workbook"
 	saveSheet = "save the sheet as CSV (UTF-8)"
 
 	saveParquet = "write it as Parquet instead: kamaitachi export FILE.parquet, or with pandas: to_parquet"
@@ -87,7 +87,7 @@ func NotText(head []byte) (kind, advice string) {
 		}
 	}
 	if 3*bytes.Count(head, []byte{0}) > len(head) {
-		return "not text, for it has NUL bytes", "if it is UTF-16, convert it to UTF-8: iconv -f UTF-16LE -t UTF-8 FILE"
+		return "not text (it contains NUL bytes)", "if it is UTF-16, convert it to UTF-8: iconv -f UTF-16LE -t UTF-8 FILE"
 	}
 	return "", ""
 }
@@ -119,11 +119,12 @@ func CheckDataDir(path string) error {
 	}
 	switch {
 	case IsSQLite(head):
-		return fmt.Errorf("%s: %w, it is a SQLite database, as the reference keeps its data in; import it into a new directory, which is then "+
-			"the -db of the node: kamaitachi import -db %s -format sqlite %s", path, ErrNotDataDir, fresh, path)
+		return fmt.Errorf("%s: %w, it is a SQLite database, as used by the legacy server; import it into a new directory and use that "+
+			"as the node's -db: kamaitachi import -db %s -format sqlite %s", path, ErrNotDataDir, fresh, path)
 	case IsSQL(head):
-		return fmt.Errorf("%s: %w, it is SQL, as dumps of a database are; make a database of it (sqlite3 finance.db < %s) and import that into a "+
-			"new directory, which is then the -db of the node: kamaitachi import -db %s -format sqlite finance.db", path, ErrNotDataDir, path, fresh)
+		return fmt.Errorf("%s: %w, it is an SQL dump; load it into a database (sqlite3 finance.db < %s), import that into a new "+
+			"directory and use that as the node's -db: kamaitachi import -db %s -format "+
+			"sqlite finance.db", path, ErrNotDataDir, path, fresh)
 	}
 	return nil
 }

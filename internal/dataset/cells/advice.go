@@ -46,8 +46,8 @@ func (n *Numbers) advise(text string) error {
 		return fmt.Errorf("%w: %s", ErrNumber, options)
 	}
 	if !strings.ContainsAny(text, "0123456789") {
-		return fmt.Errorf("%w: correct it, or say that it means no value (-missing); a whole column of texts cannot be an indicator: leave it out "+
-			"(-ignore)", ErrNumber)
+		return fmt.Errorf("%w: correct it, or declare that it means no value (-missing); a text column cannot be an indicator: ignore "+
+			"it (-ignore)", ErrNumber)
 	}
 	return ErrNumber
 }

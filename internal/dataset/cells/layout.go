@@ -91,7 +91,7 @@ func ParseLayout(text string, c Clock) (Layout, error) {
 	}
 	if !has['Y'] && !has['h'] || has['D'] && !has['M'] || has['Q'] && has['M'] || (has['m'] || has['s']) && !has['h'] ||
 		has['Y'] && has['h'] && !has['D'] {
-		return Layout{}, fmt.Errorf("layout %q: it needs a year, for days a month, and for times of day a day", text)
+		return Layout{}, fmt.Errorf("layout %q: it needs a year; a day also needs a month, and a time of day needs a day", text)
 	}
 	return l, nil
 }
@@ -110,8 +110,9 @@ func tokenOf(text string) string {
 func between(char string) bool { return char[0] >= 0x80 || strings.Contains("-./:, T", char) }
 
 func unknownLayout(text, rest string) error {
-	return fmt.Errorf("layout %q: %q is not known; expected YYYY or YY, MM, M or MMM, DD or D, Q, hh or h, mm, ss, Z with - . / : , T, "+
-		"a space or letters that are not ASCII between, or seconds, milliseconds or days; without a layout these are read: %s", text, rest, times.Forms)
+	return fmt.Errorf("layout %q: unknown element %q; expected YYYY or YY, MM, M or MMM, DD or D, Q, hh or h, mm, ss, Z, separated by - "+
+		". / : , T, a space or non-ASCII letters, or seconds, milliseconds or days; the formats accepted without a "+
+		"layout are: %s", text, rest, times.Forms)
 }
 
 // common are layouts whose texts have one meaning only. Those that have several, such as
@@ -122,7 +123,7 @@ var common = sync.OnceValue(func() []Layout {
 		"Q YYYY", "Q-YYYY", "YYYY年Q", "D-MMM-YYYY", "D MMM YYYY", "MMM D, YYYY", "MMM D YYYY", "MMM YYYY", "MMM-YYYY", "YYYY MMM", "YYYY-MMM-D"} {
 		l, err := ParseLayout(text, Clock{})
 		if err != nil {
-			panic("BUG: the layout is constant and good: " + err.Error())
+			panic("BUG: invalid constant layout: " + err.Error())
 		}
 		list = append(list, l)
 	}
@@ -177,7 +178,8 @@ func (l *Layout) any(text string) (int64, error) {
 		case strings.Trim(clock, "0:.") == "": // a day, as programs write it that know only times
 			return l.any(day)
 		case l.Zone == nil:
-			return 0, fmt.Errorf("%w: it has a time of day and no zone: say one, such as -time-zone UTC or -time-zone Asia/Shanghai", times.ErrForm)
+			return 0, fmt.Errorf("%w: it has a time of day but no zone: specify one, such as -time-zone UTC or -time-zone "+
+				"Asia/Shanghai", times.ErrForm)
 		}
 		timed := Layout{Clock: l.Clock, parts: dayAndTime}
 		if d, ok := timed.match(day + " " + clock[:min(len(clock), len("hh:mm:ss"))]); ok {

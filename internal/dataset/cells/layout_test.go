@@ -50,9 +50,9 @@ func TestRefusedDates(t *testing.T) {
 		{"YYYY-MM-DD", "20231231", ErrLayout, ""}, {"DD.MM.YYYY", "12.31.2023", ErrLayout, ""}, {"YYYY-MM-DD", "0000-12-31", times.ErrRange, ""},
 		{"YYYY-MM-DD", "2023-02-29", ErrLayout, ""}, {"seconds", "2023-12-31", ErrLayout, ""}, {"", "45291", times.ErrForm, ""},
 		{"days", "59", ErrLayout, ""}, {"YYYY-MM-DD hh:mm", "2023-12-31 24:00", ErrLayout, ""},
-		{"", "03/04/2023", times.ErrForm, "it can be read as DD/MM/YYYY and MM/DD/YYYY: say which with -date-layout"},
+		{"", "03/04/2023", times.ErrForm, "it can be read as DD/MM/YYYY and MM/DD/YYYY: choose one with -date-layout"},
 		{"", "31/12/2023", times.ErrForm, "-date-layout DD/MM/YYYY reads it"},
-		{"", "3.4.23", times.ErrForm, "it can be read as D.M.YY and M.D.YY: say which with -date-layout"},
+		{"", "3.4.23", times.ErrForm, "it can be read as D.M.YY and M.D.YY: choose one with -date-layout"},
 		{"", "2011/12", times.ErrForm, ""}, {"", "2023-12-31 16:00:00", times.ErrForm, "-time-zone"}, {"", "31-Feb-2023", times.ErrForm, ""},
 	} {
 		l, err := ParseLayout(c.layout, Clock{})

@@ -198,7 +198,7 @@ func options(layouts []string) string {
 	if len(layouts) == 1 {
 		return "-date-layout " + layouts[0] + " reads it"
 	}
-	return "it can be read as " + strings.Join(layouts, " and ") + ": say which with -date-layout"
+	return "it can be read as " + strings.Join(layouts, " and ") + ": choose one with -date-layout"
 }
 
 // Day is a UTC day as ISO 8601 writes it.

@@ -84,7 +84,7 @@ func (n *Numbers) Parse(text string) (float64, error) {
 		return protocol.Missing, nil
 	}
 	if n.Foreign && n.Decimal == 0 && n.Thousands == 0 && grouped(text) {
-		return 0, fmt.Errorf("%w, and no option says which: %s", ErrTwoNumbers, n.readings(text))
+		return 0, fmt.Errorf("%w, and no option resolves it: %s", ErrTwoNumbers, n.readings(text))
 	}
 	v, err := n.local(text)
 	if err != nil {
@@ -188,7 +188,7 @@ func (n *Numbers) local(text string) (float64, error) {
 	if percent {
 		switch n.Percent {
 		case PercentUnsaid:
-			return 0, fmt.Errorf("%w: -percent fraction makes a hundredth of it, -percent number takes it as it is", ErrPercent)
+			return 0, fmt.Errorf("%w: -percent fraction divides it by 100, -percent number keeps it unchanged", ErrPercent)
 		case PercentFraction:
 			power -= 2
 		}

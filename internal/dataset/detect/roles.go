@@ -86,7 +86,7 @@ func (g *guess) roles() {
 			g.say("value", value.name, "")
 		}
 	} else if spread {
-		g.say("indicator", question, "what the values are: =ID, such as =close, or the column that names it")
+		g.say("indicator", question, "the indicator of the values: =ID, such as =close, or the column that names it")
 	}
 	if reports := g.named([]string{"reporttype"}, kindText, kindNumber); reports != nil {
 		reports.used = true
@@ -154,7 +154,8 @@ func (g *guess) date() {
 		return
 	}
 	g.say("date", found.name+" + "+clock.name, "")
-	g.say("date-layout", question, fmt.Sprintf("of texts such as %s %s, for example DD/MM/YYYY hh:mm", found.texts[0], clock.texts[0]))
+	g.say("date-layout", question, fmt.Sprintf("the layout of values such as %s %s, for example "+
+		"DD/MM/YYYY hh:mm", found.texts[0], clock.texts[0]))
 	clock.used = true
 }
 
@@ -192,10 +193,11 @@ func (g *guess) subject(spread bool) {
 		found.used = true
 		g.say("subject", found.name, "")
 	case len(texts) > 1:
-		g.say("subject", question, "the column that says whose a row is, or =ID for all rows"+among(texts))
+		g.say("subject", question, "the column with the subject of each row, or =ID for all rows"+among(texts))
 	case spread:
-		g.say("subject", question, "whose the rows are: =ID")
+		g.say("subject", question, "the subject of all rows: =ID")
 	default:
-		g.say("subject", question, "whose the rows are: =ID. If the names of the columns are subjects, delete this line and add: columns = subjects and indicator = =close")
+		g.say("subject", question, "the subject of all rows: =ID. If the column names are subjects, delete this line and add: columns = "+
+			"subjects and indicator = =close")
 	}
 }

@@ -17,7 +17,8 @@ func (g *guess) write() *Mapping {
 	var b strings.Builder
 	m := &Mapping{}
 	fmt.Fprintf(&b, "; kamaitachi import -map THIS-FILE %s\n;\n", g.Name)
-	fmt.Fprintf(&b, "; What the first rows look like (%d were read). Read it, answer the lines with a question mark, and import with -dry-run first.\n\n[file]\n", len(g.rows))
+	fmt.Fprintf(&b, "; Detected from the first rows (%d were read). Review it, replace each question mark, and import with -dry-run "+
+		"first.\n\n[file]\n", len(g.rows))
 	if len(g.skip) > 0 {
 		g.say("skip", strings.Join(g.skip, ","), "")
 	}
@@ -47,7 +48,7 @@ func (g *guess) write() *Mapping {
 		fmt.Fprintf(&b, "\n[declare_date]\ncolumn = %s\n", declared)
 	}
 	if g.canonical {
-		b.WriteString("; The columns have the names of a canonical file, and need no more.\n")
+		b.WriteString("; The columns have the canonical names and need no mapping.\n")
 	} else {
 		g.writeColumns(&b)
 	}
@@ -75,7 +76,7 @@ func (g *guess) writeColumns(b *strings.Builder) {
 		ignored = append(ignored, name)
 	}
 	if len(ignored) > 0 {
-		fmt.Fprintf(b, "\n[ignore]                        ; columns without a use\ncolumns = %s\n", strings.Join(ignored, ", "))
+		fmt.Fprintf(b, "\n[ignore]                        ; unused columns\ncolumns = %s\n", strings.Join(ignored, ", "))
 	}
 }
 

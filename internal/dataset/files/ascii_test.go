@@ -56,7 +56,7 @@ func TestCheckedFindsTheLineOfWhatIsNotInTheEncoding(t *testing.T) {
 	text := "a\nb\nc\ufffd\nd"
 	for size := 1; size <= len(text); size++ {
 		_, err := io.ReadAll(&checked{r: &pieces{[]byte(text), size}, name: "gb18030"})
-		if want := "bad encoding: line 3 has bytes that are not gb18030; name another with -encoding"; err == nil || err.Error() != want {
+		if want := "bad encoding: line 3 has bytes that are not gb18030; specify another encoding with -encoding"; err == nil || err.Error() != want {
 			t.Errorf("pieces of %d bytes: %v", size, err)
 		}
 	}

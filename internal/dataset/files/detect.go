@@ -39,7 +39,7 @@ func Detect(ctx context.Context, path string, stdin io.Reader, words map[string]
 			kind = dataset.FormatJSON
 		}
 		if kind == dataset.FormatSQLite && form.Query == "" {
-			return nil, fmt.Errorf("%s: %w: say what to read of the database: -query 'SELECT * FROM ...'", path, ErrForm)
+			return nil, fmt.Errorf("%s: %w: specify what to read from the database: -query 'SELECT * FROM ...'", path, ErrForm)
 		}
 		form.Skip = dataset.Skip{} // the sample shows where the header is
 		if t, err = f.table(ctx, kind, &form, &dataset.SourceOptions{}); err == nil {

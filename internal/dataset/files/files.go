@@ -28,7 +28,7 @@ var (
 	// ErrEncoding: the text is not in the encoding that was named, or in none that is certain.
 	ErrEncoding = errors.New("bad encoding")
 	// ErrBomb: the file grows beyond reason when it is unpacked.
-	ErrBomb = errors.New("it grows too much when it is unpacked")
+	ErrBomb = errors.New("the compression ratio is too high")
 )
 
 // File is an open file: the reports in it.
@@ -108,7 +108,7 @@ func (f *file) source(ctx context.Context, o *dataset.SourceOptions) (dataset.So
 // reference reads a database of the reference.
 func (f *file) reference(ctx context.Context, o *dataset.SourceOptions) (dataset.Source, error) {
 	if !o.Mapping.Empty() {
-		return nil, fmt.Errorf("%s: %w: say what to read of the database: -query 'SELECT * FROM ...'", o.Name, ErrForm)
+		return nil, fmt.Errorf("%s: %w: specify what to read from the database: -query 'SELECT * FROM ...'", o.Name, ErrForm)
 	}
 	path, err := f.onDisk()
 	if err != nil {
@@ -167,7 +167,7 @@ func (f *file) table(ctx context.Context, kind dataset.Format, form *dataset.For
 func (f *file) workbook(at io.ReaderAt, size int64, form *dataset.Form) (dataset.Table, error) {
 	z, err := zip.NewReader(at, size)
 	if err != nil {
-		return nil, fmt.Errorf("%w: it is no workbook (.xlsx), or it is cut short: %w", ErrForm, err)
+		return nil, fmt.Errorf("%w: it is not a workbook (.xlsx), or it is truncated: %w", ErrForm, err)
 	}
 	z.RegisterDecompressor(zip.Deflate, flate.NewReader)
 	t, err := xlsx.Open(z, xlsx.Options{Sheet: form.Sheet, Skip: form.Skip.Lines, Merged: xlsx.Merged(form.Merged), Open: openPart})

@@ -24,7 +24,7 @@ func (f *file) find(form *dataset.Form) (dataset.Format, error) {
 			break
 		}
 		if packings == maxPackings {
-			return "", fmt.Errorf("%w: it is packed %d times; unpack it first", ErrForm, packings)
+			return "", fmt.Errorf("%w: it is compressed %d times; unpack it first", ErrForm, packings)
 		}
 	}
 	head, err := f.head()
@@ -47,7 +47,8 @@ func (f *file) find(form *dataset.Form) (dataset.Format, error) {
 	text := bytes.ToLower(bytes.TrimLeft(head[:min(len(head), 256)], "\xef\xbb\xbf \t\r\n"))
 	for _, mark := range []string{"<html", "<!doctype", "<?xml", "<table"} {
 		if bytes.HasPrefix(text, []byte(mark)) {
-			return "", fmt.Errorf("%w: it is a page of a browser or other markup, whatever its name is; open it in a spreadsheet and save it as .xlsx or CSV", ErrForm)
+			return "", fmt.Errorf("%w: it is HTML or other markup, despite its name; open it in a spreadsheet and save it as "+
+				".xlsx or CSV", ErrForm)
 		}
 	}
 	return textFormat(head, f.name), nil
@@ -75,7 +76,7 @@ func oldWorkbook(head []byte) error {
 	if bytes.Contains(head, []byte(encrypted)) {
 		return fmt.Errorf("%w: it is an encrypted workbook; save it without a password", ErrForm)
 	}
-	return fmt.Errorf("%w: it is a workbook of an old Excel (.xls) or an encrypted one; save it as .xlsx or CSV", ErrForm)
+	return fmt.Errorf("%w: it is an old Excel workbook (.xls) or an encrypted one; save it as .xlsx or CSV", ErrForm)
 }
 
 // textFormat returns the format of a text.

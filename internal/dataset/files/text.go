@@ -54,8 +54,8 @@ func encodingOf(name string) (encoding.Encoding, error) {
 	}
 	from, err := htmlindex.Get(name)
 	if err != nil {
-		return nil, fmt.Errorf("%w: -encoding %s is not known; known are utf-8, utf-16, gb18030, big5, shift_jis, euc-kr, windows-1252 and the other "+
-			"names of web browsers", ErrEncoding, name)
+		return nil, fmt.Errorf("%w: unknown -encoding %s; expected utf-8, utf-16, gb18030, big5, shift_jis, euc-kr, windows-1252 or "+
+			"another name that web browsers accept", ErrEncoding, name)
 	}
 	return from, nil
 }
@@ -84,7 +84,8 @@ func certain(head []byte) error {
 	if end := bytes.IndexAny(sample, separators); end > 0 {
 		sample = sample[:end]
 	}
-	return fmt.Errorf("%w: line %d is not UTF-8: -encoding gb18030 reads %q there, -encoding windows-1252 %q; name the one that it is, or another",
+	return fmt.Errorf("%w: line %d is not UTF-8: -encoding gb18030 reads %q there, -encoding windows-1252 %q; specify the right "+
+		"one, or another",
 		ErrEncoding, line, decoded(simplifiedchinese.GB18030, sample), decoded(charmap.Windows1252, sample))
 }
 
@@ -116,7 +117,7 @@ func (c *checked) Read(p []byte) (int, error) {
 		at = 0
 	}
 	if at >= 0 {
-		return 0, fmt.Errorf("%w: line %d has bytes that are not %s; name another with -encoding", ErrEncoding,
+		return 0, fmt.Errorf("%w: line %d has bytes that are not %s; specify another encoding with -encoding", ErrEncoding,
 			c.lines+1+bytes.Count(text[:at], []byte("\n")), c.name)
 	}
 	c.lines += bytes.Count(text, []byte("\n"))

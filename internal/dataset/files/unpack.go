@@ -177,7 +177,8 @@ type bounded struct {
 func (b *bounded) Read(p []byte) (int, error) {
 	n, err := b.r.Read(p)
 	if b.read += int64(n); b.read > fairContent && b.read > fairRatio*b.packed() {
-		return n, fmt.Errorf("%w: more than %d-fold, to over %d MiB; if it is meant, unpack it first", ErrBomb, fairRatio, b.read>>20)
+		return n, fmt.Errorf("%w: it expands more than %d-fold, to over %d MiB; if that is intended, "+
+			"unpack it first", ErrBomb, fairRatio, b.read>>20)
 	}
 	return n, err
 }
@@ -206,7 +207,7 @@ func (f *file) member(name string) (bool, error) {
 	}
 	z, err := zip.NewReader(at, size)
 	if err != nil {
-		return false, fmt.Errorf("%w: the zip archive is damaged or cut short: %w", ErrForm, err)
+		return false, fmt.Errorf("%w: the zip archive is damaged or truncated: %w", ErrForm, err)
 	}
 	var members []*zip.File
 	var names []string
@@ -228,7 +229,8 @@ func (f *file) member(name string) (bool, error) {
 		if len(names) > mostListed {
 			names, more = names[:mostListed], ", ..."
 		}
-		return false, fmt.Errorf("%w: the zip archive has %d files; say which with -sheet: %s%s", ErrForm, len(members), strings.Join(names, ", "), more)
+		return false, fmt.Errorf("%w: the zip archive has %d files; select one with "+
+			"-sheet: %s%s", ErrForm, len(members), strings.Join(names, ", "), more)
 	}
 	m := members[0]
 	r, err := openPart(m)

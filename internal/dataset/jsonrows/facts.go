@@ -101,7 +101,7 @@ func (f *Facts) concept(r *reader, taxonomy, concept string) error {
 			if open, err := r.inside(); err != nil {
 				return err
 			} else if open != json.Delim('[') {
-				return fmt.Errorf("%w: %s has no list of values", ErrRow, concept)
+				return fmt.Errorf("%w: %s has no array of values", ErrRow, concept)
 			}
 			for r.More() {
 				own := fact{taxonomy: taxonomy, concept: concept, unit: unit}
@@ -126,7 +126,7 @@ func members(r *reader, do func(name string) error) error {
 		return err
 	}
 	if open != json.Delim('{') {
-		return fmt.Errorf("%w: an object is expected, and this is %v", ErrRow, open)
+		return fmt.Errorf("%w: expected an object, got %v", ErrRow, open)
 	}
 	for r.More() {
 		token, err := r.inside()

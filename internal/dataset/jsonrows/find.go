@@ -26,7 +26,7 @@ func (t *Table) find() error {
 		return nil
 	}
 	if open != json.Delim('{') {
-		return fmt.Errorf("%w: the document is neither a list nor an object", ErrPath)
+		return fmt.Errorf("%w: the document is neither an array nor an object", ErrPath)
 	}
 	var found []string
 	if err := t.lookInto("", 0, &found); err != nil {
@@ -37,7 +37,8 @@ func (t *Table) find() error {
 	case 1:
 		t.path = strings.Split(found[0], ".")
 	default:
-		return fmt.Errorf("%w: there are several lists of rows: say which with -path: %s", ErrPath, strings.Join(found[:min(len(found), 8)], ", "))
+		return fmt.Errorf("%w: there are several arrays of rows: select one "+
+			"with -path: %s", ErrPath, strings.Join(found[:min(len(found), 8)], ", "))
 	}
 	return nil
 }

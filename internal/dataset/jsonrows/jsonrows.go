@@ -17,10 +17,10 @@ import (
 
 // Errors of this package. They come wrapped with the line.
 var (
-	ErrPath = errors.New("the rows are not found")
-	ErrRow  = errors.New("it is no row")
-	ErrJSON = errors.New("it is not valid JSON")
-	ErrSize = errors.New("it is too large")
+	ErrPath = errors.New("cannot find the rows")
+	ErrRow  = errors.New("invalid row")
+	ErrJSON = errors.New("invalid JSON")
+	ErrSize = errors.New("too large")
 )
 
 // Limits of documents.
@@ -118,7 +118,7 @@ func (t *Table) descend() error {
 	}
 	open, err := t.r.inside()
 	if err == nil && open != json.Delim('[') {
-		err = fmt.Errorf("%w: %s is no list", ErrPath, strings.Join(t.path, "."))
+		err = fmt.Errorf("%w: %s is not an array", ErrPath, strings.Join(t.path, "."))
 	}
 	return err
 }
@@ -197,7 +197,7 @@ func (t *Table) Next(row *dataset.Row) error {
 	row.Exact = append(row.Exact, make([]bool, len(t.names))...)
 	for _, v := range t.texts {
 		if v.column >= len(row.Fields) {
-			return fmt.Errorf("%w: it has more than the %d values that the first list names", ErrRow, len(row.Fields))
+			return fmt.Errorf("%w: it has more than the %d values that the first array names", ErrRow, len(row.Fields))
 		}
 		row.Fields[v.column], row.Exact[v.column] = t.buf[v.from:v.to:v.to], v.exact
 	}
@@ -230,13 +230,13 @@ func (t *Table) row() error {
 		_, err := t.r.inside()
 		return err
 	}
-	return fmt.Errorf("%w: a row is an object or a list, and this is %v", ErrRow, open)
+	return fmt.Errorf("%w: expected an object or an array, got %v", ErrRow, open)
 }
 
 // object reads the members of an object. Their names begin with a prefix.
 func (t *Table) object(prefix string, depth int) error {
 	if depth == maxDepth {
-		return fmt.Errorf("%w: objects within objects, %d deep", ErrRow, depth)
+		return fmt.Errorf("%w: objects are nested %d deep", ErrRow, depth)
 	}
 	for t.r.More() {
 		token, err := t.r.inside()
@@ -265,7 +265,8 @@ func (t *Table) value(column int, name string, depth int) error {
 			return t.object(name+".", depth+1)
 		}
 		if v == '{' {
-			return fmt.Errorf("%w: it is a list with an object in it; if that is a row, name the list: -path, such as -path 1 or -path data.items", ErrRow)
+			return fmt.Errorf("%w: it is an array that contains an object; if that object is a row, select the array with -path, such "+
+				"as -path 1 or -path data.items", ErrRow)
 		}
 		if err := t.list(name); err != nil {
 			return err
@@ -298,7 +299,7 @@ func (t *Table) list(name string) error {
 		}
 		switch v := token.(type) {
 		case json.Delim:
-			return fmt.Errorf("%w: column %s is a list of lists or objects; if it has the rows, name it: -path", ErrRow, name)
+			return fmt.Errorf("%w: column %s is an array of arrays or objects; if it holds the rows, select it with -path", ErrRow, name)
 		case string:
 			t.buf = append(t.buf, v...)
 		default:

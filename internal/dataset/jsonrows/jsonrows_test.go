@@ -59,7 +59,7 @@ func TestRefusedDocuments(t *testing.T) {
 		why        error
 		says       string
 	}{
-		{`{"a":[{"x":1}],"b":[{"x":2}]}`, "", ErrPath, "say which with -path: a, b"}, {`{"a":1}`, "b.c", ErrPath, "there is no b.c"},
+		{`{"a":[{"x":1}],"b":[{"x":2}]}`, "", ErrPath, "select one with -path: a, b"}, {`{"a":1}`, "b.c", ErrPath, "there is no b.c"},
 		{`[{"page":1},[{"a":2}]]`, "", ErrRow, "-path 1"}, {"[{\"a\":1},\n{\"a\":}]", "", ErrJSON, "line 2"}, {`[{"a":1}`, "", io.ErrUnexpectedEOF, ""},
 		{`[1,2]`, "", ErrRow, ""}, {`[{"a":[{"b":1}]}]`, "", ErrRow, "column a"}, {`{"a":` + strings.Repeat(`{"a":`, 40) + "1" + strings.Repeat("}", 41), "", ErrRow, ""},
 	} {

@@ -32,7 +32,7 @@ type counting reader
 // Read notes where lines end, and refuses more than one token may need.
 func (c *counting) Read(p []byte) (int, error) {
 	if c.left <= 0 {
-		return 0, fmt.Errorf("%w: a text of more than %d bytes", ErrSize, maxToken)
+		return 0, fmt.Errorf("%w: a string of more than %d bytes", ErrSize, maxToken)
 	}
 	n, err := c.in.Read(p[:min(len(p), c.left)])
 	for i, b := range p[:n] {
@@ -94,7 +94,7 @@ func (r *reader) skip(t json.Token) error {
 		switch t {
 		case json.Delim('{'), json.Delim('['):
 			if depth++; depth > maxNested {
-				return fmt.Errorf("%w: more than %d lists and objects in each other", ErrSize, maxNested)
+				return fmt.Errorf("%w: more than %d nested arrays and objects", ErrSize, maxNested)
 			}
 		case json.Delim('}'), json.Delim(']'):
 			depth--

@@ -18,7 +18,7 @@ import (
 // Errors of Open and Next.
 var (
 	ErrDamaged = errors.New("the Parquet file is damaged")
-	ErrNested  = errors.New("a column with lists or groups is not read")
+	ErrNested  = errors.New("columns with lists or groups are not supported")
 )
 
 // maxColumns bounds the columns of a file.
@@ -49,7 +49,7 @@ func Open(r io.ReaderAt, size int64, leftOut func(name string, nested bool) bool
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	if rows := f.NumRows(); rows < 0 || rows > fairRows && rows/fairRows > size {
-		return nil, fmt.Errorf("%w: it says that it has %d rows in %d bytes", ErrDamaged, rows, size)
+		return nil, fmt.Errorf("%w: it declares %d rows in %d bytes", ErrDamaged, rows, size)
 	}
 	t = &Table{file: f}
 	for _, c := range f.Root().Columns() {
@@ -59,7 +59,8 @@ func Open(r io.ReaderAt, size int64, leftOut func(name string, nested bool) bool
 			continue
 		}
 		if nested {
-			return nil, fmt.Errorf("%w: column %s; leave it out (-ignore %s), or make columns of it first (pandas: explode, json_normalize)", ErrNested,
+			return nil, fmt.Errorf("%w: column %s; ignore it (-ignore %s), or flatten it first (pandas: explode, "+
+				"json_normalize)", ErrNested,
 				c.Name(), c.Name())
 		}
 		if len(t.columns) == maxColumns {
@@ -145,7 +146,7 @@ func (t *Table) values() error {
 		}
 		if ended == 0 && read > 0 {
 			if t.row++; t.row > t.file.NumRows() {
-				return fmt.Errorf("%w: it has more rows than it says", ErrDamaged)
+				return fmt.Errorf("%w: it has more rows than it declares", ErrDamaged)
 			}
 			t.done.Store(t.row)
 			return nil

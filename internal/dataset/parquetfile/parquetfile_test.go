@@ -96,7 +96,7 @@ func TestNestedColumnsAreRefused(t *testing.T) {
 		Tags    []string `parquet:"tags,list"`
 	}
 	data := write(t, []nested{{"a", []string{"x", "y"}}, {"b", nil}})
-	if _, err := read(data, none); !errors.Is(err, ErrNested) || !strings.Contains(err.Error(), "column tags; leave it out (-ignore tags)") {
+	if _, err := read(data, none); !errors.Is(err, ErrNested) || !strings.Contains(err.Error(), "column tags; ignore it (-ignore tags)") {
 		t.Error(err)
 	}
 	got, err := read(data, func(name string, _ bool) bool { return name == "tags" })

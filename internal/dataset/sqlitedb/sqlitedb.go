@@ -29,7 +29,7 @@ var (
 	// ErrNotSQLite: the file is not a SQLite database.
 	ErrNotSQLite = errors.New("not a SQLite database")
 	// ErrTable: the database has no table finance_data with the columns of the reference.
-	ErrTable = errors.New("not a database of the reference")
+	ErrTable = errors.New("not a database of the legacy server")
 )
 
 // tableName is the table that is read.
@@ -179,7 +179,8 @@ func (s *Source) columns(ctx context.Context) (names []string, err error) {
 		return nil, err
 	}
 	if len(names) == 0 {
-		return nil, fmt.Errorf("%w: there is no table %s; say what to read: -query 'SELECT * FROM %s'", ErrTable, tableName, s.tables(ctx))
+		return nil, fmt.Errorf("%w: there is no table %s; specify what to read: -query "+
+			"'SELECT * FROM %s'", ErrTable, tableName, s.tables(ctx))
 	}
 	return names, nil
 }
@@ -210,7 +211,7 @@ func (s *Source) plan(has []string, o dataset.SourceOptions) error {
 		ini.WriteString(mappings[name])
 	}
 	var err error
-	if o.Mapping, err = dataset.ParseMapping([]byte(ini.String()), "of the reference"); err != nil {
+	if o.Mapping, err = dataset.ParseMapping([]byte(ini.String()), "of the legacy server"); err != nil {
 		return fmt.Errorf("BUG: the mapping of %v: %w", s.header, err)
 	}
 	s.Assembler, err = dataset.NewAssembler(s.header, o)
@@ -230,12 +231,12 @@ func (s *Source) Close() error { return errors.Join(s.rows.Close(), s.db.Close()
 func (s *Source) Next(rec *dataset.Record) error {
 	if !s.rows.Next() {
 		if err := s.rows.Err(); err != nil {
-			return fmt.Errorf("%s: behind row %d: %w", s.path, s.rowid, err)
+			return fmt.Errorf("%s: after row %d: %w", s.path, s.rowid, err)
 		}
 		return io.EOF
 	}
 	if err := s.rows.Scan(s.targets...); err != nil {
-		return fmt.Errorf("%s: behind row %d: %w", s.path, s.rowid, err)
+		return fmt.Errorf("%s: after row %d: %w", s.path, s.rowid, err)
 	}
 	s.rowid, _ = s.scanned[0].(int64)
 	for i, name := range s.header {

@@ -66,7 +66,7 @@ func (m *markup) until(stop byte, to []byte, most int) ([]byte, error) {
 		case err == nil && len(to) <= most:
 			return to[:len(to)-1], nil
 		case len(to) > most:
-			return to, fmt.Errorf("%w: a text or tag of more than %d bytes", errMarkup, most)
+			return to, fmt.Errorf("%w: a string or tag of more than %d bytes", errMarkup, most)
 		case err != bufio.ErrBufferFull:
 			return to, err
 		}
@@ -90,7 +90,7 @@ func (m *markup) special() (bool, error) {
 		if head, _ := m.r.Peek(3); string(head) == "!--" {
 			return true, m.skip("-->", false)
 		}
-		return false, fmt.Errorf("%w: it declares a type", errMarkup)
+		return false, fmt.Errorf("%w: it has a document type declaration", errMarkup)
 	}
 	return false, nil
 }

@@ -92,7 +92,8 @@ func (t *Table) merge() error {
 	for i := range m.now {
 		s := &m.now[i]
 		if t.o.Merged == MergedUnsaid {
-			return fmt.Errorf("%w: %s; -merged fill gives each of them the value, -merged first leaves it to the first", ErrMerged, s.name)
+			return fmt.Errorf("%w: %s; -merged fill gives each of them the value, -merged first gives it only "+
+				"to the first", ErrMerged, s.name)
 		}
 		if t.line == s.top && s.left < len(t.fields) {
 			f := t.fields[s.left]

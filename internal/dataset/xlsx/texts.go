@@ -36,7 +36,7 @@ func (b *book) readTexts() error {
 			b.texts.ends = append(b.texts.ends, len(b.texts.all))
 		}
 		if len(b.texts.all) > maxStringText {
-			return fmt.Errorf("its texts have more than %d bytes", maxStringText)
+			return fmt.Errorf("its shared strings exceed %d bytes", maxStringText)
 		}
 		return nil
 	})

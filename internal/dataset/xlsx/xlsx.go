@@ -105,7 +105,7 @@ func (b *book) choose(name string) (*sheet, error) {
 	if name == "" {
 		return nil, fmt.Errorf("%w: it has no sheet", ErrDamaged)
 	}
-	return nil, fmt.Errorf("%w %q; there are %s", ErrSheet, name, strings.Join(known, ", "))
+	return nil, fmt.Errorf("%w %q; the sheets are %s", ErrSheet, name, strings.Join(known, ", "))
 }
 
 // each calls do for each tag of a part. A part that is not there has none.

@@ -54,9 +54,9 @@ func TestNodeRefusesTheDatabaseOfTheReferenceAsDataDirectory(t *testing.T) {
 	}{
 		{append(node, "-db", file), doImport}, {append(node, "-set", "server.data_dir="+file), doImport},
 		{[]string{"verify", "-db", file}, doImport}, {[]string{"import", "-db", file, dump}, doImport},
-		{append(node, "-db", dump), "it is SQL, as dumps of a database are; make a database of it (sqlite3 finance.db < " + dump + ")"},
-		{[]string{"import", "-db", fresh, dump}, "it is SQL, not CSV; make a database of the dump"},
-		{[]string{"import", "-db", fresh, "-format", "sqlite", dump}, "it is SQL; make a database of the dump"},
+		{append(node, "-db", dump), "it is an SQL dump; load it into a database (sqlite3 finance.db < " + dump + ")"},
+		{[]string{"import", "-db", fresh, dump}, "it is SQL, not CSV; load the dump into a database"},
+		{[]string{"import", "-db", fresh, "-format", "sqlite", dump}, "it is SQL; load the dump into a database"},
 		{[]string{"import", "-db", fresh, "-format", "csv", file}, "it is a SQLite database, not CSV"},
 	} {
 		status, out, errs := run(t, c.args...)

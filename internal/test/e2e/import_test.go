@@ -73,7 +73,7 @@ func TestImportChecksAFileBeforeItWritesARow(t *testing.T) {
 	}
 	load := exec.Command(kamaitachi(t), "import", "-addr", native, "-partial", bad)
 	said, err := load.CombinedOutput()
-	if err == nil || there() != 2 || !strings.Contains(string(said), "the first 8192 (to line 8193) are in, 8192 reports in all") ||
+	if err == nil || there() != 2 || !strings.Contains(string(said), "the first 8192 (to line 8193) are stored, 8192 reports in total") ||
 		!strings.Contains(string(said), "8192 reports of 8192 subjects written") {
 		t.Errorf("-partial: %v, %d of 3 subjects are there\n%s", err, there(), said)
 	}
@@ -98,7 +98,7 @@ func TestImportPrintsManyBadRowsOnce(t *testing.T) {
 	if lines := strings.Count(errs, "\n"); status != 0 || lines != 23 {
 		t.Errorf("status %d, %d lines, want 20 rows and 3 of counts\n%s%s", status, lines, out, errs)
 	}
-	for _, want := range []string{"6000 rejected rows in all, of which the first 20 are shown", "3000  column 1001: it is not a decimal number",
+	for _, want := range []string{"6000 rejected rows in all, of which the first 20 are shown", "3000  column 1001: not a decimal number",
 		"3000  column report_date: not a date or UTC seconds", "bad.csv:2: column 1001"} {
 		if !strings.Contains(errs, want) {
 			t.Errorf("%q is not said:\n%s", want, errs)

@@ -52,7 +52,7 @@ func TestImportCountsRepeatedRowsOnce(t *testing.T) {
 }
 
 // brokenImport matches what an import says that its node left.
-var brokenImport = regexp.MustCompile(`(?:at least )?(\d+) reports in all(?:; up to (\d+) more)?|no report is known to be in(, up to (\d+))?|no report is in`)
+var brokenImport = regexp.MustCompile(`(?:at least )?(\d+) reports in total(?:; up to (\d+) more)?|no report is known to be stored(, up to (\d+))?|no report is stored`)
 
 // TestImportReportsItsProgressWhenTheNodeDies kills the node of an import midway, and holds what
 // the import says to what the node has after it was started again.
