@@ -78,7 +78,7 @@ func (r *Raft) move(ctx context.Context, s raft.Server, to string) error {
 		if !slices.Contains(r.members().Servers, s) { // adding would bring back a removed member
 			return failedFuture{fmt.Errorf("node %s was changed or removed meanwhile", s.ID)}
 		}
-		return r.lib().AddNonvoter(s.ID, raft.ServerAddress(to), 0, controlTimeout)
+		return r.addSupporting(ctx, raft.Server{ID: s.ID, Address: raft.ServerAddress(to)})
 	})
 }
 
