@@ -26,9 +26,9 @@ type scene struct {
 
 var scenes = []scene{
 	{"control: a later log, small records, a flip in an early block", 0, true, 100 << 10},
-	{"one record of 1 MiB first: the promises stay behind by it", 1 << 20, true, 100 << 10},
-	{"the first log of a database: it has no promises", 0, false, 100 << 10},
-	{"the last 32 KiB: promises in the block of the flip are not looked at", 0, true, 10 << 10},
+	{"after a 1 MiB record: the synced offset lags", 1 << 20, true, 100 << 10},
+	{"the first log of a database: no synced offsets", 0, false, 100 << 10},
+	{"the last 32 KiB: the damaged block is not searched", 0, true, 10 << 10},
 }
 
 func main() {
@@ -51,12 +51,12 @@ func run(scenes []scene) (lost int, err error) {
 		}
 		switch {
 		case opening != nil:
-			fmt.Printf("%s: refused: %v\n", sc.name, opening)
+			fmt.Printf("%s: rejected: %v\n", sc.name, opening)
 		case got < commits:
 			lost++
-			fmt.Printf("%s: opened without an error, %d of %d synced commits are there\n", sc.name, got, commits)
+			fmt.Printf("%s: opened without an error, %d of %d synced commits remain\n", sc.name, got, commits)
 		default:
-			fmt.Printf("%s: all is there\n", sc.name)
+			fmt.Printf("%s: all commits remain\n", sc.name)
 		}
 	}
 	return lost, nil

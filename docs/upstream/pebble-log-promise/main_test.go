@@ -2,8 +2,8 @@ package main
 
 import "testing"
 
-// When this fails because a newer Pebble is mended, README.md and FORMAT.md of the store say what
-// is no longer true; what the store adds stays right.
+// If this fails because Pebble was fixed, update README.md and the store's FORMAT.md. The store's
+// own checks remain valid.
 func TestPebbleLosesSyncedCommitsInSilence(t *testing.T) {
 	if lost, err := run(scenes[:1]); err != nil || lost != 0 {
 		t.Errorf("control: %d lost, %v; want damage that is found", lost, err)
