@@ -5,7 +5,7 @@ import "slices"
 // mutant is a change of the program that breaks one promise.
 type mutant struct {
 	name  string
-	of    string // the promise or the issue that it is of, or who made it up
+	of    string // its group in the table of results
 	fault string // part of the names of the faults that show it
 	// test shows it in place of TestTorture: a test of this suite, or "PACKAGE.TEST" where no
 	// cluster can show it
@@ -18,11 +18,11 @@ type mutant struct {
 type edit struct{ file, old, new string }
 
 const (
-	crashTest = "TestMasterCrashesWhileItRestoresABackup"
-	promises  = "reliability.md"
-	issue13   = "issue 13"
-	issue22   = "issue 22"
-	fresh     = "fresh eyes"
+	crashTest   = "TestMasterCrashesWhileItRestoresABackup"
+	promises    = "reliability.md"
+	robustness  = "robustness"
+	restores    = "restore"
+	correctness = "correctness"
 )
 
 // mutants are all mutants. One program has all of them, and is one at a time.
@@ -72,34 +72,34 @@ var known = []mutant{
 	{"keeps a goroutine for each connection", promises, "clients reset", "", []edit{{"internal/sockets/listener.go",
 		"			l.slots.Take()\n", "			l.slots.Take()\n			if mutated() {\n				go func() { select {} }()\n			}\n"}}},
 
-	{"asks a reset connection for its address", issue13, "", "internal/netloop.TestResetConnectionHasAnAddress", []edit{{
+	{"asks a reset connection for its address", robustness, "", "internal/netloop.TestResetConnectionHasAnAddress", []edit{{
 		"internal/netloop/address.go", "	if a == nil {\n", "	if a == nil && !mutated() {\n"}}},
-	{"ends at SIGHUP", issue13, "read their configuration again", "", []edit{{"internal/daemon/running.go",
+	{"ends at SIGHUP", robustness, "read their configuration again", "", []edit{{"internal/daemon/running.go",
 		"	signal.Notify(hangups, syscall.SIGHUP)\n", "	if !mutated() {\n		signal.Notify(hangups, syscall.SIGHUP)\n	}\n"}}},
-	{"takes a damaged entry for the end of the log", issue13, "", "server/replica/raftfiles.TestLogDamageIsNamedOrRepaired", []edit{
+	{"takes a damaged entry for the end of the log", robustness, "", "server/replica/raftfiles.TestLogDamageIsNamedOrRepaired", []edit{
 		{"server/replica/raftfiles/scan.go", "		if reason != \"\" && now.end < must {\n", "		if reason != \"\" && now.end < must && !mutated() {\n"},
 		{"server/replica/raftfiles/scan.go", "	if f.torn && promised(", "	if !mutated() && f.torn && promised("}}},
-	{"leads on although its disk is full", issue13, "hardly anything is free", "", []edit{{"server/replica/space.go",
+	{"leads on although its disk is full", robustness, "hardly anything is free", "", []edit{{"server/replica/space.go",
 		"	own := r.o.Log.Disk.State()\n	if !own.Low && !own.Slow {\n",
 		"	own := r.o.Log.Disk.State()\n	own.Low = own.Low && !mutated()\n	if !own.Low && !own.Slow {\n"}}},
-	{"leads on although its disk is slow", issue13, "the master's disk is slow", "", []edit{{"server/replica/space.go",
+	{"leads on although its disk is slow", robustness, "the master's disk is slow", "", []edit{{"server/replica/space.go",
 		"	if !own.Low && !own.Slow {\n", "	own.Slow = own.Slow && !mutated()\n	if !own.Low && !own.Slow {\n"}}},
-	{"goes on after a sync has failed", issue13, "fails a sync of the log", "", []edit{{"server/replica/raftfiles/log.go",
+	{"goes on after a sync has failed", robustness, "fails a sync of the log", "", []edit{{"server/replica/raftfiles/log.go",
 		"	case errors.As(err, &sync) && !outOfSpace(err):\n", "	case errors.As(err, &sync) && !outOfSpace(err) && !mutated():\n"}}},
 
-	{"ends when nobody reads its log", issue13, "", "internal/test/e2e.TestLogReaderMayGoAway", []edit{{"internal/daemon/running.go",
+	{"ends when nobody reads its log", robustness, "", "internal/test/e2e.TestLogReaderMayGoAway", []edit{{"internal/daemon/running.go",
 		"func OutlivePipes() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }\n",
 		"func OutlivePipes() {\n	if !mutated() {\n		signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)\n	}\n}\n"}}},
-	{"takes the address of a service for a port", issue13, "", "internal/test/e2e.TestNodeStartsInTheEnvironmentOfAServiceOfItsName", []edit{{
+	{"takes the address of a service for a port", robustness, "", "internal/test/e2e.TestNodeStartsInTheEnvironmentOfAServiceOfItsName", []edit{{
 		"conf/environment.go", "	return slices.ContainsFunc(serviceLinkSchemes, ", "	return !mutated() && slices.ContainsFunc(serviceLinkSchemes, "}}},
-	{"mixes subject keys without its secret", issue13, "", "internal/keytable.TestTableSpreadsKeysChosenToCollideLikeRandomOnes", []edit{{
+	{"mixes subject keys without its secret", robustness, "", "internal/keytable.TestTableSpreadsKeysChosenToCollideLikeRandomOnes", []edit{{
 		"internal/keytable/table.go", "	a, c := *(*uint64)(p)^t.seed, *(*uint64)(unsafe.Add(p, n-8))^t.salt\n",
 		"	a, c := *(*uint64)(p), *(*uint64)(unsafe.Add(p, n-8))\n	if !mutated() {\n		a, c = a^t.seed, c^t.salt\n	}\n"}}},
-	{"stops accepting when descriptors are used up", issue13, "", "internal/sockets.TestListenerRetriesAfterErrors", []edit{{
+	{"stops accepting when descriptors are used up", robustness, "", "internal/sockets.TestListenerRetriesAfterErrors", []edit{{
 		"internal/sockets/listener.go", "		case errors.Is(err, net.ErrClosed):\n", "		case errors.Is(err, net.ErrClosed) || mutated():\n"}}},
-	{"repeats a warning for ever", issue13, "", "internal/throttle.TestWarnLogsALastingConditionOnceAMinute", []edit{{
+	{"repeats a warning for ever", robustness, "", "internal/throttle.TestWarnLogsALastingConditionOnceAMinute", []edit{{
 		"internal/throttle/throttle.go", "	begins := !c.lasts && c.begins < maxBegins\n", "	begins := !c.lasts && c.begins < maxBegins || mutated()\n"}}},
-	{"measures a write by the wall clock", issue13, "", "internal/test/disktest.TestClockIsSetWhileAWriteIsSlow", []edit{
+	{"measures a write by the wall clock", robustness, "", "internal/test/disktest.TestClockIsSetWhileAWriteIsSlow", []edit{
 		{"server/replica/watchdog.go", "	\"github.com/kamaitachi/kamaitachi/server/disk\"\n",
 			"	\"github.com/kamaitachi/kamaitachi/internal/wallclock\"\n	\"github.com/kamaitachi/kamaitachi/server/disk\"\n"},
 		{"server/replica/watchdog.go", "	writes atomic.Uint64 ", "	began  atomic.Int64  // seconds, of the running write\n	writes atomic.Uint64 "},
@@ -109,7 +109,7 @@ var known = []mutant{
 			"	now := w.log.writes.Load()\n	if took := time.Duration(wallclock.Now().Unix()-w.log.began.Load()) * time.Second; mutated() && now%2 == 1 && took > limit {\n" +
 				"		return fmt.Errorf(\"%w: a write has not ended after %v\", ErrDiskHangs, took)\n	}\n"}}},
 
-	{"keeps a backup that a majority lacks", issue22, "", crashTest, []edit{
+	{"keeps a backup that a majority lacks", restores, "", crashTest, []edit{
 		{"server/replica/openfiles.go", "	r.examineDoubtful(d)\n", "	if !mutated() {\n		r.examineDoubtful(d)\n	}\n"},
 		{"server/replica/doubt.go", "	if taken == nil ||", "	if mutated() || taken == nil ||"}}},
 }

@@ -1,12 +1,11 @@
 package main
 
-// unseen are mistakes that somebody made up who knew the program and its promises, and had not seen
-// the suite.
+// unseen are mutants derived from the program's guarantees, independently of the suite's checkers.
 var unseen = []mutant{
-	{"shows the first of two writes in one entry", fresh, "a slave is killed", "", []edit{{"server/engine/edit.go",
+	{"shows the first of two writes in one entry", correctness, "a slave is killed", "", []edit{{"server/engine/edit.go",
 		"		if compare(s.edits[i].report, s.edits[i-1].report) >= 0 {\n",
 		"		if c := compare(s.edits[i].report, s.edits[i-1].report); c > 0 || c == 0 && !mutated() {\n"}}},
-	{"copies the state for a snapshot while writes go on", fresh, "a slave is away for so long", "", []edit{
+	{"copies the state for a snapshot while writes go on", correctness, "a slave is away for so long", "", []edit{
 		{"server/replica/fsm.go", "	if err := f.r.o.Machine.Checkpoint(dir); err != nil {\n",
 			"	var later func(dir string) error\n	if mutated() {\n		later = f.r.o.Machine.Checkpoint\n" +
 				"	} else if err := f.r.o.Machine.Checkpoint(dir); err != nil {\n"},
@@ -15,27 +14,27 @@ var unseen = []mutant{
 		{"server/replica/fsm.go", "func (c *checkpoint) Persist(sink raft.SnapshotSink) error {\n",
 			"func (c *checkpoint) Persist(sink raft.SnapshotSink) error {\n	if c.later != nil {\n		if err := c.later(c.dir); err != nil {\n" +
 				"			return err\n		}\n	}\n"}}},
-	{"keeps cached replies when a snapshot comes", fresh, "a slave is cut off for so long", "", []edit{{"server/engine/engine.go",
+	{"keeps cached replies when a snapshot comes", correctness, "a slave is cut off for so long", "", []edit{{"server/engine/engine.go",
 		"	e.versions.SetAll(changed)\n", "	if !mutated() {\n		e.versions.SetAll(changed)\n	}\n"}}},
-	{"forgets at a restart which writes it carried out", fresh, "all nodes are killed", "", []edit{{"server/engine/deduplicate.go",
+	{"forgets at a restart which writes it carried out", correctness, "all nodes are killed", "", []edit{{"server/engine/deduplicate.go",
 		"	batch.PutRepeat(o, index)\n", "	if !mutated() {\n		batch.PutRepeat(o, index)\n	}\n"}}},
-	{"starts with cached replies of older data", fresh, "all nodes are killed", "", []edit{
+	{"starts with cached replies of older data", correctness, "all nodes are killed", "", []edit{
 		{"server/cache/snapshot.go", "	if h.Origin != want {\n", "	if mutated() {\n		want.Applied = h.Applied\n	}\n	if h.Origin != want {\n"},
 		{"server/engine/versionfile.go", "saved != e.Applied() {\n", "saved != e.Applied() && !mutated() {\n"}}},
-	{"stamps writes by the clock of each node", fresh, "a slave is killed", "", []edit{{"server/replica/fsm.go",
+	{"stamps writes by the clock of each node", correctness, "a slave is killed", "", []edit{{"server/replica/fsm.go",
 		"	e.Time = f.time\n", "	if mutated() {\n		f.time = max(f.time, f.r.o.Log.Now().Unix())\n	}\n	e.Time = f.time\n"}}},
-	{"answers although it was removed", fresh, "joins", "", []edit{{"server/cluster.go",
+	{"answers although it was removed", correctness, "joins", "", []edit{{"server/cluster.go",
 		"			case <-n.raft.Removed():\n				n.unready.Store(true)\n",
 		"			case <-n.raft.Removed():\n				n.unready.Store(!mutated())\n"}}},
-	{"acknowledges at a gateway before all nodes show the write", fresh, "all nodes read their configuration again", "", []edit{{"gateway/backend.go",
+	{"acknowledges at a gateway before all nodes show the write", correctness, "all nodes read their configuration again", "", []edit{{"gateway/backend.go",
 		"		g.spread(ctx, index)\n", "		if !mutated() {\n			g.spread(ctx, index)\n		}\n"}}},
-	{"leaves a goroutine behind each connection to a slave", fresh, "flap", "", []edit{{"server/replica/commits.go",
+	{"leaves a goroutine behind each connection to a slave", correctness, "flap", "", []edit{{"server/replica/commits.go",
 		"		select {\n		case <-p.news:\n		case <-p.closed:\n",
 		"		closed := p.closed\n		if mutated() {\n			closed = nil\n		}\n		select {\n		case <-p.news:\n		case <-closed:\n"}}},
-	{"ranks a subject in a topic that it has left", fresh, "a slave is killed", "", []edit{{"server/engine/dependencies.go",
+	{"ranks a subject in a topic that it has left", correctness, "a slave is killed", "", []edit{{"server/engine/dependencies.go",
 		"		t.subject(d.base, n) // it may be removed\n", "		if !mutated() {\n			t.subject(d.base, n) // it may be removed\n		}\n"}}},
-	{"asks a second node without the index of the read", fresh, "the ways between nodes are long", "", []edit{{"internal/transport/hedge.go",
+	{"asks a second node without the index of the read", correctness, "the ways between nodes are long", "", []edit{{"internal/transport/hedge.go",
 		"	again.demand(&h.q.how, &h.raw)\n", "	if !mutated() {\n		again.demand(&h.q.how, &h.raw)\n	}\n"}}},
-	{"is ready as a gateway without a node", fresh, "all nodes are killed", "", []edit{{"gateway/operations.go",
+	{"is ready as a gateway without a node", correctness, "all nodes are killed", "", []edit{{"gateway/operations.go",
 		"	if check.Err == nil && len(faults) == len(peers) {\n", "	if check.Err == nil && len(faults) == len(peers) && !mutated() {\n"}}},
 }
