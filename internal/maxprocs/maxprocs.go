@@ -24,7 +24,7 @@ import (
 var Processors = runtime.GOMAXPROCS(0)
 
 // RaisedFactor is GOMAXPROCS over Processors while there are spare places. Each busy event loop,
-// each worker and the collector need one; gateway/DESIGN.md has the figures.
+// each worker and the collector need one; see gateway/DESIGN.md.
 const RaisedFactor = 4
 
 // Adapt gives the process spare places for at least 1 s after each call of Need, and for 1 to 10 s

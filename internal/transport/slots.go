@@ -30,7 +30,7 @@ type connSlot struct {
 }
 
 // init makes slots with the numbers from first on, which spread them over event loops. A gateway
-// takes 1.2 times the CPU time if one of its two loops lacks a connection (gateway/DESIGN.md).
+// uses more CPU time if one of its loops lacks a connection (gateway/DESIGN.md).
 func (cs *connSet) init(n *node, conns, first int) {
 	cs.node, cs.slots, cs.changed = n, make([]connSlot, conns), make(chan struct{})
 	for i := range cs.slots {
