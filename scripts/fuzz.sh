@@ -48,7 +48,7 @@ while read -r package target; do
 		cat "$log"
 	elif ended_late; then
 		grep '^fuzz: ' "$log" || true
-		echo "--- $target: the time ended in the middle of an input; nothing was found"
+		echo "--- $target: the time limit expired during an input; no failure was found"
 	else
 		cat "$log"
 		exit 1

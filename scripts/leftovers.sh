@@ -8,13 +8,13 @@ trap 'rm -f "$began"' EXIT
 "$@"
 status=$?
 if ! git rev-parse --is-inside-work-tree >/dev/null 2>&1; then
-	echo "leftovers.sh: this is no checkout of git, so whether tests leave files is not looked at" >&2
+	echo "leftovers.sh: not a git checkout; skipping the check for files left by tests" >&2
 	exit $status
 fi
 left=$(git ls-files -z --others -- . ':!/bin' ':!**/testdata/**' |
 	xargs -0 -r bash -c 'for f; do [ ! "$f" -nt "$0" ] || echo "  $f"; done' "$began")
 if [ -n "$left" ]; then
-	echo "leftovers.sh: the tests have left files in the source tree; they must write in t.TempDir():" >&2
+	echo "leftovers.sh: the tests left files in the source tree; they must write in t.TempDir():" >&2
 	echo "$left" >&2
 	exit 1
 fi

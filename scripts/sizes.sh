@@ -19,7 +19,7 @@ for indicators; do
 	bin/kamaitachi node -db "$dir/db" -set server.port=0 -set server.native_port=0 -set log.level=error >"$dir/ready" &
 	node=$!
 	until grep -q native= "$dir/ready"; do
-		kill -0 $node || { echo 'the node has ended' >&2; exit 1; }
+		kill -0 $node || { echo 'the node has exited' >&2; exit 1; }
 		sleep 0.1
 	done
 	address=$(grep -o 'native=[^ ]*' "$dir/ready" | cut -d= -f2)

@@ -41,7 +41,7 @@ func (o Options) validateCluster() error {
 		return nil
 	}
 	if o.Listen == "" {
-		return fmt.Errorf("%w: a node of a cluster needs Listen, where clients and writes reach it", ErrOptions)
+		return fmt.Errorf("%w: a cluster node requires Listen, the address for clients and writes", ErrOptions)
 	}
 	if _, err := wire.Resolve(o.Cluster.Listen, o.Insecure || len(o.Cluster.Secret) > 0); err != nil {
 		return fmt.Errorf("%w: Cluster: %w", ErrOptions, err)
@@ -53,8 +53,8 @@ func (o Options) validateCluster() error {
 func (o Options) openLog(st *state.State) (replica.Log, *replica.Raft, error) {
 	if o.Cluster == nil {
 		if st.Member() {
-			return nil, nil, fmt.Errorf("open the node in %s: %w, and are not used alone: the others would never learn of a write. "+
-				"kamaitachi backup -db DIR FILE saves them, and kamaitachi restore -db NEW FILE makes a directory that runs alone",
+			return nil, nil, fmt.Errorf("open the node in %s: %w, and cannot be used standalone: the other nodes would miss its writes. "+
+				"kamaitachi backup -db DIR FILE saves them, and kamaitachi restore -db NEW FILE creates a standalone directory",
 				o.Dir, ErrMember)
 		}
 		single, err := replica.NewSingle(st, o.Log)
@@ -112,7 +112,7 @@ func (n *Node) numberSubjects(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, fillTimeout)
 	defer cancel()
 	if _, err := n.log.Append(ctx, &protocol.Write{Subjects: protocol.Renumbering()}); err != nil {
-		n.o.Logger.Warn("subjects have no numbers yet, and queries name them", "error", err)
+		n.o.Logger.Warn("cannot assign subject numbers yet; queries use subject keys", "error", err)
 	}
 }
 
@@ -178,7 +178,7 @@ func (n *Node) unsettled(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, fillTimeout)
 		defer cancel()
 		if err := n.fillCatalog(ctx); err != nil {
-			n.o.Logger.Debug("the catalog is not filled yet", "error", err)
+			n.o.Logger.Debug("cannot initialize the catalog yet", "error", err)
 		}
 	}
 	return n.bareReason()
@@ -196,9 +196,9 @@ func (n *Node) unsettle() {
 var (
 	errBehind    = errors.New("it has not caught up with its cluster")
 	errRepairing = errors.New("its log is damaged and is being repaired from the other nodes; it does not vote until then")
-	errDiffers   = errors.New("its rows differ from those of the other nodes; it copies theirs and answers no queries until then")
+	errDiffers   = errors.New("its rows differ from those of the other nodes; it copies theirs and serves no queries until then")
 	errBare      = errors.New("its cluster has no tables yet")
-	errGone      = errors.New("it was removed from its cluster; started again it joins anew")
+	errGone      = errors.New("it was removed from its cluster; restart it to join as a new member")
 )
 
 // bareReason returns why the catalog is empty, or nil when it is not.
@@ -207,7 +207,7 @@ func (n *Node) bareReason() error {
 		return nil
 	}
 	if s := n.raft.Status(); !s.Formed {
-		return fmt.Errorf("%w: it waits until %d voters are in", errBare, n.o.Cluster.Expect)
+		return fmt.Errorf("%w: it waits until %d voters have joined", errBare, n.o.Cluster.Expect)
 	}
 	return errBare
 }
@@ -288,7 +288,7 @@ func (n *Node) RemoveMember(ctx context.Context, node string) error {
 		return err
 	}
 	if n.raft == nil {
-		return protocol.Errorf(protocol.CodeBadRequest, "this node stands alone: it has no members to remove")
+		return protocol.Errorf(protocol.CodeBadRequest, "this node is standalone: it has no members to remove")
 	}
 	err := n.raft.Remove(ctx, node)
 	if errors.Is(err, replica.ErrMember) {

@@ -53,8 +53,8 @@ func (o Options) Memory() (Memory, error) {
 	m.Working = m.Heap/workingShare + m.OffHeap/indexShare
 	m.Engine = m.Heap - m.Store - m.Working
 	if m.Engine <= 0 {
-		return m, fmt.Errorf("%w: MemoryBytes is %d, of which %d are for caches off the heap, %d for the store's cache and "+
-			"memtables and %d to work with: nothing is left for the data", ErrMemory, o.MemoryBytes, m.OffHeap, m.Store, m.Working)
+		return m, fmt.Errorf("%w: MemoryBytes is %d, of which %d are for off-heap caches, %d for the store's cache and memtables and %d "+
+			"for working memory: nothing is left for the data", ErrMemory, o.MemoryBytes, m.OffHeap, m.Store, m.Working)
 	}
 	return m, nil
 }
@@ -94,6 +94,6 @@ func (o *Options) tooSmall(err error) error {
 		return err
 	}
 	m, _ := o.Memory()
-	return fmt.Errorf("%w; MemoryBytes is %d, of which %d are for caches off the heap, %d for the store and %d to work with",
+	return fmt.Errorf("%w; MemoryBytes is %d, of which %d are for off-heap caches, %d for the store and %d for working memory",
 		err, o.MemoryBytes, m.OffHeap, m.Store, m.Working)
 }

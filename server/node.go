@@ -137,7 +137,7 @@ func (n *Node) fillCatalog(ctx context.Context) error {
 		return nil
 	}
 	if _, err := n.PutTables(ctx, &protocol.PutTables{Tables: n.o.Catalog}); err != nil {
-		return fmt.Errorf("fill the empty store with the catalog: %w", err)
+		return fmt.Errorf("write the catalog to the empty store: %w", err)
 	}
 	return nil
 }

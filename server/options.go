@@ -109,7 +109,7 @@ const (
 // Validate refuses options that cannot work. The error wraps ErrOptions or ErrInsecure.
 func (o Options) Validate() error {
 	if o.Dir == "" {
-		return fmt.Errorf("%w: Dir is empty; it must name the directory of the data", ErrOptions)
+		return fmt.Errorf("%w: Dir is empty; it must name the data directory", ErrOptions)
 	}
 	if o.EventLoops < 0 || o.Workers < 0 {
 		return fmt.Errorf("%w: EventLoops (%d) and Workers (%d) must not be negative", ErrOptions, o.EventLoops, o.Workers)

@@ -97,7 +97,7 @@ func answerExecute(_ context.Context, _ *Node, sc *scratch, m protocol.Message) 
 	e := m.(*protocol.Execute)
 	switch {
 	case sc.executed.screen != nil:
-		return nil, 0, protocol.Errorf(protocol.CodeBadRequest, "handle %d is that of a screen: EXECUTE_SCREEN asks it", e.Handle)
+		return nil, 0, protocol.Errorf(protocol.CodeBadRequest, "handle %d belongs to a screen: run it with EXECUTE_SCREEN", e.Handle)
 	case sc.executed.query == nil:
 		return nil, 0, wire.UnknownHandle(e.Handle)
 	}
@@ -109,7 +109,8 @@ func answerExecuteScreen(ctx context.Context, _ *Node, sc *scratch, m protocol.M
 	e := m.(*protocol.ExecuteScreen)
 	switch {
 	case sc.executed.query != nil:
-		return nil, 0, protocol.Errorf(protocol.CodeBadRequest, "handle %d is that of a %s: EXECUTE asks it", e.Handle, sc.executed.query.Query().Op())
+		return nil, 0, protocol.Errorf(protocol.CodeBadRequest, "handle %d belongs to a %s: run it "+
+			"with EXECUTE", e.Handle, sc.executed.query.Query().Op())
 	case sc.executed.screen == nil:
 		return nil, 0, wire.UnknownHandle(e.Handle)
 	}

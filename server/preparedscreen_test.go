@@ -83,8 +83,8 @@ func TestWhatNoPreparedScreenHasIsRefused(t *testing.T) {
 	} {
 		p.ask(protocol.OpExecuteScreen, &protocol.ExecuteScreen{Handle: screen.Number, ScreenChange: c}).wantMessage(t, protocol.CodeBadRequest, says)
 	}
-	p.ask(protocol.OpExecute, &protocol.Execute{Handle: screen.Number}).wantMessage(t, protocol.CodeBadRequest, "EXECUTE_SCREEN asks it")
-	p.ask(protocol.OpExecuteScreen, &protocol.ExecuteScreen{Handle: query}).wantMessage(t, protocol.CodeBadRequest, "that of a SNAPSHOT: EXECUTE asks it")
+	p.ask(protocol.OpExecute, &protocol.Execute{Handle: screen.Number}).wantMessage(t, protocol.CodeBadRequest, "run it with EXECUTE_SCREEN")
+	p.ask(protocol.OpExecuteScreen, &protocol.ExecuteScreen{Handle: query}).wantMessage(t, protocol.CodeBadRequest, "belongs to a SNAPSHOT: run it with EXECUTE")
 	p.ask(protocol.OpForget, &protocol.Handle{Number: screen.Number}).decode(t, &protocol.Empty{})
 	p.ask(protocol.OpExecuteScreen, &protocol.ExecuteScreen{Handle: screen.Number}).wantCode(t, protocol.CodeUnknownHandle)
 }

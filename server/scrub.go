@@ -69,7 +69,7 @@ func (s *scrubber) run(ctx context.Context) {
 		case ctx.Err() != nil:
 			return
 		case err != nil:
-			s.n.o.Logger.Info("not all files could be checked; they are in the next round", "error", err)
+			s.n.o.Logger.Info("some files could not be checked; the next round checks them", "error", err)
 		default:
 			s.rounds.Add(1)
 		}
@@ -110,7 +110,7 @@ func (s *scrubber) round(ctx context.Context) error {
 	if len(damaged) > 0 {
 		s.report(damaged)
 	} else if err == nil && s.damaged.Swap(nil) != nil {
-		s.n.o.Logger.Info("all files of the store are whole again", "dir", s.n.o.Dir)
+		s.n.o.Logger.Info("all files of the store are intact again", "dir", s.n.o.Dir)
 	}
 	if errors.Is(err, store.ErrClosed) {
 		return nil // its data were replaced meanwhile, and checked then
@@ -132,7 +132,7 @@ func (s *scrubber) report(damaged []*store.Damage) {
 	}
 	s.found.Add(uint64(len(damaged)))
 	if replaced {
-		s.n.o.Logger.Error("a file of the store is damaged; the data are replaced by those of another node", "damage", text)
+		s.n.o.Logger.Error("a file of the store is damaged; replacing the data with a copy from another node", "damage", text)
 		return
 	}
 	s.n.o.Logger.Error("a file of the store is damaged, and no other node has a copy; export what is needed and restore a backup, "+

@@ -16,7 +16,7 @@ const (
 )
 
 // errHung is why a node that was told to end does not wait for its files any more.
-var errHung = errors.New("the data files could not be closed in time: the disk hangs. What was acknowledged is on disk")
+var errHung = errors.New("timed out closing the data files: the disk hangs. Acknowledged writes are on disk")
 
 // watchDisk begins to watch the disk of the node's directory, for all parts of the node. One that
 // stands alone opens a store on a full disk for reads only; one of a cluster has to write what the
@@ -54,8 +54,8 @@ func (n *Node) closeFiles() error {
 			return errHung
 		case <-tick.C:
 			if n.disk.Stuck() > fullWait {
-				n.o.Logger.Warn("the disk is full and the node does not wait for space: its files are left as they are, with all "+
-					"that was acknowledged", "dir", n.o.Dir)
+				n.o.Logger.Warn("the disk is full and the node does not wait for space: its files are left unchanged, with all "+
+					"acknowledged writes", "dir", n.o.Dir)
 				return nil
 			}
 		}

@@ -47,7 +47,7 @@ func Verify(dir, snapshot string) (Verified, error) {
 		return v, err
 	}
 	if err := cache.CheckSnapshot(snapshot); errors.Is(err, cache.ErrSnapshot) {
-		v.problem(fmt.Sprintf("%s: %v; a node that starts with it starts cold, and replaces it", snapshot, err))
+		v.problem(fmt.Sprintf("%s: %v; the node starts with cold caches and replaces the file", snapshot, err))
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return v, fmt.Errorf("verify %s: %w", snapshot, err)
 	}

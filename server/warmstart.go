@@ -56,7 +56,7 @@ func openWarmStart(o *Options, st *state.State) *warmStart {
 	w.build = buildOf(o)
 	if w.path != "" {
 		if err := cache.Tidy(w.path); err != nil {
-			w.log.Warn("what an earlier process has left beside the saved caches cannot be removed", "file", w.path, "error", err)
+			w.log.Warn("cannot remove files that an earlier process left beside the saved caches", "file", w.path, "error", err)
 		}
 	}
 	if w.build == "" {
@@ -178,7 +178,7 @@ func (w *warmStart) close() error {
 func buildOf(o *Options) string {
 	sum, err := programSum()
 	if err != nil {
-		o.Logger.Warn("the caches start cold and will not be saved: this program cannot be read", "error", err)
+		o.Logger.Warn("the caches start cold and will not be saved: cannot read the executable", "error", err)
 		return ""
 	}
 	return fmt.Sprintf("%016x/%d/%d", sum, o.Limits.MaxReply, o.Engine.MaxValues)

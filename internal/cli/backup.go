@@ -35,7 +35,7 @@ func backupCommand(s Streams) *cobra.Command {
 		return func(ctx context.Context, args []string) error {
 			path := command.First(args)
 			if path == "" {
-				return usageError("name the file or directory of the backup")
+				return usageError("specify the file or directory of the backup")
 			}
 			if err := from.check(); err != nil {
 				return err
@@ -47,12 +47,13 @@ func backupCommand(s Streams) *cobra.Command {
 			began := time.Now()
 			m, err := save(ctx, &from, path, s)
 			if errors.Is(err, backup.ErrNotEmpty) {
-				return fmt.Errorf("%w: give the backup another name; none is ever overwritten", err)
+				return fmt.Errorf("%w: choose another name; backups are never overwritten", err)
 			}
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(s.Out, "%s: backup of cluster %s at index %d in %.1f s; kamaitachi verify %s reads all of it\n", path, m.Cluster, m.Applied,
+			fmt.Fprintf(s.Out, "%s: backup of cluster %s at index %d in %.1f s; kamaitachi verify "+
+				"%s checks it\n", path, m.Cluster, m.Applied,
 				time.Since(began).Seconds(), path)
 			return nil
 		}
@@ -132,8 +133,9 @@ func byteProgress(w io.Writer, what string) (show func(done, total uint64), fini
 func restoreCommand(s Streams) *cobra.Command {
 	return command.New(restoreText, 1, func(f *pflag.FlagSet) command.Run {
 		db := f.String("db", "", "data `directory` of a stopped node")
-		addr := f.String("addr", "", "native `addresses` of nodes of a running cluster, comma separated (default: "+addrVariable+
-			" of the environment, unless -db or -force is given)")
+		addr := f.String("addr", "", "native `addresses` of nodes of a running cluster, comma separated (default: the "+
+			"environment variable "+addrVariable+
+			", unless -db or -force is given)")
 		force := f.Bool("force", false, "replace existing data; -db keeps the old directory under another name, -addr keeps nothing: run kamaitachi backup first")
 		accessFlags(f)
 		return func(ctx context.Context, args []string) error {
@@ -143,9 +145,9 @@ func restoreCommand(s Streams) *cobra.Command {
 			}
 			switch {
 			case path == "":
-				return usageError("name the backup to restore")
+				return usageError("specify the backup to restore")
 			case (*db == "") == (*addr == ""):
-				return usageError("name the destination: -db or -addr, one of them")
+				return usageError("specify exactly one destination: -db or -addr")
 			case *db != "":
 				return restoreDir(path, *db, *force, s)
 			}

@@ -13,7 +13,7 @@ func TestBackupOverwritesNothing(t *testing.T) {
 		t.Fatalf("status %d, %s", status, err)
 	}
 	status, _, err := run(t, env, "backup", path)
-	if want := path + ": there is something already: give the backup another name"; status != 1 || !strings.Contains(err, want) {
+	if want := path + ": the destination is not empty: choose another name"; status != 1 || !strings.Contains(err, want) {
 		t.Errorf("status %d, %s, want %s", status, err, want)
 	}
 	if status, out, err := run(t, env, "verify", path); status != 0 || !strings.Contains(out, "problems  0") {

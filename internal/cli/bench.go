@@ -31,30 +31,32 @@ func benchCommand(s Streams) *cobra.Command {
 		b.define(f)
 		return func(ctx context.Context, _ []string) error { return b.run(ctx, s) }
 	})
-	c.AddCommand(compareCommand(s), peerCommand(s, "echo", "serve fixed replies over the native framing, as a peer", bench.ServeEcho),
-		peerCommand(s, "null-http", "serve fixed replies over HTTP, as a peer", bench.ServeNullHTTP))
+	c.AddCommand(compareCommand(s), peerCommand(s, "echo", "serve fixed responses over the native framing, as a baseline", bench.ServeEcho),
+		peerCommand(s, "null-http", "serve fixed responses over HTTP, as a baseline", bench.ServeNullHTTP))
 	return c
 }
 
 func (b *benchFlags) define(f *pflag.FlagSet) {
-	f.StringVar(&b.addrs, "addr", "", "`addresses` to load, comma separated, kama:// or http://; none = start a node "+
-		"with a generated market")
+	f.StringVar(&b.addrs, "addr", "", "`addresses` to send load to, comma separated, kama:// or http://; none = start a node with "+
+		"generated data")
 	f.StringVar(&b.scenarios, "scenario", "1,2,3,4", "`scenarios`, comma separated")
 	f.IntVar(&b.Load.Conns, "conns", bench.DefaultConns, "connections")
 	f.IntVar(&b.Load.Pipeline, "pipeline", bench.DefaultPipeline, "requests in flight on each connection")
-	f.IntVar(&b.Load.Requests, "requests", 0, "requests in all (default 100,000 unless -duration is given)")
-	f.DurationVar(&b.Load.Duration, "duration", 0, "end after this `time`")
-	f.IntVar(&b.Load.Repeat, "repeat", 0, "send `N` distinct requests over and over; 0 = every request is new")
-	f.Float64Var(&b.Load.Rate, "rate", 0, "requests per second (open loop); 0 = as fast as replies come (closed loop)")
-	f.Uint64Var(&b.Load.Seed, "seed", 1, "seed of the requests")
-	f.IntVar(&b.Rounds, "rounds", 1, "number of runs; the median counts")
-	f.BoolVar(&b.Peer, "peer", false, "also measure a bare peer with the same transport and reply size, in turn, and print the ratio")
-	f.StringVar(&b.Transport, "transport", "kama", "`protocol` to the node that it starts: kama or http")
+	f.IntVar(&b.Load.Requests, "requests", 0, "total number of requests (default 100,000 unless -duration is given)")
+	f.DurationVar(&b.Load.Duration, "duration", 0, "stop after this `time`")
+	f.IntVar(&b.Load.Repeat, "repeat", 0, "cycle through `N` distinct requests; 0 = every request is new")
+	f.Float64Var(&b.Load.Rate, "rate", 0, "requests per second (open loop); 0 = as fast as responses arrive (closed loop)")
+	f.Uint64Var(&b.Load.Seed, "seed", 1, "random seed for the requests")
+	f.IntVar(&b.Rounds, "rounds", 1, "number of runs; the median is reported")
+	f.BoolVar(&b.Peer, "peer", false, "also measure a bare server with the same transport and response size, in alternation, and "+
+		"print the ratio")
+	f.StringVar(&b.Transport, "transport", "kama", "`protocol` for the node that bench starts: kama or http")
 	choices(f, "transport", "kama", "http")
-	f.StringVar(&b.jsonFile, "json", "", "write the figures to this `file` too")
-	f.IntVar(&b.Subjects, "subjects", 5000, "subjects of the generated market, without -addr")
-	f.BoolVar(&b.overload, "overload", false, "load a node and a gateway of its own with 1, 2 and 3 times what they can answer")
-	f.StringSliceVar(&b.targets, "targets", bench.OverloadTargets, "`what` -overload loads, comma separated; -duration is the time of one measurement")
+	f.StringVar(&b.jsonFile, "json", "", "also write the results to this `file`")
+	f.IntVar(&b.Subjects, "subjects", 5000, "number of generated subjects, without -addr")
+	f.BoolVar(&b.overload, "overload", false, "start a node and a gateway, and load them at 1, 2 and 3 times their capacity")
+	f.StringSliceVar(&b.targets, "targets", bench.OverloadTargets, "`targets` of -overload, comma separated; -duration is the length of "+
+		"one measurement")
 	f.BoolVar(&b.Quiet, "quiet", false, "do not show progress")
 }
 
@@ -81,7 +83,7 @@ func (b *benchFlags) check() error {
 	case b.Peer && b.Load.Rate > 0:
 		return usageError("use either -peer, which compares throughput, or -rate, which fixes it")
 	case b.overload && len(b.Load.Addresses) > 0:
-		return usageError("-overload starts its own node and gateway: leave out -addr")
+		return usageError("-overload starts its own node and gateway: omit -addr")
 	case bench.CheckOverloadTargets(b.targets) != nil:
 		return usageError("-targets: %v", bench.CheckOverloadTargets(b.targets))
 	case b.Rounds < 1:
@@ -98,7 +100,7 @@ func (b *benchFlags) run(ctx context.Context, s Streams) error {
 	}
 	var err error
 	if b.Program, err = os.Executable(); err != nil {
-		return fmt.Errorf("find this program: %w", err)
+		return fmt.Errorf("locate the executable: %w", err)
 	}
 	b.Env, b.Out, b.Err = s.Env, s.Out, s.Err
 	if b.overload {

@@ -20,8 +20,9 @@ func catalogCommand(s Streams) *cobra.Command {
 		c := &catalogChange{}
 		addrFlag(f, s, &c.addr)
 		f.StringVar(&c.table, "table", "1", "`table` by name or number")
-		f.StringVar(&c.series, "series", "", "report types that are one series, and the `months` that their flows span: \"quarter:3m, annual:12m\"; none = each is alone")
-		f.StringVar(&c.cadence, "cadence", "", "how `often` there are reports: quarter, month or day")
+		f.StringVar(&c.series, "series", "", "report types that form one series, and the `months` that their flows span: \"quarter:3m, "+
+			"annual:12m\"; none = each type is its own series")
+		f.StringVar(&c.cadence, "cadence", "", "reporting `frequency`: quarter, month or day")
 		choices(f, "cadence", "quarter", "month", "day")
 		return func(ctx context.Context, args []string) error { return c.run(ctx, args, s.Out) }
 	}))
@@ -65,7 +66,7 @@ func (c *catalogChange) run(ctx context.Context, args []string, out io.Writer) e
 // change returns what the arguments and flags say, without the name of the table.
 func (c *catalogChange) change(args []string) (t protocol.Table, err error) {
 	if len(args) == 0 && c.series == "" && c.cadence == "" {
-		return t, usageError("say what to set: INDICATOR=KIND, -series or -cadence")
+		return t, usageError("specify what to set: INDICATOR=KIND, -series or -cadence")
 	}
 	if _, err := protocol.ParseSeries(c.series); err != nil {
 		return t, usageError("-series %q: %v", c.series, err)
@@ -83,7 +84,7 @@ func (c *catalogChange) change(args []string) (t protocol.Table, err error) {
 		}
 		kind, err := protocol.ParseMeasure(arg[at+1:])
 		if err != nil {
-			return t, usageError("%q: the kind: %v", arg, err)
+			return t, usageError("%q: invalid kind: %v", arg, err)
 		}
 		t.Indicators = append(t.Indicators, protocol.Indicator{ID: arg[:at], Kind: kind})
 	}

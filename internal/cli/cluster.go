@@ -42,15 +42,16 @@ func clusterCommand(s Streams) *cobra.Command {
 		})
 	}
 	return command.Group(clusterText,
-		sub("up", "start what does not run", func(ctx context.Context, c *localcluster.Cluster, _ *clusterFlags) error { return c.Up(ctx) }),
-		sub("down", "stop what runs", func(ctx context.Context, c *localcluster.Cluster, _ *clusterFlags) error { return c.Down(ctx) }),
-		sub("status", "show what runs", func(ctx context.Context, c *localcluster.Cluster, o *clusterFlags) error {
+		sub("up", "start the processes that "+
+			"are not running", func(ctx context.Context, c *localcluster.Cluster, _ *clusterFlags) error { return c.Up(ctx) }),
+		sub("down", "stop the running processes", func(ctx context.Context, c *localcluster.Cluster, _ *clusterFlags) error { return c.Down(ctx) }),
+		sub("status", "show which processes are running", func(ctx context.Context, c *localcluster.Cluster, o *clusterFlags) error {
 			if o.running {
 				return printRunning(c, s)
 			}
 			return printClusterStatus(ctx, c, s)
 		}),
-		sub("restart", "restart the nodes one after the other",
+		sub("restart", "restart the nodes one at a time",
 			func(ctx context.Context, c *localcluster.Cluster, _ *clusterFlags) error { return c.Restart(ctx) }))
 }
 
@@ -59,21 +60,21 @@ func clusterCommand(s Streams) *cobra.Command {
 func (c *clusterFlags) define(f *pflag.FlagSet) {
 	f.StringVar(&c.Dir, "dir", ".", "`directory` of the cluster")
 	f.IntVar(&c.Nodes, "nodes", localcluster.DefaultNodes, fmt.Sprintf("`number` of nodes, 1 to %d", localcluster.MaxNodes))
-	f.BoolVar(&c.Gateway, "gateway", false, "also a gateway")
-	f.BoolVar(&c.Market, "market", false, "up: load a generated market into a cluster that has no reports")
-	f.DurationVar(&c.Wait, "wait", localcluster.DefaultWait, "`time` that a process may take to answer")
-	f.BoolVar(&c.running, "running", false, "status: print the running processes, and end with status 1 if there are none")
-	f.BoolVar(&c.child, "until-input-ends", false, "up, restart: the processes end when standard input does")
+	f.BoolVar(&c.Gateway, "gateway", false, "also run a gateway")
+	f.BoolVar(&c.Market, "market", false, "up: load generated data into a cluster that has no reports")
+	f.DurationVar(&c.Wait, "wait", localcluster.DefaultWait, "`time` to wait for a process to respond")
+	f.BoolVar(&c.running, "running", false, "status: print the running processes, and exit with status 1 if there are none")
+	f.BoolVar(&c.child, "until-input-ends", false, "up, restart: the processes exit when standard input is closed")
 }
 
 // open opens the cluster that the flags describe. With create its directory is made if needed.
 func (c *clusterFlags) open(s Streams, create bool) (*localcluster.Cluster, error) {
 	var err error
 	if c.Program, err = os.Executable(); err != nil {
-		return nil, fmt.Errorf("find this program: %w", err)
+		return nil, fmt.Errorf("locate the executable: %w", err)
 	}
 	if c.Nodes < 1 || c.Wait <= 0 { // 0 would be the default of the options
-		return nil, usageError("-nodes %d -wait %s: want 1 to %d nodes and a time above 0", c.Nodes, c.Wait, localcluster.MaxNodes)
+		return nil, usageError("-nodes %d -wait %s: want 1 to %d nodes and a positive duration", c.Nodes, c.Wait, localcluster.MaxNodes)
 	}
 	c.Env, c.Out = s.Env, s.Out
 	if c.child {
@@ -85,7 +86,7 @@ func (c *clusterFlags) open(s Streams, create bool) (*localcluster.Cluster, erro
 	}
 	if create {
 		if err := os.MkdirAll(filepath.Clean(c.Dir), 0o700); err != nil {
-			return nil, fmt.Errorf("make the directory of the cluster: %w", err)
+			return nil, fmt.Errorf("create the cluster directory: %w", err)
 		}
 	}
 	cluster, err := localcluster.Open(c.Options)
@@ -99,7 +100,7 @@ func (c *clusterFlags) open(s Streams, create bool) (*localcluster.Cluster, erro
 func printRunning(c *localcluster.Cluster, s Streams) error {
 	found := c.Running()
 	for _, p := range found {
-		fmt.Fprintf(s.Out, "cluster: %s runs, as process %d\n", p.Name, p.PID)
+		fmt.Fprintf(s.Out, "cluster: %s is running as process %d\n", p.Name, p.PID)
 	}
 	if len(found) == 0 {
 		return errNothingRuns

@@ -28,23 +28,25 @@ type compareFlags struct {
 
 func (c *compareFlags) define(f *pflag.FlagSet) {
 	f.StringVar(&c.only, "only", "", "measure these `rows` only, comma separated: "+strings.Join(compare.IDs(), ","))
-	f.BoolVar(&c.Quick, "quick", false, "the rows that a change must not spoil, in under three minutes")
-	f.BoolVar(&c.Full, "full", false, "those rows too that need tens of millions of values: gigabytes of memory and disk, many minutes")
-	f.IntVar(&c.Rounds, "rounds", compare.DefaultRounds, "measure each side so often, in turn")
+	f.BoolVar(&c.Quick, "quick", false, "measure only the rows that guard against regressions, in under three minutes")
+	f.BoolVar(&c.Full, "full", false, "also measure the rows that need tens of millions of values: gigabytes of memory and disk, "+
+		"many minutes")
+	f.IntVar(&c.Rounds, "rounds", compare.DefaultRounds, "number of measurements of each side, in alternation")
 	f.DurationVar(&c.Time, "time", 0, fmt.Sprintf("measure each side of a round for about this `time` (default %s, with -quick %s)",
 		compare.DefaultTime, compare.DefaultQuick))
-	f.IntVar(&c.Subjects, "subjects", compare.DefaultSubjects, "subjects of the generated market")
-	f.IntVar(&c.Large, "large", compare.DefaultLarge, "subjects of the large market")
-	f.IntVar(&c.Values, "values", compare.DefaultValues, "values of the memory row")
-	f.IntVar(&c.Restart, "restart-values", compare.DefaultRestart, "values of the restart row")
-	f.IntVar(&c.Passing, "passing", compare.DefaultPassing, "queries of the row that watches memory while they pass")
-	f.StringVar(&c.Against, "against", "", "`path` of another build of kamaitachi: measure both in turn, and print this one over that one")
+	f.IntVar(&c.Subjects, "subjects", compare.DefaultSubjects, "number of subjects in the generated market")
+	f.IntVar(&c.Large, "large", compare.DefaultLarge, "number of subjects in the large market")
+	f.IntVar(&c.Values, "values", compare.DefaultValues, "number of values for the memory row")
+	f.IntVar(&c.Restart, "restart-values", compare.DefaultRestart, "number of values for the restart row")
+	f.IntVar(&c.Passing, "passing", compare.DefaultPassing, "number of queries for the row that tracks memory under load")
+	f.StringVar(&c.Against, "against", "", "`path` of another build of kamaitachi: measure both in alternation, and print the ratio of "+
+		"this build to that one")
 	f.StringVar(&c.Redis, "redis", "", "`path` of redis-server (default: the one on PATH)")
-	f.StringVar(&c.Dir, "dir", "", "keep data in this `directory` during the run (default: that of the system for temporary files)")
+	f.StringVar(&c.Dir, "dir", "", "keep data in this `directory` during the run (default: the system's temporary directory)")
 	f.StringVar(&c.md, "o", "", "write the report as Markdown to this `file`")
-	f.StringVar(&c.json, "json", "", "write it as JSON to this `file`")
-	f.StringVar(&c.html, "html", "", "write it as a web page with curves to this `file`")
-	f.BoolVar(&c.quiet, "quiet", false, "do not say what is being measured")
+	f.StringVar(&c.json, "json", "", "write the report as JSON to this `file`")
+	f.StringVar(&c.html, "html", "", "write the report as a web page with charts to this `file`")
+	f.BoolVar(&c.quiet, "quiet", false, "do not show progress")
 }
 
 func compareCommand(s Streams) *cobra.Command {
@@ -63,7 +65,7 @@ func (c *compareFlags) run(ctx context.Context, given []string, s Streams) error
 	}
 	self, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("find this program: %w", err)
+		return fmt.Errorf("locate the executable: %w", err)
 	}
 	c.Program, c.Version, c.Err = self, s.Version, s.Err
 	c.Command = strings.Join(append([]string{filepath.Base(s.Program), "bench", "compare"}, given...), " ")

@@ -12,7 +12,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/command"
 )
 
-var errNoCompare = errors.New("this build does not measure peers; take kamaitachi from the archive of the release, or `make build`")
+var errNoCompare = errors.New("this build does not include the comparison benchmarks; use kamaitachi from the release archive, or " +
+	"`make build`")
 
 func compareCommand(Streams) *cobra.Command {
 	return command.New(compareText, command.Any, func(*pflag.FlagSet) command.Run {

@@ -27,7 +27,7 @@ type confirmation struct {
 func (c *confirmation) flags(f *pflag.FlagSet, s Streams) {
 	addrFlag(f, s, &c.addr)
 	f.BoolVar(&c.dry, "dry-run", false, "count only, change nothing")
-	f.BoolVar(&c.yes, "yes", false, "do not ask; required if standard input is not a terminal")
+	f.BoolVar(&c.yes, "yes", false, "do not ask for confirmation; required if standard input is not a terminal")
 }
 
 // deletion has the flags of `kamaitachi delete`.
@@ -45,17 +45,17 @@ func (d *deletion) flags(f *pflag.FlagSet, s Streams) {
 	d.confirmation.flags(f, s)
 	f.StringVar(&d.w.Table, "table", "", "`table` of the reports or the indicator, by name or number; required for them")
 	f.Var(&d.subjects, "subject", "only reports of this `subject`; may be repeated")
-	momentVar(f, &d.w.Range.From, "from", times.Lower, "only reports from this `date` or UTC second on")
+	momentVar(f, &d.w.Range.From, "from", times.Lower, "only reports on or after this `date` or UTC second")
 	momentVar(f, &d.w.Range.To, "to", times.Upper, "only reports up to this `date` or UTC second")
 	f.Var(&d.types, "type", "only this report `type`; may be repeated")
-	momentVar(f, &d.w.Declared.From, "declared-from", times.Lower, "only reports declared from this `date` or UTC second on")
+	momentVar(f, &d.w.Declared.From, "declared-from", times.Lower, "only reports declared on or after this `date` or UTC second")
 	momentVar(f, &d.w.Declared.To, "declared-to", times.Upper, "only reports declared up to this `date` or UTC second")
 	f.BoolVar(&d.w.Undeclared, "undeclared", false, "only reports without a declare date")
 	f.BoolVar(&d.all, "all", false, "delete all reports of the table")
 	f.Var(&d.whole, "whole-subject", "delete this `subject`, its attributes and its reports in all tables; may be repeated")
 	f.StringVar(&d.w.Indicator, "indicator", "", "delete the indicator with this `id` or code; its position is not reused")
 	f.StringVar(&d.wholeTable, "whole-table", "", "delete this `table`, by name or number, with its reports")
-	f.StringVar(&d.importID, "import", "", "delete the reports that the import with this `id` created and that did not change since")
+	f.StringVar(&d.importID, "import", "", "delete the reports that the import with this `id` created and that have not changed since")
 	f.BoolVar(&d.listImports, "list-imports", false, "list the imports that can be undone, and delete nothing")
 }
 
@@ -80,14 +80,14 @@ func (d *deletion) what() error {
 	tabled := w.Kind == protocol.RemoveReports || w.Kind == protocol.RemoveIndicator
 	switch {
 	case kinds == 0:
-		return usageError("say what to delete: reports (-subject, -from, -to, -type, -declared-from, -declared-to, -undeclared " +
-			"or -all), -whole-subject, -indicator, -whole-table or -import")
+		return usageError("specify what to delete: reports (-subject, -from, -to, -type, -declared-from, -declared-to, -undeclared or " +
+			"-all), -whole-subject, -indicator, -whole-table or -import")
 	case kinds > 1:
-		return usageError("delete one kind of thing at a time: reports, -whole-subject, -indicator, -whole-table or -import")
+		return usageError("specify only one of: reports, -whole-subject, -indicator, -whole-table or -import")
 	case narrowed && d.all:
-		return usageError("-all means every report of the table; leave it out to delete some")
+		return usageError("-all means every report of the table; omit it to delete only some")
 	case tabled && w.Table == "":
-		return usageError("name the table with -table; -whole-subject deletes a subject from all tables")
+		return usageError("specify the table with -table; -whole-subject deletes a subject from all tables")
 	case !tabled && w.Table != "":
 		return usageError("-table applies only to reports and indicators")
 	}
@@ -200,7 +200,7 @@ func (c *confirmation) carryOut(ctx context.Context, s Streams, verb, done strin
 	case err != nil:
 		return err
 	case did.Repeated:
-		_, err = fmt.Fprintf(s.Out, "%s, by log entry %d; its answer was lost, and how much it was is not known\n", done, did.Index)
+		_, err = fmt.Fprintf(s.Out, "%s, by log entry %d; the response was lost, so the counts are unknown\n", done, did.Index)
 	default:
 		_, err = fmt.Fprintf(s.Out, "%s %s, by log entry %d\n", done, counts(&did), did.Index)
 	}
@@ -244,7 +244,7 @@ func counts(r *protocol.Removed) string {
 		}
 	}
 	if r.Left > 0 {
-		text += fmt.Sprintf("; %d reports are left, as they were not created by the import or were changed since", r.Left)
+		text += fmt.Sprintf("; %d reports are kept, as they were not created by the import or have changed since", r.Left)
 	}
 	return text
 }

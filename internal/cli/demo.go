@@ -17,7 +17,7 @@ func demoCommand(s Streams) *cobra.Command {
 	return command.New(demoText, 0, func(f *pflag.FlagSet) command.Run {
 		o := demo.Options{Name: s.Program, Env: s.Env, Out: s.Out, Err: s.Err}
 		f.BoolVar(&o.Keep, "keep", false, "keep everything running and print commands to try")
-		f.BoolVar(&o.TLS, "tls", false, "encrypt every port, with certificates made for this")
+		f.BoolVar(&o.TLS, "tls", false, "encrypt every port, with temporary certificates")
 		f.IntVar(&o.Nodes, "nodes", demo.ClusterNodes, "`number` of nodes: 3 with an etcd and a gateway, or 1")
 		f.IntVar(&o.Requests, "requests", 50_000, "requests per scenario and transport")
 		return func(ctx context.Context, _ []string) (err error) {
@@ -28,7 +28,7 @@ func demoCommand(s Streams) *cobra.Command {
 				return usageError("-nodes %d: want 1 or %d", o.Nodes, demo.ClusterNodes)
 			}
 			if o.Program, err = os.Executable(); err != nil {
-				return fmt.Errorf("find this program: %w", err)
+				return fmt.Errorf("locate the executable: %w", err)
 			}
 			o.Load = func(ctx context.Context, addr string) error { return loadBundled(ctx, addr, s.Out) }
 			return demo.Run(ctx, o)

@@ -16,12 +16,12 @@ import (
 func doctorCommand(s Streams) *cobra.Command {
 	return command.New(doctorText, 0, func(f *pflag.FlagSet) command.Run {
 		var files, set list
-		f.Var(&files, "config", "configuration `file` of a program on this machine; may be repeated (default: those in conf/ of the cluster that has run here, "+
-			"else those of the installed package, else the built-in one of kamaitachi node)")
+		f.Var(&files, "config", "configuration `file` of a program on this machine; may be repeated (default: the files in conf/ of a "+
+			"cluster that has run here, else those of the installed package, else the built-in one of kamaitachi node)")
 		f.Var(&set, "set", "override a key: `section.key=value`; may be repeated")
 		db := f.String("db", "", daemon.DataUsage)
 		asJSON := f.Bool("json", false, "print the findings as JSON")
-		timeout := f.Duration("timeout", doctor.DefaultTimeout, "stop waiting for an answer after this `time`")
+		timeout := f.Duration("timeout", doctor.DefaultTimeout, "stop waiting for a response after this `time`")
 		accessFlags(f)
 		return func(ctx context.Context, _ []string) error {
 			if *timeout <= 0 {
@@ -29,7 +29,7 @@ func doctorCommand(s Streams) *cobra.Command {
 			}
 			if *db != "" {
 				if len(files) > 1 {
-					return usageError("-db is for one program, and -config names %d", len(files))
+					return usageError("-db applies to one program, but -config names %d", len(files))
 				}
 				set = append(set, "server.data_dir="+*db, "cache.snapshot_path="+daemon.SnapshotBeside(*db))
 			}

@@ -41,16 +41,16 @@ type Etcd interface {
 func EtcdCommand(s Streams, start func(context.Context, EtcdOptions) (Etcd, error)) *cobra.Command {
 	return command.New(etcdText, 0, func(f *pflag.FlagSet) command.Run {
 		var o EtcdOptions
-		f.StringVar(&o.Dir, "dir", "./data/etcd", "`directory` of its data")
+		f.StringVar(&o.Dir, "dir", "./data/etcd", "data `directory`")
 		f.StringVar(&o.Listen, "listen", "127.0.0.1:2379", "`address` for clients: host:port (port 0 = any free one), or unix:PATH")
 		f.IntVar(&o.Members, "members", 1, "`number` of members, all in this process; more than one needs a new directory")
 		f.StringVar(&o.Cert, "cert", "", "certificate `file` for TLS (default: no encryption)")
 		f.StringVar(&o.Key, "key", "", "key `file` of the certificate")
-		f.StringVar(&o.ClientCA, "client-ca", "", "`file` of the authorities whose certificates clients must show")
-		f.BoolVar(&o.Insecure, "insecure", false, "allow an address beyond loopback: whoever reaches it reads and writes")
+		f.StringVar(&o.ClientCA, "client-ca", "", "CA `file` that client certificates are verified against")
+		f.BoolVar(&o.Insecure, "insecure", false, "allow a non-loopback address: anyone who can reach it can read and write")
 		config := conf.Default()
 		f.StringVar(&config.Log.File, "log-file", "", "log to this `file`, which is rotated (default standard error)")
-		child := f.Bool("until-input-ends", false, "exit when standard input ends, for a parent process")
+		child := f.Bool("until-input-ends", false, "exit when standard input is closed, for a parent process")
 		return func(ctx context.Context, _ []string) error {
 			if *child {
 				var cancel context.CancelFunc
@@ -106,7 +106,7 @@ func serveEtcd(ctx context.Context, o EtcdOptions, s Streams, start func(context
 		}
 		return err
 	}
-	o.Log.Info("etcd answers", "at", strings.Join(etcd.Endpoints(), ","), "data", o.Dir)
+	o.Log.Info("etcd is serving", "at", strings.Join(etcd.Endpoints(), ","), "data", o.Dir)
 	daemon.PrintReady(s.Out, "etcd="+strings.Join(etcd.Endpoints(), ","))
 	select {
 	case <-ctx.Done():

@@ -40,8 +40,8 @@ func addrFlag(f *pflag.FlagSet, s Streams, dst *string) {
 	if address == "" {
 		address = client.DefaultAddress
 	}
-	f.StringVar(dst, "addr", address, "native `address` of a node, or several with commas: host:port, kama://host:port, or kamas://host:port "+
-		"for TLS; the environment variable "+addrVariable+" overrides the default")
+	f.StringVar(dst, "addr", address, "native `address` of a node, or several, comma separated: host:port, kama://host:port, or "+
+		"kamas://host:port for TLS; the environment variable "+addrVariable+" overrides the default")
 	f.Lookup("addr").DefValue = shownAddress(address)
 	accessFlags(f)
 }
@@ -56,13 +56,14 @@ func accessFlags(f *pflag.FlagSet) {
 // the SDK finds its defaults.
 func tlsFlags(f *pflag.FlagSet) {
 	for _, v := range []struct{ flag, variable, usage string }{
-		{"ca", certs.CAVariable, "speak TLS, and trust the authorities in this `file` (default: %s of the environment, or what the system trusts)"},
-		{"cert", certs.CertVariable, "show nodes the certificate in this `file` (default: %s of the environment)"},
-		{"key", certs.KeyVariable, "`file` with the private key of -cert (default: %s of the environment)"},
+		{"ca", certs.CAVariable, "use TLS, and trust the CA certificates in this `file` (default: the environment variable %s, or the " +
+			"system's roots)"},
+		{"cert", certs.CertVariable, "present the client certificate in this `file` (default: the environment variable %s)"},
+		{"key", certs.KeyVariable, "`file` with the private key of -cert (default: the environment variable %s)"},
 	} {
 		f.Func(v.flag, fmt.Sprintf(v.usage, v.variable), func(file string) error { return os.Setenv(v.variable, file) })
 	}
-	f.BoolFunc("insecure-skip-verify", "speak TLS with whoever answers, whatever its certificate says", func(value string) error {
+	f.BoolFunc("insecure-skip-verify", "use TLS without verifying the server's certificate", func(value string) error {
 		return os.Setenv(certs.SkipVerifyVariable, value)
 	})
 }
@@ -79,7 +80,8 @@ func shownAddress(list string) string {
 // tokenFlag defines -token-file, which sets the variable of this process in which the SDK finds
 // credentials: a token on the command line would be seen by every user of the machine.
 func tokenFlag(f *pflag.FlagSet) {
-	f.Func("token-file", "`file` with the token that is shown to nodes (default: "+credentials.Variable+" of the environment, a token or USER:PASSWORD)",
+	f.Func("token-file", "`file` with the token to authenticate with (default: the "+
+		"environment variable "+credentials.Variable+", a token or USER:PASSWORD)",
 		func(file string) error {
 			token, err := auth.ReadToken(file)
 			if err != nil {

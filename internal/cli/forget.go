@@ -35,8 +35,8 @@ func forgetCommand(s Streams) *cobra.Command {
 	return command.New(forgetText, 0, func(f *pflag.FlagSet) command.Run {
 		g := forgetting{Streams: s}
 		g.where.flags(f)
-		f.BoolVar(&g.yes, "yes", false, "do not ask; required if standard input is not a terminal")
-		f.BoolVar(&g.force, "force", false, "proceed even if nodes of the cluster answer or are listed in etcd")
+		f.BoolVar(&g.yes, "yes", false, "do not ask for confirmation; required if standard input is not a terminal")
+		f.BoolVar(&g.force, "force", false, "proceed even if nodes of the cluster respond or are listed in etcd")
 		return func(ctx context.Context, args []string) error {
 			v, err := g.asker(s)
 			if err != nil {
@@ -93,10 +93,10 @@ func (f *forgetting) unused(ctx context.Context, v *clusterview.Asker, cluster s
 	for _, n := range found.Nodes {
 		switch {
 		case n.Listed:
-			return fmt.Errorf("%w: etcd lists node %s at %s. Stop it (the record of one that was killed ends after %v), or use -force",
+			return fmt.Errorf("%w: etcd lists node %s at %s. Stop it (the record of a killed node expires after %v), or use -force",
 				errInUse, n.ID, n.Replication, v.Config.Etcd.TTL)
 		case n.State != clusterview.Unreachable && found.ClusterID == cluster:
-			return fmt.Errorf("%w: node %s answers at %s. Stop it, or use -force", errInUse, n.ID, n.Native)
+			return fmt.Errorf("%w: node %s responds at %s. Stop it, or use -force", errInUse, n.ID, n.Native)
 		}
 	}
 	return nil
@@ -113,8 +113,8 @@ func (f *forgetting) confirm(name string) error {
 	if in, ok := f.In.(*os.File); !ok || !progress.OnTerminal(in) {
 		return usageError("standard input is not a terminal: confirm with -yes")
 	}
-	fmt.Fprintf(f.Out, "Has it lost its majority for good, and are the data of its survivors saved (kamaitachi backup -db DIR FILE)? "+
-		"Type the cluster's name to go on: ")
+	fmt.Fprintf(f.Out, "Has it permanently lost its majority, and are the data of its survivors saved (kamaitachi backup -db DIR FILE)? "+
+		"Type the cluster's name to continue: ")
 	line, err := bufio.NewReader(io.LimitReader(f.In, 1<<10)).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err

@@ -64,7 +64,7 @@ func (p *printer) Close() error                   { return p.print(p.encoder.End
 // checkTerminal refuses to print on a terminal what is no text.
 func checkTerminal(w io.Writer, format string) error {
 	if (format == formatArrow || format == formatParquet) && progress.OnTerminal(w) {
-		return usageError("%s is no text: write it into a file, with > FILE", format)
+		return usageError("%s is a binary format: redirect the output with > FILE", format)
 	}
 	return nil
 }

@@ -145,7 +145,7 @@ func TestSuggestionsForMistakenCalls(t *testing.T) {
 		want string
 	}{
 		{"exprot", `unknown command "exprot"; did you mean "export"?`},
-		{"export x.csv -adr localhost:1", `unknown flag -adr; -h shows the flags (an argument of that name stands behind --); did you mean -addr?`},
+		{"export x.csv -adr localhost:1", `unknown flag -adr; -h shows the flags (put an argument of that name after --); did you mean -addr?`},
 		{"query snapshoot", `did you mean "snapshot"?`},
 		{"query snapshot -topik x", "did you mean -topic?"},
 		{"member lst", `did you mean "list"?`},
@@ -155,7 +155,7 @@ func TestSuggestionsForMistakenCalls(t *testing.T) {
 		{"cluster restar", `did you mean "restart"?`},
 		{"export reports.xlsx", "reports.xlsx: an export is CSV, NDJSON, Arrow or Parquet"},
 		{"export reports.csv.zst", "name the file .csv, .ndjson, .arrow or .parquet, or give -format"},
-		{"cluster up -nodes 0", "-nodes 0 -wait 1m0s: want 1 to 9 nodes and a time above 0"},
+		{"cluster up -nodes 0", "-nodes 0 -wait 1m0s: want 1 to 9 nodes and a positive duration"},
 		{"cluster status -wait 0s", "-nodes 3 -wait 0s: want 1 to 9 nodes"},
 		{"query snapshot -limit x", "-h shows examples and flags"},
 		{"help exprot", `did you mean "export"?`},

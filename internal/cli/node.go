@@ -17,7 +17,7 @@ func nodeCommand(s Streams) *cobra.Command {
 	return command.New(nodeText, 0, func(f *pflag.FlagSet) command.Run {
 		p := daemon.NewProgram(f, conf.StandaloneFile)
 		db := f.String("db", "", daemon.DataUsage)
-		sample := f.Bool("sample", false, "load the bundled filings of US companies, into a temporary directory unless -db names one")
+		sample := f.Bool("sample", false, "load the bundled filings of US companies, into a temporary directory unless -db is given")
 		return func(ctx context.Context, args []string) error {
 			if *sample {
 				return runSample(ctx, s, p, *db)

@@ -16,8 +16,8 @@ func peerCommand(s Streams, name, short string,
 	serve func(ctx context.Context, addr string, size int, listening func(addr string)) error) *cobra.Command {
 	return command.New(peerText(name, short), 0, func(f *pflag.FlagSet) command.Run {
 		addr := f.String("addr", "127.0.0.1:0", "`address` to listen on; port 0 = any free one")
-		size := f.Int("bytes", 1024, "size of each reply, in bytes")
-		child := f.Bool("until-input-ends", false, "exit when standard input ends, for a parent process")
+		size := f.Int("bytes", 1024, "size of each response, in bytes")
+		child := f.Bool("until-input-ends", false, "exit when standard input is closed, for a parent process")
 		return func(ctx context.Context, _ []string) error {
 			if *child {
 				var cancel context.CancelFunc

@@ -25,7 +25,7 @@ func runSample(ctx context.Context, s Streams, p *daemon.Program, dir string) er
 	if dir == "" {
 		temp, err := os.MkdirTemp("", "kamaitachi-sample-")
 		if err != nil {
-			return fmt.Errorf("create a data directory (-db names another): %w", err)
+			return fmt.Errorf("create a data directory (-db selects another): %w", err)
 		}
 		defer os.RemoveAll(temp)
 		dir = filepath.Join(temp, "data")
@@ -47,7 +47,7 @@ func importSample(ctx context.Context, dir string, out io.Writer) error {
 		return err
 	}
 	if len(entries) > 0 {
-		return fmt.Errorf("-sample needs a new or empty data directory, and %s is not empty; to serve what it holds, omit -sample", dir)
+		return fmt.Errorf("-sample needs a new or empty data directory, and %s is not empty; to serve its existing data, omit -sample", dir)
 	}
 	to, err := openLocal(dir, false)
 	if err != nil {

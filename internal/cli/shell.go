@@ -22,7 +22,7 @@ func shellCommand(s Streams) *cobra.Command {
 	return command.New(shellText, 0, func(f *pflag.FlagSet) command.Run {
 		var addr string
 		addrFlag(f, s, &addr)
-		keep := f.Bool("keep-going", false, "go on behind commands of a pipe that fail (default false)")
+		keep := f.Bool("keep-going", false, "continue after a command from a pipe fails (default false)")
 		return func(ctx context.Context, _ []string) error {
 			return shell.Run(ctx, shell.Options{
 				Streams: s, Client: client.Options{Addresses: credentials.List(addr), Name: "kamaitachi shell"}, Address: shownAddress(addr),

@@ -32,7 +32,7 @@ func TestImportRefusesNamesOfNewTablesInADryRun(t *testing.T) {
 // an import has.
 func TestImportSuggestsTables(t *testing.T) {
 	err := unknownTable("fnance", []string{"finance", "ops"})
-	if want := `unknown table "fnance"; there are finance, ops; did you mean "finance"?`; err.Error() != want || !errors.Is(err, errUnknownTable) {
+	if want := `unknown table "fnance"; the tables are finance, ops; did you mean "finance"?`; err.Error() != want || !errors.Is(err, errUnknownTable) {
 		t.Errorf("it says %q, want %q", err, want)
 	}
 	if err := unknownTable("zzzz", []string{"finance"}); strings.Contains(err.Error(), "mean") {

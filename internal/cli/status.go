@@ -45,19 +45,21 @@ func (w *where) asker(s Streams) (*clusterview.Asker, error) {
 	}
 	c, err := conf.Load(w.config, conf.LoadOptions{Env: s.Env, Set: w.set, Builtin: conf.MasterFile})
 	if err != nil {
-		return nil, fmt.Errorf("load the configuration that names etcd: %w", err)
+		return nil, fmt.Errorf("load the configuration for etcd: %w", err)
 	}
 	return &clusterview.Asker{Addresses: w.addresses, Config: c, Timeout: w.timeout}, nil
 }
 
 // flags defines the flags that identify a cluster.
 func (w *where) flags(f *pflag.FlagSet) {
-	f.Func("addr", "native `addresses` of the nodes to ask, comma separated, instead of those that etcd lists (default: "+
-		addrVariable+" of the environment, unless -config or -set is given)", func(list string) error {
+	f.Func("addr", "native `addresses` of the nodes to query, comma separated, instead of those that etcd lists (default: the "+
+		"environment variable "+
+		addrVariable+", unless -config or -set is given)", func(list string) error {
 		w.addresses = append(w.addresses, slices.DeleteFunc(credentials.List(list), func(a string) bool { return a == "" })...)
 		return nil
 	})
-	f.StringVar(&w.config, "config", "", "configuration `file` that says where etcd is (default: conf/"+conf.MasterFile+", or a built-in one)")
+	f.StringVar(&w.config, "config", "", "configuration `file` with the etcd endpoints "+
+		"(default: conf/"+conf.MasterFile+", or a built-in one)")
 	f.Var(&w.set, "set", "override a key: `section.key=value`; may be repeated")
 	accessFlags(f)
 	f.DurationVar(&w.timeout, "timeout", 3*time.Second, "stop waiting for a node after this `time`")
@@ -104,9 +106,9 @@ func printView(v *clusterview.View, w io.Writer, format string) error {
 		fmt.Fprintf(w, "term     %d, committed %d, %d voters%s\n", v.Term, v.Committed, v.Voters, condition(v))
 	}
 	if v.Etcd != nil && (v.Etcd.Reachable || !v.Alone()) {
-		answers := "answers"
+		answers := "responds"
 		if !v.Etcd.Reachable {
-			answers = "does not answer: " + v.Etcd.Error
+			answers = "does not respond: " + v.Etcd.Error
 		}
 		fmt.Fprintf(w, "etcd     %s %s\n", strings.Join(v.Etcd.Endpoints, ","), answers)
 	}
@@ -166,7 +168,7 @@ func memberCommand(s Streams) *cobra.Command {
 		w.flags(f)
 		return func(ctx context.Context, args []string) error {
 			if len(args) == 0 {
-				return usageError("name the node by its id; kamaitachi member list shows the ids")
+				return usageError("specify the node by its id; kamaitachi member list shows the ids")
 			}
 			v, err := w.asker(s)
 			if err != nil {
@@ -222,7 +224,7 @@ func removeMember(ctx context.Context, v *clusterview.Asker, id string, s Stream
 	if err := c.RemoveMember(ctx, id); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(s.Out, "%s is no longer a member and answers no queries. Its id is not taken again: "+
-		"restarted, with its data or without, it joins under a new one.\n", id)
+	_, err = fmt.Fprintf(s.Out, "%s is no longer a member and serves no queries. Its id is not reused: if restarted, with or without "+
+		"its data, it joins under a new one.\n", id)
 	return err
 }

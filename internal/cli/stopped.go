@@ -29,9 +29,9 @@ func (o *origin) flags(f *pflag.FlagSet, s Streams) {
 func (o *origin) check() error {
 	switch {
 	case o.given("db") && o.db == "":
-		return usageError("-db is empty: name the data directory")
+		return usageError("-db is empty: specify the data directory")
 	case o.given("db") && o.given("addr"):
-		return usageError("name one source: -db or -addr")
+		return usageError("specify only one source: -db or -addr")
 	}
 	return nil
 }

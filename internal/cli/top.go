@@ -19,8 +19,8 @@ func topCommand(s Streams) *cobra.Command {
 	return command.New(topText, 0, func(f *pflag.FlagSet) command.Run {
 		var w where
 		w.flags(f)
-		interval := f.Duration("interval", time.Second, "`time` between two pages, and that one page of a pipe is about")
-		once := f.Bool("once", false, "print one page and end (default false)")
+		interval := f.Duration("interval", time.Second, "`time` between refreshes; in a pipe, the time that the single page covers")
+		once := f.Bool("once", false, "print one page and exit (default false)")
 		return func(ctx context.Context, _ []string) error {
 			if *interval < minInterval {
 				return usageError("-interval %v: want at least %v", *interval, minInterval)

@@ -44,7 +44,7 @@ func warnOfUnknown(ctx context.Context, c *client.Client, command string, subjec
 		}
 		near, known, err := lookUp(ctx, c, key)
 		if err != nil {
-			return fmt.Errorf("look for subject %q: %w", key, err)
+			return fmt.Errorf("look up subject %q: %w", key, err)
 		}
 		if !known {
 			fmt.Fprintf(w, "kamaitachi %s: warning: no subject %q%s\n", command, key, near)

@@ -29,7 +29,7 @@ func userAddCommand(s Streams) *cobra.Command {
 		roles := f.String("role", protocol.RoleRead.String(), "`roles` of the user, comma separated: "+protocol.AnyRole.String())
 		choices(f, "role", strings.Split(protocol.AnyRole.String(), ",")...)
 		var tables []string
-		listVar(f, &tables, "tables", "`tables` that the roles read and write are for, comma separated (default: all)")
+		listVar(f, &tables, "tables", "`tables` that the read and write roles apply to, comma separated (default: all)")
 		t := tokenFlags(f)
 		return func(_ context.Context, args []string) error {
 			if len(args) != 2 {
@@ -66,7 +66,7 @@ func userListCommand(s Streams) *cobra.Command {
 		choices(f, "o", "table", "json", "csv")
 		return func(_ context.Context, args []string) error {
 			if len(args) != 1 {
-				return usageError("name the users file")
+				return usageError("specify the users file")
 			}
 			users, err := auth.List(args[0])
 			if err != nil {
@@ -99,7 +99,7 @@ func userRemoveCommand(Streams) *cobra.Command {
 	})
 }
 
-var errFileAndName = usageError("name the users file and the user")
+var errFileAndName = usageError("specify the users file and the user")
 
 // tokens are the flags that give a user a token in place of a password.
 type tokens struct {
@@ -168,7 +168,7 @@ func newPassword(s Streams, user string) (string, error) {
 			return "", err
 		}
 		if line = strings.TrimRight(line, "\r\n"); line == "" {
-			return "", usageError("standard input has no password: give it in one line, or use -token")
+			return "", usageError("no password on standard input: provide it as one line, or use -token")
 		}
 		return line, nil
 	}
@@ -178,7 +178,7 @@ func newPassword(s Streams, user string) (string, error) {
 		fmt.Fprintln(s.Err)
 		return string(password), err
 	}
-	first, err := ask("Password of " + user + ": ")
+	first, err := ask("Password for " + user + ": ")
 	if err != nil {
 		return "", err
 	}

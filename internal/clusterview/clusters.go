@@ -44,7 +44,7 @@ func (v *View) noteClusters(all []reply, records []registry.Record) {
 	for _, cluster := range slices.Sorted(maps.Keys(names)) {
 		parts = append(parts, fmt.Sprintf("%s has %s", cluster, strings.Join(names[cluster], ", ")))
 	}
-	remedy := "name the nodes of one cluster with -addr"
+	remedy := "specify the nodes of one cluster with -addr"
 	if v.Etcd != nil && v.Etcd.Reachable {
 		remedy = "give each cluster its own etcd.prefix or cluster.name"
 	}

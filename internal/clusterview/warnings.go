@@ -16,22 +16,26 @@ func warnings(figures protocol.StatList) (all []string, repairing bool) {
 	switch free, reserve := number["disk_free_bytes"], number["disk_reserve_bytes"]; {
 	case number["disk_low"] == 0:
 	case free > 2*reserve && number["disk_waiting_writes"] == 0:
-		all = append(all, "it refuses writes, since its disk takes no more files or its data directory is gone; its /readyz?verbose says which")
+		all = append(all, "it rejects writes, because no files can be created on its disk or its data directory is gone; its "+
+			"/readyz?verbose shows which")
 	default:
-		all = append(all, fmt.Sprintf("its disk is full: %.0f MiB are free, %.0f MiB are the reserve; it refuses writes until there is space",
+		all = append(all, fmt.Sprintf("its disk is full: %.0f MiB are free, %.0f MiB are the reserve; it rejects writes until "+
+			"there is space",
 			free/(1<<20), reserve/(1<<20)))
 	}
 	if damage := text["repairing"]; damage != "" {
 		all = append(all, "its log is damaged and is being repaired from the other nodes; it does not vote until then: "+damage)
 	}
 	if why := text["differs"]; why != "" {
-		all = append(all, "its rows differ from those of a majority, and are being replaced; it answers no queries until then: "+why)
+		all = append(all, "its rows differ from those of a majority, and are being replaced; it serves no queries until then: "+why)
 	}
 	if why := text["disagree"]; why != "" {
-		all = append(all, "the rows of the nodes differ, and no majority has the same; find out which node is right (docs/operations.md, Nodes that differ): "+why)
+		all = append(all, "the rows of the nodes differ, and no majority agrees; find out which node is right (docs/operations.md, "+
+			"Nodes that differ): "+why)
 	}
 	if damage := text["damage"]; damage != "" {
-		all = append(all, "a file of its data is damaged; a member of a cluster copies the data of another node, a lone one needs a backup: "+damage)
+		all = append(all, "a file of its data is damaged; a cluster member copies the data of another node, a standalone node "+
+			"needs a backup: "+damage)
 	}
 	return all, text["repairing"] != "" || text["differs"] != ""
 }

@@ -78,7 +78,7 @@ func TestMistakesAreExplained(t *testing.T) {
 		"grop":                    `prog: wrong usage: unknown command "grop"; did you mean "group"?; prog help lists the commands`,
 		"group rn":                `prog group: wrong usage: unknown group "rn": want one of run; did you mean "run"?`,
 		"group":                   "which of run?",
-		"group run -limt 5":       "unknown flag -limt; -h shows the flags (an argument of that name stands behind --); did you mean -limit?",
+		"group run -limt 5":       "unknown flag -limt; -h shows the flags (put an argument of that name after --); did you mean -limit?",
 		"group run -limit x":      `flag -limit: value "x": must be an integer; -h shows examples and flags`,
 		"group run x -o":          "flag -o needs a value; -h shows examples and flags",
 		"help group rn":           `did you mean "run"?`,
@@ -96,7 +96,7 @@ func TestMistakesAreExplained(t *testing.T) {
 
 func TestHelpShowsExamplesThenFlagsWithOneDash(t *testing.T) {
 	want := "usage: prog group run [flags] FILE...\n\nrun it\n\nexamples:\n  prog group run -o x\n\n" +
-		"flags, which may also stand behind other arguments (-- ends them):\n  -b\ta switch\n  -key key\n    \tthe key (default none)\n" +
+		"flags, which may also follow other arguments (-- ends them):\n  -b\ta switch\n  -key key\n    \tthe key (default none)\n" +
 		"  -limit int\n    \trows (default 10)\n  -o format\n    \toutput format\n"
 	for _, args := range []string{"group run -h", "group run -help", "group run x --help", "help group run"} {
 		var got call

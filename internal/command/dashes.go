@@ -107,7 +107,7 @@ func flagError(c *cobra.Command, err error) error {
 	switch {
 	case errors.As(err, &unknown):
 		name := unknown.GetSpecifiedName()
-		return UsageError("unknown flag -%s; -h shows the flags (an argument of that name stands behind --)%s", name, flagHint(c, name))
+		return UsageError("unknown flag -%s; -h shows the flags (put an argument of that name after --)%s", name, flagHint(c, name))
 	case errors.As(err, &missing):
 		return UsageError("flag -%s needs a value; -h shows examples and flags", missing.GetSpecifiedName())
 	case errors.As(err, &wrong):

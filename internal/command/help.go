@@ -14,7 +14,7 @@ func init() { cobra.EnableCommandSorting = false } // commands are listed in the
 
 // helpCommand returns `help`, which takes the name of a command.
 func helpCommand() *cobra.Command {
-	c := New(Text{Name: "help", Args: "[COMMAND]", Short: "show examples and flags of a command"}, Any,
+	c := New(Text{Name: "help", Args: "[COMMAND]", Short: "show the examples and flags of a command"}, Any,
 		func(*pflag.FlagSet) Run { return func(context.Context, []string) error { return nil } })
 	c.RunE = func(c *cobra.Command, args []string) error {
 		of := c.Root()
@@ -85,7 +85,7 @@ func printFlags(w io.Writer, f *pflag.FlagSet) {
 			return
 		}
 		if first {
-			fmt.Fprintln(w, "\nflags, which may also stand behind other arguments (-- ends them):")
+			fmt.Fprintln(w, "\nflags, which may also follow other arguments (-- ends them):")
 			first = false
 		}
 		value, usage := unquoted(flag)

@@ -47,7 +47,7 @@ func Described(t *protocol.Table) []byte {
 	}
 	text, err := json.Marshal(d)
 	if err != nil {
-		panic("BUG: texts always have a JSON form: " + err.Error())
+		panic("BUG: cannot encode strings as JSON: " + err.Error())
 	}
 	return text
 }
@@ -59,19 +59,19 @@ func ReadDescribed(text []byte) (*protocol.Table, error) {
 	r := json.NewDecoder(bytes.NewReader(text))
 	r.DisallowUnknownFields()
 	if err := r.Decode(&d); err != nil {
-		return nil, fmt.Errorf("the description of the table: %w", err)
+		return nil, fmt.Errorf("table description: %w", err)
 	}
 	t := &protocol.Table{Name: d.Name, DefaultReportType: d.ReportType, Series: d.Series}
 	if d.Cadence != "" {
 		if err := t.Cadence.UnmarshalText([]byte(d.Cadence)); err != nil {
-			return nil, fmt.Errorf("the description of the table: cadence %.40q: %w", d.Cadence, err)
+			return nil, fmt.Errorf("table description: cadence %.40q: %w", d.Cadence, err)
 		}
 	}
 	for _, in := range d.Indicators {
 		own := protocol.Indicator{ID: in.ID, Code: in.Code, Title: in.Title, Unit: in.Unit}
 		if in.Kind != "" {
 			if err := own.Kind.UnmarshalText([]byte(in.Kind)); err != nil {
-				return nil, fmt.Errorf("the description of the table: the kind %.40q of %.80q: %w", in.Kind, in.ID, err)
+				return nil, fmt.Errorf("table description: kind %.40q of %.80q: %w", in.Kind, in.ID, err)
 			}
 		}
 		t.Indicators = append(t.Indicators, own)

@@ -88,7 +88,7 @@ func appendJSON(dst []byte, text string) []byte {
 		if c := text[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
 			escaped, err := json.Marshal(text)
 			if err != nil {
-				panic("BUG: a string always has a JSON form: " + err.Error())
+				panic("BUG: cannot encode a string as JSON: " + err.Error())
 			}
 			return append(dst, escaped...)
 		}

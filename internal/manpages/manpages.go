@@ -24,7 +24,7 @@ func Command(s command.Streams) *cobra.Command {
 	c := command.New(t, 1, func(*pflag.FlagSet) command.Run { return nil })
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return command.UsageError("into which directory?")
+			return command.UsageError("specify the output directory")
 		}
 		pages, err := write(c.Root(), args[0], s.Version)
 		if err != nil {

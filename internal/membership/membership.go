@@ -92,7 +92,7 @@ func (m *Membership) admit(ctx context.Context, cluster, node string) (id string
 			return "", false, ctx.Err()
 		case err == nil:
 			m.waits.Store(nil)
-			m.log.Info("the node knows its cluster", "cluster", id, "founds_it", bootstrap)
+			m.log.Info("the node has determined its cluster", "cluster", id, "founds_it", bootstrap)
 			return id, bootstrap, nil
 		case !errors.Is(err, registry.ErrUnavailable) && !errors.Is(err, registry.ErrNotFounded):
 			return "", false, err
@@ -141,7 +141,7 @@ func (m *Membership) ask(ctx context.Context, cluster, node string) (id string, 
 	}
 	founding, own, err := m.registry.Claim(ctx, cluster, node)
 	if err == nil && !own {
-		m.log.Info("the cluster exists already; the node joins it", "name", m.c.Cluster.Name, "cluster", founding.ClusterID,
+		m.log.Info("the cluster already exists; joining it", "name", m.c.Cluster.Name, "cluster", founding.ClusterID,
 			"by", founding.Node, "key", m.registry.FoundingKey())
 	}
 	return founding.ClusterID, own, err

@@ -73,7 +73,7 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 		return damageHint(memoryHint(err, c), c)
 	}
 	n.Follow(r)
-	log.Info("the node answers", "at", n.Addrs, "data", o.Dir, "applied", n.node.Applied())
+	log.Info("the node is serving", "at", n.Addrs, "data", o.Dir, "applied", n.node.Applied())
 	daemon.PrintReady(s.Out, n.Addrs...)
 	if r.Ready != nil {
 		r.Ready(&n.Fronts)
@@ -127,8 +127,8 @@ func (r *running) serve(ctx context.Context, env []string, log *slog.Logger) err
 	defer cancel()
 	err := r.shutdownWithin(drain)
 	if r.waitedForSpace(err) {
-		log.Warn("the disk is full and the node stops without answering the writes that wait for space; "+
-			"acknowledged writes are on disk", "error", err)
+		log.Warn("the disk is full and the node stops without responding to the writes that wait for space; acknowledged "+
+			"writes are on disk", "error", err)
 		err = nil
 	}
 	if err := errors.Join(failed, err); err != nil {
@@ -169,7 +169,7 @@ func openUntil(ctx context.Context, o server.Options, c *conf.Config, m *members
 	case r := <-done:
 		return r.n, r.err
 	case <-time.After(openWait):
-		o.Logger.Warn("the node was told to stop while opening its files and does not wait for them", "dir", o.Dir)
+		o.Logger.Warn("the node was stopped while opening its files and does not wait for them", "dir", o.Dir)
 		return nil, ctx.Err()
 	}
 }

@@ -31,7 +31,7 @@ func listenStarting(so *server.Options, c *conf.Config, m *membership.Membership
 	o.Breaker = nil // every answer is a 503
 	v, err := httpcompat.ListenStarting(c.Server.Port.Addr(c.Server.Bind), b, o)
 	if err == nil {
-		log.Info("the node is starting; /readyz?verbose says what it waits for", "http", v.Addr().String())
+		log.Info("the node is starting; /readyz?verbose shows what it is waiting for", "http", v.Addr().String())
 	}
 	return v, err
 }

@@ -85,10 +85,10 @@ func (t *tightening) failed(path string, err error) {
 // report logs the counts.
 func (t *tightening) report() {
 	if t.done > 0 {
-		t.log.Info("files that other users could read are now their owner's only", "files", t.done, "first", t.first)
+		t.log.Info("restricted files that other users could read to their owner", "files", t.done, "first", t.first)
 	}
 	if t.open > 0 {
-		t.log.Warn("other users may read files of this program, which it cannot change; chmod go-rwx them, or give them to the "+
-			"user of the program", "files", t.open, "first", t.firstBad, "error", t.why)
+		t.log.Warn("other users can read files of this program, and it cannot change their mode; chmod go-rwx them, or chown them to "+
+			"the program's user", "files", t.open, "first", t.firstBad, "error", t.why)
 	}
 }

@@ -37,14 +37,14 @@ func (oc *ownCommand) usage() string { return strings.TrimSpace(`\` + oc.name + 
 // ownCommands returns them in the order of the help text.
 func ownCommands() []ownCommand {
 	return []ownCommand{
-		{"explain", "SUBJECT", "show why the last screen has the subject, or not", 1, (*shell).explain},
+		{"explain", "SUBJECT", "show why the last screen does or does not include the subject", 1, (*shell).explain},
 		{"spark", "SUBJECT INDICATOR [TABLE]", "draw the series of an indicator", 3, (*shell).spark},
 		{"watch", "[SECONDS [TIMES]]", "repeat the last query until Ctrl-C, every 2 seconds", 2, (*shell).watch},
-		{"format", "[FORMAT]", "print answers as " + strings.Join(Formats, ", "), 1, (*shell).setFormat},
-		{"output", "[FILE]", "write the next answer into a file, in the format of its name", 1, (*shell).setOutput},
+		{"format", "[FORMAT]", "print results as " + strings.Join(Formats, ", "), 1, (*shell).setFormat},
+		{"output", "[FILE]", "write the next result to a file, in the format of its extension", 1, (*shell).setOutput},
 		{"timing", "[on|off]", "show how long each query takes", 1, (*shell).setTiming},
 		{"help", "[COMMAND]", "show the commands, or one with its flags", 1, func(s *shell, ctx context.Context, args []string) error { return s.help(ctx, args) }},
-		{"quit", "", "end the shell, as Ctrl-D does", 0, func(*shell, context.Context, []string) error { return errQuit }},
+		{"quit", "", "exit the shell, as Ctrl-D does", 0, func(*shell, context.Context, []string) error { return errQuit }},
 	}
 }
 
@@ -55,7 +55,7 @@ var aliases = map[string]string{"q": "quit", "exit": "quit", "?": "help", "o": "
 func (s *shell) own(ctx context.Context, line string) error {
 	words, _ := split(line)
 	if len(words) == 0 {
-		return command.UsageError(`which command? \help lists them`)
+		return command.UsageError(`missing command; \help lists the commands`)
 	}
 	all := ownCommands()
 	name := cmp.Or(aliases[words[0].text], words[0].text)
@@ -75,7 +75,7 @@ func (s *shell) own(ctx context.Context, line string) error {
 		args = append(args, w.text)
 	}
 	if len(args) > all[i].most {
-		return command.UsageError("unexpected argument %q; it is %s", args[all[i].most], all[i].usage())
+		return command.UsageError("unexpected argument %q; usage: %s", args[all[i].most], all[i].usage())
 	}
 	return all[i].run(s, ctx, args)
 }
@@ -90,22 +90,23 @@ func (s *shell) help(ctx context.Context, args []string) error {
 		_, err := command.Execute(ctx, root, []string{args[0], "-h"}, s.o.Streams)
 		return err
 	}
-	fmt.Fprintln(out, `Queries, with the flags of the commands of kamaitachi that have their names (\help COMMAND):`)
+	fmt.Fprintln(out, `Queries, which take the flags of the kamaitachi commands of the same name (\help COMMAND):`)
 	for _, c := range root.Commands() {
 		fmt.Fprintf(out, "  %-34s %s\n", c.Name(), c.Short)
 	}
-	fmt.Fprintln(out, "\nOf the shell:")
+	fmt.Fprintln(out, "\nShell commands:")
 	for _, c := range ownCommands() {
 		fmt.Fprintf(out, "  %-34s %s\n", c.usage(), c.short)
 	}
-	_, err := fmt.Fprintln(out, "\nQuotes and backslashes mean what they do in sh. Ctrl-C ends a query, not the shell.")
+	_, err := fmt.Fprintln(out, "\nQuotes and backslashes work as in sh. Ctrl-C cancels a query, not the shell.")
 	return err
 }
 
 func (s *shell) setFormat(_ context.Context, args []string) error {
 	if len(args) > 0 {
 		if !slices.Contains(Formats, args[0]) {
-			return command.UsageError("%q is no format%s; want one of %s", args[0], closest.Hint(args[0], slices.Values(Formats)), strings.Join(Formats, ", "))
+			return command.UsageError("%q is not a format%s; "+
+				"want one of %s", args[0], closest.Hint(args[0], slices.Values(Formats)), strings.Join(Formats, ", "))
 		}
 		s.format = args[0]
 	}
@@ -115,10 +116,10 @@ func (s *shell) setFormat(_ context.Context, args []string) error {
 
 func (s *shell) setOutput(_ context.Context, args []string) error {
 	if s.output = command.First(args); s.output == "" {
-		fmt.Fprintln(s.o.Streams.Err, "output: here")
+		fmt.Fprintln(s.o.Streams.Err, "output: standard output")
 		return nil
 	}
-	fmt.Fprintf(s.o.Streams.Err, "output: the next answer goes into %s\n", s.output)
+	fmt.Fprintf(s.o.Streams.Err, "output: the next result goes to %s\n", s.output)
 	return nil
 }
 
@@ -149,12 +150,12 @@ func (s *shell) watch(ctx context.Context, args []string) error {
 	var err error
 	if len(args) > 0 {
 		if seconds, err = strconv.ParseFloat(args[0], 64); err != nil || !(seconds >= 0.1 && seconds <= maxWait) {
-			return command.UsageError("%q: want the seconds between two answers, from 0.1 to %.0f", args[0], maxWait)
+			return command.UsageError("%q: want the interval in seconds, from 0.1 to %.0f", args[0], maxWait)
 		}
 	}
 	if len(args) > 1 {
 		if times, err = strconv.Atoi(args[1]); err != nil || times < 1 {
-			return command.UsageError("%q: want how often to ask, at least once", args[1])
+			return command.UsageError("%q: want the number of repetitions, at least 1", args[1])
 		}
 	}
 	if s.last == nil {
@@ -162,7 +163,7 @@ func (s *shell) watch(ctx context.Context, args []string) error {
 	}
 	for n := 1; ; n++ {
 		if s.terminal {
-			fmt.Fprintf(s.o.Streams.Out, "\n%s  every %v s; Ctrl-C ends\n", time.Now().Format(time.TimeOnly), seconds)
+			fmt.Fprintf(s.o.Streams.Out, "\n%s  every %v s; Ctrl-C stops\n", time.Now().Format(time.TimeOnly), seconds)
 		}
 		if err := s.ask(ctx, s.last); err != nil || n == times {
 			return s.unlessInterrupted(ctx, err)
@@ -189,7 +190,7 @@ var notOfExplain = []string{"offset", "limit", "o"}
 // explain explains a subject by the last screen.
 func (s *shell) explain(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return command.UsageError(`the key of a subject is required: \explain SUBJECT`)
+		return command.UsageError(`a subject key is required: \explain SUBJECT`)
 	}
 	if s.screen == nil {
 		return command.UsageError("there is no screen to explain: type one first, or explain SUBJECT CONDITION")
@@ -213,7 +214,7 @@ func (s *shell) explain(ctx context.Context, args []string) error {
 // newest, so that years and quarters are not mixed.
 func (s *shell) spark(ctx context.Context, args []string) error {
 	if len(args) < 2 {
-		return command.UsageError(`which series? \spark SUBJECT INDICATOR`)
+		return command.UsageError(`a subject and an indicator are required: \spark SUBJECT INDICATOR`)
 	}
 	q := protocol.Period{Subjects: args[:1], View: protocol.View{IDs: args[1:2], With: protocol.WithSubjects | protocol.WithReports}}
 	if len(args) > 2 {
@@ -254,7 +255,7 @@ func (s *shell) spark(ctx context.Context, args []string) error {
 	if name := r.Subjects[0].Name; name != subject {
 		subject += " " + name
 	}
-	_, err := fmt.Fprintf(s.o.Streams.Out, "%s\n%s of %s, %s to %s; least %g (%s), greatest %g (%s)\n", sparkline(values, s.columns()-1), args[1],
+	_, err := fmt.Fprintf(s.o.Streams.Out, "%s\n%s of %s, %s to %s; min %g (%s), max %g (%s)\n", sparkline(values, s.columns()-1), args[1],
 		subject, days[0], days[len(days)-1], values[least], days[least], values[greatest], days[greatest])
 	return err
 }

@@ -117,7 +117,7 @@ func (s *shell) script(ctx context.Context) error {
 			fmt.Fprintf(s.o.Streams.Err, "kamaitachi shell: line %d: %s\n", first, describe(err))
 			continue
 		}
-		return fmt.Errorf("line %d: %w\nThe lines behind it were not run; -keep-going runs them", first, &described{err, describe(err)})
+		return fmt.Errorf("line %d: %w\nThe remaining lines were not run; -keep-going runs them", first, &described{err, describe(err)})
 	}
 	return failures(failed, number)
 }
@@ -186,7 +186,7 @@ func (s *shell) ask(ctx context.Context, args []string) error {
 	if err := os.WriteFile(file, answer.Bytes(), 0o600); err != nil {
 		return err
 	}
-	fmt.Fprintf(streams.Err, "wrote %d bytes into %s\n", answer.Len(), file)
+	fmt.Fprintf(streams.Err, "wrote %d bytes to %s\n", answer.Len(), file)
 	return nil
 }
 
@@ -226,7 +226,7 @@ func describe(err error) string {
 		text += "\n" + m.mark()
 	}
 	if errors.Is(err, client.ErrUnreachable) {
-		text += "\nThe next command connects again."
+		text += "\nThe next command reconnects."
 	}
 	return text
 }

@@ -40,7 +40,7 @@ func (s *shell) converse(ctx context.Context) error {
 	editor.SetWordCompleter(func(line string, pos int) (string, []string, string) { return s.complete(ctx, line, pos) })
 	past := s.openHistory(editor)
 
-	fmt.Fprintf(s.o.Streams.Out, "Connected to %s. \\help shows the commands, Tab completes them, Ctrl-D ends.\n", s.o.Address)
+	fmt.Fprintf(s.o.Streams.Out, "Connected to %s. \\help shows the commands, Tab completes them, Ctrl-D exits.\n", s.o.Address)
 	for {
 		s.tellLost()
 		line, err := s.typed(ctx, editor)
@@ -55,7 +55,7 @@ func (s *shell) converse(ctx context.Context) error {
 		}
 		if past != nil {
 			if err := past.add(line); err != nil {
-				fmt.Fprintf(s.o.Streams.Err, "the history is not kept any more: %v\n", err)
+				fmt.Fprintf(s.o.Streams.Err, "the history is no longer saved: %v\n", err)
 				past = nil
 			}
 		}
@@ -105,7 +105,7 @@ func (s *shell) openHistory(editor *liner.State) *history {
 		err = h.load(editor)
 	}
 	if err != nil {
-		fmt.Fprintf(s.o.Streams.Err, "there is no history: %v; %s names another file, or is \"off\"\n", err, HistoryVariable)
+		fmt.Fprintf(s.o.Streams.Err, "the history is unavailable: %v; set %s to another file, or to \"off\"\n", err, HistoryVariable)
 		return nil
 	}
 	return h
@@ -124,6 +124,6 @@ func (s *shell) variable(name string) string {
 // tellLost says once that the connection was lost since the last command.
 func (s *shell) tellLost() {
 	if lost := s.lost.Swap(nil); lost != nil {
-		fmt.Fprintf(s.o.Streams.Err, "The connection to %s is lost: %v. The next command connects again.\n", s.o.Address, *lost)
+		fmt.Fprintf(s.o.Streams.Err, "The connection to %s was lost: %v. The next command reconnects.\n", s.o.Address, *lost)
 	}
 }

@@ -30,9 +30,9 @@ var (
 	// ErrFormat: a newer version of the program made the backup.
 	ErrFormat = errors.New("the backup's format is not supported")
 	// ErrNotEmpty: the destination has data.
-	ErrNotEmpty = errors.New("there is something already")
+	ErrNotEmpty = errors.New("the destination is not empty")
 	// ErrInUse: a node is using the directory.
-	ErrInUse = errors.New("a node runs on it")
+	ErrInUse = errors.New("it is in use by a running node")
 )
 
 const (
@@ -62,7 +62,7 @@ func readMeta(dir string) (Meta, error) {
 	var m Meta
 	f, err := os.Open(filepath.Join(dir, metaName))
 	if errors.Is(err, fs.ErrNotExist) {
-		return m, fmt.Errorf("%w: it has no file %s, so it is no backup of Kamaitachi", ErrDamaged, metaName)
+		return m, fmt.Errorf("%w: it has no file %s, so it is not a Kamaitachi backup", ErrDamaged, metaName)
 	}
 	if err != nil {
 		return m, err
@@ -76,7 +76,7 @@ func readMeta(dir string) (Meta, error) {
 		return m, fmt.Errorf("%w: file %s: %w", ErrDamaged, metaName, err)
 	}
 	if m.Format != format {
-		return m, fmt.Errorf("%w: %d, made by version %s; this program knows %d: use that version, or a newer one",
+		return m, fmt.Errorf("%w: %d, written by version %s; this program supports %d: use that version, or a newer one",
 			ErrFormat, m.Format, m.Program, format)
 	}
 	return m, nil

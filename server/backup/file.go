@@ -194,7 +194,7 @@ func sumOf(path string) (sum uint32, size int64, err error) {
 func checkSums(path string) error {
 	f, err := os.Open(filepath.Join(path, sumsName))
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: it has no file %s: it is no backup of Kamaitachi, or an incomplete one", ErrDamaged, sumsName)
+		return fmt.Errorf("%w: it has no file %s: it is not a Kamaitachi backup, or it is incomplete", ErrDamaged, sumsName)
 	}
 	if err != nil {
 		return err
@@ -206,7 +206,7 @@ func checkSums(path string) error {
 	}
 	end := bytes.LastIndexByte(bytes.TrimSuffix(text, []byte("\n")), '\n') + 1
 	if string(text[end:]) != fmt.Sprintf("%08x all\n", crc32.Checksum(text[:end], castagnoli)) {
-		return fmt.Errorf("%w: file %s has another checksum than was written", ErrDamaged, sumsName)
+		return fmt.Errorf("%w: file %s has a checksum mismatch", ErrDamaged, sumsName)
 	}
 	known := map[string]bool{sumsName: true}
 	for lines := bufio.NewScanner(bytes.NewReader(text[:end])); lines.Scan(); {
@@ -219,7 +219,7 @@ func checkSums(path string) error {
 		known[name] = true
 		sum, size, err := sumOf(filepath.Join(path, name))
 		if errors.Is(err, fs.ErrNotExist) || err == nil && (sum != want || size != bytes) {
-			return fmt.Errorf("%w: file %s is missing or has another checksum than was written", ErrDamaged, name)
+			return fmt.Errorf("%w: file %s is missing or has a checksum mismatch", ErrDamaged, name)
 		}
 		if err != nil {
 			return err

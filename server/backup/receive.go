@@ -63,13 +63,14 @@ func (r *Receiver) Take(ctx context.Context, q *protocol.Restore) (session, appl
 	defer r.mu.Unlock()
 	if q.Session == 0 {
 		if q.Step != protocol.RestoreWrite {
-			return 0, 0, protocol.Errorf(protocol.CodeBadRequest, "there is nothing to commit or cancel: no session is named")
+			return 0, 0, protocol.Errorf(protocol.CodeBadRequest, "there is nothing to commit or cancel: no session is specified")
 		}
 		if err := r.begin(ctx, q.Force); err != nil {
 			return 0, 0, err
 		}
 	} else if r.now == nil || r.now.session != q.Session {
-		return 0, 0, protocol.Errorf(protocol.CodeNotFound, "there is no restore %d here: it has ended, or nothing came in %s; begin again",
+		return 0, 0, protocol.Errorf(protocol.CodeNotFound, "there is no restore %d here: it has ended, or no data arrived for "+
+			"%s; start again",
 			q.Session, idleTimeout)
 	}
 	now := r.now
@@ -87,7 +88,7 @@ func (r *Receiver) Take(ctx context.Context, q *protocol.Restore) (session, appl
 		err = protocol.Errorf(protocol.CodeBadRequest, "step %d: want 0 (write), 1 (commit) or 2 (cancel)", q.Step)
 	}
 	if errors.Is(err, archive.ErrDamaged) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrFormat) {
-		err = protocol.Errorf(protocol.CodeBadRequest, "the backup is refused, nothing has changed: %v", err)
+		err = protocol.Errorf(protocol.CodeBadRequest, "the backup is rejected, nothing has changed: %v", err)
 	}
 	return now.session, applied, err
 }
@@ -95,10 +96,10 @@ func (r *Receiver) Take(ctx context.Context, q *protocol.Restore) (session, appl
 // begin starts a session.
 func (r *Receiver) begin(ctx context.Context, force bool) error {
 	if r.closed {
-		return protocol.Errorf(protocol.CodeUnavailable, "this node shuts down")
+		return protocol.Errorf(protocol.CodeUnavailable, "this node is shutting down")
 	}
 	if r.now != nil {
-		return protocol.Errorf(protocol.CodeOverloaded, "another backup is being restored; it ends %s after its newest part", idleTimeout)
+		return protocol.Errorf(protocol.CodeOverloaded, "another backup is being restored; it expires %s after its last part", idleTimeout)
 	}
 	if err := r.target.Replaceable(ctx, force); err != nil {
 		return err
@@ -129,7 +130,7 @@ func (r *receiving) write(offset uint64, data []byte) error {
 	case end == r.next && offset < r.next:
 		return nil
 	case offset != r.next:
-		return protocol.Errorf(protocol.CodeBadRequest, "a part at byte %d was sent, the next one is at %d", offset, r.next)
+		return protocol.Errorf(protocol.CodeBadRequest, "got a part at byte %d, expected byte %d", offset, r.next)
 	}
 	n, err := r.out.Write(data)
 	r.next += uint64(n)
@@ -181,7 +182,7 @@ func check(dir string) (Meta, store.Report, error) {
 	case err != nil:
 		return m, report, fmt.Errorf("%w: %w", ErrDamaged, err)
 	case report.Applied != m.Applied:
-		return m, report, fmt.Errorf("%w: its data end at index %d, it is of index %d", ErrDamaged, report.Applied, m.Applied)
+		return m, report, fmt.Errorf("%w: its data end at index %d, but it declares index %d", ErrDamaged, report.Applied, m.Applied)
 	}
 	return m, report, nil
 }
@@ -191,7 +192,7 @@ func (r *Receiver) expire(now *receiving) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.now == now {
-		r.log.Warn("a restore was given up: nothing came of it for long", "bytes", now.next)
+		r.log.Warn("abandoned an idle restore", "bytes", now.next)
 		r.end()
 	}
 }

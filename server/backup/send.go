@@ -86,7 +86,8 @@ func (s *Sender) Part(q *protocol.Backup, part *protocol.BackupPart) (applied ui
 	b := s.open[session]
 	s.mu.Unlock()
 	if b == nil {
-		return 0, protocol.Errorf(protocol.CodeNotFound, "there is no backup %d: it has ended, or no part was asked for in %s; begin again",
+		return 0, protocol.Errorf(protocol.CodeNotFound, "there is no backup %d: it has ended, or no part was requested for "+
+			"%s; start again",
 			session, idleTimeout)
 	}
 	part.Session, part.Total = session, uint64(b.total)
@@ -112,7 +113,8 @@ func (s *Sender) begin() (uint64, error) {
 	s.mu.Lock()
 	if s.closed || len(s.open) >= maxSessions {
 		s.mu.Unlock()
-		return 0, protocol.Errorf(protocol.CodeOverloaded, "this node sends %d backups already; try again when one has ended", maxSessions)
+		return 0, protocol.Errorf(protocol.CodeOverloaded, "this node is already sending %d backups; try again when one "+
+			"has finished", maxSessions)
 	}
 	s.open[session] = nil // reserves a place
 	s.mu.Unlock()
@@ -121,7 +123,7 @@ func (s *Sender) begin() (uint64, error) {
 	defer s.mu.Unlock()
 	if err == nil && s.closed {
 		b.end()
-		err = protocol.Errorf(protocol.CodeUnavailable, "this node shuts down")
+		err = protocol.Errorf(protocol.CodeUnavailable, "this node is shutting down")
 	}
 	if err != nil {
 		delete(s.open, session)
@@ -129,7 +131,7 @@ func (s *Sender) begin() (uint64, error) {
 	}
 	b.timer = time.AfterFunc(idleTimeout, func() { s.end(session) })
 	s.open[session] = b
-	s.log.Info("a backup begins", "applied", b.applied, "bytes", b.total)
+	s.log.Info("starting a backup", "applied", b.applied, "bytes", b.total)
 	return session, nil
 }
 
@@ -182,7 +184,7 @@ func (s *sending) read(offset uint64, dst []byte) ([]byte, error) {
 		return append(dst, s.part...), nil
 	}
 	if offset != s.next {
-		return dst, protocol.Errorf(protocol.CodeBadRequest, "a part at byte %d was asked for, the next one is at %d", offset, s.next)
+		return dst, protocol.Errorf(protocol.CodeBadRequest, "a part at byte %d was requested, expected byte %d", offset, s.next)
 	}
 	if s.part == nil {
 		s.part = make([]byte, protocol.MaxBackupPart)

@@ -26,7 +26,7 @@ type sentGroup struct {
 // Append waits for the outcome, at most until the node loses its leadership.
 func (r *Raft) Append(ctx context.Context, w *protocol.Write) (uint64, error) {
 	if w.Empty() {
-		return 0, protocol.Errorf(protocol.CodeBadRequest, "a write that writes nothing")
+		return 0, protocol.Errorf(protocol.CodeBadRequest, "the write is empty")
 	}
 	if !r.leads() {
 		return 0, r.notMaster()
@@ -60,7 +60,7 @@ func (r *Raft) awaitFormed(ctx context.Context) error {
 		return ErrClosed
 	case <-ctx.Done():
 		voters, _ := count(r.members())
-		return fmt.Errorf("%w: %d voters are in, %d are expected: %w", ErrForming, voters, r.o.Expect, ctx.Err())
+		return fmt.Errorf("%w: %d voters have joined, %d are expected: %w", ErrForming, voters, r.o.Expect, ctx.Err())
 	}
 }
 

@@ -120,26 +120,26 @@ func (r *Raft) noteSplit(sums []pieceSum, index uint64) {
 	}
 	text := fmt.Sprintf("at index %d %s", index, strings.Join(parts, ", "))
 	if r.compare.disagree.Swap(&text) == nil {
-		r.o.Logger.Error("the rows of the nodes differ, and no majority has the same: find out which node is right", "sums", text)
+		r.o.Logger.Error("the rows of the nodes differ, and no majority agrees: find out which node is right", "sums", text)
 	}
 }
 
 // accuse tells a node that its rows differ from those of a majority.
 func (r *Raft) accuse(s pieceSum, index uint64) {
-	why := fmt.Sprintf("at index %d a piece of its rows has the hash %x, and a majority has another", index, s.sum[:4])
+	why := fmt.Sprintf("at index %d a range of its rows has the hash %x, and a majority has another", index, s.sum[:4])
 	node := string(s.node.ID)
 	if node == r.node.String() {
 		r.differ(why)
 		return
 	}
-	r.o.Logger.Error("the rows of a node differ from those of the majority; it stops answering queries and copies them",
+	r.o.Logger.Error("the rows of a node differ from those of the majority; it stops serving queries and copies them",
 		"node", node, "address", s.node.Address, "index", index)
 	id, err := parseID(node)
 	if err == nil {
 		_, err = r.compare.control.ask(r.ctx, string(s.node.Address), askDiffers, append(id[:], why...))
 	}
 	if err != nil {
-		r.o.Logger.Warn("the node was not told that its rows differ; it is told after the next comparison", "node", node, "error", err)
+		r.o.Logger.Warn("cannot notify the node that its rows differ; retrying after the next comparison", "node", node, "error", err)
 	}
 }
 
@@ -252,7 +252,7 @@ func (r *Raft) sumOf(s *pieceSum, from []byte, index uint64) error {
 	case len(answer) == 1 && answer[0] == rowsPassed:
 		return errPassed
 	case len(answer) < 1+sumBytes || answer[0] != rowsSum:
-		return fmt.Errorf("a sum of %d bytes", len(answer))
+		return fmt.Errorf("invalid row hash of %d bytes", len(answer))
 	}
 	s.sum = [sumBytes]byte(answer[1:])
 	if next := answer[1+sumBytes:]; len(next) > 0 {

@@ -94,7 +94,7 @@ func flags(learner, prefer bool) (f byte) {
 
 func parseReport(b []byte) (p report, err error) {
 	if len(b) < reportHead || len(b) > reportHead+maxAddress {
-		return p, fmt.Errorf("a report of %d bytes", len(b))
+		return p, fmt.Errorf("invalid progress report of %d bytes", len(b))
 	}
 	p.applied, p.last, p.term = binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:]), binary.BigEndian.Uint64(b[16:])
 	p.native = string(b[reportHead:])
@@ -174,7 +174,7 @@ func (c *control) ask(ctx context.Context, address string, question byte, payloa
 	}
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("ask %s: %w", address, err)
+		return nil, fmt.Errorf("request to %s: %w", address, err)
 	case word == answerNotMaster:
 		return nil, &notMaster{address: string(answer)}
 	case word == answerDuplicate:
@@ -189,7 +189,9 @@ func (c *control) ask(ctx context.Context, address string, question byte, payloa
 type notMaster struct{ address string } // of the master, for other nodes; "": not known
 
 // Error implements error.
-func (n *notMaster) Error() string { return fmt.Sprintf("not the master; that is at %q", n.address) }
+func (n *notMaster) Error() string {
+	return fmt.Sprintf("not the master; the master is at %q", n.address)
+}
 
 func (c *control) exchange(l *line, address string, deadline time.Time, question byte, payload []byte) (word byte,
 	answer []byte, err error) {
@@ -271,7 +273,7 @@ func (r *Raft) serveControl(nc net.Conn, g greeting) {
 func (r *Raft) answer(ctx context.Context, g greeting, question byte, payload []byte) ([]byte, error) {
 	if len(r.o.Secret) > 0 && g.version != provenVersion &&
 		(question == askJoin || question == askRemoved || question == askDiffers || question == askLevels) {
-		r.lines.Warn("unproven question", "refused what a node asked that has not proved to know the secret of the cluster",
+		r.lines.Warn("unproven question", "rejected a request from a node that has not proved that it knows the cluster secret",
 			"question", question, "says_it_is", g.node.String())
 		return nil, ErrSecret
 	}
@@ -305,7 +307,7 @@ func (r *Raft) answer(ctx context.Context, g greeting, question byte, payload []
 		return nil, nil
 	case askJoin:
 		if len(payload) < idBytes+1 {
-			return nil, fmt.Errorf("a join of %d bytes", len(payload))
+			return nil, fmt.Errorf("invalid join request of %d bytes", len(payload))
 		}
 		return nil, r.Join(ctx, id(payload[:idBytes]).String(), string(payload[idBytes+1:]))
 	}

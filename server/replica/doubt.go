@@ -26,8 +26,8 @@ import (
 var keyDoubtful = []byte("kamaitachi/doubtful")
 
 // errDoubtful is why a node ends that has data which its cluster may not have.
-var errDoubtful = errors.New("the master lost the lead during a restore, and this node has data that the others may not have; " +
-	"started again it forgets them and gets those of the others")
+var errDoubtful = errors.New("the master lost its leadership during a restore, and this node has data that the others may not have; " +
+	"after a restart it discards them and copies those of the others")
 
 // noteDoubtful notes a snapshot that this node is about to take over without its cluster. Create
 // calls it for every snapshot: one that lies beyond the log is that of Install.
@@ -95,7 +95,7 @@ func (r *Raft) examineDoubtful(d *onDisk) {
 	}
 	d.doubtful = r.o.Machine.Applied() == index
 	d.damage = &raftfiles.Damage{File: r.o.FS.PathJoin(r.o.Dir, "snapshots", d.snapshot.ID), Offset: -1,
-		Reason: "the node ended while it restored a backup, and the other nodes may not have it"}
+		Reason: "the node stopped while restoring a backup, and the other nodes may not have it"}
 	d.broken, d.snapshot = d.snapshot.ID, nil
 }
 
@@ -105,7 +105,7 @@ func (r *Raft) forgetDoubtful(d *onDisk) error {
 		return nil
 	}
 	if err := r.o.Machine.Clear(); err != nil {
-		return fmt.Errorf("forget the data of a backup that the other nodes may not have: %w", err)
+		return fmt.Errorf("discard the data of a backup that the other nodes may not have: %w", err)
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ func TestStoreFailureStopsLog(t *testing.T) {
 		says  string
 	}{
 		{"error", func(m *machine) { m.fatal = broken }, broken, "no space left on device"},
-		{"panic", func(m *machine) { m.panics = "index out of range" }, nil, "panic while entry 1 was applied: index out of range"},
+		{"panic", func(m *machine) { m.panics = "index out of range" }, nil, "panic while applying entry 1: index out of range"},
 		{"outcomes", func(m *machine) { m.short = true }, nil, "0 outcomes for the 1 writes of entry 1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

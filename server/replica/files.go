@@ -26,7 +26,7 @@ func (r *Raft) identify() error {
 	case !r.o.Bootstrap && m.Applied() > 0:
 		err = ErrHasData
 	case !r.o.Bootstrap && r.o.ClusterID == "":
-		err = fmt.Errorf("%w: ClusterID is empty; a node that joins must be told of which cluster it is to be", ErrRaftOptions)
+		err = fmt.Errorf("%w: ClusterID is empty; a joining node needs the id of its cluster", ErrRaftOptions)
 	}
 	if err != nil {
 		return err
@@ -47,7 +47,7 @@ func (r *Raft) identify() error {
 func (r *Raft) checkEmpty() error {
 	_, err := r.files.Get(keyNode)
 	if errors.Is(err, raftfiles.ErrNotFound) || err == nil && r.o.Machine.Applied() > 0 {
-		return fmt.Errorf("%w: the data are of a member of a cluster, and its log is gone. %s", ErrStateLost, saveThenRejoin)
+		return fmt.Errorf("%w: the data belong to a cluster member, and its log is missing. %s", ErrStateLost, saveThenRejoin)
 	}
 	return err
 }
@@ -71,7 +71,7 @@ func (r *Raft) noteIdentity() error {
 		if errors.Is(err, raftfiles.ErrNotFound) {
 			err = r.files.Set(known.key, known.id[:])
 		} else if err == nil && string(there) != string(known.id[:]) {
-			err = fmt.Errorf("%w: the log is of %s %x, the data are of %s", ErrStateLost, known.what, there, known.id)
+			err = fmt.Errorf("%w: the log belongs to %s %x, the data to %s", ErrStateLost, known.what, there, known.id)
 		}
 		if err != nil {
 			return err

@@ -67,7 +67,7 @@ func (f *fsm) applyBatch(results []any, logs []*raft.Log) []any {
 	entries, outcomes, err := f.apply(logs)
 	outlived := err != nil && f.broken == nil && f.outlive(logs)
 	if err != nil && f.broken == nil && !outlived {
-		f.broken = fmt.Errorf("apply the log from entry %d on: %w", logs[0].Index, err)
+		f.broken = fmt.Errorf("apply the log from entry %d: %w", logs[0].Index, err)
 		f.r.fatal(f.broken)
 	}
 	if err == nil || outlived { // then nobody knows the outcomes

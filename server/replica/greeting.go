@@ -52,7 +52,7 @@ func (i id) String() string { return hex.EncodeToString(i[:]) }
 func parseID(text string) (i id, err error) {
 	raw, err := hex.DecodeString(text)
 	if err != nil || len(raw) != idBytes {
-		return i, fmt.Errorf("%q has not %d hexadecimal digits", text, 2*idBytes)
+		return i, fmt.Errorf("%q is not %d hexadecimal digits", text, 2*idBytes)
 	}
 	return id(raw), nil
 }
@@ -81,7 +81,7 @@ func readGreeting(r io.Reader) (g greeting, err error) {
 	}
 	rest := head[len(greetingMagic):]
 	if g.version = rest[0]; g.version != greetingVersion && g.version != provenVersion {
-		return g, fmt.Errorf("a peer greets with version %d, this node knows %d and %d", rest[0], greetingVersion, provenVersion)
+		return g, fmt.Errorf("a peer uses handshake version %d, this node supports %d and %d", rest[0], greetingVersion, provenVersion)
 	}
 	g.word = rest[1]
 	copy(g.cluster[:], rest[2:])
@@ -127,7 +127,7 @@ type foreignError struct {
 
 // Error describes the peer that was dialled. Clients that connect to this port get another text.
 func (f *foreignError) Error() string {
-	return fmt.Sprintf("that is not the replication port of a node: it answers with %s, which begins with %q", f.kind, f.began)
+	return fmt.Sprintf("that is not the replication port of a node: it responds with %s, which begins with %q", f.kind, f.began)
 }
 
 // welcomed returns an error if the answer to a greeting was a refusal.
@@ -135,19 +135,19 @@ func (g greeting) welcomed(address string, cluster id) error {
 	switch g.word {
 	case statusWelcome:
 		if g.cluster != cluster {
-			return fmt.Errorf("%s is %w: %s, this node is of %s", address, ErrOtherCluster, g.cluster, cluster)
+			return fmt.Errorf("%s is %w: %s, this node is in %s", address, ErrOtherCluster, g.cluster, cluster)
 		}
 		return nil
 	case statusOtherCluster:
-		return fmt.Errorf("%s refuses this node: it is %w: %s, this node is of %s", address, ErrOtherCluster, g.cluster, cluster)
+		return fmt.Errorf("%s rejects this node: it is %w: %s, this node is in %s", address, ErrOtherCluster, g.cluster, cluster)
 	case statusFull:
-		return fmt.Errorf("%s refuses this node: it has too many connections", address)
+		return fmt.Errorf("%s rejects this node: it has too many connections", address)
 	case statusUnproven:
-		return fmt.Errorf("%s refuses this node: %w; the file secret_file in [cluster] must be the same on all nodes", address, ErrSecret)
+		return fmt.Errorf("%s rejects this node: %w; the file secret_file in [cluster] must be the same on all nodes", address, ErrSecret)
 	case statusNoSecret:
-		return fmt.Errorf("%s refuses this node: %w: it has none", address, ErrSecret)
+		return fmt.Errorf("%s rejects this node: %w: it has none", address, ErrSecret)
 	case statusNeedsTLS:
-		return fmt.Errorf("%s refuses this node: it speaks TLS; set cert_file and key_file in [tls] here too", address)
+		return fmt.Errorf("%s rejects this node: it uses TLS; set cert_file and key_file in [tls] here too", address)
 	}
-	return fmt.Errorf("%s refuses this node with status %d", address, g.word)
+	return fmt.Errorf("%s rejects this node with status %d", address, g.word)
 }

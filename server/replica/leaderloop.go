@@ -103,9 +103,9 @@ func (r *Raft) snapshotWhenDue() {
 		err := r.snapshot(bytes / int64(max(entries, 1)))
 		if err == nil {
 			r.retake.Store(false)
-			r.lines.Ended("snapshot", "a snapshot was taken again")
+			r.lines.Ended("snapshot", "snapshots succeed again")
 		} else if !errors.Is(err, raft.ErrNothingNewToSnapshot) {
-			r.lines.Warn("snapshot", "no snapshot could be taken", "error", err)
+			r.lines.Warn("snapshot", "cannot take a snapshot", "error", err)
 		}
 	})
 	if !started {

@@ -21,7 +21,7 @@ func TestClusterWritesWaitForExpectedVoters(t *testing.T) {
 	defer cancel()
 	_, err := c.nodes[0].Append(ctx, createTable())
 	if !errors.Is(err, replica.ErrForming) || protocol.AsError(err).Code != protocol.CodeUnavailable ||
-		!strings.Contains(err.Error(), "1 voters are in, 2 are expected") {
+		!strings.Contains(err.Error(), "1 voters have joined, 2 are expected") {
 		t.Errorf("a write to a cluster that forms: %v", err)
 	}
 	if c.nodes[0].Status().Formed {

@@ -37,7 +37,7 @@ var keyDiffers = []byte("kamaitachi/differs")
 const mendEvery = 3 * time.Second
 
 // errMending is why a node sends no copy of its data.
-var errMending = errors.New("the data of this node are being replaced themselves")
+var errMending = errors.New("the data of this node are themselves being replaced")
 
 // mending is the state of the replacement of the machine's data.
 type mending struct {
@@ -91,7 +91,7 @@ func (r *Raft) differ(why string) {
 		return // Set has reported it as fatal
 	}
 	r.mends.differs.Store(&why)
-	r.o.Logger.Error("the rows of this node differ from those of the other nodes; it answers no queries until it has copied theirs",
+	r.o.Logger.Error("the rows of this node differ from those of the other nodes; it serves no queries until it has copied theirs",
 		"reason", why)
 	r.notifier.Notify()
 }
@@ -132,7 +132,7 @@ func (f *fsm) outlive(logs []*raft.Log) bool {
 				_, _, err = f.apply(logs)
 				return err == nil
 			}
-			r.lines.Warn("mend", "the data of another node could not be copied yet", "error", err)
+			r.lines.Warn("mend", "cannot copy the data of another node yet", "error", err)
 		}
 		if pause.For(r.ctx, r.o.PollEvery) != nil {
 			return false
@@ -161,7 +161,7 @@ func (r *Raft) mendStep() {
 		}
 		if err := r.replaceData(); err != nil {
 			m.tried = time.Now()
-			r.lines.Warn("mend", "the data of another node could not be copied yet", "error", err)
+			r.lines.Warn("mend", "cannot copy the data of another node yet", "error", err)
 		}
 	})
 	if !started {
@@ -215,8 +215,8 @@ func (r *Raft) copyMaster() error {
 	r.mends.damaged.Store(nil)
 	r.mends.differs.Store(nil)
 	r.mends.done.Add(1)
-	r.o.Logger.Info("the data are replaced by those of another node", "from", address, "applied", r.o.Machine.Applied(), "reason", was)
-	r.lines.Ended("mend", "the data of another node are copied")
+	r.o.Logger.Info("replacing the data with a copy from another node", "from", address, "applied", r.o.Machine.Applied(), "reason", was)
+	r.lines.Ended("mend", "copied the data of another node")
 	r.notifier.Notify()
 	return nil
 }
@@ -257,11 +257,11 @@ func (r *Raft) receiveCopy(address, dir string) (applied uint64, err error) {
 	case word != answerOK:
 		return 0, fmt.Errorf("%s: %s", address, head)
 	case len(head) != copyHead:
-		return 0, fmt.Errorf("%s sends a head of %d bytes", address, len(head))
+		return 0, fmt.Errorf("%s sent an invalid header of %d bytes", address, len(head))
 	}
 	size := binary.BigEndian.Uint64(head[8:])
 	if size > maxCopy {
-		return 0, fmt.Errorf("%s sends %d bytes, at most %d are possible", address, size, uint64(maxCopy))
+		return 0, fmt.Errorf("%s sends %d bytes, at most %d are allowed", address, size, uint64(maxCopy))
 	}
 	if err := r.o.Log.Disk.RoomFor(int64(size)); err != nil {
 		return 0, err
@@ -285,12 +285,12 @@ func (r *Raft) sendCopy(nc net.Conn, g greeting) {
 	defer r.mends.copying.Store(false)
 	defer func() { _ = r.o.FS.RemoveAll(dir) }()
 	defer context.AfterFunc(r.ctx, func() { _ = nc.Close() })()
-	r.o.Logger.Info("another node copies the data of this one", "node", g.node.String(), "applied", r.o.Machine.Applied())
+	r.o.Logger.Info("sending a copy of the data to another node", "node", g.node.String(), "applied", r.o.Machine.Applied())
 	if _, err = out.Write(appendMessage(nil, answerOK, head)); err == nil {
 		err = archive.WriteDir(out, r.o.FS, dir)
 	}
 	if err != nil {
-		r.o.Logger.Info("the copy of the data was not sent to its end", "node", g.node.String(), "error", err)
+		r.o.Logger.Info("the copy of the data was not sent completely", "node", g.node.String(), "error", err)
 	}
 }
 
@@ -307,7 +307,7 @@ func (r *Raft) prepareCopy(in net.Conn, g greeting) (dir string, head []byte, er
 	case r.Mending() != "" || r.Repairing() != "" || !r.Ready():
 		return "", nil, errMending
 	case !r.mends.copying.CompareAndSwap(false, true):
-		return "", nil, errors.New("this node sends a copy of its data already")
+		return "", nil, errors.New("this node is already sending a copy of its data")
 	}
 	defer func() {
 		if err != nil {

@@ -83,7 +83,8 @@ func (r *Raft) examine() (*onDisk, error) {
 		return nil, err
 	}
 	if format := d.state.Uint64(string(keyFormat)); format > logFormat {
-		return nil, fmt.Errorf("%w: it is %d, this program knows up to %d: use the version that wrote it, or a newer one", ErrFormat, format, logFormat)
+		return nil, fmt.Errorf("%w: it is %d, this program supports up to %d: use the version that wrote it, "+
+			"or a newer one", ErrFormat, format, logFormat)
 	}
 	if err := r.loadLevels(d.state); err != nil {
 		return nil, err
@@ -128,7 +129,7 @@ func (r *Raft) examineLog(d *onDisk) (err error) {
 		return err
 	}
 	for _, w := range d.log.Wrong {
-		r.o.Logger.Warn("a file of the log is damaged and is made anew from its copy", "file", w.File, "reason", w.Reason)
+		r.o.Logger.Warn("a file of the log is damaged and is restored from its copy", "file", w.File, "reason", w.Reason)
 	}
 	d.damage = d.log.Damage
 	return nil
@@ -161,7 +162,7 @@ func (r *Raft) examineSnapshot(d *onDisk) error {
 		d.note(&raftfiles.Damage{File: logDir, Offset: -1, Reason: "the log is missing"})
 	case last > 0 && first > d.snapshotIndex()+1:
 		d.note(&raftfiles.Damage{File: logDir, Offset: -1,
-			Reason: fmt.Sprintf("it begins at entry %d, and there is no snapshot of what was before", first)})
+			Reason: fmt.Sprintf("it begins at entry %d, and there is no snapshot of the earlier entries", first)})
 	}
 	return nil
 }
@@ -201,7 +202,7 @@ func (r *Raft) openState(d *onDisk) error {
 	}
 	for _, w := range d.state.Wrong {
 		if d.state.Exists {
-			r.o.Logger.Warn("a file of the votes is damaged and is made anew from its copy", "file", w.File, "reason", w.Reason)
+			r.o.Logger.Warn("a file of the votes is damaged and is restored from its copy", "file", w.File, "reason", w.Reason)
 		}
 	}
 	state, err := d.state.Open(fsys, dir, r.fatal)
@@ -213,7 +214,7 @@ func (r *Raft) openState(d *onDisk) error {
 		if err := state.SetAll(values); err != nil {
 			return err
 		}
-		r.o.Logger.Info("the votes are converted to the format of this version", "dir", dir)
+		r.o.Logger.Info("converted the votes to the current format", "dir", dir)
 	}
 	if reason, err := state.Get(keyRepairing); err == nil {
 		r.setRepairing(string(reason))

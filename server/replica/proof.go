@@ -106,7 +106,7 @@ func (s *stream) prove(nc net.Conn, address string, purpose byte) (greeting, err
 	}
 	theirs, err := readBytes(nc, nonceBytes)
 	if err != nil {
-		return g, fmt.Errorf("greeting %s: %w", address, err)
+		return g, fmt.Errorf("handshake with %s: %w", address, err)
 	}
 	t := transcript{s.secret, append(append(hello, appendGreeting(nil, g)...), theirs...)}
 	if _, err := nc.Write(t.mac(labelDialer)); err != nil {
@@ -114,17 +114,17 @@ func (s *stream) prove(nc net.Conn, address string, purpose byte) (greeting, err
 	}
 	status, err := readBytes(nc, 1)
 	if err != nil {
-		return g, fmt.Errorf("greeting %s: %w", address, err)
+		return g, fmt.Errorf("handshake with %s: %w", address, err)
 	}
 	if g.word = status[0]; g.word != statusWelcome {
 		return g, g.welcomed(address, s.cluster)
 	}
 	proof, err := readBytes(nc, macBytes)
 	if err != nil {
-		return g, fmt.Errorf("greeting %s: %w", address, err)
+		return g, fmt.Errorf("handshake with %s: %w", address, err)
 	}
 	if !hmac.Equal(proof, t.mac(labelAcceptor)) {
-		return g, fmt.Errorf("%s is refused: %w", address, ErrSecret)
+		return g, fmt.Errorf("%s is rejected: %w", address, ErrSecret)
 	}
 	return g, nil
 }
@@ -134,7 +134,7 @@ func (s *stream) prove(nc net.Conn, address string, purpose byte) (greeting, err
 // elections for ever.
 const maxTermAhead = 1 << 20
 
-var errTermJump = errors.New("the term is too far ahead to be one of this cluster")
+var errTermJump = errors.New("the term is too far ahead to belong to this cluster")
 
 // jumps reports whether a request has a term that no election can have led to.
 func (r *Raft) jumps(rpc raft.RPC) bool {
@@ -157,6 +157,6 @@ func (r *Raft) jumps(rpc raft.RPC) bool {
 	if own == 0 && term < math.MaxUint64/2 || term <= own+maxTermAhead {
 		return false // a new node takes on the term of its cluster
 	}
-	r.lines.Warn("term", "refused a request of another node: its term is too far ahead", "term", term, "own", own)
+	r.lines.Warn("term", "rejected a request from another node: its term is too far ahead", "term", term, "own", own)
 	return true
 }

@@ -242,7 +242,7 @@ func (r *Raft) form() error {
 	}
 	// The snapshot comes first: a crash after it leaves a log that works.
 	if err := r.firstSnapshot(servers); err != nil {
-		return fmt.Errorf("make a log of the data: %w", err)
+		return fmt.Errorf("create a log from the data: %w", err)
 	}
 	return r.files.SetUint64(keyTerm, firstTerm)
 }
@@ -325,12 +325,12 @@ func (r *Raft) notMaster() error {
 	if node == r.node.String() {
 		native = *r.stream.native.Load()
 	}
-	e := protocol.Errorf(protocol.CodeNotMaster, "this node does not order writes, and no node is known that does; try again")
+	e := protocol.Errorf(protocol.CodeNotMaster, "this node is not the master, and no master is known; try again")
 	switch {
 	case native != "":
-		e.Message = "this node does not order writes; send them to " + native
+		e.Message = "this node is not the master; send writes to " + native
 	case address != "":
-		e.Message = "this node does not order writes; node " + node + " does"
+		e.Message = "this node is not the master; node " + node + " is"
 	}
 	e.Detail = native
 	return e
@@ -339,7 +339,7 @@ func (r *Raft) notMaster() error {
 // fatal reports an error after which the node cannot continue.
 func (r *Raft) fatal(err error) {
 	r.failing.Do(func() {
-		fatal.Log(r.o.Logger, "the node cannot go on", "error", err)
+		fatal.Log(r.o.Logger, "the node cannot continue", "error", err)
 		r.queue.fail(err)
 		r.o.Fatal(err)
 	})

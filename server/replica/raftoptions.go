@@ -145,7 +145,7 @@ func (r RaftOptions) Validate() error {
 	}
 	switch {
 	case r.Dir == "":
-		return bad("Dir is empty; it must name the directory of the log")
+		return bad("Dir is empty; it must name the log directory")
 	case r.Machine == nil:
 		return bad("Machine is nil")
 	case r.Listen == "":

@@ -66,7 +66,7 @@ func (r *Raft) askMaster() (uint64, error) {
 func (r *Raft) askIndexOf(ctx context.Context, address string) (uint64, error) {
 	answer, err := r.control.ask(ctx, address, askIndex, nil)
 	if err == nil && len(answer) != 8 {
-		err = fmt.Errorf("an index of %d bytes", len(answer))
+		err = fmt.Errorf("invalid index of %d bytes", len(answer))
 	}
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrNoQuorum, err)

@@ -18,13 +18,13 @@ func (r *Raft) restored(snapshot io.ReadCloser) {
 	meta := metaOf(snapshot)
 	if meta != nil {
 		r.taken.Store(&entryID{meta.Index, meta.Term})
-		r.o.Logger.Info("the node has taken over a snapshot", "index", meta.Index)
+		r.o.Logger.Info("installed a snapshot", "index", meta.Index)
 	}
 	if meta == nil || r.lib() == nil {
 		return // at start: the library has not read its log yet
 	}
 	if past, err := r.logIsPast(meta); err != nil || past {
-		r.o.Logger.Warn("the log does not fit the snapshot that was installed and is thrown away", "index", meta.Index, "error", err)
+		r.o.Logger.Warn("discarding the log, which does not match the installed snapshot", "index", meta.Index, "error", err)
 		select {
 		case r.reset <- struct{}{}:
 		default: // a restart is due already

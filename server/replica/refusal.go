@@ -15,7 +15,8 @@ import (
 // this port speaks it.
 func (s *stream) explain(nc net.Conn, err error) {
 	if began, plain := tlsconn.Plain(err); plain != nil {
-		s.lines.Warn("plain", "a client without TLS came to the replication port, which speaks it", "client", fmt.Sprint(nc.RemoteAddr()))
+		s.lines.Warn("plain", "a client without TLS connected to the replication port, "+
+			"which requires it", "client", fmt.Sprint(nc.RemoteAddr()))
 		answer := appendGreeting(nil, s.own(statusNeedsTLS))
 		if kind := foreign.Of(began); kind != foreign.None {
 			answer = foreign.Answer(kind, s.ports.AtReplication(kind))
@@ -24,7 +25,7 @@ func (s *stream) explain(nc net.Conn, err error) {
 		return
 	}
 	if err = tlsconn.Explain(err); errors.Is(err, tlsconn.ErrRefused) {
-		s.lines.Warn("tls "+hostOf(nc), "refused a connection to the replication port, because its TLS does not fit",
+		s.lines.Warn("tls "+hostOf(nc), "rejected a connection to the replication port: the TLS handshake failed",
 			"client", fmt.Sprint(nc.RemoteAddr()), "error", err)
 	}
 }
@@ -39,7 +40,7 @@ const (
 // answerForeign answers a client of another protocol, and logs that it used the wrong port.
 func (s *stream) answerForeign(nc net.Conn, other *foreignError) {
 	text := s.ports.AtReplication(other.kind)
-	s.lines.Warn("foreign "+other.kind.String(), "a client came to the wrong port", "text", text,
+	s.lines.Warn("foreign "+other.kind.String(), "a client connected to the wrong port", "text", text,
 		"began", string(other.began), "client", fmt.Sprint(nc.RemoteAddr()))
 	s.lastWords(nc, foreign.Answer(other.kind, text))
 }

@@ -85,7 +85,7 @@ func (r *Raft) refuseRemoved(node id, address string) error {
 		return nil
 	}
 	r.notifyRemoved(s)
-	return fmt.Errorf("%w: node %s was removed, and its id is not taken again; started once more it joins under a new one", ErrMember, node)
+	return fmt.Errorf("%w: node %s was removed, and its id is not reused; after a restart it joins under a new one", ErrMember, node)
 }
 
 // joinAgain asks the other nodes to take this one in if there has been no master for a while. They
@@ -110,7 +110,7 @@ func (r *Raft) joinAgain() {
 		ctx, cancel := context.WithTimeout(r.ctx, controlTimeout)
 		defer cancel()
 		if err := r.JoinBy(ctx, others...); err != nil {
-			r.o.Logger.Debug("no master takes the node in", "error", err)
+			r.o.Logger.Debug("no master accepts the node", "error", err)
 		}
 	})
 	if !started {

@@ -39,7 +39,7 @@ const saveThenRejoin = "First save the node's data: kamaitachi backup -db DIR FI
 const noElection = 1000 * time.Hour
 
 // errRepairing is why a node that repairs its log does not vote.
-var errRepairing = errors.New("the node repairs its log and does not vote")
+var errRepairing = errors.New("the node is repairing its log and does not vote")
 
 // Repairing returns what is damaged while the node repairs its log; "": no repair is running.
 func (r *Raft) Repairing() string {
@@ -170,7 +170,7 @@ func (r *Raft) askEnd() (uint64, error) {
 	}
 	answer, err := r.control.ask(r.ctx, address, askEnd, nil)
 	if err == nil && len(answer) != 8 {
-		err = fmt.Errorf("the end of the log in %d bytes", len(answer))
+		err = fmt.Errorf("invalid last log index of %d bytes", len(answer))
 	}
 	if err != nil {
 		return 0, err
@@ -203,7 +203,7 @@ func (r *Raft) repaired(target uint64) {
 	c := lib.ReloadableConfig()
 	c.HeartbeatTimeout, c.ElectionTimeout = r.o.Heartbeat, r.o.Election
 	if err := lib.ReloadConfig(c); err != nil {
-		r.fatal(fmt.Errorf("vote again after the repair: %w", err))
+		r.fatal(fmt.Errorf("resume voting after the repair: %w", err))
 		return
 	}
 	r.o.Logger.Info("the log is repaired; the node votes again", "index", target, "damage", reason)

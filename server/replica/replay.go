@@ -62,7 +62,8 @@ func Replay(ctx context.Context, dir string, m Machine, scratch string) (Replaye
 	}
 	r := &replay{log: log, machine: m}
 	if format := r.number(keyFormat); format > logFormat {
-		return Replayed{}, fmt.Errorf("%w: it is %d, this program knows up to %d: use the version that wrote it, or a newer one", ErrFormat, format, logFormat)
+		return Replayed{}, fmt.Errorf("%w: it is %d, this program supports up to %d: use the version that wrote it, "+
+			"or a newer one", ErrFormat, format, logFormat)
 	}
 	if err := checkLevel(r.number(keyRequired), writeKinds); err != nil {
 		return Replayed{}, err

@@ -24,7 +24,7 @@ func (r *Raft) Scrub(pace func(bytes int) error) ([]*raftfiles.Damage, error) {
 	marks, err := r.entries.ScrubMarks()
 	damaged = append(damaged, marks...)
 	for _, d := range damaged {
-		r.o.Logger.Warn("a file of the log was damaged and is made anew", "file", d.File, "reason", d.Reason)
+		r.o.Logger.Warn("a file of the log was damaged and is rewritten", "file", d.File, "reason", d.Reason)
 	}
 	if err != nil {
 		return damaged, err

@@ -112,7 +112,7 @@ func (s *Single) apply(index uint64) (outcomes []error, err error) {
 		if p := recover(); p != nil {
 			// the log stops after it
 			throttle.New(s.o.Logger).Panic("applying a log entry", p, "index", index)
-			err = fmt.Errorf("panic while entry %d was applied: %v", index, p)
+			err = fmt.Errorf("panic while applying entry %d: %v", index, p)
 		}
 	}()
 	outcomes, err = s.machine.Apply(index, s.writing)

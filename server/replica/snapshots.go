@@ -98,6 +98,6 @@ func (r *Raft) firstSnapshot(servers raft.Configuration) error {
 // a new snapshot is taken.
 func (r *Raft) snapshotDamaged(err error) {
 	if r.retake.CompareAndSwap(false, true) {
-		r.o.Logger.Error("the newest snapshot is damaged; another is taken of the data", "error", err)
+		r.o.Logger.Error("the newest snapshot is damaged; taking a new one", "error", err)
 	}
 }

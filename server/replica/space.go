@@ -67,7 +67,7 @@ func (f *fsm) roomForSnapshot() error {
 		need += newest.Size
 	}
 	if err := f.r.o.Log.Disk.RoomFor(need); err != nil {
-		return fmt.Errorf("take a snapshot of some %d bytes: %w", need, err)
+		return fmt.Errorf("take a snapshot of about %d bytes: %w", need, err)
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func (r *Raft) noteRoom(servers raft.Configuration) {
 		return
 	}
 	r.disks.full.Store(protocol.Errorf(protocol.CodeDiskFull, "nothing was written: the disks of %d of %d voters are below their "+
-		"reserve (%s); free space there, and writes are taken again", len(low), voters, strings.Join(low, ", ")))
+		"reserve (%s); free space there to resume writes", len(low), voters, strings.Join(low, ", ")))
 }
 
 // relieve hands leadership over if this node's disk is full or slow and another voter's is not. It
@@ -201,11 +201,11 @@ func (r *Raft) relieve(servers raft.Configuration) bool {
 	if own.Low {
 		why = "the disk is full"
 	}
-	r.o.Logger.Warn("leadership is handed over to a node with a better disk", "why", why, "node", to.ID, "free", own.Free,
+	r.o.Logger.Warn("transferring leadership to a node with a better disk", "why", why, "node", to.ID, "free", own.Free,
 		"reserve", own.Reserve, "sync", own.Sync)
 	if err := r.lib().LeadershipTransferToServer(to.ID, to.Address).Error(); err != nil {
 		r.disks.relief.Store(false)
-		r.o.Logger.Warn("leadership could not be handed over", "node", to.ID, "error", err)
+		r.o.Logger.Warn("cannot transfer leadership", "node", to.ID, "error", err)
 	}
 	return true
 }

@@ -193,14 +193,14 @@ func (s *stream) welcome(nc net.Conn) (greeting, error) {
 		_, err = nc.Write(appendGreeting(nil, answer))
 	}
 	if status == statusUnproven || errors.Is(err, ErrSecret) {
-		s.lines.Warn("unproven "+hostOf(nc), "refused a connection to the replication port: its peer does not know the secret of the cluster",
+		s.lines.Warn("unproven "+hostOf(nc), "rejected a connection to the replication port: the peer does not know the cluster secret",
 			"client", fmt.Sprint(nc.RemoteAddr()), "purpose", g.word, "says_it_is", g.node.String())
 	}
 	if err != nil {
 		return g, err
 	}
 	if status != statusWelcome {
-		return g, fmt.Errorf("refused with status %d", status)
+		return g, fmt.Errorf("rejected with status %d", status)
 	}
 	return g, nc.SetDeadline(time.Time{})
 }
@@ -259,7 +259,7 @@ func (s *stream) dialPeer(address string, purpose byte, timeout time.Duration) (
 }
 
 // errNoAnswer is that of a node which ends a connection over a greeting.
-var errNoAnswer = errors.New("the greeting was not answered")
+var errNoAnswer = errors.New("no response to the handshake")
 
 // meet connects and greets, with a proof or without.
 func (s *stream) meet(address string, purpose byte, timeout time.Duration, proven bool) (_ net.Conn, g greeting, err error) {
@@ -291,7 +291,7 @@ func (s *stream) meet(address string, purpose byte, timeout time.Duration, prove
 		return nil, g, err
 	}
 	if purpose == purposeRaft && !s.isMemberAt(address, g.node.String()) {
-		return nil, g, fmt.Errorf("%s is node %s now, another member was there: %w", address, g.node, ErrMember)
+		return nil, g, fmt.Errorf("%s now belongs to node %s, not to the member that was there: %w", address, g.node, ErrMember)
 	}
 	s.met(g)
 	return nc, g, nc.SetDeadline(time.Time{})
@@ -312,7 +312,7 @@ func (s *stream) answer(nc net.Conn, address string) (greeting, error) {
 		err = fmt.Errorf("%w: %w", errNoAnswer, err)
 	}
 	if err != nil {
-		return g, fmt.Errorf("greeting %s: %w", address, httpReason(nc, err))
+		return g, fmt.Errorf("handshake with %s: %w", address, httpReason(nc, err))
 	}
 	return g, g.welcomed(address, s.cluster)
 }

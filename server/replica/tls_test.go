@@ -35,7 +35,7 @@ func TestReplicationOverTLS(t *testing.T) {
 		tls  *certs.Store
 		want string
 	}{
-		"a node without TLS":             {nil, "it speaks TLS; set cert_file"},
+		"a node without TLS":             {nil, "it uses TLS; set cert_file"},
 		"a node of another authority":    {certified(t, t.TempDir(), "127.0.0.1"), "certificate"},
 		"a node that trusts, and has no": {trusting(t, dir), "none was presented"},
 	} {

@@ -35,6 +35,6 @@ func (r *Raft) adopt(used bool) error {
 	if err := r.files.Set(keyCluster, nil); err != nil {
 		return err
 	}
-	r.o.Logger.Info("the node never joined its former cluster and changes to another", "former", former, "cluster", r.o.ClusterID)
+	r.o.Logger.Info("the node never joined its former cluster and switches to another", "former", former, "cluster", r.o.ClusterID)
 	return other.Reassign(r.o.ClusterID)
 }

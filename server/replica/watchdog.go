@@ -78,7 +78,7 @@ func (w *watchdog) look(limit time.Duration) error {
 		return nil
 	}
 	if w.looks++; w.looks > watchLooks {
-		return fmt.Errorf("%w: a write has not ended after %v", ErrDiskHangs, limit)
+		return fmt.Errorf("%w: a write has not finished after %v", ErrDiskHangs, limit)
 	}
 	return nil
 }

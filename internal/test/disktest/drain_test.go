@@ -19,7 +19,7 @@ func TestNativeWriteThatWaitsForSpaceDoesNotFailTheShutdown(t *testing.T) {
 	go func() { written <- put(t.Context(), sdk, &ledger{}, "never", 1) }()
 	c.Within("the write waits", func() bool { return n.Said("the node is waiting") > 0 })
 	terminate(t, n, 0)
-	if n.Said("without answering the writes that wait for space") != 1 {
+	if n.Said("without responding to the writes that wait for space") != 1 {
 		t.Error("the log does not say that a write was not answered")
 	}
 	sdk.Close()

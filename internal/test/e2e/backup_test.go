@@ -178,7 +178,7 @@ func TestRestoreIntoARunningNodeAnswersFromTheBackup(t *testing.T) {
 	if left, err := os.ReadDir(filepath.Join(dir, "backup")); err == nil && len(left) > 0 {
 		t.Errorf("%d files of backups were left behind", len(left))
 	}
-	if code, _, errs := run(t, "restore", "-db", dir, "-force", path); code != 1 || !strings.Contains(errs, "a node runs on it") {
+	if code, _, errs := run(t, "restore", "-db", dir, "-force", path); code != 1 || !strings.Contains(errs, "it is in use by a running node") {
 		t.Errorf("restoring under a running node: status %d, %s", code, errs)
 	}
 }

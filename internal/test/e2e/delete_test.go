@@ -42,8 +42,8 @@ func TestDeletesOnTheCommandLine(t *testing.T) {
 			t.Errorf("kamaitachi %s: status %d, %q; want %d, %q", strings.Join(args, " "), got, errs, status, want)
 		}
 	}
-	refused(2, "name the table", "delete", "-subject", "33:1")
-	refused(2, "say what to delete", "delete", "-table", "1")
+	refused(2, "specify the table", "delete", "-subject", "33:1")
+	refused(2, "specify what to delete", "delete", "-table", "1")
 	refused(2, "-yes", "delete", "-table", "1", "-subject", "33:1")
 	refused(1, "unknown table", "delete", "-table", "ops", "-all", "-yes")
 	refused(1, "cannot be deleted", "delete", "-whole-table", "1", "-yes")
@@ -118,7 +118,7 @@ func TestImportIsUndone(t *testing.T) {
 	}
 	again := start(t, dir)
 	out := must(t, "delete", "-addr", again.addrs["native"], "-import", id, "-yes")
-	if !strings.Contains(out, "deleted 2 reports with 2 values; 2 reports are left") {
+	if !strings.Contains(out, "deleted 2 reports with 2 values; 2 reports are kept") {
 		t.Errorf("taking it back says %q", out)
 	}
 	if status, _, errs := run(t, "delete", "-addr", again.addrs["native"], "-import", id, "-yes"); status != 1 || !strings.Contains(errs, "unknown import") {

@@ -41,7 +41,7 @@ func TestDoctorNamesFaultsWithTheirCure(t *testing.T) {
 	}
 	for what, c := range map[string]struct{ before, args, found, cure string }{
 		"few files":          {"ulimit -n 100; ", "", "limits: the file descriptor limit is too low", "ulimit -n"},
-		"small files":        {"ulimit -f 1000; ", "", "limits: the system allows files that are too small for a node", "ulimit -f unlimited"},
+		"small files":        {"ulimit -f 1000; ", "", "limits: the file size limit is too low for a node", "ulimit -f unlimited"},
 		"users for all":      {"", "-set auth.users_file=" + in("users"), "allow access by other users", "chmod 600"},
 		"an old certificate": {"", tls("old"), "old.pem is valid from", "renew it"},
 		"another's":          {"", tls("elsewhere"), "is not valid for 127.0.0.1", "includes the name"},

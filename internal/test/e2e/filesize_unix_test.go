@@ -25,7 +25,7 @@ func TestNodeRaisesTheLimitOfFileSizesOrDoesNotStart(t *testing.T) {
 	}
 
 	p := launchProgram(t, "sh", command("ulimit -S -f 4096")...)
-	p.awaitLine(t, "the node answers")
+	p.awaitLine(t, "the node is serving")
 	if limits, err := os.ReadFile(fmt.Sprintf("/proc/%d/limits", p.Process.Pid)); err == nil &&
 		!regexp.MustCompile(`Max file size +unlimited +unlimited`).Match(limits) {
 		t.Errorf("the soft limit stays: %s", limits)

@@ -38,7 +38,7 @@ func TestImportIsUndoneByNodesThatJoinedBySnapshot(t *testing.T) {
 		return told.Voters == 3
 	})
 	for _, n := range c.Nodes[1:] {
-		c.Within(n.Name+" has taken over a snapshot", func() bool { return n.Said("the node has taken over a snapshot") > 0 })
+		c.Within(n.Name+" has taken over a snapshot", func() bool { return n.Said("installed a snapshot") > 0 })
 		if got := must(t, "delete", "-addr", n.Native, "-list-imports"); got != listed {
 			t.Errorf("%s lists\n%s, want\n%s", n.Name, got, listed)
 		}
@@ -46,7 +46,7 @@ func TestImportIsUndoneByNodesThatJoinedBySnapshot(t *testing.T) {
 	c.Nodes[0].Stop() // what comes is done by nodes that never saw the import itself
 	c.Within("another node leads", func() bool { return c.Leader() != nil && c.Leader() != c.Nodes[0] })
 	out := must(t, "delete", "-addr", c.Master().Native, "-import", id, "-yes")
-	if !strings.Contains(out, "deleted 2000 reports with 2000 values; 1 reports are left") {
+	if !strings.Contains(out, "deleted 2000 reports with 2000 values; 1 reports are kept") {
 		t.Errorf("taking it back says %q", out)
 	}
 	c.Level()

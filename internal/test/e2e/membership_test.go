@@ -93,7 +93,7 @@ func TestNodesWithDataStartWithoutEtcd(t *testing.T) {
 	c.Nodes[1].Start()
 	c.Within("writes wait for the third voter, and the node says so", func() bool {
 		_, body := c.Nodes[0].Get("/readyz?verbose")
-		return strings.Contains(body, "it waits until 3 voters are in")
+		return strings.Contains(body, "it waits until 3 voters have joined")
 	})
 	if code, body := c.Nodes[0].Get("/readyz"); code != 503 {
 		t.Errorf("/readyz of a cluster that forms: %d %s", code, body)

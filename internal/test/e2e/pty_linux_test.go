@@ -59,7 +59,7 @@ func TestForgetClusterAsksAtATerminal(t *testing.T) {
 	c.Within("the cluster is founded", n.Ready)
 	n.Stop()
 	forget := []string{"member", "forget-cluster", "-set", "etcd.endpoints=" + c.Etcd()}
-	const asks = "Type the cluster's name to go on: "
+	const asks = "Type the cluster's name to continue: "
 	for _, typed := range []string{"yes\n", "\n", "\x04"} { // the last is the end of the input
 		if status, out := runTyping(t, typed, forget...); status != 1 || !strings.Contains(out, asks) ||
 			!strings.Contains(out, "not confirmed, nothing was deleted") {
@@ -85,7 +85,7 @@ func TestTerminalGetsNoParquet(t *testing.T) {
 		cmd := exec.Command(kamaitachi(t), strings.Fields(args)...)
 		cmd.Stdout, cmd.Stderr = program, &errs
 		_ = cmd.Run() // its status is looked at
-		if status := cmd.ProcessState.ExitCode(); status != 2 || !strings.Contains(errs.String(), "write it into a file") {
+		if status := cmd.ProcessState.ExitCode(); status != 2 || !strings.Contains(errs.String(), "redirect the output") {
 			t.Errorf("%s: status %d, %s", args, status, errs.String())
 		}
 	}

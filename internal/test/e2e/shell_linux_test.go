@@ -159,7 +159,7 @@ func TestShellAtATerminal(t *testing.T) {
 	// A lost node is told, and the next command finds it again.
 	node.kill()
 	d.types("topics -timeout 300ms\r")
-	d.await("The next command connects again.")
+	d.await("The next command reconnects.")
 	d.await(shellPrompt)
 	_, port, _ := strings.Cut(native, ":")
 	start(t, dir, "-set", "server.native_port="+port)

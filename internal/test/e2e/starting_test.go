@@ -68,8 +68,8 @@ func TestStartingNodeReportsThatItWaitsForEtcd(t *testing.T) {
 	}
 
 	etcdProcess := launch(t, "etcd", "-dir", filepath.Join(t.TempDir(), "etcd"), "-listen", etcd)
-	etcdProcess.awaitLine(t, "etcd answers")
-	if at := "http://" + addressIn(t, p.awaitLine(t, "the node answers"), "http"); at != url {
+	etcdProcess.awaitLine(t, "etcd is serving")
+	if at := "http://" + addressIn(t, p.awaitLine(t, "the node is serving"), "http"); at != url {
 		t.Errorf("the node answers at %s, and waited at %s", at, url)
 	}
 	for deadline := time.Now().Add(60 * time.Second); ; time.Sleep(50 * time.Millisecond) {

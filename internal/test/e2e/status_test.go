@@ -23,7 +23,7 @@ func TestStatusWithoutEtcdQueriesTheNodes(t *testing.T) {
 		"a node that was known last":    {"-set", "etcd.last_known=" + known},
 	} {
 		code, out, errs := run(t, append([]string{"status", "-set", gone, "-set", "etcd.timeout=1s"}, args...)...)
-		if code != 0 || !strings.Contains(out, c.Nodes[0].ID()) || !strings.Contains(out, "does not answer") {
+		if code != 0 || !strings.Contains(out, c.Nodes[0].ID()) || !strings.Contains(out, "does not respond") {
 			t.Errorf("status by %s: status %d\n%s%s", what, code, out, errs)
 		}
 	}

@@ -160,13 +160,13 @@ func addressOf(t *testing.T, p *launched, name string) string {
 	t.Helper()
 	switch name {
 	case "etcd":
-		line := p.awaitLine(t, "etcd answers")
+		line := p.awaitLine(t, "etcd is serving")
 		_, rest, _ := strings.Cut(line, `"at":"`)
 		return rest[:strings.Index(rest, `"`)]
 	case "gateway":
 		return addressIn(t, p.awaitLine(t, "the gateway is listening"), "http")
 	}
-	return addressIn(t, p.awaitLine(t, "the node answers"), "http")
+	return addressIn(t, p.awaitLine(t, "the node is serving"), "http")
 }
 
 // answered asks for url once and fails the test unless there is an answer.
@@ -219,7 +219,7 @@ func TestLogHasTheErrorThatEndsAServer(t *testing.T) {
 func TestLogHasTheStackOfACrash(t *testing.T) {
 	for name, args := range servers(t) {
 		file := filepath.Join(t.TempDir(), "logs", "server.log")
-		said := "answers"
+		said := "is serving"
 		switch name {
 		case "etcd":
 			args = append(args, "-log-file", file)
@@ -259,7 +259,7 @@ func TestLogFileContinuesWithoutAReaderOfStandardError(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "logs", "node.log")
 	p := launch(t, append(servers(t)["node"], "-set", "log.file="+file)...)
 	p.closePipes()
-	addr := addressIn(t, awaitInFile(t, file, "the node answers"), "http")
+	addr := addressIn(t, awaitInFile(t, file, "the node is serving"), "http")
 	answered(t, "http://"+addr+"/livez")
 	awaitInFile(t, file, `"path":"/livez"`)
 	p.drained(t)
@@ -296,7 +296,7 @@ func TestSIGHUPReloadsLogAndConfiguration(t *testing.T) {
 				}
 			}
 			write("")
-			command, ready := "node", "the node answers"
+			command, ready := "node", "the node is serving"
 			if mode == "gateway" {
 				command, ready = mode, "the gateway is listening"
 			}

@@ -26,7 +26,7 @@ func TestTopShowsANode(t *testing.T) {
 			t.Errorf("a page does not have %q:\n%s", want, out)
 		}
 	}
-	if status, _, errs := run(t, "top", "-addr", testport.Address(t), "-interval", "100ms"); status != 1 || !strings.Contains(errs, "no node answers") {
+	if status, _, errs := run(t, "top", "-addr", testport.Address(t), "-interval", "100ms"); status != 1 || !strings.Contains(errs, "no node responds") {
 		t.Errorf("without a node: status %d, %s", status, errs)
 	}
 }

@@ -267,7 +267,7 @@ func (r *round) returnLate() {
 // outgrow takes a slave away until the master's log no longer has the slave's last entry.
 func (r *round) outgrow(take, back func(slave *clustertest.Node)) {
 	slave := r.slave()
-	const taken = "the node has taken over a snapshot"
+	const taken = "installed a snapshot"
 	had := slave.Said(taken)
 	applied := slave.Applied()
 	take(slave)

@@ -124,8 +124,8 @@ func (r *rig) leaks() {
 // nodes are warnings (server/replica/hclog.go).
 var explained = map[kind]*regexp.Regexp{
 	fullDisks: regexp.MustCompile(`disk|space|snapshot|store|raft: `),
-	slowDisks: regexp.MustCompile(`cannot go on|raft: |disk|store`),
-	damage:    regexp.MustCompile(`damaged|checksum|invalid table|cannot go on|raft: |store|the node `),
+	slowDisks: regexp.MustCompile(`cannot continue|raft: |disk|store`),
+	damage:    regexp.MustCompile(`damaged|checksum|invalid table|cannot continue|raft: |store|the node `),
 }
 
 // electionsOf returns the terms of the elections that a part of a log says were won.

@@ -37,7 +37,7 @@ const (
 const boltConf = "conf"
 
 // errBolt is the error of bytes that are no database.
-var errBolt = errors.New("it has not the form that was written")
+var errBolt = errors.New("its structure is invalid")
 
 // ReadBolt reads the values in raft.db; nil if there is no such file. If the file cannot be read
 // the error is a Damage.

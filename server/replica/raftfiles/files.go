@@ -40,7 +40,7 @@ func readFile(fsys vfs.FS, path string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	if info.Size() > limit {
-		return nil, whole(path, "it has %d bytes, at most %d are possible", info.Size(), limit)
+		return nil, whole(path, "it has %d bytes, at most %d are allowed", info.Size(), limit)
 	}
 	data := make([]byte, info.Size())
 	n, err := io.ReadFull(f, data)

@@ -144,7 +144,7 @@ func (l *Log) read(index uint64) (e raft.Log, err error) {
 		return e, fmt.Errorf("read entry %d of the log from %s: %w", index, segmentPath(l.fs, l.dir, p.segment), err)
 	}
 	damage := &Damage{File: segmentPath(l.fs, l.dir, p.segment), Offset: p.offset,
-		Reason: fmt.Sprintf("entry %d has another checksum than was written", index)}
+		Reason: fmt.Sprintf("entry %d has a checksum mismatch", index)}
 	payload, _, ok := readRecord(b, p.offset, uint32(p.segment))
 	if !ok {
 		return e, damage
@@ -201,7 +201,7 @@ func (l *Log) begin() error {
 	}
 	if l.torn || l.tail.at >= segmentBytes {
 		if err := l.roll(); err != nil {
-			return fmt.Errorf("begin a segment of the log in %s: %w", l.dir, err)
+			return fmt.Errorf("create a log segment in %s: %w", l.dir, err)
 		}
 	}
 	l.w = chunkWriter{buf: l.w.buf[:0], base: l.tail.at, segment: uint32(l.tail.number), synced: l.tail.at}

@@ -88,7 +88,7 @@ func readMarks(fsys vfs.FS, dir string) (foundMarks, error) {
 		case err != nil:
 			return found, err
 		case !ok:
-			found.wrong = append(found.wrong, whole(path, "its text or checksum is wrong"))
+			found.wrong = append(found.wrong, whole(path, "its content or checksum is wrong"))
 		case m.sequence > found.sequence:
 			found.mark = m
 		}
@@ -137,7 +137,7 @@ func (m *marks) write(next mark) error {
 	next.sequence = m.current.sequence + 1
 	m.buf = appendMark(m.buf[:0], next)
 	if _, err := m.files[next.sequence%2].WriteAt(m.buf, 0); err != nil {
-		return fmt.Errorf("write the mark of what was synced: %w", err)
+		return fmt.Errorf("write the sync marker: %w", err)
 	}
 	m.current = next
 	return nil

@@ -266,7 +266,7 @@ func ConvertPebble(fsys vfs.FS, dir string, drop bool, log *slog.Logger) (damage
 	if err := errors.Join(err, l.Close()); err != nil || damage != nil {
 		return damage, err
 	}
-	log.Info("the log is converted to the format of this version", "dir", dir, "first", first, "last", last)
+	log.Info("converted the log to the current format", "dir", dir, "first", first, "last", last)
 	return nil, exchange(fsys, dir)
 }
 

@@ -95,7 +95,7 @@ func Scan(fsys vfs.FS, dir string) (*Found, error) {
 			return f, err
 		}
 		f.MarkLost = true
-		f.damaged(whole(marked.wrong[0].File, "it and %s are missing or damaged; they say up to where the log is to be whole",
+		f.damaged(whole(marked.wrong[0].File, "it and %s are missing or damaged; they record how far the log must be intact",
 			markNames[1]))
 		f.damaged(marked.wrong[1])
 		f.mark = mark{oldest: 1, newest: f.highest}
@@ -173,7 +173,7 @@ func (f *Found) link(numbers []uint64) error {
 		case errors.Is(err, fs.ErrNotExist):
 			l.wrong = whole(path, "it is missing")
 		case !ok:
-			l.wrong = &Damage{File: path, Reason: "the head of the segment is not what was written"}
+			l.wrong = &Damage{File: path, Reason: "the segment header is damaged"}
 		}
 		f.chain = append(f.chain, l)
 		if l.wrong == nil {
@@ -281,7 +281,7 @@ func (f *Found) replaySegment(now *stretch, l link, newest bool) (*Damage, error
 		f.Bytes += int64(size)
 	}
 	if !newest && must >= 0 && now.end != must {
-		return &Damage{File: path, Offset: now.end, Reason: fmt.Sprintf("a record reaches beyond byte %d, where it ends", must)}, nil
+		return &Damage{File: path, Offset: now.end, Reason: fmt.Sprintf("a record extends beyond byte %d, where it ends", must)}, nil
 	}
 	f.rest(path, b, now.end)
 	f.torn = newest && !allZero(b[now.end:])
@@ -295,9 +295,10 @@ func (f *Found) replaySegment(now *stretch, l link, newest bool) (*Damage, error
 func (f *Found) rest(path string, b []byte, end int64) {
 	if n := int64(len(bytes.TrimRight(b, "\x00"))); n > end {
 		f.Odd = append(f.Odd, &Damage{File: path, Offset: end,
-			Reason: fmt.Sprintf("the log ends here, and there are further bytes up to %d, which were never synced and do not count", n)})
+			Reason: fmt.Sprintf("the log ends here; the remaining bytes up to %d were never synced and are ignored", n)})
 	} else if len(b)%growBytes != 0 {
-		f.Odd = append(f.Odd, whole(path, "it has %d bytes, which is no multiple of %d: the zeros at its end are cut; all entries are there",
+		f.Odd = append(f.Odd, whole(path, "it has %d bytes, which is not a multiple of %d: its trailing zeros are truncated; no "+
+			"entry is missing",
 			len(b), growBytes))
 	}
 }
@@ -312,13 +313,13 @@ func (f *Found) replayRecord(now *stretch, b []byte) (size int, wrong string) {
 	}
 	text, ok := unsealed(payload)
 	if !ok {
-		return 0, "the record has another checksum than was written"
+		return 0, "the record has a checksum mismatch"
 	}
 	switch {
 	case text[0] == recordEntry:
 		e, ok := parseEntry(text)
 		if !ok {
-			return 0, "the record of an entry has not its form"
+			return 0, "the record of an entry is malformed"
 		}
 		now.entries.add(e.Index, place{segment: x.number, offset: now.end, size: int64(size)})
 		now.term = e.Term
@@ -332,7 +333,7 @@ func (f *Found) replayRecord(now *stretch, b []byte) (size int, wrong string) {
 	case text[0] == recordBegin && len(text) == cutBytes:
 		now.entries.cutHead(cutIndex(text))
 	default:
-		return 0, fmt.Sprintf("a record of the unknown kind %d", text[0])
+		return 0, fmt.Sprintf("a record of unknown kind %d", text[0])
 	}
 	return size, ""
 }

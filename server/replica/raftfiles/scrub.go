@@ -50,7 +50,7 @@ func (l *Log) has(number uint64) bool {
 func checkSegment(b []byte, number uint64, end int64) (h head, at int64, reason string) {
 	h, size, ok := readHead(b, number)
 	if !ok {
-		return h, 0, "the head of the segment is not what was written"
+		return h, 0, "the segment header is damaged"
 	}
 	for at = int64(size); at < end; at += int64(size) {
 		payload, n, ok := readRecord(b[min(at, int64(len(b))):], at, uint32(number))
@@ -58,7 +58,7 @@ func checkSegment(b []byte, number uint64, end int64) (h head, at int64, reason 
 			return h, at, "it does not read back as it was written"
 		}
 		if _, ok := unsealed(payload); !ok {
-			return h, at, "the record has another checksum than was written"
+			return h, at, "the record has a checksum mismatch"
 		}
 		size = n
 	}

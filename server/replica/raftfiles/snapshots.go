@@ -100,7 +100,7 @@ func (s *Snapshots) repair(path string) (*Damage, error) {
 		wrong = nil
 	}
 	for _, d := range wrong {
-		s.log.Warn("a file of a snapshot is damaged and is made anew from its copy", "file", d.File, "reason", d.Reason)
+		s.log.Warn("a file of a snapshot is damaged and is restored from its copy", "file", d.File, "reason", d.Reason)
 	}
 	if err := s.writeMeta(path, m); err != nil {
 		return nil, err
@@ -155,7 +155,7 @@ func readMeta(fsys vfs.FS, path string) (found *meta, wrong []*Damage, err error
 			return nil, nil, err
 		}
 		if m := parseMeta(b); m == nil || !fits(m, fsys.PathBase(path)) {
-			wrong = append(wrong, whole(file, "its text or checksum is wrong"))
+			wrong = append(wrong, whole(file, "its content or checksum is wrong"))
 		} else {
 			found = m
 		}
@@ -217,7 +217,7 @@ func checkState(fsys vfs.FS, path string, m *meta) error {
 	case n != m.Size:
 		return whole(file, "it has %d bytes, %d were written", n, m.Size)
 	case !bytes.Equal(sum.Sum(nil), m.CRC):
-		return whole(file, "it has another checksum than was written")
+		return whole(file, "it has a checksum mismatch")
 	}
 	return nil
 }

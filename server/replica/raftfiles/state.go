@@ -139,7 +139,7 @@ func ReadState(fsys vfs.FS, dir string) (*FoundState, error) {
 		}
 		sequence, values, ok := decodeState(b)
 		if !ok {
-			found.Wrong = append(found.Wrong, whole(path, "its text or checksum is wrong"))
+			found.Wrong = append(found.Wrong, whole(path, "its content or checksum is wrong"))
 			continue
 		}
 		if odd := oddState(b); odd != "" {
@@ -158,9 +158,9 @@ func oddState(b []byte) string {
 	end := stateHeader + int(binary.BigEndian.Uint32(b[stateHeader-4:])) + sumBytes
 	switch {
 	case !allZero(b[end:]):
-		return "behind its text there are bytes that are not zero"
+		return "there are non-zero bytes after its content"
 	case len(b) < stateBytes:
-		return fmt.Sprintf("it is cut behind its text: it has %d bytes, not %d", len(b), stateBytes)
+		return fmt.Sprintf("it is truncated after its content: it has %d bytes, not %d", len(b), stateBytes)
 	}
 	return ""
 }
@@ -238,7 +238,7 @@ func (s *State) SetAll(changes map[string][]byte) error {
 	}
 	text := encodeState(s.sequence+1, next)
 	if len(text) > maxState {
-		return fmt.Errorf("the state would have %d bytes, at most %d are possible", len(text), maxState)
+		return fmt.Errorf("the state would have %d bytes, at most %d are allowed", len(text), maxState)
 	}
 	s.length = max(s.length, len(text))
 	text = append(text, make([]byte, s.length-len(text))...) // overwrites the rest of a longer text

@@ -24,7 +24,7 @@ type Report struct {
 }
 
 // copied is appended to the damage of a file that has an intact copy.
-const copied = "; there is a copy, from which the next start makes it anew"
+const copied = "; the next start restores it from its copy"
 
 // Verify reads all files of the log in dir without changing them. The node must not run. If there
 // are problems the error wraps ErrDamaged; if a process has locked the directory it wraps
@@ -68,7 +68,7 @@ func (r *Report) state(fsys vfs.FS, dir string) error {
 	}
 	if found.Exists {
 		r.repairable(copied, found.Wrong)
-		r.repairable("; it holds all that it is to hold, and the next start makes it anew", found.Odd)
+		r.repairable("; its content is complete, and the next start rewrites it", found.Odd)
 		return nil
 	}
 	var damage *Damage
@@ -112,7 +112,7 @@ func (r *Report) log(fsys vfs.FS, dir string) error {
 	case !found.Exists:
 		r.problem(whole(path, "the log is missing"))
 	case found.Damage == nil && !r.unknown && r.Last > 0 && r.First > r.Snapshot+1:
-		r.problem(whole(path, "it begins at entry %d, and there is no snapshot of what was before", r.First))
+		r.problem(whole(path, "it begins at entry %d, and there is no snapshot of the earlier entries", r.First))
 	}
 	return nil
 }
@@ -145,7 +145,7 @@ func (r *Report) unexpected(fsys vfs.FS, dir string, known map[string]string, fi
 		case strings.HasSuffix(name, tempSuffix):
 			reason = unfinished
 		default:
-			reason = "it is none of the node's files; nothing reads it"
+			reason = "it is not one of the node's files; it is ignored"
 		}
 		if reason != "" {
 			r.Notes = append(r.Notes, whole(fsys.PathJoin(dir, name), "%s", reason))
@@ -167,7 +167,7 @@ func (r *Report) snapshots(fsys vfs.FS, dir string) error {
 		case strings.HasSuffix(name, tempSuffix):
 			r.Notes = append(r.Notes, whole(path, unfinished))
 		case strings.HasSuffix(name, damagedSuffix):
-			r.Notes = append(r.Notes, whole(path, "it was given up; it goes when the next snapshot is there"))
+			r.Notes = append(r.Notes, whole(path, "it was abandoned; it is removed after the next snapshot"))
 		default:
 			if err := r.snapshot(fsys, path); err != nil {
 				return err
