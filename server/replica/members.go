@@ -76,7 +76,7 @@ func (r *Raft) move(ctx context.Context, s raft.Server, to string) error {
 	}
 	return r.change(ctx, func() raft.Future {
 		if !slices.Contains(r.members().Servers, s) { // adding would bring back a removed member
-			return failedFuture{fmt.Errorf("node %s was changed or removed meanwhile", s.ID)}
+			return failedFuture{fmt.Errorf("node %s was changed or removed concurrently", s.ID)}
 		}
 		return r.addSupporting(ctx, raft.Server{ID: s.ID, Address: raft.ServerAddress(to)})
 	})
@@ -167,7 +167,7 @@ func (r *Raft) notifyRemoved(s raft.Server) {
 				return
 			}
 		}
-		r.o.Logger.Info("the node that was removed is not there to be told", "node", s.ID, "error", err)
+		r.o.Logger.Info("cannot notify the removed node", "node", s.ID, "error", err)
 	})
 }
 
@@ -175,7 +175,7 @@ func (r *Raft) notifyRemoved(s raft.Server) {
 func (r *Raft) leave() {
 	r.gone.Do(func() {
 		_ = r.files.Set(keyGone, []byte{1}) // Set reports errors as fatal
-		r.o.Logger.Warn("the node was removed from its cluster; started again it joins anew")
+		r.o.Logger.Warn("the node was removed from its cluster; restart it to join as a new member")
 		r.ready.Store(false)
 		close(r.removed)
 	})
@@ -231,7 +231,7 @@ func (r *Raft) change(ctx context.Context, begin func() raft.Future) error {
 		}
 		return fmt.Errorf("%w: %w", ErrMember, err)
 	case <-ctx.Done():
-		return protocol.Errorf(protocol.CodeUnknownOutcome, "the change of the members was begun and not finished in time")
+		return protocol.Errorf(protocol.CodeUnknownOutcome, "the membership change started but did not finish in time")
 	}
 }
 
@@ -240,7 +240,7 @@ func (r *Raft) change(ctx context.Context, begin func() raft.Future) error {
 // rejects it with ErrDuplicate the node stops (RaftOptions.Fatal).
 func (r *Raft) JoinBy(ctx context.Context, addresses ...string) error {
 	if !r.isMember() {
-		return fmt.Errorf("%w: the node was removed from its cluster; started again it joins anew", ErrMember)
+		return fmt.Errorf("%w: the node was removed from its cluster; restart it to join as a new member", ErrMember)
 	}
 	question := append(append([]byte{}, r.node[:]...), flags(r.o.Learner, r.o.Prefer))
 	question = append(question, r.Addr()...)
@@ -275,7 +275,7 @@ func (r *Raft) setVoter(node raft.ServerID, address raft.ServerAddress) error {
 	r.deciding.Lock()
 	defer r.deciding.Unlock()
 	if !isIn(r.members(), node) {
-		return fmt.Errorf("%w: node %s was removed meanwhile", ErrMember, node)
+		return fmt.Errorf("%w: node %s was removed concurrently", ErrMember, node)
 	}
 	return r.lib().AddVoter(node, address, 0, controlTimeout).Error()
 }
@@ -299,9 +299,9 @@ func (r *Raft) promote(servers raft.Configuration) {
 		if s.Suffrage == raft.Voter || !r.peers.caughtUp(string(s.ID), r.o.PromoteAfter) {
 			continue
 		}
-		r.lines.Report(slog.LevelInfo, "promote "+string(s.ID), "a node has caught up and gets a vote", "node", s.ID)
+		r.lines.Report(slog.LevelInfo, "promote "+string(s.ID), "a node has caught up and becomes a voter", "node", s.ID)
 		if err := r.setVoter(s.ID, s.Address); err != nil {
-			r.lines.Warn("vote "+string(s.ID), "the node did not get its vote", "node", s.ID, "error", err)
+			r.lines.Warn("vote "+string(s.ID), "cannot promote the node to a voter", "node", s.ID, "error", err)
 		}
 		return // one change at a time
 	}
@@ -318,9 +318,9 @@ func (r *Raft) yield(servers raft.Configuration) {
 			continue
 		}
 		r.ledSince = time.Now()
-		r.lines.Report(slog.LevelInfo, "prefer "+string(s.ID), "leadership is handed over to a node that prefers it", "node", s.ID)
+		r.lines.Report(slog.LevelInfo, "prefer "+string(s.ID), "transferring leadership to a preferred node", "node", s.ID)
 		if err := r.lib().LeadershipTransferToServer(s.ID, s.Address).Error(); err != nil {
-			r.lines.Warn("yield "+string(s.ID), "leadership could not be handed over", "node", s.ID, "error", err)
+			r.lines.Warn("yield "+string(s.ID), "cannot transfer leadership", "node", s.ID, "error", err)
 		}
 		return
 	}
@@ -339,7 +339,7 @@ func (r *Raft) HandOver() {
 		return // all others repair their logs
 	}
 	if err := transfer().Error(); err != nil {
-		r.o.Logger.Info("leadership could not be handed over; the others will elect", "error", err)
+		r.o.Logger.Info("cannot transfer leadership; the other nodes will hold an election", "error", err)
 	}
 }
 
