@@ -33,7 +33,9 @@ func TestBackupsOfOlderVersionsRestore(t *testing.T) {
 			must(t, "verify", b)
 			dir := filepath.Join(t.TempDir(), "db")
 			must(t, "restore", "-db", dir, b)
-			compareWithOlder(t, version, start(t, dir))
+			node := start(t, dir)
+			compareWithOlder(t, version, node)
+			compareImports(t, version, "lone-clean", node) // the node that made the backup
 		})
 	}
 }
