@@ -146,7 +146,7 @@ func TestPreparedQueriesOfAConnectionAreLimited(t *testing.T) {
 	}
 	p.prepare(top(400)).wantMessage(t, protocol.CodeTooLarge, "the limit per connection is 16384")
 	p.handle(top(120))
-	p.prepare(top(120)).wantMessage(t, protocol.CodeOverloaded, "over the limit of 16384; FORGET some")
+	p.prepare(top(120)).wantMessage(t, protocol.CodeOverloaded, "exceed the limit of 16384; FORGET some")
 	p.handle(top(1))
 }
 
