@@ -194,7 +194,7 @@ func (f *field) fit(t reflect.Type) {
 		f.kind = simpleKinds[t.Kind()]
 	}
 	if f.kind == 0 {
-		panic(fmt.Sprintf("protocol: %s: a %s cannot be written", f.name, t))
+		panic(fmt.Sprintf("protocol: %s: a %s cannot be encoded", f.name, t))
 	}
 }
 

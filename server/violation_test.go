@@ -104,8 +104,8 @@ func TestAConnectionBeginsWithHello(t *testing.T) {
 		{"an unknown operation before it", request(protocol.Op(99), []byte{0xc0}), 7, protocol.CodeUnsupported, "99"},
 		{"a frame too large for it", []byte{0, 0, 0x40, 0x01}, 0, protocol.CodeProtocol, "limit of 16384"},
 		{"a version of the future", with(func(h *protocol.Hello) { h.MinVersion, h.MaxVersion = 2, 9 }), 7, protocol.CodeUnsupported, "versions 2 to 9"},
-		{"a version of the past", with(func(h *protocol.Hello) { h.MinVersion, h.MaxVersion = 0, 0 }), 7, protocol.CodeUnsupported, "it speaks 1"},
-		{"another cluster", with(func(h *protocol.Hello) { h.ClusterID = "0123" }), 7, protocol.CodeWrongCluster, `not of "0123"`},
+		{"a version of the past", with(func(h *protocol.Hello) { h.MinVersion, h.MaxVersion = 0, 0 }), 7, protocol.CodeUnsupported, "it supports 1"},
+		{"another cluster", with(func(h *protocol.Hello) { h.ClusterID = "0123" }), 7, protocol.CodeWrongCluster, `, not "0123"`},
 		{"a broken one", request(protocol.OpHello, []byte{0xc1}), 7, protocol.CodeProtocol, "Hello"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

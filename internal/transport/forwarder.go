@@ -102,7 +102,7 @@ func (f *Forwarder) SendPrepared(a *AsyncCall, p *Prepared) {
 }
 
 // errLacksFlag refuses to pass a query on in a form that the node would not understand.
-var errLacksFlag = protocol.Errorf(protocol.CodeUnsupported, "the node that is asked takes no queries in JSON or in bundles")
+var errLacksFlag = protocol.Errorf(protocol.CodeUnsupported, "the node does not support JSON queries or bundles")
 
 // SendJSON sends the body of an operation's JSON endpoint, which the node reads, in place of
 // a.Payload, whose memory it uses. key is the first subject of the query, by which the ring finds

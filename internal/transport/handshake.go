@@ -63,7 +63,7 @@ func helloOf(o *Options) protocol.Hello {
 func checkWelcome(w *protocol.Welcome, o *Options) error {
 	switch {
 	case w.Version != protocol.Version:
-		return protocol.Errorf(protocol.CodeUnsupported, "the node speaks version %d, this client %d", w.Version, protocol.Version)
+		return protocol.Errorf(protocol.CodeUnsupported, "the node uses protocol version %d, this client %d", w.Version, protocol.Version)
 	case o.ClusterID != "" && w.ClusterID != o.ClusterID:
 		return wrongCluster(w.ClusterID, o.ClusterID)
 	case o.Credentials.given() && !o.Credentials.Ambient && !slices.Contains(w.Features, protocol.FeatureCredentials):
@@ -101,7 +101,7 @@ func readWelcome(ctx context.Context, nc net.Conn) (*protocol.Welcome, error) {
 		return nil, serverError(h.Code, payload)
 	}
 	if h.ID != helloID {
-		return nil, malformed(protocol.Errorf(protocol.CodeProtocol, "welcome answers request %d, hello was %d", h.ID, helloID))
+		return nil, malformed(protocol.Errorf(protocol.CodeProtocol, "welcome responds to request %d, hello was %d", h.ID, helloID))
 	}
 	w := &protocol.Welcome{}
 	if err := w.Decode(payload); err != nil {

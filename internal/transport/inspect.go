@@ -27,7 +27,7 @@ func (i *inspector) inspect(raw *RawRequest, q *request) error {
 	}
 	o := raw.Op.Operation()
 	if !o.Spoken() || o.Kind == protocol.KindSession || o.Gateway == protocol.GatewayRefuses {
-		return protocol.Errorf(protocol.CodeUnsupported, "%s cannot be passed on", raw.Op)
+		return protocol.Errorf(protocol.CodeUnsupported, "%s cannot be forwarded", raw.Op)
 	}
 	if raw.Op == protocol.OpSnapshot && i.list.Check(raw.Payload) {
 		q.numbers = len(i.list.Numbers) > 0

@@ -231,7 +231,7 @@ func (b *binding) wait(ctx context.Context, call *call, c *conn) *Error {
 	case <-ctx.Done():
 		late.Err = c.late(ctx.Err())
 	case <-deadline:
-		late.Err = c.late(fmt.Errorf("no answer in time: %w", context.DeadlineExceeded))
+		late.Err = c.late(fmt.Errorf("no response in time: %w", context.DeadlineExceeded))
 	case <-cut:
 		late.Err = errSilent
 	}

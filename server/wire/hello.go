@@ -51,7 +51,7 @@ func (l *Loop) foreign(c *Conn, input []byte) []byte {
 		return nil
 	}
 	text := l.listener.o.Ports.AtNative(kind)
-	l.listener.lines.Warn("foreign "+kind.String(), "a client came to the wrong port", "text", text, "client", c.Remote().String())
+	l.listener.lines.Warn("foreign "+kind.String(), "a client connected to the wrong port", "text", text, "client", c.Remote().String())
 	return foreign.Answer(kind, text)
 }
 
@@ -62,7 +62,7 @@ func (l *Loop) greet(c *Conn, h *protocol.RequestHeader, payload []byte) error {
 		return protocol.Errorf(protocol.CodeProtocol, "%s before HELLO; a connection begins with HELLO", h.Op)
 	}
 	if c.Greeted() || c.Identity() != nil {
-		return protocol.Errorf(protocol.CodeProtocol, "a second HELLO; it is said once")
+		return protocol.Errorf(protocol.CodeProtocol, "a second HELLO; only one is allowed")
 	}
 	if on.Draining() {
 		return ErrDraining
@@ -71,15 +71,15 @@ func (l *Loop) greet(c *Conn, h *protocol.RequestHeader, payload []byte) error {
 		return err
 	}
 	if hello.MinVersion > protocol.Version || hello.MaxVersion < protocol.Version {
-		return protocol.Errorf(protocol.CodeUnsupported, "versions %d to %d of the protocol are not spoken by this %s; "+
-			"it speaks %d", hello.MinVersion, hello.MaxVersion, on.o.Who, protocol.Version)
+		return protocol.Errorf(protocol.CodeUnsupported, "protocol versions %d to %d are not supported by this %s; "+
+			"it supports %d", hello.MinVersion, hello.MaxVersion, on.o.Who, protocol.Version)
 	}
 	clusterID, err := on.service.ClusterID()
 	if err != nil {
 		return err
 	}
 	if hello.ClusterID != "" && hello.ClusterID != clusterID {
-		e := protocol.Errorf(protocol.CodeWrongCluster, "this %s is of cluster %s, not of %.64q", on.o.Who, clusterID, hello.ClusterID)
+		e := protocol.Errorf(protocol.CodeWrongCluster, "this %s belongs to cluster %s, not %.64q", on.o.Who, clusterID, hello.ClusterID)
 		e.Detail = clusterID
 		return e
 	}
