@@ -125,7 +125,7 @@ func TestPrepareRefusesWhatTheQueryWouldBeRefused(t *testing.T) {
 	p.ask(protocol.OpPrepare, &protocol.Prepare{Op: protocol.OpGet}).wantMessage(t, protocol.CodeBadRequest, "GET cannot be prepared")
 	h := p.handle(&protocol.Period{View: top(1).View, Subjects: top(1).Subjects})
 	p.ask(protocol.OpExecute, &protocol.Execute{Handle: h, Change: protocol.Change{Offset: protocol.Some(1)}}).
-		wantMessage(t, protocol.CodeBadRequest, "offset: a prepared PERIOD has none")
+		wantMessage(t, protocol.CodeBadRequest, "offset: cannot be changed in a prepared PERIOD")
 	if got := value(t, n, "prepared_queries"); got != 1 {
 		t.Errorf("%v queries are prepared, want 1", got)
 	}

@@ -258,7 +258,7 @@ func TestADamagedSnapshotIsNoError(t *testing.T) {
 		content []byte
 		why     string
 	}{
-		{whole[:len(whole)/2], "truncated"}, {flipped, "checksum"}, {nil, "cut"}, {append(bytes.Clone(whole), 0), "trailing data"},
+		{whole[:len(whole)/2], "truncated"}, {flipped, "checksum"}, {nil, "truncated"}, {append(bytes.Clone(whole), 0), "trailing data"},
 		{[]byte("a letter to a friend of mine"), "not of this format version"},
 	} {
 		if err := os.WriteFile(o.SnapshotPath, c.content, 0o600); err != nil {
