@@ -11,6 +11,7 @@ import (
 	"flag"
 	"log"
 	"os"
+	"regexp"
 	"strconv"
 	"time"
 
@@ -35,6 +36,13 @@ func main() {
 	}
 }
 
+// formula matches the start of a cell that a spreadsheet would run. Names contain no control
+// characters, so only a semicolon can start a cell inside a field.
+var formula = regexp.MustCompile(`(^|;)(['"\pZ\p{Cf}]*[-=+@＝＋－＠])`)
+
+// guarded puts an apostrophe before each formula, as kamaitachi export does. An import removes it.
+func guarded(name string) string { return formula.ReplaceAllString(name, "$1'$2") }
+
 func export(ctx context.Context, c *client.Client, table string, out *csv.Writer) error {
 	first := true
 	for page, err := range c.Pages(ctx, &protocol.Search{Table: table, Limit: 500}) {
@@ -43,12 +51,16 @@ func export(ctx context.Context, c *client.Client, table string, out *csv.Writer
 		}
 		if first {
 			first = false
-			if err := out.Write(append([]string{"subject", "report_date"}, page.IDs...)); err != nil {
+			header := []string{"subject", "report_date"}
+			for _, id := range page.IDs {
+				header = append(header, guarded(id))
+			}
+			if err := out.Write(header); err != nil {
 				return err
 			}
 		}
 		for row := range client.Rows(page) {
-			line := []string{row.Subject().Key, client.Time(row.Head().ReportDate).Format(time.DateOnly)}
+			line := []string{guarded(row.Subject().Key), client.Time(row.Head().ReportDate).Format(time.DateOnly)}
 			for column := range page.IDs {
 				text := ""
 				if v, known := row.Value(column); known {

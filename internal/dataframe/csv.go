@@ -93,15 +93,11 @@ func appendField(dst []byte, text string) []byte {
 		return dst
 	}
 	quoted := needsQuotes(text)
-	if quoted {
-		dst = append(dst, '"')
-	}
-	if isFormula(text) {
-		dst = append(dst, '\'')
-	}
+	text = Guarded(text)
 	if !quoted {
 		return append(dst, text...)
 	}
+	dst = append(dst, '"')
 	for i := range len(text) {
 		if text[i] == '"' {
 			dst = append(dst, '"')
@@ -123,35 +119,4 @@ func needsQuotes(text string) bool {
 	}
 	first, _ := utf8.DecodeRuneInString(text)
 	return unicode.IsSpace(first)
-}
-
-// isFormula reports whether a spreadsheet takes a text for a formula, or would if it had fewer
-// apostrophes before it.
-func isFormula(text string) bool {
-	for i := range len(text) {
-		switch text[i] {
-		case '\'':
-		case '=', '+', '-', '@':
-			return true
-		default:
-			return false
-		}
-	}
-	return false
-}
-
-// Guarded returns a text as a field of a CSV has it, before it gets quotation marks.
-func Guarded(text string) string {
-	if isFormula(text) {
-		return "'" + text
-	}
-	return text
-}
-
-// Plain returns the text that Guarded was given.
-func Plain(field string) string {
-	if len(field) > 1 && field[0] == '\'' && isFormula(field) {
-		return field[1:]
-	}
-	return field
 }

@@ -1,13 +1,20 @@
 package dataset
 
-import "github.com/kamaitachi/kamaitachi/internal/dataframe"
+import (
+	"bytes"
 
-// plain takes away from the fields of a canonical CSV what an export puts before texts that a
-// spreadsheet would take for formulas.
+	"github.com/kamaitachi/kamaitachi/internal/dataframe"
+)
+
+// plain removes the apostrophes with which an export guards formulas from the fields of a canonical
+// CSV.
 func plain(fields [][]byte) {
 	for i, f := range fields {
-		if len(f) > 1 && f[0] == '\'' {
-			fields[i] = f[len(f)-len(dataframe.Plain(borrow(f))):]
+		if bytes.IndexByte(f, '\'') < 0 {
+			continue
+		}
+		if text := dataframe.Plain(borrow(f)); len(text) < len(f) {
+			fields[i] = []byte(text)
 		}
 	}
 }

@@ -45,6 +45,8 @@ type scanner struct {
 	lasting bool   // fields are valid as long as buf and scratch
 	scratch []byte // the fields of a record with quotation marks, one after another
 	ends    []int  // where each ends in scratch
+
+	apostrophe bool // the last record may contain one
 }
 
 // newScanner returns a scanner of r, without the byte order mark that r may begin with. It fails if
@@ -191,8 +193,10 @@ func (s *scanner) readRecord() ([][]byte, error) {
 		return nil, err
 	}
 	if bytes.IndexByte(line, quote) >= 0 {
+		s.apostrophe = true // the record may continue on later lines
 		return s.quoted(line)
 	}
+	s.apostrophe = bytes.IndexByte(line, '\'') >= 0
 	return s.split(line)
 }
 

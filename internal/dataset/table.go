@@ -202,7 +202,7 @@ func newCSVTable(in Input, size int64, f *Form) (*csvTable, error) {
 func (c *csvTable) Next(row *Row) (err error) {
 	row.Fields, err = c.scan.readRecord()
 	row.Line = c.scan.line
-	if c.canonical && err == nil {
+	if c.canonical && err == nil && c.scan.apostrophe {
 		plain(row.Fields)
 	}
 	return err
