@@ -8,6 +8,7 @@ import (
 	"os/exec"
 
 	"github.com/kamaitachi/kamaitachi/bench"
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 )
 
 // haproxy is a side whose requests go through HAProxy in TCP mode. It passes bytes on without
@@ -66,7 +67,7 @@ func (l *lab) startHAProxy(program, to string) (addr string, pid int, err error)
 	}
 	defer inherited.Close()
 	cmd := exec.Command(program, "-db", "-f", conf)
-	cmd.ExtraFiles, cmd.Stderr = []*os.File{inherited}, l.o.Err
+	cmd.ExtraFiles, cmd.Stderr = []*os.File{inherited}, termtext.Raw(l.o.Err)
 	if err := cmd.Start(); err != nil {
 		return "", 0, err
 	}

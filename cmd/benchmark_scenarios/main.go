@@ -11,6 +11,7 @@ import (
 )
 
 func main() {
-	err := bench.Manual(context.Background(), "benchmark_scenarios", true, os.Args[1:], os.Stdout, os.Stderr)
-	os.Exit(command.Report(err, "benchmark_scenarios", os.Stderr))
+	s := command.System("")
+	err := bench.Manual(context.Background(), "benchmark_scenarios", true, os.Args[1:], s.Out, s.Err)
+	os.Exit(command.Report(err, "benchmark_scenarios", s.Err))
 }

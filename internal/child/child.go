@@ -15,6 +15,8 @@ import (
 	"os/exec"
 	"strings"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 )
 
 // ReadyPrefix begins the line by which a child says that it answers; name=address pairs follow.
@@ -48,7 +50,7 @@ func Start(ctx context.Context, o Options, program string, args ...string) (*Pro
 		o.Wait = DefaultWait
 	}
 	p := &Process{cmd: exec.Command(program, args...), done: make(chan error, 1)}
-	p.cmd.Env, p.cmd.Stderr = o.Env, o.Err
+	p.cmd.Env, p.cmd.Stderr = o.Env, termtext.Raw(o.Err)
 	stdin, err := p.cmd.StdinPipe()
 	if err != nil {
 		return nil, err

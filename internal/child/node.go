@@ -12,6 +12,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/certs"
 	"github.com/kamaitachi/kamaitachi/internal/pause"
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 )
 
 // NodeArgs returns the arguments of kamaitachi that run a node on free ports with its data in dir,
@@ -76,9 +77,9 @@ func LoadMarket(ctx context.Context, o Options, program, addr string, subjects i
 	from := exec.CommandContext(ctx, program, "generate", "-subjects", fmt.Sprint(subjects))
 	to := exec.CommandContext(ctx, program, "import", "-addr", addr, "-")
 	for _, cmd := range []*exec.Cmd{from, to} {
-		cmd.Env, cmd.Stderr = o.Env, o.Err
+		cmd.Env, cmd.Stderr = o.Env, termtext.Raw(o.Err)
 	}
-	to.Stdout = out
+	to.Stdout = termtext.Raw(out)
 	r, w, err := os.Pipe()
 	if err != nil {
 		return err

@@ -54,6 +54,7 @@ func Root(s Streams, more ...*cobra.Command) *cobra.Command {
 func Main(args []string, s Streams, more ...*cobra.Command) int {
 	ctx, stop := endingContext(args)
 	defer stop()
+	s = s.Escaped()
 	return command.Main(ctx, Root(s, more...), args, s)
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/export"
 	"github.com/kamaitachi/kamaitachi/internal/rescue"
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 	"github.com/kamaitachi/kamaitachi/internal/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -183,7 +184,7 @@ func (e *exporter) writeFile(ctx context.Context, x *export.Export, path string)
 
 // write writes all pages. file chooses the form of Arrow for files.
 func (e *exporter) write(ctx context.Context, x *export.Export, w io.Writer, file bool) error {
-	b := bufio.NewWriterSize(w, 1<<20)
+	b := bufio.NewWriterSize(termtext.Data(w), 1<<20)
 	out, err := newFrameWriter(b, e.format, file, x.Columns())
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/command"
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 )
 
 func generateCommand(s Streams) *cobra.Command {
@@ -19,7 +20,7 @@ func generateCommand(s Streams) *cobra.Command {
 		f.IntVar(&o.Indicators, "indicators", dataset.DefaultMarketIndicators, "indicators; more than six need import -create")
 		f.Uint64Var(&o.Seed, "seed", 1, "seed; the same seed gives the same bytes")
 		return func(ctx context.Context, args []string) error {
-			w := bufio.NewWriterSize(s.Out, 1<<20)
+			w := bufio.NewWriterSize(termtext.Data(s.Out), 1<<20)
 			if err := dataset.Generate(w, o); err != nil {
 				return err
 			}

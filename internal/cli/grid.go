@@ -14,6 +14,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/table"
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 	"github.com/kamaitachi/kamaitachi/internal/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -84,9 +85,11 @@ func (g *grid) print(w io.Writer, format string) error {
 	if err != nil {
 		return err
 	}
-	switch format {
-	case "table":
+	if format == "table" {
 		return g.printTable(w)
+	}
+	w = termtext.Data(w)
+	switch format {
 	case "json":
 		return g.printJSON(w)
 	case formatCSV:

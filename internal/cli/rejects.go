@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 )
 
 // maxRejectsShown is the number of bad rows that are printed for each file. The others are counted
@@ -52,7 +53,7 @@ func (r *rejects) add(e *dataset.RowError) {
 	}
 	r.reasons[reason]++
 	if r.all != nil {
-		fmt.Fprintln(r.all, e)
+		fmt.Fprintln(r.all, termtext.Escape(e.Error()))
 	}
 }
 

@@ -16,6 +16,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 )
 
 // Streams are the standard streams, the environment and the name of a program.
@@ -27,9 +29,16 @@ type Streams struct {
 	Program  string   // as it was called
 }
 
-// System returns the streams of this process.
+// Escaped returns the streams with output that cannot control a terminal. Commands write data for
+// other programs through termtext.Data.
+func (s Streams) Escaped() Streams {
+	s.Out, s.Err = termtext.Escaping(s.Out), termtext.Escaping(s.Err)
+	return s
+}
+
+// System returns the escaped streams of this process.
 func System(version string) Streams {
-	return Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Env: os.Environ(), Version: version, Program: os.Args[0]}
+	return Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Env: os.Environ(), Version: version, Program: os.Args[0]}.Escaped()
 }
 
 // Text is what help and man pages say of a command.

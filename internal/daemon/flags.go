@@ -9,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/internal/command"
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 )
 
 // Program holds the flags by which a long-running command finds its configuration.
@@ -57,7 +58,7 @@ func (p *Program) Run(ctx context.Context, s command.Streams, modes []conf.Mode,
 	}
 	switch {
 	case p.print:
-		return c.Print(s.Out)
+		return c.Print(termtext.Data(s.Out))
 	case p.check:
 		if err := checkAccess(c); err != nil {
 			return err

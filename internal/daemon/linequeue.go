@@ -5,6 +5,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 )
 
 const (
@@ -36,7 +38,7 @@ type lineQueue struct {
 func newLineQueue(w io.Writer, notice func(dropped uint64) []byte) *lineQueue {
 	q := &lineQueue{w: w, notice: notice, done: make(chan struct{})}
 	q.filled.L = &q.mu
-	f, ok := w.(*os.File)
+	f, ok := termtext.Raw(w).(*os.File)
 	if !ok {
 		q.direct = true
 	} else if info, err := f.Stat(); err != nil || info.Mode().IsRegular() {

@@ -6,6 +6,8 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 )
 
 // examples are one query of each scenario, and a ranking by a computed value. The rankings use
@@ -32,7 +34,7 @@ func (d *demo) showExamples(ctx context.Context) error {
 	for _, e := range examples {
 		fmt.Fprintf(d.Out, "\n%s:\n$ %s %s\n", e.title, d.Name, commandLine(e.args))
 		q := exec.CommandContext(ctx, d.Program, slices.Concat(e.args, []string{"-addr", native(d.front())})...)
-		q.Env, q.Stdout, q.Stderr = d.Env, d.Out, d.Err
+		q.Env, q.Stdout, q.Stderr = d.Env, termtext.Raw(d.Out), termtext.Raw(d.Err)
 		if err := q.Run(); err != nil {
 			return fmt.Errorf("%s: %w", e.title, err)
 		}

@@ -5,6 +5,8 @@ import (
 	"io"
 	"time"
 	"unicode/utf8"
+
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 )
 
 // Times between two lines of a Meter.
@@ -29,7 +31,8 @@ type Meter struct {
 
 // NewMeter returns a meter that begins now.
 func NewMeter(w io.Writer, what string) *Meter {
-	m := &Meter{w: w, what: what, terminal: OnTerminal(w), began: time.Now()}
+	what = termtext.Escape(what)
+	m := &Meter{w: termtext.Raw(w), what: what, terminal: OnTerminal(w), began: time.Now()}
 	if runes := []rune(what); m.terminal && utf8.RuneCountInString(what) > maxLabel {
 		m.what = "..." + string(runes[len(runes)-maxLabel+3:])
 	}

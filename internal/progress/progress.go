@@ -3,18 +3,15 @@ package progress
 
 import (
 	"io"
-	"os"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
-	"golang.org/x/term"
+
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 )
 
 // OnTerminal reports whether w is a terminal.
-func OnTerminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
-}
+func OnTerminal(w io.Writer) bool { return termtext.IsTerminal(w) }
 
 // NewBar returns a progress bar if w is a terminal, and nil otherwise. A total of -1 means that it
 // is not known.
@@ -22,7 +19,7 @@ func NewBar(w io.Writer, total int64, what, unit string) *progressbar.ProgressBa
 	if !OnTerminal(w) {
 		return nil
 	}
-	return progressbar.NewOptions64(total, progressbar.OptionSetWriter(w), progressbar.OptionSetDescription(what),
+	return progressbar.NewOptions64(total, progressbar.OptionSetWriter(termtext.Raw(w)), progressbar.OptionSetDescription(termtext.Escape(what)),
 		progressbar.OptionSetItsString(unit), progressbar.OptionShowIts(), progressbar.OptionShowCount(),
 		progressbar.OptionThrottle(100*time.Millisecond), progressbar.OptionClearOnFinish())
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/command"
 	"github.com/kamaitachi/kamaitachi/internal/expr"
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -21,6 +22,8 @@ func (s *shell) complete(ctx context.Context, line string, pos int) (head string
 	runes := []rune(line)
 	typed := string(runes[:pos])
 	from, found := s.candidates(ctx, typed)
+	// The line editor prints candidates itself, past the escaping streams.
+	found = slices.DeleteFunc(found, func(name string) bool { return strings.ContainsFunc(name, termtext.Unsafe) })
 	return typed[:from], found, string(runes[pos:])
 }
 

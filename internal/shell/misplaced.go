@@ -2,9 +2,9 @@ package shell
 
 import (
 	"strings"
-	"unicode"
 
 	"github.com/kamaitachi/kamaitachi/internal/table"
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 )
 
 // Misplaced is an error at one place of a text that the user has typed.
@@ -44,7 +44,7 @@ func (m *Misplaced) mark() string {
 // spaced returns a text with spaces for what is no character to look at.
 func spaced(text []rune) string {
 	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
+		if termtext.Unsafe(r) {
 			return ' '
 		}
 		return r

@@ -10,6 +10,8 @@ import (
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/jedib0t/go-pretty/v6/text"
+
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 )
 
 // Table collects rows and prints them. New and Right return tables; the zero value does not work.
@@ -47,10 +49,9 @@ func (t *Table) Row(cells ...string) {
 	t.w.AppendRow(row)
 }
 
-// visible returns what is printed for a character: names come from strangers, and could move the
-// cursor of a terminal.
+// visible replaces a character that would control a terminal or break the alignment.
 func visible(r rune) rune {
-	if unicode.IsControl(r) {
+	if termtext.Unsafe(r) {
 		return unicode.ReplacementChar
 	}
 	return r

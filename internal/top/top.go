@@ -14,6 +14,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/clusterview"
 	"github.com/kamaitachi/kamaitachi/internal/table"
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 )
 
 // Options of Run. All are required.
@@ -32,7 +33,7 @@ const window = 10 * time.Second
 func Run(ctx context.Context, o Options) error {
 	c := newCollector(o.Asker)
 	defer c.close()
-	screen, ok := o.Out.(*os.File)
+	screen, ok := termtext.Raw(o.Out).(*os.File)
 	if !o.Once && ok && term.IsTerminal(int(screen.Fd())) {
 		return watch(ctx, c, &o, screen)
 	}
@@ -155,7 +156,7 @@ func draw(screen *os.File, before, now *sample) error {
 		if i > 0 {
 			b.WriteString("\r\n")
 		}
-		b.WriteString(crop(line, columns) + clearLine)
+		b.WriteString(crop(termtext.Escape(line), columns) + clearLine)
 	}
 	b.WriteString(clearRest)
 	_, err = io.WriteString(screen, b.String())

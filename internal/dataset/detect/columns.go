@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/internal/termtext"
 	"github.com/kamaitachi/kamaitachi/internal/times"
 )
 
@@ -43,7 +44,7 @@ func isMissing(text string) bool {
 func (g *guess) readColumns() {
 	seen := map[string]bool{}
 	for i, name := range g.header {
-		if name == "" || seen[name] {
+		if name == "" || seen[name] || termtext.Escape(name) != name { // a printed mapping cannot contain such a name
 			name = fmt.Sprintf("column %d", i+1)
 		}
 		seen[name] = true
