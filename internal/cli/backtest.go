@@ -65,17 +65,17 @@ func backtest(ctx context.Context, l *link, format string, q *protocol.Backtest)
 	}
 	a := asked{}
 	return a.run(ctx, l, format, func(ctx context.Context, c *client.Client) (*grid, error) {
-		all, date := &grid{}, 0
-		for r, err := range c.Backtest(ctx, q) {
-			if err != nil {
-				return nil, err
-			}
+		results, err := fetchBacktest(ctx, c, *q)
+		if err != nil {
+			return nil, err
+		}
+		all := &grid{}
+		for date, r := range results {
 			g, day := screenGrid(r, q.TopPer.By != ""), textCell(string(protocol.AppendDay(nil, q.Dates[date])))
 			all.columns = append([]string{"at"}, g.columns...)
 			for _, row := range g.rows {
 				all.rows = append(all.rows, append([]cell{day}, row...))
 			}
-			date++
 		}
 		return all, warnOfUnknown(ctx, c, "query", q.Subjects, l.Err)
 	})

@@ -52,15 +52,17 @@ func groupsCommand(l link) *cobra.Command {
 		momentFlags(f, &q.Screen)
 		f.StringVar(&q.By, "by", "", "the `groups`: tag(\"KIND\"), category or status")
 		f.IntVar(&q.Offset, "offset", 0, "groups to skip")
-		f.IntVar(&q.Limit, "limit", protocol.DefaultLimit, "groups")
+		f.IntVar(&q.Limit, "limit", protocol.DefaultLimit, "groups; -1 = all")
 		return func(ctx context.Context, args []string) error {
 			if len(args) > 0 {
 				q.Where = args[0]
 			}
-			var g protocol.GroupList
-			format, err := ask(ctx, q.Subjects, func(ctx context.Context, c *client.Client, _ string) (*grid, error) {
-				err := c.Groups(ctx, &q, &g)
-				return groupsGrid(&g), err
+			var g *protocol.GroupList
+			format, err := ask(ctx, q.Subjects, func(ctx context.Context, c *client.Client, _ string) (_ *grid, err error) {
+				if g, err = fetchGroups(ctx, c, q); err != nil {
+					return nil, err
+				}
+				return groupsGrid(g), nil
 			})
 			if err == nil && format == "table" {
 				fmt.Fprintf(l.Err, "%d of %d subjects satisfy the condition, %d without a group; %d of %d groups are shown\n",

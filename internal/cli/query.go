@@ -154,7 +154,7 @@ func (a *asked) rankingFlags(f *pflag.FlagSet) {
 	})
 	choices(f, "order", "desc", "asc")
 	f.IntVar(&a.ranking.Offset, "offset", 0, "rows to skip")
-	f.IntVar(&a.ranking.Limit, "limit", protocol.DefaultLimit, "rows")
+	f.IntVar(&a.ranking.Limit, "limit", protocol.DefaultLimit, "rows; -1 = all")
 }
 
 func (a *asked) subjectFlag(f *pflag.FlagSet) {
@@ -175,11 +175,19 @@ func askSnapshot(f *pflag.FlagSet, a *asked) asker {
 	momentVar(f, &a.at, "at", times.Upper, "the newest at this `date` or UTC second")
 	a.whereFlag(f)
 	return func(ctx context.Context, c *client.Client) (*grid, error) {
-		var r protocol.Result
-		err := c.Snapshot(ctx, &protocol.Snapshot{View: a.view, Ranking: a.ranking, Subjects: a.subjects, Topic: a.topic,
-			Timestamp: a.at, Range: a.span, Where: a.where}, &r)
-		return resultGrid(&r), err
+		q := protocol.Snapshot{View: a.view, Ranking: a.ranking, Subjects: a.subjects, Topic: a.topic,
+			Timestamp: a.at, Range: a.span, Where: a.where}
+		return rankingGrid(ctx, c, &q, &q.Ranking)
 	}
+}
+
+// rankingGrid returns all requested rows of a query. ranking points into q.
+func rankingGrid(ctx context.Context, c *client.Client, q protocol.Query, ranking *protocol.Ranking) (*grid, error) {
+	r, err := fetchRanking(ctx, c, q, ranking)
+	if err != nil {
+		return nil, err
+	}
+	return resultGrid(r), nil
 }
 
 func (a *asked) whereFlag(f *pflag.FlagSet) {
@@ -202,7 +210,7 @@ func askRecent(f *pflag.FlagSet, a *asked) asker {
 	a.viewFlags(f)
 	a.subjectFlag(f)
 	a.supersededFlag(f)
-	limit := f.Int("limit", protocol.DefaultRecentLimit, "maximum `number` of reports of each subject; with -superseded every declaration counts")
+	limit := f.Int("limit", protocol.DefaultRecentLimit, "maximum `number` of reports of each subject, -1 = all; with -superseded every declaration counts")
 	var periods []string
 	listVar(f, &periods, "periods", "period `ends` (20231231, 2023Q4, 2023), comma separated")
 	return func(ctx context.Context, c *client.Client) (*grid, error) {
@@ -215,7 +223,7 @@ func askRecent(f *pflag.FlagSet, a *asked) asker {
 			q.Periods = append(q.Periods, day)
 		}
 		var r protocol.Result
-		err := c.Recent(ctx, &q, &r)
+		err := c.Query(ctx, uncapped(&q), &r)
 		return resultGrid(&r), err
 	}
 }
@@ -244,19 +252,18 @@ func askSelect(f *pflag.FlagSet, a *asked) asker {
 	})
 	choices(f, "match", "contains", "exact")
 	period := f.Bool("period", false, "answer date by date instead of the newest reports")
-	return func(ctx context.Context, c *client.Client) (*grid, error) {
-		var r protocol.Result
-		var err error
+	return func(ctx context.Context, c *client.Client) (g *grid, err error) {
 		if *period {
-			err = c.SelectPeriod(ctx, &protocol.SelectPeriod{Selection: sel, View: a.view, Ranking: a.ranking, Range: a.span, Where: a.where}, &r)
+			q := protocol.SelectPeriod{Selection: sel, View: a.view, Ranking: a.ranking, Range: a.span, Where: a.where}
+			g, err = rankingGrid(ctx, c, &q, &q.Ranking)
 		} else {
-			err = c.SelectSnapshot(ctx, &protocol.SelectSnapshot{Selection: sel, View: a.view, Ranking: a.ranking,
-				Timestamp: a.at, Range: a.span, Where: a.where}, &r)
+			q := protocol.SelectSnapshot{Selection: sel, View: a.view, Ranking: a.ranking, Timestamp: a.at, Range: a.span, Where: a.where}
+			g, err = rankingGrid(ctx, c, &q, &q.Ranking)
 		}
-		if err == nil && r.Rows() == 0 {
+		if err == nil && len(g.rows) == 0 {
 			err = a.noteKind(ctx, c, sel.Kind, sel.Topic)
 		}
-		return resultGrid(&r), err
+		return g, err
 	}
 }
 
@@ -272,7 +279,7 @@ func askSubjects(f *pflag.FlagSet, a *asked) asker {
 	var q protocol.ListSubjects
 	f.StringVar(&q.Topic, "topic", "", "only of this `topic`")
 	f.StringVar(&q.After, "after", "", "only keys greater than this `key`")
-	f.IntVar(&q.Limit, "limit", protocol.DefaultSearchLimit, "subjects")
+	f.IntVar(&q.Limit, "limit", protocol.DefaultSearchLimit, "subjects; -1 = all")
 	momentVar(f, &q.At, "at", times.Upper, "with their attributes, topics and tags on this `date`; default: today")
 	f.Func("tag", "only with this tag, `kind=text` or kind; may be repeated", func(v string) error {
 		kind, text, _ := strings.Cut(v, "=")
@@ -280,14 +287,13 @@ func askSubjects(f *pflag.FlagSet, a *asked) asker {
 		return nil
 	})
 	return func(ctx context.Context, c *client.Client) (*grid, error) {
-		var l protocol.SubjectList
 		usual := oneMore(f, &q.Limit)
-		err := c.Subjects(ctx, &q, &l)
-		if usual && len(l.Subjects) > protocol.DefaultSearchLimit {
-			l.Subjects = l.Subjects[:protocol.DefaultSearchLimit]
-			a.noteCut(l.Subjects[len(l.Subjects)-1].Key)
+		subjects, err := fetchSubjects(ctx, c, q)
+		if usual && len(subjects) > protocol.DefaultSearchLimit {
+			subjects = subjects[:protocol.DefaultSearchLimit]
+			a.noteCut(subjects[len(subjects)-1].Key)
 		}
-		return subjectGrid(l.Subjects), err
+		return subjectGrid(subjects), err
 	}
 }
 
@@ -303,7 +309,7 @@ func oneMore(f *pflag.FlagSet, limit *int) bool {
 
 // noteCut notes that a list goes on behind its last row.
 func (a *asked) noteCut(last string) {
-	a.note = fmt.Sprintf("these are the first %d; -limit %d shows more, and -after %q those behind them", protocol.DefaultSearchLimit, protocol.MaxLimit, last)
+	a.note = fmt.Sprintf("these are the first %d; -limit -1 shows all, and -after %q the next ones", protocol.DefaultSearchLimit, last)
 }
 
 func askTopics(f *pflag.FlagSet, a *asked) asker {
@@ -329,17 +335,16 @@ func askTags(f *pflag.FlagSet, a *asked) asker {
 func askValues(f *pflag.FlagSet, a *asked, q *protocol.ListValues, column string, fill func()) asker {
 	f.StringVar(&q.After, "after", "", "only values greater than this `text`")
 	momentVar(f, &q.At, "at", times.Upper, "as they were on this `date`; default: today")
-	f.IntVar(&q.Limit, "limit", protocol.DefaultSearchLimit, "values")
+	f.IntVar(&q.Limit, "limit", protocol.DefaultSearchLimit, "values; -1 = all")
 	return func(ctx context.Context, c *client.Client) (*grid, error) {
 		fill()
-		var l protocol.ValueList
 		usual := oneMore(f, &q.Limit)
-		err := c.Values(ctx, q, &l)
-		if usual && len(l.Values) > protocol.DefaultSearchLimit {
-			l.Values = l.Values[:protocol.DefaultSearchLimit]
-			a.noteCut(l.Values[len(l.Values)-1].Value)
+		values, err := fetchValues(ctx, c, *q)
+		if usual && len(values) > protocol.DefaultSearchLimit {
+			values = values[:protocol.DefaultSearchLimit]
+			a.noteCut(values[len(values)-1].Value)
 		}
-		return valueGrid(column, l.Values), err
+		return valueGrid(column, values), err
 	}
 }
 

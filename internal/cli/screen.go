@@ -37,14 +37,16 @@ func screenCommand(l link) *cobra.Command {
 			if q.Known != protocol.KnownUnsaid {
 				return usageError("-known-at: \"at\" and \"latest\" are for several dates in -at")
 			}
-			var r protocol.ScreenResult
+			var r *protocol.ScreenResult
 			a := asked{subjects: q.Subjects}
-			err := a.run(ctx, &l, *format, func(ctx context.Context, c *client.Client) (*grid, error) {
-				err := c.Screen(ctx, &q.Screen, &r)
-				return screenGrid(&r, q.TopPer.By != ""), err
+			err := a.run(ctx, &l, *format, func(ctx context.Context, c *client.Client) (_ *grid, err error) {
+				if r, err = fetchScreen(ctx, c, q.Screen); err != nil {
+					return nil, err
+				}
+				return screenGrid(r, q.TopPer.By != ""), nil
 			})
 			if err == nil && *format == "table" {
-				fmt.Fprintf(l.Err, "%d of %d subjects satisfy the condition%s; %d are shown\n", r.Total, r.Universe, keptNote(&r), len(r.Rows))
+				fmt.Fprintf(l.Err, "%d of %d subjects satisfy the condition%s; %d are shown\n", r.Total, r.Universe, keptNote(r), len(r.Rows))
 			}
 			return atExpression(err, &q.Screen)
 		}
@@ -73,7 +75,7 @@ func screenFlags(f *pflag.FlagSet, q *protocol.Backtest) {
 		return err
 	})
 	f.IntVar(&q.Offset, "offset", 0, "rows to skip")
-	f.IntVar(&q.Limit, "limit", protocol.DefaultLimit, "rows")
+	f.IntVar(&q.Limit, "limit", protocol.DefaultLimit, "rows; -1 = all")
 }
 
 // universeFlags defines the flags of every question about a universe.
