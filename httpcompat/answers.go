@@ -71,7 +71,7 @@ func (a *Answers) ask() (applied uint64, ok bool) {
 	if ids := columnsOf(q); hasRowField(ids) {
 		x.labels.asked = ids
 	}
-	if a.querier.Query(x.h.base, q, &x.result) != nil || x.truncated() || x.result.Rows() > maxPassedRows {
+	if a.querier.Query(x.h.base, q, &x.result) != nil || x.truncatedAt(q) != 0 || x.result.Rows() > maxPassedRows {
 		return 0, false
 	}
 	a.query = q

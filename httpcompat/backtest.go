@@ -90,21 +90,32 @@ func (e *exchange) backtest(q *protocol.Backtest) error {
 			return err
 		}
 		if pieces && len(m.q.Dates) > 0 {
-			return e.leaveRest(m)
+			return e.leaveRest(ctx, m)
 		}
 		if len(e.out) > maxWholeDates {
 			return protocol.Errorf(protocol.CodeTooLarge, "the response exceeds %d bytes; request fewer dates, "+
 				"rows or columns", maxWholeDates)
 		}
 	}
-	e.showApplied(m.applied)
+	e.showDates(m)
 	e.out = append(e.out, ']')
 	return nil
 }
 
-// leaveRest leaves the dates that are not answered yet to the connection, with what is.
-func (e *exchange) leaveRest(m *moreDates) error {
+// showDates sets the headers of a back-test.
+func (e *exchange) showDates(m *moreDates) {
 	e.showApplied(m.applied)
+	if m.truncated {
+		e.setTruncated(protocol.MaxLimit)
+	}
+}
+
+// leaveRest leaves the dates that are not answered yet to the connection, with what is.
+func (e *exchange) leaveRest(ctx context.Context, m *moreDates) error {
+	if err := m.lookAhead(ctx); err != nil {
+		return err
+	}
+	e.showDates(m)
 	own := protocol.Backtest{}
 	if err := own.Decode(m.q.AppendTo(nil)); err != nil { // the exchange ends before, and with it the texts of the request
 		return err
@@ -129,6 +140,8 @@ type moreDates struct {
 	conn    *conn     // nil = deadlines are not ours
 	text    []byte    // of the answer, that was not taken yet
 	over    bool      // text is the end
+
+	truncated bool // the limit -1 cuts a date
 }
 
 // appendPiece appends the answers of the next dates.
@@ -140,6 +153,7 @@ func (m *moreDates) appendPiece(ctx context.Context, dst []byte) ([]byte, error)
 		} else {
 			m.any, m.applied = true, m.r.Applied
 		}
+		m.truncated = m.truncated || exceedsPage(q.Offset, q.Limit, m.r.Kept)
 		dst = appendDay(append(dst, `{"at":`...), protocol.At(q.Dates[done]))
 		dst = append(appendScreen(append(dst, ','), &m.r, q.TopPer.By != ""), '}')
 		if done++; done < len(q.Dates) && (len(dst)-start >= pieceBytes || time.Since(began) >= pieceTime) {

@@ -103,12 +103,20 @@ func sameSite(origin, host []byte) bool {
 	return found && len(host) > 0 && bytes.EqualFold(from, host)
 }
 
+// The request headers that the server reads, and the response headers that it sets, beyond those
+// that browsers always permit. Tracing libraries send tracestate together with traceparent.
+const (
+	allowedHeaders = "Accept, Authorization, Content-Type, X-Request-Id, X-Kamaitachi-Log, traceparent, tracestate"
+	exposedHeaders = "X-Request-Id, X-Kamaitachi-Applied, Kamaitachi-Ignored, Kamaitachi-Did-You-Mean, Kamaitachi-Truncated, " +
+		"Retry-After, Content-Disposition, WWW-Authenticate, Allow"
+)
+
 // allowOrigin lets pages of an origin read the answer.
 func (e *exchange) allowOrigin(origin []byte) {
 	h := e.header()
 	h.SetBytesV(fasthttp.HeaderAccessControlAllowOrigin, origin)
 	h.Set(fasthttp.HeaderVary, fasthttp.HeaderOrigin)
-	h.Set(fasthttp.HeaderAccessControlExposeHeaders, "X-Request-Id, X-Kamaitachi-Applied, Kamaitachi-Ignored, Retry-After")
+	h.Set(fasthttp.HeaderAccessControlExposeHeaders, exposedHeaders)
 }
 
 // preflight answers a browser that asks whether a page of an allowed origin may send a request, and
@@ -125,7 +133,7 @@ func (e *exchange) preflight(s *site) bool {
 	e.allowOrigin(origin)
 	answer := e.header()
 	answer.Set(fasthttp.HeaderAccessControlAllowMethods, s.allow)
-	answer.Set(fasthttp.HeaderAccessControlAllowHeaders, "Authorization, Content-Type, X-Request-Id")
+	answer.Set(fasthttp.HeaderAccessControlAllowHeaders, allowedHeaders)
 	answer.Set(fasthttp.HeaderAccessControlMaxAge, "600")
 	e.code = fasthttp.StatusNoContent
 	e.http.SetStatusCode(e.code)

@@ -106,6 +106,7 @@ func (e *exchange) groups() error {
 		return err
 	}
 	e.showApplied(r.Applied)
+	e.showTruncatedPage(&q.Screen, r.Groups)
 	if e.rows(func() *dataframe.Frame { return dataframe.OfGroups(&r) }) {
 		return nil
 	}

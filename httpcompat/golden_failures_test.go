@@ -155,7 +155,7 @@ func (f *failure) send(t *testing.T, r *route) reply {
 
 // everyRate limits every group.
 func everyRate(r Rate) Rates {
-	return Rates{Default: r, Snapshot: r, Period: r, Recent: r, Selection: r, Rows: r}
+	return Rates{Default: r, Snapshot: r, Period: r, Recent: r, Selection: r, Rows: r, Query: r}
 }
 
 // write adds an answer to the file.

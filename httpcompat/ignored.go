@@ -4,26 +4,13 @@ import (
 	"bytes"
 	"slices"
 	"strconv"
-
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Headers of answers (docs/semantics.md, rules 10, 11).
+// Headers of answers (docs/semantics.md, rule 10).
 var (
 	headerIgnored    = []byte("Kamaitachi-Ignored")
 	headerDidYouMean = []byte("Kamaitachi-Did-You-Mean")
-	headerTruncated  = []byte("Kamaitachi-Truncated")
 )
-
-// truncated reports whether the request asked for all rows and the answer has only the first ones.
-func (e *exchange) truncated() bool { return e.result.With&protocol.WithMore != 0 }
-
-// showTruncated sets a header with the number of rows of a truncated answer.
-func (e *exchange) showTruncated() {
-	if e.truncated() {
-		e.header().SetCanonical(headerTruncated, []byte(strconv.Itoa(protocol.MaxLimit)))
-	}
-}
 
 // showIgnored sets a header with the unknown fields of the body, and another one with suggestions
 // as FIELD=NAME (docs/semantics.md, rule 10).

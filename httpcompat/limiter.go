@@ -19,6 +19,7 @@ const (
 	groupRecent
 	groupSelection
 	groupRows
+	groupQuery
 	groupCount
 )
 
@@ -47,7 +48,7 @@ func newLimiters(r Rates) (limiters [groupCount]*limiter) {
 func (r *Rates) groups() map[group]Rate {
 	return map[group]Rate{
 		groupDefault: r.Default, groupSnapshot: r.Snapshot, groupPeriod: r.Period, groupRecent: r.Recent,
-		groupSelection: r.Selection, groupRows: r.Rows,
+		groupSelection: r.Selection, groupRows: r.Rows, groupQuery: r.Query,
 	}
 }
 

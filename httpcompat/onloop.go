@@ -314,6 +314,6 @@ func (e *exchange) showForwarded(data []byte) {
 		e.out = append(e.out, data...)
 		return
 	}
-	e.showTruncated()
+	e.showTruncated(e.loop.query)
 	e.print(e.loop.query, e.loop.show)
 }

@@ -93,6 +93,7 @@ type Rates struct {
 	Recent    Rate
 	Selection Rate
 	Rows      Rate
+	Query     Rate // screens, back-tests, groups, explanations, lists of subjects and values, exports
 }
 
 // Rate is the rate limit of a group. The zero value is the default of the group.
@@ -140,7 +141,7 @@ func (o *Options) Validate() error {
 func (r *Rates) validate() error {
 	for name, rate := range map[string]Rate{
 		"Default": r.Default, "Snapshot": r.Snapshot, "Period": r.Period, "Recent": r.Recent, "Selection": r.Selection,
-		"Rows": r.Rows,
+		"Rows": r.Rows, "Query": r.Query,
 	} {
 		if rate.PerSecond < 0 && rate.PerSecond != NoLimit || rate.PerSecond != rate.PerSecond || rate.Burst < 0 {
 			return fmt.Errorf("httpcompat: %w: Rates.%s is %v per second with burst %d, expected positive numbers or NoLimit",

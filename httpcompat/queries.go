@@ -46,9 +46,9 @@ func (e *exchange) query() error {
 		return e.loop.putOff(e.unusual(err))
 	}
 	e.showApplied(e.result.Applied)
-	e.showTruncated()
+	truncated := e.showTruncated(q)
 	data := e.printData(q, k.show)
-	if e.form == formJSON && e.replies != nil && e.free() && len(e.reader.ignored) == 0 && !e.truncated() && e.replies.Wanted() { // the cache has no headers
+	if e.form == formJSON && e.replies != nil && e.free() && len(e.reader.ignored) == 0 && !truncated && e.replies.Wanted() { // the cache has no headers
 		e.replies.Put(e.endpoint.kind, request, e.result.Applied, q, data)
 	}
 	return nil
@@ -120,6 +120,9 @@ func (e *exchange) subjects() error {
 	if err := e.backend().Subjects(ctx, q, &l); err != nil {
 		return err
 	}
+	if err := e.showTruncatedSubjects(ctx, *q, &l); err != nil {
+		return err
+	}
 	e.showApplied(l.Applied)
 	if e.rows(func() *dataframe.Frame { return dataframe.OfSubjects(l.Subjects) }) {
 		return nil
@@ -175,6 +178,9 @@ func (e *exchange) values() error {
 	defer cancel()
 	var l protocol.ValueList
 	if err := e.backend().Values(ctx, q, &l); err != nil {
+		return err
+	}
+	if err := e.showTruncatedValues(ctx, *q, &l); err != nil {
 		return err
 	}
 	e.showApplied(l.Applied)

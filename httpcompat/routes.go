@@ -34,12 +34,12 @@ var routes = withPaths([]route{
 	{op: protocol.OpDelete, operation: "delete", group: groupRows, envelope: dataB, handle: (*exchange).delete},
 
 	{op: protocol.OpTables, operation: "tables", group: groupDefault, envelope: dataA, handle: (*exchange).tables},
-	{op: protocol.OpSubjects, operation: "subjects", group: groupDefault, envelope: dataA, handle: (*exchange).subjects},
-	{op: protocol.OpValues, operation: "values", group: groupDefault, envelope: dataA, handle: (*exchange).values},
+	{op: protocol.OpSubjects, operation: "subjects", group: groupQuery, envelope: dataA, handle: (*exchange).subjects},
+	{op: protocol.OpValues, operation: "values", group: groupQuery, envelope: dataA, handle: (*exchange).values},
 	{op: protocol.OpPutTables, operation: "put_tables", group: groupDefault, envelope: dataA, handle: (*exchange).putTables},
-	{op: protocol.OpScreen, operation: "screen", group: groupDefault, envelope: screenA, handle: (*exchange).screen},
-	{op: protocol.OpExplain, operation: "explain", group: groupDefault, envelope: screenA, handle: (*exchange).explain},
-	{op: protocol.OpGroups, operation: "groups", group: groupDefault, envelope: screenA, handle: (*exchange).groups},
+	{op: protocol.OpScreen, operation: "screen", group: groupQuery, envelope: screenA, handle: (*exchange).screen},
+	{op: protocol.OpExplain, operation: "explain", group: groupQuery, envelope: screenA, handle: (*exchange).explain},
+	{op: protocol.OpGroups, operation: "groups", group: groupQuery, envelope: screenA, handle: (*exchange).groups},
 	{op: protocol.OpPutSubjects, operation: "put_subjects", group: groupDefault, envelope: dataA,
 		handle: (*exchange).putSubjects},
 
@@ -47,7 +47,7 @@ var routes = withPaths([]route{
 	{op: protocol.OpImports, operation: "imports", group: groupDefault, envelope: dataA, handle: (*exchange).imports},
 	{op: protocol.OpRemove, operation: "remove", group: groupDefault, envelope: dataA, handle: (*exchange).remove},
 
-	{operation: "export", group: groupDefault, envelope: dataA, handle: (*exchange).export, method: "GET", path: exportPath,
+	{operation: "export", group: groupQuery, envelope: dataA, handle: (*exchange).export, method: "GET", path: exportPath,
 		roles: protocol.RoleRead},
 	{operation: "whoami", group: groupDefault, envelope: dataA, handle: (*exchange).whoami, method: "GET", path: "/api/v1/whoami",
 		roles: protocol.AnyRole},

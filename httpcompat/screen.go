@@ -117,6 +117,7 @@ func (e *exchange) screen() error {
 		return err
 	}
 	e.showApplied(r.Applied)
+	e.showTruncatedPage(&q.Screen, r.Kept)
 	grouped := q.TopPer.By != ""
 	if e.rows(func() *dataframe.Frame { return dataframe.OfScreen(&r, grouped) }) {
 		return nil

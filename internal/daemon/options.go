@@ -35,6 +35,7 @@ func JSONOptions(c *conf.Config, log *slog.Logger) httpcompat.Options {
 		Rates: httpcompat.Rates{
 			Default: rateOf(c.RateLimit.Default), Snapshot: rateOf(c.RateLimit.Snapshot), Period: rateOf(c.RateLimit.Period),
 			Recent: rateOf(c.RateLimit.Recent), Selection: rateOf(c.RateLimit.Selection), Rows: rateOf(c.RateLimit.Rows),
+			Query: rateOf(c.RateLimit.Query),
 		},
 		Memo: jsonMemo, Breaker: BreakerOptions(&c.Breaker), Logger: log, AccessLog: c.Log.AccessLog, Insecure: c.Server.Insecure,
 		Browsers: browsers(c),
