@@ -91,7 +91,7 @@ def _wrong(what: str) -> ProtocolError:
     return ProtocolError(f"malformed result: {what}")
 
 
-def screen(grouped: bool) -> Callable[[Dict[str, Any], int], Table]:
+def screen(grouped: bool, offset: int = 0) -> Callable[[Dict[str, Any], int], Table]:
     """Returns the reader of a ScreenResult."""
 
     def read(answer: Dict[str, Any], applied: int) -> Table:
@@ -103,17 +103,18 @@ def screen(grouped: bool) -> Callable[[Dict[str, Any], int], Table]:
         table = _listing(columns, len(rows), applied)
         table.total = answer["total"]
         table.about = {"kept": answer["kept"], "universe": answer["universe"]}
+        table.more = max(offset, 0) + len(rows) < answer["kept"]
         return table
 
     return read
 
 
-def backtest(dates: Sequence[int], grouped: bool) -> Callable[[Any, int], Table]:
+def backtest(dates: Sequence[int], grouped: bool, offset: int = 0) -> Callable[[Any, int], Table]:
     """Returns the reader of the ScreenResults of a back-test."""
-    read_one = screen(grouped)
+    read_one = screen(grouped, offset)
 
     def read(found: Any, applied: int) -> Table:
-        tables = [read_one(answer, applied) for answer in (found if isinstance(found, list) else [found])]
+        tables = [read_one(answer, answer.get("applied", applied)) for answer in (found if isinstance(found, list) else [found])]
         days = [date - date % DAY if date % DAY == DAY - 1 else date for date in dates]
         at = [day for day, table in zip(days, tables) for _ in range(len(table))]
         rows = joined(tables)
@@ -121,18 +122,21 @@ def backtest(dates: Sequence[int], grouped: bool) -> Callable[[Any, int], Table]
         columns = {"at": _times(days), "total": Column("whole", [table.total for table in tables])}
         columns.update({name: Column("whole", [table.about[name] for table in tables]) for name in ("kept", "universe")})
         table.dates = _listing(columns, len(days), applied)
+        table.more = any(date.more for date in tables)
+        table._indexes, table._rows_by_date = [date.applied for date in tables], [len(date) for date in tables]
         return table
 
     return read
 
 
-def groups(answer: Dict[str, Any], applied: int) -> Table:
+def groups(answer: Dict[str, Any], applied: int, offset: int = 0) -> Table:
     """Reads a GroupList."""
     rows = len(answer["names"])
     columns = {"group": texts(answer["names"]), **_screened_columns(answer["columns"], rows)}
     table = _listing(columns, rows, applied)
     table.total = answer["total"]
     table.about = {name: answer[name] for name in ("groups", "ungrouped", "universe")}
+    table.more = max(offset, 0) + rows < answer["groups"]
     return table
 
 

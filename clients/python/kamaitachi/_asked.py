@@ -43,9 +43,9 @@ def view(ids: Sequence[str], table: Union[str, int], types: Names, known_at: Opt
     }
 
 
-def ranking(field: str, order: str, offset: int, limit: Optional[int]) -> Dict[str, Any]:
-    """Returns the group that says how rows are ranked and paged."""
-    return {"field": field, "order": order_of(order), "offset": offset, "limit": limited(limit)}
+def ranking(field: str, order: str) -> Dict[str, Any]:
+    """Returns the group that says how rows are ranked."""
+    return {"field": field, "order": order_of(order)}
 
 
 def order_of(order: str) -> int:

@@ -51,8 +51,12 @@ class Request(Generic[T]):
     read: Callable[[Any, int], T]
     #: The first subject, by which clients choose a node whose caches have it.
     key: str = ""
-    #: How many replies answer it. Of several read gets a list of answers.
+    #: How many replies answer it. Of several read gets a list of answers, each with its index in "applied".
     replies: int = 1
+    #: The minimum applied index of the response.
+    at_least: int = 0
+    #: Fetches the remaining pages after the first result, and returns the whole. None = there is only one page.
+    complete: Optional[Callable[[T], Generator[Request[Any], Any, T]]] = None
 
     @property
     def writes(self) -> bool:
@@ -177,6 +181,8 @@ class Call(Generic[T]):
                 assert reply is not None
                 answers = [part.decode(OPERATIONS[self.request.operation][2]) for part in (*reply.before, reply)]
                 self._learn(answers[0], node)
+                if self.request.replies > 1:
+                    answers = [{**answer, "applied": part.applied} for answer, part in zip(answers, (*reply.before, reply))]
                 return self.request.read(answers[0] if self.request.replies == 1 else answers, reply.applied)
             except Error as fault:
                 fault.operation, fault.address = self.request.operation, node.address

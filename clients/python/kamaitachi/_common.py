@@ -50,6 +50,8 @@ class Shared:
     def call(self, request: Request[T], patience: Patience, demands: Demands) -> Call[T]:
         """Returns a call of the request. A write gets a number, by which it is carried out once."""
         origin = (self._id, next(self._sequence)) if request.writes else (b"", 0)
+        if request.at_least > demands.at_least:
+            demands = replace(demands, at_least=request.at_least)
         return Call(request, self.cluster, patience, demands, origin)
 
     def greeted(self, node: Node, welcome: Dict[str, Any]) -> None:

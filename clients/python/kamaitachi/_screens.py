@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import re
+from functools import partial
 from typing import Any, Dict, Iterable, Optional, Tuple, Union
 
 from . import _answers as answers
-from ._asked import Columns, Expressions, Names, columns_of, expressions, limited, names, selection, sort_key
+from ._asked import Columns, Expressions, Names, columns_of, expressions, names, selection, sort_key
 from ._calls import Request
+from ._pages import joined_by_date, paged
 from .table import Table
 from .times import Time, moments, upper
 
@@ -37,14 +39,17 @@ def screen(
     the first three subjects of each industry.
 
     The universe is chosen as in a snapshot; without topic and subjects it is everybody. ``at`` and ``known_at`` are the
-    moment; names, topics and tags are those of that day, with ``universe_now`` those of today.
+    moment; names, topics and tags are those of that day, with ``universe_now`` those of today. ``limit=None`` is all rows.
     """
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, at, known_at, table)
     fields.update(columns=columns_of(columns), sort=[sort_key(key) for key in expressions(sort)])
-    fields.update(offset=offset, limit=limited(limit))
     if top_per is not None:
         fields["top_per"] = {"by": top_per[0], "limit": top_per[1]}
-    return Request("SCREEN", fields, answers.screen(top_per is not None))
+
+    def page(skip: int, size: int) -> Request[Table]:
+        return Request("SCREEN", {**fields, "offset": skip, "limit": size}, answers.screen(top_per is not None, skip))
+
+    return paged(page, offset, limit)
 
 
 def backtest(
@@ -76,14 +81,17 @@ def backtest(
     known, lag, day = _knowledge(known_at)
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, None, day, table)
     fields.update(columns=columns_of(columns), sort=[sort_key(key) for key in expressions(sort)])
-    fields.update(offset=offset, limit=limited(limit))
     if top_per is not None:
         fields["top_per"] = {"by": top_per[0], "limit": top_per[1]}
     seconds = moments(dates)
     if not seconds:
         raise ValueError("dates are empty: at least one is required")
-    read = answers.backtest(seconds, top_per is not None)
-    return Request("BACKTEST", {"screen": fields, "dates": seconds, "known": known, "lag": lag}, read, replies=len(seconds))
+
+    def page(skip: int, size: int) -> Request[Table]:
+        asked = {"screen": {**fields, "offset": skip, "limit": size}, "dates": seconds, "known": known, "lag": lag}
+        return Request("BACKTEST", asked, answers.backtest(seconds, top_per is not None, skip), replies=len(seconds))
+
+    return paged(page, offset, limit, joined_by_date)
 
 
 def _knowledge(known_at: Time) -> Tuple[int, int, Optional[Time]]:
@@ -119,8 +127,11 @@ def groups(
     """
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, at, known_at, table)
     fields.update(columns=columns_of(columns), sort=[sort_key(key) for key in expressions(sort)])
-    fields.update(offset=offset, limit=limited(limit))
-    return Request("GROUPS", {"screen": fields, "by": by}, answers.groups)
+
+    def page(skip: int, size: int) -> Request[Table]:
+        return Request("GROUPS", {"screen": {**fields, "offset": skip, "limit": size}, "by": by}, partial(answers.groups, offset=skip))
+
+    return paged(page, offset, limit)
 
 
 def explain(

@@ -21,6 +21,7 @@ from typing import (
     Tuple,
     TypeVar,
     Union,
+    cast,
     overload,
 )
 
@@ -254,11 +255,12 @@ class AsyncClient(Common):
         async def finish() -> None:
             request, task = tasks.popleft()
             try:
-                results.append(await task)
+                result = await task
                 window.answered()
             except OverloadedError:
                 window.refused()
-                results.append(await self._ask(request, self._patience))
+                result = await self._ask(request, self._patience)
+            results.append(await self._complete(request, result))
 
         try:
             for request in requests:
@@ -302,10 +304,14 @@ class AsyncClient(Common):
             raise
         return await connection.ask(call.number, payload, call.demands, step.until, call.request.replies)
 
+    async def _complete(self, request: Request[T], first: T) -> T:
+        """Returns the whole result of a request, given its first page."""
+        return first if request.complete is None else cast(T, await self._run(request.complete(first)))
+
     async def _run(self, what: Any) -> Any:
         """Carries out a request, or all that a question or a write needs."""
         if isinstance(what, Request):
-            return await self._ask(what, self._patience)
+            return await self._complete(what, await self._ask(what, self._patience))
         try:
             request = next(what)
             while True:

@@ -8,7 +8,23 @@ import time
 import weakref
 from collections import deque
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Callable, Deque, Dict, Generator, Generic, Iterable, List, Optional, Tuple, TypeVar, Union, overload
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    Callable,
+    Deque,
+    Dict,
+    Generator,
+    Generic,
+    Iterable,
+    List,
+    Optional,
+    Tuple,
+    TypeVar,
+    Union,
+    cast,
+    overload,
+)
 
 from . import _writes as writes
 from . import request as queries
@@ -214,11 +230,12 @@ class Client(Common):
         def finish() -> None:
             request, flight = flights.popleft()
             try:
-                results.append(flight.result())
+                result = flight.result()
                 window.answered()
             except OverloadedError:
                 window.refused()
-                results.append(self._send(request, self._patience).result())
+                result = self._send(request, self._patience).result()
+            results.append(self._complete(request, result))
 
         for request in requests:
             while len(flights) >= window.size:
@@ -231,10 +248,14 @@ class Client(Common):
     def _send(self, request: Request[T], patience: Patience) -> _Flight[T]:
         return _Flight(self._shared, self._shared.call(request, patience, self._demands))
 
+    def _complete(self, request: Request[T], first: T) -> T:
+        """Returns the whole result of a request, given its first page."""
+        return first if request.complete is None else cast(T, self._run(request.complete(first)))
+
     def _run(self, what: Any) -> Any:
         """Carries out a request, or all that a question or a write needs."""
         if isinstance(what, Request):
-            return self._send(what, self._patience).result()
+            return self._complete(what, self._send(what, self._patience).result())
         try:
             request = next(what)
             while True:

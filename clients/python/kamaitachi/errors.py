@@ -8,6 +8,8 @@ are a ValueError or TypeError, as everywhere in Python.
 
 from __future__ import annotations
 
+from ._text import printable
+
 
 class Error(Exception):
     """A call that failed."""
@@ -27,7 +29,7 @@ class Error(Exception):
 
     def __str__(self) -> str:
         where = " at ".join(part for part in (self.operation, self.address) if part)
-        return f"{where}: {self.message}" if where else self.message
+        return printable(f"{where}: {self.message}" if where else self.message)
 
 
 class UnreachableError(Error, ConnectionError):
@@ -53,6 +55,10 @@ class UnguardedError(Error):
 
 class ClosedError(Error):
     """The client was closed."""
+
+
+class DataChangedError(Error):
+    """Writes kept changing the data while the pages of a long result were fetched."""
 
 
 class NodeError(Error):

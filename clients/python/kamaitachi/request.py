@@ -7,15 +7,19 @@ Client.pipeline, which sends many requests without waiting for each answer::
 
 Names (ids, subjects, report_types) are a list, or a text with commas. Times are whatever kamaitachi.times
 reads: texts, dates, datetimes, Timestamps. ``table`` is a name or a number; "" is table 1.
+
+``limit=None`` is all rows. A result of more than 10,000 rows is fetched page by page, all at one applied index.
+If the data change in between, the call starts over, up to three times, and then raises DataChangedError.
 """
 
 from __future__ import annotations
 
-from typing import Any, Dict, Generator, Iterable, List, Mapping, Optional, Tuple, Union
+from typing import Any, Callable, Dict, Generator, Iterable, List, Mapping, Optional, Tuple, Union
 
 from . import _answers as answers
 from ._asked import MORE, SUPERSEDED, Names, first, limited, names, ranking, selection, view
 from ._calls import Request
+from ._pages import MAX_PAGE, at_one_index, joined_by_day, paged, table_indexes
 from ._screens import backtest, explain, groups, screen
 from .table import Table, joined
 from .times import Time, bounds, dates, upper
@@ -68,12 +72,12 @@ def snapshot(
     contains the keyword (exact: is the keyword).
 
     ``at`` takes the newest reports whose period had ended by then, ``known_at`` only what had been declared by
-    then. ``start`` and ``end`` bound the dates of the reports. ``limit=None`` is all, at most 10,000.
+    then. ``start`` and ``end`` bound the dates of the reports. ``limit=None`` is all rows.
     """
     asked = names(ids)
     fields: Dict[str, Any] = {
         "view": view(asked, table, report_types, known_at, MORE),
-        "ranking": ranking(field, order, offset, limit),
+        "ranking": ranking(field, order),
         "timestamp": upper(at),
         "range": bounds(start, end),
     }
@@ -81,9 +85,15 @@ def snapshot(
         if subjects is not None:
             raise ValueError("subjects and tag are both given: a tag selects from a topic")
         fields["selection"] = selection(topic, tag, keyword, exact)
-        return Request("SELECT_SNAPSHOT", fields, answers.result(asked))
+        return paged(_ranking_page("SELECT_SNAPSHOT", fields, asked), offset, limit)
     fields["subjects"], fields["topic"] = names(() if subjects is None else subjects), topic
-    return Request("SNAPSHOT", fields, answers.result(asked))
+    return paged(_ranking_page("SNAPSHOT", fields, asked), offset, limit)
+
+
+def _ranking_page(operation: str, fields: Dict[str, Any], ids: List[str]) -> Callable[[int, int], Request[Table]]:
+    """Returns the function that makes the request for one page of a ranking."""
+    read = answers.result(ids)
+    return lambda skip, size: Request(operation, {**fields, "ranking": {**fields["ranking"], "offset": skip, "limit": size}}, read)
 
 
 def period(
@@ -123,12 +133,14 @@ def recent(
 ) -> Request[Table]:
     """Asks for the newest reports of each subject, or for those of certain dates (periods)."""
     asked, keys = names(ids), names(subjects)
-    fields = {
+    fields: Dict[str, Any] = {
         "view": view(asked, table, report_types, known_at, SUPERSEDED * superseded),
         "subjects": keys,
         "periods": dates([periods] if isinstance(periods, str) else periods),
         "limit": limited(limit),
     }
+    if fields["limit"] == -1 and not fields["periods"]:  # RECENT stops at 1,000 reports; PERIOD has all, in the same order
+        return period(asked, keys, known_at=known_at, superseded=superseded, report_types=fields["view"]["report_types"], table=table)
     return Request("RECENT", fields, answers.result(asked), first(keys))
 
 
@@ -155,10 +167,10 @@ def select_period(
     fields = {
         "selection": selection(topic, tag, keyword, exact),
         "view": view(asked, table, report_types, known_at, MORE),
-        "ranking": ranking(field, order, offset, limit),
+        "ranking": ranking(field, order),
         "range": bounds(start, end),
     }
-    return Request("SELECT_PERIOD", fields, answers.result(asked))
+    return paged(_ranking_page("SELECT_PERIOD", fields, asked), offset, limit, joined_by_day)
 
 
 def get(subject: str, *, table: Union[str, int] = "") -> Request[Table]:
@@ -174,7 +186,6 @@ def catalog() -> Request[Table]:
 # Questions whose answer may take several requests. They yield each and are sent its result.
 
 _PAGE = 1_000  # subjects with their reports
-_LONG_PAGE = 10_000
 
 
 def search(
@@ -185,11 +196,15 @@ def search(
     table: Union[str, int] = "",
 ) -> Generator[Request[Table], Table, Table]:
     """Asks for the reports of several subjects, or of all, with all indicators of a table: what it takes to
-    load a table into pandas. It is asked page by page, each of which shows one moment."""
+    load a table into pandas. It is fetched page by page, all at one applied index."""
     fields = {"table": str(table), "subjects": names(subjects), "range": bounds(start, end), "limit": _PAGE}
-    pages: List[Table] = []
-    while not pages or len(pages) * _PAGE < (pages[0].total or 0):
-        pages.append((yield Request("SEARCH", {**fields, "offset": len(pages) * _PAGE}, answers.result(()))))
+    read = answers.result(())
+
+    def following(pages: List[Table]) -> Optional[Request[Table]]:
+        done = len(pages) * _PAGE
+        return Request("SEARCH", {**fields, "offset": done}, read) if done < (pages[0].total or 0) else None
+
+    pages = yield from at_one_index(Request("SEARCH", {**fields, "offset": 0}, read), following, table_indexes)
     return joined([page for page in pages if len(page)] or pages[:1])
 
 
@@ -221,17 +236,21 @@ def values(
     return answers.values({"values": found}, applied)
 
 
-def _listing(
-    operation: str, fields: Dict[str, Any], items: str, key: str, limit: Optional[int]
-) -> Generator[Request[Any], Any, Tuple[List[Dict[str, Any]], int]]:
+_Listed = Tuple[List[Dict[str, Any]], int]  # the items of a listing, and their applied index
+
+
+def _listing(operation: str, fields: Dict[str, Any], items: str, key: str, limit: Optional[int]) -> Generator[Request[Any], Any, _Listed]:
     """Asks for a listing page by page, each from the last key of the one before it on."""
     if limit is not None and limit < 1:
         raise ValueError(f"limit is {limit}: want at least 1, or None for all")
-    found: List[Dict[str, Any]] = []
-    while True:
-        size = _LONG_PAGE if limit is None else min(limit - len(found), _LONG_PAGE)
-        after = found[-1][key] if found else ""
-        page, applied = yield Request(operation, {**fields, "after": after, "limit": size}, lambda a, n: (a[items], n))
-        found += page
-        if len(page) < size or len(found) == limit:
-            return found, applied
+
+    def page(after: str, done: int) -> Request[_Listed]:
+        size = MAX_PAGE if limit is None else min(limit - done, MAX_PAGE)
+        return Request(operation, {**fields, "after": after, "limit": size}, lambda answer, applied: (answer[items], applied))
+
+    def following(pages: List[_Listed]) -> Optional[Request[_Listed]]:
+        last, done = pages[-1][0], len(pages) * MAX_PAGE
+        return page(last[-1][key], done) if len(last) == MAX_PAGE and done != limit else None
+
+    pages = yield from at_one_index(page("", 0), following, lambda listed: (listed[1],))
+    return [item for found, _ in pages for item in found], pages[-1][1]

@@ -7,6 +7,7 @@ import unicodedata
 from typing import Any, Dict, Iterable, Iterator, List, Mapping, Optional, Sequence, Tuple, Type, Union, overload
 
 from ._columns import Column, Numbers, show
+from ._text import printable
 
 #: Rows and columns that are printed.
 _ROWS, _WIDTH = 20, 60
@@ -32,7 +33,7 @@ class Row(Tuple[Any, ...]):
         return _row, (tuple(self._places), tuple(self))
 
     def __repr__(self) -> str:
-        return "Row(" + ", ".join(f"{name}={show(value)}" for name, value in zip(self._places, self)) + ")"
+        return printable("Row(" + ", ".join(f"{name}={show(value)}" for name, value in zip(self._places, self)) + ")")
 
 
 def _rows(names: Iterable[str]) -> Type[Row]:
@@ -63,6 +64,10 @@ class Table:
     about: Mapping[str, int] = {}
     #: Of a back-test: a row for each date, with what a screen says besides its rows.
     dates: Optional[Table] = None
+
+    # Of a page of a back-test: the applied index and the number of rows of each date.
+    _indexes: Sequence[int] = ()
+    _rows_by_date: Sequence[int] = ()
 
     def __init__(self, columns: Mapping[str, Column], rows: Optional[int] = None) -> None:
         self._columns = dict(columns)
@@ -152,7 +157,7 @@ class Table:
 
     def _cells(self) -> List[List[str]]:
         """Returns each column as it is printed, its name first."""
-        return [[name, *(_cut(show(v)) for v in column.items[:_ROWS])] for name, column in self._columns.items()]
+        return [[printable(name), *(_cut(printable(show(v))) for v in column.items[:_ROWS])] for name, column in self._columns.items()]
 
     def _rest(self) -> str:
         return f"... {self._rows - _ROWS} more rows" if self._rows > _ROWS else ""
@@ -181,6 +186,18 @@ def joined(pages: List[Table]) -> Table:
     if any(page.names != names for page in pages):
         raise ValueError("the pages have different columns")
     columns = {name: column.joined([page._columns[name] for page in rest]) for name, column in first._columns.items()}
-    table = Table(columns, sum(map(len, pages)))
-    table.applied, table.more, table.total = rest[-1].applied, rest[-1].more, rest[-1].total
+    return _like(rest[-1], columns, sum(map(len, pages)))
+
+
+def reordered(table: Table, keys: Sequence[int]) -> Table:
+    """Returns a table with its rows sorted by their keys. Rows with equal keys keep their order."""
+    order = sorted(range(len(table)), key=keys.__getitem__)
+    columns = {name: type(c)(c.kind, [c.stored[row] for row in order]) for name, c in table._columns.items()}
+    return _like(table, columns, len(table))
+
+
+def _like(other: Table, columns: Mapping[str, Column], rows: int) -> Table:
+    """Returns a table of the columns, with the attributes of another one."""
+    table = Table(columns, rows)
+    table.applied, table.more, table.total, table.about, table.dates = other.applied, other.more, other.total, other.about, other.dates
     return table
