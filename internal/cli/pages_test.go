@@ -14,8 +14,8 @@ import (
 // crowd is more subjects than one response can hold.
 const crowd = protocol.MaxLimit + 50
 
-// openCrowd opens a node with crowd subjects. Subject i has a tag of its own, and the value i at the
-// ends of 2022 and 2023. The subject "long" has more reports than a recent query returns.
+// openCrowd opens a node with crowd subjects. Subject i has a tag of its own, and the value i at
+// the ends of 2022 and 2023. The subject "long" has more reports than a recent query returns.
 func openCrowd(t *testing.T) (env []string) {
 	t.Helper()
 	var csv strings.Builder
