@@ -23,7 +23,7 @@ func tempFile(t *testing.T, name, content string) string {
 	return path
 }
 
-func mustRun(t *testing.T, env []string, args ...string) string {
+func outputOf(t *testing.T, env []string, args ...string) string {
 	t.Helper()
 	status, out, err := run(t, env, args...)
 	if status != 0 {
@@ -60,13 +60,13 @@ func TestMessagesEscapeFileNamesAndArchiveMembers(t *testing.T) {
 
 func TestDetectedMappingOfAHostileHeaderWorks(t *testing.T) {
 	file := tempFile(t, "d.csv", "ticker,date,sales"+hostile+"\nx,2022-03-31,7.5\ny,2022-06-30,8.5\n")
-	mapping := mustRun(t, nil, "import", "-detect", file)
+	mapping := outputOf(t, nil, "import", "-detect", file)
 	if strings.ContainsAny(mapping, "\x1b\u009b\u202e") {
 		t.Errorf("printed %q", mapping)
 	}
 	env := []string{addrVariable + "=" + openMarket(t).Addr().String()}
-	mustRun(t, env, "import", "-create", "-map", tempFile(t, "m.ini", mapping), file)
-	if out := mustRun(t, env, "export", "-subjects", "x"); !strings.Contains(out, "7.5") {
+	outputOf(t, env, "import", "-create", "-map", tempFile(t, "m.ini", mapping), file)
+	if out := outputOf(t, env, "export", "-subjects", "x"); !strings.Contains(out, "7.5") {
 		t.Errorf("the column was not imported: %s", out)
 	}
 }
@@ -84,14 +84,14 @@ func TestNamesAreExactInDataAndSafeInTables(t *testing.T) {
 		"screen": "a\ufffdb;=1+1; @c", "screen -o csv": guarded, "screen -o json": s.Name, "screen -o arrow": s.Name,
 		"query subjects -o csv": "'-t;'-u", "export": guarded, "export -format arrow": s.Name,
 	} {
-		if out := mustRun(t, env, strings.Fields(args)...); !strings.Contains(out, want) {
+		if out := outputOf(t, env, strings.Fields(args)...); !strings.Contains(out, want) {
 			t.Errorf("%s: %q does not contain %q", args, out, want)
 		}
 	}
-	exported := mustRun(t, env, "export")
+	exported := outputOf(t, env, "export")
 	other := []string{addrVariable + "=" + openMarket(t).Addr().String()}
-	mustRun(t, other, "import", tempFile(t, "e.csv", exported))
-	if out := mustRun(t, other, "query", "subjects", "-o", "json"); !strings.Contains(out, `"`+s.Name+`"`) || !strings.Contains(out, `"-t;-u"`) {
+	outputOf(t, other, "import", tempFile(t, "e.csv", exported))
+	if out := outputOf(t, other, "query", "subjects", "-o", "json"); !strings.Contains(out, `"`+s.Name+`"`) || !strings.Contains(out, `"-t;-u"`) {
 		t.Errorf("export and import changed the subject: %s", out)
 	}
 }

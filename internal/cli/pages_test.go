@@ -27,7 +27,7 @@ func openCrowd(t *testing.T) (env []string) {
 		fmt.Fprintf(&csv, "long,%d-12-31,,,%d\n", 3000-i, i)
 	}
 	env = []string{addrVariable + "=" + openMarket(t).Addr().String()}
-	mustRun(t, env, "import", tempFile(t, "crowd.csv", csv.String()))
+	outputOf(t, env, "import", tempFile(t, "crowd.csv", csv.String()))
 	return env
 }
 
@@ -61,7 +61,7 @@ func TestCommandsFetchAllPages(t *testing.T) {
 		"query subjects -topic crowd -limit -1":                                 numbered("c:%05[1]d,c:%05[1]d,213001,,stock,crowd,own=t%05[1]d,", 0, crowd),
 		"query tags -kind own -after t00009 -limit -1":                          numbered("t%05d,1", 10, crowd),
 	} {
-		got := strings.Split(strings.TrimSpace(mustRun(t, env, strings.Fields(args+" -o csv")...)), "\n")[1:]
+		got := strings.Split(strings.TrimSpace(outputOf(t, env, strings.Fields(args+" -o csv")...)), "\n")[1:]
 		if len(got) != len(want) {
 			t.Errorf("%s: %d rows, want %d", args, len(got), len(want))
 			continue
@@ -73,7 +73,7 @@ func TestCommandsFetchAllPages(t *testing.T) {
 			}
 		}
 	}
-	out := mustRun(t, env, strings.Fields("query recent -subjects long -ids profit -limit -1 -o ndjson")...)
+	out := outputOf(t, env, strings.Fields("query recent -subjects long -ids profit -limit -1 -o ndjson")...)
 	if got := strings.Count(out, "\n"); got != protocol.MaxRecentLimit+1 {
 		t.Errorf("recent: %d reports, want %d", got, protocol.MaxRecentLimit+1)
 	}
