@@ -69,7 +69,7 @@ type Trace struct {
 
 func (t *Trace) keys() []Key {
 	return []Key{
-		{Name: "endpoint", Default: "", Doc: "Collector of OpenTelemetry, such as `http://localhost:4318`, that gets a span for each request whose client " +
+		{Name: "endpoint", Default: "", Doc: "OpenTelemetry collector, such as `http://localhost:4318`, that receives a span for each request whose client " +
 			"traces it (OTLP over HTTP). Request headers come from `OTEL_EXPORTER_OTLP_TRACES_HEADERS` or `OTEL_EXPORTER_OTLP_HEADERS`. " +
 			"Credentials in the URL are never printed. Empty = none.",
 			setting: urlSetting{textSetting{&t.Endpoint, false, "a URL"}}},
