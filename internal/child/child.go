@@ -23,7 +23,7 @@ import (
 const ReadyPrefix = "ready"
 
 // ErrEnded is returned by Start if the child ended before it was ready.
-var ErrEnded = errors.New("it ended before it was ready; its standard error says why")
+var ErrEnded = errors.New("it exited before it was ready; see its standard error")
 
 // DefaultWait is the time that a child has to answer.
 const DefaultWait = 60 * time.Second

@@ -26,7 +26,7 @@ func readDates(text string, q *protocol.Backtest) error {
 		}
 	}
 	if len(dates) > protocol.MaxDates {
-		return fmt.Errorf("%d dates, at most %d are possible", len(dates), protocol.MaxDates)
+		return fmt.Errorf("%d dates, at most %d are allowed", len(dates), protocol.MaxDates)
 	}
 	if q.At, q.Dates = (protocol.Instant{}), dates; len(dates) == 1 && !strings.Contains(text, "..") {
 		q.At, q.Dates = protocol.At(dates[0]), nil
@@ -41,7 +41,7 @@ func appendMonthEnds(dates []int64, from int64, to string) ([]int64, error) {
 		return nil, err
 	}
 	if last < from {
-		return nil, fmt.Errorf("%s lies before the first month", to)
+		return nil, fmt.Errorf("%s is before the first month", to)
 	}
 	for month := 12 * int(times.Year(from)); len(dates) <= protocol.MaxDates; month++ {
 		span, ok := times.Months(month/12, month%12+1, month%12+1)
@@ -53,7 +53,7 @@ func appendMonthEnds(dates []int64, from int64, to string) ([]int64, error) {
 		}
 	}
 	if len(dates) == 0 {
-		return nil, fmt.Errorf("no month ends up to %s", to)
+		return nil, fmt.Errorf("no month ends on or before %s", to)
 	}
 	return dates, nil
 }

@@ -14,9 +14,9 @@ func TestDatesOfScreens(t *testing.T) {
 		"2023-11..2024-02":          "2023-11-30 2023-12-31 2024-01-31 2024-02-29",
 		"2023-12-31..2024-01,2020":  "2023-12-31 2024-01-31 2020-12-31",
 		"2024-02..2024-02":          "2024-02-29",
-		"2024-02..2024-01":          "2024-01 lies before the first month",
-		"2024-02-10..2024-02-20":    "no month ends up to 2024-02-20",
-		"1800-01..2024-01":          "1001 dates, at most 1000 are possible",
+		"2024-02..2024-01":          "2024-01 is before the first month",
+		"2024-02-10..2024-02-20":    "no month ends on or before 2024-02-20",
+		"1800-01..2024-01":          "1001 dates, at most 1000 are allowed",
 		"2022-09-30,":               "no date",
 		"2022-09-30,the day before": "no date",
 	} {

@@ -25,7 +25,7 @@ func explainCommand(l link) *cobra.Command {
 		topPerFlags(f, &q.Screen)
 		return func(ctx context.Context, args []string) error {
 			if len(args) == 0 {
-				return usageError("the key of a subject is required")
+				return usageError("a subject key is required")
 			}
 			if q.Subject = args[0]; len(args) > 1 {
 				q.Where = args[1]
@@ -50,7 +50,7 @@ func groupsCommand(l link) *cobra.Command {
 		ask := analysisFlags(f, &l)
 		universeFlags(f, &q.Screen)
 		momentFlags(f, &q.Screen)
-		f.StringVar(&q.By, "by", "", "the `groups`: tag(\"KIND\"), category or status")
+		f.StringVar(&q.By, "by", "", "the `grouping`: tag(\"KIND\"), category or status")
 		f.IntVar(&q.Offset, "offset", 0, "groups to skip")
 		f.IntVar(&q.Limit, "limit", protocol.DefaultLimit, "groups; -1 = all")
 		return func(ctx context.Context, args []string) error {
@@ -100,11 +100,11 @@ func verdict(e *protocol.Explanation) string {
 	case !e.Member:
 		return e.Subject.Subject + " does not belong to the universe"
 	case !e.Reported:
-		return e.Subject.Subject + " has no report at that moment"
+		return e.Subject.Subject + " has no report at that time"
 	case e.Passes:
 		return e.Subject.Subject + " satisfies the condition"
 	}
-	return e.Subject.Subject + " does not satisfy the condition, because of what is marked as failed"
+	return e.Subject.Subject + " does not satisfy the condition, because of the parts marked as failed"
 }
 
 // explanationGrid returns an explanation as a grid. A table indents what is inside other parts; the

@@ -44,17 +44,18 @@ func exportCommand(s Streams) *cobra.Command {
 		e := &exporter{}
 		e.from.flags(f, s)
 		f.StringVar(&e.table, "table", "1", "`table` by name or number")
-		f.StringVar(&e.format, "format", "", "`form`: csv, ndjson, arrow or parquet (default: by the file's name)")
+		f.StringVar(&e.format, "format", "", "file `format`: csv, ndjson, arrow or parquet (default: from the file name)")
 		choices(f, "format", formatCSV, formatNDJSON, formatArrow, formatParquet)
 		listVar(f, &e.o.IDs, "ids", "only these `indicators`, by id or code, comma separated")
 		listVar(f, &e.o.Subjects, "subjects", "only these subject `keys`, comma separated")
 		f.StringVar(&e.o.Topic, "topic", "", "only subjects of this `topic`")
-		momentVar(f, &e.o.Range.From, "from", times.Lower, "reports from this `date` or UTC second on")
+		momentVar(f, &e.o.Range.From, "from", times.Lower, "reports on or after this `date` or UTC second")
 		momentVar(f, &e.o.Range.To, "to", times.Upper, "reports up to this `date` or UTC second")
-		momentVar(f, &e.o.KnownAt, "known-at", times.Upper, "only what was declared by this `date` or UTC second")
+		momentVar(f, &e.o.KnownAt, "known-at", times.Upper, "only reports declared by this `date` or UTC second")
 		listVar(f, &e.o.ReportTypes, "report-type", "only these report `types`, comma separated")
 		f.BoolVar(&e.superseded, "superseded", true, "every declaration, including those that a later one of the same date and type replaces")
-		f.StringVar(&e.catalog, "catalog", "", "write what is known of the table and its indicators to this `file` too, for import -catalog; Arrow and Parquet have it within")
+		f.StringVar(&e.catalog, "catalog", "", "also write the description of the table and its indicators to this `file`, for import "+
+			"-catalog; Arrow and Parquet files embed it")
 		f.BoolVar(&e.o.WithoutReports, "all-subjects", false, "include subjects without a report in the table")
 		return func(ctx context.Context, args []string) error { return e.run(ctx, command.First(args), s) }
 	})
@@ -136,14 +137,15 @@ func (e *exporter) export(ctx context.Context, catalog destination, r export.Rea
 // chooseFormat checks the format, or takes that of the file's name.
 func (e *exporter) chooseFormat(path string) error {
 	if e.format == "" && slices.Contains(otherForms, extension(path)) {
-		return usageError("%s: an export is CSV, NDJSON, Arrow or Parquet: name the file .csv, .ndjson, .arrow or .parquet, or give -format", path)
+		return usageError("%s: an export is CSV, NDJSON, Arrow or Parquet: use the extension .csv, .ndjson, .arrow or .parquet, or "+
+			"specify -format", path)
 	}
 	e.format = cmp.Or(e.format, formatOfFile(path))
 	switch e.format {
 	case formatCSV, formatNDJSON, formatArrow:
 	case formatParquet:
 		if strings.HasSuffix(path, ".gz") {
-			return usageError("%s: a Parquet file is compressed within; name it without .gz", path)
+			return usageError("%s: Parquet is compressed internally; omit .gz from the name", path)
 		}
 	default:
 		return usageError("-format %q: want csv, ndjson, arrow or parquet", e.format)

@@ -154,7 +154,7 @@ func TestSuggestionsForMistakenCalls(t *testing.T) {
 		{"subject renam a b", `did you mean "rename"?`},
 		{"cluster restar", `did you mean "restart"?`},
 		{"export reports.xlsx", "reports.xlsx: an export is CSV, NDJSON, Arrow or Parquet"},
-		{"export reports.csv.zst", "name the file .csv, .ndjson, .arrow or .parquet, or give -format"},
+		{"export reports.csv.zst", "use the extension .csv, .ndjson, .arrow or .parquet, or specify -format"},
 		{"cluster up -nodes 0", "-nodes 0 -wait 1m0s: want 1 to 9 nodes and a positive duration"},
 		{"cluster status -wait 0s", "-nodes 3 -wait 0s: want 1 to 9 nodes"},
 		{"query snapshot -limit x", "-h shows examples and flags"},

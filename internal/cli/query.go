@@ -35,15 +35,15 @@ var queries = []query{
   kamaitachi query period -subjects 33:00000001 -ids 1001 -from 2022 -to 2023 -superseded`},
 	{"recent", "the newest reports of subjects", askRecent, `
   kamaitachi query recent -subjects 33:00000001 -ids 1001,1002 -limit 4`},
-	{"select", "the subjects that carry a tag, ranked by an indicator", askSelect, `
+	{"select", "the subjects that have a tag, ranked by an indicator", askSelect, `
   kamaitachi query select -topic stock_a_listing_pool -kind concept -keyword finance -ids net_profit -field net_profit`},
 	{"tables", "the tables and their indicators", askTables, `
   kamaitachi query tables`},
 	{"subjects", "the subjects", askSubjects, `
   kamaitachi query subjects -topic stock_a_listing_pool -limit 20`},
-	{"topics", "the topics, with how many subjects each has", askTopics, `
+	{"topics", "the topics and their subject counts", askTopics, `
   kamaitachi query topics`},
-	{"tags", "the tags of a kind, with how many subjects carry each", askTags, `
+	{"tags", "the tags of a kind and their subject counts", askTags, `
   kamaitachi query tags -kind concept -topic stock_a_listing_pool`},
 	{"stats", "the statistics of a node", askStats, `
   kamaitachi query stats -addr localhost:7082`},
@@ -123,7 +123,7 @@ func (a *asked) viewFlags(f *pflag.FlagSet) {
 	f.StringVar(&a.view.Table, "table", "", "`table` by name or number (default 1)")
 	listVar(f, &a.view.IDs, "ids", "indicator `ids` or codes, comma separated")
 	listVar(f, &a.view.ReportTypes, "report-type", "only these report `types`, comma separated")
-	momentVar(f, &a.view.KnownAt, "known-at", times.Upper, "only what was declared by this `date` or UTC second")
+	momentVar(f, &a.view.KnownAt, "known-at", times.Upper, "only reports declared by this `date` or UTC second")
 	a.view.With = protocol.WithSubjects | protocol.WithReports
 }
 
@@ -162,7 +162,7 @@ func (a *asked) subjectFlag(f *pflag.FlagSet) {
 }
 
 func (a *asked) spanFlags(f *pflag.FlagSet) {
-	momentVar(f, &a.span.From, "from", times.Lower, "reports from this `date` or UTC second on")
+	momentVar(f, &a.span.From, "from", times.Lower, "reports on or after this `date` or UTC second")
 	momentVar(f, &a.span.To, "to", times.Upper, "reports up to this `date` or UTC second")
 }
 
@@ -172,7 +172,7 @@ func askSnapshot(f *pflag.FlagSet, a *asked) asker {
 	a.subjectFlag(f)
 	a.spanFlags(f)
 	f.StringVar(&a.topic, "topic", "", "all subjects of this `topic`")
-	momentVar(f, &a.at, "at", times.Upper, "the newest at this `date` or UTC second")
+	momentVar(f, &a.at, "at", times.Upper, "the newest reports as of this `date` or UTC second")
 	a.whereFlag(f)
 	return func(ctx context.Context, c *client.Client) (*grid, error) {
 		q := protocol.Snapshot{View: a.view, Ranking: a.ranking, Subjects: a.subjects, Topic: a.topic,
@@ -232,10 +232,10 @@ func askSelect(f *pflag.FlagSet, a *asked) asker {
 	a.viewFlags(f)
 	a.rankingFlags(f)
 	a.spanFlags(f)
-	momentVar(f, &a.at, "at", times.Upper, "the newest at this `date` or UTC second")
+	momentVar(f, &a.at, "at", times.Upper, "the newest reports as of this `date` or UTC second")
 	a.whereFlag(f)
 	var sel protocol.Selection
-	f.StringVar(&sel.Kind, "kind", "concept", "`kind` of tag that subjects must carry")
+	f.StringVar(&sel.Kind, "kind", "concept", "`kind` of tag that subjects must have")
 	f.StringVar(&sel.Topic, "topic", "", "`topic` that subjects must be in")
 	f.StringVar(&sel.Subject, "subject", "", "only this `subject`")
 	f.StringVar(&sel.Keyword, "keyword", "", "`text` that the tag must contain")
@@ -251,7 +251,7 @@ func askSelect(f *pflag.FlagSet, a *asked) asker {
 		return nil
 	})
 	choices(f, "match", "contains", "exact")
-	period := f.Bool("period", false, "answer date by date instead of the newest reports")
+	period := f.Bool("period", false, "return the reports date by date instead of only the newest")
 	return func(ctx context.Context, c *client.Client) (g *grid, err error) {
 		if *period {
 			q := protocol.SelectPeriod{Selection: sel, View: a.view, Ranking: a.ranking, Range: a.span, Where: a.where}
@@ -277,10 +277,10 @@ func askTables(*pflag.FlagSet, *asked) asker {
 
 func askSubjects(f *pflag.FlagSet, a *asked) asker {
 	var q protocol.ListSubjects
-	f.StringVar(&q.Topic, "topic", "", "only of this `topic`")
+	f.StringVar(&q.Topic, "topic", "", "only subjects of this `topic`")
 	f.StringVar(&q.After, "after", "", "only keys greater than this `key`")
 	f.IntVar(&q.Limit, "limit", protocol.DefaultSearchLimit, "subjects; -1 = all")
-	momentVar(f, &q.At, "at", times.Upper, "with their attributes, topics and tags on this `date`; default: today")
+	momentVar(f, &q.At, "at", times.Upper, "show attributes, topics and tags as of this `date`; default: today")
 	f.Func("tag", "only with this tag, `kind=text` or kind; may be repeated", func(v string) error {
 		kind, text, _ := strings.Cut(v, "=")
 		q.Tags = append(q.Tags, protocol.Tag{Kind: kind, Text: text})
@@ -334,7 +334,7 @@ func askTags(f *pflag.FlagSet, a *asked) asker {
 // askValues lists values. fill completes the query after the flags are parsed.
 func askValues(f *pflag.FlagSet, a *asked, q *protocol.ListValues, column string, fill func()) asker {
 	f.StringVar(&q.After, "after", "", "only values greater than this `text`")
-	momentVar(f, &q.At, "at", times.Upper, "as they were on this `date`; default: today")
+	momentVar(f, &q.At, "at", times.Upper, "tags as of this `date`; default: today")
 	f.IntVar(&q.Limit, "limit", protocol.DefaultSearchLimit, "values; -1 = all")
 	return func(ctx context.Context, c *client.Client) (*grid, error) {
 		fill()

@@ -68,7 +68,7 @@ func root(err error) error {
 // finish prints the counts of a file if it has more bad rows than were printed, and resets them.
 func (r *rejects) finish(path string) {
 	if r.rows > maxRejectsShown {
-		fmt.Fprintf(r.out, "%s: %d rejected rows in all, of which the first %d are shown:\n", path, r.rows, maxRejectsShown)
+		fmt.Fprintf(r.out, "%s: %d rows rejected in total; the first %d are shown:\n", path, r.rows, maxRejectsShown)
 		most := func(a, b string) int { return cmp.Or(r.reasons[b]-r.reasons[a], cmp.Compare(a, b)) }
 		for _, reason := range slices.SortedFunc(maps.Keys(r.reasons), most) {
 			fmt.Fprintf(r.out, "%8d  %s\n", r.reasons[reason], reason)

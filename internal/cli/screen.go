@@ -35,7 +35,7 @@ func screenCommand(l link) *cobra.Command {
 				return atExpression(backtest(ctx, &l, *format, &q), &q.Screen)
 			}
 			if q.Known != protocol.KnownUnsaid {
-				return usageError("-known-at: \"at\" and \"latest\" are for several dates in -at")
+				return usageError("-known-at: \"at\" and \"latest\" require several dates in -at")
 			}
 			var r *protocol.ScreenResult
 			a := asked{subjects: q.Subjects}
@@ -63,9 +63,11 @@ func keptNote(r *protocol.ScreenResult) string {
 func screenFlags(f *pflag.FlagSet, q *protocol.Backtest) {
 	universeFlags(f, &q.Screen)
 	topPerFlags(f, &q.Screen)
-	f.Func("at", "the newest reports at this `date` or UTC second; several, comma separated, or month ends as 2015-01..2024-12, are asked one after the other",
+	f.Func("at", "the newest reports as of this `date` or UTC second; several dates, comma separated, or month ends such as "+
+		"2015-01..2024-12, are queried in turn",
 		func(v string) error { return readDates(v, q) })
-	f.Func("known-at", "only what was declared by this `date` or UTC second; of several dates also \"at\", \"at+30d\" or \"latest\"", func(v string) error {
+	f.Func("known-at", "only reports declared by this `date` or UTC second; with several dates, also \"at\", \"at+30d\" "+
+		"or \"latest\"", func(v string) error {
 		var ok bool
 		if q.Known, q.Lag, ok = protocol.ParseKnowledge(v); ok {
 			return nil
@@ -83,14 +85,14 @@ func universeFlags(f *pflag.FlagSet, q *protocol.Screen) {
 	f.StringVar(&q.Table, "table", "", "`table` by name or number (default 1)")
 	f.StringVar(&q.Topic, "topic", "", "only subjects of this `topic`")
 	listVar(f, &q.Subjects, "subjects", "only these subject `keys`, comma separated")
-	f.BoolVar(&q.Today, "universe-now", false, "names, topics and tags of subjects as they are today, and not as they were at that date")
+	f.BoolVar(&q.Today, "universe-now", false, "use the current names, topics and tags of subjects, not those as of that date")
 	f.Func("columns", "`columns`, comma separated: names, or NAME = EXPRESSION", func(v string) error {
 		for _, item := range splitExpressions(v) {
 			q.Columns = append(q.Columns, columnOf(item))
 		}
 		return nil
 	})
-	f.Func("sort", "sort by these `expressions`, comma separated; behind each may stand desc (default) or asc", func(v string) error {
+	f.Func("sort", "sort by these `expressions`, comma separated; each may be followed by desc (default) or asc", func(v string) error {
 		for _, item := range splitExpressions(v) {
 			key := protocol.ScreenKey{Of: item}
 			if of, ok := strings.CutSuffix(item, " asc"); ok {
@@ -106,13 +108,13 @@ func universeFlags(f *pflag.FlagSet, q *protocol.Screen) {
 
 // momentFlags defines the flags of a single moment.
 func momentFlags(f *pflag.FlagSet, q *protocol.Screen) {
-	momentVar(f, &q.At, "at", times.Upper, "the newest reports at this `date` or UTC second")
-	momentVar(f, &q.KnownAt, "known-at", times.Upper, "only what was declared by this `date` or UTC second")
+	momentVar(f, &q.At, "at", times.Upper, "the newest reports as of this `date` or UTC second")
+	momentVar(f, &q.KnownAt, "known-at", times.Upper, "only reports declared by this `date` or UTC second")
 }
 
 func topPerFlags(f *pflag.FlagSet, q *protocol.Screen) {
-	f.IntVar(&q.TopPer.Limit, "top-per", 0, "keep only the first `number` of subjects of each group; -by says of which")
-	f.StringVar(&q.TopPer.By, "by", "", "the `groups` of -top-per: tag(\"KIND\"), category or status")
+	f.IntVar(&q.TopPer.Limit, "top-per", 0, "keep only the first `number` of subjects in each group; -by defines the groups")
+	f.StringVar(&q.TopPer.By, "by", "", "the `grouping` for -top-per: tag(\"KIND\"), category or status")
 }
 
 // splitExpressions splits at commas that stand outside of brackets, texts and quoted names.

@@ -68,7 +68,7 @@ func New(t Text, maxArgs int, define func(f *pflag.FlagSet) Run) *cobra.Command 
 	run := define(f)
 	f.VisitAll(func(flag *pflag.Flag) {
 		if len(flag.Name) == 1 { // cobra completes values of flags of one letter by their shorthand only, which no help shows
-			flag.Shorthand, flag.ShorthandDeprecated = flag.Name, "it has no other form"
+			flag.Shorthand, flag.ShorthandDeprecated = flag.Name, "use the long form"
 		}
 		c.Flags().AddFlag(flag)
 	})
@@ -85,7 +85,7 @@ func New(t Text, maxArgs int, define func(f *pflag.FlagSet) Run) *cobra.Command 
 func Group(t Text, subs ...*cobra.Command) *cobra.Command {
 	c := New(t, 0, func(*pflag.FlagSet) Run {
 		return func(context.Context, []string) error {
-			return UsageError("which of %s? -h shows examples", names(subs))
+			return UsageError("expected one of %s; -h shows examples", names(subs))
 		}
 	})
 	c.AddCommand(subs...)

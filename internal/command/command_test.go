@@ -77,7 +77,7 @@ func TestMistakesAreExplained(t *testing.T) {
 	for args, want := range map[string]string{
 		"grop":                    `prog: wrong usage: unknown command "grop"; did you mean "group"?; prog help lists the commands`,
 		"group rn":                `prog group: wrong usage: unknown group "rn": want one of run; did you mean "run"?`,
-		"group":                   "which of run?",
+		"group":                   "expected one of run;",
 		"group run -limt 5":       "unknown flag -limt; -h shows the flags (put an argument of that name after --); did you mean -limit?",
 		"group run -limit x":      `flag -limit: value "x": must be an integer; -h shows examples and flags`,
 		"group run x -o":          "flag -o needs a value; -h shows examples and flags",

@@ -298,7 +298,7 @@ func TestCSVHeaderErrors(t *testing.T) {
 			dataset.ErrUnknownColumn},
 		{"report_date,income", `bad header: there is no column subject among "report_date", "income"; specify the subject column ` +
 			"(-subject), or run import -detect to inspect the file", dataset.ErrHeader},
-		{"Subject,report_date", `bad header: there is no column subject, but "Subject"; write column names in lower case, or specify it: -subject Subject`, dataset.ErrHeader},
+		{"Subject,report_date", `bad header: there is no column subject, but there is "Subject"; write column names in lower case, or specify it: -subject Subject`, dataset.ErrHeader},
 		{"subject;report_date;income", `bad header: the first line, "subject;report_date;income", has semicolons and no comma: -delimiter ';' reads it`, dataset.ErrHeader},
 		{"subject\treport_date", `bad header: the first line, "subject\treport_date", has tabs and no comma: -delimiter tab reads it`, dataset.ErrHeader},
 		{"sep=;\nsubject", `bad header: the first line, "sep=;", is a hint for spreadsheets: -skip 1 -delimiter ";" reads the rest`,
@@ -312,7 +312,7 @@ func TestCSVHeaderErrors(t *testing.T) {
 		{"subject,tag.", "it is empty", protocol.ErrNameEmpty},
 		{`subject,"a`, "bad header: misplaced or unclosed quotation mark", dataset.ErrHeader},
 		{strings.Repeat("a", dataset.MaxRowBytes+1), "bad header: the row is too long", dataset.ErrHeader},
-		{strings.Repeat(",", dataset.MaxColumns), "bad header: more than 5136 columns; if they are named by dates or subjects, say so: -columns dates, -columns subjects", dataset.ErrHeader},
+		{strings.Repeat(",", dataset.MaxColumns), "bad header: more than 5136 columns; if their names are dates or subjects, use -columns dates or -columns subjects", dataset.ErrHeader},
 	} {
 		_, err := newCSV(t, test.header, dataset.SourceOptions{})
 		if err == nil || err.Error() != "test.csv: "+test.want || !errors.Is(err, test.is) {

@@ -43,7 +43,7 @@ func TestNDJSONBadObjectIsOneRow(t *testing.T) {
 		fine   = `{"subject":"33:1","report_date":0,"income":1}`
 		object = "not a JSON object of strings, numbers and arrays of strings"
 		text   = "expected a number as the value of an indicator, got a string"
-		lone   = `it has half of a surrogate pair (\ud800 to \udfff) without the other half`
+		lone   = `unpaired surrogate (\ud800 to \udfff)`
 	)
 	for text, want := range map[string]string{
 		`[]`:                                            object + ": it starts an array, but each line must be an object: jq -c '.[]' FILE converts it",

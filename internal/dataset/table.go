@@ -78,9 +78,9 @@ func (t *tableSource) header(m *Mapping) ([]string, error) {
 	err := t.read()
 	switch {
 	case err == io.EOF:
-		return nil, fmt.Errorf("%w: there is none, the file is empty", ErrHeader)
+		return nil, fmt.Errorf("%w: the file is empty", ErrHeader)
 	case errors.Is(err, ErrFields):
-		return nil, fmt.Errorf("%w: more than %d columns; if they are named by dates or subjects, say so: -columns dates, -columns subjects",
+		return nil, fmt.Errorf("%w: more than %d columns; if their names are dates or subjects, use -columns dates or -columns subjects",
 			ErrHeader, MaxColumns)
 	case errors.Is(err, ErrQuote), errors.Is(err, ErrRowLength):
 		return nil, fmt.Errorf("%w: %w", ErrHeader, err)
@@ -166,7 +166,7 @@ func (t *tableSource) unreadable(err error) error {
 	if err == io.EOF {
 		return err
 	}
-	return fmt.Errorf("%s: behind line %d: %w", t.file, t.row.Line, err)
+	return fmt.Errorf("%s: after line %d: %w", t.file, t.row.Line, err)
 }
 
 // csvTable is a CSV as a table.

@@ -58,7 +58,7 @@ def _heads(answer: Dict[str, Any]) -> Dict[str, Column]:
     heads = answer["heads"]
     if heads is not None:
         if any(len(column) != rows for column in heads.values()):
-            raise _wrong(f"the heads of the {rows} rows have other lengths")
+            raise _wrong(f"the head columns do not have {rows} rows")
         columns["report_date"] = _times(heads["report_dates"])
         columns["report_type"] = texts(heads["types"])
         columns["declare_date"] = _times(heads["declare_dates"])

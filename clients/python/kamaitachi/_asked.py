@@ -28,7 +28,7 @@ def names(value: Names) -> List[str]:
     found = list(value)
     for name in found:
         if not isinstance(name, str):
-            raise TypeError(f"{name!r} is no name: want a text")
+            raise TypeError(f"{name!r} is not a name: want a string")
     return list(map(str, found))
 
 
@@ -66,7 +66,7 @@ def expressions(text: Expressions) -> Iterable[str]:
         found = list(text)
         for expression in found:
             if not isinstance(expression, str):
-                raise TypeError(f"{expression!r} is no expression: want a text")
+                raise TypeError(f"{expression!r} is not an expression: want a string")
         return found
     parts, depth = [""], 0
     for piece in re.findall(r'"[^"]*"?|`[^`]*`?|.', text, re.S):

@@ -134,7 +134,7 @@ class Call(Generic[T]):
         if self.request.writes:
             self._repeatable = repeats
             if self._begun is not None and not repeats:
-                raise UnsupportedError("not sent again: this node would not know that it is a repeat")
+                raise UnsupportedError("not retried: this node could not detect a duplicate")
             if repeats and fields is not None:
                 fields = {**fields, "client": self.origin[0], "sequence": self.origin[1]}
         elif fields is not None:
@@ -247,7 +247,7 @@ class Call(Generic[T]):
         if pause is None:
             return None
         if not fault.unsent and not self.cluster.budget.take():
-            fault.message += "; not tried again: too many other calls were"
+            fault.message += "; not retried: too many other calls were retried"
             return None
         self._retries += 1
         return pause
@@ -291,7 +291,7 @@ class Call(Generic[T]):
         try:
             master = self.cluster.find(fault.detail)
         except ValueError:
-            fault.message += f"; it names {fault.detail!r}, which is no address"
+            fault.message += f"; it names {fault.detail!r}, which is not an address"
             return None
         if master.resting:
             return self._await_master()

@@ -126,9 +126,9 @@ class Common:
         found = [Address(a) for a in given or [os.environ.get("KAMAITACHI_ADDR") or DEFAULT_ADDRESS]]
         texts = [address.text for address in found]
         if len(texts) > _MAX_ADDRESSES or len(set(texts)) < len(texts):
-            raise ValueError(f"{len(texts)} addresses: want at most {_MAX_ADDRESSES}, each once")
+            raise ValueError(f"{len(texts)} addresses: want at most {_MAX_ADDRESSES}, without duplicates")
         if connections < 1 or connect_timeout <= 0 or (timeout is not None and timeout <= 0):
-            raise ValueError("connections, timeout and connect_timeout must be more than 0")
+            raise ValueError("connections, timeout and connect_timeout must be positive")
         token = token or (f"{user}:{password}" if user else "")
         token = token or next((address.credentials for address in found if address.credentials), "")
         identity = Identity(

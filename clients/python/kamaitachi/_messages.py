@@ -157,13 +157,13 @@ def _write_texts(values: Any) -> List[Any]:
 
 def _read_texts(wire: Any) -> List[str]:
     if type(wire) is not list:
-        raise _malformed("a column of texts", wire)
+        raise _malformed("a column of strings", wire)
     seen: List[str] = []
     texts = []
     for value in wire:
         if type(value) is int:
             if not 0 <= value < len(seen):
-                raise _malformed("the number of a text before it", value)
+                raise _malformed("the index of an earlier string", value)
             texts.append(seen[value])
             continue
         texts.append(_read_str(value))

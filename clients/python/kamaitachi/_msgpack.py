@@ -57,7 +57,7 @@ def _pack(value: Any, out: bytearray) -> None:
     elif kind is bytes:
         out += _length(0xC4, len(value)) + value
     else:
-        raise TypeError(f"{value!r} has no form in the protocol")
+        raise TypeError(f"{value!r} cannot be encoded in the protocol")
 
 
 def _length(form: int, n: int) -> bytes:
@@ -84,9 +84,9 @@ def unpack(data: bytes) -> Any:
     try:
         value, end = _unpack(data, 0, 0)
     except (IndexError, struct.error):
-        raise ProtocolError("malformed message: it ends inside a value") from None
+        raise ProtocolError("malformed message: truncated inside a value") from None
     if end != len(data):
-        raise ProtocolError(f"malformed message: {len(data) - end} bytes are left over")
+        raise ProtocolError(f"malformed message: {len(data) - end} trailing bytes")
     return value
 
 
@@ -97,7 +97,7 @@ def unpack_id(data: bytes) -> int:
     except (IndexError, struct.error):
         value = None
     if data[0] & 0xF0 != 0x90 or type(value) is not int:
-        raise ProtocolError("malformed message: a reply begins with the id of its request")
+        raise ProtocolError("malformed message: a response must begin with the id of its request")
     return value
 
 
@@ -131,7 +131,7 @@ def _unpack(data: bytes, at: int, depth: int) -> Tuple[Any, int]:
     if form == 0xCA:
         return _single(data, at)[0], at + 4
     if form not in _FORMS:
-        raise ProtocolError(f"malformed message: the form {form:#x} of msgpack is not used")
+        raise ProtocolError(f"malformed message: unsupported msgpack type {form:#x}")
     kind, width = _FORMS[form]
     if at + width > len(data):
         raise IndexError
@@ -163,7 +163,7 @@ def _array(data: bytes, at: int, n: int, depth: int) -> Tuple[List[Any], int]:
     if n > len(data) - at:
         raise IndexError
     if depth == MAX_DEPTH:
-        raise ProtocolError(f"malformed message: more than {MAX_DEPTH} arrays inside each other")
+        raise ProtocolError(f"malformed message: more than {MAX_DEPTH} nested arrays")
     elements = []
     for _ in range(n):
         element, at = _unpack(data, at, depth + 1)

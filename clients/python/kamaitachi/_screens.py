@@ -85,7 +85,7 @@ def backtest(
         fields["top_per"] = {"by": top_per[0], "limit": top_per[1]}
     seconds = moments(dates)
     if not seconds:
-        raise ValueError("dates are empty: at least one is required")
+        raise ValueError("dates is empty: at least one is required")
 
     def page(skip: int, size: int) -> Request[Table]:
         asked = {"screen": {**fields, "offset": skip, "limit": size}, "dates": seconds, "known": known, "lag": lag}
@@ -179,5 +179,5 @@ def _universe(
     if subjects is not None:
         fields["subjects"] = names(subjects)
         if not fields["subjects"]:
-            raise ValueError("subjects is empty: without subjects a screen is asked of all")
+            raise ValueError("subjects is empty: omit it to screen all subjects")
     return fields

@@ -101,11 +101,11 @@ class Session:
         """Takes the answer to the first frame, or raises why the node does not suit."""
         welcome, who = reply.decode(messages.WELCOME), self.identity
         if welcome["version"] != VERSION:
-            raise UnsupportedError(f"the node speaks version {welcome['version']}, this client {VERSION}")
+            raise UnsupportedError(f"the node uses version {welcome['version']}, this client {VERSION}")
         if who.cluster_id and welcome["cluster_id"] != who.cluster_id:
             raise WrongClusterError(f"the node belongs to cluster {welcome['cluster_id']!r}, not {who.cluster_id!r}")
         if who.token and not who.ambient and "credentials" not in welcome["features"]:
-            raise UnguardedError("the node checks no credentials, so they guard nothing")
+            raise UnguardedError("the node does not check credentials, so they protect nothing")
         self.welcome = welcome
 
     @property
@@ -182,19 +182,19 @@ class Session:
         if not self.welcome and prefix in (b"HTTP", b"-ERR"):
             raise ForeignServerError(_reason(bytes(self._in)))
         if not self.welcome and prefix[:2] == b"\x15\x03":
-            raise ForeignServerError("the server speaks TLS: give its address as kamas://host:port")
+            raise ForeignServerError("the server uses TLS: write its address as kamas://host:port")
         raise ProtocolError(f"frame of {size} bytes: is this the native port of a node?")
 
     def _refused(self, at: int, size: int) -> Reply:
         """Returns the reply to the request of a body that begins at an offset and is too large."""
         request = unpack_id(bytes(self._in[at : at + _LONGEST_ID]))
-        text = f"reply of {size} bytes, more than max_reply {self.identity.max_reply}; ask for less, or raise it"
+        text = f"response of {size} bytes, more than max_reply {self.identity.max_reply}; request less, or raise it"
         return Reply(request, TooLargeError.code, 0, [text])
 
 
 def _reply(body: Any) -> Reply:
     if type(body) is not list or len(body) != 4 or any(type(n) is not int for n in body[:3]):
-        raise ProtocolError("malformed message: a reply has an id, a code, an index and a payload")
+        raise ProtocolError("malformed message: a response must have an id, a code, an index and a payload")
     return Reply(*body)
 
 

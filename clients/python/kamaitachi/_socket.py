@@ -58,13 +58,13 @@ class _Plain:
                 left = left[self.sock.send(left) :]
             except BlockingIOError:
                 if not _await_socket(self.sock, True, until):
-                    raise Late("the node takes nothing") from None
+                    raise Late("timed out sending to the node") from None
 
     def receive(self, until: float) -> bytes:
         """Returns what has come, b"" at the end of the stream."""
         while True:
             if not _await_socket(self.sock, False, until):
-                raise Late("no answer")
+                raise Late("no response")
             try:
                 return self.sock.recv(_CHUNK)
             except BlockingIOError:
@@ -200,7 +200,7 @@ class Connection:
         while not replies:
             data = self._way.receive(until)
             if not data:
-                raise ConnectionError("the server closed the connection before it answered HELLO")
+                raise ConnectionError("the server closed the connection before responding to HELLO")
             replies = self._session.receive(data)
         self._session.greeted(replies[0])
 
@@ -277,12 +277,12 @@ class Connection:
                 others = self._reader not in (0, threading.get_ident()) or bool(self._asleep)
                 self._pass_on()
             if self._silent and not others:
-                self.close(ConnectionLostError, "the node answers nothing")
+                self.close(ConnectionLostError, "the node does not respond")
         except BaseException:
             self._abandon()
             raise
         if late:
-            raise DeadlineError("no answer in time")
+            raise DeadlineError("timed out waiting for a response")
         if pending.reply is None:
             raise (self._fault or ConnectionLostError)(self._reason)
         return pending.reply
@@ -342,7 +342,7 @@ class Connection:
         if pending is None:
             if reply.id == 0 and reply.code:
                 reply.decode(_messages.ERROR)  # which raises why the node closes the connection
-            raise ProtocolError(f"reply to request {reply.id}, which is not in flight")
+            raise ProtocolError(f"response to request {reply.id}, which is not in flight")
         pending.reply = reply
         del self._pending[reply.id]
         self._asleep.wake(pending)

@@ -107,7 +107,7 @@ def put_subjects(rows: Rows) -> Writing:
     def shadowed(answer: Dict[str, Any], applied: int) -> int:
         if answer["subjects"]:
             some = ", ".join(answer["subjects"][:3])
-            text = f"what was set without a day is covered today by a dated version of {len(answer['subjects'])} subjects: {some}"
+            text = f"undated attributes are currently overridden by a dated version for {len(answer['subjects'])} subjects: {some}"
             warnings.warn(text, stacklevel=2)
         return applied
 
@@ -187,9 +187,9 @@ def remove(
     keys = None if subjects is None else names(subjects)
     conditions = (keys, start, end, declared_start, declared_end, undeclared or None, names(report_types) or None)
     if keys == []:
-        raise ValueError("subjects is empty: nothing is deleted, since no condition would mean everything")
+        raise ValueError("subjects is empty: nothing is deleted, because omitting the condition would delete everything")
     if what == "reports" and not all and conditions == (None,) * len(conditions):
-        raise ValueError("reports without a condition are all reports of the table: write all=True if that is meant")
+        raise ValueError("without a condition, all reports of the table would be deleted: pass all=True to confirm")
     fields = {
         "kind": _REMOVABLE[what],
         "table": str(table),
@@ -231,7 +231,7 @@ def columns_of(rows: Any) -> Dict[str, Sequence[Any]]:
         found = list(rows) if hasattr(rows, "__iter__") and not isinstance(rows, str) else [rows]
         for row in found:
             if not isinstance(row, Mapping):
-                raise TypeError(f"{str(row)[:40]!r} is no row: want a Table, a DataFrame, a dict of columns, or dicts")
+                raise TypeError(f"{str(row)[:40]!r} is not a row: want a Table, a DataFrame, a dict of columns, or dicts")
         columns = {name: [row.get(name) for row in found] for name in dict.fromkeys(n for row in found for n in row)}
     sizes = {len(column) for column in columns.values()}
     if len(sizes) > 1:
@@ -257,7 +257,7 @@ def _text(value: Any) -> str:
     if value is None or value != value:
         return ""
     if not isinstance(value, str):
-        raise TypeError(f"{value!r} is no text")
+        raise TypeError(f"{value!r} is not a string")
     return str(value)
 
 

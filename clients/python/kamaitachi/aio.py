@@ -66,7 +66,7 @@ class _Connection:
             while not replies:
                 data = await self._reader.read(_CHUNK)
                 if not data:
-                    raise ConnectionError("the server closed the connection before it answered HELLO")
+                    raise ConnectionError("the server closed the connection before responding to HELLO")
                 replies = self._session.receive(data)
             self._session.greeted(replies[0])
         except BaseException:
@@ -97,7 +97,7 @@ class _Connection:
             if self._fault is not None:
                 raise ConnectionLostError(self._fault.message)
             if left <= 0:
-                raise DeadlineError("no room among the requests in flight in time")
+                raise DeadlineError("timed out waiting to send: too many requests in flight")
             frame = self._session.request(operation, payload, milliseconds(None if left == inf else left), demands, replies)
         except Error as fault:
             fault.unsent = True
@@ -106,7 +106,7 @@ class _Connection:
         reply: asyncio.Future[Reply] = loop.create_future()
         self._pending[self._session.last] = reply
         self._writer.write(frame)  # callers wait for replies, so what is buffered here is bounded by them
-        timer = None if left == inf else loop.call_later(left, _fail, reply, DeadlineError("no answer in time"))
+        timer = None if left == inf else loop.call_later(left, _fail, reply, DeadlineError("timed out waiting for a response"))
         began = time.monotonic()
         try:
             return await reply
@@ -117,7 +117,7 @@ class _Connection:
             if timer is not None:
                 timer.cancel()
             if self._silent and all(waits.done() for waits in self._pending.values()):
-                self.close(ConnectionLostError("the node answers nothing"))
+                self.close(ConnectionLostError("the node does not respond"))
 
     async def _read(self) -> None:
         try:
@@ -134,7 +134,7 @@ class _Connection:
         if waits is None:
             if reply.id == 0 and reply.code:
                 reply.decode(_messages.ERROR)  # which raises why the node closes the connection
-            raise ProtocolError(f"reply to request {reply.id}, which is not in flight")
+            raise ProtocolError(f"response to request {reply.id}, which is not in flight")
         if not waits.done():
             waits.set_result(reply)
 
@@ -186,7 +186,7 @@ class _Pool(Shared):
             dial.add_done_callback(lambda done: done.cancelled() or done.exception())  # perhaps nobody waits any more
         done, _ = await asyncio.wait(dialing[-1:], timeout=None if until == inf else until - time.monotonic())
         if not done:
-            raise UnreachableError("no connection in time")
+            raise UnreachableError("timed out waiting for a connection")
         return done.pop().result()
 
     async def _dial(self, node: Node) -> _Connection:
@@ -197,7 +197,7 @@ class _Pool(Shared):
             node.away()
             if isinstance(error, UnreachableError):
                 raise
-            raise unreachable(error if isinstance(error, OSError) else TimeoutError("no answer to HELLO in time")) from None
+            raise unreachable(error if isinstance(error, OSError) else TimeoutError("HELLO timed out")) from None
         self.greeted(node, connection.welcome)
         node.connections.append(connection)
         if self._closed:

@@ -88,7 +88,7 @@ class _Pool(Shared):
                     self._dialing[threading.get_ident()] = node
                     return None
                 if time.monotonic() >= until:
-                    raise UnreachableError("no connection in time")
+                    raise UnreachableError("timed out waiting for a connection")
                 alarm = self._asleep.add(threading.get_ident())
             Sleepers.sleep(alarm, until)
 
@@ -117,7 +117,7 @@ class _Pool(Shared):
             node.away()
             if isinstance(error, UnreachableError):
                 raise
-            raise unreachable(error if isinstance(error, OSError) else TimeoutError("no answer to HELLO in time")) from None
+            raise unreachable(error if isinstance(error, OSError) else TimeoutError("HELLO timed out")) from None
         self.greeted(node, connection.welcome)
         return connection
 

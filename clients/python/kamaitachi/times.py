@@ -83,7 +83,7 @@ def _span(time: Any) -> Span:
             return _moment(time)
     if isinstance(time, int) and not isinstance(time, bool):
         return _seconds(time)
-    raise TypeError(f"{time!r} is no time: write {_FORMS}")
+    raise TypeError(f"{time!r} is not a time: write {_FORMS}")
 
 
 def _seconds(n: int) -> Span:
@@ -91,7 +91,7 @@ def _seconds(n: int) -> Span:
     year, a day, the day number of a spreadsheet, milliseconds."""
     midnight = n % DAY == 0 and (abs(n) < 10**11 or n % (1000 * DAY) != 0)
     if not (10**8 <= abs(n) < 10**11 or midnight) or 19000101 <= n <= 20991231:
-        raise ValueError(f"{n} is not taken for UTC seconds: write {_FORMS}")
+        raise ValueError(f"{n} is not accepted as UTC seconds: write {_FORMS}")
     return Span(n, n, n)
 
 
@@ -138,8 +138,8 @@ def _text(text: str) -> Span:
             fraction = (fraction or ".0")[:7].ljust(7, "0")
             return _moment(dt.datetime.fromisoformat(f"{day}T{clock}{fraction}{'+00:00' if zone in 'Zz' else zone}"))
     except (ValueError, OverflowError) as error:
-        raise ValueError(f"{text!r} is no time: {error}") from None
-    raise ValueError(f"{text!r} is no time: write {_FORMS}")
+        raise ValueError(f"{text!r} is not a time: {error}") from None
+    raise ValueError(f"{text!r} is not a time: write {_FORMS}")
 
 
 def day_of(seconds: int) -> dt.date:
@@ -159,7 +159,7 @@ def moments(times: Union[str, Iterable[Time]]) -> List[int]:
         first, dots, last = time.partition("..") if isinstance(time, str) else (time, "", "")
         seconds, end = upper(first), upper(last if dots else first)
         if seconds is None or end is None or end < seconds:
-            raise ValueError(f"{time!r} is no time, and no months from one to another")
+            raise ValueError(f"{time!r} is neither a time nor a range of months")
         found += _month_ends(day_of(seconds), end) if dots else [seconds]
     return found
 

@@ -157,5 +157,5 @@ class Queries(unittest.TestCase):
                 self.client.snapshot("assets", topic="us_listed", **wrong)
         with self.assertRaises(ValueError):
             self.client.screen("assets > 1", subjects=[])
-        with self.assertRaisesRegex(TypeError, "is no expression"):
+        with self.assertRaisesRegex(TypeError, "is not an expression"):
             self.client.screen("assets > 1", columns=[("a", "assets")])  # type: ignore[list-item]

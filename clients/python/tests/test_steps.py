@@ -151,7 +151,7 @@ class Steps(unittest.TestCase):
     def test_an_unusable_name_of_the_master_is_told(self) -> None:
         self.begin(WRITE, THREE)
         self.assertIn(
-            "'nonsense', which is no address", str(self.ends(kamaitachi.NotMasterError, kamaitachi.NotMasterError("x", "nonsense")))
+            "'nonsense', which is not an address", str(self.ends(kamaitachi.NotMasterError, kamaitachi.NotMasterError("x", "nonsense")))
         )
 
 

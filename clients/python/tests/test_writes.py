@@ -91,7 +91,7 @@ class Writes(unittest.TestCase):
         for rows, says in (
             ([{"subject": "x"}], "no column 'report_date'"),
             ([{"subject": "x", "report_date": None}], "row 0: report_date is missing"),
-            ([{"subject": "x", "report_date": "2020"}, {"subject": "x", "report_date": "soon"}], "row 1: 'soon' is no time"),
+            ([{"subject": "x", "report_date": "2020"}, {"subject": "x", "report_date": "soon"}], "row 1: 'soon' is not a time"),
             ([{"subject": "x", "report_date": "2020", "assets": "many"}], "row 0: .*many"),
             ({"subject": ["x"], "report_date": []}, "different lengths"),
             ([{"subject": "x", "report_date": "2020", "year": 1 << 40}], "row 0: .*out of range"),
@@ -99,10 +99,10 @@ class Writes(unittest.TestCase):
             with self.subTest(says), self.assertRaisesRegex(ValueError, says):
                 put(rows)
         for rows in ("nonsense", 5, [1, 2]):
-            with self.subTest(rows), self.assertRaisesRegex(TypeError, "is no row"):
+            with self.subTest(rows), self.assertRaisesRegex(TypeError, "is not a row"):
                 put(rows)
         self.assertEqual((put([]), put(pd.DataFrame())), (0, 0))
-        with self.assertRaisesRegex(TypeError, "row 0: 7 is no text"):
+        with self.assertRaisesRegex(TypeError, "row 0: 7 is not a string"):
             put([{"subject": 7, "report_date": "2020"}])
         with self.assertRaises(kamaitachi.UnknownIndicatorError):
             put([{"subject": "x", "report_date": "2020", "asets": 1}])

@@ -215,7 +215,7 @@ func (g *guess) numbers() {
 		}
 	}
 	if percent != "" {
-		g.say("percent", question, fmt.Sprintf("fraction makes a hundredth of %s, number takes it as it is", percent))
+		g.say("percent", question, fmt.Sprintf("fraction divides %s by 100, number keeps it unchanged", percent))
 	}
 	g.missing()
 }
@@ -234,12 +234,13 @@ func (g *guess) missing() {
 	}
 	slices.Sort(words)
 	if len(words) > 0 {
-		g.say("missing", strings.Join(words, ","), "these stand among numbers")
+		g.say("missing", strings.Join(words, ","), "these appear among numbers")
 		return
 	}
 	for i := range g.columns {
 		if sentinel := g.columns[i].sentinel(); sentinel != "" {
-			g.say("missing", question, fmt.Sprintf("column %s has %s, far from its other numbers: if it means no value write it here, else delete this line",
+			g.say("missing", question, fmt.Sprintf("column %s has %s, far from its other numbers: if it means no value, write it here; "+
+				"otherwise delete this line",
 				g.columns[i].name, sentinel))
 			return
 		}

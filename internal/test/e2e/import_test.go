@@ -98,7 +98,7 @@ func TestImportPrintsManyBadRowsOnce(t *testing.T) {
 	if lines := strings.Count(errs, "\n"); status != 0 || lines != 23 {
 		t.Errorf("status %d, %d lines, want 20 rows and 3 of counts\n%s%s", status, lines, out, errs)
 	}
-	for _, want := range []string{"6000 rejected rows in all, of which the first 20 are shown", "3000  column 1001: not a decimal number",
+	for _, want := range []string{"6000 rows rejected in total; the first 20 are shown", "3000  column 1001: not a decimal number",
 		"3000  column report_date: not a date or UTC seconds", "bad.csv:2: column 1001"} {
 		if !strings.Contains(errs, want) {
 			t.Errorf("%q is not said:\n%s", want, errs)
