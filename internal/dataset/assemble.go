@@ -87,21 +87,22 @@ type assembler struct {
 	names          map[string]string // by kindJoin
 	uses           map[kind]bool     // kinds that a column has
 
-	lasting   bool   // records stay valid as long as the texts of their rows
-	exact     []bool // of the fields of the current row: see Row
-	typed     bool   // the current field is exact
-	indicator string // kindIndicator
+	lasting   bool         // records stay valid as long as the texts of their rows
+	cellTypes []cells.Type // of the fields of the current row: see Row
+	typed     cells.Type   // of the current field: see setCell
+	indicator string       // kindIndicator
 	value     float64
 
 	row      int64 // number of the current record
 	report   protocol.Report
 	update   protocol.SubjectUpdate
 	dated    bool
-	zero     bool  // the report date is the digit 0
-	said     bool  // the row has a field of a report besides its date and values
-	valued   bool  // the row has a value
-	clock    int64 // kindDeclareTime, if its column has a time of day alone
-	moment   int64 // kindDeclareTime; MinTime = none, since times before the declare date do not count
+	zero     bool          // the report date is the digit 0
+	said     bool          // the row has a field of a report besides its date and values
+	valued   bool          // the row has a value
+	clock    int64         // kindDeclareTime, if its column has a time of day alone
+	clockOf  *cells.Layout // that read clock
+	moment   int64         // kindDeclareTime; MinTime = none, since times before the declare date do not count
 	join     string
 	noTopics bool           // the row says that there are none
 	noTags   []protocol.Tag // of kinds of which it says that
@@ -177,6 +178,7 @@ func (a *assembler) set(act *action, text string) (err error) {
 	case kindDeclareTime:
 		if act.layout.OfDay() {
 			a.clock, err = act.layout.Parse(text)
+			a.clockOf = &act.layout
 			return err
 		}
 		a.moment, err = a.time(act, text)
@@ -208,7 +210,7 @@ func (a *assembler) textOf(act *action, text string) string {
 func (a *assembler) setAttribute(act *action, text string) error {
 	switch act.kind {
 	case kindName:
-		return a.text(&a.update.Name, text, protocol.FieldName)
+		return a.name(text)
 	case kindStatus:
 		return a.text(&a.update.Status, text, protocol.FieldStatus)
 	case kindListingDate:
@@ -224,7 +226,7 @@ func (a *assembler) setAttribute(act *action, text string) error {
 	case kindTag:
 		return a.tags(act.tag, text)
 	}
-	a.join = trim(text)
+	a.join = cells.Key(trim(text))
 	return nil
 }
 
@@ -240,16 +242,16 @@ func (a *assembler) text(dst *string, text string, field protocol.SubjectField) 
 
 // number reads a value.
 func (a *assembler) number(text string) (float64, error) {
-	if a.typed {
-		return cells.Plain(text)
+	if a.typed != cells.Text {
+		return a.numbers.Value(a.typed, text)
 	}
 	return a.numbers.Parse(text)
 }
 
 // time reads a date.
 func (a *assembler) time(act *action, text string) (int64, error) {
-	if a.typed {
-		return act.layout.ParseExact(text)
+	if a.typed != cells.Text {
+		return act.layout.Time(a.typed, text)
 	}
 	return act.layout.Parse(text)
 }
@@ -264,7 +266,10 @@ func (a *assembler) plainName(text string) string {
 }
 
 func (a *assembler) subject(act *action, text string) error {
-	text = a.plainName(text)
+	if cells.IsErrorValue(text) {
+		return a.errorValue(text)
+	}
+	text = a.plainName(cells.Key(text))
 	if act.prefix != "" {
 		key := a.key[:0]
 		if a.lasting {
@@ -314,8 +319,11 @@ func (a *assembler) finish(rec *Record) *fault {
 	}
 	if d := &a.report.DeclareDate; d.Given && a.moment > d.Seconds {
 		d.Seconds = min(a.moment, d.Seconds+protocol.SecondsPerDay-1)
-	} else if d.Given {
-		d.Seconds += a.clock
+	} else if d.Given && a.clock != 0 {
+		var err error
+		if d.Seconds, err = a.clockOf.OnDay(d.Seconds, a.clock); err != nil {
+			return &fault{column: "declare_date", reason: err}
+		}
 	}
 	if name, ok := a.names[a.join]; ok && a.update.Set&protocol.FieldName == 0 {
 		a.update.Name = name

@@ -2,7 +2,9 @@ package dataset
 
 import (
 	"strconv"
+	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -12,7 +14,7 @@ func (a *assembler) fiscalYearEnd(text string) error {
 	if text == "" {
 		return nil
 	}
-	month, err := strconv.ParseUint(text, 10, 8)
+	month, err := strconv.ParseUint(wholeText(text), 10, 8)
 	if err != nil || month < 1 || month > 12 {
 		return ErrMonth
 	}
@@ -28,6 +30,11 @@ func (a *assembler) effective(text string) error {
 		return nil
 	}
 	span, err := times.Parse(text)
+	if strings.Contains(text, ":") { // a time of day follows the zone rules of dates
+		var seconds int64
+		seconds, err = (&cells.Layout{Clock: a.layout.Clock}).Parse(text)
+		span = times.Moment(seconds)
+	}
 	a.update.Effective = protocol.At(span.Lower())
 	return err
 }
@@ -35,6 +42,9 @@ func (a *assembler) effective(text string) error {
 // parseYear reads a year; 0 = not written.
 func parseYear(text string) (int32, error) {
 	n, err := strconv.ParseUint(text, 10, 31)
+	if err != nil {
+		n, err = strconv.ParseUint(wholeText(text), 10, 31)
+	}
 	if err != nil || n > protocol.MaxYear {
 		return 0, ErrYear
 	}

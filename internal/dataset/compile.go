@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -146,7 +147,7 @@ func (c *compilation) indicator(column, id string) (*action, error) {
 func (c *compilation) spreadColumn(i int, name string) (err error) {
 	s := spread{field: i, name: name}
 	if c.form.Names == NamesSubjects {
-		s.subject = c.a.plainName(name)
+		s.subject = c.a.plainName(cells.Key(name))
 		if err := protocol.CheckName(s.subject); err != nil {
 			return fmt.Errorf("%w: column %q is not a valid subject: %w", ErrHeader, name, err)
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -18,6 +19,7 @@ type Assembler struct {
 	joined     []joined
 	spread     []spread // the columns that are named by dates or subjects
 	skipCommas bool
+	asText     [][]byte // see joinable
 }
 
 // joined is a column that a mapping makes of several, with a space between their texts.
@@ -87,15 +89,23 @@ func (a *Assembler) fill(line int64, fields [][]byte) error {
 	for _, i := range a.used {
 		field := fields[i]
 		for _, act := range a.actions[i] {
-			a.typed = a.exact != nil && a.exact[i]
-			if err := a.set(act, borrow(field)); err != nil {
+			var err error
+			if i < len(a.cellTypes) {
+				err = a.setCell(act, a.cellTypes[i], borrow(field))
+			} else {
+				err = a.set(act, borrow(field))
+			}
+			if err != nil {
 				return a.badField(line, fields, field, act, err)
 			}
 		}
 	}
 	for i := range a.joined {
-		text := a.joined[i].of(fields)
-		a.typed = false
+		parts, err := a.joinable(line, &a.joined[i], fields)
+		if err != nil {
+			return err
+		}
+		text := a.joined[i].of(parts)
 		for _, act := range a.actions[a.width+i] {
 			if err := a.set(act, borrow(text)); err != nil {
 				return a.badField(line, fields, text, act, err)
@@ -236,6 +246,8 @@ func (a *assembler) end(line int64, rec *Record) error {
 // bad returns a *RowError.
 func (a *assembler) bad(line int64, column, value string, reason error) error {
 	switch {
+	case errors.Is(reason, cells.ErrUnusable):
+		value = "" // the content is the cause, which the reason already has
 	case errors.Is(reason, protocol.ErrNotUTF8):
 		reason = fmt.Errorf("%w; %s", reason, toUTF8)
 	case errors.Is(reason, protocol.ErrNameComma) && column == "topics":

@@ -139,7 +139,7 @@ func TestCSVBadRowNamesItsPlace(t *testing.T) {
 		{"declare_date", "soon", `column declare_date: "soon": ` + noTime, dataset.ErrDate},
 		{"report_type", "a\tb", `column report_type: "a\tb": it contains a control character`, protocol.ErrControl},
 		{"period", `"Q1,Q2"`, `column period: "Q1,Q2": it contains a comma, which is a list separator; specify a replacement, which may be empty: -comma ''`, protocol.ErrNameComma},
-		{"year", "2023.0", `column year: "2023.0": not a year from 0 to 9999`, dataset.ErrYear},
+		{"year", "2023.5", `column year: "2023.5": not a year from 0 to 9999`, dataset.ErrYear},
 		{"year", "-1", `column year: "-1": not a year from 0 to 9999`, dataset.ErrYear},
 		{"year", "10000", `column year: "10000": not a year from 0 to 9999`, dataset.ErrYear},
 		{"income", "12x", `column income: "12x": not a decimal number`, dataset.ErrNumber},

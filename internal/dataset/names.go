@@ -22,6 +22,9 @@ func (i *interner) name(act *action, text string) (string, error) {
 		if name, ok := act.values[text]; ok {
 			return name, nil
 		}
+		if name, ok := act.values[wholeText(text)]; ok {
+			return name, nil
+		}
 		if act.fallback == "" {
 			return "", ErrUnmapped
 		}

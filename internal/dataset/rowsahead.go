@@ -3,6 +3,8 @@ package dataset
 import (
 	"errors"
 	"sync"
+
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 )
 
 // Sizes of what is read of a table ahead.
@@ -30,14 +32,14 @@ type rowsBatch struct {
 	rows  []rowAhead
 	text  []byte // the fields, one after another
 	ends  []int  // where each ends in text
-	exact []bool
+	types []cells.Type
 }
 
 // rowAhead is what one call returned.
 type rowAhead struct {
 	line   int64
 	fields int // up to here the ends are those of its fields
-	exact  int // likewise
+	types  int // likewise
 	err    error
 }
 
@@ -70,7 +72,7 @@ func (r *rowsAhead) halt() {
 
 // read reads the next rows, and reports whether there may be more.
 func (r *rowsBatch) read(t Table, row *Row) (more bool) {
-	r.rows, r.text, r.ends, r.exact = r.rows[:0], r.text[:0], r.ends[:0], r.exact[:0]
+	r.rows, r.text, r.ends, r.types = r.rows[:0], r.text[:0], r.ends[:0], r.types[:0]
 	for len(r.rows) < rowsInBatch && len(r.text) < rowsBytes {
 		err := t.Next(row)
 		if err == nil {
@@ -78,9 +80,9 @@ func (r *rowsBatch) read(t Table, row *Row) (more bool) {
 				r.text = append(r.text, f...)
 				r.ends = append(r.ends, len(r.text))
 			}
-			r.exact = append(r.exact, row.Exact...)
+			r.types = append(r.types, row.Types...)
 		}
-		r.rows = append(r.rows, rowAhead{row.Line, len(r.ends), len(r.exact), err})
+		r.rows = append(r.rows, rowAhead{row.Line, len(r.ends), len(r.types), err})
 		if err != nil && !isRowError(err) {
 			return false
 		}
@@ -113,7 +115,7 @@ func (r *rowsAhead) Next(row *Row) error {
 		return now.err
 	}
 	r.at++
-	row.Fields, row.Exact = row.Fields[:0], nil
+	row.Fields, row.Types = row.Fields[:0], nil
 	from := 0
 	if before.fields > 0 {
 		from = b.ends[before.fields-1]
@@ -122,8 +124,8 @@ func (r *rowsAhead) Next(row *Row) error {
 		row.Fields = append(row.Fields, b.text[from:end:end])
 		from = end
 	}
-	if now.exact > before.exact {
-		row.Exact = b.exact[before.exact:now.exact:now.exact]
+	if now.types > before.types {
+		row.Types = b.types[before.types:now.types:now.types]
 	}
 	return nil
 }

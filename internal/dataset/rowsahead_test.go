@@ -6,6 +6,8 @@ import (
 	"io"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
+
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -28,9 +30,9 @@ func (n *numbered) Next(row *Row) error {
 		return &RowError{Line: row.Line, Reason: ErrNumber}
 	}
 	n.text = fmt.Appendf(n.text[:0], "%d", n.next) // over that of the row before
-	row.Fields, row.Exact = append(row.Fields[:0], n.text, nil, n.text[:1])[:n.next%4], nil
+	row.Fields, row.Types = append(row.Fields[:0], n.text, nil, n.text[:1])[:n.next%4], nil
 	if n.next%3 > 0 {
-		row.Exact = []bool{true, false, n.next%2 == 0}[:n.next%4]
+		row.Types = []cells.Type{cells.Number, cells.Text, cells.Type(n.next % 5)}[:n.next%4]
 	}
 	return nil
 }
@@ -41,7 +43,7 @@ func allRows(t *testing.T, table Table) (lines []string) {
 	for row := (Row{}); ; {
 		err := table.Next(&row)
 		if err == nil {
-			lines = append(lines, fmt.Sprintf("%d %q %v", row.Line, row.Fields, row.Exact))
+			lines = append(lines, fmt.Sprintf("%d %q %v", row.Line, row.Fields, row.Types))
 			continue
 		}
 		lines = append(lines, fmt.Sprintf("%d %v", row.Line, err))

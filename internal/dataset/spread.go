@@ -1,5 +1,7 @@
 package dataset
 
+import "github.com/kamaitachi/kamaitachi/internal/dataset/cells"
+
 // nextCell returns the report of the next value, where columns are named by dates or subjects. An
 // empty cell is no report.
 func (t *tableSource) nextCell(rec *Record) error {
@@ -20,9 +22,8 @@ func (t *tableSource) nextCell(rec *Record) error {
 		if text == "" {
 			continue
 		}
-		t.exact = t.row.Exact
-		t.typed = t.exact != nil && t.exact[s.field]
-		v, err := t.number(text)
+		t.cellTypes = t.row.Types
+		v, err := t.numbers.Value(cells.TypeAt(t.cellTypes, s.field), text)
 		if err != nil {
 			return t.badField(t.row.Line, t.row.Fields, t.row.Fields[s.field], &action{column: s.name}, err)
 		}

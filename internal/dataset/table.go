@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 )
 
-// Table is a file as rows of text. The first row names the columns.
+// Table is a file as rows of cells. The first row names the columns.
 type Table interface {
 	// Next reads the next row, or returns io.EOF. The row is valid until the next call.
 	Next(row *Row) error
@@ -20,9 +22,9 @@ type Row struct {
 	// Line is the number of the row, as a user finds it.
 	Line   int64
 	Fields [][]byte
-	// Exact says of each field whether it is a number or time of the file's own type, in the form
-	// that programs write; nil = all are texts.
-	Exact []bool
+	// Types has the type of each field, which defines the form of its content. It may be shorter
+	// than Fields, or nil: the other fields are text.
+	Types []cells.Type
 }
 
 // tableSource makes reports out of the rows of a table.
@@ -92,6 +94,9 @@ func (t *tableSource) header(m *Mapping) ([]string, error) {
 			return nil, err
 		}
 	}
+	if err := t.row.asNames(m); err != nil {
+		return nil, err
+	}
 	return headerOf(t.row.Fields, m)
 }
 
@@ -125,7 +130,7 @@ func (t *tableSource) Next(rec *Record) error {
 	if err := t.nextRow(); err != nil {
 		return err
 	}
-	t.exact = t.row.Exact
+	t.cellTypes = t.row.Types
 	return t.Assemble(t.row.Line, t.row.Fields, rec)
 }
 
@@ -146,9 +151,6 @@ func (t *tableSource) nextRow() error {
 	if t.csv == nil {
 		for len(t.row.Fields) < width {
 			t.row.Fields = append(t.row.Fields, nil)
-		}
-		if t.row.Exact != nil {
-			t.row.Exact = append(t.row.Exact, make([]bool, max(0, width-len(t.row.Exact)))...)
 		}
 	}
 	return nil // Assemble refuses a row of another length

@@ -3,6 +3,9 @@ package dataset
 import (
 	"fmt"
 	"io"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 )
 
 // MaxTransposed is the number of cells of a file that is transposed, which is read into memory.
@@ -11,7 +14,7 @@ const MaxTransposed = 1 << 24
 // transposed is a table whose columns became rows. Its lines are the numbers of the columns.
 type transposed struct {
 	rows  [][][]byte
-	exact [][]bool
+	types [][]cells.Type
 	width int // columns of the file
 	next  int
 }
@@ -41,7 +44,7 @@ func transpose(t Table) (*transposed, error) {
 			own[i] = append([]byte(nil), f...)
 		}
 		all.rows = append(all.rows, own)
-		all.exact = append(all.exact, append([]bool(nil), row.Exact...))
+		all.types = append(all.types, slices.Clone(row.Types))
 		all.width = max(all.width, len(own))
 	}
 }
@@ -51,14 +54,14 @@ func (t *transposed) Next(row *Row) error {
 	if t.next == t.width {
 		return io.EOF
 	}
-	row.Fields, row.Exact = row.Fields[:0], row.Exact[:0]
-	for i, cells := range t.rows {
+	row.Fields, row.Types = row.Fields[:0], row.Types[:0]
+	for i, fields := range t.rows {
 		var cell []byte
-		if t.next < len(cells) {
-			cell = cells[t.next]
+		if t.next < len(fields) {
+			cell = fields[t.next]
 		}
 		row.Fields = append(row.Fields, cell)
-		row.Exact = append(row.Exact, t.next < len(t.exact[i]) && t.exact[i][t.next])
+		row.Types = append(row.Types, cells.TypeAt(t.types[i], t.next))
 	}
 	t.next++
 	row.Line = int64(t.next)

@@ -134,26 +134,25 @@ var common = sync.OnceValue(func() []Layout {
 func (l *Layout) Parse(text string) (int64, error) {
 	switch {
 	case l.unit != 0:
-		return parseCount(text, int64(time.Second/l.unit))
+		seconds, err := parseCount(text, int64(time.Second/l.unit))
+		return l.fromUTC(seconds), err
 	case l.days:
-		return Serial(text, false)
+		wall, err := Serial(text, false)
+		if err != nil {
+			return 0, err
+		}
+		return l.fromLocal(wall)
 	case l.parts == nil:
 		return l.any(text)
 	}
 	d, ok := l.match(text)
 	if !ok {
+		if digits, ok := Whole(text); ok {
+			return l.Parse(digits)
+		}
 		return 0, ErrLayout
 	}
 	return l.seconds(&d)
-}
-
-// ParseExact reads what a file has as a time or number of its own, and not as text: a layout of
-// texts does not matter to it.
-func (l *Layout) ParseExact(text string) (int64, error) {
-	if l.parts != nil {
-		return times.Date(text)
-	}
-	return l.Parse(text)
 }
 
 // OfDay reports whether the layout is of times of day, without a date: Parse returns seconds since
@@ -170,8 +169,14 @@ func (l *Layout) OfDay() bool {
 // any reads a text in any form that has one meaning.
 func (l *Layout) any(text string) (int64, error) {
 	seconds, err := times.Date(text)
+	if err == nil && (len(text) > len("2023-12-31") || l.Zone != nil) {
+		return l.calendar(text, seconds)
+	}
 	if err == nil || errors.Is(err, times.ErrRange) {
 		return seconds, err
+	}
+	if digits, ok := Whole(text); ok {
+		return l.any(digits)
 	}
 	if day, clock, ok := cutClock(text); ok {
 		switch {
@@ -222,6 +227,9 @@ func parseCount(text string, perSecond int64) (int64, error) {
 	case errors.Is(err, strconv.ErrRange):
 		return 0, times.ErrRange
 	case err != nil:
+		if digits, ok := Whole(text); ok {
+			return parseCount(digits, perSecond)
+		}
 		return 0, ErrLayout
 	}
 	return inRange(n / perSecond)

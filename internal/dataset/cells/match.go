@@ -152,10 +152,10 @@ func (l *Layout) seconds(d *date) (int64, error) {
 	switch {
 	case !ok:
 		return 0, ErrLayout
-	case d.hour < 0:
+	case clock == 0: // a day, or midnight in the time's own zone
 		return span.Date(), nil
-	case l.Zone != nil && !d.zoned:
-		return inRange(time.Date(d.year, time.Month(d.month), d.day, d.hour, d.minute, d.second, 0, l.Zone).Unix())
+	case !d.zoned:
+		return l.fromLocal(span.Date() + clock)
 	}
 	return inRange(span.Date() + clock - int64(d.offset))
 }

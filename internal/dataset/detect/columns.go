@@ -64,9 +64,9 @@ func (g *guess) readColumns() {
 				continue
 			}
 			c := &g.columns[i]
-			if i < len(r.Exact) && r.Exact[i] {
+			if t := cells.TypeAt(r.Types, i); t != cells.Text && t != cells.Error {
 				c.exact++
-				c.kind = exactKind(c.kind, r.Fields[i])
+				c.kind = exactKind(c.kind, t)
 				continue
 			}
 			c.texts = append(c.texts, r.Fields[i])
@@ -84,8 +84,8 @@ func (g *guess) readColumns() {
 }
 
 // exactKind returns the kind of a column with one more number or time of the file's own type.
-func exactKind(so kind, text string) kind {
-	if _, err := cells.Plain(text); err == nil {
+func exactKind(so kind, t cells.Type) kind {
+	if !t.IsTime() {
 		return max(so, kindNumber)
 	}
 	return kindDate

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 )
 
 // MaxRows is the number of rows that are looked at.
@@ -27,16 +28,20 @@ type Sample struct {
 type Row struct {
 	Line   int64
 	Fields []string
-	Exact  []bool
+	Types  []cells.Type
 }
 
 // Read reads the first rows of a table.
 func Read(t dataset.Table) (rows []Row) {
 	var row dataset.Row
 	for len(rows) < MaxRows && t.Next(&row) == nil {
-		own := Row{Line: row.Line, Exact: slices.Clone(row.Exact)}
-		for _, f := range row.Fields {
-			own.Fields = append(own.Fields, strings.TrimSpace(string(f)))
+		own := Row{Line: row.Line, Types: slices.Clone(row.Types)}
+		for i, f := range row.Fields {
+			text, err := cells.TypeAt(row.Types, i).Text(string(f))
+			if err != nil && row.Types[i] != cells.Unusable {
+				text = string(f)
+			}
+			own.Fields = append(own.Fields, strings.TrimSpace(text))
 		}
 		rows = append(rows, own)
 	}

@@ -11,6 +11,7 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
+	_ "time/tzdata" // zones of -time-zone and of files, on systems without a zone database
 
 	"github.com/klauspost/compress/flate"
 

@@ -159,7 +159,7 @@ func (f *Facts) Next(row *dataset.Row) error {
 	if f.next == len(f.facts) {
 		return io.EOF
 	}
-	row.Fields, row.Exact = f.fields, nil
+	row.Fields, row.Types = f.fields, nil
 	if f.next < 0 {
 		for i, name := range FactColumns {
 			f.fields[i] = []byte(name)

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 )
 
 // Errors of this package. They come wrapped with the line.
@@ -50,7 +51,7 @@ type Table struct {
 // text is a value of a row.
 type text struct {
 	column, from, to int
-	exact            bool
+	typ              cells.Type
 }
 
 // Open finds the rows of a document. Without a path they are the one list of objects or lists that
@@ -79,7 +80,11 @@ func Open(in io.ReadSeeker, size int64, path string) (*Table, error) {
 	}
 	if t.lists && !t.headed {
 		for _, v := range t.texts {
-			t.names = append(t.names, string(t.buf[v.from:v.to]))
+			name, err := v.typ.Text(string(t.buf[v.from:v.to]))
+			if err != nil {
+				return nil, fmt.Errorf("the name of column %d: %w", v.column+1, err)
+			}
+			t.names = append(t.names, name)
 		}
 	}
 	return t, t.begin()
@@ -177,7 +182,7 @@ func (t *Table) Progress() (done, total int64) { return t.done.Load(), t.size }
 
 // Next returns the names of the columns first, and then the rows.
 func (t *Table) Next(row *dataset.Row) error {
-	row.Fields, row.Exact = row.Fields[:0], row.Exact[:0]
+	row.Fields, row.Types = row.Fields[:0], row.Types[:0]
 	if !t.named {
 		t.named = true
 		for _, name := range t.names {
@@ -194,12 +199,12 @@ func (t *Table) Next(row *dataset.Row) error {
 		return err
 	}
 	row.Fields = append(row.Fields, make([][]byte, len(t.names))...)
-	row.Exact = append(row.Exact, make([]bool, len(t.names))...)
+	row.Types = append(row.Types, make([]cells.Type, len(t.names))...)
 	for _, v := range t.texts {
 		if v.column >= len(row.Fields) {
 			return fmt.Errorf("%w: it has more than the %d values that the first array names", ErrRow, len(row.Fields))
 		}
-		row.Fields[v.column], row.Exact[v.column] = t.buf[v.from:v.to:v.to], v.exact
+		row.Fields[v.column], row.Types[v.column] = t.buf[v.from:v.to:v.to], v.typ
 	}
 	return nil
 }
@@ -258,7 +263,7 @@ func (t *Table) value(column int, name string, depth int) error {
 	if err != nil {
 		return err
 	}
-	from, exact := len(t.buf), false
+	from, typ := len(t.buf), cells.Text
 	switch v := token.(type) {
 	case json.Delim:
 		if v == '{' && column < 0 {
@@ -274,7 +279,7 @@ func (t *Table) value(column int, name string, depth int) error {
 	case string:
 		t.buf = append(t.buf, v...)
 	case json.Number:
-		t.buf, exact = append(t.buf, v...), true
+		t.buf, typ = append(t.buf, v...), cells.Number
 	case bool:
 		t.buf = strconv.AppendBool(t.buf, v)
 	}
@@ -283,7 +288,7 @@ func (t *Table) value(column int, name string, depth int) error {
 			return err
 		}
 	}
-	t.texts = append(t.texts, text{column, from, len(t.buf), exact})
+	t.texts = append(t.texts, text{column, from, len(t.buf), typ})
 	return nil
 }
 

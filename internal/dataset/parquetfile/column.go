@@ -9,6 +9,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
 
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -21,7 +22,7 @@ type column struct {
 	name  string
 	index int
 	write func(dst []byte, v *parquet.Value) []byte // appends a value as text
-	exact bool                                      // the value is a number or a time
+	typ   cells.Type
 
 	pages  parquet.Pages
 	page   parquet.Page
@@ -31,10 +32,18 @@ type column struct {
 }
 
 func newColumn(c *parquet.Column) column {
-	own := column{name: c.Name(), index: c.Index(), exact: true, buf: make([]parquet.Value, batch)}
+	own := column{name: c.Name(), index: c.Index(), typ: cells.Number, buf: make([]parquet.Value, batch)}
 	own.write = writerOf(c.Type())
 	if own.write == nil {
-		own.write, own.exact = appendText, false
+		own.write, own.typ = appendText, cells.Text
+	}
+	if l := c.Type().LogicalType(); l != nil {
+		switch l.Value.(type) {
+		case *format.DateType, *format.TimestampType:
+			own.typ = cells.Instant
+		}
+	} else if c.Type().Kind() == parquet.Int96 {
+		own.typ = cells.Instant
 	}
 	return own
 }

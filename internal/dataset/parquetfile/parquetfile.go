@@ -12,6 +12,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -37,7 +38,7 @@ type Table struct {
 	done    atomic.Int64
 	text    []byte // the fields of the current row
 	ends    []int
-	exact   []bool
+	types   []cells.Type
 }
 
 // Open reads the footer of a file. leftOut reports whether a column is not read, which then is
@@ -97,7 +98,7 @@ func (t *Table) Progress() (done, total int64) { return t.done.Load(), t.file.Nu
 // Next returns the names of the columns first, and then the rows.
 func (t *Table) Next(row *dataset.Row) (err error) {
 	defer noPanic(&err)
-	t.text, t.ends, t.exact = t.text[:0], t.ends[:0], t.exact[:0]
+	t.text, t.ends, t.types = t.text[:0], t.ends[:0], t.types[:0]
 	if !t.named {
 		t.named = true
 		for i := range t.columns {
@@ -107,14 +108,14 @@ func (t *Table) Next(row *dataset.Row) (err error) {
 	} else if err := t.values(); err != nil {
 		return err
 	}
-	row.Line, row.Fields, row.Exact = t.row, row.Fields[:0], nil
+	row.Line, row.Fields, row.Types = t.row, row.Fields[:0], nil
 	from := 0
 	for _, end := range t.ends {
 		row.Fields = append(row.Fields, t.text[from:end:end])
 		from = end
 	}
-	if len(t.exact) > 0 {
-		row.Exact = t.exact
+	if len(t.types) > 0 {
+		row.Types = t.types
 	}
 	return nil
 }
@@ -126,7 +127,7 @@ func (t *Table) values() error {
 		for i := range t.columns {
 			c := &t.columns[i]
 			if c.write == nil {
-				t.ends, t.exact = append(t.ends, len(t.text)), append(t.exact, false)
+				t.ends, t.types = append(t.ends, len(t.text)), append(t.types, cells.Text)
 				continue
 			}
 			read++
@@ -142,7 +143,7 @@ func (t *Table) values() error {
 				t.text = c.write(t.text, &v)
 			}
 			t.ends = append(t.ends, len(t.text))
-			t.exact = append(t.exact, c.exact)
+			t.types = append(t.types, c.typ)
 		}
 		if ended == 0 && read > 0 {
 			if t.row++; t.row > t.file.NumRows() {
@@ -160,7 +161,7 @@ func (t *Table) values() error {
 		}
 		chunks := groups[t.group].ColumnChunks()
 		t.group++
-		t.text, t.ends, t.exact = t.text[:0], t.ends[:0], t.exact[:0]
+		t.text, t.ends, t.types = t.text[:0], t.ends[:0], t.types[:0]
 		for i := range t.columns {
 			if c := &t.columns[i]; c.write == nil {
 				continue

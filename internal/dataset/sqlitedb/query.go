@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
-	"github.com/kamaitachi/kamaitachi/internal/times"
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 )
 
 // ErrQuery says that a query is not one that reads rows of the database.
@@ -26,7 +26,7 @@ type Table struct {
 	scanned []any
 	targets []any // pointers to scanned
 	fields  [][]byte
-	exact   []bool
+	types   []cells.Type
 }
 
 // Query begins to read what a query returns. The context ends the whole read.
@@ -45,7 +45,7 @@ func Query(ctx context.Context, path, query string) (*Table, error) {
 	if t.names, err = t.rows.Columns(); err != nil || len(t.names) == 0 {
 		return nil, errors.Join(fmt.Errorf("%w: it returns no columns", ErrQuery), err, t.Close())
 	}
-	t.scanned, t.exact, t.fields = make([]any, len(t.names)), make([]bool, len(t.names)), make([][]byte, len(t.names))
+	t.scanned, t.types, t.fields = make([]any, len(t.names)), make([]cells.Type, len(t.names)), make([][]byte, len(t.names))
 	for i := range t.scanned {
 		t.targets = append(t.targets, &t.scanned[i])
 	}
@@ -60,7 +60,7 @@ func (t *Table) Progress() (done, total int64) { return t.row.Load(), 0 }
 
 // Next returns the names of the columns first, and then the rows.
 func (t *Table) Next(row *dataset.Row) error {
-	row.Fields, row.Exact, row.Line = t.fields, t.exact, t.row.Load()
+	row.Fields, row.Types, row.Line = t.fields, t.types, t.row.Load()
 	if t.names != nil {
 		for i, name := range t.names {
 			t.fields[i] = []byte(name)
@@ -79,13 +79,13 @@ func (t *Table) Next(row *dataset.Row) error {
 	}
 	row.Line = t.row.Add(1)
 	for i, v := range t.scanned {
-		t.exact[i] = false
+		t.types[i] = cells.Text
 		switch v := v.(type) {
 		case time.Time: // the driver makes one of a column that is declared so
-			t.fields[i], t.exact[i] = times.Append(t.fields[i][:0], v.Unix()), true
+			t.fields[i], t.types[i] = cells.AppendInstant(t.fields[i][:0], v.Unix(), v.Location())
 			continue
 		case int64, float64:
-			t.exact[i] = true
+			t.types[i] = cells.Number
 		}
 		t.fields[i] = appendValue(t.fields[i][:0], v)
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 )
 
 // span is a merged range of cells.
@@ -14,7 +16,7 @@ type span struct {
 	left, right int    // columns, both inclusive
 	top, bottom int64  // rows
 	text        []byte // of the first cell
-	exact       bool
+	typ         cells.Type
 }
 
 // spans are the merged ranges of a sheet.
@@ -97,17 +99,17 @@ func (t *Table) merge() error {
 		}
 		if t.line == s.top && s.left < len(t.fields) {
 			f := t.fields[s.left]
-			s.text, s.exact = bytes.Clone(t.text[f.from:f.to]), f.exact
+			s.text, s.typ = bytes.Clone(t.text[f.from:f.to]), f.typ
 		}
 		from := len(t.text)
 		if t.text = append(t.text, s.text...); len(t.text) > maxRowText {
 			return fmt.Errorf("%w: row %d: %w", ErrDamaged, t.line, errLongRow)
 		}
 		for len(t.fields) <= s.right {
-			t.fields = append(t.fields, field{from, from, false})
+			t.fields = append(t.fields, field{from, from, cells.Text})
 		}
 		for column := s.left; column <= s.right; column++ {
-			t.fields[column] = field{from, len(t.text), s.exact}
+			t.fields[column] = field{from, len(t.text), s.typ}
 		}
 	}
 	return nil

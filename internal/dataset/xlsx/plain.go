@@ -1,6 +1,10 @@
 package xlsx
 
-import "bytes"
+import (
+	"bytes"
+
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
+)
 
 // plain is a cell that is written as nearly all are, which is read without a look at each of its
 // tags:
@@ -80,13 +84,13 @@ func (p *plain) attributes(b []byte, i int) (_ int, ok bool) {
 
 // value appends the text of the cell to that of a row. It returns where it begins, and whether it
 // is exact.
-func (p *plain) value(t *Table) (from int, exact bool) {
+func (p *plain) value(t *Table) (from int, typ cells.Type) {
 	from = len(t.text)
 	switch {
 	case p.inline:
 		t.text = append(t.text, p.text...)
 	case p.text != nil:
-		exact = t.value(string(p.kind), t.book.style(p.style), bytes.TrimSpace(p.text))
+		typ = t.value(string(p.kind), t.book.style(p.style), bytes.TrimSpace(p.text))
 	}
-	return from, exact
+	return from, typ
 }

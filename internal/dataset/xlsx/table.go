@@ -10,7 +10,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
-	"github.com/kamaitachi/kamaitachi/internal/times"
 )
 
 // Table is a dataset.Table over a sheet. Its lines are the numbers of the rows.
@@ -30,7 +29,7 @@ type Table struct {
 // field is a cell of the current row.
 type field struct {
 	from, to int // in text
-	exact    bool
+	typ      cells.Type
 }
 
 // open begins to read a sheet.
@@ -78,10 +77,10 @@ func (t *Table) Next(row *dataset.Row) error {
 		if err := t.merge(); err != nil {
 			return err
 		}
-		row.Fields, row.Exact = row.Fields[:0], row.Exact[:0]
+		row.Fields, row.Types = row.Fields[:0], row.Types[:0]
 		for _, f := range t.fields {
 			row.Fields = append(row.Fields, t.text[f.from:f.to:f.to])
-			row.Exact = append(row.Exact, f.exact)
+			row.Types = append(row.Types, f.typ)
 		}
 		return nil
 	}
@@ -142,11 +141,11 @@ func (t *Table) row() error {
 				return err
 			}
 			from := len(t.text)
-			exact, err := t.cell()
+			typ, err := t.cell()
 			if err != nil {
 				return err
 			}
-			if err := t.add(from, exact); err != nil {
+			if err := t.add(from, typ); err != nil {
 				return err
 			}
 		}
@@ -166,29 +165,29 @@ func (t *Table) place(at []byte) error {
 		return fmt.Errorf("%w: more than %d columns", errMarkup, maxColumns)
 	}
 	for len(t.fields) < column {
-		t.fields = append(t.fields, field{len(t.text), len(t.text), false})
+		t.fields = append(t.fields, field{len(t.text), len(t.text), cells.Text})
 	}
 	return nil
 }
 
 // add ends a cell whose text begins at from.
-func (t *Table) add(from int, exact bool) error {
+func (t *Table) add(from int, typ cells.Type) error {
 	if len(t.text) > maxRowText {
 		return errLongRow
 	}
-	t.fields = append(t.fields, field{from, len(t.text), exact})
+	t.fields = append(t.fields, field{from, len(t.text), typ})
 	return nil
 }
 
 var errLongRow = fmt.Errorf("its cells have more than %d bytes", maxRowText)
 
 // cell reads a cell behind its first tag and appends its text.
-func (t *Table) cell() (exact bool, err error) {
+func (t *Table) cell() (typ cells.Type, err error) {
 	kind, of := string(t.m.attr("t")), t.book.style(t.m.attr("s"))
 	spoken := false
 	for !t.m.ends("c") {
 		if err := t.m.next(); err != nil {
-			return false, cut(err)
+			return cells.Text, cut(err)
 		}
 		switch {
 		case t.m.is("rPh") && !t.m.self:
@@ -199,38 +198,41 @@ func (t *Table) cell() (exact bool, err error) {
 		case string(t.m.name) == "t" && !spoken:
 			t.text = append(t.text, t.m.text...)
 		case string(t.m.name) == "v":
-			exact = t.value(kind, of, bytes.TrimSpace(t.m.text))
+			typ = t.value(kind, of, bytes.TrimSpace(t.m.text))
 		}
 	}
-	return exact, nil
+	return typ, nil
 }
 
 // value appends a value of a cell, by its kind and style.
-func (t *Table) value(kind string, of style, v []byte) (exact bool) {
+func (t *Table) value(kind string, of style, v []byte) (typ cells.Type) {
 	switch kind {
 	case "s":
 		if n, err := strconv.Atoi(string(v)); err == nil {
 			t.text = append(t.text, t.book.texts.of(n)...)
 		}
-		return false
-	case "str", "e":
+		return cells.Text
+	case "str":
 		t.text = append(t.text, v...)
-		return false
+		return cells.Text
+	case "e":
+		t.text = append(t.text, v...)
+		return cells.Error
 	case "b":
 		t.text = strconv.AppendBool(t.text, string(v) == "1")
-		return false
+		return cells.Text
 	}
 	if of.date {
 		if seconds, err := cells.Serial(string(v), t.book.from04); err == nil {
-			t.text = times.Append(t.text, seconds)
-			return true
+			t.text, typ = cells.AppendLocal(t.text, seconds)
+			return typ
 		}
 	}
 	if missing := of.zeros - len(v); missing > 0 && strings.Trim(string(v), "0123456789") == "" {
 		t.text = append(t.text, strings.Repeat("0", missing)...)
 	}
 	t.text = append(t.text, v...)
-	return true
+	return cells.Number
 }
 
 // position returns the column, from 0, and the row of a cell such as B7.

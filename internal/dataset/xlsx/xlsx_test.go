@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 )
 
 // rows returns the rows of a sheet as texts; an exact field has a mark behind it.
@@ -36,7 +37,7 @@ func rows(t testing.TB, data []byte, o Options) (lines []string, err error) {
 		var line []string
 		for i, f := range row.Fields {
 			text := string(f)
-			if row.Exact[i] {
+			if t := row.Types[i]; t == cells.Number || t == cells.Local {
 				text += "!"
 			}
 			line = append(line, text)

@@ -27,7 +27,7 @@ var wallClocks = []Exception{
 	{"server/backup/file.go", "the name of a directory, for people"},
 	{"internal/cli/sink.go", "the stamp of an import, which is data"},
 	{"internal/times/times.go", "the year of a report date, which is data"},
-	{"internal/dataset/cells/match.go", "dates of reports, which are data"},
+	{"internal/dataset/cells/zones.go", "dates of reports, which are data"},
 	{"internal/dataset/sqlitedb/query.go", "dates of reports, which are data"},
 	{"internal/dataset/sqlitedb/sqlitedb.go", "dates of reports, which are data"},
 	{"internal/top/page.go", "how long ago a request of another program ended, for people"},
