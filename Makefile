@@ -66,10 +66,10 @@ docs-test: ## run the commands of the README and the docs in a fresh copy of the
 python-test: program ## test the Python client against real nodes; needs pandas (PYTHON=python3)
 	scripts/leftovers.sh env PYTHONDONTWRITEBYTECODE=1 $(PYTHON) -m unittest discover -t clients/python -s clients/python/tests
 
-python-frames: ## test the Python client with pandas, Arrow, Polars and setuptools, which pip installs into bin/python
+python-frames: program ## test the Python client with pandas, Arrow, Polars and setuptools, which pip installs into bin/python
 	test -x bin/python/bin/python || $(PYTHON) -m venv bin/python
 	bin/python/bin/python -c 'import pandas, polars, pyarrow' || bin/python/bin/python -m pip install -q pandas polars pyarrow
-	cd clients/python && PYTHONDONTWRITEBYTECODE=1 ../../bin/python/bin/python -m unittest tests.test_table
+	cd clients/python && PYTHONDONTWRITEBYTECODE=1 ../../bin/python/bin/python -m unittest tests.test_table tests.test_frames tests.test_calendar
 	bin/python/bin/python -m pip install -q --upgrade setuptools
 	cd clients/python && PYTHONDONTWRITEBYTECODE=1 ../../bin/python/bin/python -m unittest tests.test_packaging
 

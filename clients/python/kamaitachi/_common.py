@@ -9,6 +9,7 @@ import ssl
 from dataclasses import dataclass, replace
 from typing import Any, Dict, Iterable, List, Optional, TypeVar, Union
 
+from ._addresses import split
 from ._calls import Call, Patience, Request
 from ._cluster import DEFAULT_ADDRESS, Address, Cluster, Node
 from ._session import DEFAULT_MAX_REPLY, Demands, Identity
@@ -89,8 +90,9 @@ class Window:
 class Common:
     """The options of a client.
 
-    ``addresses`` are host:port, kama://host:port, or with TLS kamas://host:port, one or a list. The default is the
-    environment variable KAMAITACHI_ADDR, or a node on this machine. Nothing is connected before the first call.
+    ``addresses`` are host:port, kama://host:port, or with TLS kamas://host:port: a list, or a string with commas
+    between them. The default is the environment variable KAMAITACHI_ADDR, or a node on this machine.
+    Nothing is connected before the first call.
 
     - ``token``, or ``user`` and ``password``: who asks. The default is the environment variable KAMAITACHI_TOKEN.
     - ``tls``: an ssl.SSLContext, or the file of the authorities that certificates may come from. True is with what
@@ -123,7 +125,7 @@ class Common:
         max_reply: int = DEFAULT_MAX_REPLY,
     ) -> None:
         given = [addresses] if isinstance(addresses, str) else list(addresses)
-        found = [Address(a) for a in given or [os.environ.get("KAMAITACHI_ADDR") or DEFAULT_ADDRESS]]
+        found = [Address(a) for text in given or [os.environ.get("KAMAITACHI_ADDR") or DEFAULT_ADDRESS] for a in split(text)]
         texts = [address.text for address in found]
         if len(texts) > _MAX_ADDRESSES or len(set(texts)) < len(texts):
             raise ValueError(f"{len(texts)} addresses: want at most {_MAX_ADDRESSES}, without duplicates")

@@ -6,17 +6,22 @@ fit into one request is sent in parts, in order.
 
 from __future__ import annotations
 
+import datetime as dt
 import warnings
 from typing import Any, Callable, Dict, Generator, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Union
 
 from . import _answers as answers
+from . import _attributes as attributes
 from ._asked import Names, names
 from ._calls import Request
+from ._create import create_missing
+from ._frames import Columns, columns_of
 from ._messages import REPORT, SUBJECT_UPDATE, TABLE, Message
 from ._msgpack import Packed, pack
-from .errors import Error, TooLargeError
+from ._scalars import calendar_value, number, text, whole
+from .errors import Error, ForbiddenError, TooLargeError
 from .table import Table
-from .times import Time, bounds, date, day_of
+from .times import Time, bounds, date
 
 #: What can be written: a Table, a DataFrame of pandas or polars, an Arrow table, a mapping from names to columns,
 #: or rows as mappings.
@@ -28,8 +33,8 @@ _PART_ROWS, _PART_BYTES = 65_536, 1_000_000
 
 _KEEP_ALL = 7  # values of other columns, the period and the year
 
-#: Columns of a table of reports that are no indicators. A name is that of the subject, which put_subjects writes.
-_REPORT_COLUMNS = ("subject", "report_date", "report_type", "declare_date", "period", "year", "name")
+#: The columns that identify and label a report.
+_REPORT_COLUMNS = ("subject", "report_date", "report_type", "declare_date", "period", "year")
 
 
 class Removed(NamedTuple):
@@ -44,47 +49,67 @@ class Removed(NamedTuple):
     applied: int
 
 
-def put(rows: Rows, *, table: Union[str, int] = "", replace: bool = False) -> Writing:
+def put(rows: Rows, *, table: Union[str, int] = "", replace: bool = False, create: bool = False) -> Writing:
     """Writes reports, and returns the applied index that shows them once they are durable.
 
-    ``subject`` and ``report_date`` are required columns; ``report_type``, ``declare_date``, ``period`` and ``year`` may be
-    there, and ``name`` is passed over. Every other column is an indicator of the table, by id or code; None and NaN
-    are missing values. A stored report of the same subject, dates and type keeps the values of other columns, unless
-    ``replace`` is set.
+    ``subject`` and ``report_date`` are required columns; ``report_type``, ``declare_date``, ``period`` and ``year`` are
+    optional. The columns of ``put_subjects``, such as ``name``, ``topics`` and ``tag.KIND``, update the subjects, as in an
+    import. Every other column is an indicator of the table, by id or code; None, NaN and pandas' NA are missing
+    values. A stored report of the same subject, dates and type keeps the values of other columns, unless ``replace`` is
+    set. ``create`` adds indicators for unknown columns, and the table if it is unknown.
 
-    What fits into one request, about a megabyte, takes effect all or none; more is written in parts, in order. No
-    rows are no write, and return 0.
+    Reports that fit into one request, about a megabyte, take effect all or none; more are written in parts, in order.
+    Subjects are updated after the reports. Returns 0 if there is nothing to write.
     """
     columns = columns_of(rows)
     if not columns:
         return 0
-    ids = [name for name in columns if name not in _REPORT_COLUMNS]
     for required in _REPORT_COLUMNS[:2]:
         if required not in columns:
             raise ValueError(f"rows have no column {required!r}, only {', '.join(columns) or 'none'}")
+    described = attributes.subject_columns(columns)
+    ids = [name for name in columns if name not in _REPORT_COLUMNS and name not in described]
+    # Every row is converted before the first request, so that an invalid one leaves nothing behind.
+    reports = _reports(columns, ids)
+    updates = [_subject(row, values) for row, values in attributes.changes(columns, described)]
+
+    applied = (yield from create_missing(str(table), ids)) if create else 0
+    fields = {"table": str(table), "ids": ids, "keep": 0 if replace else _KEEP_ALL}
+    applied = (yield from _in_parts(reports, lambda part: Request("PUT", {**fields, "reports": part}, answers.index))) or applied
+    try:
+        return (yield from _update_subjects(updates)) or applied
+    except Error as error:
+        # Query results have a name column, and a user who is restricted to tables may write them back.
+        if isinstance(error, ForbiddenError) and described == ["name"]:
+            warnings.warn(f"the reports are written, but column 'name' is not: {error}", stacklevel=2)
+            return applied
+        error.message += f"; the reports are written, but updating their subjects ({', '.join(described)}) failed"
+        raise
+
+
+def _reports(columns: Columns, ids: List[str]) -> List[Packed]:
     dates = _Dates()
     absent = [None] * len(columns["subject"])
-    heads = zip(*(columns.get(name, absent) for name in _REPORT_COLUMNS[:6]))
+    heads = zip(*(columns.get(name, absent) for name in _REPORT_COLUMNS))
     figures = zip(*(columns[name] for name in ids)) if ids else iter(lambda: (), None)
 
     def report(row: int) -> Packed:
         subject, report_date, kind, declared, period, year = next(heads)
+        report_date, declared = calendar_value(report_date), calendar_value(declared)
         if report_date is None:
             raise ValueError("report_date is missing")
         fields = {
-            "subject": _text(subject),
-            "report_date": dates[report_date],
-            "type": _text(kind),
-            "declare_date": dates[declared],
-            "period": _text(period),
-            "year": year,
-            "values": next(figures),
+            "subject": text(subject),
+            "report_date": dates.seconds(report_date),
+            "type": text(kind),
+            "declare_date": dates.seconds(declared),
+            "period": text(period),
+            "year": whole("year", year),
+            "values": list(map(number, ids, next(figures))),
         }
         return _packed(REPORT, fields)
 
-    fields = {"table": str(table), "ids": ids, "keep": 0 if replace else _KEEP_ALL}
-    packed = [_numbered(report, row) for row in range(len(absent))]
-    return (yield from _in_parts(packed, lambda part: Request("PUT", {**fields, "reports": part}, answers.index)))
+    return [_numbered(report, row) for row in range(len(absent))]
 
 
 def put_subjects(rows: Rows) -> Writing:
@@ -98,43 +123,26 @@ def put_subjects(rows: Rows) -> Writing:
     columns = columns_of(rows)
     if not columns:
         return 0
-    unknown = [name for name in columns if name not in _SUBJECT_COLUMNS and not name.startswith("tag.")]
+    unknown = [name for name in columns if name != "subject" and not attributes.describes_subject(name)]
     if unknown or "subject" not in columns:
         raise ValueError(f"subjects have no column {unknown[0]!r}" if unknown else "rows have no column 'subject'")
-    lines = list(zip(*columns.values()))
-    packed = [_numbered(lambda row: _subject(dict(zip(columns, lines[row]))), row) for row in range(len(lines))]
+    updates = [_subject(row, dict(zip(columns, values))) for row, values in enumerate(zip(*columns.values()))]
+    return (yield from _update_subjects(updates))
 
+
+def _subject(row: int, values: Dict[str, Any]) -> Packed:
+    return _numbered(lambda _: _packed(SUBJECT_UPDATE, attributes.update(values)), row)
+
+
+def _update_subjects(packed: List[Packed]) -> Writing:
     def shadowed(answer: Dict[str, Any], applied: int) -> int:
         if answer["subjects"]:
             some = ", ".join(answer["subjects"][:3])
-            text = f"undated attributes are currently overridden by a dated version for {len(answer['subjects'])} subjects: {some}"
-            warnings.warn(text, stacklevel=2)
+            message = f"undated attributes are currently overridden by a dated version for {len(answer['subjects'])} subjects: {some}"
+            warnings.warn(message, stacklevel=2)
         return applied
 
     return (yield from _in_parts(packed, lambda part: Request("PUT_SUBJECTS", {"subjects": part, "tell": 1}, shadowed)))
-
-
-#: Attributes of a subject, in the order of the bits that say which of them are set.
-_ATTRIBUTES = ("name", "status", "listing_date", "category", "topics", "tags", "fiscal_year_end")
-_SUBJECT_COLUMNS = ("subject", "effective", *_ATTRIBUTES)
-
-
-def _subject(row: Dict[str, Any]) -> Packed:
-    tags = dict(row.get("tags") or {})
-    for name, texts in row.items():
-        if name.startswith("tag.") and texts is not None:
-            tags[name[4:]] = texts
-    fields: Dict[str, Any] = {name: row[name] for name in _ATTRIBUTES if row.get(name) is not None}
-    if tags:
-        fields["tags"] = [
-            {"kind": kind, "text": text} for kind, texts in tags.items() for text in ([texts] if isinstance(texts, str) else texts or [""])
-        ]
-    if "topics" in fields:
-        fields["topics"] = names(fields["topics"])
-    if "listing_date" in fields and not isinstance(fields["listing_date"], str):
-        fields["listing_date"] = day_of(date(fields["listing_date"]) or 0).isoformat()
-    bits = sum(1 << bit for bit, name in enumerate(_ATTRIBUTES) if name in fields)
-    return _packed(SUBJECT_UPDATE, {"key": _text(row["subject"]), "set": bits, "effective": date(row.get("effective")), **fields})
 
 
 def put_tables(tables: Iterable[Mapping[str, Any]]) -> Writing:
@@ -214,51 +222,18 @@ def _removed(answer: Dict[str, int], applied: int) -> Removed:
     return Removed(reports, values, subjects, indicators, tables, applied)
 
 
-def columns_of(rows: Any) -> Dict[str, Sequence[Any]]:
-    """Returns rows in any form as columns with None for what is missing."""
-    if isinstance(rows, Table):
-        columns: Dict[str, Sequence[Any]] = {name: column.items for name, column in rows._columns.items()}
-    elif hasattr(rows, "notna"):  # pandas
-        frame = rows.reset_index() if any(name is not None for name in rows.index.names) else rows
-        columns = {str(name): _series(frame[name]) for name in frame.columns}
-    elif hasattr(rows, "to_pydict"):  # Arrow
-        columns = rows.to_pydict()
-    elif hasattr(rows, "to_dict"):  # Polars
-        columns = rows.to_dict(as_series=False)
-    elif isinstance(rows, Mapping):
-        columns = {name: list(column) for name, column in rows.items()}
-    else:
-        found = list(rows) if hasattr(rows, "__iter__") and not isinstance(rows, str) else [rows]
-        for row in found:
-            if not isinstance(row, Mapping):
-                raise TypeError(f"{str(row)[:40]!r} is not a row: want a Table, a DataFrame, a dict of columns, or dicts")
-        columns = {name: [row.get(name) for row in found] for name in dict.fromkeys(n for row in found for n in row)}
-    sizes = {len(column) for column in columns.values()}
-    if len(sizes) > 1:
-        raise ValueError(f"the columns have different lengths: {', '.join(f'{n} {len(c)}' for n, c in columns.items())}")
-    return columns
+class _Dates:
+    """Converts dates to seconds, each distinct one once."""
 
+    def __init__(self) -> None:
+        self._known: Dict[Any, Optional[int]] = {}
 
-def _series(series: Any) -> List[Any]:
-    if series.dtype.kind != "f":  # of floats NaN is missing on the wire too
-        series = series.astype(object).where(series.notna(), None)
-    return list(series.tolist())
-
-
-class _Dates(Dict[Any, Optional[int]]):
-    """The seconds of dates, each of which is read once."""
-
-    def __missing__(self, time: Any) -> Optional[int]:
-        self[time] = date(time)
-        return self[time]
-
-
-def _text(value: Any) -> str:
-    if value is None or value != value:
-        return ""
-    if not isinstance(value, str):
-        raise TypeError(f"{value!r} is not a string")
-    return str(value)
+    def seconds(self, time: Any) -> Optional[int]:
+        # Equal values can be different dates: one moment in two zones, or a numpy month and its first day.
+        key = (type(time), time.utcoffset() if isinstance(time, dt.datetime) else getattr(time, "dtype", None), time)
+        if key not in self._known:
+            self._known[key] = date(time)
+        return self._known[key]
 
 
 def _packed(message: Message, fields: Dict[str, Any]) -> Packed:

@@ -4,14 +4,17 @@ A time may be
 
 - a text: 2023-12-31, 20231231, 2023/12/31, 2023-12, 2023Q4, 2023 or 2023-12-31T16:00:00Z;
 - a datetime.date, which is that day;
-- a pandas Period: a day, month, quarter or year;
-- a datetime or pandas Timestamp, which is that moment, in UTC where it has no time zone. At midnight
-  and without a time zone it is the day, since pandas writes days so;
-- a numpy datetime64, likewise;
+- a pandas Period, also of a fiscal year, or a numpy datetime64 of days, weeks, months or years;
+- a datetime, pandas Timestamp or finer datetime64, which is that moment, in UTC where it has no time
+  zone. At midnight and without a time zone it is the day, since pandas writes days so;
 - an int: UTC seconds.
 
 As a lower bound (start) a day, month, quarter or year means its first second, as an upper bound (end,
 at, known_at) its last, and as the date of a report its last day.
+
+Midnight in a time zone is that calendar day as a report or declare date, which is stored as 00:00 UTC.
+As a bound it includes both that stored date and the moment itself, so the value that wrote a report
+also finds it. For an exact bound, convert the moment to UTC.
 """
 
 from __future__ import annotations
@@ -21,6 +24,9 @@ import datetime as dt
 import itertools
 import re
 from typing import Any, Dict, Iterable, Iterator, List, NamedTuple, Optional, Union
+
+from ._periods import days_of
+from ._scalars import plain
 
 #: What is accepted as a time; pandas and numpy have types of their own besides.
 Time = Union[str, int, dt.date, dt.datetime, Any]
@@ -54,6 +60,15 @@ def date(time: Optional[Time]) -> Optional[int]:
     return _edge(time, 2)
 
 
+def first_day(time: Optional[Time]) -> Optional[int]:
+    """Returns a time as the day from which something applies, which is the first day of a period; None stays None."""
+    time = plain(time)
+    if time is None:
+        return None
+    span = _span(time)
+    return span.first if span.last - span.first >= DAY - 1 else span.date
+
+
 def dates(times: Iterable[Time]) -> List[int]:
     """Returns times as dates of reports, all of which must be there."""
     found = [date(time) for time in times]
@@ -63,9 +78,8 @@ def dates(times: Iterable[Time]) -> List[int]:
 
 
 def _edge(time: Optional[Time], edge: int) -> Optional[int]:
-    if time is None or time != time:  # pandas' NaT and NaN are missing
-        return None
-    return _span(time)[edge]
+    time = plain(time)
+    return None if time is None else _span(time)[edge]
 
 
 def _span(time: Any) -> Span:
@@ -73,14 +87,14 @@ def _span(time: Any) -> Span:
         return _text(time.strip())
     if isinstance(time, dt.datetime):
         return _moment(time)
-    if type(time).__name__ == "Period":  # of pandas, which writes them as we read them
-        return _text(str(time))
     if isinstance(time, dt.date):
         return _days(time.year, time.month, time.day, time)
-    if hasattr(time, "astype") and hasattr(time, "dtype"):  # numpy
-        time = time.astype("datetime64[us]").item() if time.dtype.kind == "M" else time.item()
-        if isinstance(time, dt.datetime):
-            return _moment(time)
+    if days := days_of(time):
+        return _days(days[1].year, days[1].month, days[1].day, days[0])
+    if hasattr(time, "dtype") and time.dtype.kind == "M":  # numpy
+        moment = time.astype("datetime64[us]").item()
+        if isinstance(moment, dt.datetime):
+            return _moment(moment)
     if isinstance(time, int) and not isinstance(time, bool):
         return _seconds(time)
     raise TypeError(f"{time!r} is not a time: write {_FORMS}")
@@ -106,9 +120,14 @@ def _months(year: int, first: int, last: int) -> Span:
 
 
 def _moment(time: dt.datetime) -> Span:
-    if time.tzinfo is None and time.time() == dt.time():
-        return _days(time.year, time.month, time.day)
-    if time.tzinfo is not None:
+    offset = time.utcoffset()
+    if time.time() == dt.time():
+        day = _days(time.year, time.month, time.day)
+        if offset is None:
+            return day
+        moment = day.date - int(offset.total_seconds())
+        return Span(min(moment, day.date), max(moment, day.date), day.date)
+    if offset is not None:
         time = time.astimezone(dt.timezone.utc).replace(tzinfo=None)
     since = time - _EPOCH
     seconds = since.days * DAY + since.seconds
@@ -118,7 +137,7 @@ def _moment(time: dt.datetime) -> Span:
 _DAY = re.compile(r"(\d{4})([-/]?)(\d\d)\2(\d\d)", re.ASCII)
 _MONTH = re.compile(r"(\d{4})-(\d\d)", re.ASCII)
 _QUARTER = re.compile(r"(\d{4})[Qq]([1-4])", re.ASCII)
-_CLOCK = re.compile(r"(\d{4}-\d\d-\d\d)[Tt ](\d\d:\d\d:\d\d)(\.\d+)?([Zz]|[+-]\d\d:\d\d)", re.ASCII)
+_CLOCK = re.compile(r"(\d{4}-\d\d-\d\d)[Tt ](\d\d:\d\d)(?::(\d\d)(\.\d+)?)?(?:[Zz]|([+-]\d\d)(?::?(\d\d))?)", re.ASCII)
 
 
 def _text(text: str) -> Span:
@@ -134,9 +153,9 @@ def _text(text: str) -> Span:
         if re.fullmatch(r"-?\d+", text, re.ASCII):
             return _seconds(int(text))
         if found := _CLOCK.fullmatch(text):
-            day, clock, fraction, zone = found.groups()
+            day, clock, seconds, fraction, hours, minutes = found.groups()
             fraction = (fraction or ".0")[:7].ljust(7, "0")
-            return _moment(dt.datetime.fromisoformat(f"{day}T{clock}{fraction}{'+00:00' if zone in 'Zz' else zone}"))
+            return _moment(dt.datetime.fromisoformat(f"{day}T{clock}:{seconds or '00'}{fraction}{hours or '+00'}:{minutes or '00'}"))
     except (ValueError, OverflowError) as error:
         raise ValueError(f"{text!r} is not a time: {error}") from None
     raise ValueError(f"{text!r} is not a time: write {_FORMS}")
@@ -177,4 +196,4 @@ def bounds(start: Optional[Time], end: Optional[Time]) -> Dict[str, Optional[int
     return {"from": lower(start), "to": upper(end)}
 
 
-__all__ = ["Time", "bounds", "date", "dates", "day_of", "lower", "moment_of", "moments", "upper"]
+__all__ = ["Time", "bounds", "date", "dates", "day_of", "first_day", "lower", "moment_of", "moments", "upper"]

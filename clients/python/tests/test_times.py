@@ -42,13 +42,13 @@ class Times(unittest.TestCase):
                 times.moments(wrong)  # type: ignore[arg-type]
 
     def test_a_moment_is_a_second(self) -> None:
-        east = dt.timezone(dt.timedelta(hours=8))
+        east = dt.timezone(dt.timedelta(hours=7))
         for moment in (
             "2022-12-31T16:00:00Z",
-            "2023-01-01 00:00:00+08:00",
+            "2022-12-31 23:00:00+07:00",
             dt.datetime(2022, 12, 31, 16),
-            dt.datetime(2023, 1, 1, tzinfo=east),
-            pd.Timestamp("2023-01-01", tz="Asia/Shanghai"),
+            dt.datetime(2022, 12, 31, 23, tzinfo=east),
+            pd.Timestamp("2023-01-01 01:00", tz="Asia/Tokyo"),
             DAY + 57_600,
         ):
             self.check(moment, DAY + 57_600, DAY + 57_600, DAY + 57_600)
