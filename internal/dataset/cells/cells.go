@@ -1,6 +1,6 @@
 // Package cells reads the numbers and dates that files of others have as text: with decimal commas,
-// separated thousands, percent signs, 万 and 亿, in any layout of dates. It guesses nothing. What
-// can be read in two ways is an error that names the options by which a user says what is meant.
+// separated thousands, brackets, currencies, scales and percent signs, in any layout of dates. It
+// guesses nothing: a text with two readings is an error that names the options that choose one.
 package cells
 
 import "errors"

@@ -20,6 +20,9 @@ type Layout struct {
 	days   bool
 	recent int // the last of common that read a text
 	Clock
+
+	preferred *Layout // see Prefer
+	needsQ    bool    // a quarter without its letter could be a month
 }
 
 // Clock says what dates leave out.
@@ -70,6 +73,10 @@ func ParseLayout(text string, c Clock) (Layout, error) {
 	has := map[byte]bool{}
 	for rest := text; rest != ""; {
 		token := tokenOf(rest)
+		if text, after, ok := literal(rest); ok {
+			l.parts, rest = append(l.parts, part{text: text}), after
+			continue
+		}
 		if token == "" {
 			end := 1
 			for end < len(rest) && rest[end]&0xc0 == 0x80 {
@@ -107,11 +114,11 @@ func tokenOf(text string) string {
 }
 
 // between reports whether a character may stand between tokens.
-func between(char string) bool { return char[0] >= 0x80 || strings.Contains("-./:, T", char) }
+func between(char string) bool { return char[0] >= 0x80 || strings.Contains("-./:, T[]()", char) }
 
 func unknownLayout(text, rest string) error {
 	return fmt.Errorf("layout %q: unknown element %q; expected YYYY or YY, MM, M or MMM, DD or D, Q, hh or h, mm, ss, Z, separated by - "+
-		". / : , T, a space or non-ASCII letters, or seconds, milliseconds or days; the formats accepted without a "+
+		". / : , T, brackets, a space, non-ASCII letters or 'quoted text', or seconds, milliseconds or days; the formats accepted without a "+
 		"layout are: %s", text, rest, times.Forms)
 }
 
@@ -125,6 +132,7 @@ var common = sync.OnceValue(func() []Layout {
 		if err != nil {
 			panic("BUG: invalid constant layout: " + err.Error())
 		}
+		l.needsQ = true
 		list = append(list, l)
 	}
 	return list
@@ -200,6 +208,9 @@ func (l *Layout) any(text string) (int64, error) {
 				return seconds, nil
 			}
 		}
+	}
+	if seconds, known, err := l.period(text); known {
+		return seconds, err
 	}
 	if layouts := Layouts(text); len(layouts) > 0 {
 		return 0, fmt.Errorf("%w: %s", times.ErrForm, options(layouts))

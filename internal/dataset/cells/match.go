@@ -68,10 +68,11 @@ func (l *Layout) take(d *date, token, text string) (rest string, ok bool) {
 	case "ss":
 		return number(&d.second, text, 2, 2)
 	case "Q":
-		if text == "" || text[0]|0x20 != 'q' {
-			return text, false
+		if text != "" && text[0]|0x20 == 'q' {
+			return number(&d.quarter, text[1:], 1, 1)
 		}
-		return number(&d.quarter, text[1:], 1, 1)
+		rest, ok = number(&d.quarter, text, 1, 1)
+		return rest, ok && !l.needsQ
 	}
 	return zone(d, text)
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,8 +22,8 @@ const (
 	PercentNumber                  // 12
 )
 
-// Numbers says how a file writes numbers. The zero value reads a decimal point and no separators of
-// thousands, and Common as no value.
+// Numbers says how a file writes numbers. The zero value reads a decimal point and thousands separators
+// where they are unambiguous, and Common as no value.
 type Numbers struct {
 	// Decimal is '.' or ','; 0 = not said, which is a point unless Foreign makes that doubtful.
 	Decimal byte
@@ -30,6 +31,7 @@ type Numbers struct {
 	// of space, an apostrophe for both kinds.
 	Thousands byte
 	Percent   Percent
+	Suffix    Suffix
 	// Missing are texts that mean "no value", beside Common. A number among them means so however
 	// it is written: -200 is also -200,0.
 	Missing []string
@@ -38,10 +40,11 @@ type Numbers struct {
 	Foreign bool
 
 	sentinels []float64 // the numbers in Missing
+	strict    bool      // only Decimal and Thousands apply, even to a text with a single reading
 }
 
 // Common are the texts that always mean "no value", in any case.
-var Common = []string{"NA", "N/A", "NULL", "None", "nan", "-", "--", ".", "..", "...", "n.a.", "#N/A", "—", "――"}
+var Common = []string{"NA", "N/A", "NULL", "None", "nan", "-", "--", ".", "..", "...", "n.a.", "#N/A", "—", "――", ":"}
 
 // Validate returns why the options cannot be used, and prepares them.
 func (n *Numbers) Validate() error {
@@ -75,16 +78,13 @@ func (n *Numbers) IsMissing(text string) bool {
 // Parse reads a text without space around it. It returns protocol.Missing for one that means "no
 // value".
 func (n *Numbers) Parse(text string) (float64, error) {
-	if n.Decimal != ',' && n.Thousands == 0 && (n.Decimal == '.' || !n.Foreign) {
+	if n.Decimal == '.' || n.Decimal == 0 && n.Thousands == 0 && !n.Foreign {
 		if v, ok := plain(text); ok {
 			return n.present(v), nil
 		}
 	}
 	if n.IsMissing(text) {
 		return protocol.Missing, nil
-	}
-	if n.Foreign && n.Decimal == 0 && n.Thousands == 0 && grouped(text) {
-		return 0, fmt.Errorf("%w, and no option resolves it: %s", ErrTwoNumbers, n.readings(text))
 	}
 	v, err := n.local(text)
 	if err != nil {
@@ -160,63 +160,45 @@ func groups(text string, separator byte) bool {
 	}
 }
 
-// scales are the words for powers of ten behind a number, longer ones first.
-var scales = []struct {
-	word  string
-	power int
-}{{"万亿", 12}, {"千万", 7}, {"百万", 6}, {"亿", 8}, {"万", 4}, {"億", 8}, {"萬", 4}}
+// indianGroups matches digits grouped in lakhs and crores: 1,23,45,678.
+var indianGroups = regexp.MustCompile(`^[1-9]\d?(,\d\d)+,\d{3}$`)
 
 // local reads a number as the file writes it.
 func (n *Numbers) local(text string) (float64, error) {
-	number, power := text, 0
-	percent := false
-	for _, sign := range []string{"%", "％"} {
-		if rest, ok := strings.CutSuffix(number, sign); ok {
-			number, percent = strings.TrimSpace(rest), true
-		}
-	}
-	for _, s := range scales {
-		if rest, ok := strings.CutSuffix(number, s.word); ok {
-			number, power = strings.TrimSpace(rest), s.power
-			break
-		}
-	}
-	digits, ok := n.digits(number)
-	if !ok {
-		return 0, n.advise(text)
-	}
-	if percent {
-		switch n.Percent {
-		case PercentUnsaid:
-			return 0, fmt.Errorf("%w: -percent fraction divides it by 100, -percent number keeps it unchanged", ErrPercent)
-		case PercentFraction:
-			power -= 2
-		}
-	}
-	if power != 0 {
-		if strings.ContainsAny(digits, "eE") {
-			return 0, ErrNumber
-		}
-		digits += "e" + strconv.Itoa(power)
-	}
-	v, err := Plain(digits)
+	s, err := n.peel(text)
 	if err != nil {
-		return 0, n.advise(text)
+		return 0, err
+	}
+	if (s.flagged || s.currency != "") && n.IsMissing(s.number) {
+		return protocol.Missing, nil
+	}
+	if s.percent && n.Percent == PercentFraction {
+		s.power -= 2
+	}
+	v, ok := s.readBy(n)
+	if ok && n.Decimal == 0 && n.Thousands == 0 && s.pointMayGroup(n.Foreign) {
+		return 0, fmt.Errorf("%w, and no option resolves it: %s", ErrTwoNumbers, s.readings())
+	}
+	if !ok && !n.strict && n.Thousands == 0 {
+		// A decimal comma is safe only where 1.234 in another cell would not be read as a fraction.
+		_, v, ok = s.soleReading(func(m *Numbers) bool {
+			return m.Decimal == cmpByte(n.Decimal, '.') || n.Decimal == 0 && n.Foreign
+		})
+	}
+	switch {
+	case !ok:
+		return 0, s.advise(text)
+	case s.percent && n.Percent == PercentUnsaid:
+		return 0, fmt.Errorf("%w: -percent fraction divides it by 100, -percent number keeps it unchanged", ErrPercent)
 	}
 	return v, nil
 }
-
-// minus is the minus sign that is not ASCII.
-const minus = "\u2212"
 
 // spaces are the characters that stand for a space, or an apostrophe, between thousands.
 var spaces = map[byte][]string{' ': {" ", "\u00a0", "\u202f", "\u2009"}, '\'': {"'", "’"}}
 
 // digits turns a number of the file into one with a decimal point and nothing between thousands.
 func (n *Numbers) digits(text string) (string, bool) {
-	if rest, ok := strings.CutPrefix(text, minus); ok {
-		text = "-" + rest
-	}
 	point := string(cmpByte(n.Decimal, '.'))
 	whole, fraction, hasFraction := strings.Cut(text, point)
 	if n.Thousands != 0 {
@@ -225,7 +207,7 @@ func (n *Numbers) digits(text string) (string, bool) {
 			whole = strings.ReplaceAll(whole, other, string(separator))
 		}
 		if strings.IndexByte(whole, separator) >= 0 {
-			if !groups(strings.TrimLeft(whole, "+-"), separator) {
+			if !groups(whole, separator) && (separator != ',' || !indianGroups.MatchString(whole)) {
 				return "", false
 			}
 			whole = strings.ReplaceAll(whole, string(separator), "")

@@ -51,7 +51,6 @@ func TestRefusedNumbers(t *testing.T) {
 		{Numbers{}, "1,234", ErrNumber, "-thousands , reads 1234, -decimal , reads 1.234"},
 		{Numbers{}, "1,5", ErrNumber, "-decimal , reads 1.5"},
 		{Numbers{}, "1.234,5", ErrNumber, "-thousands . reads 1234.5"},
-		{Numbers{}, "1,234.5", ErrNumber, "-thousands , reads 1234.5"},
 		{Numbers{Thousands: ','}, "1,5", ErrNumber, "-decimal , reads 1.5"},
 		{Numbers{Decimal: ','}, "1.234", ErrNumber, "-thousands . reads 1234"},
 		{Numbers{}, "12%", ErrPercent, "-percent fraction"},
