@@ -11,6 +11,8 @@ import (
 	"unicode/utf8"
 
 	"gopkg.in/ini.v1"
+
+	"github.com/kamaitachi/kamaitachi/internal/textfile"
 )
 
 // MaxFileBytes is the greatest size of a configuration or catalog.
@@ -36,7 +38,8 @@ func readSource(path, builtinName string) (data []byte, source string, err error
 		return nil, source, fmt.Errorf("%w %s: %w", ErrUnreadable, source, err)
 	case len(data) > MaxFileBytes:
 		return nil, source, fmt.Errorf("%w %s: it is larger than %s", ErrUnreadable, source, formatSize(MaxFileBytes))
-	case bytes.IndexByte(data, 0) >= 0:
+	}
+	if data = textfile.Normalize(data); bytes.IndexByte(data, 0) >= 0 {
 		return nil, source, fmt.Errorf("%w %s: it is not UTF-8 text", ErrUnreadable, source)
 	}
 	data, line := cleanComments(data)

@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 
 	"golang.org/x/crypto/argon2"
+
+	"github.com/kamaitachi/kamaitachi/internal/textfile"
 )
 
 // How passwords are hashed: argon2id over 19 MiB, two passes, one thread.
@@ -136,7 +138,8 @@ func readPrivate(file string, most int64) ([]byte, error) {
 	if info.Size() > most {
 		return nil, fmt.Errorf("%s has %d bytes, the maximum is %d", file, info.Size(), most)
 	}
-	return os.ReadFile(file)
+	text, err := os.ReadFile(file)
+	return textfile.Normalize(text), err
 }
 
 // gate bounds how many passwords are hashed at once, and how many wait for that.

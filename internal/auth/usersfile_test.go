@@ -189,3 +189,14 @@ func FuzzUsersFile(f *testing.F) {
 		}
 	})
 }
+
+func TestUsersFileWithCRLineEnds(t *testing.T) {
+	_, s := newToken()
+	file := usersFile(t, "\xef\xbb\xbf# ours\ralice read "+s.String()+"\rbob read "+newPassword("some password").String()+"\r")
+	if err := Remove(file, "alice"); err != nil {
+		t.Fatal(err)
+	}
+	if users, err := List(file); err != nil || len(users) != 1 || users[0].Name != "bob" {
+		t.Errorf("got %v, %v; want bob alone", users, err)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/conf/maps"
+	"github.com/kamaitachi/kamaitachi/internal/textfile"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"gopkg.in/ini.v1"
 )
@@ -106,7 +107,7 @@ func parseMapping(text []byte, name string, words map[string]string) (*Mapping, 
 		IgnoreContinuation:         true,
 		AllowShadows:               true, // so that a key that is given twice is seen
 		AllowDuplicateShadowValues: true,
-	}, text)
+	}, textfile.Normalize(text))
 	if err != nil {
 		return nil, fmt.Errorf("%w %s: %w", ErrMapping, name, err)
 	}
