@@ -22,8 +22,8 @@ const (
 	PercentNumber                  // 12
 )
 
-// Numbers says how a file writes numbers. The zero value reads a decimal point and thousands separators
-// where they are unambiguous, and Common as no value.
+// Numbers says how a file writes numbers. The zero value reads a decimal point, unambiguous
+// thousands separators, and Common as no value.
 type Numbers struct {
 	// Decimal is '.' or ','; 0 = not said, which is a point unless Foreign makes that doubtful.
 	Decimal byte

@@ -5,9 +5,9 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/times"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // periodNames are the names of periods within a year that statistical offices and data vendors
@@ -62,11 +62,14 @@ func namedPeriod(text string) (seconds int64, ok bool) {
 
 // weekEnd returns the Sunday of an ISO 8601 week. January 4 is always in the first week.
 func weekEnd(year, week int) (seconds int64, ok bool) {
-	day := time.Date(year, time.January, 4, 0, 0, 0, 0, time.UTC)
-	day = day.AddDate(0, 0, (7-int(day.Weekday()))%7+7*(week-1))
-	y, w := day.ISOWeek()
-	seconds, err := inRange(day.Unix())
-	return seconds, y == year && w == week && err == nil
+	sunday := func(year, week int) int64 {
+		span, _ := times.Day(year, 1, 4)
+		day := span.Date() / protocol.SecondsPerDay
+		const firstSunday = 3 // of 1970
+		return (day + ((firstSunday-day)%7+7)%7 + 7*int64(week-1)) * protocol.SecondsPerDay
+	}
+	seconds = sunday(year, week)
+	return seconds, year >= 1 && year < protocol.MaxYear && week >= 1 && seconds < sunday(year+1, 1)
 }
 
 // Prefer adds a layout to the forms that a Layout without one reads. It has no effect on an
