@@ -78,6 +78,8 @@ type NodeStatus struct {
 	Applied  uint64        // index of its newest answer
 	Lag      uint64        // how far that was behind the highest that any node had shown
 	Broken   []protocol.Op // operations whose breaker is open or tries again
+
+	MaxRequest int // bytes of a request that it accepts; 0 = unknown
 }
 
 // Nodes returns what is known of each node, members first, by address.
@@ -86,7 +88,7 @@ func (c *Client) Nodes() []NodeStatus {
 	list := make([]NodeStatus, len(nodes))
 	for i, n := range nodes {
 		list[i] = NodeStatus{Member: Member(n.Member), State: NodeState(n.State), Master: n.Master, Unlisted: n.Unlisted,
-			Conns: n.Conns, InFlight: n.InFlight, Latency: n.Latency, Applied: n.Applied, Lag: n.Lag, Broken: n.Broken()}
+			Conns: n.Conns, InFlight: n.InFlight, Latency: n.Latency, Applied: n.Applied, Lag: n.Lag, Broken: n.Broken(), MaxRequest: n.MaxRequest}
 	}
 	return list
 }

@@ -49,7 +49,8 @@ func (c *Client) Remove(ctx context.Context, w *protocol.Remove, opts ...CallOpt
 	return done, err
 }
 
-// Rename gives a subject another key, in all tables. With w.Dry it returns what would be moved.
+// Rename gives a subject another key, in all tables, or with w.Join merges it into an existing one.
+// With w.Dry it returns what would be moved.
 func (c *Client) Rename(ctx context.Context, w *protocol.Rename, opts ...CallOption) (done protocol.Removed, err error) {
 	_, err = write(ctx, c, w, &done, opts)
 	return done, err

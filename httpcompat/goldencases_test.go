@@ -156,6 +156,7 @@ func rowGoldens() []goldenCase {
 		{"rename", "POST", "/api/v1/subjects/rename", `{"from":"33:00000009","to":"33:90000009"}`, nil},
 		{"rename_dry", "POST", "/api/v1/subjects/rename", `{"from":"33:00000009","to":"33:90000009","dry_run":true}`, nil},
 		{"rename_onto_another", "POST", "/api/v1/subjects/rename", `{"from":"33:00000009","to":"33:00000010"}`, nil},
+		{"rename_join", "POST", "/api/v1/subjects/rename", `{"from":"33:00000009","to":"33:00000010","join":true}`, nil},
 		{"rename_nobody", "POST", "/api/v1/subjects/rename", `{"from":"nobody","to":"33:90000009"}`, nil},
 		{"put_subjects_no_quorum", "POST", "/api/v1/subjects", `[]`, failing(errNoQuorum)},
 	}

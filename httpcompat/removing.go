@@ -44,6 +44,7 @@ var removeFields = map[string]func(*removeBody, *reader){
 var renameFields = map[string]func(*protocol.Rename, *reader){
 	"from":    func(w *protocol.Rename, r *reader) { w.From = r.text() },
 	"to":      func(w *protocol.Rename, r *reader) { w.To = r.text() },
+	"join":    func(w *protocol.Rename, r *reader) { w.Join = r.flag() },
 	"dry_run": func(w *protocol.Rename, r *reader) { w.Dry = r.flag() },
 }
 

@@ -16,7 +16,7 @@ import (
 // append its name to features and tag its fields; nothing else has to know it.
 
 // features are all features of this version. A feature's position is its bit in a FeatureSet.
-var features = []string{FeatureRepeats, FeatureCredentials, FeatureNumbers, FeatureJSON, FeatureBundles}
+var features = []string{FeatureRepeats, FeatureCredentials, FeatureNumbers, FeatureJSON, FeatureBundles, FeatureJoin, FeatureCounts}
 
 // FeatureSet is a set of the features that this version knows. Its value is not part of the
 // protocol.

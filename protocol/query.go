@@ -294,7 +294,14 @@ type ListSubjects struct {
 	History bool `wire:"history"`
 	// Numbered asks for the numbers of the subjects.
 	Numbered bool `wire:"numbered"`
+	// MinReports keeps only subjects with at least so many reports in Table, superseded declarations
+	// included; 0 = all. Table is a name or number; "" = table 1.
+	MinReports int    `wire:"min_reports,feature=counts"`
+	Table      string `wire:"table,feature=counts"`
 }
+
+// FeatureCounts is the feature of HELLO of nodes that accept ListSubjects.MinReports.
+const FeatureCounts = "counts"
 
 var listSubjectsLayout = layoutOf[ListSubjects]()
 

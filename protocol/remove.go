@@ -49,13 +49,19 @@ func (r *Remove) Narrowed() bool {
 // ImportID names one import: random bytes, drawn when it begins. The zero value names none.
 type ImportID [16]byte
 
-// Rename gives a subject another key, in all tables, with its attributes, topics and tags. The
-// other key must be of no subject. A name that was the key becomes the other key.
+// FeatureJoin is the feature of HELLO of nodes that accept Rename.Join.
+const FeatureJoin = "join"
+
+// Rename gives a subject another key, in all tables, with its attributes, topics and tags. Without
+// Join the other key must be of no subject. A name that was the key becomes the other key.
 type Rename struct {
 	From   string `wire:"from"`
 	To     string `wire:"to"`
 	Dry    bool   `wire:"dry"` // asks what would be moved, and moves nothing
 	Origin Origin `wire:",inline"`
+	// Join merges From into the existing subject To (docs/semantics.md, rule 27). It fails if both
+	// have a report of the same identity.
+	Join bool `wire:"join,feature=join"`
 }
 
 // Op returns OpRename.

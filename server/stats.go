@@ -45,6 +45,7 @@ func (n *Node) appendStats(s protocol.StatList) protocol.StatList {
 		stat("reports", e.Reports),
 		stat("values", e.Values),
 		stat("columns_bytes", e.ColumnBytes),
+		stat("columns_max_bytes", e.ColumnMax),
 		stat("history_bytes", e.HistoryBytes),
 		stat("history_max_bytes", e.HistoryMax),
 		stat("orders", e.Orders),

@@ -103,7 +103,11 @@ func describe(m protocol.Message) []any {
 		if m.Dry {
 			return nil
 		}
-		return []any{"subject", shorten(m.From), "to", shorten(m.To)}
+		what := []any{"subject", shorten(m.From), "to", shorten(m.To)}
+		if m.Join {
+			what = append(what, "join", true)
+		}
+		return what
 	case *protocol.PutTables:
 		var names []string
 		for i := range m.Tables {

@@ -159,12 +159,17 @@ func subjectCommand(s Streams) *cobra.Command {
 	return command.Group(subjectText, command.New(renameText, 2, func(f *pflag.FlagSet) command.Run {
 		var c confirmation
 		c.flags(f, s)
+		join := f.Bool("join", false, "merge OLD into the existing subject NEW; fails if both have the same report")
 		return func(ctx context.Context, args []string) error {
 			if len(args) != 2 {
 				return usageError("subject rename needs the old and the new key; got %d arguments", len(args))
 			}
-			w := protocol.Rename{From: args[0], To: args[1]}
-			return c.carryOut(ctx, s, "rename", "renamed", func(ctx context.Context, c *client.Client, dry bool) (protocol.Removed, error) {
+			w := protocol.Rename{From: args[0], To: args[1], Join: *join}
+			verb, done := "rename", "renamed"
+			if w.Join {
+				verb, done = "join", "joined"
+			}
+			return c.carryOut(ctx, s, verb, done, func(ctx context.Context, c *client.Client, dry bool) (protocol.Removed, error) {
 				w.Dry = dry
 				return c.Rename(ctx, &w)
 			})

@@ -12,6 +12,7 @@ var declared = []Metric{
 	{Stat: "reports", Help: "Reports, including restatements."},
 	{Stat: "values", Help: "Values that are not missing."},
 	{Stat: "columns_bytes", Help: "Memory used by the newest reports."},
+	{Stat: "columns_max_bytes", Help: "Memory that subjects and newest reports may use, or the node does not start; 0 = unlimited."},
 	{Stat: "history_bytes", Help: "Memory used by older reports."},
 	{Stat: "history_max_bytes", Help: "Maximum memory for older reports; 0 = unlimited."},
 	{Stat: "orders", Name: "sorted_indexes", Help: "Sorted indexes of topics and selections."},

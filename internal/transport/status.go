@@ -37,6 +37,8 @@ type NodeStatus struct {
 	Applied  uint64
 	Lag      uint64
 	Breakers []OpBreaker // of each operation that it was asked for
+
+	MaxRequest int // bytes of a request's body that it accepts; 0 = it was never connected
 }
 
 // Nodes returns what is known of each node, members first, by address.
@@ -60,6 +62,7 @@ func (n *node) status() NodeStatus {
 	}
 	if w := n.welcome.Load(); w != nil {
 		s.ID, s.Role = cmp.Or(w.Node, s.ID), cmp.Or(w.Role, s.Role)
+		s.MaxRequest = limitOf(w.MaxRequest, protocol.DefaultMaxRequest)
 	}
 	n.conns(func(c *conn) {
 		if !c.down.Load() {

@@ -86,6 +86,7 @@ type draft struct {
 	stale       map[int]bool       // slots whose sorted indexes and as-of views are not worth keeping up: too much of them changed
 	everything  bool               // the reports of whole tables changed
 	fault       error              // of the store, while a write was applied
+	longest     int                // the largest staged.rows of a series that a Put has written to
 
 	ownImports   map[protocol.ImportID]*protocol.Import // records that are copies
 	freshImports map[protocol.ImportID]bool             // those that began in this draft
@@ -123,6 +124,7 @@ func (d *draft) apply(entry *protocol.Entry, outcomes []error) {
 	d.index, d.next.applied = entry.Index, entry.Index
 	d.batch.At(entry.Index)
 	d.e.time = max(d.e.time, entry.Time)
+	d.settleRows(entry)
 	for i, w := range entry.Writes {
 		outcomes[i] = d.once(w)
 	}
@@ -245,6 +247,7 @@ func (d *draft) put(p *protocol.Put, time int64) error {
 		}
 		rows.add(d.e.reportOf(&r), r.Values, time)
 		rows.stampAs(p)
+		d.longest = max(d.longest, rows.rows())
 	}
 	return nil
 }
@@ -301,8 +304,8 @@ func declared(r *protocol.Report) int64 {
 	return r.DeclareDate.Seconds
 }
 
-// checkRoom refuses a Put after which a subject could have more rows than allowed. Rows that it
-// replaces count too.
+// checkRoom refuses a Put after which a subject could have more rows than allowed. Rows that its log
+// entry replaces count too.
 func (d *draft) checkRoom(edit *tableEdit, p *protocol.Put) error {
 	for i := range p.Reports {
 		if i > 0 && p.Reports[i].Subject == p.Reports[i-1].Subject {

@@ -18,6 +18,11 @@ import (
 func (e *Engine) Check(w *protocol.Write) error {
 	rt := e.root.Load()
 	err := checkWrite(rt, w)
+	if err == nil && w.Rename != nil && w.Rename.Join {
+		// A join that fails must not reach the log: the first one there rules out a downgrade.
+		_, err = e.Preview(&protocol.Write{Rename: w.Rename})
+		rt = e.root.Load()
+	}
 	if err != nil {
 		if index, ok := e.repeats.entryOf(w.Origin()); ok && index <= rt.applied {
 			return &protocol.Repeated{Index: index}
@@ -225,7 +230,10 @@ func checkSubjects(rt *root, p *protocol.PutSubjects) error {
 			return fmt.Errorf("subject %d: %w", i, err)
 		}
 	}
-	return checkVersions(rt, p)
+	if err := checkVersions(rt, p); err != nil {
+		return err
+	}
+	return checkTags(rt, p)
 }
 
 func checkUpdate(u *protocol.SubjectUpdate) error {

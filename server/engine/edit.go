@@ -38,6 +38,8 @@ type staged struct {
 	// restamp says that the store does not have the stamp of whole: it comes from edits of this
 	// draft.
 	restamp bool
+	// Of the first settled edits, replaced are known to replace a report (draft.settleRows).
+	settled, replaced int
 }
 
 type rowEdit struct {
@@ -57,7 +59,7 @@ func (t *tableEdit) staged(number uint32) *staged {
 // rows returns how many rows a subject has at most.
 func (t *tableEdit) rows(number uint32) int {
 	if s, ok := t.series[number]; ok {
-		return s.rows()
+		return s.rows() - s.replaced
 	}
 	return int(t.base.summaryOf(number).reports)
 }

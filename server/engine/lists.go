@@ -33,6 +33,11 @@ func (e *Engine) Subjects(q *protocol.ListSubjects, l *protocol.SubjectList) err
 			from = rt.topicAt(q.Topic, p.day)
 		}
 	}
+	if q.MinReports > 0 {
+		if from, err = rt.withReports(from, q.Table, q.MinReports); err != nil {
+			return err
+		}
+	}
 	for _, t := range q.Tags {
 		if t.Kind == "" {
 			return protocol.Errorf(protocol.CodeBadRequest, "tags: a tag has no kind")
@@ -125,6 +130,7 @@ type Stats struct {
 	Values   int // present values of all reports
 
 	ColumnBytes  int // heap of subjects, newest values and dates
+	ColumnMax    int // limit of ColumnBytes, beyond which the engine does not open; 0 = none
 	HistoryBytes int // heap of series
 	HistoryMax   int // limit beside these columns; 0 = none
 
@@ -147,7 +153,7 @@ func (e *Engine) Stats() Stats {
 		s.Reports += t.reports
 		s.Values += t.values
 	}
-	s.ColumnBytes, s.HistoryBytes = rt.columnBytes(), rt.historyBytes()
+	s.ColumnBytes, s.ColumnMax, s.HistoryBytes = rt.columnBytes(), int(e.heapBytes), rt.historyBytes()
 	if e.historyBytes > 0 || e.heapBytes > 0 {
 		s.HistoryMax = e.historyLimit(rt)
 	}

@@ -41,11 +41,7 @@ func (d *draft) removeSubjects(keys []string, done *protocol.Removed) error {
 // was none.
 func (d *draft) dropSeries(slot int, n uint32) (*series, error) {
 	info := d.next.catalog.tables[slot]
-	edit, ok := d.tables[slot]
-	if ok {
-		_, ok = edit.series[n]
-	}
-	if info == noTable || !ok && d.next.tables[slot].summaryOf(n).reports == 0 {
+	if info == noTable || !d.mayHaveReports(slot, n) {
 		return nil, nil
 	}
 	s, err := d.seriesNow(slot, n)
@@ -57,6 +53,14 @@ func (d *draft) dropSeries(slot int, n uint32) (*series, error) {
 	d.batch.DeleteStamp(info.Number, key)
 	d.table(slot).staged(n).forget()
 	return s, nil
+}
+
+// mayHaveReports reports whether a subject has reports in a table, or the draft has changed them.
+func (d *draft) mayHaveReports(slot int, n uint32) bool {
+	if edit := d.tables[slot]; edit != nil && edit.series[n] != nil {
+		return true
+	}
+	return d.next.tables[slot].summaryOf(n).reports > 0
 }
 
 // dropSubject removes a subject, whose series are gone, from all but the table of keys.
@@ -79,8 +83,11 @@ func checkRename(rt *root, r *protocol.Rename) error {
 	if err := checkName("subject", r.To); err != nil {
 		return err
 	}
+	if r.Join {
+		return checkJoinKeys(rt, r)
+	}
 	if _, ok := rt.find(r.To); ok {
-		return badRequest("subject %q already exists; a rename does not merge two subjects", r.To)
+		return badRequest("subject %q already exists; to merge the two subjects, set the option join (-join)", r.To)
 	}
 	return nil
 }
@@ -89,6 +96,9 @@ func checkRename(rt *root, r *protocol.Rename) error {
 func (d *draft) rename(r *protocol.Rename, done *protocol.Removed) error {
 	if err := checkRename(d.next, r); err != nil {
 		return err
+	}
+	if r.Join {
+		return d.join(r, done)
 	}
 	n, _ := d.next.find(r.From)
 	moved := make([]*series, len(d.next.catalog.tables))

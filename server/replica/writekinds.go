@@ -11,7 +11,9 @@ type writeKind struct {
 
 // writeKinds lists the kinds in the order in which they were added. The level of a kind is its
 // position, counted from 1. Levels are stored and sent to other nodes, so rows are only appended.
-var writeKinds = []writeKind{}
+var writeKinds = []writeKind{
+	{"joining two subjects", func(w *protocol.Write) bool { return w.Rename != nil && w.Rename.Join }},
+}
 
 // levelOf returns the level that a node needs to apply w; 0 = every version can.
 func levelOf(kinds []writeKind, w *protocol.Write) uint64 {

@@ -180,16 +180,19 @@ func (m *Model) removeTable(t *protocol.Table, done *protocol.Removed) {
 	done.Tables++
 }
 
-// rename moves a subject to another key, which nobody has.
+// rename moves a subject to another key, which nobody has, or joins two.
 func (m *Model) rename(r *protocol.Rename, done *protocol.Removed) error {
 	var c check
 	if m.subjects[r.From] == nil {
 		c.unknown(protocol.CodeNotFound, "subject", r.From)
 	}
 	c.name("subject", r.To)
-	c.badIf(m.subjects[r.To] != nil, "subject %q exists", r.To)
+	c.badIf(!r.Join && m.subjects[r.To] != nil, "subject %q exists", r.To)
 	if err := c.err(); err != nil {
 		return err
+	}
+	if r.Join {
+		return m.join(strings.Clone(r.From), strings.Clone(r.To), done)
 	}
 	to, from := strings.Clone(r.To), strings.Clone(r.From)
 	s := *m.subjects[from]

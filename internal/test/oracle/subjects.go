@@ -102,12 +102,16 @@ func (m *Model) Subjects(q *protocol.ListSubjects, l *protocol.SubjectList) erro
 	for _, tag := range q.Tags {
 		c.badIf(tag.Kind == "", "a tag without kind")
 	}
+	var counted *protocol.Table
+	if q.MinReports > 0 {
+		counted = c.table(m, q.Table)
+	}
 	if err := c.err(); err != nil {
 		return err
 	}
 	at := moment(q.At)
 	keys := m.subjectsWhere(at, func(s *protocol.Subject) bool {
-		return s.Key > q.After &&
+		return s.Key > q.After && (counted == nil || len(m.reportsOf(counted, s.Key)) >= q.MinReports) &&
 			(q.Topic == "" || slices.Contains(s.Topics, q.Topic)) &&
 			!slices.ContainsFunc(q.Tags, func(tag protocol.Tag) bool { return !carries(s, tag) })
 	})

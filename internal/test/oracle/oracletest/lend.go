@@ -34,7 +34,7 @@ func lend(w *protocol.Write) *loan {
 	case w.Remove != nil:
 		l.write.Remove = l.remove(w.Remove)
 	case w.Rename != nil:
-		l.write.Rename = &protocol.Rename{From: l.text(w.Rename.From), To: l.text(w.Rename.To)}
+		l.write.Rename = &protocol.Rename{From: l.text(w.Rename.From), To: l.text(w.Rename.To), Join: w.Rename.Join}
 	}
 	return l
 }

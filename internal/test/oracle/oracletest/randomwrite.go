@@ -13,7 +13,7 @@ import (
 // one place only, after something right that must then not be there either.
 func (w *World) RandomWrite(t *rapid.T) *protocol.Write {
 	write := &protocol.Write{Time: rapid.Int64Range(100, 10_000).Draw(t, "time")}
-	switch kind := rapid.IntRange(0, 19).Draw(t, "write"); {
+	switch kind := rapid.IntRange(0, 20).Draw(t, "write"); {
 	case kind <= 9:
 		write.Put = w.put(t)
 	case kind <= 11:
@@ -25,6 +25,9 @@ func (w *World) RandomWrite(t *rapid.T) *protocol.Write {
 		write.Remove = w.remove(t)
 	case kind == 18:
 		write.Rename = &protocol.Rename{From: pick(t, "from", w.Keys), To: pick(t, "to", slices.Concat(newKeys, newKeys, w.Keys[:1], badNames[:1]))}
+	case kind == 19:
+		keys := rapid.Permutation(w.Keys).Draw(t, "joined")
+		write.Rename = &protocol.Rename{From: keys[0], To: pick(t, "into", slices.Concat(keys[1:], keys[1:], keys, newKeys[:1])), Join: true}
 	default:
 		one := rapid.Custom(tableUpdate)
 		write.Tables = &protocol.PutTables{Tables: rapid.SliceOfN(one, 1, 2).Draw(t, "tables")}

@@ -51,6 +51,8 @@ func (t *tally) write(target Target, w *protocol.Write) {
 		kind = "tables"
 	case w.Remove != nil:
 		kind = "remove"
+	case w.Rename != nil && w.Rename.Join:
+		kind = "join"
 	case w.Rename != nil:
 		kind = "rename"
 	}
@@ -100,7 +102,11 @@ func TestRandomHistoriesCoverMuch(t *testing.T) {
 	atLeast("queries answered", answered, asked, 60)
 	atLeast("answers with rows", c.withRows, answered, 40)
 	for kind, n := range c.writes {
-		atLeast(kind+" accepted", n-c.refused[kind], n, 50)
+		percent := 50
+		if kind == "join" { // it needs two subjects that exist and have no report in common
+			percent = 25
+		}
+		atLeast(kind+" accepted", n-c.refused[kind], n, percent)
 		if c.refused[kind] == 0 {
 			t.Errorf("no %s was refused", kind)
 		}

@@ -1,0 +1,262 @@
+package engine
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// joinPlan is a checked join (docs/semantics.md, rule 27): all that the remaining subject has
+// afterwards.
+type joinPlan struct {
+	from, to uint32
+	subject  protocol.Subject
+	versions []protocol.SubjectVersion
+	series   []*series // by slot; nil where the subject that disappears has no reports
+}
+
+// checkJoinKeys returns why two keys cannot be joined, whatever data they have.
+func checkJoinKeys(rt *root, r *protocol.Rename) error {
+	if _, ok := rt.find(r.To); !ok {
+		return protocol.Errorf(protocol.CodeNotFound, "unknown subject %q; a join requires both subjects, a plain rename creates the new key", r.To)
+	}
+	if r.From == r.To {
+		return badRequest("subject %q cannot be joined with itself", r.To)
+	}
+	return nil
+}
+
+// join merges one existing subject into another. The plan is complete before the first change, so
+// a rejected join leaves the draft as it was.
+func (d *draft) join(r *protocol.Rename, done *protocol.Removed) error {
+	p := joinPlan{series: make([]*series, len(d.next.catalog.tables))}
+	p.from, _ = d.next.find(r.From)
+	p.to, _ = d.next.find(r.To)
+	for slot := range p.series {
+		if err := d.planSeries(&p, slot); err != nil || d.fault != nil {
+			return err
+		}
+	}
+	p.subject, p.versions = joinAttributes(d.next.history(p.from), d.next.history(p.to))
+	if err := checkAttributeLimits(&p.subject, p.versions); err != nil {
+		return err
+	}
+	return d.failed(d.applyJoin(&p, done))
+}
+
+// planSeries merges the two series of a table, or returns why they cannot be merged.
+func (d *draft) planSeries(p *joinPlan, slot int) error {
+	info := d.next.catalog.tables[slot]
+	if info == noTable || !d.mayHaveReports(slot, p.from) {
+		return nil
+	}
+	from, err := d.seriesNow(slot, p.from)
+	if err != nil || from == nil {
+		return d.failed(err)
+	}
+	to, err := d.seriesNow(slot, p.to)
+	if err != nil || to == nil {
+		p.series[slot] = from
+		return d.failed(err)
+	}
+	fromKey, toKey := d.next.subject(p.from).Key, d.next.subject(p.to).Key
+	if first, n := d.collisions(from, to); n > 0 {
+		return badRequest("subjects %q and %q both have the report %s in table %q (colliding reports in that table: %d); "+
+			"delete them from one subject, then join again", fromKey, toKey, d.describeReport(first), info.Name, n)
+	}
+	total := int(from.count) + int(to.count)
+	if total > protocol.MaxSubjectRows {
+		return badRequest("subject %q would have %d reports in table %q, at most %d are allowed", toKey, total, info.Name,
+			protocol.MaxSubjectRows)
+	}
+	p.series[slot] = d.interleave(from, to)
+	return nil
+}
+
+// collisions returns how many identities both series have, and the oldest of them.
+func (d *draft) collisions(a, b *series) (oldest report, n int) {
+	for i, j := 0, 0; i < int(a.count) && j < int(b.count); {
+		switch order := d.e.compareReports(a.report(i), b.report(j)); {
+		case order < 0:
+			i++
+		case order > 0:
+			j++
+		default:
+			oldest, n = a.report(i), n+1
+			i, j = i+1, j+1
+		}
+	}
+	return oldest, n
+}
+
+// describeReport names a report by its identity within a series.
+func (d *draft) describeReport(r report) string {
+	format := func(seconds int64) string {
+		if seconds%protocol.SecondsPerDay == 0 {
+			return time.Unix(seconds, 0).UTC().Format(time.DateOnly)
+		}
+		return time.Unix(seconds, 0).UTC().Format(time.RFC3339)
+	}
+	text := fmt.Sprintf("of %s with type %q", format(r.date), d.e.types.texts[r.typ()])
+	if r.declare != noDate {
+		text += ", declared " + format(r.declare) + ","
+	}
+	return text
+}
+
+// interleave returns a series with the reports of two that have no identity in common.
+func (d *draft) interleave(a, b *series) *series {
+	mask := make([]uint64, max(len(a.shape.mask), len(b.shape.mask)))
+	copy(mask, a.shape.mask)
+	for i, word := range b.shape.mask {
+		mask[i] |= word
+	}
+	out := newSeries(d.e.shapes.of(mask, b.shape), int(a.count)+int(b.count))
+	out.stamp = protocol.Stamp{Create: min(a.stamp.Create, b.stamp.Create), Update: max(a.stamp.Update, b.stamp.Update)}
+	j := 0
+	for i := range int(a.count) {
+		start := j
+		for j < int(b.count) && d.e.compareReports(b.report(j), a.report(i)) < 0 {
+			j++
+		}
+		out.appendAll(b, start, j)
+		out.appendAll(a, i, i+1)
+	}
+	out.appendAll(b, j, int(b.count))
+	return out
+}
+
+// applyJoin applies a plan. It fails only if the store does.
+func (d *draft) applyJoin(p *joinPlan, done *protocol.Removed) error {
+	fromKey, toKey := d.next.subject(p.from).Key, p.subject.Key
+	for slot, joined := range p.series {
+		number := d.next.catalog.tables[slot].Number
+		moved, err := d.dropSeries(slot, p.from)
+		if err != nil {
+			return err
+		}
+		if err := d.joinCreated(number, fromKey, toKey, moved); err != nil {
+			return err
+		}
+		if moved == nil {
+			continue
+		}
+		d.putSeries(number, toKey, moved, func(int) bool { return true })
+		staged := d.table(slot).staged(p.to)
+		staged.replace(joined)
+		staged.restamp = true
+		sum := moved.summary(0)
+		done.Reports += int(sum.reports)
+		done.Values += int(sum.present)
+	}
+	d.dropSubject(p.from)
+	d.next.keys = d.next.keys.Without(map[uint32]bool{p.from: true})
+	d.setSubject(p.to, &p.subject, p.versions)
+	done.Subjects++
+	return nil
+}
+
+// joinCreated gives each moved report the import marks that it had, and no others. Marks outlive
+// deleted reports: one that either subject has left over must not make an undo delete a report of
+// the other.
+func (d *draft) joinCreated(table uint32, from, to string, moved *series) error {
+	isMoved := map[identity]bool{}
+	if moved != nil && len(d.next.imports) > 0 {
+		for i := range int(moved.count) {
+			isMoved[identityOf(moved.report(i))] = true
+		}
+	}
+	for _, m := range d.next.imports {
+		source, target := place{m.ID, table, from}, place{m.ID, table, to}
+		theirs, err := d.createdAt(source)
+		if err != nil {
+			return err
+		}
+		if len(theirs.rows) > 0 {
+			d.created[source] = &createdBy{changed: true}
+		}
+		if moved == nil {
+			continue
+		}
+		own, err := d.createdAt(target)
+		if err != nil {
+			return err
+		}
+		joined := &createdBy{changed: own.changed || len(own.rows)+len(theirs.rows) > 0}
+		for _, row := range own.rows {
+			if !isMoved[row.identity] {
+				joined.add(row)
+			}
+		}
+		for _, row := range theirs.rows {
+			if isMoved[row.identity] {
+				joined.add(row)
+			}
+		}
+		d.created[target] = joined
+	}
+	return nil
+}
+
+// history returns the attributes of a subject as a timeline, even if it has no dated versions.
+func (r *root) history(n uint32) *timeline {
+	return cmp.Or(r.dated.of(n), &timeline{states: []*protocol.Subject{r.subject(n)}})
+}
+
+// joinAttributes returns the initial attributes and the dated versions of the subject to after a
+// join. Each attribute, and each kind of tag, follows from until the day on which to first sets it.
+// The topics of a day are those of both.
+func joinAttributes(from, to *timeline) (protocol.Subject, []protocol.SubjectVersion) {
+	theirs, own := from.states[0], to.states[0]
+	claimed, kinds := nonDefault(own), map[string]bool{}
+	claim := func(tags []protocol.Tag) {
+		for _, tag := range tags {
+			kinds[tag.Kind] = true
+		}
+	}
+	claim(own.Tags)
+	s := updated(*own, &protocol.SubjectUpdate{Subject: *theirs, Set: nonDefault(theirs) &^ claimed})
+	s.Topics, s.Tags = cloneSorted(slices.Concat(theirs.Topics, own.Topics)), replaceKinds(theirs.Tags, own.Tags)
+	versions, later := to.versions, to.versions
+	for _, v := range from.versions {
+		for ; len(later) > 0 && later[0].Effective.Seconds <= v.Effective.Seconds; later = later[1:] {
+			claimed |= later[0].Set
+			claim(later[0].Tags)
+		}
+		u := protocol.SubjectUpdate{Effective: v.Effective, Set: v.Set &^ (claimed | protocol.FieldTopics | protocol.FieldTags),
+			Subject: protocol.Subject{Name: v.Name, Status: v.Status, Category: v.Category}}
+		if u.Tags = slices.DeleteFunc(slices.Clone(v.Tags), func(t protocol.Tag) bool { return kinds[t.Kind] }); len(u.Tags) > 0 {
+			u.Set |= protocol.FieldTags
+		}
+		if u.Set != 0 {
+			versions = withVersion(versions, &u)
+		}
+	}
+	for _, v := range slices.Concat(from.versions, to.versions) {
+		if day := v.Effective.Seconds; v.Set&protocol.FieldTopics != 0 {
+			versions = withVersion(versions, &protocol.SubjectUpdate{Effective: v.Effective, Set: protocol.FieldTopics,
+				Subject: protocol.Subject{Topics: slices.Concat(from.at(day).Topics, to.at(day).Topics)}})
+		}
+	}
+	return s, versions
+}
+
+// nonDefault returns the single-valued attributes in which s differs from a new subject.
+func nonDefault(s *protocol.Subject) (set protocol.SubjectField) {
+	fresh := protocol.NewSubject(s.Key)
+	for field, differs := range map[protocol.SubjectField]bool{
+		protocol.FieldName:          s.Name != fresh.Name,
+		protocol.FieldStatus:        s.Status != fresh.Status,
+		protocol.FieldListingDate:   s.ListingDate != fresh.ListingDate,
+		protocol.FieldCategory:      s.Category != fresh.Category,
+		protocol.FieldFiscalYearEnd: s.FiscalYearEnd != fresh.FiscalYearEnd,
+	} {
+		if differs {
+			set |= field
+		}
+	}
+	return set
+}
