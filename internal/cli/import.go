@@ -35,8 +35,11 @@ type importFlags struct {
 	dryRun    bool
 	replace   bool
 	partial   bool
+	check     bool
 	maxErrors int
 	errors    string
+
+	limits *dataset.Limits // shared by the files of a dry run
 }
 
 func (i *importFlags) define(f *pflag.FlagSet, s Streams) {
@@ -51,6 +54,7 @@ func (i *importFlags) define(f *pflag.FlagSet, s Streams) {
 	f.BoolVar(&i.dryRun, "dry-run", false, "check every row and report what would change; write nothing")
 	f.BoolVar(&i.replace, "replace", false, "replace stored reports entirely; by default values of columns that the file lacks are kept")
 	f.BoolVar(&i.partial, "partial", false, "write rows as they are read, without checking the file first")
+	f.BoolVar(&i.check, "check", false, "copy standard input or a pipe to a temporary file, and check all of it before writing")
 	f.IntVar(&i.maxErrors, "max-errors", 0, "skip up to this many bad rows; -1 = any number")
 	f.StringVar(&i.errors, "errors", "", "write every bad row to this `file`; the first 20 and counts by reason are printed")
 }
@@ -66,6 +70,9 @@ func importCommand(s Streams) *cobra.Command {
 func (i *importFlags) run(ctx context.Context, args []string, s Streams) error {
 	if len(args) == 0 {
 		return usageError("specify a file; - is standard input")
+	}
+	if i.check && i.partial {
+		return usageError("-check and -partial exclude each other")
 	}
 	if i.detect {
 		return i.describe(ctx, s, args)
@@ -83,7 +90,7 @@ func (i *importFlags) run(ctx context.Context, args []string, s Streams) error {
 		return errors.Join(err, bad.close())
 	}
 	for _, path := range args {
-		if err = i.file(ctx, s, d, bad, path); err != nil {
+		if err = i.load(ctx, s, d, bad, path); err != nil {
 			break
 		}
 	}
@@ -120,19 +127,31 @@ func (i *importFlags) file(ctx context.Context, s Streams, d destination, bad *r
 	if pass.About, err = i.about(); err != nil {
 		return err
 	}
+	return i.transfer(ctx, s, d, bad, path, o, pass)
+}
+
+// transfer checks and writes the rows of a file, and prints the outcome.
+func (i *importFlags) transfer(ctx context.Context, s Streams, d destination, bad *rejects, path string, o dataset.SourceOptions,
+	pass dataset.ImportOptions) error {
+	limits, err := i.limitsFor(ctx, d, path)
+	if err != nil {
+		return err
+	}
 	var read dataset.Kept
 	began := time.Now()
-	if !i.partial && readableTwice(path) {
+	if i.checksFirst(path) {
 		check := pass
-		check.DryRun, check.Stored, check.Keep = true, nil, &read
+		check.DryRun, check.Stored, check.Keep, check.Limits = true, nil, &read, limits
 		_, columns, err := i.pass(ctx, s, d, path, "check", o, check)
 		bad.finish(path)
 		if err != nil {
 			return err // it says how far the check came
 		}
 		o.Columns, pass.OnReject = columns, nil // the check has reported bad rows
+	} else if i.dryRun {
+		pass.Limits = limits
 	}
-	pass.DryRun = i.dryRun
+	pass.DryRun, pass.Pace = i.dryRun, limits.Pace
 	sink := newImportSink(d, path)
 	var sum dataset.Summary
 	if read.Whole() {
@@ -157,7 +176,7 @@ func (i *importFlags) file(ctx context.Context, s Streams, d destination, bad *r
 	if sink.wrote.Load() {
 		fmt.Fprintf(s.Out, "%s: import %s; kamaitachi delete -import undoes it\n", path, sink.id)
 	}
-	return err
+	return i.suggestCheck(err, path, sink.wrote.Load() || sum.Prefix.Rows > 0 || len(sum.Created) > 0)
 }
 
 // reading returns the mapping of a file, with the flags that say how it is read; nil = it is

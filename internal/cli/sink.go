@@ -37,7 +37,8 @@ type destination interface {
 	dataset.Sink
 	tables(ctx context.Context) ([]*protocol.Table, error)
 	stored(ctx context.Context, q *protocol.Period, res *protocol.Result) error
-	sync() error // makes all writes durable
+	limit(ctx context.Context, limits *dataset.Limits) error // adds what is known of its limits
+	sync() error                                             // makes all writes durable
 	close() error
 }
 

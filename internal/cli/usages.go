@@ -67,7 +67,8 @@ var importText = command.Text{
   kamaitachi import -detect foreign.csv > foreign.ini        # writes a mapping to edit
   kamaitachi import -map tushare income.csv -create -table tushare
   kamaitachi import prices.csv -create -table prices -subject =us:AAPL -date Date -delimiter ';' -decimal ,
-  kamaitachi generate | kamaitachi import -                  # standard input
+  kamaitachi generate | kamaitachi import -                  # standard input, written as it is read
+  kamaitachi generate | kamaitachi import - -check           # checked in full first, like a file
 `}
 
 var exportText = command.Text{
@@ -108,12 +109,14 @@ var subjectText = command.Text{Name: "subject", Args: "COMMAND", Short: "rename 
 
 var renameText = command.Text{
 	Name: "rename", Args: "[flags] OLD NEW", Short: "change the key of a subject",
-	Long:     "Renames a subject in all tables, with its attributes, topics and tags.",
+	Long: "Renames a subject in all tables, with its attributes, topics and tags. With -join, NEW exists and receives the reports\n" +
+		"of OLD, its topics, and the attributes that NEW lacks. A join cannot be undone.",
 	Examples: subjectExamples}
 
 const subjectExamples = `
   kamaitachi subject rename 33:300033 33:300034 -dry-run     # counts what would be renamed
   kamaitachi subject rename 33:300033 33:300034 -yes
+  kamaitachi subject rename 830932.BJ 920932.BJ -join        # both exist: merges the first into the second
 `
 
 var catalogText = command.Text{Name: "catalog", Args: "COMMAND", Short: "set the metadata of tables " +

@@ -71,7 +71,24 @@ func (b *batch) addReport(r *protocol.Report) {
 	b.put.Reports = append(b.put.Reports, own)
 	b.values = append(b.values, r.Values...)
 	b.ends = append(b.ends, len(b.values))
-	b.bytes += reportOverhead + len(r.Subject) + len(r.Type) + len(r.Period) + valueBytes*len(r.Values)
+	b.bytes += reportBytes(r)
+}
+
+// reportBytes returns an upper bound of a report's size on the wire.
+func reportBytes(r *protocol.Report) int {
+	return reportOverhead + len(r.Subject) + len(r.Type) + len(r.Period) + valueBytes*len(r.Values)
+}
+
+// updateBytes returns an upper bound of an update's size on the wire.
+func updateBytes(u *protocol.SubjectUpdate) int {
+	n := subjectOverhead + len(u.Key) + len(u.Name) + len(u.Status) + len(u.ListingDate) + len(u.Category)
+	for _, topic := range u.Topics {
+		n += textOverhead + len(topic)
+	}
+	for _, tag := range u.Tags {
+		n += 2*textOverhead + len(tag.Kind) + len(tag.Text)
+	}
+	return n
 }
 
 // addSubject copies an update.
@@ -81,14 +98,12 @@ func (b *batch) addSubject(u *protocol.SubjectUpdate) {
 		ListingDate: strings.Clone(u.ListingDate), Category: strings.Clone(u.Category),
 		Topics: slices.Clone(u.Topics), Tags: slices.Clone(u.Tags), FiscalYearEnd: u.FiscalYearEnd,
 	}}
-	b.bytes += subjectOverhead + len(u.Key) + len(u.Name) + len(u.Status) + len(u.ListingDate) + len(u.Category)
+	b.bytes += updateBytes(u)
 	for i, topic := range own.Topics {
 		own.Topics[i] = strings.Clone(topic)
-		b.bytes += textOverhead + len(topic)
 	}
 	for i, tag := range own.Tags {
 		own.Tags[i] = protocol.Tag{Kind: strings.Clone(tag.Kind), Text: strings.Clone(tag.Text)}
-		b.bytes += 2*textOverhead + len(tag.Kind) + len(tag.Text)
 	}
 	b.subjects.Subjects = append(b.subjects.Subjects, own)
 }
@@ -110,21 +125,19 @@ func (b *batch) reports() int { return len(b.put.Reports) - b.superseded - b.rep
 // send writes the batch: subjects first, so that no report appears without the name of its subject.
 // Meanwhile compare looks at the stored reports. After an error unknown is the number of reports
 // that may be stored all the same.
-func (b *batch) send(ctx context.Context, sink Sink, compare func() error) (unknown int, err error) {
+func (b *batch) send(ctx context.Context, sink Sink, pace *Pace, compare func() error) (unknown int, err error) {
 	var described error
 	var describing sync.WaitGroup
 	if len(b.subjects.Subjects) > 0 {
-		describing.Go(func() { described = sink.PutSubjects(ctx, &b.subjects) })
+		describing.Go(func() { described = pace.putSubjects(ctx, sink, &b.subjects) })
 	}
 	err = compare()
 	describing.Wait()
 	if err = cmp.Or(described, err); err != nil {
 		return 0, err
 	}
-	if len(b.put.Reports) > 0 {
-		err = sink.Put(ctx, &b.put)
-	}
-	if err != nil && !errors.Is(err, ErrNotWritten) {
+	sent, err := pace.put(ctx, sink, &b.put)
+	if err != nil && (sent > 0 || !errors.Is(err, ErrNotWritten)) {
 		unknown = b.reports()
 	}
 	return unknown, err

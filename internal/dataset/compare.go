@@ -1,8 +1,6 @@
 package dataset
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -193,16 +191,7 @@ func (c *comparison) ask(subjects []string) error {
 		q.Range.From.Seconds = min(q.Range.From.Seconds, date)
 		q.Range.To.Seconds = max(q.Range.To.Seconds, date)
 	}
-	var r protocol.Result
-	err := c.im.o.Stored(c.im.ctx, &q, &r)
-	if errors.Is(err, protocol.ErrTooLarge) && len(subjects) > 1 {
-		half := len(subjects) / 2
-		return cmp.Or(c.ask(subjects[:half]), c.ask(subjects[half:]))
-	}
-	if len(r.Subjects) > 0 {
-		c.stored = append(c.stored, &r)
-	}
-	return err
+	return eachStored(c.im.ctx, c.im.o.Stored, q, func(r *protocol.Result) { c.stored = append(c.stored, r) })
 }
 
 // none returns a missing value for each column that is compared.

@@ -25,10 +25,11 @@ func (i *importer) create() error {
 		}
 	}
 	i.put = len(created)
+	w := &protocol.PutTables{Tables: []protocol.Table{t}}
 	if i.o.DryRun {
-		return nil
+		return i.o.Limits.checkTables(w)
 	}
-	if err := i.sink.PutTables(i.ctx, &protocol.PutTables{Tables: []protocol.Table{t}}); err != nil {
+	if err := i.sink.PutTables(i.ctx, w); err != nil {
 		return fmt.Errorf("create %d indicators: %w", len(t.Indicators), err)
 	}
 	return nil

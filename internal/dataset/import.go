@@ -40,6 +40,10 @@ type ImportOptions struct {
 	DryRun bool
 	// Keep gets what a dry run reads, for an import that need not read it again. May be nil.
 	Keep *Kept
+	// Limits makes a dry run check the limits of the destination. May be nil; it must be unless DryRun.
+	Limits *Limits
+	// Pace divides the writes; a dry run finds it (Limits.Pace).
+	Pace Pace
 	// Replace replaces stored reports entirely. By default a report is merged with the stored one
 	// of its identity, which keeps the values of columns that the source does not have.
 	Replace bool
@@ -97,6 +101,9 @@ func (i ImportOptions) withDefaults() ImportOptions {
 			*v.value = v.standby
 		}
 	}
+	if len(i.Pace.reports) > 0 {
+		i.InFlight = 1 // a node counts the writes of one log entry together
+	}
 	return i
 }
 
@@ -121,6 +128,9 @@ func run(ctx context.Context, src Source, sink Sink, o ImportOptions, hand func(
 	err := hand(im)
 	im.inFlight.Wait()
 	im.cancel()
+	if err == nil {
+		err = o.Limits.finish(ctx, &o.Table, &im.seen.reports)
+	}
 	if err == nil || errors.Is(err, context.Canceled) {
 		if failed := im.failed(); failed != nil {
 			err = failed
@@ -168,7 +178,7 @@ type importer struct {
 func newImporter(ctx context.Context, src Source, sink Sink, o ImportOptions) *importer {
 	im := &importer{src: src, sink: sink, o: o, about: o.About, free: make(chan *batch, o.InFlight+1), ahead: map[int]place{}}
 	im.ctx, im.cancel = context.WithCancel(ctx)
-	im.seen = newTracker(&o, newIdentities(&o.Table))
+	im.seen = newTracker(&o, o.Limits.identities(&o.Table))
 	im.ledger.counted.limit = o.MaxIdentities
 	for range o.InFlight {
 		im.free <- &batch{}
@@ -213,6 +223,7 @@ func (i *importer) add(rec *Record) error {
 	} else {
 		i.suspect(rec)
 		known, same := i.seen.report(&rec.Report)
+		i.o.Limits.count(&i.seen, known)
 		switch {
 		case same:
 			b.repeated++
@@ -259,7 +270,7 @@ func (i *importer) flush() error {
 	b.place = place{i.batches, i.sum.Rows, i.line, i.sum.Rejected, i.sum.Skipped}
 	i.batches++
 	if i.o.DryRun {
-		err := i.ctx.Err()
+		err := cmp.Or(i.ctx.Err(), i.o.Limits.checkBatch(i.ctx, b))
 		if err == nil {
 			err = i.compare(b)
 		}
@@ -297,7 +308,7 @@ func (i *importer) flush() error {
 // so that their outcome is known.
 func (i *importer) send(b *batch) {
 	b.put.Table = i.o.Table.Name
-	unknown, err := b.send(i.ctx, i.sink, func() error { return i.compare(b) })
+	unknown, err := b.send(i.ctx, i.sink, &i.o.Pace, func() error { return i.compare(b) })
 	if err != nil {
 		i.mu.Lock()
 		if i.err == nil {

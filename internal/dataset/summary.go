@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Summary counts what an import did. After a complete one Rows = Written + Superseded + Repeated +
@@ -60,7 +62,7 @@ func (s *Summary) broken(dry bool, err error) string {
 	default:
 		text += fmt.Sprintf("%d reports in total", s.Written)
 	}
-	if s.Written+s.Unknown > 0 && !errors.Is(err, ErrTooManyErrors) {
+	if s.Written+s.Unknown > 0 && !errors.Is(err, ErrTooManyErrors) && !errors.Is(err, ErrLimit) && !errors.Is(err, protocol.ErrBadRequest) {
 		text += "; run the same command again to complete it"
 	}
 	return text

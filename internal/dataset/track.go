@@ -21,6 +21,7 @@ type tracker struct {
 	repeated   int
 	last       hashedText // subject of the last row
 	typ        hashedText // of the last report
+	identity   uint64     // of the last report
 	key        []byte
 }
 
@@ -37,6 +38,7 @@ func (t *tracker) report(r *protocol.Report) (known, same bool) {
 		typ = t.defaultType
 	}
 	hash := t.hash(t.last.hash, t.typ.of(&t.identities, typ), r.ReportDate, r.DeclareDate)
+	t.identity = hash
 	said := t.mix(t.text(r.Period), uint64(r.Year))
 	for column, v := range r.Values {
 		if v == v {

@@ -45,6 +45,9 @@ type file struct {
 
 // open opens a path.
 func open(path string, stdin io.Reader) (*file, error) {
+	if s, ok := stdin.(*Spool); ok {
+		return s.open(path), nil
+	}
 	f := &file{name: path, read: new(atomic.Int64)}
 	in := stdin
 	if path != dataset.Stdin {
@@ -261,6 +264,9 @@ func (f *file) random() (io.ReaderAt, int64, error) {
 
 // onDisk returns the path of the content.
 func (f *file) onDisk() (string, error) {
+	if f.path == "" {
+		f.at = nil // a Spool has no path
+	}
 	_, _, err := f.random()
 	return f.path, err
 }

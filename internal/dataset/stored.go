@@ -1,0 +1,35 @@
+package dataset
+
+import (
+	"context"
+	"errors"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// eachStored runs a query whose range has both ends, and calls fn with each result that has rows;
+// fn may keep it. While a request or result is too large, it halves the subjects, and then the range.
+func eachStored(ctx context.Context, stored func(context.Context, *protocol.Period, *protocol.Result) error, q protocol.Period,
+	fn func(*protocol.Result)) error {
+	var r protocol.Result
+	err := stored(ctx, &q, &r)
+	first, second := q, q
+	switch from, to := q.Range.From.Seconds, q.Range.To.Seconds; {
+	case err == nil && len(r.Subjects) > 0:
+		fn(&r)
+		return nil
+	case !errors.Is(err, protocol.ErrTooLarge):
+		return err
+	case len(q.Subjects) > 1:
+		first.Subjects, second.Subjects = q.Subjects[:len(q.Subjects)/2], q.Subjects[len(q.Subjects)/2:]
+	case from < to:
+		middle := from + (to-from)/2
+		first.Range.To, second.Range.From = protocol.At(middle), protocol.At(middle+1)
+	default:
+		return err
+	}
+	if err := eachStored(ctx, stored, first, fn); err != nil {
+		return err
+	}
+	return eachStored(ctx, stored, second, fn)
+}
