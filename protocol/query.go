@@ -294,7 +294,7 @@ type ListSubjects struct {
 	History bool `wire:"history"`
 	// Numbered asks for the numbers of the subjects.
 	Numbered bool `wire:"numbered"`
-	// MinReports keeps only subjects with at least so many reports in Table, superseded declarations
+	// MinReports keeps only subjects with at least so many reports in Table, superseded ones
 	// included; 0 = all. Table is a name or number; "" = table 1.
 	MinReports int    `wire:"min_reports,feature=counts"`
 	Table      string `wire:"table,feature=counts"`

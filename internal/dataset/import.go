@@ -40,7 +40,7 @@ type ImportOptions struct {
 	DryRun bool
 	// Keep gets what a dry run reads, for an import that need not read it again. May be nil.
 	Keep *Kept
-	// Limits makes a dry run check the limits of the destination. May be nil; it must be unless DryRun.
+	// Limits makes a dry run check the limits of the destination. Set it only with DryRun.
 	Limits *Limits
 	// Pace divides the writes; a dry run finds it (Limits.Pace).
 	Pace Pace

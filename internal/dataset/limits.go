@@ -19,7 +19,7 @@ type Limits struct {
 	// Stored and Subjects query the destination.
 	Stored   func(context.Context, *protocol.Period, *protocol.Result) error
 	Subjects func(context.Context, *protocol.ListSubjects, *protocol.SubjectList) error
-	// PutTables rejects what the destination would reject after the earlier calls, and writes nothing.
+	// PutTables rejects what the destination would after the earlier calls. It writes nothing.
 	PutTables func(*protocol.PutTables) error
 	// MemoryMax is the memory for subjects and their newest values, in bytes; 0 = unknown or
 	// unlimited. MemoryUsed of it is in use.
@@ -176,8 +176,8 @@ func (l *Limits) checkReports(ctx context.Context, table *protocol.Table) error 
 	return nil
 }
 
-// headroom returns how many rows one write may have of a subject whose stored and imported rows add up
-// to more than the limit, and which has total of them afterwards.
+// headroom returns how many rows one write may have of a subject whose stored and imported rows
+// add up to more than the limit, and which has total of them afterwards.
 func headroom(subject, what string, stored, total, limit int) (int, error) {
 	switch {
 	case total > limit:
@@ -221,7 +221,7 @@ func (l *Limits) longSubjects(ctx context.Context, table *protocol.Table) (keys 
 	}
 }
 
-// Lower bounds of a node's memory for a subject without its key, and for one newest value, in bytes.
+// Lower bounds of a node's memory for a subject without its key and for a newest value, in bytes.
 const (
 	subjectMemory = 296
 	valueMemory   = 8

@@ -8,7 +8,7 @@ import (
 )
 
 // eachStored runs a query whose range has both ends, and calls fn with each result that has rows;
-// fn may keep it. While a request or result is too large, it halves the subjects, and then the range.
+// fn may keep it. While a request or result is too large, it halves the subjects, then the range.
 func eachStored(ctx context.Context, stored func(context.Context, *protocol.Period, *protocol.Result) error, q protocol.Period,
 	fn func(*protocol.Result)) error {
 	var r protocol.Result

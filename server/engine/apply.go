@@ -304,8 +304,8 @@ func declared(r *protocol.Report) int64 {
 	return r.DeclareDate.Seconds
 }
 
-// checkRoom refuses a Put after which a subject could have more rows than allowed. Rows that its log
-// entry replaces count too.
+// checkRoom refuses a Put after which a subject could have more rows than allowed. Rows that its
+// log entry replaces count too.
 func (d *draft) checkRoom(edit *tableEdit, p *protocol.Put) error {
 	for i := range p.Reports {
 		if i > 0 && p.Reports[i].Subject == p.Reports[i-1].Subject {

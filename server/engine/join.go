@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -94,15 +94,9 @@ func (d *draft) collisions(a, b *series) (oldest report, n int) {
 
 // describeReport names a report by its identity within a series.
 func (d *draft) describeReport(r report) string {
-	format := func(seconds int64) string {
-		if seconds%protocol.SecondsPerDay == 0 {
-			return time.Unix(seconds, 0).UTC().Format(time.DateOnly)
-		}
-		return time.Unix(seconds, 0).UTC().Format(time.RFC3339)
-	}
-	text := fmt.Sprintf("of %s with type %q", format(r.date), d.e.types.texts[r.typ()])
+	text := fmt.Sprintf("of %s with type %q", times.Format(r.date), d.e.types.texts[r.typ()])
 	if r.declare != noDate {
-		text += ", declared " + format(r.declare) + ","
+		text += ", declared " + times.Format(r.declare) + ","
 	}
 	return text
 }
