@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
@@ -19,9 +19,10 @@ var ErrQuery = errors.New("bad query")
 
 // Table is a dataset.Table over the rows that a query returns. Its lines are their numbers.
 type Table struct {
-	db      *sql.DB
+	db      *handle
 	rows    *sql.Rows
 	names   []string // nil = they were returned
+	isTime  []bool   // per column: it is declared as a date or time
 	row     atomic.Int64
 	scanned []any
 	targets []any // pointers to scanned
@@ -44,6 +45,17 @@ func Query(ctx context.Context, path, query string) (*Table, error) {
 	}
 	if t.names, err = t.rows.Columns(); err != nil || len(t.names) == 0 {
 		return nil, errors.Join(fmt.Errorf("%w: it returns no columns", ErrQuery), err, t.Close())
+	}
+	if t.isTime, err = declaredTimes(t.rows); err != nil {
+		return nil, errors.Join(err, t.Close())
+	}
+	if slices.Contains(t.isTime, true) {
+		if err = t.rows.Close(); err == nil {
+			t.rows, err = queryUndeclared(ctx, db.DB, query, len(t.names))
+		}
+		if err != nil {
+			return nil, errors.Join(fmt.Errorf("%w: a query of date columns must be a single SELECT: %w", ErrQuery, err), db.Close())
+		}
 	}
 	t.scanned, t.types, t.fields = make([]any, len(t.names)), make([]cells.Type, len(t.names)), make([][]byte, len(t.names))
 	for i := range t.scanned {
@@ -69,6 +81,9 @@ func (t *Table) Next(row *dataset.Row) error {
 		return nil
 	}
 	if !t.rows.Next() {
+		if err := t.db.verify(); err != nil {
+			return err
+		}
 		if err := t.rows.Err(); err != nil {
 			return fmt.Errorf("%w: %w", ErrQuery, err)
 		}
@@ -79,17 +94,24 @@ func (t *Table) Next(row *dataset.Row) error {
 	}
 	row.Line = t.row.Add(1)
 	for i, v := range t.scanned {
-		t.types[i] = cells.Text
-		switch v := v.(type) {
-		case time.Time: // the driver makes one of a column that is declared so
-			t.fields[i], t.types[i] = cells.AppendInstant(t.fields[i][:0], v.Unix(), v.Location())
-			continue
-		case int64, float64:
-			t.types[i] = cells.Number
-		}
-		t.fields[i] = appendValue(t.fields[i][:0], v)
+		t.fields[i], t.types[i] = appendCell(t.fields[i][:0], v, t.isTime[i])
 	}
 	return nil
+}
+
+// appendCell appends a value and returns its type; isTime says that its column is declared as a time.
+func appendCell(dst []byte, value any, isTime bool) ([]byte, cells.Type) {
+	switch v := value.(type) {
+	case int64:
+		return appendValue(dst, v), cells.Number
+	case float64:
+		return cells.AppendFloat(dst, v, 64)
+	case string:
+		if isTime {
+			return appendTime(dst, v)
+		}
+	}
+	return appendValue(dst, value), cells.Text
 }
 
 // tables returns the names of the tables of the database.

@@ -6,12 +6,12 @@ package sqlitedb
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"os"
 	"slices"
 	"strconv"
@@ -61,7 +61,7 @@ var mappings = map[string]string{
 type Source struct {
 	*dataset.Assembler
 	path    string
-	db      *sql.DB
+	db      *handle
 	rows    *sql.Rows
 	ignored []string
 	header  []string
@@ -91,11 +91,6 @@ func Open(ctx context.Context, path string, o dataset.SourceOptions) (*Source, e
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
 	return s, nil
-}
-
-// openDatabase opens a file for reading alone.
-func openDatabase(path string) (*sql.DB, error) {
-	return sql.Open("sqlite", "file:"+(&url.URL{Path: path}).EscapedPath()+"?mode=ro&_pragma=query_only(1)")
 }
 
 func checkFile(path string) error {
@@ -230,7 +225,7 @@ func (s *Source) Close() error { return errors.Join(s.rows.Close(), s.db.Close()
 // Next returns the next row, in the order of rowids.
 func (s *Source) Next(rec *dataset.Record) error {
 	if !s.rows.Next() {
-		if err := s.rows.Err(); err != nil {
+		if err := cmp.Or(s.db.verify(), s.rows.Err()); err != nil {
 			return fmt.Errorf("%s: after row %d: %w", s.path, s.rowid, err)
 		}
 		return io.EOF

@@ -28,7 +28,7 @@ var wallClocks = []Exception{
 	{"internal/cli/sink.go", "the stamp of an import, which is data"},
 	{"internal/times/times.go", "the year of a report date, which is data"},
 	{"internal/dataset/cells/zones.go", "dates of reports, which are data"},
-	{"internal/dataset/sqlitedb/query.go", "dates of reports, which are data"},
+	{"internal/dataset/sqlitedb/times.go", "dates of reports, which are data"},
 	{"internal/dataset/sqlitedb/sqlitedb.go", "dates of reports, which are data"},
 	{"internal/top/page.go", "how long ago a request of another program ended, for people"},
 	{"httpcompat/appendcatalog.go", "the text of a time, for people"},
