@@ -143,11 +143,10 @@ func (f *file) table(ctx context.Context, kind dataset.Format, form *dataset.For
 	}
 	switch kind {
 	case dataset.FormatParquet:
-		t, err := parquetfile.Open(at, size, o.Mapping.LeavesOut)
+		t, err := parquetfile.Open(at, size, o.Mapping)
 		if err != nil {
 			return nil, err
 		}
-		f.closers = append(f.closers, t.Close)
 		if o.OnAbout != nil {
 			about, err := t.About()
 			if err != nil {

@@ -39,15 +39,12 @@ func write[T any](t testing.TB, rows []T) []byte {
 	return out.Bytes()
 }
 
-func none(string, bool) bool { return false }
-
 // read returns the rows of a file as texts.
-func read(data []byte, leftOut func(string, bool) bool) (lines []string, err error) {
-	table, err := Open(bytes.NewReader(data), int64(len(data)), leftOut)
+func read(data []byte, m *dataset.Mapping) (lines []string, err error) {
+	table, err := Open(bytes.NewReader(data), int64(len(data)), m)
 	if err != nil {
 		return nil, err
 	}
-	defer table.Close()
 	var row dataset.Row
 	for {
 		if err := table.Next(&row); err == io.EOF {
@@ -73,13 +70,13 @@ func sample(n int) (rows []report) {
 
 // TestTypes holds how values of each type are read, over several groups of rows.
 func TestTypes(t *testing.T) {
-	got, err := read(write(t, sample(2_500)), none)
+	got, err := read(write(t, sample(2_500)), nil)
 	if err != nil || len(got) != 2_501 {
 		t.Fatalf("%d rows, %v", len(got), err)
 	}
 	want := []string{"subject|report_date|declare_date|income|shares|price|audited",
-		"sh:600519|2023-12-31|2024-04-03T08:30:00Z|0.3333333333333333|0|170099e-2|true",
-		"sh:600519|2024-01-01|2024-04-03T08:30:00Z||1|170099e-2|true"}
+		"sh:600519|2023-12-31|2024-04-03T08:30:00-00:00|0.3333333333333333|0|170099e-2|true",
+		"sh:600519|2024-01-01|2024-04-03T08:30:00-00:00||1|170099e-2|true"}
 	if diff := cmp.Diff(want, got[:3]); diff != "" {
 		t.Error(diff)
 	}
@@ -96,10 +93,10 @@ func TestNestedColumnsAreRefused(t *testing.T) {
 		Tags    []string `parquet:"tags,list"`
 	}
 	data := write(t, []nested{{"a", []string{"x", "y"}}, {"b", nil}})
-	if _, err := read(data, none); !errors.Is(err, ErrNested) || !strings.Contains(err.Error(), "column tags; ignore it (-ignore tags)") {
+	if _, err := read(data, nil); !errors.Is(err, ErrNested) || !strings.Contains(err.Error(), "column tags; ignore it (-ignore tags)") {
 		t.Error(err)
 	}
-	got, err := read(data, func(name string, _ bool) bool { return name == "tags" })
+	got, err := read(data, mapping(t, "ignore", "tags"))
 	if diff := cmp.Diff([]string{"subject|tags", "a|", "b|"}, got); err != nil || diff != "" {
 		t.Errorf("%v\n%s", err, diff)
 	}
@@ -116,7 +113,7 @@ func FuzzParquet(f *testing.F) {
 	f.Fuzz(func(t *testing.T, at uint, to byte, cut uint) {
 		changed := bytes.Clone(data[:len(data)-int(cut%uint(len(data)))])
 		changed[at%uint(len(changed))] = to
-		read(changed, none)
+		read(changed, nil)
 	})
 }
 
@@ -135,7 +132,7 @@ func TestChangedFilesAreReadOrRefused(t *testing.T) {
 			}
 			changed[at] = byte(random.IntN(256))
 		}
-		if _, err := read(changed, none); err != nil {
+		if _, err := read(changed, nil); err != nil {
 			refused++
 		}
 	}
