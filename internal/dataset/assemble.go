@@ -314,7 +314,7 @@ func (a *assembler) finish(rec *Record) *fault {
 	}
 	a.clearLists()
 	rec.NoReport, rec.ZeroDate = !a.dated, a.zero
-	if rec.NoReport && (!a.attributesOnly || a.said || a.valued || a.update.Set == 0) {
+	if rec.NoReport && (!a.attributesOnly || a.said || a.valued || !a.describes()) {
 		return &fault{protocol.ReportDateField, ErrEmpty, a.skipNoDate}
 	}
 	if d := &a.report.DeclareDate; d.Given && a.moment > d.Seconds {
