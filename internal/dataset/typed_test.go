@@ -18,21 +18,21 @@ type typedRows []string
 
 var typePrefixes = map[string]cells.Type{"n": cells.Number, "r": cells.Rounded, "i": cells.Instant, "l": cells.Local, "e": cells.Error, "u": cells.Unusable}
 
-func (r *typedRows) Progress() (done, total int64) { return 0, 0 }
+func (t *typedRows) Progress() (done, total int64) { return 0, 0 }
 
-func (r *typedRows) Next(row *Row) error {
-	if len(*r) == 0 {
+func (t *typedRows) Next(row *Row) error {
+	if len(*t) == 0 {
 		return io.EOF
 	}
 	*row = Row{Line: row.Line + 1}
-	for field := range strings.SplitSeq((*r)[0], "|") {
+	for field := range strings.SplitSeq((*t)[0], "|") {
 		prefix, content, _ := strings.Cut(field, ":")
 		if typePrefixes[prefix] == cells.Text {
 			content = field
 		}
 		row.Fields, row.Types = append(row.Fields, []byte(content)), append(row.Types, typePrefixes[prefix])
 	}
-	*r = (*r)[1:]
+	*t = (*t)[1:]
 	return nil
 }
 

@@ -29,7 +29,7 @@ func decompress(codec format.CompressionCodec, dst, src []byte, size int) (_ []b
 	case size == 0: // writers disagree on whether nothing is compressed
 	case codec == format.Lz4 && hadoopLZ4(dst, src):
 	case codec == format.Lz4, codec == format.Lz4Raw:
-		// The library's LZ4 codec takes every error for a short buffer and doubles it without bound.
+		// The library's LZ4 codec takes any error for a short buffer and doubles it forever.
 		var n int
 		n, err = lz4.UncompressBlock(src, dst)
 		dst = dst[:max(n, 0)]

@@ -93,34 +93,34 @@ type flatTable struct{ flatbuffers.Table }
 // slot returns the position of a field in the vtable, after its two size fields.
 func slot(field flatbuffers.VOffsetT) flatbuffers.VOffsetT { return 2 * (field + 2) }
 
-func (t flatTable) offset(field flatbuffers.VOffsetT) flatbuffers.UOffsetT {
-	return flatbuffers.UOffsetT(t.Offset(slot(field)))
+func (f flatTable) offset(field flatbuffers.VOffsetT) flatbuffers.UOffsetT {
+	return flatbuffers.UOffsetT(f.Offset(slot(field)))
 }
 
-func (t flatTable) at(pos flatbuffers.UOffsetT) flatTable {
-	return flatTable{flatbuffers.Table{Bytes: t.Bytes, Pos: t.Indirect(pos)}}
+func (f flatTable) at(pos flatbuffers.UOffsetT) flatTable {
+	return flatTable{flatbuffers.Table{Bytes: f.Bytes, Pos: f.Indirect(pos)}}
 }
 
-func (t flatTable) child(field flatbuffers.VOffsetT) flatTable { return t.at(t.Pos + t.offset(field)) }
+func (f flatTable) child(field flatbuffers.VOffsetT) flatTable { return f.at(f.Pos + f.offset(field)) }
 
-func (t flatTable) children(field flatbuffers.VOffsetT) (list []flatTable) {
-	if o := t.offset(field); o != 0 {
-		for i := range flatbuffers.UOffsetT(t.VectorLen(o)) {
-			list = append(list, t.at(t.Vector(o)+i*flatbuffers.SizeUOffsetT))
+func (f flatTable) children(field flatbuffers.VOffsetT) (list []flatTable) {
+	if o := f.offset(field); o != 0 {
+		for i := range flatbuffers.UOffsetT(f.VectorLen(o)) {
+			list = append(list, f.at(f.Vector(o)+i*flatbuffers.SizeUOffsetT))
 		}
 	}
 	return list
 }
 
-func (t flatTable) text(field flatbuffers.VOffsetT) string {
-	if o := t.offset(field); o != 0 {
-		return t.String(t.Pos + o)
+func (f flatTable) text(field flatbuffers.VOffsetT) string {
+	if o := f.offset(field); o != 0 {
+		return f.String(f.Pos + o)
 	}
 	return ""
 }
 
-// pandasHints adds what pandas records, which is all there is in files of fastparquet. Python writes
-// NaN into JSON, so metadata that does not parse is no sign of damage.
+// pandasHints adds what pandas records, which is all there is in files of fastparquet. Python
+// writes NaN into JSON, so metadata that does not parse is no sign of damage.
 func pandasHints(hints map[string]hint, text string) {
 	var pandas struct {
 		Columns []struct {

@@ -22,7 +22,7 @@ type values struct {
 	width   int      // bytes of each value; 0 = see offsets
 }
 
-// at returns the bytes of a value: a number in the byte order of the machine, a boolean as one byte.
+// at returns the bytes of a value: a number in native byte order, a boolean as one byte.
 func (v *values) at(i int) []byte {
 	if v.width == 0 {
 		return v.data[v.offsets[i]:v.offsets[i+1]]

@@ -100,7 +100,7 @@ func copyFile(to, from string) error {
 	return errors.Join(err, out.Close())
 }
 
-// verify is called after the last row. Without locks, a writer that started in the meantime may have
+// verify is called after the last row. Without locks, a writer that started meanwhile may have
 // moved its log into the file, and the rows would then mix two states.
 func (h *handle) verify() error {
 	if h.unlocked == nil {

@@ -99,7 +99,7 @@ func (t *Table) Next(row *dataset.Row) error {
 	return nil
 }
 
-// appendCell appends a value and returns its type; isTime says that its column is declared as a time.
+// appendCell appends a value and returns its type; isTime is the declared type of its column.
 func appendCell(dst []byte, value any, isTime bool) ([]byte, cells.Type) {
 	switch v := value.(type) {
 	case int64:
