@@ -226,6 +226,9 @@ func (i *importFlags) warn(w io.Writer, path string, sum *dataset.Summary, err e
 			"report of %s\n", path,
 			sum.Overwritten, sum.FirstOverwritten)
 	}
+	for _, warning := range sum.Lookalikes {
+		fmt.Fprintf(w, "%s: warning: %s\n", path, warning)
+	}
 	for _, name := range sum.Created {
 		if column := dataset.LikeColumn(name); column != "" {
 			fmt.Fprintf(w, "%s: warning: %q is a new indicator; if you meant %s, rename the column, delete the indicator and import the "+

@@ -21,8 +21,10 @@ func (w *wordFlags) define(f *pflag.FlagSet) {
 	}
 	choices(f, "format", formats...)
 	choices(f, "decimal", ".", ",")
+	choices(f, "suffix", "scale", "flags")
 	choices(f, "percent", "fraction", "number")
-	choices(f, "columns", string(dataset.NamesIndicators), string(dataset.NamesDates), string(dataset.NamesSubjects), string(dataset.NamesReports))
+	choices(f, "columns", string(dataset.NamesIndicators), string(dataset.NamesDates), string(dataset.NamesSubjects), string(dataset.NamesReports),
+		string(dataset.NamesIndicatorsSubjects), string(dataset.NamesSubjectsIndicators))
 }
 
 // given returns the values of the flags that the user gave.

@@ -178,7 +178,7 @@ func (t *tableSource) clone() *tableSource {
 	}
 	a.report.Values, a.update.Topics, a.update.Tags, a.key, a.noTags = nil, nil, nil, nil, nil
 	a.types, a.periods = interner{}, interner{}
-	csv := &csvTable{scan: &scanner{sep: t.csv.scan.sep, maxFields: t.csv.scan.maxFields, lasting: true}, canonical: t.csv.canonical}
+	csv := &csvTable{scan: &scanner{sep: t.csv.scan.sep, maxFields: t.csv.scan.maxFields, lasting: true, lenient: true}, canonical: t.csv.canonical}
 	return &tableSource{Assembler: &a, table: csv, csv: csv, cell: len(t.spread)}
 }
 

@@ -80,6 +80,7 @@ type assembler struct {
 	slot           int                    // of the one indicator that columns named by dates or subjects have
 	onRead         func(rows int)
 	comma          *string // what stands for commas in names; nil = they are refused
+	pad            int     // the minimum number of digits of a numeric subject code
 	skipNoSubject  bool
 	skipNoDate     bool
 	nulls          []string          // texts that stand for an empty field
@@ -206,8 +207,11 @@ func (a *assembler) textOf(act *action, text string) string {
 	return text
 }
 
-// setAttribute uses a field that describes the subject. Names and other texts keep their spaces.
+// setAttribute uses a field that describes the subject.
 func (a *assembler) setAttribute(act *action, text string) error {
+	if trimmed := trim(text); len(trimmed) < len(text) && !strings.Contains(text, "\n") { // a line break is not padding
+		text = trimmed
+	}
 	switch act.kind {
 	case kindName:
 		return a.name(text)
@@ -230,7 +234,7 @@ func (a *assembler) setAttribute(act *action, text string) error {
 	return nil
 }
 
-// text sets an attribute to a text, spaces included.
+// text sets an attribute to a text.
 func (a *assembler) text(dst *string, text string, field protocol.SubjectField) error {
 	if text == "" {
 		return nil
@@ -270,6 +274,9 @@ func (a *assembler) subject(act *action, text string) error {
 		return a.errorValue(text)
 	}
 	text = a.plainName(cells.Key(text))
+	if a.pad > 0 || strings.HasPrefix(text, "=") {
+		text = padded(unwrappedCode(text), a.pad)
+	}
 	if act.prefix != "" {
 		key := a.key[:0]
 		if a.lasting {

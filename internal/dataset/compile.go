@@ -59,11 +59,11 @@ func (m *Mapping) compile(header []string, a *Assembler, o *SourceOptions) error
 func (c *compilation) options() {
 	a, m := c.a, c.Mapping
 	a.constants, a.reportType, a.period = m.constants, m.reportType, m.period
-	a.constantKey, a.constantDate = m.constantKey, m.constantDate
+	a.constantKey, a.constantDate = padded(m.constantKey, m.form.pad), m.constantDate
 	a.skipNoSubject, a.skipNoDate, a.nulls = m.skipNoSubject, m.skipNoDate, m.nulls
 	a.numbers, a.comma, a.skipCommas = m.form.numbers, m.form.comma, m.form.Skip.Commas
 	a.attributesOnly = m.canonical && m.constantKey == "" && !m.constantDate.Given
-	a.layout = m.form.dates
+	a.layout, a.pad = m.form.dates, m.form.pad
 	a.mapping = m
 	a.uses[kindSubject] = m.constantKey != "" || m.form.Names == NamesSubjects
 	a.uses[kindReportDate] = m.constantDate.Given || m.form.Names == NamesDates
@@ -110,7 +110,7 @@ func (c *compilation) column(i int, name string) (actions []*action, err error) 
 	_, isField := canonical[name]
 	isField = (isField || strings.HasPrefix(name, protocol.TagPrefix)) && c.canonical
 	switch {
-	case actions != nil || c.ignores(name) || c.parts[name]:
+	case actions != nil || c.ignores(name) || c.parts[name] || name == "" && c.ignoresAll:
 		return actions, nil
 	case name == "":
 		return []*action{unnamed(i)}, nil
@@ -147,7 +147,7 @@ func (c *compilation) indicator(column, id string) (*action, error) {
 func (c *compilation) spreadColumn(i int, name string) (err error) {
 	s := spread{field: i, name: name}
 	if c.form.Names == NamesSubjects {
-		s.subject = c.a.plainName(cells.Key(name))
+		s.subject = padded(c.a.plainName(cells.Key(name)), c.form.pad)
 		if err := protocol.CheckName(s.subject); err != nil {
 			return fmt.Errorf("%w: column %q is not a valid subject: %w", ErrHeader, name, err)
 		}

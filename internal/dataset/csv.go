@@ -180,6 +180,9 @@ func NewCSV(in Input, o SourceOptions) (Source, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", o.name(), err)
 	}
+	if form.Delimiter == 0 && !t.hinted {
+		t.scan.sep = t.findSeparator(o.Mapping.keyColumns())
+	}
 	t.canonical = o.Mapping.Empty()
 	return NewTable(t, o)
 }

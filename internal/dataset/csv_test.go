@@ -129,7 +129,8 @@ func TestCSVBadRowNamesItsPlace(t *testing.T) {
 		{"report_date", "", "column report_date: it is empty", dataset.ErrEmpty},
 		{"report_date", "2023-02-30", `column report_date: "2023-02-30": ` + noTime,
 			dataset.ErrDate},
-		{"report_date", "31.12.2023", `column report_date: "31.12.2023": not a date or UTC seconds: -date-layout DD.MM.YYYY reads it`,
+		{"report_date", "03.04.2023", `column report_date: "03.04.2023": not a date or UTC seconds: it can be read as DD.MM.YYYY and ` +
+			`MM.DD.YYYY: choose one with -date-layout`,
 			dataset.ErrDate},
 		{"report_date", "1.5", `column report_date: "1.5": ` + noTime, dataset.ErrDate},
 		{"report_date", "0000-12-31", `column report_date: "0000-12-31": ` + noTime, dataset.ErrDate},
@@ -143,7 +144,7 @@ func TestCSVBadRowNamesItsPlace(t *testing.T) {
 		{"year", "-1", `column year: "-1": not a year from 0 to 9999`, dataset.ErrYear},
 		{"year", "10000", `column year: "10000": not a year from 0 to 9999`, dataset.ErrYear},
 		{"income", "12x", `column income: "12x": not a decimal number`, dataset.ErrNumber},
-		{"income", `"1,5"`, `column income: "1,5": not a decimal number: -decimal , reads 1.5`, dataset.ErrNumber},
+		{"income", `"1,500"`, `column income: "1,500": not a decimal number: -thousands , reads 1500, -decimal , reads 1.5`, dataset.ErrNumber},
 		{"income", "see text", `column income: "see text": not a decimal number: correct it, or declare that it means no value ` +
 			`(-missing); a text column cannot be an indicator: ignore it (-ignore)`, dataset.ErrNumber},
 		{"income", "0x10", `column income: "0x10": not a decimal number`, dataset.ErrNumber},
@@ -298,11 +299,7 @@ func TestCSVHeaderErrors(t *testing.T) {
 			dataset.ErrUnknownColumn},
 		{"report_date,income", `bad header: there is no column subject among "report_date", "income"; specify the subject column ` +
 			"(-subject), or run import -detect to inspect the file", dataset.ErrHeader},
-		{"Subject,report_date", `bad header: there is no column subject, but there is "Subject"; write column names in lower case, or specify it: -subject Subject`, dataset.ErrHeader},
-		{"subject;report_date;income", `bad header: the first line, "subject;report_date;income", has semicolons and no comma: -delimiter ';' reads it`, dataset.ErrHeader},
-		{"subject\treport_date", `bad header: the first line, "subject\treport_date", has tabs and no comma: -delimiter tab reads it`, dataset.ErrHeader},
-		{"sep=;\nsubject", `bad header: the first line, "sep=;", is a hint for spreadsheets: -skip 1 -delimiter ";" reads the rest`,
-			dataset.ErrHeader},
+		{"a;b|c", `bad header: the first line, "a;b|c", has semicolons and no comma: -delimiter ';' reads it`, dataset.ErrHeader},
 		{"subject,income", "bad header: there is no column report_date, which indicators need: each row is the report of one date; specify the date " +
 			"column: -date COLUMN, or the date of all rows: -date =2023-12-31", dataset.ErrHeader},
 		{"subject,,income", "bad header: column 2 has no name; name it, or ignore it: -ignore 'column 2' (pandas: to_csv(..., index=False))", dataset.ErrHeader},

@@ -17,10 +17,11 @@ type Word struct{ Name, Usage string }
 var Words = []Word{
 	{"format", "file `format`: csv, ndjson, json, xlsx, parquet, sqlite or companyfacts (default: detected from the content)"},
 	{"encoding", "text `encoding`: utf-8, utf-16, gb18030, big5, windows-1252, ... (default: UTF-8, or as the byte order mark indicates)"},
-	{"delimiter", "`character` between columns: ;, |, tab, ... (default: a comma)"},
+	{"delimiter", "`character` between columns: ;, |, tab, ... (default: detected)"},
 	{"decimal", "decimal `separator`: . or ,"},
 	{"thousands", "thousands `separator`: , or . or ' or space"},
 	{"percent", "`mode` for reading 12 %: fraction (0.12) or number (12)"},
+	{"suffix", "`meaning` of the letter in 1.5 b or 1.5 m: scale (billion, million) or flags (Eurostat's observation flags)"},
 	{"missing", "comma-separated `strings` that mean no value, in addition to NA, N/A, NULL, None, nan, - and . (example: x,-200)"},
 	{"date-layout", "`layout` of dates: DD/MM/YYYY, M/D/YY, YYYY年MM月DD日, D-MMM-YYYY, seconds, ..."},
 	{"pivot", "first two-digit `year` of the 1900s (default: 69)"},
@@ -31,8 +32,10 @@ var Words = []Word{
 	{"merged", "`mode` for merged cells of a workbook: fill (each gets the value) or first (only the first gets it)"},
 	{"query", "`SQL` that reads a SQLite database"},
 	{"path", "`path` of the rows in JSON: data.items"},
-	{"columns", "`meaning` of the column names: indicators (default), dates, subjects or reports (a transposed file)"},
+	{"columns", "`meaning` of the column names: indicators (default), dates, subjects, reports (a transposed file), or for two " +
+		"header rows indicators,subjects or subjects,indicators"},
 	{"subject", "`column` with the subjects, or =TEXT for all rows"},
+	{"pad", "pad numeric subject codes with zeros to this `width`: 6 turns 931 into 000931"},
 	{"date", "`column` with the report dates, or =DATE for all rows; two columns are written 'A + B'"},
 	{"report-type", "`column` with the report types, or =TYPE for all rows"},
 	{"topic", "`column` with the topics, or =TOPIC for all subjects"},
@@ -69,6 +72,10 @@ const (
 	NamesDates      Names = "dates"
 	NamesSubjects   Names = "subjects"
 	NamesReports    Names = "reports" // each column is a report, and the first one names the rows
+
+	// Two header rows, in this order; see stacked.
+	NamesIndicatorsSubjects Names = "indicators,subjects"
+	NamesSubjectsIndicators Names = "subjects,indicators"
 )
 
 // Skip says which lines are no reports.
@@ -83,7 +90,7 @@ type Skip struct {
 type Form struct {
 	Format    Format
 	Encoding  string
-	Delimiter byte // 0 = a comma
+	Delimiter byte // 0 = detected
 	Skip      Skip
 	Sheet     string
 	Merged    string // fill, first, or "" = an error
@@ -94,6 +101,7 @@ type Form struct {
 	numbers cells.Numbers
 	dates   cells.Layout
 	clock   cells.Clock
+	pad     int
 	comma   *string // nil = a name with a comma is refused
 }
 
@@ -131,7 +139,14 @@ func (f *Form) set(word, text string) (err error) {
 	case "format":
 		return choose(&f.Format, text, Formats)
 	case "columns":
-		return choose(&f.Names, text, []Names{NamesIndicators, NamesDates, NamesSubjects, NamesReports})
+		return choose(&f.Names, text, []Names{NamesIndicators, NamesDates, NamesSubjects, NamesReports, NamesIndicatorsSubjects,
+			NamesSubjectsIndicators})
+	case "suffix":
+		return choose(&f.numbers.Suffix, text, []cells.Suffix{cells.SuffixScale, cells.SuffixFlags})
+	case "pad":
+		if f.pad, err = strconv.Atoi(text); err != nil || f.pad < 1 || f.pad > maxPad {
+			err = fmt.Errorf("expected a width from 1 to %d", maxPad)
+		}
 	case "encoding":
 		f.Encoding = text
 	case "sheet":

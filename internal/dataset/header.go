@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/kamaitachi/kamaitachi/internal/closest"
-	"github.com/kamaitachi/kamaitachi/internal/times"
+	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -18,7 +18,7 @@ const toUTF8 = "specify the encoding of the file, for example: -encoding gb18030
 
 // openNames reads the header of a file of names.
 func openNames(in Input) (s *scanner, header []string, err error) {
-	if s, err = newScanner(in); err != nil {
+	if s, err = newTextScanner(in); err != nil {
 		return nil, nil, err
 	}
 	fields, err := s.readRecord()
@@ -48,7 +48,7 @@ func headerOf(fields [][]byte, m *Mapping) (header []string, err error) {
 			name = placeOf(i)
 		}
 		switch {
-		case m != nil && m.ignores(name), name == "" && i >= named && named > 0:
+		case m != nil && (m.ignores(name) || name == "" && m.ignoresAll), name == "" && i >= named && named > 0:
 		case name == "":
 			return nil, fmt.Errorf("%w: column %d has no name; name it, or ignore it: -ignore '%s' (pandas: to_csv(..., "+
 				"index=False))", ErrHeader, i+1,
@@ -72,11 +72,6 @@ var otherSeparators = []struct{ char, name, word string }{{";", "semicolons", "'
 // checkSeparator refuses a header whose columns are not separated as they should be. first is its
 // first field.
 func checkSeparator(first string, fields int) error {
-	if strings.HasPrefix(first, "sep=") && fields <= 2 {
-		return fmt.Errorf("%w: the first line, %q, is a hint for spreadsheets: -skip 1 -delimiter %q "+
-			"reads the rest", ErrHeader, shown(first),
-			strings.TrimPrefix(first, "sep="))
-	}
 	for _, s := range otherSeparators {
 		if fields == 1 && strings.Contains(first, s.char) {
 			return fmt.Errorf("%w: the first line, %q, has %s and no comma: -delimiter %s reads it", ErrHeader, shown(first), s.name, s.word)
@@ -87,13 +82,6 @@ func checkSeparator(first string, fields int) error {
 
 // withoutSubject returns the error about a canonical header that has no column subject.
 func withoutSubject(header []string) error {
-	for _, name := range header {
-		if strings.EqualFold(name, subjectColumn) {
-			return fmt.Errorf("%w: there is no column %s, but there is %q; write column names in lower case, or specify "+
-				"it: -subject %s", ErrHeader,
-				subjectColumn, name, name)
-		}
-	}
 	const most = 5
 	more := ""
 	if len(header) > most {
@@ -107,11 +95,11 @@ func withoutSubject(header []string) error {
 // datesInNames returns a hint where columns are named by dates; "" = they are not.
 func datesInNames(header []string) string {
 	for _, name := range header {
-		if _, err := times.Date(name); err == nil && name != "" {
+		if _, err := new(cells.Layout).Parse(name); err == nil && name != "" {
 			return fmt.Sprintf("; if column names such as %q are dates: -columns dates -indicator =ID", name)
 		}
 	}
-	return ""
+	return datePartsIn(header)
 }
 
 // labels are names of columns that name the indicator of a value beside them.

@@ -127,6 +127,9 @@ func run(ctx context.Context, src Source, sink Sink, o ImportOptions, hand func(
 	im := newImporter(ctx, src, sink, o.withDefaults())
 	err := hand(im)
 	im.inFlight.Wait()
+	if err == nil && im.failed() == nil {
+		im.sum.Lookalikes = im.lookalikes()
+	}
 	im.cancel()
 	if err == nil {
 		err = o.Limits.finish(ctx, &o.Table, &im.seen.reports)
@@ -157,6 +160,7 @@ type importer struct {
 	sum    Summary // except for what mu guards
 	seen   tracker
 	ledger ledger
+	zeros  lostZeros
 	put    int             // number of the source's created columns that the sink has
 	about  *protocol.Table // of the options, until it is written
 	unique bool            // no report of the file repeats another one, as a dry run has found
@@ -269,6 +273,7 @@ func (i *importer) flush() error {
 	b.finish(i.src.Columns(), i.keep())
 	b.place = place{i.batches, i.sum.Rows, i.line, i.sum.Rejected, i.sum.Skipped}
 	i.batches++
+	i.zeros.add(b)
 	if i.o.DryRun {
 		err := cmp.Or(i.ctx.Err(), i.o.Limits.checkBatch(i.ctx, b))
 		if err == nil {

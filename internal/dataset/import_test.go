@@ -340,7 +340,7 @@ func TestMappingHints(t *testing.T) {
 	}
 	const unmentioned = ": mapping m.ini does not mention it; list it under [indicators] or [ignore]"
 	for header, want := range map[string]string{
-		"s,d,A":                  `t.csv: unknown column "A"` + unmentioned + `; it mentions "a", and names are case-sensitive`,
+		"s,d,a,A":                `t.csv: unknown column "A"` + unmentioned + `; it mentions "a", which matches another column`,
 		"s,d,EURUSD=X":           `t.csv: unknown column "EURUSD=X"` + unmentioned + `; names with = # or ; must be quoted there: "EURUSD=X" = ID`,
 		`s,d,"more, less"`:       `t.csv: unknown column "more, less"` + unmentioned,
 		`s,d,"junk, more",other`: "t.csv: bad mapping m.ini: the file has no column EURUSD, a",

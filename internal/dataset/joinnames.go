@@ -40,7 +40,7 @@ func (m *Mapping) unlike(names []string) string {
 		}
 		for _, column := range known {
 			if strings.EqualFold(column, name) {
-				return fmt.Sprintf("; it mentions %q, and names are case-sensitive", column)
+				return fmt.Sprintf("; it mentions %q, which matches another column", column)
 			}
 		}
 	}

@@ -20,7 +20,7 @@ func (m *mappingParser) subject(s section) error {
 		return protocol.CheckName(m.constantKey)
 	case column != "":
 		return m.use(column, action{kind: kindSubject, prefix: s.values["prefix"]})
-	case m.canonical || m.form.Names == NamesSubjects:
+	case m.canonical || m.form.Names == NamesSubjects || m.form.Names.twoRows():
 		return nil
 	}
 	return errNoColumn
@@ -44,7 +44,7 @@ func (m *mappingParser) reportDate(s section) error {
 		return nil
 	case column != "":
 		return m.use(column, action{kind: kindReportDate, layout: layout})
-	case m.canonical || m.form.Names == NamesDates:
+	case m.canonical || m.form.Names == NamesDates || m.form.Names.twoRows():
 		return nil
 	}
 	return errNoColumn

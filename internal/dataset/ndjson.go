@@ -25,6 +25,7 @@ type ndjsonSource struct {
 	slots   []*action // per indicator, so that its id and its code are one action
 	json    cursor
 	lists   []byte // the current list
+	foreign bool   // the subject key was spelled in another letter case
 }
 
 // NewNDJSON returns a source of the rows of an NDJSON. It does not close the input. A name that the
@@ -40,7 +41,7 @@ func NewNDJSON(in Input, o SourceOptions) (Source, error) {
 		}
 	}
 	var err error
-	if s.scan, err = newScanner(in); err != nil {
+	if s.scan, err = newTextScanner(in); err != nil {
 		return nil, fmt.Errorf("%s: %w", s.file, err)
 	}
 	return s, nil
@@ -52,6 +53,9 @@ func (n *ndjsonSource) Progress() (done, total int64) { return n.input.Position(
 // Next returns the next row.
 func (n *ndjsonSource) Next(rec *Record) error {
 	line, err := n.scan.readLine()
+	for err == nil && trim(borrow(line)) == "" {
+		line, err = n.scan.readLine()
+	}
 	if err != nil {
 		return n.unreadable(err, n.scan)
 	}
@@ -128,6 +132,13 @@ func (n *ndjsonSource) action(name string) (*action, error) {
 		return nil, ErrTooMany
 	}
 	name = strings.Clone(name)
+	if exact := n.recased(name); exact != name {
+		act, err := n.action(exact)
+		if err == nil {
+			n.actions[name] = act
+		}
+		return act, err
+	}
 	act, old, err := n.canonicalAction(name)
 	if errors.Is(err, errNoIndicator) {
 		err = n.columns.unknown([]string{name})

@@ -47,6 +47,10 @@ type scanner struct {
 	ends    []int  // where each ends in scratch
 
 	apostrophe bool // the last record may contain one
+
+	lenient     bool // see newTextScanner
+	translateCR bool // lines end with CR, which load replaces with LF
+	afterCR     bool // the last byte that was read is a CR
 }
 
 // newScanner returns a scanner of r, without the byte order mark that r may begin with. It fails if
@@ -82,6 +86,9 @@ func (s *scanner) load() {
 	for range emptyReads {
 		var n int
 		n, s.err = s.r.Read(s.buf[s.end:])
+		if s.translateCR {
+			n = s.toLineFeeds(s.buf[s.end : s.end+n])
+		}
 		s.end += n
 		if n > 0 || s.err != nil {
 			return
@@ -246,7 +253,13 @@ func (s *scanner) quoted(line []byte) ([][]byte, error) {
 	s.start += used
 	s.fields = s.fields[:0]
 	for _, end := range s.ends {
-		s.fields = append(s.fields, s.scratch[from:end])
+		field := s.scratch[from:end]
+		if len(field) > 0 && field[0] == '=' && s.lenient {
+			if text, ok := textFormula(field); ok {
+				field = text
+			}
+		}
+		s.fields = append(s.fields, field)
 		from = end
 	}
 	return s.fields, nil
@@ -259,6 +272,9 @@ func (s *scanner) unquote(rest []byte) (used int, err error) {
 	for more := true; more; {
 		if len(s.ends) == s.maxFields {
 			return 0, ErrFields
+		}
+		if len(rest) > 0 && rest[0] == ' ' && s.lenient {
+			rest = s.unpadded(rest)
 		}
 		if len(rest) > 0 && rest[0] == quote {
 			rest, used, more, err = s.quotedField(rest[1:], used)
@@ -281,7 +297,11 @@ func (s *scanner) plainField(rest []byte) (_ []byte, more bool, err error) {
 		field, rest, more = rest[:i], rest[i+1:], true
 	}
 	if bytes.IndexByte(field, quote) >= 0 {
-		return nil, false, ErrQuote
+		text, ok := textFormula(field)
+		if !ok || !s.lenient {
+			return nil, false, ErrQuote
+		}
+		field = text
 	}
 	s.scratch = append(s.scratch, field...)
 	return rest, more, nil
@@ -302,6 +322,11 @@ func (s *scanner) quotedField(rest []byte, used int) (_ []byte, _ int, more bool
 		}
 		s.scratch = append(s.scratch, rest[:i]...)
 		rest = rest[i+1:]
+		if len(rest) > 0 && rest[0] == ' ' && s.lenient {
+			if after := s.unpadded(rest); len(after) == 0 || after[0] == s.sep {
+				rest = after
+			}
+		}
 		switch {
 		case len(rest) == 0:
 			return rest, used, false, nil

@@ -36,6 +36,7 @@ type Summary struct {
 	// differently; FirstOverwritten is the first report of them.
 	Overwritten      int
 	FirstOverwritten string
+	Lookalikes       []string // warnings about subjects and indicators that exist under another spelling
 	Created          []string
 	Prefix           Prefix // the part of the file whose good rows are all written
 	Uncounted        bool   // MaxIdentities was reached: Superseded and Repeated may be too low, and Written too high

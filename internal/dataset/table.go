@@ -50,29 +50,54 @@ func NewTable(t Table, o SourceOptions) (Source, error) {
 		}
 		t = transposed
 	}
-	s := &tableSource{table: t, waits: o.Waits}
+	s := &tableSource{Assembler: &Assembler{assembler: assembler{file: o.name()}}, table: t, waits: o.Waits}
 	s.csv, _ = t.(*csvTable)
-	header, err := s.header(o.Mapping)
-	if err == nil && form.Skip.Units {
-		if err = t.Next(&s.row); err == io.EOF {
-			err = nil
+	rows := s.preview()
+	if order := levelsOf(rows, o.Mapping); order != "" {
+		unstacked, m, err := stack(s, rows, order, o.Mapping)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", o.name(), err)
 		}
+		s, o.Mapping = &tableSource{table: unstacked, waits: o.Waits}, m
+		rows = s.preview()
 	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", o.name(), err)
-	}
-	if s.Assembler, err = NewAssembler(header, o); err != nil {
+	if err := s.start(rows, &o, foreign); err != nil {
 		return nil, err
 	}
-	s.numbers.Foreign = foreign
-	if s.csv != nil && !form.Skip.Commas {
-		s.csv.scan.maxFields = len(header)
-	}
-	s.cell = len(s.spread)
 	if s.pivoted {
 		return newPivot(s), nil
 	}
 	return s, nil
+}
+
+// start consumes the header rows and builds the assembler. rows is the preview of the table.
+func (t *tableSource) start(rows []Row, o *SourceOptions, foreign bool) error {
+	skip := o.Mapping.Form().Skip
+	var header []string
+	rows, err := t.skipTitle(rows, o.Mapping)
+	if err == nil {
+		if header, err = t.header(o.Mapping); errors.Is(err, ErrHeader) {
+			err = fmt.Errorf("%w%s", err, twoRowsHint(rows))
+		}
+	}
+	if rows = rows[min(1, len(rows)):]; err == nil && skip.Units {
+		rows, err = t.skipUnits(rows)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", o.name(), err)
+	}
+	recase(header, rows, o)
+	if t.Assembler, err = NewAssembler(header, *o); err != nil {
+		return err
+	}
+	t.numbers.Foreign, t.cell = foreign, len(t.spread)
+	if rows, err = t.skipLabels(rows, skip.Units); err != nil {
+		return err
+	}
+	if t.csv != nil && !skip.Commas {
+		t.csv.scan.maxFields = len(header)
+	}
+	return t.learn(rows)
 }
 
 // header reads the names of the columns.
@@ -100,11 +125,11 @@ func (t *tableSource) header(m *Mapping) ([]string, error) {
 	return headerOf(t.row.Fields, m)
 }
 
-// read reads the next row that is not empty.
+// read reads the next row that is not blank.
 func (t *tableSource) read() error {
 	for {
 		err := t.table.Next(&t.row)
-		if err != nil || t.csv != nil || !blank(t.row.Fields) {
+		if err != nil || !blank(t.row.Fields) {
 			return err
 		}
 	}
@@ -112,7 +137,7 @@ func (t *tableSource) read() error {
 
 func blank(fields [][]byte) bool {
 	for _, f := range fields {
-		if len(f) > 0 {
+		if trim(borrow(f)) != "" {
 			return false
 		}
 	}
@@ -177,27 +202,21 @@ type csvTable struct {
 	size  int64
 	scan  *scanner
 
+	hinted    bool // the file names its separator
 	canonical bool // what keeps spreadsheets from reading formulas is taken away
 }
 
 // newCSVTable returns the table of a CSV, behind the lines that the form leaves out.
 func newCSVTable(in Input, size int64, f *Form) (*csvTable, error) {
-	s, err := newScanner(in)
+	s, err := newTextScanner(in)
 	if err != nil {
 		return nil, err
-	}
-	if f.Delimiter != 0 {
-		s.sep = f.Delimiter
 	}
 	if f.Names != "" && f.Names != NamesIndicators {
 		s.maxFields = MaxSpread
 	}
-	for range f.Skip.Lines {
-		if err := s.skipRaw(); err != nil && err != io.EOF {
-			return nil, err
-		}
-	}
-	return &csvTable{input: in, size: size, scan: s}, nil
+	c := &csvTable{input: in, size: size, scan: s}
+	return c, c.open(f)
 }
 
 // Next reads the next record that is not an empty line.

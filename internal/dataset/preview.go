@@ -1,0 +1,135 @@
+package dataset
+
+import (
+	"bytes"
+	"io"
+	"slices"
+)
+
+// The sample at the start of a file decides its line ends, separator, header rows and spellings. It
+// ends with the first line that reaches both minimums, so it does not depend on the size of reads.
+const (
+	sampleBytes    = 32 << 10
+	sampleLines    = 5
+	maxSampleBytes = 4 * MaxRowBytes
+)
+
+// sample returns the next lines of the stream without consuming them.
+func (s *scanner) sample() []byte {
+	for {
+		text := s.buf[s.start:s.end]
+		for end, lines := 0, 1; len(text) >= sampleBytes; lines++ {
+			i := bytes.IndexByte(text[end:], lineFeed)
+			if i < 0 {
+				break
+			}
+			if end += i + 1; end >= sampleBytes && lines >= sampleLines {
+				return text[:end]
+			}
+		}
+		if s.err != nil || len(text) >= maxSampleBytes {
+			return text
+		}
+		s.load()
+	}
+}
+
+// preview returns the rows of the sample that are not blank, as split by a separator. An invalid
+// row has no fields.
+func (c *csvTable) preview(separator byte) (rows []Row) {
+	text := c.scan.sample()
+	s := &scanner{buf: text, end: len(text), err: io.EOF, lines: c.scan.lines, sep: separator, maxFields: MaxSpread, lenient: true}
+	for {
+		fields, err := s.readRecord()
+		if err == io.EOF {
+			return rows
+		}
+		if row := (Row{Line: s.line, Fields: fields}); err != nil || !blank(fields) {
+			rows = append(rows, row.clone())
+		}
+	}
+}
+
+// clone returns a row that stays valid after the next read.
+func (r *Row) clone() Row {
+	own := Row{Line: r.Line, Types: slices.Clone(r.Types)}
+	for _, f := range r.Fields {
+		own.Fields = append(own.Fields, slices.Clone(f))
+	}
+	return own
+}
+
+// text returns a field without surrounding space; "" if the row is shorter.
+func (r *Row) text(field int) string {
+	if field >= len(r.Fields) {
+		return ""
+	}
+	return trim(borrow(r.Fields[field]))
+}
+
+// replayed is a table whose first results were read ahead.
+type replayed struct {
+	Table
+	held []heldRow
+}
+
+type heldRow struct {
+	Row
+	err error
+}
+
+// Next returns the held results, and then those of the table.
+func (r *replayed) Next(row *Row) error {
+	if len(r.held) == 0 {
+		return r.Table.Next(row)
+	}
+	next := r.held[0]
+	if next.err == nil || isRowError(next.err) { // a final error is repeated
+		r.held = r.held[1:]
+	}
+	*row = next.Row
+	return next.err
+}
+
+// preview returns the next rows that are not blank, without consuming them. An invalid row has no
+// fields.
+func (t *tableSource) preview() (rows []Row) {
+	if t.csv != nil {
+		return t.csv.preview(t.csv.scan.sep)
+	}
+	r := &replayed{Table: t.table}
+	t.table = r
+	var row Row
+	for size := 0; size < sampleBytes || len(r.held) < sampleLines; size++ {
+		if err := r.Table.Next(&row); err != nil {
+			r.held, rows = append(r.held, heldRow{Row{Line: row.Line}, err}), append(rows, Row{Line: row.Line})
+			if !isRowError(err) {
+				break
+			}
+			continue
+		}
+		r.held = append(r.held, heldRow{Row: row.clone()})
+		if !blank(row.Fields) {
+			rows = append(rows, row.clone())
+		}
+		for _, f := range row.Fields {
+			size += len(f) + 1
+		}
+	}
+	return rows
+}
+
+// skipTo consumes what precedes a line of the preview, valid or not.
+func (t *tableSource) skipTo(line int64) error {
+	for t.csv != nil && t.csv.scan.lines < line-1 {
+		if err := t.csv.scan.skipRaw(); err != nil {
+			return err
+		}
+	}
+	if r, ok := t.table.(*replayed); ok {
+		for len(r.held) > 0 && r.held[0].Line < line {
+			r.held = r.held[1:]
+		}
+	}
+	return nil
+}
