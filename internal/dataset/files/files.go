@@ -41,6 +41,9 @@ type File struct {
 // Unwrap returns the source without its file.
 func (f *File) Unwrap() dataset.Source { return f.Source }
 
+// Note names the sheet that is read, if the file is a workbook with several; otherwise it is "".
+func (f *File) Note() string { return f.file.note }
+
 // Close closes the file, and deletes what was unpacked.
 func (f *File) Close() error { return f.file.close() }
 
@@ -60,6 +63,9 @@ func Open(ctx context.Context, path string, stdin io.Reader, o dataset.SourceOpt
 	o.Waits = f.at == nil
 	src, err := f.source(ctx, &o)
 	if err != nil {
+		if f.note != "" { // a bad header often means the wrong sheet
+			err = fmt.Errorf("%w (%s)", err, f.note)
+		}
 		return nil, errors.Join(err, f.close())
 	}
 	return &File{src, f}, nil
@@ -174,7 +180,7 @@ func (f *file) workbook(at io.ReaderAt, size int64, form *dataset.Form) (dataset
 	if err != nil {
 		return nil, err
 	}
-	f.closers = append(f.closers, t.Close)
+	f.closers, f.note = append(f.closers, t.Close), t.Note()
 	return t, nil
 }
 

@@ -35,7 +35,7 @@ func (f *file) find(form *dataset.Form) (dataset.Format, error) {
 		return form.Format, nil
 	}
 	switch {
-	case isWorkbook(head):
+	case f.isXLSX || isWorkbook(head):
 		return dataset.FormatXLSX, nil
 	case bytes.HasPrefix(head, []byte("PAR1")):
 		return dataset.FormatParquet, nil

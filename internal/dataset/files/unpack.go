@@ -18,6 +18,7 @@ import (
 	"github.com/ulikunitz/xz"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/dataset/xlsx"
 )
 
 // Limits of packed files.
@@ -40,6 +41,8 @@ type file struct {
 	name    string        // of the content: the member of an archive, without extensions of packers
 	size    int64         // of the file on disk; 0 = unknown
 	read    *atomic.Int64 // bytes of the file on disk that were read
+	note    string        // see File.Note
+	isXLSX  bool          // the directory of the zip archive showed it to be a workbook
 	closers []func() error
 }
 
@@ -211,6 +214,9 @@ func (f *file) member(name string) (bool, error) {
 	z, err := zip.NewReader(at, size)
 	if err != nil {
 		return false, fmt.Errorf("%w: the zip archive is damaged or truncated: %w", ErrForm, err)
+	}
+	if f.isXLSX = xlsx.IsWorkbook(z); f.isXLSX { // its parts may be in any order
+		return false, nil
 	}
 	var members []*zip.File
 	var names []string

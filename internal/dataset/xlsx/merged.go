@@ -10,106 +10,104 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 )
 
-// span is a merged range of cells.
-type span struct {
-	name        string // A5:A8
-	left, right int    // columns, both inclusive
-	top, bottom int64  // rows
-	text        []byte // of the first cell
-	typ         cells.Type
+// mergedRange is a range of merged cells.
+type mergedRange struct {
+	area
+	text []byte // of the first cell
+	kind cells.Type
 }
 
-// spans are the merged ranges of a sheet.
-type spans struct {
-	ahead []span // below the current row, by their first row
-	now   []span // in it
+// mergedRanges are the merged ranges of a sheet that have not ended yet.
+type mergedRanges struct {
+	ahead []area        // below the current row, ordered by first row
+	now   []mergedRange // in the current row
 }
 
-// mergeTag begins the tag of a merged range, behind the prefix that it may have.
-const mergeTag = "mergeCell "
-
-// readMerged reads the merged ranges of a sheet. They stand behind its rows, of which this reads
-// nothing: it looks for their tags alone.
-func readMerged(r io.Reader) (list []span, err error) {
-	const most = 1 << 10 // bytes of a tag
-	buf := make([]byte, 0, 64<<10)
-	for err == nil {
-		var n int
-		n, err = io.ReadFull(r, buf[len(buf):cap(buf)])
-		buf = buf[:len(buf)+n]
-		rest := buf
-		for {
-			at := bytes.Index(rest, []byte(mergeTag))
-			if at < 0 {
-				rest = rest[max(0, len(rest)-len(mergeTag)):]
-				break
-			}
-			rest = rest[at:]
-			end := bytes.IndexByte(rest, '>')
-			if end < 0 && len(rest) < most && err == nil {
-				break // its rest comes with the next bytes
-			}
-			if len(list) == maxMerged {
-				return nil, fmt.Errorf("it has more than %d merged ranges", maxMerged)
-			}
-			if s, ok := spanOf(rest[:max(end, 0)]); ok {
-				list = append(list, s)
-			}
-			rest = rest[len(mergeTag):]
-		}
-		buf = buf[:copy(buf[:cap(buf)], rest)]
-	}
-	if err != io.EOF && err != io.ErrUnexpectedEOF {
+// readMerged reads the merged ranges of a sheet. They are listed after the rows, which costs a
+// second pass through the XML, so it first searches the bytes for the tag name. That search also
+// verifies the checksum before any row is returned.
+func (b *book) readMerged(s *sheet, mode Merged) (list []area, err error) {
+	r, err := b.unpack(b.part(s.part))
+	if err != nil {
 		return nil, err
 	}
-	slices.SortStableFunc(list, func(a, b span) int { return cmp.Compare(a.top, b.top) })
-	return list, nil
-}
-
-// spanOf reads the range of a tag.
-func spanOf(tag []byte) (s span, ok bool) {
-	m := markup{tag: tag}
-	ref := m.attr("ref")
-	first, last, more := bytes.Cut(ref, []byte(":"))
-	s.name = string(ref)
-	okFirst, okLast := false, false
-	s.left, s.top, okFirst = position(first)
-	s.right, s.bottom, okLast = position(last)
-	return s, more && okFirst && okLast && s.left <= s.right && s.top <= s.bottom
-}
-
-// merge gives the cells of merged ranges in the current row their values, as the options say.
-func (t *Table) merge() error {
-	if t.o.Merged == MergedFirst {
-		return nil
+	defer r.Close()
+	search := finder{word: []byte("mergeCell")}
+	if _, err := io.Copy(&search, r); err != nil || !search.found || mode == MergedFirst {
+		return nil, err
 	}
+	err = b.parse(s.part, func(p *parser, root element) {
+		for ranges := range p.named(root, "mergeCells") {
+			for e := range p.named(ranges, "mergeCell") {
+				switch a, ok := parseArea(e.attr("ref")); {
+				case !ok:
+					p.fail(fmt.Errorf("invalid merged range %.40q", e.attr("ref")))
+				case len(list) == maxMerged:
+					p.fail(fmt.Errorf("it has more than %d merged ranges", maxMerged))
+				case a.left < a.right || a.top < a.bottom:
+					list = append(list, a)
+				}
+			}
+			return
+		}
+	})
+	slices.SortFunc(list, func(a, b area) int { return cmp.Or(cmp.Compare(a.top, b.top), cmp.Compare(a.left, b.left)) })
+	return slices.Compact(list), err
+}
+
+// finder is a writer that records whether a word was written, even across writes.
+type finder struct {
+	word, tail []byte
+	found      bool
+}
+
+func (f *finder) Write(p []byte) (int, error) {
+	f.tail = append(f.tail, p...)
+	f.found = f.found || bytes.Contains(f.tail, f.word)
+	f.tail = f.tail[:copy(f.tail, f.tail[max(0, len(f.tail)-len(f.word)):])]
+	return len(p), nil
+}
+
+// trackMerged updates the ranges that cross the current row, and keeps the values of those that
+// start in it. It also sees skipped rows, since a range may start in one.
+func (t *Table) trackMerged() error {
 	m := &t.merged
-	m.now = slices.DeleteFunc(m.now, func(s span) bool { return s.bottom < t.line })
-	for len(m.ahead) > 0 && m.ahead[0].top <= t.line && len(m.now) < maxColumns { // valid ones do not overlap
-		if m.ahead[0].bottom >= t.line {
-			m.now = append(m.now, m.ahead[0])
+	m.now = slices.DeleteFunc(m.now, func(r mergedRange) bool { return r.bottom < t.line })
+	for ; len(m.ahead) > 0 && m.ahead[0].top <= t.line; m.ahead = m.ahead[1:] {
+		if r := (mergedRange{area: m.ahead[0]}); r.bottom >= t.line {
+			m.now = append(m.now, r)
 		}
-		m.ahead = m.ahead[1:]
 	}
+	slices.SortFunc(m.now, func(a, b mergedRange) int { return cmp.Compare(a.left, b.left) })
+	size := 0
 	for i := range m.now {
-		s := &m.now[i]
-		if t.o.Merged == MergedUnsaid {
-			return fmt.Errorf("%w: %s; -merged fill gives each of them the value, -merged first gives it only "+
-				"to the first", ErrMerged, s.name)
+		r := &m.now[i]
+		if i > 0 && r.left <= m.now[i-1].right && t.line > int64(t.o.Skip) {
+			return fmt.Errorf("the merged ranges %s and %s overlap", m.now[i-1].area, r.area)
 		}
-		if t.line == s.top && s.left < len(t.fields) {
-			f := t.fields[s.left]
-			s.text, s.typ = bytes.Clone(t.text[f.from:f.to]), f.typ
+		if r.top == t.line && r.left < len(t.fields) {
+			f := t.fields[r.left]
+			r.text, r.kind = bytes.Clone(t.text[f.from:f.to]), f.kind
+		}
+		if size += len(r.text); size > maxRowText {
+			return errLongRow
+		}
+	}
+	return nil
+}
+
+// fillMerged gives every merged cell of the current row the value of its range.
+func (t *Table) fillMerged() error {
+	for _, r := range t.merged.now {
+		if t.o.Merged != MergedFill {
+			return fmt.Errorf("%w: %s; -merged fill gives each of them the value, -merged first gives it only "+
+				"to the first", ErrMerged, r.area)
 		}
 		from := len(t.text)
-		if t.text = append(t.text, s.text...); len(t.text) > maxRowText {
-			return fmt.Errorf("%w: row %d: %w", ErrDamaged, t.line, errLongRow)
-		}
-		for len(t.fields) <= s.right {
-			t.fields = append(t.fields, field{from, from, cells.Text})
-		}
-		for column := s.left; column <= s.right; column++ {
-			t.fields[column] = field{from, len(t.text), s.typ}
+		t.text = append(t.text, r.text...)
+		t.extend(r.right + 1)
+		for column := r.left; column <= r.right; column++ {
+			t.fields[column] = field{from, len(t.text), r.kind}
 		}
 	}
 	return nil

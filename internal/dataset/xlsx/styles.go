@@ -6,86 +6,117 @@ import (
 	"strings"
 )
 
-// style is what the format of a cell says of its number.
+// class is what a number format displays.
+type class uint8
+
+const (
+	classNumber class = iota // including durations such as [h]:mm, which are numbers of days
+	classDate                // a date, with or without a time of day
+	classClock               // only a time of day
+)
+
+// style is what the number format of a cell says about its value.
 type style struct {
-	date  bool
-	zeros int // digits that it is filled up to, as in codes of shares: 000001
+	class class
+	zeros int // the width to which an integer is padded, as in the stock code 000001
 }
 
-// builtinDates are the numbers of formats that every workbook has and that show dates.
-var builtinDates = [][2]int{{14, 22}, {27, 36}, {45, 47}, {50, 58}}
+// builtinStyle returns the style of a predefined format. Formats 27 to 36 and 50 to 58 are East
+// Asian, and 71 to 81 Thai; 34, 35, 55 and 56 are dates or times depending on the locale.
+func builtinStyle(id int) style {
+	within := func(first, last int) bool { return first <= id && id <= last }
+	switch {
+	case id == 46, id == 79: // [h]:mm:ss
+		return style{}
+	case within(18, 21), within(32, 35), within(45, 47), within(55, 56), within(75, 76), within(78, 80):
+		return style{class: classClock}
+	case within(14, 22), within(27, 36), within(50, 58), within(71, 81):
+		return style{class: classDate}
+	}
+	return style{}
+}
 
-// readStyles reads which formats of cells show dates.
+// readStyles reads the number format of each cell style.
 func (b *book) readStyles() error {
-	formats := map[int]style{}
-	for _, span := range builtinDates {
-		for id := span[0]; id <= span[1]; id++ {
-			formats[id] = style{date: true}
+	custom := map[int]style{}
+	var formats []int // of each cell style
+	err := b.parse(b.stylesPart, func(p *parser, root element) {
+		for list := range p.children(root) {
+			for e := range p.children(list) {
+				id, _ := strconv.Atoi(e.attr("numFmtId")) // the default is 0, General
+				switch {
+				case list.name == "numFmts" && e.name == "numFmt":
+					custom[id] = styleOf(e.attr("formatCode"))
+				case list.name == "cellXfs" && e.name == "xf":
+					formats = append(formats, id)
+				}
+				if max(len(custom), len(formats)) > maxStyles {
+					p.fail(fmt.Errorf("it has more than %d styles", maxStyles))
+				}
+			}
 		}
-	}
-	inCells := false
-	return b.each(b.related["styles"], func(m *markup) error {
-		switch {
-		case m.is("numFmt") && len(formats) < maxStyles:
-			if id, err := strconv.Atoi(string(m.attr("numFmtId"))); err == nil {
-				formats[id] = styleOf(string(m.attr("formatCode")))
-			}
-		case m.is("cellXfs") && !m.self:
-			inCells = true
-		case m.ends("cellXfs"):
-			inCells = false
-		case m.is("xf") && inCells:
-			if len(b.styles) == maxStyles {
-				return fmt.Errorf("it has more than %d styles", maxStyles)
-			}
-			id, err := strconv.Atoi(string(m.attr("numFmtId")))
-			if err != nil {
-				id = 0
-			}
-			b.styles = append(b.styles, formats[id])
-		}
-		return nil
 	})
+	for _, id := range formats {
+		s, ok := custom[id]
+		if !ok {
+			s = builtinStyle(id)
+		}
+		b.styles = append(b.styles, s)
+	}
+	return err
 }
 
-// style returns the style that a cell names; nil = it names none.
-func (b *book) style(number []byte) (s style) {
-	if number == nil {
-		return s
+// style returns the style with an index. Like a spreadsheet, it gives General for an unknown one.
+func (b *book) style(index string) style {
+	if index == "" {
+		return style{}
 	}
-	if n, err := strconv.Atoi(string(number)); err == nil && n >= 0 && n < len(b.styles) {
-		s = b.styles[n]
+	if n, err := strconv.Atoi(index); err == nil && n >= 0 && n < len(b.styles) {
+		return b.styles[n]
 	}
-	return s
+	return style{}
 }
 
-// styleOf returns what the code of a format says.
+// styleOf classifies a format code by its first section, that of positive numbers.
 func styleOf(code string) style {
-	if code != "" && strings.Trim(code, "0") == "" {
-		return style{zeros: len(code)}
+	symbols, literal, elapsed := scanFormat(strings.ToLower(code))
+	symbols = strings.NewReplacer("general", "#", "am/pm", "h", "a/p", "h").Replace(symbols)
+	switch {
+	case elapsed:
+		return style{}
+	case strings.ContainsAny(symbols, "yd"):
+		return style{class: classDate}
+	case strings.ContainsAny(symbols, "hs"):
+		return style{class: classClock}
+	case strings.Contains(symbols, "m"): // a month, as there are no hours or seconds
+		return style{class: classDate}
+	case !literal && strings.Trim(symbols, "0") == "":
+		return style{zeros: len(symbols)}
 	}
-	var plain strings.Builder // without quoted text and what stands in brackets, such as colours
-	for i := 0; i < len(code); i++ {
-		switch code[i] {
+	return style{}
+}
+
+// scanFormat returns the symbols of the first section of a format code, without literal text,
+// padding, colours, conditions and locales. It also reports whether the section has literal text,
+// and a unit of elapsed time such as [h].
+func scanFormat(code string) (symbols string, literal, elapsed bool) {
+	var out []byte
+	for code != "" && code[0] != ';' {
+		c, inside := code[0], ""
+		code = code[1:]
+		switch c {
 		case '\\', '_', '*':
-			i++
-		case '"', '[':
-			end := byte('"')
-			if code[i] == '[' {
-				end = ']'
-			}
-			to := strings.IndexByte(code[i+1:], end)
-			if to < 0 {
-				return style{}
-			}
-			if inside := strings.ToLower(code[i+1 : i+1+to]); code[i] == '[' && strings.Trim(inside, "hms") == "" {
-				plain.WriteString(inside) // hours beyond a day
-			}
-			i += to + 1
+			literal = literal || c == '\\' && !strings.HasPrefix(code, " ")
+			code = code[min(1, len(code)):]
+		case '"':
+			inside, code, _ = strings.Cut(code, `"`)
+			literal = literal || inside != ""
+		case '[':
+			inside, code, _ = strings.Cut(code, "]")
+			elapsed = elapsed || inside != "" && strings.Trim(inside, "hms") == ""
 		default:
-			plain.WriteByte(code[i])
+			out = append(out, c)
 		}
 	}
-	text := strings.ToLower(plain.String())
-	return style{date: !strings.Contains(text, "general") && strings.ContainsAny(text, "ymdhs")}
+	return string(out), literal, elapsed
 }

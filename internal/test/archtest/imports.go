@@ -119,6 +119,7 @@ var guards = []guard{
 	{Module + "/internal/dataframe/parquet", []string{"internal/cli/...", "bench/compare"}, true, "only commands write Parquet: a node links none of it"},
 	{"github.com/parquet-go/parquet-go/...", []string{"internal/dataframe/parquet", "internal/dataset/parquetfile"}, true, "one room writes Parquet, and one reads it"},
 	{"github.com/apache/arrow-go/...", nil, true, "tests judge by it what internal/dataframe writes without it"},
+	{"github.com/xuri/excelize/...", nil, true, "it is the second implementation in the tests of internal/dataset/xlsx"},
 	{"github.com/spf13/cobra/doc", []string{"internal/manpages"}, false, "only the whole product writes man pages"},
 	{Module + "/internal/manpages", []string{"cmd/kamaitachi/..."}, true, "only the whole product writes man pages"},
 	{"github.com/jedib0t/go-pretty/...", []string{"internal/table"}, false, "one room prints tables"},
