@@ -221,6 +221,10 @@ func (i *importFlags) warn(w io.Writer, path string, sum *dataset.Summary, err e
 		fmt.Fprintf(w, "%s: warning: rows of one report (same subject, report_date, report_type, declare_date) differ, and the last one "+
 			"wins; the first that replaces another is on %s\n", path, sum.FirstSuperseded)
 	}
+	if c := &sum.Changes; c.Beside > 0 {
+		fmt.Fprintf(w, "%s: warning: %d new reports are a few hours beside stored ones, such as %s; if these are the same reports "+
+			"read in another time zone, delete the older ones (kamaitachi delete)\n", path, c.Beside, c.FirstBeside)
+	}
 	if sum.Overwritten > 0 {
 		fmt.Fprintf(w, "%s: warning: %d values appear twice in the file and differ; the last one wins; the first is in the "+
 			"report of %s\n", path,

@@ -18,6 +18,10 @@ type Changes struct {
 	Changed int  // stored reports that differ afterwards
 	Same    int  // stored reports that are equal afterwards
 	Values  int  // values that were added, removed or changed, including those of new reports
+	// Beside counts the new reports that are a few hours beside a stored one, which is probably the
+	// same report in another time zone; FirstBeside describes one such pair.
+	Beside      int
+	FirstBeside string
 }
 
 func (c *Changes) add(o *Changes) {
@@ -26,6 +30,9 @@ func (c *Changes) add(o *Changes) {
 	c.Changed += o.Changed
 	c.Same += o.Same
 	c.Values += o.Values
+	if c.Beside += o.Beside; c.FirstBeside == "" {
+		c.FirstBeside = o.FirstBeside
+	}
 }
 
 // compareSubjects is the number of subjects in one query for stored reports. If their reports are
@@ -86,6 +93,7 @@ func (i *importer) compare(b *batch) error {
 		return nil
 	}
 	c.match()
+	c.countBeside(&b.changes)
 	i.ledger.mu.Lock()
 	defer i.ledger.mu.Unlock()
 	for hash, row := range c.rows {
@@ -191,6 +199,7 @@ func (c *comparison) ask(subjects []string) error {
 		q.Range.From.Seconds = min(q.Range.From.Seconds, date)
 		q.Range.To.Seconds = max(q.Range.To.Seconds, date)
 	}
+	widen(&q.Range)
 	return eachStored(c.im.ctx, c.im.o.Stored, q, func(r *protocol.Result) { c.stored = append(c.stored, r) })
 }
 
