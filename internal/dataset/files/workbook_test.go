@@ -75,6 +75,7 @@ func TestWorkbookCases(t *testing.T) {
 		{"x_duration", nil, []string{"a:1 2023-12-31 [1.25]", "a:2 2023-12-31 [100]"}},
 		{"x_error_subject", nil, []string{`f:2: column subject: "#N/A": the cell holds a spreadsheet error`,
 			`f:3: column name: "#N/A": the cell holds a spreadsheet error`}},
+		{"x_escape", nil, []string{`a:1 2023-12-31 [1] "A_x0041_B"`, `a:2 2023-12-31 [1] "Acme"`}},
 		{"x_formula_cached", nil, []string{"a:1 2023-12-31 [5 10]"}},
 		{"x_formula_placeholder", nil, []string{"D2" + uncomputed}},
 		{"x_formula_uncached", nil, []string{"D2" + uncomputed}},
