@@ -57,6 +57,8 @@ class Request(Generic[T]):
     at_least: int = 0
     #: Fetches the remaining pages after the first result, and returns the whole. None = there is only one page.
     complete: Optional[Callable[[T], Generator[Request[Any], Any, T]]] = None
+    #: The feature of HELLO that a node needs to decode the request. "" = none.
+    needs: str = ""
 
     @property
     def writes(self) -> bool:
@@ -127,6 +129,11 @@ class Call(Generic[T]):
     def until(self) -> float:
         """When the call ends, in time.monotonic."""
         return math.inf if self.patience.timeout is None else self._began + self.patience.timeout
+
+    def require(self, features: List[str]) -> None:
+        """Rejects a node that cannot decode the request: it would close the connection, which other calls share."""
+        if self.request.needs and self.request.needs not in features:
+            raise UnsupportedError(f"the node or gateway runs a version without the feature {self.request.needs}: upgrade it")
 
     def payload(self, repeats: bool) -> bytes:
         """Returns the payload for a connection. repeats says that its node knows the origin of writes."""

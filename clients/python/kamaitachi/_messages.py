@@ -248,7 +248,7 @@ REMOVE = Message(
     "kind u8, table str, subjects [str], range Range, types [str], declared Range, undeclared u8, indicator str, import bin,"
     " dry u8, client bin, sequence u64",
 )
-RENAME = Message("Rename", "from str, to str, dry u8, client bin, sequence u64")
+RENAME = Message("Rename", "from str, to str, dry u8, client bin, sequence u64, join u8")
 REMOVED = Message("Removed", "reports i64, values i64, subjects i64, indicators i64, tables i64, left i64, repeated u8")
 
 # Answers.

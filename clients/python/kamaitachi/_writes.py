@@ -212,9 +212,13 @@ def remove(
     return Request("REMOVE", fields, _removed)
 
 
-def rename(subject: str, to: str, *, dry_run: bool = False) -> Request[Removed]:
-    """Gives a subject another key, in all tables. ``dry_run`` returns what would be moved."""
-    return Request("RENAME", {"from": subject, "to": to, "dry": int(dry_run)}, _removed)
+def rename(subject: str, to: str, *, dry_run: bool = False, join: bool = False) -> Request[Removed]:
+    """Gives a subject another key, in all tables. ``dry_run`` returns what would be moved.
+
+    ``join`` merges it into the existing subject ``to``, and fails if both have a report of the same identity.
+    """
+    fields = {"from": subject, "to": to, "dry": int(dry_run), "join": int(join)}
+    return Request("RENAME", fields, _removed, needs="join" if join else "")
 
 
 def _removed(answer: Dict[str, int], applied: int) -> Removed:

@@ -298,6 +298,7 @@ class AsyncClient(Common):
             return None
         try:
             connection: _Connection = await self._shared.take(step.node, step.until)
+            call.require(connection.welcome["features"])
             payload = call.payload(connection.repeats)
         except Error as fault:
             fault.unsent = True

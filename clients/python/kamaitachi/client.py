@@ -161,6 +161,7 @@ class _Flight(Generic[T]):
         try:
             connection = self._pool.take(self._step.node, self._step.until)
             call = self._call
+            call.require(connection.welcome["features"])
             payload = call.payload(connection.repeats)
             return connection, connection.submit(call.number, payload, call.demands, self._step.until, call.request.replies)
         except Error as fault:

@@ -8,6 +8,7 @@ from kamaitachi import _answers as answers
 from kamaitachi._calls import Attempt, Call, Patience, Request
 from kamaitachi._cluster import Budget, Cluster
 from kamaitachi._session import Demands, Reply
+from kamaitachi._writes import rename
 from kamaitachi.errors import Error
 
 THREE = ["a:1", "b:1", "c:1"]
@@ -102,6 +103,12 @@ class Steps(unittest.TestCase):
         error = self.ends(kamaitachi.BadRequestError, kamaitachi.BadRequestError("no"))
         self.assertTrue(error.uncertain)
         self.assertIn("before that: reset", str(error))
+
+    def test_a_join_is_not_sent_to_a_node_without_the_feature(self) -> None:
+        self.begin(rename("a", "b", join=True), THREE[:1])
+        self.call.require(["repeats", "join"])
+        with self.assertRaisesRegex(kamaitachi.UnsupportedError, "feature join"):
+            self.call.require(["repeats"])
 
     def test_a_write_is_sent_once_to_a_node_that_knows_no_repeats(self) -> None:
         self.begin(WRITE, THREE[:1])

@@ -61,6 +61,14 @@ class Writes(unittest.TestCase):
         self.assertEqual(tuple(self.client.recent("a,b", "x", table=table)[0])[-2:], (4.0, None))
         self.client.remove("subjects", subjects="x")
 
+    def test_subjects_are_joined(self) -> None:
+        self.client.put([{"subject": "j:1", "report_date": "2020", "assets": 5}, {"subject": "j:2", "report_date": "2021", "assets": 6}])
+        with self.assertRaisesRegex(Exception, "option join"):
+            self.client.rename("j:1", "j:2")
+        self.assertEqual(self.client.rename("j:1", "j:2", join=True, dry_run=True).reports, 1)
+        self.assertEqual(self.client.rename("j:1", "j:2", join=True).reports, 1)
+        self.assertEqual(self.client.remove("subjects", subjects=["j:1", "j:2"]).reports, 2)
+
     def test_subjects_are_created_changed_renamed_and_removed(self) -> None:
         write: Any = self.client.put_subjects
         write([{"subject": "t:1", "name": "上证", "topics": ["pool"], "tags": {"concept": ["ai", "robots"]}, "fiscal_year_end": 6}])
