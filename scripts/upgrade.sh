@@ -36,6 +36,7 @@ if git merge-base --is-ancestor $release "$from"; then
 	build "$from" $sdkclient "$sdk"
 	flags+=(-old-sdk "$sdk")
 	tests+='|SnapshotsPassBetweenVersions'
+	git grep -q FeatureJoin "$from" -- protocol || tests+='|JoinWaitsForTheUpgrade'
 else
 	echo "$from is older than 0.1.0: its Go SDK and the exchange of snapshots are not tested"
 fi
