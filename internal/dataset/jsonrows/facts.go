@@ -4,22 +4,20 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"math"
-	"strconv"
+	"slices"
 	"strings"
 	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
-	"github.com/kamaitachi/kamaitachi/internal/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// FactColumns are the columns of a file of company facts: a row for each value that a filing says.
+// FactColumns are the columns of a file of company facts. Each row is one value of one declaration
+// of a report, and each declaration has all values of the report that were known on its day.
 //
-// concept is the name of the value; where its unit is not US dollars, shares, both or a pure
-// number, the unit follows it, so that no one ranks Canadian beside US dollars. span is 3m, 6m, 9m
-// or 12m: the time that a flow covers, or for a state that of the filing's period. fy and fp, which
-// the SEC gives for the filing, stand only at values of the period that the filing is about.
+// concept is the name of the value. A unit other than US dollars, shares, dollars per share or a
+// pure number is appended to it, so that currencies are not ranked together. end, span, fy and fp
+// describe the report; see periods.go. filed is the day of the declaration.
 var FactColumns = []string{"cik", "name", "taxonomy", "concept", "unit", "start", "end", "span", "value", "form", "filed", "fy", "fp"}
 
 // maxFacts bounds the values of one company; the largest have some 100,000.
@@ -36,15 +34,23 @@ type fact struct {
 	FiscalPeriod            string      `json:"fp"`
 	Form                    string      `json:"form"`
 	Filed                   string      `json:"filed"`
+
+	line              int64  // the fact's number in the document
+	name              string // the concept with its unit
+	start, end, filed int64  // days since 1970
+	span              span
+	period            *period // nil = the fact belongs to no report
+	derived           bool    // a quarter computed from two year-to-date values
 }
 
 // Facts is a dataset.Table over the facts of one company.
 type Facts struct {
 	cik, name string
 	facts     []fact
-	periods   map[string]string // by filing: the end of the period that it is about
-	size      int64
-	next      int // fact; -1 = the names of the columns
+	placed    []*fact             // those that belong to a report, in the order of filing
+	unplaced  []*dataset.RowError // the others
+	next      int                 // index in placed; -1 = the header is next
+	queue     []entry             // the remaining rows of the current day
 	done      atomic.Int64
 	fields    [][]byte
 }
@@ -56,17 +62,13 @@ func IsFacts(head string) bool {
 }
 
 // OpenFacts reads a document of companyfacts, as data.sec.gov/api/xbrl has them.
-func OpenFacts(in io.Reader, size int64) (*Facts, error) {
-	f := &Facts{size: size, next: -1, periods: map[string]string{}, fields: make([][]byte, len(FactColumns))}
+func OpenFacts(in io.Reader, _ int64) (*Facts, error) {
+	f := &Facts{next: -1, fields: make([][]byte, len(FactColumns))}
 	r := newReader(in, nil)
 	if err := f.company(r); err != nil {
 		return nil, fmt.Errorf("line %d: %w", r.line(), err)
 	}
-	for i := range f.facts {
-		if fact := &f.facts[i]; fact.Start != "" && fact.End > f.periods[fact.Filing] {
-			f.periods[fact.Filing] = fact.End
-		}
-	}
+	f.arrange()
 	return f, nil
 }
 
@@ -153,12 +155,9 @@ func skipValue(r *reader) error {
 // Progress counts values.
 func (f *Facts) Progress() (done, total int64) { return f.done.Load(), int64(len(f.facts)) }
 
-// Next returns the names of the columns first, and then the values. A line is the number of a value
-// in the document.
+// Next returns the header, then the declarations, then a *dataset.RowError for each fact that
+// belongs to no report. A line is the number of a fact in the document.
 func (f *Facts) Next(row *dataset.Row) error {
-	if f.next == len(f.facts) {
-		return io.EOF
-	}
 	row.Fields, row.Types = f.fields, nil
 	if f.next < 0 {
 		for i, name := range FactColumns {
@@ -167,18 +166,46 @@ func (f *Facts) Next(row *dataset.Row) error {
 		f.next = 0
 		return nil
 	}
-	v := &f.facts[f.next]
-	f.next++
-	f.done.Store(int64(f.next))
-	row.Line = int64(f.next)
-	year, period := "", ""
-	if v.End == f.periods[v.Filing] {
-		year, period = strconv.Itoa(v.FiscalYear), v.FiscalPeriod
+	for len(f.queue) == 0 && f.next < len(f.placed) {
+		first := f.next
+		for f.next < len(f.placed) && f.placed[f.next].filed == f.placed[first].filed {
+			f.next++
+		}
+		f.queue = declare(f.placed[first:f.next])
+		f.done.Add(int64(f.next - first))
 	}
-	for i, text := range []string{f.cik, f.name, v.taxonomy, v.called(), v.unit, v.Start, v.End, v.span(), v.Value.String(), v.Form, v.Filed, year, period} {
+	if len(f.queue) == 0 {
+		return f.nextUnplaced()
+	}
+	e := f.queue[0]
+	f.queue = f.queue[1:]
+	v, p := e.fact, e.fact.period
+	row.Line = v.line
+	for i, text := range []string{f.cik, f.name, v.taxonomy, v.name, v.unit, v.Start, p.date, string(e.span), v.Value.String(), v.Form, e.filed, p.year, p.label} {
 		f.fields[i] = append(f.fields[i][:0], text...)
 	}
 	return nil
+}
+
+func (f *Facts) nextUnplaced() error {
+	if len(f.unplaced) == 0 {
+		return io.EOF
+	}
+	err := f.unplaced[0]
+	f.unplaced = f.unplaced[1:]
+	f.done.Add(1)
+	return err
+}
+
+// Kinds returns the kind of each concept.
+func (f *Facts) Kinds() map[string]protocol.Measure {
+	kinds := map[string]protocol.Measure{}
+	for _, v := range f.placed {
+		if _, ok := kinds[v.name]; !ok {
+			kinds[v.name] = v.kind()
+		}
+	}
+	return kinds
 }
 
 // called returns the name of the concept, with its unit where that is another than most have.
@@ -190,26 +217,22 @@ func (f *fact) called() string {
 	return f.concept + "_" + f.unit
 }
 
-// span returns how many months a value covers, or the period of its filing does; "" = neither is
-// known.
-func (f *fact) span() string {
-	if f.Start == "" {
-		switch strings.TrimSuffix(f.Form, "/A") {
-		case "10-Q", "10-QT":
-			return "3m"
-		case "10-K", "10-KT", "20-F", "40-F":
-			return "12m"
-		}
-		return ""
+// kind returns what a fact measures. A value over a duration is a flow if it is an amount of money
+// or shares that adds up over quarters.
+func (f *fact) kind() protocol.Measure {
+	if f.span == instant {
+		return protocol.MeasureStock
 	}
-	start, err := times.Date(f.Start)
-	if err != nil {
-		return ""
+	currency := len(f.unit) == 3 && strings.ToUpper(f.unit) == f.unit
+	if !currency && f.unit != "shares" {
+		return protocol.MeasureRatio
 	}
-	end, err := times.Date(f.End)
-	if err != nil {
-		return ""
+	words := []string{"Average", "Maximum", "Minimum"}
+	if !currency { // the share counts behind earnings per share are averages too
+		words = append(words, "Incremental", "Dilutive", "Antidilutive")
 	}
-	const month = 365.25 / 12 * protocol.SecondsPerDay
-	return strconv.Itoa(int(math.Round(float64(end-start)/month))) + "m"
+	if slices.ContainsFunc(words, func(word string) bool { return strings.Contains(f.concept, word) }) {
+		return protocol.MeasureRatio
+	}
+	return protocol.MeasureFlow
 }
