@@ -1,0 +1,113 @@
+package dataset
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// declareDateColumn is the canonical column of declare dates.
+const declareDateColumn = "declare_date"
+
+// declareDate reads where the declare dates are: in the first of some columns that has one, or one
+// date for all rows. The option declare-date replaces the columns of the section.
+func (m *mappingParser) declareDate(s section) error {
+	m.changesOnly = s.values["changes_only"] == "yes"
+	column, constant, err := m.place(s, "declare-date")
+	if err != nil {
+		return err
+	}
+	columns, knownBy := append([]string{column}, list(s.values["fallback"])...), s.values["known_by"]
+	if _, given := m.words["declare-date"]; given {
+		if columns = list(column); columns == nil && constant == "" {
+			return errors.New("column is missing; specify a column, or =DATE for all rows")
+		}
+		m.replaced = slices.Concat([]string{declareDateColumn, s.values["column"], knownBy}, list(s.values["fallback"]))
+		knownBy = ""
+	} else if column == "" && len(s.order) > 0 {
+		return errors.New("column is missing")
+	} else if column == "" {
+		return nil
+	}
+	if err := m.declareColumns(columns, constant, s.values["layout"]); err != nil {
+		return err
+	}
+	if knownBy != "" {
+		if err := m.date(kindKnownBy, knownBy, s.values["layout"]); err != nil {
+			return err
+		}
+	}
+	if column := s.values["time"]; column != "" {
+		if s.values["time_layout"] == "" {
+			return errors.New("time_layout is missing")
+		}
+		return m.date(kindDeclareTime, column, s.values["time_layout"])
+	}
+	return nil
+}
+
+func (m *mappingParser) declareColumns(columns []string, constant, layoutText string) error {
+	layout, err := m.layout(layoutText)
+	if err != nil {
+		return err
+	}
+	if constant != "" {
+		m.constantDeclared.Given = true
+		if m.constantDeclared.Seconds, err = layout.Parse(constant); err != nil {
+			return fmt.Errorf("%s: %w", constant, err)
+		}
+	}
+	for i, column := range columns {
+		act := action{kind: kindDeclareDate, layout: layout}
+		if len(columns) > 1 {
+			act.rank = i + 1
+		}
+		if err := m.use(column, act); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// declaration is what the assembler knows about the declare date of the current row.
+type declaration struct {
+	rank    int // of the column that gave the date
+	knownBy protocol.Instant
+}
+
+// setDeclared uses one of several columns of declare dates, or the column known_by. A marker such as
+// NaN leaves the date to the others.
+func (a *assembler) setDeclared(act *action, text string) error {
+	if a.numbers.IsMissing(text) || text == "NaT" {
+		return nil
+	}
+	seconds, err := a.time(act, text)
+	date := protocol.Instant{Given: true, Seconds: seconds}
+	a.said = true
+	if act.kind == kindKnownBy {
+		a.declared.knownBy = date
+	} else if a.declared.rank == 0 || act.rank < a.declared.rank {
+		a.declared.rank, a.report.DeclareDate = act.rank, date
+	}
+	return err
+}
+
+const (
+	// announcementLag is by how much an announcement may follow the day on which a vendor has the
+	// values. A longer lag means that the date is that of a later filing.
+	announcementLag = 7 * protocol.SecondsPerDay
+	// lateAfter is the time after a period's end from which a filing is that of the following year.
+	lateAfter = 300 * protocol.SecondsPerDay
+)
+
+// applyKnownBy moves a declare date back to the day on which the values are known to have existed.
+// It reports whether the date is still that of a filing a year later.
+func (a *assembler) applyKnownBy() (late bool) {
+	d, known := &a.report.DeclareDate, a.declared.knownBy
+	if known.Given && known.Seconds >= a.report.ReportDate && (!d.Given || d.Seconds-known.Seconds > announcementLag) {
+		*d = protocol.Instant{Given: true, Seconds: protocol.DayStart(known.Seconds)}
+	}
+	return d.Given && d.Seconds-a.report.ReportDate > lateAfter
+}

@@ -1,0 +1,93 @@
+package dataset
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// Kinds returns a copy of the kinds that the mapping gives to indicators. A key is a name, or a
+// pattern in which * matches any text.
+func (m *Mapping) Kinds() map[string]protocol.Measure { return maps.Clone(m.kinds) }
+
+// describe reads the kinds of indicators. The mapping must list each of them, unless it imports
+// columns under their own names.
+func (m *mappingParser) describe(s section) error {
+	m.kinds = map[string]protocol.Measure{}
+	listed := slices.Collect(maps.Values(m.indicators))
+	for _, key := range s.order {
+		kind, err := protocol.ParseMeasure(s.values[key])
+		if err != nil {
+			return fmt.Errorf("%s = %s: %w", key, s.values[key], err)
+		}
+		for _, id := range list(key) {
+			if !m.ownNames && !m.canonical && !slices.ContainsFunc(listed, func(name string) bool { return matches(id, name) }) {
+				return fmt.Errorf("%s = %s: [indicators] has no such indicator", id, s.values[key])
+			}
+			if old, ok := m.kinds[id]; ok && old != kind {
+				return fmt.Errorf("%s is both %s and %s", id, old, kind)
+			}
+			m.kinds[id] = kind
+		}
+	}
+	return nil
+}
+
+// kindOf returns the kind of an indicator: that of its name, or else of the longest pattern that
+// matches it. It is unknown if patterns of that length disagree.
+func kindOf(kinds map[string]protocol.Measure, id string) protocol.Measure {
+	kind, ok := kinds[id]
+	if ok {
+		return kind
+	}
+	longest := -1
+	for pattern, k := range kinds {
+		n := len(pattern) - strings.Count(pattern, "*")
+		switch {
+		case n == len(pattern) || n < longest || !matches(pattern, id):
+		case n > longest:
+			longest, kind = n, k
+		case k != kind:
+			kind = protocol.MeasureUnknown
+		}
+	}
+	return kind
+}
+
+// matches reports whether a name fits a pattern in which * matches any text.
+func matches(pattern, name string) bool {
+	prefix, pattern, wild := strings.Cut(pattern, "*")
+	name, ok := strings.CutPrefix(name, prefix)
+	if !ok || !wild {
+		return ok && name == ""
+	}
+	parts := strings.Split(pattern, "*")
+	for _, part := range parts[:len(parts)-1] {
+		if _, name, ok = strings.Cut(name, part); !ok {
+			return false
+		}
+	}
+	return strings.HasSuffix(name, parts[len(parts)-1])
+}
+
+// addKinds adds the kinds that a table knows, by the names in its rows, to those of the options. The
+// mapping takes precedence.
+func addKinds(t Table, o *SourceOptions) {
+	source, ok := t.(interface {
+		Kinds() map[string]protocol.Measure
+	})
+	if !ok || o.Kinds == nil || o.Mapping == nil {
+		return
+	}
+	for id, kind := range source.Kinds() {
+		if renamed, ok := o.Mapping.indicators[id]; ok {
+			id = renamed
+		}
+		if kindOf(o.Mapping.kinds, id) == protocol.MeasureUnknown {
+			o.Kinds[id] = kind
+		}
+	}
+}
