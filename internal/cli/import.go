@@ -39,7 +39,8 @@ type importFlags struct {
 	maxErrors int
 	errors    string
 
-	limits *dataset.Limits // shared by the files of a dry run
+	limits      *dataset.Limits // shared by the files of a dry run
+	warnedAhead bool            // of reports without declare dates
 }
 
 func (i *importFlags) define(f *pflag.FlagSet, s Streams) {
@@ -123,6 +124,7 @@ func (i *importFlags) file(ctx context.Context, s Streams, d destination, bad *r
 	if o.Mapping != nil {
 		o.Mapping.Describe(&table)
 		o.Table, pass.Table, pass.Kinds = table, table, o.Mapping.Kinds()
+		o.Kinds = pass.Kinds
 	}
 	if pass.About, err = i.about(); err != nil {
 		return err
@@ -210,6 +212,9 @@ func (i *importFlags) about() (*protocol.Table, error) {
 
 // warn prints warnings about probable mistakes in a file.
 func (i *importFlags) warn(w io.Writer, path string, sum *dataset.Summary, err error) {
+	if err == nil {
+		i.warnDeclareDates(w, path, sum)
+	}
 	if sum.Early > 0 {
 		fmt.Fprintf(w, "%s: warning: %d reports are declared before their report_date, the first on %s\n", path, sum.Early, sum.FirstEarly)
 	}

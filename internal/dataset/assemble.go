@@ -17,6 +17,7 @@ const (
 	kindReportDate
 	kindDeclareDate
 	kindDeclareTime // the time of day of the declare date
+	kindKnownBy     // a time by which the values were known
 	kindReportType
 	kindPeriod
 	kindYear
@@ -41,7 +42,7 @@ const subjectColumn = "subject"
 // canonical names the columns that are not indicators.
 var canonical = map[string]kind{
 	subjectColumn: kindSubject, protocol.ReportDateField: kindReportDate, "report_type": kindReportType,
-	"declare_date": kindDeclareDate, "period": kindPeriod, "year": kindYear, "name": kindName, "status": kindStatus,
+	declareDateColumn: kindDeclareDate, "period": kindPeriod, "year": kindYear, "name": kindName, "status": kindStatus,
 	"listing_date": kindListingDate, "category": kindCategory, protocol.FiscalYearEndField: kindFiscalYearEnd, "topics": kindTopics,
 	protocol.EffectiveField: kindEffective,
 }
@@ -60,6 +61,7 @@ type action struct {
 	prefix   string            // kindSubject
 	values   map[string]string // kindReportType, kindPeriod: translations; nil = as it stands
 	fallback string            // for texts that values does not have, and for an empty field
+	rank     int               // kindDeclareDate: the position among several columns, from 1; 0 = the only one
 	min, max int32             // kindYear: outside = the report's year; max 0 = no such check
 }
 
@@ -93,6 +95,10 @@ type assembler struct {
 	typed     cells.Type   // of the current field: see setCell
 	indicator string       // kindIndicator
 	value     float64
+
+	constantDeclared protocol.Instant // the declare date of all rows
+	hasKnownBy       bool             // the mapping has a column known_by
+	declared         declaration
 
 	row      int64 // number of the current record
 	report   protocol.Report
@@ -139,7 +145,7 @@ func (a *assembler) begin() {
 	a.report = protocol.Report{Values: values, Type: a.reportType, Period: a.period}
 	a.update = protocol.SubjectUpdate{Subject: protocol.Subject{Topics: topics, Tags: tags}}
 	a.dated, a.zero, a.said, a.valued, a.moment, a.join = a.constantDate.Given, false, false, false, protocol.MinTime, ""
-	a.report.ReportDate = a.constantDate.Seconds
+	a.report.ReportDate, a.report.DeclareDate, a.declared = a.constantDate.Seconds, a.constantDeclared, declaration{}
 	a.indicator, a.value, a.clock = "", protocol.Missing, 0
 	a.noTopics, a.noTags = false, a.noTags[:0]
 }
@@ -172,7 +178,12 @@ func (a *assembler) set(act *action, text string) (err error) {
 	case kindReportDate:
 		a.dated, a.zero = true, text == "0"
 		a.report.ReportDate, err = a.time(act, text)
+	case kindKnownBy:
+		return a.setDeclared(act, text)
 	case kindDeclareDate:
+		if act.rank > 0 {
+			return a.setDeclared(act, text)
+		}
 		a.said = true
 		a.report.DeclareDate.Given = true
 		a.report.DeclareDate.Seconds, err = a.time(act, text)
@@ -332,6 +343,7 @@ func (a *assembler) finish(rec *Record) *fault {
 			return &fault{column: "declare_date", reason: err}
 		}
 	}
+	rec.Late = a.hasKnownBy && a.applyKnownBy()
 	if name, ok := a.names[a.join]; ok && a.update.Set&protocol.FieldName == 0 {
 		a.update.Name = name
 		a.update.Set |= protocol.FieldName

@@ -60,6 +60,7 @@ func (c *compilation) options() {
 	a, m := c.a, c.Mapping
 	a.constants, a.reportType, a.period = m.constants, m.reportType, m.period
 	a.constantKey, a.constantDate = padded(m.constantKey, m.form.pad), m.constantDate
+	a.constantDeclared, a.hasKnownBy = m.constantDeclared, m.knownBy
 	a.skipNoSubject, a.skipNoDate, a.nulls = m.skipNoSubject, m.skipNoDate, m.nulls
 	a.numbers, a.comma, a.skipCommas = m.form.numbers, m.form.comma, m.form.Skip.Commas
 	a.attributesOnly = m.canonical && m.constantKey == "" && !m.constantDate.Given
@@ -186,7 +187,7 @@ func (c *compilation) check(header []string) error {
 			}
 		}
 	}
-	if len(missing) > 0 {
+	if missing = c.excuse(missing); len(missing) > 0 {
 		return c.lacking(missing, header)
 	}
 	if c.form.Names == NamesDates || c.form.Names == NamesSubjects {

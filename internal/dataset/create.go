@@ -21,7 +21,7 @@ func (i *importer) create() error {
 	i.describe(&t)
 	for _, id := range created[i.put:] {
 		if !named(t.Indicators, id) {
-			t.Indicators = append(t.Indicators, protocol.Indicator{ID: id, Kind: i.o.Kinds[id]})
+			t.Indicators = append(t.Indicators, protocol.Indicator{ID: id, Kind: kindOf(i.o.Kinds, id)})
 		}
 	}
 	i.put = len(created)

@@ -34,7 +34,7 @@ func (m *mappingParser) declareDate(s section) error {
 	if err := m.declareColumns(columns, constant, s.values["layout"]); err != nil {
 		return err
 	}
-	if knownBy != "" {
+	if m.knownBy = knownBy != ""; m.knownBy {
 		if err := m.date(kindKnownBy, knownBy, s.values["layout"]); err != nil {
 			return err
 		}

@@ -2,8 +2,6 @@ package dataset
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -16,9 +14,6 @@ func (m *Mapping) Describe(t *protocol.Table) {
 	}
 }
 
-// Kinds returns the kinds of the indicators that the mapping knows, by their names in it.
-func (m *Mapping) Kinds() map[string]protocol.Measure { return m.kinds }
-
 func (m *mappingParser) table(s section) error {
 	series, err := protocol.ParseSeries(s.values["series"])
 	if err != nil {
@@ -29,22 +24,6 @@ func (m *mappingParser) table(s section) error {
 		if m.cadence, err = protocol.ParseCadence(cadence); err != nil {
 			return fmt.Errorf("cadence = %s: %w", cadence, err)
 		}
-	}
-	return nil
-}
-
-// describe reads the kinds of indicators, each of which the mapping must have.
-func (m *mappingParser) describe(s section) error {
-	m.kinds = map[string]protocol.Measure{}
-	for _, id := range s.order {
-		kind, err := protocol.ParseMeasure(s.values[id])
-		if err != nil {
-			return fmt.Errorf("%s = %s: %w", id, s.values[id], err)
-		}
-		if !slices.Contains(slices.Collect(maps.Values(m.indicators)), id) {
-			return fmt.Errorf("%s = %s: [indicators] has no such indicator", id, s.values[id])
-		}
-		m.kinds[id] = kind
 	}
 	return nil
 }

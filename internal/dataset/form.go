@@ -37,6 +37,7 @@ var Words = []Word{
 	{"subject", "`column` with the subjects, or =TEXT for all rows"},
 	{"pad", "pad numeric subject codes with zeros to this `width`: 6 turns 931 into 000931"},
 	{"date", "`column` with the report dates, or =DATE for all rows; two columns are written 'A + B'"},
+	{"declare-date", "`column` with the publication dates, or =DATE for all rows; of several (A,B), the first that has a date is used"},
 	{"report-type", "`column` with the report types, or =TYPE for all rows"},
 	{"topic", "`column` with the topics, or =TOPIC for all subjects"},
 	{"indicator", "`column` that names the indicator of each value, or =ID for all values"},

@@ -27,7 +27,7 @@ type ImportOptions struct {
 	// Table is the table of the reports: the one that the source was opened with. It must have a
 	// name.
 	Table protocol.Table
-	// Kinds are those of the indicators that the import creates, by name (Mapping.Kinds).
+	// Kinds are those of the indicators that the import creates, by name or pattern (Mapping.Kinds).
 	Kinds map[string]protocol.Measure
 	// About is what is known of the table and of the indicators that the import creates: those of
 	// them that the table lacks are created with the first write, described so and in this order.
@@ -161,6 +161,7 @@ type importer struct {
 	seen   tracker
 	ledger ledger
 	zeros  lostZeros
+	steps  dateSteps
 	put    int             // number of the source's created columns that the sink has
 	about  *protocol.Table // of the options, until it is written
 	unique bool            // no report of the file repeats another one, as a dry run has found

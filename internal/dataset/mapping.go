@@ -37,6 +37,11 @@ type Mapping struct {
 	indicators   map[string]string // column -> indicator
 	ignored      string            // the names of columns without a use, each between two commas
 
+	constantDeclared protocol.Instant
+	knownBy          bool     // a column has a time by which the values were known
+	optional         []string // columns that the file may lack
+	absentType       string   // the report type if the file lacks its column
+
 	skipNoSubject bool
 	skipNoDate    bool
 	nulls         []string // texts that stand for an empty field
@@ -128,6 +133,8 @@ type mappingParser struct {
 	file  *ini.File
 	flags map[string]string // words that a user gave beside the mapping
 	words map[string]string // of section [file], with those in their place
+
+	replaced []string // declare-date columns that an option has replaced
 }
 
 // section reads one section.
@@ -143,12 +150,13 @@ var fixedKeys = map[string]string{
 	"file":         fileKeys(),
 	"subject":      "column prefix default",
 	"report_date":  "column layout default",
-	"declare_date": "column layout time time_layout changes_only",
-	"report_type":  "column default",
+	"declare_date": "column fallback known_by layout time time_layout changes_only",
+	"report_type":  "column default without_column",
 	"period":       "column default",
 	"year":         "column min max",
 	"names":        "file key name column",
 	"ignore":       "columns",
+	"optional":     "columns",
 	"table":        "series cadence",
 }
 
@@ -169,9 +177,9 @@ func (m *mappingParser) parse() error {
 		read    func(section) error
 	}{
 		{"file", m.readForm}, {"rows", m.rows}, {"subject", m.subject}, {"report_date", m.reportDate}, {"declare_date", m.declareDate},
-		{"report_type", m.reportTypes}, {"period", m.periods}, {"year", m.year}, {"constants", m.constant},
-		{"attributes", m.attributes}, {"names", m.names}, {"indicators", m.values}, {"ignore", m.ignore},
-		{"table", m.table}, {"kinds", m.describe}, {"file", m.shape},
+		{"report_type", m.withoutColumn}, {"report_type", m.reportTypes}, {"period", m.periods}, {"year", m.year}, {"constants", m.constant},
+		{"attributes", m.attributes}, {"names", m.names}, {"indicators", m.values}, {"optional", m.optionalColumns},
+		{"ignore", m.ignore}, {"table", m.table}, {"kinds", m.describe}, {"file", m.shape},
 	} {
 		if err := step.read(m.section(step.section)); err != nil && step.section != "file" {
 			return fmt.Errorf("[%s]: %w", step.section, err)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
@@ -53,24 +54,6 @@ func (m *mappingParser) reportDate(s section) error {
 // layout reads a layout of a column; without one that of the file counts.
 func (m *mappingParser) layout(text string) (cells.Layout, error) {
 	return cells.ParseLayout(cmp.Or(text, m.words["date-layout"]), m.form.clock)
-}
-
-func (m *mappingParser) declareDate(s section) error {
-	m.changesOnly = s.values["changes_only"] == "yes"
-	if column := s.values["column"]; column != "" {
-		if err := m.date(kindDeclareDate, column, s.values["layout"]); err != nil {
-			return err
-		}
-	} else if len(s.order) > 0 {
-		return fmt.Errorf("column is missing")
-	}
-	if column := s.values["time"]; column != "" {
-		if s.values["time_layout"] == "" {
-			return fmt.Errorf("time_layout is missing")
-		}
-		return m.date(kindDeclareTime, column, s.values["time_layout"])
-	}
-	return nil
 }
 
 func (m *mappingParser) date(k kind, column, text string) error {
@@ -244,7 +227,7 @@ func (m *mappingParser) values(s section) error {
 }
 
 func (m *mappingParser) ignore(s section) error {
-	columns, ok := s.values["columns"]
+	columns, ok := m.ignoredColumns(s)
 	if word, given := m.words["ignore"]; given { // beside those of the mapping
 		if ok {
 			word = columns + "," + word
@@ -253,6 +236,10 @@ func (m *mappingParser) ignore(s section) error {
 	}
 	for column := range strings.SplitSeq(columns, ",") {
 		column = strings.TrimSpace(column)
+		if slices.Contains(m.optional, column) { // as if the file lacked it
+			delete(m.uses, column)
+			delete(m.indicators, column)
+		}
 		if _, used := m.indicators[column]; used || m.uses[column] != nil {
 			return fmt.Errorf("column %s is in use", column)
 		}

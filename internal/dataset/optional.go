@@ -51,6 +51,7 @@ func (m *mappingParser) ignoredColumns(s section) (columns string, ok bool) {
 		names = slices.DeleteFunc(strings.Split(listed, ","), func(name string) bool { return namesColumn(m.words, strings.TrimSpace(name)) })
 	}
 	for _, name := range m.replaced {
+		name = partOf.ReplaceAllString(name, "$1")
 		if _, used := m.indicators[name]; name != "" && !used && m.uses[name] == nil {
 			names = append(names, name)
 		}

@@ -26,6 +26,8 @@ type Record struct {
 	// ZeroDate is set if the report date is the digit 0, which is 1970-01-01 but in many files
 	// stands for no date.
 	ZeroDate bool
+	// Late is set if the declare date is probably that of a later filing: see known_by in mappings.
+	Late bool
 	// Line is the line on which the row begins, as in RowError.
 	Line int64
 	// Attributes are those of the row; Set is 0 if it has none.
@@ -77,6 +79,9 @@ type SourceOptions struct {
 	Create bool
 	// Mapping translates a foreign CSV; nil = canonical.
 	Mapping *Mapping
+	// Kinds receives the kinds that the file itself gives to its indicators when it is opened; pass
+	// ImportOptions.Kinds. May be nil.
+	Kinds map[string]protocol.Measure
 	// Names opens the file of names of a mapping, by the name in the mapping. Default: none, and a
 	// mapping that needs one is an error.
 	Names func(name string) (Input, error)

@@ -28,6 +28,13 @@ type Summary struct {
 	// the first of them.
 	Early      int
 	FirstEarly string
+	// Undeclared counts the reports without a declare date. Daily is set if their table has the cadence
+	// day, or their dates are days apart.
+	Undeclared int
+	Daily      bool
+	// Late counts the reports that are dated by a later filing; FirstLate is the first of them.
+	Late      int
+	FirstLate string
 	// ZeroDates counts the reports whose report date is the digit 0; FirstZeroDate is the first of
 	// them.
 	ZeroDates     int

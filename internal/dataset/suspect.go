@@ -16,6 +16,14 @@ func (i *importer) suspect(rec *Record) {
 			i.sum.FirstEarly = described(rec)
 		}
 	}
+	if !r.DeclareDate.Given {
+		i.undeclared(r)
+	}
+	if rec.Late {
+		if i.sum.Late++; i.sum.Late == 1 {
+			i.sum.FirstLate = described(rec)
+		}
+	}
 	if rec.Overwritten > 0 {
 		if i.sum.Overwritten == 0 {
 			i.sum.FirstOverwritten = described(rec)

@@ -41,6 +41,7 @@ type tableSource struct {
 // says.
 func NewTable(t Table, o SourceOptions) (Source, error) {
 	form := o.Mapping.Form()
+	addKinds(t, &o)
 	csv, isCSV := t.(*csvTable)
 	foreign := isCSV && csv.scan.sep != ',' || !isCSV && !o.Plain
 	if form.Names == NamesReports {

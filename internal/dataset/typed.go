@@ -48,7 +48,7 @@ func (a *assembler) setCell(act *action, t cells.Type, content string) (err erro
 
 // takesType reports whether a field of this kind is a value or a date.
 func (k kind) takesType() bool {
-	return k == kindValue || k == kindCell || k == kindReportDate || k == kindDeclareDate || k == kindDeclareTime
+	return k == kindValue || k == kindCell || k == kindReportDate || k == kindDeclareDate || k == kindDeclareTime || k == kindKnownBy
 }
 
 // declaredEmpty reports whether the user has listed text as one that stands for an empty field.

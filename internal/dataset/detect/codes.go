@@ -17,11 +17,12 @@ var (
 	flagName  = regexp.MustCompile(`(?i:(^|[ _.-])(type|flag|zip|sic|naics))$|[a-z](Type|Flag)$|^序号$`)
 	indexName = regexp.MustCompile(`^(|Unnamed: 0(\.\d+)?|index|level_0|__index_level_0__)$`)
 	dateName  = regexp.MustCompile(`(?i:(^|[ _.-])(date|datetime|timestamp))$|[a-z]Date$|日期$`)
+	toDate    = regexp.MustCompile(`(?i)(^|[ _.-]|year|quarter|month)to[ _.-]?date$`) // an amount: sales to date
 )
 
 // isDateName reports whether the name of a column suggests dates.
 func isDateName(name string) bool {
-	return dateName.MatchString(name) || slices.Contains(declareNames, plain(name)) ||
+	return dateName.MatchString(name) && !toDate.MatchString(name) || slices.Contains(declareNames, plain(name)) ||
 		slices.Contains(dateNames, plain(name)) && !slices.Contains([]string{"day", "time", "period"}, plain(name))
 }
 

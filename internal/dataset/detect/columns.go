@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/termtext"
@@ -21,16 +22,22 @@ const (
 	kindDate
 	kindYear // numbers that may be years
 	kindText
+	kindCode  // digits that identify something
+	kindLabel // digits that number or classify rows
 )
 
 // column is a column of a sample.
 type column struct {
 	name    string // as a mapping calls it
+	header  string // as the file calls it
+	index   int
+	all     []string // every field that has a value, as text
 	kind    kind
 	texts   []string // of fields that have a value and are not exact
 	exact   int      // number of the others
 	layouts []string // of dates that have no form of their own; with several of them it is a question
 	percent bool
+	local   bool           // dates have a time of day but no zone
 	words   map[string]int // texts in a column of numbers
 	used    bool
 }
@@ -48,7 +55,7 @@ func (g *guess) readColumns() {
 			name = fmt.Sprintf("column %d", i+1)
 		}
 		seen[name] = true
-		g.columns = append(g.columns, column{name: name, words: map[string]int{}})
+		g.columns = append(g.columns, column{name: name, header: g.header[i], index: i, words: map[string]int{}})
 	}
 	notes, commas := false, false
 	for _, r := range g.rows {
@@ -64,6 +71,7 @@ func (g *guess) readColumns() {
 				continue
 			}
 			c := &g.columns[i]
+			c.all = append(c.all, r.Fields[i])
 			if t := cells.TypeAt(r.Types, i); t != cells.Text && t != cells.Error {
 				c.exact++
 				c.kind = exactKind(c.kind, t)
@@ -93,10 +101,7 @@ func exactKind(so kind, t cells.Type) kind {
 
 // classify finds out what the texts of a column are.
 func (c *column) classify() {
-	if len(c.texts) == 0 {
-		return
-	}
-	if c.dates() {
+	if len(c.all) == 0 || c.classifyNumbers() || len(c.texts) == 0 || c.dates() {
 		return
 	}
 	others := 0
@@ -127,22 +132,15 @@ func looksNumeric(text string) bool {
 
 // dates reports whether the texts of a column are dates.
 func (c *column) dates() bool {
-	digits := true
-	for _, text := range c.texts {
-		digits = digits && strings.Trim(text, "0123456789") == ""
-	}
+	zoned := cells.Layout{Clock: cells.Clock{Zone: time.UTC}}
 	switch {
-	case !cells.ReadsAll("", c.texts):
-		c.layouts = cells.DateLayouts(c.texts)
-		if c.layouts == nil {
+	case cells.ReadsAll("", c.texts):
+	case every(c.texts, func(text string) bool { _, err := zoned.Parse(text); return err == nil }):
+		c.local = true
+	default:
+		if c.layouts = cells.DateLayouts(c.texts); c.layouts == nil {
 			return false
 		}
-	case digits && !slices.ContainsFunc(c.texts, func(text string) bool { return !isDay(text) }):
-	case digits && !slices.ContainsFunc(c.texts, func(text string) bool { return !isYear(text) }):
-		c.kind = kindYear
-		return true
-	case digits:
-		return false
 	}
 	c.kind = kindDate
 	return true

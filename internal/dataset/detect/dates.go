@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 )
@@ -53,6 +54,24 @@ func (g *guess) findDeclared() {
 		c.used = true
 		g.declared = append(g.declared, c)
 	}
+	var first *column // fallbacks share the options of the first column that has dates
+	g.declared = slices.DeleteFunc(g.declared, func(c *column) bool {
+		if first == nil && c.kind == kindDate {
+			first = c
+		}
+		c.used = c.kind == kindEmpty || c.local == first.local && (c.layouts == nil) == (first.layouts == nil)
+		return !c.used
+	})
+}
+
+// askZone asks for the zone of report or declare dates that have a time of day without one.
+func (g *guess) askZone() {
+	for _, c := range append([]*column{g.reported}, g.declared...) {
+		if c != nil && c.local {
+			g.say("time-zone", question, "the zone of times such as "+c.texts[0]+": UTC, America/New_York, Asia/Shanghai, ...")
+			return
+		}
+	}
 }
 
 // askDeclared asks whether one of the unused date columns has the publication dates, unless their
@@ -88,7 +107,7 @@ func (g *guess) follows(c, other *column) bool {
 
 // dateIn returns the column's date in a row.
 func (c *column) dateIn(r Row) (seconds int64, ok bool) {
-	layout, err := cells.ParseLayout(strings.Join(c.layouts, ""), cells.Clock{})
+	layout, err := cells.ParseLayout(strings.Join(c.layouts, ""), cells.Clock{Zone: time.UTC})
 	if err != nil || c.index >= len(r.Fields) {
 		return 0, false
 	}
@@ -158,6 +177,9 @@ func (g *guess) writeDeclared(b *strings.Builder, m *Mapping) {
 		fmt.Fprintf(b, "fallback = %s\n", strings.Join(names[1:], ", "))
 	}
 	general, layouts := g.value("date-layout"), cells.DateLayouts(texts)
+	if general == "" && !slices.ContainsFunc(g.declared, func(c *column) bool { return c.layouts != nil }) {
+		return
+	}
 	if len(texts) == 0 || cells.ReadsAll(general, texts) || general == question && g.reported != nil && len(layouts) > 1 &&
 		slices.Equal(layouts, g.reported.layouts) {
 		return
@@ -175,5 +197,5 @@ func (g *guess) writeDeclared(b *strings.Builder, m *Mapping) {
 
 // isDates reports whether a column has dates, possibly in a form that cannot be read.
 func (c *column) isDates() bool {
-	return c.kind == kindDate || c.kind == kindYear && isDateName(c.header) || (c.kind == kindText || c.kind == kindNumber) && isDateName(c.header)
+	return c.kind == kindDate || c.kind != kindEmpty && isDateName(c.header)
 }

@@ -52,16 +52,20 @@ func Read(t dataset.Table) (rows []Row) {
 type Mapping struct {
 	Text      string
 	Questions []string // the keys that are open
+	// IgnoredDates are the columns of dates that the mapping does not use.
+	IgnoredDates []string
 }
 
 // guess is what a file is taken for.
 type guess struct {
 	Sample
-	header  []string
-	columns []column
-	skip    []string
-	rows    []Row // the reports
-	lines   []line
+	header   []string
+	columns  []column
+	skip     []string
+	rows     []Row // the reports
+	lines    []line
+	reported *column   // the report dates, or their years; nil = unknown
+	declared []*column // the declare dates, and their fallbacks
 	// canonical says that the columns have the names of a canonical file.
 	canonical bool
 	// pivoted says that the columns, or the rows, name something else than indicators.
@@ -79,12 +83,15 @@ func Describe(s Sample) (*Mapping, error) {
 	}
 	g.canonical = slices.Contains(g.header, "subject") && slices.Contains(g.header, "report_date")
 	g.readColumns()
+	g.useGiven()
 	g.numbers()
 	if g.canonical {
 		g.dates()
 	} else {
 		g.roles()
 	}
+	g.askDeclared()
+	g.askZone()
 	return g.write(), nil
 }
 

@@ -13,13 +13,13 @@ import (
 // file has counts.
 var (
 	subjectNames = []string{"subject", "tscode", "secucode", "ticker", "symbol", "subjectkey", "countrycode", "countryiso3code", "iso3", "isin", "cik", "股票代码",
-		"证券代码", "代码", "code", "stock", "country", "entity", "id"}
-	dateNames = []string{"reportdate", "enddate", "periodend", "报告期", "报告日", "截止日期", "observationdate", "tradedate", "日期", "date", "day", "period", "time",
-		"fiscalyear", "year", "年份"}
-	declareNames = []string{"declaredate", "fanndate", "anndate", "noticedate", "filed", "filingdate", "filedate", "公告日期"}
-	nameNames    = []string{"name", "companyname", "company", "股票简称", "证券简称", "securitynameabbr", "countryname", "名称"}
-	labelNames   = []string{"indicator", "indicatorcode", "indicatorid", "variable", "metric", "concept", "item", "measure", "series", "指标", "项目", "indicatorname"}
-	valueNames   = []string{"value", "val", "obsvalue", "amount", "数值", "值"}
+		"证券代码", "公司代码", "代码", "stkcd", "permno", "gvkey", "stockcode", "companycode", "code", "stock", "country", "entity", "id"}
+	dateNames = []string{"reportdate", "enddate", "periodend", "periodenddate", "fiscaldateending", "datadate", "accper", "statdate", "报告期", "报告日",
+		"报告日期", "截止日期", "observationdate", "tradedate", "日期", "date", "day", "period", "time",
+		"fiscalyear", "year", "年份", "年度", "年"}
+	nameNames  = []string{"name", "companyname", "company", "股票简称", "证券简称", "securitynameabbr", "countryname", "名称"}
+	labelNames = []string{"indicator", "indicatorcode", "indicatorid", "variable", "metric", "concept", "item", "measure", "series", "指标", "项目", "indicatorname"}
+	valueNames = []string{"value", "val", "obsvalue", "amount", "数值", "值"}
 )
 
 // plain returns a name in small letters, without spaces and signs.
@@ -69,11 +69,8 @@ func (g *guess) of(k kind) (found []*column) {
 func (g *guess) roles() {
 	spread := g.spread()
 	g.pivoted = spread
-	if declared := g.named(declareNames, kindDate); declared != nil && len(g.of(kindDate)) > 1 {
-		declared.used = true
-		g.lines = append(g.lines, line{"[declare_date]", declared.name, ""})
-	}
-	if !spread {
+	g.findDeclared()
+	if !spread && g.Words["date"] == "" {
 		g.date()
 	}
 	label := g.named(labelNames, kindText)
@@ -88,7 +85,7 @@ func (g *guess) roles() {
 	} else if spread {
 		g.say("indicator", question, "the indicator of the values: =ID, such as =close, or the column that names it")
 	}
-	if reports := g.named([]string{"reporttype"}, kindText, kindNumber); reports != nil {
+	if reports := g.named([]string{"reporttype", "typrep"}, kindText, kindNumber, kindLabel); reports != nil {
 		reports.used = true
 		g.say("report-type", reports.name, "")
 	}
@@ -137,32 +134,45 @@ func (g *guess) date() {
 	if len(g.all(dateNames, kindDate)) > 1 {
 		found = nil
 	}
-	if dates := g.of(kindDate); found == nil && len(dates) == 1 { // the only one
+	switch dates := g.of(kindDate); {
+	case found == nil && len(dates) == 1: // the only one
 		found = dates[0]
+	case found != nil && found.kind == kindYear && len(dates) > 0: // a day may be the end of that year, or another event
+		found = nil
 	}
 	if found == nil {
 		g.say("date", question, "the column with the end of the period, or =2023-12-31 for all rows"+among(append(g.of(kindDate), g.of(kindYear)...)))
 		return
 	}
-	found.used = true
+	if found.used, g.reported = true, found; found.kind == kindYear && g.yearAndPeriod(found) {
+		return
+	}
 	clock := g.named([]string{"time"}, kindText, kindDate)
 	if clock == nil || found.name == clock.name {
 		g.say("date", found.name, "")
 		if found.layouts != nil {
-			g.layout(found.layouts, found.texts[0])
+			g.layout(found.layouts, found.all[0])
 		}
 		return
 	}
 	g.say("date", found.name+" + "+clock.name, "")
 	g.say("date-layout", question, fmt.Sprintf("the layout of values such as %s %s, for example "+
-		"DD/MM/YYYY hh:mm", found.texts[0], clock.texts[0]))
+		"DD/MM/YYYY hh:mm", found.all[0], clock.all[0]))
 	clock.used = true
 }
 
 // dates says how the dates of a canonical file are written, if they have no form of their own.
 func (g *guess) dates() {
-	if c := g.named([]string{"reportdate"}, kindDate); c != nil && c.layouts != nil {
-		g.layout(c.layouts, c.texts[0])
+	g.findDeclared()
+	for i := range g.columns {
+		switch c := &g.columns[i]; c.name {
+		case "report_date":
+			if c.used, g.reported = true, c; c.layouts != nil {
+				g.layout(c.layouts, c.all[0])
+			}
+		case "subject", "declare_date", "report_type", "period", "year", "listing_date", "effective":
+			c.used = true
+		}
 	}
 }
 
@@ -180,9 +190,12 @@ func among(columns []*column) string {
 
 // subject finds the column with the subjects.
 func (g *guess) subject(spread bool) {
-	found := g.named(subjectNames, kindText, kindNumber)
-	texts := g.of(kindText)
-	if several := g.all(subjectNames, kindText, kindNumber); len(several) > 1 {
+	if g.Words["subject"] != "" {
+		return
+	}
+	found := g.named(subjectNames, kindText, kindNumber, kindCode)
+	texts := slices.DeleteFunc(append(g.of(kindCode), g.of(kindText)...), (*column).isDates)
+	if several := g.all(subjectNames, kindText, kindNumber, kindCode); len(several) > 1 {
 		found, texts = nil, several
 	}
 	if found == nil && len(texts) == 1 {
@@ -192,6 +205,9 @@ func (g *guess) subject(spread bool) {
 	case found != nil:
 		found.used = true
 		g.say("subject", found.name, "")
+		if slices.ContainsFunc(found.all, func(text string) bool { return strings.Contains(text, ",") }) {
+			g.say("comma", ".", "replaces the commas in subjects, which cannot contain any")
+		}
 	case len(texts) > 1:
 		g.say("subject", question, "the column with the subject of each row, or =ID for all rows"+among(texts))
 	case spread:

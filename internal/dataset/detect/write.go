@@ -29,12 +29,7 @@ func (g *guess) write() *Mapping {
 		}
 		fmt.Fprintf(&b, "%s = %s\n", word, value)
 	}
-	declared := ""
 	for _, l := range g.lines {
-		if l.word == "[declare_date]" {
-			declared = l.value
-			continue
-		}
 		text := l.word + " = " + l.value
 		if l.value == question {
 			m.Questions = append(m.Questions, l.word)
@@ -44,14 +39,13 @@ func (g *guess) write() *Mapping {
 		}
 		b.WriteString(text + "\n")
 	}
-	if declared != "" {
-		fmt.Fprintf(&b, "\n[declare_date]\ncolumn = %s\n", declared)
-	}
+	g.writeDeclared(&b, m)
 	if g.canonical {
 		b.WriteString("; The columns have the canonical names and need no mapping.\n")
 	} else {
 		g.writeColumns(&b)
 	}
+	g.writeIgnored(&b, m)
 	m.Text = b.String()
 	return m
 }
@@ -62,12 +56,26 @@ func (g *guess) writeColumns(b *strings.Builder) {
 		name.used = true
 		fmt.Fprintf(b, "\n[attributes]\nname = %s\n", name.name)
 	}
+	if year := g.named([]string{"fiscalyear", "year"}, kindYear); year != nil && g.reported != nil {
+		year.used = true
+		fmt.Fprintf(b, "\n[year]\ncolumn = %s\n", year.name)
+	}
 	g.writeIndicators(b)
+}
+
+// writeIgnored lists the unused columns. A canonical file uses all but dates and row numbers.
+func (g *guess) writeIgnored(b *strings.Builder, m *Mapping) {
 	var ignored []string
 	for i := range g.columns {
 		c := &g.columns[i]
-		if c.used || g.header[i] == "" && c.kind == kindEmpty {
+		if c.used || c.header == "" && c.kind == kindEmpty {
 			continue
+		}
+		if g.canonical && c.kind != kindDate && (c.kind != kindLabel || !indexName.MatchString(c.header)) {
+			continue
+		}
+		if c.isDates() {
+			m.IgnoredDates = append(m.IgnoredDates, c.name)
 		}
 		name := c.name
 		if strings.ContainsAny(name, "#;`\"") {
@@ -77,6 +85,9 @@ func (g *guess) writeColumns(b *strings.Builder) {
 	}
 	if len(ignored) > 0 {
 		fmt.Fprintf(b, "\n[ignore]                        ; unused columns\ncolumns = %s\n", strings.Join(ignored, ", "))
+	}
+	if len(m.IgnoredDates) > 0 {
+		fmt.Fprintf(b, "; These ignored columns have dates: %s\n", strings.Join(m.IgnoredDates, ", "))
 	}
 }
 
@@ -88,7 +99,7 @@ func (g *guess) writeIndicators(b *strings.Builder) {
 		}
 		return
 	}
-	numbers := slices.DeleteFunc(append(g.of(kindNumber), g.of(kindYear)...), func(c *column) bool { return indicator(c.name) == "" })
+	numbers := slices.DeleteFunc(append(g.of(kindNumber), g.of(kindYear)...), func(c *column) bool { return indicator(c.name) == "" || c.isDates() })
 	for _, c := range numbers {
 		c.used = true
 	}

@@ -56,8 +56,9 @@ func Detect(ctx context.Context, path string, stdin io.Reader, words map[string]
 	return mapping, nil
 }
 
-// separators are the characters that may stand between columns.
-const separators = ",;\t|"
+// separators are the characters that may separate columns. Of two that fit equally well, the first
+// is taken: fields often contain commas, but rarely tabs.
+const separators = "\t,;|"
 
 // sampleText reads the first rows of a text, by the separator that makes columns of it.
 func (f *file) sampleText(s *detect.Sample, form *dataset.Form) error {
@@ -68,7 +69,7 @@ func (f *file) sampleText(s *detect.Sample, form *dataset.Form) error {
 	if err != nil {
 		return err
 	}
-	best := 0
+	best, found := 0, byte(',')
 	for _, separator := range []byte(separators) {
 		if form.Delimiter != 0 && separator != form.Delimiter {
 			continue
@@ -82,12 +83,16 @@ func (f *file) sampleText(s *detect.Sample, form *dataset.Form) error {
 			return err
 		}
 		rows := detect.Read(t)
-		if n := regular(rows); n > best || s.Rows == nil {
-			best, s.Rows = n, rows
-			if separator != ',' {
-				s.Words = with(s.Words, "delimiter", string(separator))
-			}
+		n := regular(rows)
+		if n > 0 && separator == '\t' && !padsWithTabs(rows) {
+			n += len(rows) // outweighs any difference in the number of columns
 		}
+		if n > best || s.Rows == nil {
+			best, s.Rows, found = n, rows, separator
+		}
+	}
+	if found != ',' && best > 0 {
+		s.Words = with(s.Words, "delimiter", string(found))
 	}
 	return nil
 }
@@ -115,4 +120,18 @@ func regular(rows []detect.Row) int {
 		}
 	}
 	return best
+}
+
+// padsWithTabs reports whether rows that were split at tabs are comma-separated, with tabs around
+// their fields. Some programs add those to keep spreadsheets from reformatting codes.
+func padsWithTabs(rows []detect.Row) bool {
+	fields := rows[len(rows)/2].Fields
+	filled := 0
+	for _, f := range fields {
+		if strings.HasPrefix(f, ",") || strings.HasSuffix(f, ",") {
+			return true
+		}
+		filled += min(len(f), 1)
+	}
+	return filled < 2
 }
