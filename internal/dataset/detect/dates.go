@@ -28,7 +28,7 @@ var (
 // useGiven marks the columns to which the user's options give a role.
 func (g *guess) useGiven() {
 	for _, word := range []string{"subject", "date", "declare-date", "report-type", "topic", "indicator", "value", "ignore"} {
-		for _, name := range strings.Split(strings.ReplaceAll(g.Words[word], " + ", ","), ",") {
+		for _, name := range append(strings.Split(strings.ReplaceAll(g.Words[word], " + ", ","), ","), g.Words[word]) {
 			for i := range g.columns {
 				if c := &g.columns[i]; c.name == strings.TrimSpace(name) {
 					if c.used = true; word == "date" {

@@ -89,10 +89,9 @@ func TestFacts(t *testing.T) {
 	got, err := rows(f)
 	want := []string{strings.Join(FactColumns, "|"),
 		"320193|Made Up Inc.|us-gaap|Assets|USD||2022-12-31|12m|90|10-K|2023-02-01|2022|FY",
-		"320193|Made Up Inc.|us-gaap|Assets|USD||2022-12-31|3m|90|10-Q|2023-05-01||",
+		"320193|Made Up Inc.|us-gaap|Revenues|USD|2022-01-02|2022-12-31|12m|20.5|10-K|2023-02-01|2022|FY",
 		"320193|Made Up Inc.|us-gaap|Assets|USD||2023-03-31|3m|95|10-Q|2023-05-01|2023|Q1",
-		"320193|Made Up Inc.|us-gaap|Revenues_CAD|CAD|2023-01-01|2023-03-31|3m|7|10-Q|2023-05-01|2023|Q1",
-		"320193|Made Up Inc.|us-gaap|Revenues|USD|2022-01-02|2022-12-31|12m|20.5|10-K|2023-02-01|2022|FY"}
+		"320193|Made Up Inc.|us-gaap|Revenues_CAD|CAD|2023-01-01|2023-03-31|3m|7|10-Q|2023-05-01|2023|Q1"}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("%v\n%s", err, diff)
 	}

@@ -239,7 +239,8 @@ func findPeriods(filings []*filing) *calendar {
 	}
 	slices.SortFunc(others, func(a, b int64) int { return cmp.Or(cmp.Compare(dates[b].facts, dates[a].facts), cmp.Compare(a, b)) })
 	for _, end := range others {
-		if main := dates[end].main(opens[end]); main != instant && !c.near(end) {
+		// The year before a short transition period ends close to it.
+		if main := dates[end].main(opens[end]); main != instant && !c.near(end, dates[end].yearEnd) {
 			c.byEnd[end] = dates[end].period(end, main)
 		}
 	}
@@ -347,10 +348,11 @@ func (e *evidence) period(end int64, main span) *period {
 	return p
 }
 
-// near reports whether a period ends less than a period away from a day.
-func (c *calendar) near(day int64) bool {
+// near reports whether a period ends less than a period away from a day, optionally without regard to
+// periods of irregular length.
+func (c *calendar) near(day int64, regularOnly bool) bool {
 	for d := day - minPeriod + 1; d < day+minPeriod; d++ {
-		if c.byEnd[d] != nil {
+		if p := c.byEnd[d]; p != nil && (!regularOnly || p.main.standard()) {
 			return true
 		}
 	}
