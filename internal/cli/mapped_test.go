@@ -57,6 +57,7 @@ var mappedScreens = []struct {
 		map[string]string{"declare_date -at 2021": "2022-04-01", "declare_date -at 2022": "2023-03-01", "declare_date": "2024-03-01"}},
 	{"subject,report_date,v\nA,2023,1\n", "-declare-date =2024-02-01", map[string]string{"declare_date": "2024-02-01"}},
 	{"ticker,year,quarter,Filing Date,v\nA,2023,Q2,2023-08-01,1\n", "-detect", map[string]string{"report_date,declare_date": "2023-06-30,2023-08-01"}},
+	{"ticker,date,what,n,other\nA,2023-12-31,sales,5,6\n", "-detect -indicator what -value n", map[string]string{"sales": "5"}},
 	{"ticker,date,published,v\nA,2023-12-31,28.02.2024,1\n", "-detect", map[string]string{"declare_date": "2024-02-28"}},
 	{",subject,report_date,pub_date,v\n0,A,2023-12-31,20240228,1\n", "-detect", map[string]string{"declare_date,v": "2024-02-28,1"}},
 }
@@ -160,7 +161,7 @@ func TestDeclareDateColumnsMustExist(t *testing.T) {
 
 func TestBuiltInMappingsSetKindsAndSeries(t *testing.T) {
 	for _, name := range maps.Names() {
-		m, err := dataset.LoadMapping(name)
+		m, err := dataset.ReadMapping(name, map[string]string{"subject": "=A"})
 		if err != nil {
 			t.Fatal(err)
 		}

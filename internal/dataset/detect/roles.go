@@ -75,10 +75,18 @@ func (g *guess) roles() {
 	}
 	label := g.named(labelNames, kindText)
 	value := g.named(valueNames, kindNumber)
-	if label != nil && (spread || value != nil) {
+	if given := g.Words["indicator"]; given != "" {
+		g.pivoted = spread || given[0] != '='
+		if !spread && value != nil && g.Words["value"] == "" {
+			value.used = true
+			g.say("value", value.name, "")
+		} else if !spread {
+			g.say("value", question, "the column with the values"+among(g.of(kindNumber)))
+		}
+	} else if label != nil && (spread || value != nil || g.Words["value"] != "") {
 		label.used, g.pivoted = true, true
 		g.say("indicator", label.name, "")
-		if !spread {
+		if !spread && g.Words["value"] == "" {
 			value.used = true
 			g.say("value", value.name, "")
 		}
@@ -101,7 +109,7 @@ func (g *guess) spread() bool {
 			dates = append(dates, name)
 		}
 	}
-	if len(dates) < 2 || g.named(dateNames, kindDate, kindYear) != nil {
+	if len(dates) < 2 || g.Words["date"] != "" || g.named(dateNames, kindDate, kindYear) != nil {
 		return false
 	}
 	g.say("columns", string(dataset.NamesDates), fmt.Sprintf("%d of them, such as %s", len(dates), dates[0]))

@@ -94,7 +94,7 @@ func (g *guess) writeIgnored(b *strings.Builder, m *Mapping) {
 // writeIndicators writes which columns are indicators.
 func (g *guess) writeIndicators(b *strings.Builder) {
 	if g.pivoted {
-		if slices.ContainsFunc(g.lines, func(l line) bool { return l.word == "indicator" && l.value != question }) {
+		if column := g.value("indicator"); column != "" && column != question && column[0] != '=' {
 			b.WriteString("\n[indicators]                    ; name in the file = indicator; the last line is for all others\n* = *\n")
 		}
 		return

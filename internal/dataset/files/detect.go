@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
@@ -16,7 +17,11 @@ const maxSample = 4 << 20
 // Detect looks at the first rows of a file and writes the mapping by which it can be imported.
 // words is what the user says of it.
 func Detect(ctx context.Context, path string, stdin io.Reader, words map[string]string) (*detect.Mapping, error) {
-	m, err := dataset.ReadMapping("", words)
+	opening := maps.Clone(words)
+	for _, word := range []string{"columns", "indicator", "value"} { // valid only together, and detection completes them
+		delete(opening, word)
+	}
+	m, err := dataset.ReadMapping("", opening)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +92,7 @@ func (f *file) sampleText(s *detect.Sample, form *dataset.Form) error {
 		if n > 0 && separator == '\t' && !padsWithTabs(rows) {
 			n += len(rows) // outweighs any difference in the number of columns
 		}
-		if n > best || s.Rows == nil {
+		if n > best || s.Rows == nil || best == 0 && separator == ',' {
 			best, s.Rows, found = n, rows, separator
 		}
 	}
@@ -106,8 +111,8 @@ func with(words map[string]string, name, value string) map[string]string {
 	return all
 }
 
-// regular returns how many rows have the number of columns that most have, times that number: rows
-// that a wrong separator cuts have one column, or some this and some that number.
+// regular scores a separator by how many rows have the same number of columns, and then by that
+// number. A wrong separator leaves one column, or varying numbers of them.
 func regular(rows []detect.Row) int {
 	counts := map[int]int{}
 	for _, r := range rows {
@@ -115,7 +120,7 @@ func regular(rows []detect.Row) int {
 	}
 	best := 0
 	for width, n := range counts {
-		if width > 1 && n*2 > len(rows) {
+		if width > 1 {
 			best = max(best, n*len(rows)+width)
 		}
 	}
