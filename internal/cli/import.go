@@ -124,7 +124,6 @@ func (i *importFlags) file(ctx context.Context, s Streams, d destination, bad *r
 	if o.Mapping != nil {
 		o.Mapping.Describe(&table)
 		o.Table, pass.Table, pass.Kinds = table, table, o.Mapping.Kinds()
-		o.Kinds = pass.Kinds
 	}
 	if pass.About, err = i.about(); err != nil {
 		return err
@@ -253,6 +252,7 @@ func (i *importFlags) warn(w io.Writer, path string, sum *dataset.Summary, err e
 // pass reads a file once. It also returns the columns of its values.
 func (i *importFlags) pass(ctx context.Context, s Streams, d destination, path, what string, o dataset.SourceOptions,
 	pass dataset.ImportOptions) (sum dataset.Summary, columns []string, err error) {
+	o.Kinds = pass.Kinds
 	if i.create && pass.About == nil {
 		o.OnAbout = func(t *protocol.Table) { pass.About = t }
 	}

@@ -130,7 +130,8 @@ made_midway.csv
 // tookTime matches what differs from run to run.
 var tookTime = regexp.MustCompile(` in [0-9.]+ s \([0-9]+ rows/s\)`)
 
-// undeclaredLine is the warning that nearly every odd file gets. TestImportWarnsOfDeclareDates tests it.
+// undeclaredLine is the warning that nearly every odd file gets. TestImportWarnsOfDeclareDates
+// tests it.
 var undeclaredLine = regexp.MustCompile(`(?m)^.*: warning: \d+ reports have no declare date, .*\n`)
 
 // importLine is what names an import, by another id each time.

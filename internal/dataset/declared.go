@@ -77,8 +77,8 @@ type declaration struct {
 	knownBy protocol.Instant
 }
 
-// setDeclared uses one of several columns of declare dates, or the column known_by. A marker such as
-// NaN leaves the date to the others.
+// setDeclared uses one of several columns of declare dates, or the column known_by. A marker such
+// as NaN leaves the date to the others.
 func (a *assembler) setDeclared(act *action, text string) error {
 	if a.numbers.IsMissing(text) || text == "NaT" {
 		return nil

@@ -27,7 +27,8 @@ type ImportOptions struct {
 	// Table is the table of the reports: the one that the source was opened with. It must have a
 	// name.
 	Table protocol.Table
-	// Kinds are those of the indicators that the import creates, by name or pattern (Mapping.Kinds).
+	// Kinds are those of the indicators that the import creates, by name or pattern
+	// (Mapping.Kinds).
 	Kinds map[string]protocol.Measure
 	// About is what is known of the table and of the indicators that the import creates: those of
 	// them that the table lacks are created with the first write, described so and in this order.

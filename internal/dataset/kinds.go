@@ -73,8 +73,8 @@ func matches(pattern, name string) bool {
 	return strings.HasSuffix(name, parts[len(parts)-1])
 }
 
-// addKinds adds the kinds that a table knows, by the names in its rows, to those of the options. The
-// mapping takes precedence.
+// addKinds adds the kinds that a table knows, by the names in its rows, to those of the options.
+// The mapping takes precedence.
 func addKinds(t Table, o *SourceOptions) {
 	source, ok := t.(interface {
 		Kinds() map[string]protocol.Measure

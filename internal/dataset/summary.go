@@ -28,8 +28,8 @@ type Summary struct {
 	// the first of them.
 	Early      int
 	FirstEarly string
-	// Undeclared counts the reports without a declare date. Daily is set if their table has the cadence
-	// day, or their dates are days apart.
+	// Undeclared counts the reports without a declare date. Daily is set if their table has the
+	// cadence day, or their dates are days apart.
 	Undeclared int
 	Daily      bool
 	// Late counts the reports that are dated by a later filing; FirstLate is the first of them.

@@ -20,21 +20,21 @@ type dateSteps struct {
 	short, long int
 }
 
-func (s *dateSteps) add(r *protocol.Report) {
-	for i, subject := range s.subjects {
+func (d *dateSteps) add(r *protocol.Report) {
+	for i, subject := range d.subjects {
 		if subject != r.Subject {
 			continue
 		}
-		if step := max(r.ReportDate-s.last[i], s.last[i]-r.ReportDate); step > maxDailyStep {
-			s.long++
+		if step := max(r.ReportDate-d.last[i], d.last[i]-r.ReportDate); step > maxDailyStep {
+			d.long++
 		} else if step > 0 {
-			s.short++
+			d.short++
 		}
-		s.last[i] = r.ReportDate
+		d.last[i] = r.ReportDate
 		return
 	}
-	if len(s.subjects) < sampledSubjects {
-		s.subjects, s.last = append(s.subjects, strings.Clone(r.Subject)), append(s.last, r.ReportDate)
+	if len(d.subjects) < sampledSubjects {
+		d.subjects, d.last = append(d.subjects, strings.Clone(r.Subject)), append(d.last, r.ReportDate)
 	}
 }
 

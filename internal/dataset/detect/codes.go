@@ -9,8 +9,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 )
 
-// Names of columns whose numbers are not quantities. A Latin ending must be a word of its own, as in
-// org_id or OrgId: "paid" is not an ID.
+// Names of columns whose numbers are not quantities. A Latin ending must be a word of its own, as
+// in org_id or OrgId: "paid" is not an ID.
 var (
 	codeName = regexp.MustCompile(`(?i:(^|[ _.-])(id|code|key|cik|cusip|sedol|isin|gvkey|permno|permco|stkcd|ticker|symbol))$|` +
 		`[a-z](Id|ID|Code|Key)$|(代码|代碼|代号|代號|编码|编号|コード)$`)
@@ -26,8 +26,8 @@ func isDateName(name string) bool {
 		slices.Contains(dateNames, plain(name)) && !slices.Contains([]string{"day", "time", "period"}, plain(name))
 }
 
-// classifyNumbers finds out what a column of plain numbers is; false = it has other text. Amounts of
-// nine digits are valid Unix times, and codes are valid amounts, so the name has to decide.
+// classifyNumbers finds out what a column of plain numbers is; false = it has other text. Amounts
+// of nine digits are valid Unix times, and codes are valid amounts, so the name has to decide.
 func (c *column) classifyNumbers() bool {
 	digits := make([]string, 0, len(c.all))
 	for _, text := range c.all {

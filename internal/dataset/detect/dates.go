@@ -162,7 +162,8 @@ func (g *guess) value(word string) string {
 // isoLayouts are the layouts of common dates that need none, for use beside dates that do.
 var isoLayouts = []string{"YYYY-MM-DD", "YYYYMMDD", "YYYY/M/D", "YYYY-MM-DD hh:mm:ss", "YYYY-MM-DDThh:mm:ssZ", "YYYY-MM-DDThh:mm:ss"}
 
-// writeDeclared writes the section [declare_date]. It has a layout if that of the file does not fit.
+// writeDeclared writes the section [declare_date]. It has a layout if that of the file does not
+// fit.
 func (g *guess) writeDeclared(b *strings.Builder, m *Mapping) {
 	if len(g.declared) == 0 || g.canonical && len(g.declared) == 1 && g.declared[0].name == "declare_date" && g.declared[0].layouts == nil &&
 		g.value("date-layout") == "" {

@@ -5,7 +5,7 @@ package jsonrows
 //
 //  1. A filing is about one period, which is inferred from the dates of its facts. fy, fp and form
 //     describe the filing, so they say nothing about the comparative figures in it.
-//  2. The periods are those of the filings, and the earlier ones for which filings give comparatives.
+//  2. The periods are those of the filings, and earlier ones for which they give comparatives.
 //  3. A fact joins the period that ends on its date, and a cover-page fact that of its filing.
 //
 // A fact with any other date describes an event. As a report of its own it would hide the period's
@@ -82,7 +82,8 @@ type filing struct {
 func (f *filing) amends() bool { return strings.HasSuffix(f.Form, "/A") }
 func (f *filing) form() string { return strings.TrimSuffix(f.Form, "/A") }
 
-// regular returns the span of the period that the form reports on; instant = it is no periodic form.
+// regular returns the span of the period that the form reports on; instant = it is no periodic
+// form.
 func (f *filing) regular() span {
 	switch f.form() {
 	case "10-Q", "10-QT":
@@ -348,8 +349,8 @@ func (e *evidence) period(end int64, main span) *period {
 	return p
 }
 
-// near reports whether a period ends less than a period away from a day, optionally without regard to
-// periods of irregular length.
+// near reports whether a period ends less than a period away from a day, optionally without regard
+// to periods of irregular length.
 func (c *calendar) near(day int64, regularOnly bool) bool {
 	for d := day - minPeriod + 1; d < day+minPeriod; d++ {
 		if p := c.byEnd[d]; p != nil && (!regularOnly || p.main.standard()) {

@@ -14,8 +14,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// factsOf opens filings written as lines: "FORM FILED FY FP" begins a filing, and "CONCEPT [START..]END
-// VALUE" is one of its facts. The concepts Shares and Float are on the cover page.
+// factsOf opens filings written as lines: "FORM FILED FY FP" begins a filing, and "CONCEPT
+// [START..]END VALUE" is one of its facts. The concepts Shares and Float are on the cover page.
 func factsOf(t *testing.T, text string) *Facts {
 	t.Helper()
 	taxonomies := map[string]map[string]map[string]map[string][]map[string]any{"dei": {}, "us-gaap": {}}
