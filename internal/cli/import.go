@@ -270,6 +270,9 @@ func (i *importFlags) pass(ctx context.Context, s Streams, d destination, path, 
 		return sum, nil, err
 	}
 	defer src.Close()
+	if first := what != "" || !i.checksFirst(path); first && src.Note() != "" {
+		fmt.Fprintf(s.Out, "%s: %s\n", path, src.Note())
+	}
 	pass.OnProgress = func(p dataset.Progress) { meter.Show(p.Rows, p.Done, p.Total, p.Rejected) }
 	sum, err = dataset.Import(ctx, src, d, pass)
 	meter.Finish()

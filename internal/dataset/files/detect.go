@@ -2,6 +2,7 @@ package files
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -48,7 +49,7 @@ func Detect(ctx context.Context, path string, stdin io.Reader, words map[string]
 		}
 		form.Skip = dataset.Skip{} // the sample shows where the header is
 		if t, err = f.table(ctx, kind, &form, &dataset.SourceOptions{}); err == nil {
-			s.Rows = detect.Read(t)
+			s.Rows, err = sampleTable(t)
 		}
 	}
 	if err != nil {
@@ -56,9 +57,34 @@ func Detect(ctx context.Context, path string, stdin io.Reader, words map[string]
 	}
 	mapping, err := detect.Describe(s)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, f.withNote(fmt.Errorf("%s: %w", path, err))
+	}
+	if f.note != "" && form.Sheet == "" {
+		mapping.Text += "\n; " + f.note + "\n"
 	}
 	return mapping, nil
+}
+
+// sampleTable reads the first rows of a table. A bad row only ends the sample, but an error that
+// would stop the import, such as damage, is returned.
+func sampleTable(t dataset.Table) ([]detect.Row, error) {
+	watched := &watchedTable{Table: t}
+	rows := detect.Read(watched)
+	if _, badRow := errors.AsType[*dataset.RowError](watched.err); badRow || watched.err == io.EOF {
+		return rows, nil
+	}
+	return rows, watched.err
+}
+
+// watchedTable keeps the last error of a table.
+type watchedTable struct {
+	dataset.Table
+	err error
+}
+
+func (w *watchedTable) Next(row *dataset.Row) error {
+	w.err = w.Table.Next(row)
+	return w.err
 }
 
 // separators are the characters that may separate columns. Of two that fit equally well, the first

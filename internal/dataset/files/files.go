@@ -63,12 +63,17 @@ func Open(ctx context.Context, path string, stdin io.Reader, o dataset.SourceOpt
 	o.Waits = f.at == nil
 	src, err := f.source(ctx, &o)
 	if err != nil {
-		if f.note != "" { // a bad header often means the wrong sheet
-			err = fmt.Errorf("%w (%s)", err, f.note)
-		}
-		return nil, errors.Join(err, f.close())
+		return nil, errors.Join(f.withNote(err), f.close())
 	}
 	return &File{src, f}, nil
+}
+
+// withNote adds the sheet that is read to an error: a bad header often means the wrong sheet.
+func (f *file) withNote(err error) error {
+	if f.note == "" {
+		return err
+	}
+	return fmt.Errorf("%w (%s)", err, f.note)
 }
 
 // named returns an error with the name of its file, once.

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/dataset/xlsx"
 	"github.com/kamaitachi/kamaitachi/internal/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -104,5 +105,17 @@ func TestWorkbookCases(t *testing.T) {
 		if piped := workbookOutcome(t, dataset.Stdin, strings.NewReader(string(gzipped(t, string(data)))), c.words); piped != got {
 			t.Errorf("%s, compressed on standard input:\n%s\nwant %s", c.file, piped, got)
 		}
+	}
+}
+
+func TestDetectReportsWorkbookErrorsAndTheSheet(t *testing.T) {
+	if _, err := Detect(t.Context(), workbookDir+"x_bad_index.xlsx", nil, nil); !errors.Is(err, xlsx.ErrDamaged) {
+		t.Errorf("a damaged workbook: %v", err)
+	}
+	if _, err := Detect(t.Context(), "../xlsx/testdata/merged.xlsx", nil, map[string]string{"sheet": "Figures"}); !errors.Is(err, xlsx.ErrMerged) {
+		t.Errorf("merged cells: %v", err)
+	}
+	if m, err := Detect(t.Context(), workbookDir+"x_hidden_first.xlsx", nil, nil); err != nil || !strings.Contains(m.Text, `; reading sheet "Current"`) {
+		t.Errorf("several sheets: %v, %v", m, err)
 	}
 }
