@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -94,11 +93,20 @@ func (d *draft) collisions(a, b *series) (oldest report, n int) {
 
 // describeReport names a report by its identity within a series.
 func (d *draft) describeReport(r report) string {
-	text := fmt.Sprintf("of %s with type %q", times.Format(r.date), d.e.types.texts[r.typ()])
+	text := fmt.Sprintf("of %s with type %q", timeText(r.date), d.e.types.texts[r.typ()])
 	if r.declare != noDate {
-		text += ", declared " + times.Format(r.declare) + ","
+		text += ", declared " + timeText(r.declare) + ","
 	}
 	return text
+}
+
+// timeText formats a time as a day, or in RFC 3339 if it has a time of day.
+func timeText(seconds int64) string {
+	text := protocol.AppendDay(nil, seconds)
+	if s := seconds - protocol.DayStart(seconds); s != 0 {
+		text = fmt.Appendf(text, "T%02d:%02d:%02dZ", s/3600, s/60%60, s%60)
+	}
+	return string(text)
 }
 
 // interleave returns a series with the reports of two that have no identity in common.
