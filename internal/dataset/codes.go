@@ -52,6 +52,11 @@ func unpaddedKey(key string) string {
 	return key[:from] + key[from+zeros:]
 }
 
+// isTotal reports whether a subject key is the label of a totals row.
+func isTotal(key string) bool {
+	return slices.Contains([]string{"total", "totals", "grandtotal", "sum", "合计", "总计"}, folded(key))
+}
+
 // maxCodes bounds the keys that are remembered to find lost zeros.
 const maxCodes = 1 << 16
 
@@ -63,10 +68,16 @@ var codeWidths = []int{0, 4, 5, 6, 10}
 type lostZeros struct {
 	keys  map[string]string // the first key of the file, by unpaddedKey
 	twins map[string]string // another key of the file or the table, likewise
+	total string            // the subject of the last report, if it is named like a total
 }
 
 // add checks the subjects of a batch.
 func (l *lostZeros) add(b *batch) {
+	if n := len(b.put.Reports); n > 0 {
+		if l.total = ""; isTotal(b.put.Reports[n-1].Subject) {
+			l.total = strings.Clone(b.put.Reports[n-1].Subject)
+		}
+	}
 	if b.fresh == 0 {
 		return
 	}
@@ -148,6 +159,9 @@ func (i *importer) lookalikes() (warnings []string) {
 		from, to := codeIn(long)
 		warnings = append(warnings, fmt.Sprintf("the subjects %s and %s differ only in leading zeros%s; if they are the same, import with -pad %d",
 			short, long, more, to-from))
+	}
+	if i.zeros.total != "" {
+		warnings = append(warnings, fmt.Sprintf("the last row is read as the subject %q; if it is a sum of the others, remove it", i.zeros.total))
 	}
 	known := newColumns(&i.o.Table, false)
 	for _, name := range i.src.Created() {

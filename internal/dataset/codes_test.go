@@ -22,6 +22,7 @@ func TestImportWarnsAboutLookalikes(t *testing.T) {
 	for text, want := range map[string]string{
 		header + "000931,2021,1\n931,2022,1\n":        "the subjects 931 and 000931 differ only in leading zeros; if they are the same, import with -pad 6",
 		header + "hk:700.HK,2021,1\nhk:0700.HK,0,1\n": "-pad 4",
+		header + "a,2021,1\nTotal,2021,1\n":           `the last row is read as the subject "Total"`,
 		header + "777,2021,1\n":                       "777 and 000777",
 		header + "000777,2021,1\n9310,0,1\n931,0,1\n": "",
 		"subject,report_date,Income\na,2021,1\n":      `"Income" differs from "income" only in letter case`,

@@ -131,6 +131,9 @@ func (j *joined) of(fields [][]byte) []byte {
 	return j.text
 }
 
+// skipNotes is the advice for a line that is not a report.
+const skipNotes = "to skip lines with units, totals or notes, use -skip notes"
+
 // otherWidth returns the error about a row that has not the fields of the header. Where notes are
 // left out it may be one.
 func (a *Assembler) otherWidth(line int64, fields [][]byte) error {
@@ -138,6 +141,9 @@ func (a *Assembler) otherWidth(line int64, fields [][]byte) error {
 	row := a.bad(line, "", "", err).(*RowError)
 	if len(fields) < a.width && a.skipNoSubject && a.skipNoDate {
 		row.Skip = a.lacks(kindSubject, fields) || a.lacks(kindReportDate, fields)
+	}
+	if len(fields) == 1 && !row.Skip {
+		row.Reason = fmt.Errorf("%w; %s", err, skipNotes)
 	}
 	return row
 }
@@ -148,7 +154,7 @@ func (a *Assembler) otherWidth(line int64, fields [][]byte) error {
 func (a *Assembler) badField(line int64, fields [][]byte, field []byte, act *action, err error) error {
 	switch {
 	case a.lacks(kindSubject, fields):
-		reason := fmt.Errorf("%w: the line is not a report; to skip lines with units, totals or notes, use -skip notes", ErrEmpty)
+		reason := fmt.Errorf("%w: the line is not a report; %s", ErrEmpty, skipNotes)
 		return &RowError{File: a.file, Line: line, Column: subjectColumn, Reason: reason, Skip: a.skipNoSubject}
 	case a.skipNoDate && a.lacks(kindReportDate, fields):
 		return &RowError{File: a.file, Line: line, Column: protocol.ReportDateField, Reason: ErrEmpty, Skip: true}
@@ -241,6 +247,9 @@ func placeOf(i int) string { return fmt.Sprintf("column %d", i+1) }
 func (a *assembler) end(line int64, rec *Record) error {
 	rec.Line = line
 	if f := a.finish(rec); f != nil {
+		if errors.Is(f.reason, ErrEmpty) && isTotal(a.report.Subject) {
+			f.reason = fmt.Errorf("%w; %s", f.reason, skipNotes)
+		}
 		return &RowError{File: a.file, Line: line, Column: f.column, Reason: f.reason, Skip: f.skip}
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -14,7 +15,13 @@ const declareDateColumn = "declare_date"
 // declareDate reads where the declare dates are: in the first of some columns that has one, or one
 // date for all rows. The option declare-date replaces the columns of the section.
 func (m *mappingParser) declareDate(s section) error {
-	m.changesOnly = s.values["changes_only"] == "yes"
+	switch text := s.values["changes_only"]; strings.ToLower(text) {
+	case "yes", "true", "on", "1":
+		m.changesOnly = true
+	case "", "no", "false", "off", "0":
+	default:
+		return fmt.Errorf("changes_only = %s: expected yes or no", text)
+	}
 	column, constant, err := m.place(s, "declare-date")
 	if err != nil {
 		return err

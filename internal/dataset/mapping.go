@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/kamaitachi/kamaitachi/conf/maps"
 	"github.com/kamaitachi/kamaitachi/internal/textfile"
@@ -197,6 +198,9 @@ func (m *mappingParser) checkSection(s *ini.Section) error {
 		return fmt.Errorf("unknown section")
 	}
 	for _, k := range s.Keys() {
+		if !utf8.ValidString(k.Name() + k.Value()) {
+			return fmt.Errorf("%q = %q is not UTF-8; save the mapping as UTF-8", k.Name(), k.Value())
+		}
 		if len(k.ValueWithShadows()) > 1 {
 			return fmt.Errorf("%s is given twice", k.Name())
 		}

@@ -77,10 +77,16 @@ func (n *ndjsonSource) object() error {
 		if c.next() == '[' {
 			return fmt.Errorf("%w: it starts an array, but each line must be an object: jq -c '.[]' FILE converts it", ErrJSON)
 		}
+		if rest := borrow(c.text[c.at:]); strings.HasPrefix(rest, "//") || strings.HasPrefix(rest, "#") || strings.HasPrefix(rest, "```") {
+			return fmt.Errorf("%w: NDJSON has no comments or code fences; remove the line", ErrJSON)
+		}
 		return ErrJSON
 	}
 	for more := !c.skip('}'); more; {
 		name, ok := c.string()
+		if !ok && c.next() == '}' {
+			return fmt.Errorf("%w: remove the comma before the closing brace", ErrJSON)
+		}
 		if !ok || !c.skip(':') {
 			return ErrJSON
 		}
@@ -162,6 +168,8 @@ func (n *ndjsonSource) action(name string) (*action, error) {
 func (n *ndjsonSource) value(k kind) (text string, err error) {
 	c := &n.json
 	switch first := c.next(); {
+	case (first == 'N' || first == 'I' || first == '-') && isNotFinite(c.text[c.at:]):
+		return "", fmt.Errorf("%w: NaN and Infinity are not JSON; write null for a missing value", ErrJSON)
 	case first == '"':
 		text, ok := c.string()
 		if !ok {
@@ -193,9 +201,19 @@ func (n *ndjsonSource) value(k kind) (text string, err error) {
 	return "", ErrJSON
 }
 
+// isNotFinite reports whether a value is one of the words that Python writes for such floats.
+func isNotFinite(value []byte) bool {
+	text := borrow(value)
+	return strings.HasPrefix(text, "NaN") || strings.HasPrefix(text, "Infinity") || strings.HasPrefix(text, "-Infinity")
+}
+
 // quotedNumber returns the error about a text where a number is expected.
 func quotedNumber(text string) error {
-	if _, err := cells.Plain(text); err != nil {
+	v, err := new(cells.Numbers).Parse(trim(text))
+	if v != v {
+		return fmt.Errorf("%w: write null for a missing value, or read the file with -format json", ErrText)
+	}
+	if err != nil {
 		return fmt.Errorf("%w: remove it if it is not an indicator", ErrText)
 	}
 	return fmt.Errorf("%w: write it without quotation marks, or read the file with -format json", ErrText)

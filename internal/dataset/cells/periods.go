@@ -99,6 +99,14 @@ func (l *Layout) period(text string) (seconds int64, known bool, err error) {
 	switch {
 	case yearAndNumber.MatchString(text):
 		err = fmt.Errorf("%w: -date-layout 'YYYY Q' reads a year and a quarter, -date-layout 'YYYY M' a year and a month", times.ErrForm)
+	case isDigits(text) && len(text) == len("45291"):
+		if seconds, notDay := Serial(text, false); notDay == nil {
+			err = fmt.Errorf("%w: if it is a spreadsheet day number, -date-layout days reads %s", times.ErrForm, Day(seconds))
+		}
+	case isDigits(text) && len(text) == len("1703980800000"):
+		err = fmt.Errorf("%w: if it is milliseconds, -date-layout milliseconds reads it", times.ErrForm)
+	case isDigits(text) && len(text) == len("202312"):
+		err = fmt.Errorf("%w: it can be read as YYYYMM and YYMMDD: choose one with -date-layout", times.ErrForm)
 	case strings.HasPrefix(text, "FY"):
 		err = fmt.Errorf(`%w: a fiscal year can end in any month; if it ends in December, specify -date-layout "'FY'YYYY"`, times.ErrForm)
 	}

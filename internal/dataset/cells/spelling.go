@@ -162,7 +162,7 @@ func (s *spelling) cutPercent() bool {
 
 // cutScale removes a word for a power of ten.
 func (s *spelling) cutScale(suffix Suffix) bool {
-	if s.scale != "" {
+	if s.scale != "" || s.number == "" || isDigit(s.number[len(s.number)-1]) {
 		return false
 	}
 	for _, scale := range scales {

@@ -148,6 +148,11 @@ func (f *file) table(ctx context.Context, kind dataset.Format, form *dataset.For
 		f.closers = append(f.closers, t.Close)
 		return t, nil
 	}
+	if kind == dataset.FormatJSON || kind == dataset.FormatFacts {
+		if err := f.decodeJSON(form.Encoding); err != nil {
+			return nil, err
+		}
+	}
 	at, size, err := f.random()
 	if err != nil {
 		return nil, err

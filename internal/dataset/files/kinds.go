@@ -10,6 +10,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/dataset/jsonrows"
 	"github.com/kamaitachi/kamaitachi/internal/filekind"
+	"github.com/kamaitachi/kamaitachi/internal/textfile"
 )
 
 // find unpacks the content and returns its format: that which the user names, or else that of its
@@ -81,7 +82,9 @@ func oldWorkbook(head []byte) error {
 
 // textFormat returns the format of a text.
 func textFormat(head []byte, name string) dataset.Format {
-	text := bytes.TrimLeft(bytes.TrimPrefix(head, []byte("\xef\xbb\xbf")), " \t\r\n")
+	short := len(head) < headBytes/2
+	head = textfile.Normalize(head)
+	text := bytes.TrimLeft(head, " \t\n")
 	extension := strings.ToLower(filepath.Ext(name))
 	isJSON := extension == ".json" || extension == ".ndjson" || extension == ".jsonl"
 	switch {
@@ -91,7 +94,7 @@ func textFormat(head []byte, name string) dataset.Format {
 		return dataset.FormatJSON
 	case len(text) > 1 && text[0] == '{' && extension != ".ndjson" && extension != ".jsonl":
 		line, _, whole := bytes.Cut(text, []byte("\n"))
-		if !whole && len(text) < headBytes/2 || json.Valid(line) {
+		if !whole && short || json.Valid(line) {
 			return dataset.FormatNDJSON
 		}
 		return dataset.FormatJSON

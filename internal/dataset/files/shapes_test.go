@@ -1,11 +1,13 @@
 package files
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"golang.org/x/text/encoding/unicode"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset"
 )
@@ -104,6 +106,10 @@ func TestAmbiguousShapesNameTheFlag(t *testing.T) {
 		{twoTickers, "subject==X", "omit -subject"},
 		{twoTickers, "columns=subjects&indicator==x", "omit -columns and -indicator"},
 		{twoTickers + "2024-01-03,1,2\n", "", "a.csv:5: the number of fields differs"},
+		{"subject,report_date,v\na,45291,1\n", "", "-date-layout days reads 2023-12-31"},
+		{"subject,report_date,v\na,202312,1\n", "", "YYYYMM"},
+		{"subject,report_date,v\na,2023,1\nTotal,,1\n", "", "-skip notes"},
+		{"subject,report_date,v\na,2023,1\nSource: us\n", "", "-skip notes"},
 		{"subject,report_date,v\na,soon,1\n", "", `"soon"`},
 	} {
 		if got, err := readText(t, put(t, "a.csv", []byte(c.text)), c.options); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -124,6 +130,43 @@ func TestLongFileWithMixedLineEnds(t *testing.T) {
 	got, err := read(t, put(t, "a.csv", []byte(text.String()+"x,bad,1\r")))
 	if err == nil || !strings.HasPrefix(err.Error(), "a.csv:30002:") || !cmp.Equal(got, want) {
 		t.Errorf("%d reports, %v", len(got), err)
+	}
+}
+
+func TestEncodingsOfJSON(t *testing.T) {
+	const row = `{"subject":"Müller","report_date":"2023","v":1}`
+	wide := func(text string) string {
+		text, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return text
+	}
+	latin := strings.Replace(row, "ü", "\xfc", 1)
+	for _, c := range []struct{ text, options string }{
+		{wide(row + "\r\n"), ""}, {wide(row + "\r\n"), "percent=number"}, {wide("[" + row + "]"), ""},
+		{latin, "encoding=windows-1252&percent=number"}, {"[" + latin + "]", "encoding=windows-1252"},
+	} {
+		if got, err := readText(t, put(t, "a.txt", []byte(c.text)), c.options); err != nil || got != "Müller 2023-12-31 v=1" {
+			t.Errorf("%q with %q: got %s, %v", c.text, c.options, got, err)
+		}
+	}
+	for _, rowsBefore := range []int{0, 2_000} {
+		text := "[" + strings.Repeat(row+",\n", rowsBefore) + latin + "]"
+		if _, err := readText(t, put(t, "a.json", []byte(text)), ""); !errors.Is(err, ErrEncoding) {
+			t.Errorf("invalid UTF-8 after %d rows: %v", rowsBefore, err)
+		}
+	}
+}
+
+func TestInvalidMappingValuesAreRejected(t *testing.T) {
+	for text, want := range map[string]string{
+		"[indicators]\nGr\xf6\xdfe = size\n":               "not UTF-8",
+		"[declare_date]\ncolumn = d\nchanges_only = yse\n": "expected yes or no",
+	} {
+		if _, err := dataset.ParseMapping([]byte(text), "m.ini"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %s", text, err, want)
+		}
 	}
 }
 

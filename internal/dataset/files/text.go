@@ -3,6 +3,7 @@ package files
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -19,11 +20,15 @@ import (
 // decode makes the content UTF-8. Without a name the encoding is that of a byte order mark, or
 // UTF-8; text that is in neither is refused with what it would be in others.
 func (f *file) decode(name string) error {
+	if f.decoded {
+		return nil
+	}
+	f.decoded = true
 	head, err := f.head()
 	if err != nil {
 		return err
 	}
-	if bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff")) {
+	if isUTF16(head) {
 		name = "utf-16"
 	}
 	if name == "" {
@@ -39,7 +44,29 @@ func (f *file) decode(name string) error {
 	}
 	text := &checked{r: transform.NewReader(f.r, decoder), name: name}
 	f.r = bufio.NewReaderSize(text, headBytes)
+	f.at, f.path = nil, "" // the file on disk is no longer the content
 	return nil
+}
+
+func isUTF16(head []byte) bool {
+	return bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff"))
+}
+
+// decodeJSON is decode for a JSON document, all of which it validates: the JSON decoder would
+// replace invalid bytes without an error.
+func (f *file) decodeJSON(name string) error {
+	if err := f.decode(name); err != nil {
+		return err
+	}
+	at, size, err := f.random()
+	if err != nil {
+		return err
+	}
+	n, err := io.Copy(io.Discard, transform.NewReader(io.NewSectionReader(at, 0, size), encoding.UTF8Validator))
+	if errors.Is(err, encoding.ErrInvalidUTF8) {
+		return fmt.Errorf("%w: byte %d is not UTF-8; specify the encoding with -encoding", ErrEncoding, n+1)
+	}
+	return err
 }
 
 // encodingOf returns an encoding by its name; nil = UTF-8.

@@ -43,6 +43,7 @@ type file struct {
 	read    *atomic.Int64 // bytes of the file on disk that were read
 	note    string        // see File.Note
 	isXLSX  bool          // the directory of the zip archive showed it to be a workbook
+	decoded bool          // see decode
 	closers []func() error
 }
 
