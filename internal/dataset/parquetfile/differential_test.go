@@ -105,6 +105,9 @@ func (r recipe) generate(t *testing.T, kinds []kind, random *rand.Rand) []byte {
 			if fields[i].RepetitionType() == arrow.Repetitions.Optional {
 				defined = make([]int16, rows)
 				nulls := []float64{0, 0.01, 0.3, 0.3, 1}[random.IntN(5)]
+				if r.codec == compress.Codecs.Brotli && (nulls == 1 || rows < 100) {
+					nulls = 0 // arrow-go cannot read back an empty Brotli page
+				}
 				for row := range defined {
 					if random.Float64() >= nulls {
 						defined[row] = 1

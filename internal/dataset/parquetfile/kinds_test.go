@@ -2,6 +2,7 @@ package parquetfile
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math"
 	"math/big"
@@ -63,7 +64,7 @@ func kindOf[T any](logical schema.LogicalType, physical arrow.Type, length int, 
 			ReadBatch(int64, []T, []int16, []int16) (int64, int, error)
 		}).ReadBatch(int64(rows), values, defined, nil)
 		if err != nil || int(n) != rows {
-			return nil, fmt.Errorf("arrow-go read %d of %d rows: %w", n, rows, err)
+			return nil, fmt.Errorf("arrow-go read %d of %d rows of %s %s: %w", n, rows, physical, logical, errors.Join(err, r.Err()))
 		}
 		return func(row int, t cells.Type, content string) (any, bool) {
 			if optional && defined[row] == 0 {
