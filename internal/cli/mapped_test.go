@@ -58,6 +58,8 @@ var mappedScreens = []struct {
 	{"subject,report_date,v\nA,2023,1\n", "-declare-date =2024-02-01", map[string]string{"declare_date": "2024-02-01"}},
 	{"ticker,year,quarter,Filing Date,v\nA,2023,Q2,2023-08-01,1\n", "-detect", map[string]string{"report_date,declare_date": "2023-06-30,2023-08-01"}},
 	{"ticker,date,what,n,other\nA,2023-12-31,sales,5,6\n", "-detect -indicator what -value n", map[string]string{"sales": "5"}},
+	{"Stkcd,Accper,B001\n证券代码,会计期间,营业收入\n没有单位,没有单位,元\n000924,2023-12-31,410.5\n", "-detect", map[string]string{"B001 -subjects 000924": "410.5"}},
+	{"Price,Close,Close\nTicker,A,B\nDate,,\n2024-01-02,10.5,20.5\n", "-detect", map[string]string{"Close -subjects B": "20.5"}},
 	{"ticker,date,published,v\nA,2023-12-31,28.02.2024,1\n", "-detect", map[string]string{"declare_date": "2024-02-28"}},
 	{",subject,report_date,pub_date,v\n0,A,2023-12-31,20240228,1\n", "-detect", map[string]string{"declare_date,v": "2024-02-28,1"}},
 }

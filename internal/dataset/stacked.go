@@ -39,7 +39,13 @@ func namedLevels(rows []Row) Names {
 	if len(rows) < 2 {
 		return ""
 	}
-	switch folded(rows[0].text(0)) + "," + folded(rows[1].text(0)) {
+	return Levels(rows[0].text(0), rows[1].text(0))
+}
+
+// Levels returns the order of two header rows that begin with these fields; "" if they are not
+// level names.
+func Levels(first, second string) Names {
+	switch folded(first) + "," + folded(second) {
 	case "price,ticker", "attributes,symbols":
 		return NamesIndicatorsSubjects
 	case "ticker,price", "symbols,attributes":

@@ -70,6 +70,8 @@ type guess struct {
 	canonical bool
 	// pivoted says that the columns, or the rows, name something else than indicators.
 	pivoted bool
+	// stacked is set if the header has two rows.
+	stacked bool
 }
 
 // line is a word of section [file] with its value and a comment.
@@ -78,6 +80,9 @@ type line struct{ word, value, comment string }
 // Describe returns the mapping of a file.
 func Describe(s Sample) (*Mapping, error) {
 	g := &guess{Sample: s}
+	if g.twoRows() {
+		return g.write(), nil
+	}
 	if !g.findHeader() {
 		return nil, fmt.Errorf("%w: it has no row with several columns", dataset.ErrHeader)
 	}
@@ -132,11 +137,36 @@ func (g *guess) findHeader() bool {
 		g.header = g.header[:len(g.header)-1]
 	}
 	g.rows = g.Rows[at+1:]
-	if len(g.rows) > 1 && isUnits(g.rows[0], g.rows[1]) {
-		g.skip = append(g.skip, "units")
-		g.rows = g.rows[1:]
+	if n := labelRows(g.rows); n > 0 {
+		g.skip = append(g.skip, "units") // the import recognizes the label rows after the first
+		g.rows = g.rows[n:]
 	}
 	return true
+}
+
+// labelRows returns how many rows after the header have titles or units instead of a report.
+func labelRows(rows []Row) int {
+	const maxLabels = 3
+	for n := 1; n <= maxLabels && n < len(rows); n++ {
+		if !slices.ContainsFunc(rows[:n], func(r Row) bool { return !isUnits(r, rows[n]) }) {
+			return n
+		}
+	}
+	return 0
+}
+
+// twoRows reports whether the header has a row of indicators and a row of subjects, which together
+// with the dates in the first column describe the whole file.
+func (g *guess) twoRows() bool {
+	if len(g.Rows) < 2 || len(g.Rows[0].Fields) == 0 || len(g.Rows[1].Fields) == 0 {
+		return false
+	}
+	order := dataset.Levels(g.Rows[0].Fields[0], g.Rows[1].Fields[0])
+	if order != "" {
+		g.say("columns", string(order), "the header has two rows")
+		g.rows, g.stacked = g.Rows[2:], true
+	}
+	return order != ""
 }
 
 // filled returns the number of fields that are not empty.

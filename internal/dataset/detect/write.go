@@ -42,7 +42,7 @@ func (g *guess) write() *Mapping {
 	g.writeDeclared(&b, m)
 	if g.canonical {
 		b.WriteString("; The columns have the canonical names and need no mapping.\n")
-	} else {
+	} else if !g.stacked {
 		g.writeColumns(&b)
 	}
 	g.writeIgnored(&b, m)
