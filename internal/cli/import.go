@@ -212,7 +212,7 @@ func (i *importFlags) about() (*protocol.Table, error) {
 // warn prints warnings about probable mistakes in a file.
 func (i *importFlags) warn(w io.Writer, path string, sum *dataset.Summary, err error) {
 	if err == nil {
-		i.warnDeclareDates(w, path, sum)
+		i.warnOfScreens(w, path, sum)
 	}
 	if sum.Early > 0 {
 		fmt.Fprintf(w, "%s: warning: %d reports are declared before their report_date, the first on %s\n", path, sum.Early, sum.FirstEarly)

@@ -343,7 +343,7 @@ func (a *assembler) finish(rec *Record) *fault {
 			return &fault{column: "declare_date", reason: err}
 		}
 	}
-	rec.Late = a.hasKnownBy && a.applyKnownBy()
+	rec.Late, rec.TypeWarning = a.hasKnownBy && a.applyKnownBy(), a.mapping.typeWarning(a.report.Type)
 	if name, ok := a.names[a.join]; ok && a.update.Set&protocol.FieldName == 0 {
 		a.update.Name = name
 		a.update.Set |= protocol.FieldName

@@ -51,6 +51,8 @@ type Mapping struct {
 	series  string
 	cadence protocol.Cadence
 	kinds   map[string]protocol.Measure // by indicator
+
+	typeWarnings map[string]string // by report type
 }
 
 // Empty reports whether the mapping says nothing of what is in a file, which is then canonical.
@@ -162,7 +164,7 @@ var fixedKeys = map[string]string{
 }
 
 // freeSections are those with keys of the user's choice.
-const freeSections = "report_type.values period.values constants attributes indicators kinds"
+const freeSections = "report_type.values report_type.warnings period.values constants attributes indicators kinds"
 
 func (m *mappingParser) parse() error {
 	for _, s := range m.file.Sections() {
@@ -180,7 +182,8 @@ func (m *mappingParser) parse() error {
 		{"file", m.readForm}, {"rows", m.rows}, {"subject", m.subject}, {"report_date", m.reportDate}, {"declare_date", m.declareDate},
 		{"report_type", m.withoutColumn}, {"report_type", m.reportTypes}, {"period", m.periods}, {"year", m.year}, {"constants", m.constant},
 		{"attributes", m.attributes}, {"names", m.names}, {"indicators", m.values}, {"optional", m.optionalColumns},
-		{"ignore", m.ignore}, {"table", m.table}, {"kinds", m.describe}, {"file", m.shape},
+		{"ignore", m.ignore}, {"table", m.table}, {"kinds", m.describe},
+		{"report_type.warnings", m.warnedTypes}, {"file", m.shape},
 	} {
 		if err := step.read(m.section(step.section)); err != nil && step.section != "file" {
 			return fmt.Errorf("[%s]: %w", step.section, err)

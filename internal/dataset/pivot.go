@@ -94,7 +94,7 @@ func (p *pivot) Next(rec *Record) error {
 		p.next++
 		if changed, overwritten := p.values(g); changed {
 			g.fill(rec)
-			rec.Report.Values, rec.Overwritten = p.current, overwritten
+			rec.Report.Values, rec.Overwritten, rec.TypeWarning = p.current, overwritten, p.mapping.typeWarning(g.kind)
 			return nil
 		}
 	}

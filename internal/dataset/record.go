@@ -28,6 +28,8 @@ type Record struct {
 	ZeroDate bool
 	// Late is set if the declare date is probably that of a later filing: see known_by in mappings.
 	Late bool
+	// TypeWarning is the mapping's warning about the report's type, if it has one.
+	TypeWarning string
 	// Line is the line on which the row begins, as in RowError.
 	Line int64
 	// Attributes are those of the row; Set is 0 if it has none.

@@ -35,6 +35,8 @@ type Summary struct {
 	// Late counts the reports that are dated by a later filing; FirstLate is the first of them.
 	Late      int
 	FirstLate string
+	// TypeWarnings are the mapping's warnings about the report types that the file has.
+	TypeWarnings []TypeWarning
 	// ZeroDates counts the reports whose report date is the digit 0; FirstZeroDate is the first of
 	// them.
 	ZeroDates     int

@@ -19,6 +19,9 @@ func (i *importer) suspect(rec *Record) {
 	if !r.DeclareDate.Given {
 		i.undeclared(r)
 	}
+	if rec.TypeWarning != "" {
+		i.sum.countWarned(rec)
+	}
 	if rec.Late {
 		if i.sum.Late++; i.sum.Late == 1 {
 			i.sum.FirstLate = described(rec)
