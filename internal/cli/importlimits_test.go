@@ -191,7 +191,7 @@ func TestSubjectRenameJoinsAChangedCode(t *testing.T) {
 		{rename + "-join", 2, "confirm with -yes"},
 		{rename + "-join -yes", 0, "joined 1 reports"},
 		{rename + "-join -yes", 1, `unknown subject "830932.BJ"`},
-		{"screen -table t -columns yoy(revenue)", 0, "0.2"},
+		{"screen -table t -columns growth=yoy(revenue)", 0, "0.2"},
 	} {
 		status, out, errs := run(t, nil, append(strings.Fields(step.args), target.flags...)...)
 		if status != step.status || !strings.Contains(out+errs, step.want) {
