@@ -94,6 +94,30 @@ func TestWorkbookWithThreeHeaderRows(t *testing.T) {
 	}
 }
 
+func TestDetectedMappingsReadSeveralHeaderRows(t *testing.T) {
+	for path, want := range map[string]string{
+		put(t, "a.csv", []byte(twoTickers)): bothRead,
+		"testdata/three_header_rows.xlsx":   "000924 2023-12-31 B001100000=410.5",
+	} {
+		detected, err := Detect(t.Context(), path, nil, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		m, err := dataset.ParseMapping([]byte(detected.Text), "m.ini")
+		if err != nil {
+			t.Fatalf("%v\n%s", err, detected.Text)
+		}
+		f, err := Open(t.Context(), path, nil, dataset.SourceOptions{Create: true, Mapping: m})
+		if err != nil {
+			t.Fatalf("%v\n%s", err, detected.Text)
+		}
+		lines, err := reports(f)
+		if got := strings.ReplaceAll(strings.Join(lines, "|"), "  ", " "); errors.Join(err, f.Close()) != nil || got != want {
+			t.Errorf("got %s, %v; want %s\n%s", got, err, want, detected.Text)
+		}
+	}
+}
+
 func TestAmbiguousShapesNameTheFlag(t *testing.T) {
 	for _, c := range []struct{ text, options, want string }{
 		{"subject;report_date;v\na;2023;1.234\n", "", "-thousands . reads 1234"},
