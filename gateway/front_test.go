@@ -62,7 +62,9 @@ func ready(t testing.TB, o Options) *Gateway {
 
 func sdkOf(t testing.TB, g *Gateway) *client.Client {
 	t.Helper()
-	c, err := client.Connect(t.Context(), client.Options{Addresses: []string{g.Addr().String()}, Pool: client.Pool{Conns: 1}})
+	// A test may have left thousands of connections in the accept queue ahead of this one.
+	c, err := client.Connect(t.Context(), client.Options{Addresses: []string{g.Addr().String()}, Pool: client.Pool{Conns: 1},
+		Timeouts: client.Timeouts{Dial: time.Minute}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -99,7 +99,9 @@ func TestImportChecksReportsPerSubjectFirst(t *testing.T) {
 
 func TestImportChecksVersionsAndTagsFirst(t *testing.T) {
 	onlineAndOffline(t, func(t *testing.T, target importTarget) {
-		versions := func(first, end int) string { return csvOf(t, "subject,effective,name", "é,%[1]d-01-01,n%[1]d", first, end) }
+		versions := func(first, end int) string {
+			return csvOf(t, "subject,effective,name", "é,%[1]d-01-01,n%[1]d", first, end)
+		}
 		target.rejects(versions(1000, 2025), "would have 1025 dated versions")
 		target.completes(versions(1000, 1900), "900 rows with only attributes")
 		target.completes(versions(1000, 2000), "1000 rows with only attributes")

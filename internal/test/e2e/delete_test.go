@@ -55,7 +55,7 @@ func TestDeletesOnTheCommandLine(t *testing.T) {
 	says("deleted 0 reports with 3 values, 1 indicators", "delete", "-table", "1", "-indicator", "net_profit", "-yes")
 	again := fileIn(t, t.TempDir(), "again.csv", "subject,report_date,net_profit\n33:1,2023-12-31,1\n")
 	for _, flag := range []string{"-dry-run", "-create", "-replace"} {
-		refused(1, "its position, 3, stays empty and its names cannot be reused", "import", "-create", flag, again)
+		refused(1, "its position, 3, stays empty, and its id and code cannot be reused", "import", "-create", flag, again)
 	}
 	period := []string{"query", "period", "-addr", addr, "-subjects", "33:9,33:1", "-ids"}
 	if status, _, errs := run(t, append(period, "net_profit")...); status != 1 || !strings.Contains(errs, `"net_profit" in table "finance": it was deleted`) {

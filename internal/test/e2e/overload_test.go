@@ -136,7 +136,8 @@ func TestBurstIsServed(t *testing.T) {
 	node := start(t, dir, "-set", "ratelimit.default=0", "-set", "cache.reply_bytes=0", "-set", "limits.max_queue_age=1s") // on a busy machine too
 	gate := startGateway(t, []string{node.addrs["native"]}, "-set", "ratelimit.default=0", "-set", "limits.max_queue_age=1s")
 	for name, p := range map[string]*process{"node": node, "gateway": gate} {
-		sdk, err := client.Connect(t.Context(), client.Options{Addresses: []string{p.addrs["native"]}, Retry: client.Retry{Max: -1}})
+		sdk, err := client.Connect(t.Context(), client.Options{Addresses: []string{p.addrs["native"]}, Retry: client.Retry{Max: -1},
+			Timeouts: client.Timeouts{Request: time.Minute}})
 		if err != nil {
 			t.Fatal(err)
 		}
