@@ -4,7 +4,8 @@
 export CGO_ENABLED = 0
 # The commit is stamped below; internal/version/VERSION has the version. Without -buildvcs=false go build fails in a checkout that
 # another user owns; with -trimpath everywhere libraries are compiled once for builds and tests.
-export GOFLAGS += -buildvcs=false -trimpath
+# What tests link needs no DWARF, and links faster without; make build sets its own -ldflags.
+export GOFLAGS += -buildvcs=false -trimpath -ldflags=-w
 
 COMMIT      := $(shell git describe --always --dirty --exclude '*' 2>/dev/null)
 BUILD        = go build -ldflags '-X github.com/kamaitachi/kamaitachi/internal/version.commit=$(COMMIT)' -o bin/
@@ -20,7 +21,7 @@ TIMEOUT  ?= 25m
 FUZZTIME ?= 30s
 PYTHON   ?= python3
 ARGS     ?=
-# Random tests draw fewer cases with -short, others each time; make ci-full runs all of them (SHORT=).
+# With SHORT= random tests draw all their cases, and the tests in scripts/long-tests.txt run too.
 SHORT    ?= -short
 ROUNDS   ?= 100
 MINUTES  ?= 1
@@ -30,8 +31,9 @@ CHECKS   ?= 1000
 SUM_ARGS ?=
 # SKIP is a pattern of test names to leave out.
 SKIP     ?=
-# Test binaries link faster without DWARF, and make lint runs vet.
-TESTFLAGS = -ldflags=-w -vet=off $(SHORT) -timeout $(TIMEOUT) $(if $(SKIP),-skip '$(SKIP)')
+SKIPPED   = $(shell { echo '$(SKIP)'; $(if $(SHORT),cat scripts/long-tests.txt;) } | grep '^[^\#]' | paste -sd '|' -)
+# make lint runs vet.
+TESTFLAGS = -vet=off $(SHORT) -timeout $(TIMEOUT) $(if $(SKIPPED),-skip '$(SKIPPED)')
 # Packages of which go test runs the tests at a time: some wait for processes more than they compute.
 JOBS     ?= 4
 
@@ -57,8 +59,8 @@ man: program ## man pages of all commands, in bin/man
 ALL = ./internal/test/e2e ./internal/test/e2e/ports ./server/replica ./server/engine \
 	$$(go list ./... | grep -v -e /internal/test/torture$$ -e /internal/test/e2e/manual$$)
 
-test: ## all tests except torture and docs-test (PKG=./... TIMEOUT=25m; SHORT= runs all random cases)
-	$(SUM) --packages "$(if $(filter ./...,$(PKG)),$(ALL),$(PKG))" -- $(TESTFLAGS) -p $(JOBS)
+test: ## the tests, except torture and docs-test (PKG=./... TIMEOUT=25m; SHORT= adds long tests and all random cases)
+	@$(SUM) --packages "$(if $(filter ./...,$(PKG)),$(ALL),$(PKG))" -- $(TESTFLAGS) -p $(JOBS)
 
 docs-test: ## run the commands of the README and the docs in a fresh copy of the source
 	$(SUM) --packages ./internal/test/e2e/manual -- $(TESTFLAGS)
@@ -77,7 +79,7 @@ console: ## bundle console/src; the built files are committed
 	cd console && go run .
 
 console-test: program ## check the bundle and test the console in a browser; needs Debian's chromium
-	cd console && go vet ./... && go test -ldflags=-w -v -timeout 5m ./... -program ../bin/kamaitachi
+	cd console && go vet ./... && go test -v -timeout 5m ./... -program ../bin/kamaitachi
 
 console-pictures: program ## take the screenshots in docs/images
 	cd console && go test -count=1 -run Pictures -program ../bin/kamaitachi -pictures ../docs/images

@@ -143,7 +143,7 @@ func freePorts(t *testing.T, n int) (ports []string) {
 func (c *checkout) shell(script string) *exec.Cmd {
 	cmd := exec.Command("bash", "-c", script)
 	cmd.Dir = c.dir
-	cmd.Env = append(os.Environ(), "CLUSTER_UNTIL_INPUT_ENDS=1", "GOFLAGS=-trimpath -buildvcs=false", "CGO_ENABLED=0",
+	cmd.Env = append(os.Environ(), "CLUSTER_UNTIL_INPUT_ENDS=1", "GOFLAGS=-trimpath -buildvcs=false -ldflags=-w", "CGO_ENABLED=0",
 		"PATH="+filepath.Join(c.dir, "bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
 	if addr := c.words(defaultAddress); addr != defaultAddress && asksDefault.MatchString(script) {
 		cmd.Env = append(cmd.Env, "KAMAITACHI_ADDR="+addr)
