@@ -169,11 +169,11 @@ ci-full: ## the suites that are too long for .ci/run
 	$(MAKE) torture ROUNDS=20
 	$(MAKE) release
 
-bench: program ## this build against all its peers; writes docs/benchmarks.md, and bin/benchmarks.html with curves (ARGS=...)
-	bin/kamaitachi bench compare -full -o docs/benchmarks.md -json bin/benchmarks.json -html bin/benchmarks.html $(ARGS)
+bench: program ## this build against all its peers; writes docs/benchmarks.json, and reports in bin (ARGS=...)
+	bin/kamaitachi bench compare -full -o bin/benchmarks.md -json docs/benchmarks.json -html bin/benchmarks.html $(ARGS)
 	$(MAKE) pictures
 
-bench-quick: program ## the rows of it that no change may spoil, in under three minutes (ARGS=...)
+bench-quick: program ## the main benchmarks, in under three minutes (ARGS=...)
 	bin/kamaitachi bench compare -quick $(ARGS)
 
 bench-scenarios: program ## the four scenarios against a bare peer, native and over HTTP, in one run each (ARGS=...)
@@ -183,7 +183,7 @@ bench-scenarios: program ## the four scenarios against a bare peer, native and o
 microbench: ## the micro-benchmarks beside the hot functions (PKG=./...)
 	go test -run '^$$' -bench . -benchmem $(PKG)
 
-pictures: ## the pictures in docs/pictures, with the figures of docs/benchmarks.md
+pictures: ## the pictures in docs/pictures, from docs/benchmarks.json
 	go run ./docs/pictures
 
 demo: program ## run the four scenarios on real filings in a cluster, then kill its master (ARGS=-keep or -tls)

@@ -132,7 +132,7 @@ var (
 	toReady  = figure{"time to ready", func(s *sample) float64 { return s.value }}
 )
 
-// contests returns all contests, in the order of docs/benchmarks.md.
+// contests returns all contests, in the order of the report.
 func contests() []*contest {
 	return slices.Concat(p1, p2, p3, p3t, p4, p5, p6, p7, p8, p9, p10, p11, p11forms, p12, p13, p14, p15, p16, p17, p18, scale, quickRows)
 }

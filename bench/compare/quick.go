@@ -4,7 +4,7 @@ import "github.com/kamaitachi/kamaitachi/bench"
 
 var tenOverHTTP = shape{scenario: bench.RankingOfMany, conns: 50, pipeline: 1, repeat: 10}
 
-// quickRows are requirements on caches and sorted indexes, besides the rows of docs/benchmarks.md.
+// quickRows are requirements on caches and sorted indexes, besides the main rows.
 // Q1 and Q4 are lines of P2 and P1p.
 var quickRows = []*contest{
 	{

@@ -1,9 +1,9 @@
 package main
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
-	"regexp"
-	"strconv"
 	"strings"
 )
 
@@ -15,61 +15,56 @@ type figures struct {
 	build   string
 }
 
-// bars are the rows and sides of the table "What each side did" that the chart shows.
+// bars are the benchmarks and sides that the chart shows.
 var bars = []struct{ row, side string }{
 	{"P1", "redis-get"}, {"P1", "kamaitachi"}, {"P1", "redis-lua"}, {"P7", "kamaitachi"}, {"P7", "redis-zset"},
 }
 
-// processorColumn is the heading of the column that is shown.
-const processorColumn = "server CPU us"
+// report is the part of what `kamaitachi bench compare -json` writes that the chart needs.
+type report struct {
+	When, Version string
+	Machine       struct {
+		CPU   string
+		Cores int
+	}
+	Contests []struct {
+		ID    string
+		Sides []struct {
+			Label     string
+			ServerCPU struct{ Median float64 } `json:"server_cpu_us"`
+		}
+	}
+}
 
-// readFigures finds the figures on the page that `kamaitachi bench compare` writes.
-func readFigures(page string) (*figures, error) {
-	f := &figures{}
-	for name, value := range map[string]*string{"measured": &f.date, "CPU": &f.machine, "kamaitachi": &f.build} {
-		found := regexp.MustCompile(`(?m)^\| ` + name + ` \| (.*) \|$`).FindStringSubmatch(page)
-		if found == nil {
-			return nil, fmt.Errorf("it does not say %q", name)
-		}
-		*value = found[1]
+// readFigures finds the values of the chart in a report.
+func readFigures(text []byte) (*figures, error) {
+	var r report
+	if err := json.Unmarshal(text, &r); err != nil {
+		return nil, err
 	}
-	f.date, _, _ = strings.Cut(f.date, "T")
-	_, table, _ := strings.Cut(page, "\n| row | side |")
-	rows := strings.Split(table, "\n")
-	column := -1
-	for i, heading := range cells("| row | side |" + rows[0]) {
-		if heading == processorColumn {
-			column = i
-		}
+	if r.When == "" || r.Version == "" || r.Machine.CPU == "" {
+		return nil, errors.New("the report has no date, version or CPU")
 	}
-	if column < 0 {
-		return nil, fmt.Errorf("no column %q", processorColumn)
-	}
+	f := &figures{machine: fmt.Sprintf("%s, %d cores", r.Machine.CPU, r.Machine.Cores), build: r.Version}
+	f.date, _, _ = strings.Cut(r.When, "T")
 	for _, bar := range bars {
-		value, err := find(rows, bar.row, bar.side, column)
-		if err != nil {
-			return nil, err
+		value := r.serverCPU(bar.row, bar.side)
+		if value == 0 {
+			return nil, fmt.Errorf("the report has no CPU time of %s in %s", bar.side, bar.row)
 		}
 		f.values = append(f.values, value)
 	}
 	return f, nil
 }
 
-// find returns the number in a column of the first row of that name and side.
-func find(rows []string, row, side string, column int) (float64, error) {
-	for _, line := range rows {
-		if c := cells(line); len(c) > column && c[0] == row && c[1] == side {
-			return strconv.ParseFloat(strings.ReplaceAll(c[column], ",", ""), 64)
+// serverCPU returns the median of the first side with that label in a benchmark; 0 = not measured.
+func (r *report) serverCPU(id, label string) float64 {
+	for _, c := range r.Contests {
+		for _, s := range c.Sides {
+			if c.ID == id && s.Label == label {
+				return s.ServerCPU.Median
+			}
 		}
 	}
-	return 0, fmt.Errorf("no row %s of %s", row, side)
-}
-
-// cells splits a line of a table.
-func cells(line string) []string {
-	all := strings.Split(strings.Trim(strings.TrimSpace(line), "|"), "|")
-	for i := range all {
-		all[i] = strings.TrimSpace(all[i])
-	}
-	return all
+	return 0
 }

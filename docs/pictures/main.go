@@ -1,5 +1,5 @@
 // Pictures draws the pictures of the documents: how a cluster looks, and a chart of some figures of
-// docs/benchmarks.md.
+// docs/benchmarks.json.
 //
 //	go run ./docs/pictures	(or make pictures; make bench does it too)
 package main
@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	benchmarks = "docs/benchmarks.md"
+	benchmarks = "docs/benchmarks.json"
 	directory  = "docs/pictures"
 )
 
@@ -21,7 +21,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	pictures, err := draw(string(text))
+	pictures, err := draw(text)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -32,9 +32,9 @@ func main() {
 	}
 }
 
-// draw returns all pictures by the names of their files, from the text of docs/benchmarks.md.
-func draw(page string) (map[string]string, error) {
-	figures, err := readFigures(page)
+// draw returns all pictures by the names of their files, from the report in docs/benchmarks.json.
+func draw(report []byte) (map[string]string, error) {
+	figures, err := readFigures(report)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", benchmarks, err)
 	}

@@ -10,11 +10,11 @@ import (
 )
 
 func TestPicturesAreThoseOfTheBenchmarks(t *testing.T) {
-	page, err := os.ReadFile("../benchmarks.md")
+	page, err := os.ReadFile("../benchmarks.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	pictures, err := draw(string(page))
+	pictures, err := draw(page)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,13 +33,13 @@ func TestPicturesAreThoseOfTheBenchmarks(t *testing.T) {
 }
 
 func TestMissingFiguresAreNamed(t *testing.T) {
-	head := "| measured | 2024-01-01T00:00:00Z |\n| CPU | x |\n| kamaitachi | y |\n"
+	head := `{"when": "2024-01-01T00:00:00Z", "version": "y", "machine": {"cpu": "x"}, "contests": [{"id": "P1", "sides": [`
 	for page, want := range map[string]string{
-		"":   "it does not say",
-		head: "no column",
-		head + "\n| row | side | server CPU us |\n| --- |\n| P1 | redis-get | 1 |\n": "no row P1 of kamaitachi",
+		"{}":                                "no date, version or CPU",
+		head + `{"label": "redis-get"}]}]}`: "no CPU time of redis-get in P1",
+		head + `{"label": "redis-get", "server_cpu_us": {"median": 1}}]}]}`: "no CPU time of kamaitachi in P1",
 	} {
-		if _, err := draw(page); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := draw([]byte(page)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", page, err, want)
 		}
 	}

@@ -19,18 +19,18 @@ type words struct {
 // languages has the words by the suffix of the file.
 var languages = map[string]*words{
 	"": {
-		cluster:  "Clients, a gateway and three nodes that each hold everything",
-		clients:  [3][2]string{{"Go, Python", "native protocol"}, {"anything else", "JSON over HTTP"}, {"kamaitachi", "command line"}},
-		gateway:  [3]string{"gateway", "finds nodes, sends on,", "stateless"},
+		cluster:  "Clients, a gateway and three nodes that each hold all data",
+		clients:  [3][2]string{{"Go, Python", "native protocol"}, {"other languages", "JSON over HTTP"}, {"kamaitachi", "command line"}},
+		gateway:  [3]string{"gateway", "routes requests,", "stateless"},
 		nodes:    [3]string{"master", "slave", "slave"},
-		node:     [2]string{"all columns in memory: answers reads", "all rows on disk"},
-		log:      []string{"one log, synced", "on a majority", "before a write", "is confirmed"},
-		etcd:     "etcd: who is there",
-		straight: "One node alone works too, without gateway and etcd.",
-		speed:    "Processor time of the server for one answer that nobody has asked for before",
-		bars: [5]string{"Redis: GET of a ready-made string", "Kamaitachi: rank 50 shares", "Redis: rank them in a Lua script",
+		node:     [2]string{"all columns in memory; serves reads", "all rows on disk"},
+		log:      []string{"one log, synced", "on a majority", "before a write", "is acknowledged"},
+		etcd:     "etcd: discovery",
+		straight: "A single node needs no gateway and no etcd.",
+		speed:    "Server CPU time per request; no request is repeated",
+		bars: [5]string{"Redis: GET of a ready-made string", "Kamaitachi: rank 50 stocks", "Redis: rank them in a Lua script",
 			"Kamaitachi: a page of all 5,000 ranked", "Redis: the same from a sorted set"},
-		source: "Measured %s, %s, build %s; rows P1 and P7 of docs/benchmarks.md, which has losses too.",
+		source: "Measured %s, %s, version %s.",
 	},
 	".zh": {
 		cluster:  "客户端、网关和三个各持全量数据的节点",
@@ -44,6 +44,6 @@ var languages = map[string]*words{
 		speed:    "应答一个从未出现过的请求，服务端所用的 CPU 时间",
 		bars: [5]string{"Redis：GET 取现成的字符串", "Kamaitachi：对 50 只股票排名", "Redis：用 Lua 脚本做同样的排名",
 			"Kamaitachi：全部 5,000 只排名的任一页", "Redis：用有序集合取同样的一页"},
-		source: "测于 %s，%s，版本 %s；即 docs/benchmarks.md 的 P1 和 P7 两行，落后的项目也列在那里。",
+		source: "测于 %s，%s，版本 %s。",
 	},
 }
