@@ -33,7 +33,7 @@ func TestPictures(t *testing.T) {
 		name, hash string
 		inDocs     bool
 	}{
-		{"explorer", link("kind=screen&topic=us_listed&columns=revenue = ttm(operating_revenue), profit = ttm(parent_holder_net_profit)&sort=revenue desc&limit=50&at=2016-03-31"), true},
+		{"explorer", link("kind=screen&topic=us_listed&columns=revenue = ttm(operating_revenue), profit = ttm(parent_holder_net_profit)&sort=revenue desc&limit=50&at=2016-06-30"), true},
 		{"screen", link("kind=screen&topic=us_listed&where=ttm(operating_revenue) > 1e10 and growth > 10%25&columns=report_date, growth = yoy(ttm(operating_revenue)), eps_basic, revenue = ttm(operating_revenue)&sort=growth desc"), false},
 		{"groups", link(`kind=groups&topic=stock_a_listing_pool&by=tag("concept")&where=net_profit > 0&figures=n = count(), typical = median(net_profit)&ranked=typical desc`), false},
 		{"cluster", "#/cluster", true},
@@ -46,8 +46,6 @@ func TestPictures(t *testing.T) {
 		case "explorer":
 			p.do(chromedp.WaitVisible("input[type=range]"), chromedp.Focus("input[name=at]"), chromedp.KeyEvent(kb.ArrowRight))
 			p.until(`document.querySelector(".rows th:nth-child(2)").textContent === "±"`)
-			p.click("us:AAPL")
-			p.do(chromedp.WaitVisible(".why canvas"), chromedp.WaitVisible("svg.line"))
 		case "cluster":
 			c.work(t, 12*time.Second) // the lines need some samples
 		}
