@@ -76,7 +76,7 @@ func importBundled(ctx context.Context, to destination, out io.Writer) error {
 
 // printSampleLinks prints the console's URL, which opens on a ranking by twelve-month revenue.
 func printSampleLinks(w io.Writer, c *conf.Config, httpAddr string) {
-	fmt.Fprintln(w, "Sample data:", bundled.Credit)
+	fmt.Fprintln(w, "Sample data:", bundled.Attribution)
 	host, port, err := net.SplitHostPort(httpAddr)
 	if err != nil {
 		fmt.Fprintln(w, "There is no console, because server.port is off.")

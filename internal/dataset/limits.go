@@ -9,7 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// ErrLimit: the stored data and the file together exceed a limit of the destination.
+// ErrLimit means that the stored data and the file together exceed a limit of the destination.
 var ErrLimit = errors.New("limit exceeded")
 
 // Limits checks in a dry run that the destination has room for an import, counting what is stored

@@ -65,7 +65,7 @@ func Run(ctx context.Context, o Options) error {
 // show loads the reports, ranks and screens them, measures the scenarios, and kills the master of a
 // cluster.
 func (d *demo) show(ctx context.Context) error {
-	fmt.Fprintf(d.Out, "Loading %s:\n  ", bundled.Credit)
+	fmt.Fprintf(d.Out, "Loading %s:\n  ", bundled.Attribution)
 	if err := d.Load(ctx, native(d.nodes[0])); err != nil {
 		return err
 	}

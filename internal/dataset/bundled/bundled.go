@@ -28,8 +28,8 @@ var License string
 // Name is the name of the data set, and of its mapping.
 const Name = "us-reports"
 
-// Credit names the data and its source, as its licence requires.
-const Credit = "SEC filings of US companies, 2015 to 2017 (pystock-data, CC BY-SA 4.0)"
+// Attribution names the data and its source, as its licence requires.
+const Attribution = "SEC filings of US companies, 2015 to 2017 (pystock-data, CC BY-SA 4.0)"
 
 // The files of the data set, as its mapping and its errors call them.
 const (

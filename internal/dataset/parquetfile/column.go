@@ -216,7 +216,7 @@ func (c *column) decode(enc format.Encoding, data []byte) (err error) {
 	if c.optional {
 		n -= bytes.Count(c.defined, []byte{0})
 	}
-	if c.indexed = enc == format.PlainDictionary || enc == format.RLEDictionary; !c.indexed {
+	if c.indexed = enc == format.PlainDictionary || enc == format.RLEDictionary; !c.indexed { //nolint:staticcheck // older files use the deprecated encoding
 		return c.page.decode(c.physical, enc, data, n)
 	}
 	if c.entries <= 1 { // every index is 0, and some writers omit them
