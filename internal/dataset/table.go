@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/dataset/cells"
 )
@@ -81,6 +82,10 @@ func (t *tableSource) start(rows []Row, o *SourceOptions, foreign bool) error {
 			err = fmt.Errorf("%w%s", err, twoRowsHint(rows))
 		}
 	}
+	corner := "" // the first name as the file has it; a mapping may replace it in header
+	if len(rows) > 0 {
+		corner = strings.Clone(rows[0].text(0))
+	}
 	if rows = rows[min(1, len(rows)):]; err == nil && skip.Units {
 		rows, err = t.skipUnits(rows)
 	}
@@ -92,6 +97,7 @@ func (t *tableSource) start(rows []Row, o *SourceOptions, foreign bool) error {
 		return err
 	}
 	t.numbers.Foreign, t.cell = foreign, len(t.spread)
+	t.numbers.LearnHeader(corner)
 	if rows, err = t.skipLabels(rows, skip.Units); err != nil {
 		return err
 	}

@@ -72,6 +72,9 @@ func (s *spelling) advise(text string) error {
 	if strings.HasPrefix(text, "#") {
 		return fmt.Errorf("%w: it is a spreadsheet error; fix the formula, or declare that it means no value (-missing)", ErrNumber)
 	}
+	if strings.EqualFold(text, "true") || strings.EqualFold(text, "false") {
+		return fmt.Errorf("%w: a boolean column cannot be an indicator: convert it to 0 and 1, or ignore it (-ignore)", ErrNumber)
+	}
 	if !strings.ContainsAny(text, "0123456789") {
 		return fmt.Errorf("%w: correct it, or declare that it means no value (-missing); a text column cannot be an indicator: ignore "+
 			"it (-ignore)", ErrNumber)

@@ -15,9 +15,11 @@ func (n *Numbers) Learn(texts []string) {
 		if err != nil {
 			continue
 		}
-		if n.Suffix == "" && (s.flagged || text == ":") {
+		// Only Eurostat writes ": c". A flag after a number may be a unit, as in "45 bp".
+		if n.Suffix == "" && s.flagged && s.number == ":" {
 			n.Suffix = SuffixFlags
 		}
+		n.doubleM = n.doubleM || strings.EqualFold(s.scale, "mm")
 		if !strings.ContainsAny(s.number, ".,") || n.IsMissing(text) {
 			continue
 		}
@@ -36,9 +38,18 @@ func (n *Numbers) Learn(texts []string) {
 	if point == comma || n.Thousands != 0 || n.Decimal == thousands {
 		return
 	}
-	n.Decimal = decimal
+	n.Decimal, n.learned = decimal, n.learned || n.Decimal == 0
 	if grouping {
 		n.Thousands = thousands
+	}
+}
+
+// LearnHeader reads suffixes as flags if a header is Eurostat's, whose first column names the
+// dimensions of the rows and then that of the columns: geo\TIME_PERIOD.
+func (n *Numbers) LearnHeader(first string) {
+	first = strings.ToLower(strings.TrimSpace(first))
+	if n.Suffix == "" && (strings.HasSuffix(first, `\time_period`) || strings.HasSuffix(first, `\time`)) {
+		n.Suffix = SuffixFlags
 	}
 }
 

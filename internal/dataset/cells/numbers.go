@@ -41,6 +41,8 @@ type Numbers struct {
 
 	sentinels []float64 // the numbers in Missing
 	strict    bool      // only Decimal and Thousands apply, even to a text with a single reading
+	learned   bool      // Decimal comes from a sample, not from the user
+	doubleM   bool      // the sample has MM for a million, so M may be a thousand
 }
 
 // Common are the texts that always mean "no value", in any case.
@@ -185,11 +187,22 @@ func (n *Numbers) local(text string) (float64, error) {
 			return m.Decimal == cmpByte(n.Decimal, '.') || n.Decimal == 0 && n.Foreign
 		})
 	}
+	if !ok && !n.strict && n.Thousands == 0 && n.Decimal != 0 && !n.learned {
+		// The user chose the decimal separator, so the other one can only separate thousands.
+		other := byte(',')
+		if n.Decimal == ',' {
+			other = '.'
+		}
+		v, ok = s.readBy(&Numbers{Decimal: n.Decimal, Thousands: other})
+	}
 	switch {
 	case !ok:
 		return 0, s.advise(text)
 	case s.percent && n.Percent == PercentUnsaid:
 		return 0, fmt.Errorf("%w: -percent fraction divides it by 100, -percent number keeps it unchanged", ErrPercent)
+	}
+	if err := n.checkScale(&s); err != nil {
+		return 0, err
 	}
 	return v, nil
 }

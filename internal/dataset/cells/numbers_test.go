@@ -52,7 +52,7 @@ func TestRefusedNumbers(t *testing.T) {
 		{Numbers{}, "1,5", ErrNumber, "-decimal , reads 1.5"},
 		{Numbers{}, "1.234,5", ErrNumber, "-thousands . reads 1234.5"},
 		{Numbers{Thousands: ','}, "1,5", ErrNumber, "-decimal , reads 1.5"},
-		{Numbers{Decimal: ','}, "1.234", ErrNumber, "-thousands . reads 1234"},
+		{Numbers{Decimal: ','}, "1.23", ErrNumber, "-decimal . reads 1.23"},
 		{Numbers{}, "12%", ErrPercent, "-percent fraction"},
 		{Numbers{}, "see text", ErrNumber, "-missing"}, {Numbers{}, "0x10", ErrNumber, ""}, {Numbers{}, "1_0", ErrNumber, ""},
 		{Numbers{}, "1e999", ErrNumberRange, ""}, {Numbers{}, "inf", ErrNotFinite, ""}, {Numbers{}, "万", ErrNumber, ""}, {Numbers{}, "", ErrNumber, ""},

@@ -28,6 +28,9 @@ type spelling struct {
 	sign     byte // '+', '-' or 0
 	percent  bool
 	flagged  bool
+	detached bool // a space precedes the scale
+	joined   bool // the currency follows a letter without a space
+	german   bool // the scale is one of a language with decimal commas
 }
 
 // scales are the words for powers of ten after a number. A word precedes those that end it.
@@ -133,6 +136,7 @@ func (s *spelling) cutCurrency() bool {
 		rest, ok := strings.CutPrefix(s.number, name)
 		if !ok {
 			rest, ok = strings.CutSuffix(s.number, name)
+			s.joined = ok && strings.TrimRightFunc(rest, unicode.IsLetter) != rest
 		}
 		if ok {
 			s.number, s.currency = rest, name
@@ -171,9 +175,17 @@ func (s *spelling) cutScale(suffix Suffix) bool {
 			return true
 		}
 	}
-	rest := strings.TrimRightFunc(s.number, func(r rune) bool { return r < utf8.RuneSelf && unicode.IsLetter(r) })
-	word := s.number[len(rest):]
-	power, ok := latinScales[strings.ToLower(word)]
+	text, dotted := strings.CutSuffix(s.number, ".")
+	rest := strings.TrimRightFunc(text, func(r rune) bool { return r < utf8.RuneSelf && unicode.IsLetter(r) })
+	word := text[len(rest):]
+	power, german := germanScales[strings.ToLower(word)]
+	if dotted && !german {
+		return false
+	}
+	ok := german
+	if !ok {
+		power, ok = latinScales[strings.ToLower(word)]
+	}
 	if word == "t" || word == "mm" { // without a currency these are as likely tonnes and millimetres
 		ok = s.currency != "" || suffix == SuffixScale
 	}
@@ -181,7 +193,11 @@ func (s *spelling) cutScale(suffix Suffix) bool {
 	if rest = strings.TrimSpace(rest); !ok || rest == "" || !isDigit(rest[len(rest)-1]) && rest[len(rest)-1] != ')' {
 		return false
 	}
-	s.number, s.scale, s.power = rest, word, power
+	s.detached = len(rest)+len(word) < len(text)
+	if strings.EqualFold(word, "t") && s.isThousandPrefix() {
+		power, german = 3, true
+	}
+	s.number, s.scale, s.power, s.german = rest, word, power, german
 	return true
 }
 
@@ -208,7 +224,7 @@ func (s *spelling) pointMayGroup(foreign bool) bool {
 	switch {
 	case s.percent || s.scale != "" && s.scale[0] >= utf8.RuneSelf || !grouped(s.number):
 		return false
-	case s.currency != "" && !slices.Contains(pointCurrencies, s.currency):
+	case s.german || s.currency != "" && !slices.Contains(pointCurrencies, s.currency):
 		return true
 	}
 	return foreign

@@ -23,7 +23,13 @@ func TestNumberSpellings(t *testing.T) {
 		}},
 		{Numbers{Thousands: ','}, map[string]float64{"(1,234)": -1234, "1,23,456": 123456, "$1,234M": 1.234e9}},
 		{Numbers{Foreign: true}, map[string]float64{"1,5": 1.5, "1.234,5 €": 1234.5, "1\u00a0234,5": 1234.5, "1.234.567": 1234567, "1.234亿": 1.234e8}},
-		{Numbers{Decimal: ','}, map[string]float64{"1.234,5": 1234.5, "1 234": 1234}},
+		{Numbers{Decimal: ','}, map[string]float64{"1.234,5": 1234.5, "1 234": 1234, "1.250": 1250, "350,5 T€": 350500, "1.250 TEUR": 1.25e6}},
+		{Numbers{Decimal: '.'}, map[string]float64{"1,250": 1250, "1.250": 1.25}},
+		{Numbers{Foreign: true}, map[string]float64{
+			"350 TEUR": 350e3, "350 tSEK": 350e3, "-350 TUSD": -350e3, "2 Tsd. €": 2000, "1,5 Mio. EUR": 1.5e6, "1,5 Mrd": 1.5e9, "1,5 M€": 1.5e6,
+			"$1.2T": 1.2e12, "1.2T USD": 1.2e12,
+		}},
+		{Numbers{Decimal: ',', Suffix: SuffixScale}, map[string]float64{"1,5B": 1.5e9, "€2T": 2e12, "350 T€": 350e3}},
 		{Numbers{Percent: PercentFraction}, map[string]float64{"(12.5%)": -0.125, "(12.5)%": -0.125}},
 		{Numbers{Suffix: SuffixFlags}, map[string]float64{"1.5 b": 1.5, "1.5 m": 1.5}},
 		{Numbers{Suffix: SuffixScale}, map[string]float64{"1.5 b": 1.5e9, "1.5 m": 1.5e6, "2 t": 2e12}},
@@ -40,6 +46,9 @@ func TestRejectedNumberSpellings(t *testing.T) {
 	for text, want := range map[string]string{
 		"(1,234)": "-thousands , reads -1234, -decimal , reads -1.234", "€1.234": "-thousands . reads 1234", "1.5 b": "-suffix scale",
 		"2 mrd": "-suffix flags", "#DIV/0!": "spreadsheet error", "(5%)": "-percent",
+		"350T€": "a thousand or a trillion", "350 T EUR": "a thousand or a trillion", "2 T$": "a thousand or a trillion", "€350T": "a thousand",
+		"350 T": "tonnes", "2 Bio. €": "10^9 or 10^12", "1.250 Mio.": "-thousands . reads 1250000000", "1.250 TUSD": "-thousands .", "5 M.": "",
+		"true": "a boolean column",
 		"(-5)": "", "--5": "", "-5-": "", "(5": "", "()": "", "$": "", "$$5": "", "50¢": "", "7203.T": "", "5 t": "", "1.5BB": "", "4.8p": "",
 		"12,34,56": "", "1,2,345": "", "ca. 5": "", "5 kg": "", "1 2": "", "<5": "",
 	} {
@@ -57,7 +66,10 @@ func TestSampleDecidesAmbiguousNumbers(t *testing.T) {
 	}{
 		{false, "2,500.50", "1,234", 1234}, {false, "2.5", "1,234", 0}, {false, "2,5", "1,234", 1.234}, {false, "2,5", "1.234", 0},
 		{false, "2,5|1.234", "2,5", 0}, {true, "2.5", "1.234", 1.234}, {true, "2,5", "1.234", 0}, {true, "1.234,5", "1.234", 1234},
-		{true, "2.5|2,5", "1.234", 0}, {true, "7|1.234", "1.234", 0}, {true, "2.5", "2,5", 0}, {true, "4.8 p", "1.5 b", 1.5},
+		{true, "2.5|2,5", "1.234", 0}, {true, "7|1.234", "1.234", 0}, {true, "2.5", "2,5", 0}, {true, ": c", "1.5 b", 1.5},
+		{false, "45 bp", "1.5 bn", 0}, {false, "3 pc", "1.5 mn", 0}, {false, "120 p|:", "2.5 m", 0},
+		{true, "2,5", "2 Billion", 0}, {true, "7", "1,5B", 0}, {true, "7", "1,5T", 0},
+		{false, "$2MM", "$5M", 0}, {false, "$2MM", "$5MM", 5e6}, {false, "$2B", "$5M", 5e6},
 	} {
 		n := Numbers{Foreign: c.foreign}
 		n.Learn(strings.Split(c.sample, "|"))

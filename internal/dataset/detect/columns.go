@@ -1,6 +1,7 @@
 package detect
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -126,7 +127,7 @@ func looksNumeric(text string) bool {
 	return slices.ContainsFunc(cells.Manners(), func(m cells.Manner) bool {
 		m.Numbers.Percent = cells.PercentNumber
 		_, err := m.Numbers.Parse(text)
-		return err == nil
+		return err == nil || errors.Is(err, cells.ErrTwoNumbers)
 	})
 }
 
@@ -165,8 +166,11 @@ func (g *guess) numbers() {
 	differ := ""
 	read := func(i int, text string) (float64, bool) {
 		n := manners[i].Numbers
-		n.Percent = cells.PercentNumber
+		n.Percent, n.Suffix = cells.PercentNumber, cells.SuffixFlags
 		v, err := n.Parse(text)
+		if errors.Is(err, cells.ErrTwoNumbers) { // the import reports an ambiguous scale
+			return math.NaN(), true
+		}
 		return v, err == nil
 	}
 	var texts []string
@@ -192,7 +196,7 @@ func (g *guess) numbers() {
 	for i := first + 1; first >= 0 && i < len(manners) && differ == ""; i++ {
 		for _, text := range texts {
 			a, _ := read(first, text)
-			if b, ok := read(i, text); fits[i] && ok && a != b {
+			if b, ok := read(i, text); fits[i] && ok && a != b && !math.IsNaN(a) && !math.IsNaN(b) {
 				differ = fmt.Sprintf("%s is %v with %s, and %v with %s", text, a, manners[first].Options, b, manners[i].Options)
 				break
 			}

@@ -56,6 +56,9 @@ func TestShapesAndSpellings(t *testing.T) {
 		{"amounts with -thousands", amounts, "thousands=,", amountsAre},
 		{"Eurostat", eurostat, "delimiter=tab&columns=dates&subject=column 1&comma=.&indicator==v&missing=:", eurostatIs},
 		{"Eurostat detected", eurostat, "columns=dates&subject=column 1&comma=.&indicator==v", eurostatIs},
+		{"Eurostat with a flag like a scale", "geo\\TIME_PERIOD\t2021 \nAT\t3.1 b\n", "columns=dates&subject=column 1&indicator==v", "AT 2021-12-31 v=3.1"},
+		{"a chosen decimal comma", "subject;report_date;v\na;2023;1.250\nb;2023;2,5\n", "decimal=,", "a 2023-12-31 v=1250|b 2023-12-31 v=2.5"},
+		{"thousands of euros", "subject;report_date;v\na;2023;350,5 T€\n", "", "a 2023-12-31 v=350500"},
 		{"decimal commas", "subject;report_date;v\na;31.12.2023;1.234\nb;01.02.2023;1.234,5\n", "", "a 2023-12-31 v=1234|b 2023-02-01 v=1234.5"},
 		{"DataBank", "Country Code,2021 [YR2021],2022 [YR2022]\nAAA,1.5,..\nBBB,2.5,3.5\n", "subject=Country Code&columns=dates&indicator==v",
 			"AAA 2021-12-31 v=1.5|BBB 2021-12-31 v=2.5|BBB 2022-12-31 v=3.5"},
@@ -118,11 +121,23 @@ func TestDetectedMappingsReadSeveralHeaderRows(t *testing.T) {
 	}
 }
 
+func TestDetectAsksNothingAboutFlags(t *testing.T) {
+	text := "geo\\TIME_PERIOD\t2021 \t2022 \nAT\t4 p\t: c\nBE\t3.1 b\t5.5 ep\n"
+	detected, err := Detect(t.Context(), put(t, "a.tsv", []byte(text)), nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if strings.Contains(detected.Text, "decimal") || strings.Contains(detected.Text, "3.1 b") {
+		t.Error(detected.Text)
+	}
+}
+
 func TestAmbiguousShapesNameTheFlag(t *testing.T) {
 	for _, c := range []struct{ text, options, want string }{
 		{"subject;report_date;v\na;2023;1.234\n", "", "-thousands . reads 1234"},
 		{"subject,report_date,v\na,2023,\"(1,234)\"\n", "", "-thousands , reads -1234"},
 		{"subject,report_date,v\na,2023,1.5 b\n", "", "-suffix"},
+		{"subject,report_date,v\na,2023,1.5 bn\nb,2023,45 bp\n", "", "-suffix"},
 		{"subject,report_date,v\na,03/04/2023,1\n", "", "-date-layout"},
 		{"subject,y,n,v\na,2023,1,1\n", "date=y + n", "-date-layout 'YYYY Q'"},
 		{"subject,year,quarter,v\na,2023,1,1\n", "", "-date 'year + quarter'"},
