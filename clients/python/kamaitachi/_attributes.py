@@ -67,7 +67,7 @@ def update(row: Dict[str, Any]) -> Dict[str, Any]:
         fields["tags"] = tags
     bits = sum(1 << bit for bit, name in enumerate(ATTRIBUTES) if name in fields)
     effective = first_day(calendar_value(row.get("effective")))
-    return {"key": text(row["subject"]), "set": bits, "effective": effective, **fields}
+    return {"key": text(row["subject"], "subject"), "set": bits, "effective": effective, **fields}
 
 
 def _tags(row: Dict[str, Any]) -> List[Dict[str, str]]:

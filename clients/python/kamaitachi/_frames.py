@@ -14,12 +14,17 @@ Columns = Dict[str, List[Any]]
 # The names of the 32-bit float type in numpy, pandas, Polars and Arrow, also as the values of a dictionary.
 _FLOAT32 = re.compile(r"(Sparse\[)?[Ff]loat32|(dictionary<values=)?float\b")
 
+# The column in which Arrow and Parquet keep a pandas index without a name.
+_UNNAMED_INDEX = re.compile(r"__index_level_\d+__")
+
 
 def columns_of(rows: Any) -> Columns:
     """Returns rows as columns of equal length, with None for missing values."""
     columns: Columns = {}
     for key, column in _named_columns(rows):
         name = str(key)
+        if _UNNAMED_INDEX.fullmatch(name) and not isinstance(rows, Table):
+            continue
         if name in columns:
             raise ValueError(f"column {name!r} appears twice")
         columns[name] = _values(name, column)

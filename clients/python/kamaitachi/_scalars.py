@@ -102,10 +102,10 @@ def calendar_value(value: Any) -> Any:
     return value
 
 
-def text(value: Any) -> str:
+def text(value: Any, column: str = "") -> str:
     """Returns a plain value as a string, which is empty if the value is missing."""
     if value is None:
         return ""
     if not isinstance(value, str):
-        raise TypeError(f"{value!r} is not a string")
+        raise TypeError((f"column {column!r}: " if column else "") + f"{value!r} is not a string")
     return str.__str__(value)  # str() of a member of a string enumeration is its name

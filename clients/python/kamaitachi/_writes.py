@@ -99,11 +99,11 @@ def _reports(columns: Columns, ids: List[str]) -> List[Packed]:
         if report_date is None:
             raise ValueError("report_date is missing")
         fields = {
-            "subject": text(subject),
+            "subject": text(subject, "subject"),
             "report_date": dates.seconds(report_date),
-            "type": text(kind),
+            "type": text(kind, "report_type"),
             "declare_date": dates.seconds(declared),
-            "period": text(period),
+            "period": text(period, "period"),
             "year": whole("year", year),
             "values": list(map(number, ids, next(figures))),
         }

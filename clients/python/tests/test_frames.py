@@ -41,6 +41,14 @@ class Frames(unittest.TestCase):
         self.client.put(rows, table=self.table, create=True)
         return self.client.search(table=self.table)
 
+    def test_an_unnamed_index_is_no_indicator(self):
+        frame = pd.DataFrame({**HEAD, "v": [1, 2]}, index=[7, 3])
+        forms = [{**HEAD, "v": [1, 2], "__index_level_0__": [7, 3]}] + ([pa.Table.from_pandas(frame)] if pa else [])
+        for rows in forms:
+            columns = self.stored(rows).columns
+            self.assertEqual(list(columns["v"]), [1, 2])
+            self.assertNotIn("__index_level_0__", columns)
+
     def check_values(self, frame, **want):
         found = self.stored(frame)
         self.assertEqual({name: [row[name] for row in found] for name in want}, want)

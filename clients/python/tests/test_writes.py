@@ -110,7 +110,7 @@ class Writes(unittest.TestCase):
             with self.subTest(rows), self.assertRaisesRegex(TypeError, "is not a row"):
                 put(rows)
         self.assertEqual((put([]), put(pd.DataFrame())), (0, 0))
-        with self.assertRaisesRegex(TypeError, "row 0: 7 is not a string"):
+        with self.assertRaisesRegex(TypeError, "row 0: column 'subject': 7 is not a string"):
             put([{"subject": 7, "report_date": "2020"}])
         with self.assertRaises(kamaitachi.UnknownIndicatorError):
             put([{"subject": "x", "report_date": "2020", "asets": 1}])
