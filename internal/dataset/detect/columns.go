@@ -159,20 +159,23 @@ func isYear(text string) bool {
 	return err == nil && len(text) == 4 && year >= 1900 && year <= 2100
 }
 
+// readNumber reads a text by the separators of n. NaN is no evidence for any separator: the value
+// is missing, or has an ambiguous scale, which the import reports.
+func readNumber(n cells.Numbers, text string) (float64, bool) {
+	n.Percent, n.Suffix = cells.PercentNumber, cells.SuffixFlags
+	v, err := n.Parse(text)
+	if errors.Is(err, cells.ErrTwoNumbers) {
+		return math.NaN(), true
+	}
+	return v, err == nil
+}
+
 // numbers finds out how the numbers of the file are written.
 func (g *guess) numbers() {
 	manners := cells.Manners()
 	fits := make([]bool, len(manners))
 	differ := ""
-	read := func(i int, text string) (float64, bool) {
-		n := manners[i].Numbers
-		n.Percent, n.Suffix = cells.PercentNumber, cells.SuffixFlags
-		v, err := n.Parse(text)
-		if errors.Is(err, cells.ErrTwoNumbers) { // the import reports an ambiguous scale
-			return math.NaN(), true
-		}
-		return v, err == nil
-	}
+	read := func(i int, text string) (float64, bool) { return readNumber(manners[i].Numbers, text) }
 	var texts []string
 	percent := ""
 	for i := range g.columns {
