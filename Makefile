@@ -169,8 +169,8 @@ ci-full: ## the suites that are too long for .ci/run
 	$(MAKE) torture ROUNDS=20
 	$(MAKE) release
 
-bench: program ## this build against all its peers; writes docs/benchmarks.json, and reports in bin (ARGS=...)
-	bin/kamaitachi bench compare -full -o bin/benchmarks.md -json docs/benchmarks.json -html bin/benchmarks.html $(ARGS)
+bench: program ## this build against all its peers; writes docs/benchmarks.json, and bin/benchmarks.html with curves (ARGS=...)
+	bin/kamaitachi bench compare -full -json docs/benchmarks.json -html bin/benchmarks.html $(ARGS)
 	$(MAKE) pictures
 
 bench-quick: program ## the main benchmarks, in under three minutes (ARGS=...)
