@@ -56,7 +56,7 @@ man: program ## man pages of all commands, in bin/man
 	bin/kamaitachi man bin/man
 
 # The longest packages start first, so that no core idles at the end. Torture and the commands of the docs are separate steps.
-ALL = ./internal/test/e2e ./internal/test/e2e/ports ./server/replica ./server/engine \
+ALL = ./internal/test/e2e ./server/replica ./internal/cli ./internal/test/disktest ./server/store ./server/engine ./httpcompat \
 	$$(go list ./... | grep -v -e /internal/test/torture$$ -e /internal/test/e2e/manual$$)
 
 test: ## the tests, except torture and docs-test (PKG=./... TIMEOUT=25m; SHORT= adds long tests and all random cases)
