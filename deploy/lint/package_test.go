@@ -107,8 +107,15 @@ func TestPackageInstallsAndStarts(t *testing.T) {
 	for _, mode := range []string{"node", "gateway"} {
 		check(t, mode, nil, []string{mode, "-config", root + "/etc/kamaitachi/" + mode + ".ini"})
 	}
-	start(t, root+"/usr/bin/kamaitachi", "node", "-config", root+"/etc/kamaitachi/node.ini", "-db", t.TempDir()+"/data",
-		"-set", "server.port=0", "-set", "server.native_port=0", "-until-input-ends")
+	installed := root + "/usr/bin/kamaitachi"
+	_, stop := start(t, installed, "-config", root+"/etc/kamaitachi/node.ini", "-db", t.TempDir()+"/data")
+	stop()
+	addr, stop := start(t, installed, "-sample")
+	ranking := run(t, installed, "screen", "-addr", addr, "-columns", "revenue = ttm(operating_revenue)", "-sort", "revenue desc", "-limit", "1")
+	if !strings.Contains(ranking, "us:WMT") {
+		t.Errorf("the sample's largest company by revenue is not Walmart:\n%s", ranking)
+	}
+	stop()
 	run(t, "dpkg", append(dpkg, "--remove", "kamaitachi")...)
 	if _, err := os.Stat(root + "/etc/kamaitachi/node.ini"); err != nil {
 		t.Errorf("removing the package takes the configuration along: %v", err)
@@ -141,10 +148,11 @@ func checkUnits(t *testing.T, root string) {
 	}
 }
 
-// start starts a node, which must answer, and ends it.
-func start(t *testing.T, name string, args ...string) {
+// start starts a node on free ports, in an empty directory, and returns its native address.
+func start(t *testing.T, program string, args ...string) (addr string, stop func()) {
 	t.Helper()
-	c := exec.Command(name, args...)
+	c := exec.Command(program, append([]string{"node", "-set", "server.port=0", "-set", "server.native_port=0", "-until-input-ends"}, args...)...)
+	c.Dir = t.TempDir()
 	var log bytes.Buffer
 	c.Stderr = &log
 	in, err := c.StdinPipe()
@@ -162,8 +170,12 @@ func start(t *testing.T, name string, args ...string) {
 	if err != nil || !strings.Contains(line, "http=") {
 		t.Errorf("it says %q, %v\n%s", line, err, &log)
 	}
-	in.Close()
-	if err := c.Wait(); err != nil {
-		t.Errorf("it ends with %v\n%s", err, &log)
+	_, addr, _ = strings.Cut(line, "native=")
+	addr, _, _ = strings.Cut(addr, " ")
+	return addr, func() {
+		in.Close()
+		if err := c.Wait(); err != nil {
+			t.Errorf("it ends with %v\n%s", err, &log)
+		}
 	}
 }
