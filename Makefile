@@ -158,7 +158,7 @@ release: ## archives and packages of all systems, with checksums and bills of ma
 ci-full: ## the suites that are too long for .ci/run
 	$(MAKE) test SHORT= TIMEOUT=60m
 	$(MAKE) race SHORT= TIMEOUT=90m
-	$(MAKE) invariants
+	$(MAKE) invariants SHORT= TIMEOUT=60m
 	$(MAKE) vet-others
 	$(MAKE) histories
 	$(MAKE) upgrade
