@@ -144,7 +144,7 @@ func Open(st *store.Store, o Options) (*Engine, error) {
 	e.pager = series.NewPager(o.Blocks, &shared.Shapes, e.readSeries)
 	e.derived = derived.NewManager(o.viewLimits(), &e.root, e.settle, e.pager, &shared.Shapes)
 	e.screens = screen.NewService(o.columnBytes(), cmp.Or(o.ScreenCost, DefaultScreenCost), e.maxValues)
-	e.derived.Evaluate, e.screens.Scatter = e.screens.Evaluate, e.scatterAcross
+	e.derived.Evaluate = e.screens.EvaluateView
 	e.writer = write.New(write.Config{
 		Root: &e.root, Publish: e.publish, Now: e.now, Dictionaries: shared, Pager: e.pager, Derived: e.derived, Versions: e.versions,
 		Since: o.Since, Sync: !o.NoSync, HistoryBytes: o.HistoryBytes, HeapBytes: o.HeapBytes, DraftBytes: o.draftBytes,

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
@@ -36,6 +38,22 @@ func (f *formulaWork) addRow(number uint32, s series.Cursor, position int32) {
 	f.rows = append(f.rows, formulaRow{report: s.Report(int(position)), number: number, row: int32(len(f.rows))})
 }
 
+func (f *formulaWork) setRuns(runs []series.Run) {
+	f.rows = f.rows[:0]
+	for _, run := range runs {
+		for position := run.From; position < run.To; position++ {
+			f.addRow(run.Subject, run.Cursor, position)
+		}
+	}
+}
+
+func (f *formulaWork) setDays(refs []dayRef) {
+	f.rows = f.rows[:0]
+	for _, ref := range refs {
+		f.addRow(ref.Subject, ref.Cursor, ref.Position)
+	}
+}
+
 // answerFormulaRows answers a query of several reports for each subject.
 func (p *plan) answerFormulaRows(sc *scratch, r *protocol.Result) error {
 	w := &sc.formulas
@@ -52,12 +70,7 @@ func (p *plan) answerFormulaRows(sc *scratch, r *protocol.Result) error {
 		if err := p.answerBySubject(sc, r); err != nil {
 			return err
 		}
-		w.rows = w.rows[:0]
-		for _, run := range sc.runs {
-			for position := run.From; position < run.To; position++ {
-				w.addRow(run.Subject, run.Cursor, position)
-			}
-		}
+		w.setRuns(sc.runs)
 	}
 	columns := p.shownFormulas(w.Columns)
 	values, err := p.evaluateRows(sc, columns)
@@ -76,10 +89,7 @@ func (p *plan) answerFormulaDays(sc *scratch, r *protocol.Result) error {
 	if err := p.pickDays(p.Root.Matching(&p.Set, p.Numbers, &sc.Resolver), sc); err != nil {
 		return err
 	}
-	w.rows = w.rows[:0]
-	for _, ref := range sc.dayRefs {
-		w.addRow(ref.Subject, ref.Cursor, ref.Position)
-	}
+	w.setDays(sc.dayRefs)
 	values, err := p.evaluateRows(sc, []int{p.Column})
 	if err != nil {
 		return err
@@ -115,15 +125,15 @@ func (p *plan) evaluateRows(sc *scratch, columns []int) ([]float64, error) {
 		for i := 0; i < len(rest) && rest[i].rowMoment == m; i++ {
 			w.subjects = append(w.subjects, rest[i].number)
 		}
-		e, part := w.Evaluation, w.values[total:][:len(columns)*len(w.subjects)]
+		part := w.values[total:][:len(columns)*len(w.subjects)]
 		if m == noMoment {
 			for i := range part {
 				part[i] = protocol.Missing
 			}
 		} else {
-			e.Columns, e.At, e.Filter = columns, protocol.At(m.at), p.filterAt(w.Filter, m)
-			e.OthersKnown = p.othersKnown(m, &e.Filter)
-			if err := sc.engine.screens.Evaluate(&p.Root.Root, &sc.Reader, &e, w.subjects, true, part); err != nil {
+			e := p.evaluationAt(w.Evaluation, m)
+			e.Columns = columns
+			if err := sc.engine.screens.Evaluate(sc.ctx, sc.view(p.Root), &e, w.subjects, true, part); err != nil {
 				return nil, err
 			}
 		}
@@ -132,6 +142,45 @@ func (p *plan) evaluateRows(sc *scratch, columns []int) ([]float64, error) {
 		}
 	}
 	return w.values[:total], nil
+}
+
+// evaluationAt narrows the evaluation of a query to the moment of a row.
+func (p *plan) evaluationAt(e model.Evaluation, m rowMoment) model.Evaluation {
+	e.At, e.Filter = protocol.At(m.at), p.filterAt(e.Filter, m)
+	e.OthersKnown = p.othersKnown(m, &e.Filter)
+	return e
+}
+
+// rowsByMoment returns the evaluations that answerFormulaRows may make, without making them.
+func (p *plan) rowsByMoment(sc *scratch) (all []screen.Rows, err error) {
+	w := &sc.formulas
+	if p.Empty {
+		return nil, nil
+	}
+	if p.Root.DefaultTypes(p.Slot, &w.Filter); p.grouping == byDay {
+		err = p.pickDays(p.Root.Matching(&p.Set, p.Numbers, &sc.Resolver), sc)
+		w.setDays(sc.dayRefs)
+	} else {
+		err = p.answerBySubject(sc, new(protocol.Result))
+		w.setRuns(sc.runs)
+	}
+	if err != nil {
+		return nil, err
+	}
+	moments, err := p.findMoments(sc)
+	for i := 0; err == nil && i < len(w.Columns); i++ {
+		err = p.admitFormulas(sc, w.Columns[i:i+1], 0, moments)
+	}
+	for i, row := range w.rows {
+		if err != nil || row.rowMoment == noMoment {
+			break // noMoment sorts last
+		}
+		if i == 0 || row.rowMoment != w.rows[i-1].rowMoment {
+			all = append(all, screen.Rows{Evaluation: p.evaluationAt(w.Evaluation, row.rowMoment)})
+		}
+		all[len(all)-1].Subjects = append(all[len(all)-1].Subjects, row.number)
+	}
+	return all, err
 }
 
 // othersKnown returns the time by which the reports of other tables must have been declared for a

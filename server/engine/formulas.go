@@ -205,7 +205,7 @@ func (p *plan) evaluate(sc *scratch, columns []int, subjects []uint32) ([]float6
 	}
 	e := w.Evaluation
 	e.Columns = columns
-	return w.values, sc.engine.screens.Evaluate(&p.Root.Root, &sc.Reader, &e, subjects, true, w.values)
+	return w.values, sc.engine.screens.Evaluate(sc.ctx, sc.view(p.Root), &e, subjects, true, w.values)
 }
 
 // admitFormulas rejects an evaluation that costs too much, or too much for a Reader that must not

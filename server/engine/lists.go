@@ -15,19 +15,12 @@ import (
 // Subjects lists subjects in key order, or the matches of a search. The subjects in l are immutable
 // and may be kept.
 func (e *Engine) Subjects(q *protocol.ListSubjects, l *protocol.SubjectList) error {
-	rt := e.current()
-	if q.MinReports > 0 && rt.Share() != nil {
-		if slot, ok := rt.Catalog().Find(q.Table); ok && rt.Partial(slot) {
-			return e.scatter(context.Background(), &countRead{table: q.Table, least: q.MinReports,
-				list: func(rt *derived.Root, enough map[uint32]bool) error { return e.subjects(rt, q, enough, l) }})
-		}
-	}
-	return e.subjects(rt, q, nil, l)
+	return e.run(context.Background(), &request{op: protocol.OpSubjects, message: q, response: l})
 }
 
-// subjects is Subjects at one root. enough has the subjects that satisfy MinReports if other shards
-// have counted them, and is otherwise nil.
-func (e *Engine) subjects(rt *derived.Root, q *protocol.ListSubjects, enough map[uint32]bool, l *protocol.SubjectList) error {
+// subjects is Subjects at one root. enough has the keys of the subjects that satisfy MinReports if
+// all shards have counted them, and is otherwise nil.
+func (e *Engine) subjects(rt *derived.Root, q *protocol.ListSubjects, enough map[string]int, l *protocol.SubjectList) error {
 	l.Applied, l.Subjects, l.History, l.Numbers = rt.Applied(), l.Subjects[:0], l.History[:0], l.Numbers[:0]
 	if q.Numbered {
 		l.Numbers = protocol.AppendEpoch(l.Numbers, rt.NumberEpoch())
@@ -51,8 +44,11 @@ func (e *Engine) subjects(rt *derived.Root, q *protocol.ListSubjects, enough map
 		}
 	}
 	if enough != nil {
-		from = slices.DeleteFunc(slices.Clone(from), func(n uint32) bool { return !enough[n] })
+		from = slices.DeleteFunc(slices.Clone(from), func(n uint32) bool { return enough[rt.Key(n)] == 0 })
 	} else if q.MinReports > 0 {
+		if slot, ok := rt.Catalog().Find(q.Table); ok && rt.Partial(slot) {
+			return errSplit
+		}
 		if from, err = rt.WithReports(from, q.Table, q.MinReports); err != nil {
 			return err
 		}

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"context"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -19,12 +18,12 @@ func (p *plan) answerWithNotices(q protocol.Query, c *protocol.Change, sc *scrat
 	if r.EncodeOnly = encodeOnly; err != nil || p.Empty {
 		return err
 	}
-	r.Notices, err = p.audit(&audited, r.Subjects, sc)
+	r.Notices, err = p.notices(&audited, r.Subjects, sc, nil)
 	return err
 }
 
-// audit returns the notices of a ranking that has just run.
-func (p *plan) audit(audited *screen.Ranking, returned []*protocol.Subject, sc *scratch) ([]protocol.Notice, error) {
+// completeAudit adds what a ranking has found.
+func (p *plan) completeAudit(audited *screen.Ranking, returned []*protocol.Subject, sc *scratch) {
 	if audited.Matches = audited.Subjects.Numbers; audited.Where != "" {
 		audited.Matches = p.Numbers
 	}
@@ -39,16 +38,12 @@ func (p *plan) audit(audited *screen.Ranking, returned []*protocol.Subject, sc *
 	if p.Newest {
 		audited.Shown = p.Table
 	}
-	s := sc.beginScreen(context.Background(), p.Root)
-	defer s.End()
-	return s.RankingNotices(audited)
 }
 
 // describe returns what the audit of a ranking needs from the plan before it runs, which changes
 // it.
 func (p *plan) describe(q protocol.Query, c *protocol.Change, sc *scratch) screen.Ranking {
-	audited := screen.Ranking{Column: p.Column, Condition: screen.Condition{Where: protocol.Condition(q), At: momentOf(q, c),
-		Known: q.Asked().KnownAt, Slot: p.Slot, Filter: p.filter, Dates: p.DateRange, Subjects: p.Selection}}
+	audited := screen.Ranking{Column: p.Column, Condition: p.condition(q, c)}
 	var page protocol.Ranking
 	switch q := q.(type) {
 	case *protocol.Snapshot:

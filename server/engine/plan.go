@@ -93,8 +93,8 @@ func (p *plan) answer(q protocol.Query, c *protocol.Change, sc *scratch, r *prot
 
 // answerResolved answers a query whose plan is complete.
 func (p *plan) answerResolved(q protocol.Query, c *protocol.Change, sc *scratch, r *protocol.Result) (err error) {
-	if where := protocol.Condition(q); where != "" {
-		err = p.satisfy(where, momentOf(q, c), q.Asked().KnownAt, sc)
+	if protocol.Condition(q) != "" {
+		err = p.satisfy(q, c, sc, nil)
 	}
 	if err != nil || p.Empty {
 		return err

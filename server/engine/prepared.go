@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"slices"
 	"sync/atomic"
 
@@ -46,18 +47,24 @@ type resolvedNames struct {
 // Prepare resolves a query: what protocol.NewQuery returns, which belongs to the Prepared from then
 // on. The query is answered once, into r, so that one which cannot be answered is refused here.
 func (r Reader) Prepare(q protocol.Query, result *protocol.Result) (*Prepared, error) {
-	if op := q.Op(); !op.Operation().Prepared {
-		return nil, protocol.Errorf(protocol.CodeBadRequest, "%s cannot be prepared", op)
+	p := new(Prepared)
+	if err := r.prepare(context.Background(), p, q, result); err != nil {
+		return nil, err
 	}
-	p := &Prepared{e: r.e, op: q.Op(), query: q}
+	return p, nil
+}
+
+// prepare fills in an empty Prepared.
+func (r Reader) prepare(ctx context.Context, p *Prepared, q protocol.Query, result *protocol.Result) error {
+	if op := q.Op(); !op.Operation().Prepared {
+		return protocol.Errorf(protocol.CodeBadRequest, "%s cannot be prepared", op)
+	}
+	p.e, p.op, p.query = r.e, q.Op(), q
 	if s, ok := q.(*protocol.Snapshot); ok && s.Topic == "" && s.Where == "" && !s.Timestamp.Given && s.Range == (protocol.Range{}) &&
 		!s.KnownAt.Given && len(s.ReportTypes) == 0 && !s.Notices {
 		p.list = s
 	}
-	if err := r.Execute(p, &protocol.Change{}, result); err != nil {
-		return nil, err
-	}
-	return p, nil
+	return r.run(ctx, &request{op: p.op, message: q, response: result, prepared: p})
 }
 
 // Query returns the query as it was prepared. It is not to be changed.

@@ -30,26 +30,12 @@ func (e *Engine) Quick() Reader { return Reader{e: e, memory: true, quick: true}
 
 // Query answers one of the queries of protocol.
 func (r Reader) Query(q protocol.Query, result *protocol.Result) error {
-	err := r.attempt(func(rt *derived.Root, sc *scratch) error {
-		result.Reset()
-		return r.e.query(rt, sc, q, result)
-	})
-	if errors.Is(err, errSplit) {
-		return r.scatter(context.Background(), &queryRead{query: q, result: result})
-	}
-	return err
+	return r.run(context.Background(), &request{op: q.Op(), message: q, response: result})
 }
 
 // Execute answers a prepared query with a change, as Prepared.Execute does.
 func (r Reader) Execute(p *Prepared, c *protocol.Change, result *protocol.Result) error {
-	err := r.attempt(func(rt *derived.Root, sc *scratch) error {
-		result.Reset()
-		return p.at(rt, sc, c, result)
-	})
-	if errors.Is(err, errSplit) {
-		return r.scatter(context.Background(), &queryRead{query: p.query, change: *c, prepared: true, result: result})
-	}
-	return err
+	return r.run(context.Background(), &request{op: p.op, message: p.query, response: result, prepared: p, change: *c})
 }
 
 // maxTries is how often a query that is overtaken by writes starts again before it blocks them.
@@ -58,9 +44,9 @@ const maxTries = 4
 // attempt runs a query at the newest root, and again at the next one if the store no longer has a
 // series that it needs as it was, so that an answer is always of one moment. A held root has all
 // of its series until the store is replaced.
-func (r Reader) attempt(ask func(rt *derived.Root, sc *scratch) error) error {
+func (r Reader) attempt(ctx context.Context, ask func(rt *derived.Root, sc *scratch) error) error {
 	e := r.e
-	sc := e.working(r.memory)
+	sc := e.working(ctx, r.memory)
 	sc.quick = r.quick
 	defer e.end(sc)
 	if r.root != nil {

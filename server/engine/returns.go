@@ -14,56 +14,48 @@ import (
 // Returns computes what a screen would have earned (docs/backtests.md). Its holdings and prices are
 // all of one moment.
 func (r Reader) Returns(ctx context.Context, q *protocol.Returns, result *protocol.Performance) error {
-	if r.e.root.Load().Share() != nil {
-		return r.returnsOfShare(ctx, q, result)
-	}
-	tries := 0
-	return r.attempt(func(rt *derived.Root, sc *scratch) error {
-		if tries++; tries > maxTries { // the last attempt blocks writes, for too long here
-			return protocol.Errorf(protocol.CodeOverloaded, "writes keep changing evicted history that the backtest reads; try again")
+	return r.run(ctx, &request{op: protocol.OpReturns, message: q, response: result})
+}
+
+// returns executes RETURNS, which is many requests on one root. On a shard any of them may need the
+// others, so the root must be held.
+func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
+	source := backtestSource(func(part *request) error {
+		if err := sc.ctx.Err(); err != nil {
+			return fmt.Errorf("the backtest did not finish: %w", err)
 		}
-		return r.e.returns(&rootQueries{ctx, rt, sc}, rt.Catalog(), *q, result)
+		if held {
+			return Reader{e: sc.engine, root: rt}.run(sc.ctx, part)
+		}
+		return sc.try(rt, func(rt *derived.Root, sc *scratch) error { return part.execute(rt, sc, nil) })
 	})
-}
-
-// returnsOfShare is Returns on an engine whose queries may need other shards. It holds one root for
-// all of them.
-func (r Reader) returnsOfShare(ctx context.Context, q *protocol.Returns, result *protocol.Performance) error {
-	if r.root == nil {
-		rt, release := r.e.holdNewest()
-		defer release()
-		r.root = rt
+	switch r.tries++; {
+	case held:
+	case rt.Share() != nil:
+		return errSplit
+	case r.tries > maxTries: // the last attempt blocks writes, for too long here
+		return protocol.Errorf(protocol.CodeOverloaded, "writes keep changing evicted history that the backtest reads; try again")
 	}
-	return r.e.returns(heldQueries{ctx, r}, r.root.Catalog(), *q, result)
-}
-
-func (e *Engine) returns(source backtest.Source, c *model.Catalog, q protocol.Returns, result *protocol.Performance) error {
-	if q.Saved != "" {
-		if err := q.ResolveSaved(c.CopyTables()); err != nil {
-			return err
-		}
-	}
-	if err := checkPrice(c, &q); err != nil {
+	resolved, err := resolveSaved(rt, r.message.(protocol.Screening))
+	if err != nil {
 		return err
 	}
-	return backtest.Run(source, &q, e.maxValues, result)
-}
-
-// heldQueries runs queries through a Reader of one root. It implements backtest.Source.
-type heldQueries struct {
-	ctx    context.Context
-	reader Reader
-}
-
-func (h heldQueries) Backtest(q *protocol.Backtest, result *protocol.ScreenResult, each func() error) error {
-	return h.reader.Backtest(h.ctx, q, result, each)
-}
-
-func (h heldQueries) Period(q *protocol.Period, result *protocol.Result) error {
-	if err := h.ctx.Err(); err != nil {
-		return fmt.Errorf("the backtest did not finish: %w", err)
+	asked := *resolved.(*protocol.Returns)
+	if err := checkPrice(rt.Catalog(), &asked); err != nil {
+		return err
 	}
-	return h.reader.Query(q, result)
+	return backtest.Run(source, &asked, sc.engine.maxValues, r.response.(*protocol.Performance))
+}
+
+// backtestSource implements backtest.Source.
+type backtestSource func(*request) error
+
+func (b backtestSource) Backtest(q *protocol.Backtest, result *protocol.ScreenResult, each func() error) error {
+	return b(&request{op: protocol.OpBacktest, message: q, response: result, each: each})
+}
+
+func (b backtestSource) Period(q *protocol.Period, result *protocol.Result) error {
+	return b(&request{op: protocol.OpPeriod, message: q, response: result})
 }
 
 // checkPrice rejects a price that only the table's split ratios would adjust. Prices are read as
@@ -89,29 +81,4 @@ func checkPrice(c *model.Catalog, q *protocol.Returns) error {
 		}
 	}
 	return nil
-}
-
-// rootQueries runs queries on one root. It implements backtest.Source.
-type rootQueries struct {
-	ctx     context.Context
-	root    *derived.Root
-	scratch *scratch
-}
-
-func (r *rootQueries) Backtest(q *protocol.Backtest, result *protocol.ScreenResult, each func() error) error {
-	return r.scratch.try(r.root, func(rt *derived.Root, sc *scratch) error {
-		s := sc.beginScreen(r.ctx, rt)
-		defer s.End()
-		return s.Backtest(q, new(int), result, each)
-	})
-}
-
-func (r *rootQueries) Period(q *protocol.Period, result *protocol.Result) error {
-	if err := r.ctx.Err(); err != nil {
-		return fmt.Errorf("the backtest did not finish: %w", err)
-	}
-	return r.scratch.try(r.root, func(rt *derived.Root, sc *scratch) error {
-		result.Reset()
-		return sc.engine.query(rt, sc, q, result)
-	})
 }

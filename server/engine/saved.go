@@ -4,38 +4,31 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/call"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/write"
 )
 
-// saving is a request that may name a saved screen.
-type saving[T any] interface {
-	*T
-	protocol.Screening
-	ResolveSaved(tables []*protocol.Table) error
-}
-
-// resolveLocal is resolveSaved, and returns errSplit if the request needs other shards.
-func resolveLocal[T any, P saving[T]](s *screen.Session, q P) (P, error) {
-	q, err := resolveSaved(s, q)
-	if err != nil {
-		return q, err
-	}
-	return q, checkLocal(s, q.Question(), nil)
-}
-
-// resolveSaved returns a copy of a request in which the saved screen that it names is filled in.
+// resolveSaved returns a request, or a copy in which the saved screen that it names is filled in.
 // The screen and the data are thus of one root.
-func resolveSaved[T any, P saving[T]](s *screen.Session, q P) (P, error) {
+func resolveSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, error) {
 	if q.Question().Saved == "" {
 		return q, nil
 	}
-	own := P(new(T))
-	*own = *q
-	return own, own.ResolveSaved(s.Root.Catalog().CopyTables())
+	switch q := q.(type) {
+	case *protocol.Groups:
+		return nil, notSaved(&q.Screen, "groups")
+	case *protocol.Backtest:
+		if len(q.Dates) == 0 { // it is rejected: a client must know how many responses follow
+			return q, nil
+		}
+	}
+	own := call.Copy(q)
+	return own, own.(interface{ ResolveSaved([]*protocol.Table) error }).ResolveSaved(rt.Catalog().CopyTables())
 }
 
 // notSaved rejects a saved screen in a kind of request that cannot run one.

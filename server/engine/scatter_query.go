@@ -1,100 +1,36 @@
 package engine
 
 import (
-	"context"
+	"cmp"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 )
-
-// checkLocal returns errSplit if a resolved query needs other shards.
-func (p *plan) checkLocal(q protocol.Query, sc *scratch) error {
-	if p.Root.Partial(p.Slot) {
-		return errSplit
-	}
-	if protocol.Condition(q) == "" && !p.Root.Catalog().HasFormulas(p.Slot) {
-		return nil
-	}
-	reads, err := p.reads(q, sc)
-	if err == nil && p.Root.AnyPartial(reads.Tables) {
-		return errSplit
-	}
-	return err
-}
-
-// reads returns what a resolved query reads.
-func (p *plan) reads(q protocol.Query, sc *scratch) (reads model.Reads, err error) {
-	reads.AddTables(p.Slot)
-	if c := p.Root.Catalog(); p.findFormulas(&sc.formulas.Evaluation, p.columns) {
-		for _, column := range sc.formulas.Columns {
-			reads.AddFormula(c, c.Formula(p.Slot, column))
-		}
-	}
-	if where := protocol.Condition(q); where != "" {
-		s := sc.beginScreen(context.Background(), p.Root)
-		defer s.End()
-		more, err := s.ConditionReads(p.Slot, where)
-		if err != nil {
-			return reads, err
-		}
-		reads.Add(more)
-	}
-	return reads, nil
-}
-
-// queryRead is a query as a job.
-type queryRead struct {
-	query    protocol.Query
-	change   protocol.Change
-	prepared bool
-	result   *protocol.Result
-}
-
-func (q *queryRead) kind() taskKind { return taskQuery }
-
-func (q *queryRead) encode() []byte {
-	var w exchange.Writer
-	w.Int(int(q.query.Op()))
-	w.Bytes(q.query.AppendTo(nil))
-	w.Bytes((&protocol.Execute{Change: q.change}).AppendTo(nil))
-	return w
-}
-
-func (q *queryRead) decode(in *exchange.Reader) {
-	operation := protocol.Op(in.Int()).Operation()
-	if operation.Kind != protocol.KindQuery {
-		in.Fail()
-		return
-	}
-	var executed protocol.Execute
-	q.query = operation.Request().(protocol.Query)
-	in.Message(q.query)
-	in.Message(&executed)
-	q.change = executed.Change
-}
 
 // queryPart is one engine's part of a query.
 type queryPart struct {
 	*job
-	*queryRead
 	plan
+	query  protocol.Query
+	result *protocol.Result
 }
 
-func (q *queryRead) run(j *job) error {
-	p := queryPart{job: j, queryRead: q}
+// query is the plan of a query on several shards.
+func (j *job) query() error {
+	p := queryPart{job: j, query: j.message.(protocol.Query), result: j.response.(*protocol.Result)}
 	if err := p.resolve(); err != nil {
 		return err
 	}
-	reads, err := p.reads(q.query, j.sc)
+	reads, err := p.reads(p.query, j.sc)
 	if err != nil {
 		return err
 	}
 	subjects := p.Numbers
-	if protocol.WantsNotices(q.query) { // they look at the whole table
+	if protocol.WantsNotices(p.query) { // they look at the whole table
 		subjects = j.root.AllSubjects()
 	}
 	if err := j.begin(&reads, subjects); err != nil {
@@ -120,9 +56,7 @@ func (q *queryPart) resolve() error {
 	if err := q.resolveNames(q.query, q.sc, q.result); err != nil {
 		return err
 	}
-	if q.prepared {
-		q.result.With, q.result.Numbers = q.result.With&^protocol.WithNumbers, q.result.Numbers[:0]
-	}
+	q.hideNumbers()
 	return q.resolveValues(q.query, &q.change, q.sc)
 }
 
@@ -136,6 +70,25 @@ func (q *queryPart) keepOwned() []uint32 {
 	return all
 }
 
+// formulas runs the stages of the formulas of the universe that the query ranks or shows.
+func (q *queryPart) formulas() error {
+	e, reads := &q.sc.formulas.Evaluation, q.formulaReads(q.sc)
+	if len(q.Root.SplitFormulas(&reads)) == 0 {
+		return nil
+	}
+	q.setMoment(e, q.sc.engine, momentOf(q.query, &q.change), q.query.Asked().KnownAt)
+	p := screen.Plan{Session: q.sc.beginScreen(q.Root), Shards: q.x}
+	defer p.End()
+	if q.grouping == ranked {
+		return p.Formulas(e, &reads)
+	}
+	rows, err := q.rowsByMoment(q.sc)
+	if err != nil {
+		return err
+	}
+	return p.FormulasOfRows(q.Slot, rows, &reads)
+}
+
 // rowsOf runs a copy of the plan, whose subjects are of this shard, as a single node would.
 func (q *queryPart) rowsOf(p plan) (*protocol.Result, error) {
 	r := &protocol.Result{With: protocol.WithReports}
@@ -143,16 +96,17 @@ func (q *queryPart) rowsOf(p plan) (*protocol.Result, error) {
 		q.sc.dayRefs = q.sc.dayRefs[:0]
 		return r, nil
 	}
-	return r, p.answerMatches(q.query, &q.change, q.sc, r)
+	err := p.answerMatches(q.query, &q.change, q.sc, r)
+	return r, cmp.Or(q.sc.Reader.Err(), err)
 }
 
 // gatherRows returns, on the coordinator, the results of all shards.
-func (q *queryPart) gatherRows(step exchange.Step, own *protocol.Result, columns int) ([]*protocol.Result, error) {
+func (q *queryPart) gatherRows(own *protocol.Result, columns int) ([]*protocol.Result, error) {
 	var encoded []byte
 	if !q.x.Leads() {
 		encoded = own.AppendTo(nil)
 	}
-	parts, err := q.gather(step, encoded)
+	parts, err := q.x.Gather("rows", encoded)
 	if parts == nil {
 		return nil, err
 	}
@@ -196,7 +150,11 @@ func (q *queryPart) mergeSeries() error {
 	if q.grouping == wholeRow && len(q.Numbers) == 0 {
 		return q.answerRow(q.query.(*protocol.Get), q.sc, q.result) // the error of an unknown subject
 	}
-	return q.mergeGroups(q.keepOwned())
+	all := q.keepOwned()
+	if err := q.formulas(); err != nil {
+		return err
+	}
+	return q.mergeGroups(all)
 }
 
 // mergeGroups runs the plan, and arranges the groups of all shards in the order of some subjects.
@@ -205,7 +163,7 @@ func (q *queryPart) mergeGroups(order []uint32) error {
 	if err != nil {
 		return err
 	}
-	parts, err := q.gatherRows("rows", own, len(q.plan.columns))
+	parts, err := q.gatherRows(own, len(q.plan.columns))
 	if parts == nil {
 		return err
 	}
@@ -240,46 +198,51 @@ func (q *queryPart) mergeGroups(order []uint32) error {
 	return nil
 }
 
-// mergeSearch answers a Search. Every shard learns which subjects have rows, and so finds the page.
+// mergeSearch answers a Search, whose page is of the subjects that have rows, in key order.
 func (q *queryPart) mergeSearch() error {
-	all := q.keepOwned()
-	var w exchange.Writer // positions in all, which is in key order
-	for i, n := range all {
-		if !q.Root.Owns(n) {
+	q.keepOwned()
+	page, offered := partial.Page{Cut: q.Page}, q.Numbers[:0]
+	for _, n := range q.Numbers {
+		has, err := q.hasRows(n, q.sc)
+		if err = cmp.Or(q.sc.Reader.Err(), err); err != nil {
+			return err
+		}
+		if !has {
 			continue
 		}
-		if has, err := q.hasRows(n, q.sc); err != nil {
-			return err
-		} else if has {
-			w.Int(i)
+		if page.Total++; page.Len()-q.Offset < q.Limit {
+			page.Add(q.Root.Key(n), "")
+			offered = append(offered, n)
 		}
 	}
-	if err := q.sc.Reader.Err(); err != nil {
+	if err := q.x.MergePage(&page); err != nil {
 		return err
 	}
-	encoded, err := q.x.Reduce("subjects", w, func(parts [][]byte) ([]byte, error) {
-		found, err := readPositions(slices.Concat(parts...), len(all))
-		slices.Sort(found)
-		var page exchange.Writer
-		for _, i := range rank.Cut(q.Page, found) {
-			page.Int(i)
-		}
-		q.result.Total = len(found)
-		return page, err
-	})
+	chosen, err := q.x.OnPage(&page)
 	if err != nil {
 		return err
 	}
-	positions, err := readPositions(encoded, len(all))
+	q.Numbers, q.Offset, q.result.Total = nil, 0, page.Total
+	for _, i := range chosen {
+		q.Numbers = append(q.Numbers, offered[i])
+	}
+	order, err := q.subjectsOf(&page)
 	if err != nil {
 		return err
 	}
-	page := make([]uint32, len(positions))
-	for i, at := range positions {
-		page[i] = all[at]
+	return q.mergeGroups(order)
+}
+
+// subjectsOf returns those of a merged page.
+func (q *queryPart) subjectsOf(page *partial.Page) ([]uint32, error) {
+	numbers := make([]uint32, len(page.Rows))
+	for i := range numbers {
+		var ok bool
+		if numbers[i], ok = q.Root.Find(string(page.Rows[i].Subject)); !ok {
+			return nil, errDiffers
+		}
 	}
-	q.Numbers, q.Offset = q.Root.AppendOwned(nil, page), 0
-	return q.mergeGroups(page)
+	return numbers, nil
 }
 
 // hasRows reports whether a subject has a report within the dates of a Search.
@@ -294,13 +257,4 @@ func (p *plan) hasRows(n uint32, sc *scratch) (bool, error) {
 	}
 	defer s.Release()
 	return s.Newest(&p.filter, p.From, p.To) >= 0, nil
-}
-
-// readPositions reads positions in a list of some length.
-func readPositions(message []byte, length int) (positions []int, err error) {
-	in := exchange.NewReader(message)
-	for in.More() {
-		positions = append(positions, in.Count(length))
-	}
-	return positions, in.Close()
 }

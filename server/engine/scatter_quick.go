@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
 // A shard's part of a short screen with cached columns costs less than handing it to another
@@ -15,7 +15,7 @@ import (
 // its time, and the rows that it may send.
 const (
 	maxQuickPartWork = 5_000_000
-	maxQuickPartRows = maxEagerRows
+	maxQuickPartRows = partial.MaxShortPage
 )
 
 // TryShard is ServeShard for an event loop. It never waits. If it returns false, the call has had
@@ -27,7 +27,7 @@ func (e *Engine) TryShard(q *protocol.ShardCall, r *protocol.ShardReply) bool {
 func (e *Engine) tryPart(ctx context.Context, x *exchange.Exchange, request []byte) error {
 	shard, h, body, err := decodeTask(request)
 	own, shards := e.shard()
-	if err != nil || shard != own || h.kind != taskScreen || len(body)*len(e.current().AllSubjects())/shards > maxQuickPartWork {
+	if err != nil || shard != own || h.kind != taskRead || len(body)*len(e.current().AllSubjects())/shards > maxQuickPartWork {
 		return ErrExpensive
 	}
 	rt, release := e.holdKept(func(k *keptRoots) *keptRoot { return k.byIndex[h.index] })
@@ -35,34 +35,24 @@ func (e *Engine) tryPart(ctx context.Context, x *exchange.Exchange, request []by
 		return ErrExpensive
 	}
 	defer release()
-	q, in := &screenRead{result: new(protocol.ScreenResult)}, exchange.NewReader(body)
-	if q.decode(in); in.Close() != nil || rt.NextChange() != h.nextChange || !q.short() {
+	q, err := decodeRequest(body)
+	if err != nil || rt.NextChange() != h.nextChange || !q.short() {
 		return ErrExpensive
 	}
-	sc := e.working(true)
-	defer e.end(sc)
-	sc.quick, sc.now, sc.exchange, x.Version = true, h.now, x, h.version
-	return sc.try(rt, func(*derived.Root, *scratch) error {
-		session := sc.beginScreen(ctx, rt) // a quick one rejects what would have to be borrowed first
-		defer session.End()
-		return q.execute(session, q.request)
-	})
+	sc := e.working(ctx, true)
+	sc.quick = true
+	return (&job{request: q, root: rt, header: h, x: x}).run(sc)
 }
 
 // short reports whether the request is one screen whose page is likely to take one message.
-func (s *screenRead) short() bool {
-	if s.op != protocol.OpScreen && (s.op != protocol.OpExecuteScreen || len(s.change.Dates) > 0) {
+func (r *request) short() bool {
+	if r.op != protocol.OpScreen || len(r.dates()) > 0 {
 		return false
 	}
-	q := s.change.Screen(*s.request.Question())
-	limit := protocol.PageLimit(q.Limit, protocol.DefaultLimit, protocol.MaxLimit)
-	return !q.Notices && q.Saved == "" && q.TopPer.By == "" && q.Offset <= maxQuickPartRows-limit
-}
-
-// Partial reports whether the engine has only a share of a table, whose queries therefore wait for
-// other nodes.
-func (e *Engine) Partial(table string) bool {
-	rt := e.root.Load()
-	slot, ok := rt.Catalog().Find(table)
-	return ok && rt.Partial(slot)
+	s := *r.message.(*protocol.Screen)
+	if r.screen != nil {
+		s = r.screenChange.Screen(s)
+	}
+	limit := protocol.PageLimit(s.Limit, protocol.DefaultLimit, protocol.MaxLimit)
+	return !s.Notices && s.Saved == "" && s.TopPer.By == "" && s.Offset <= maxQuickPartRows-limit
 }

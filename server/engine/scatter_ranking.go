@@ -1,190 +1,153 @@
 package engine
 
 import (
+	"bytes"
 	"cmp"
+	"math"
 	"slices"
-	"strings"
+	"strconv"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
-// A ranking over several shards:
+// mergeRanking is the plan of a ranking on several shards:
 //
-//  1. Each shard ranks its own subjects, and sends the field of the first offset + limit of them,
-//     and of one more, which shows that rows follow.
+//  1. Each shard ranks its own subjects, and offers the first offset + limit of them, and one more,
+//     which shows that rows follow.
 //  2. The coordinator merges these. A shard's rows on the page are a page of its own ranking.
-//  3. Each shard sends that page with all columns.
+//  3. Each shard sends that page with all columns; for a short first page, all that it has offered.
 //
-// For a short first page the first message has all columns, and is the only one. A ranking by day
-// takes these steps for all days at once.
-
-// maxEagerRows is the largest offset + limit of such a page.
-const maxEagerRows = 128
-
-// rankedRow is a candidate of the coordinator.
-type rankedRow struct {
-	partRow
-	day   int64 // 0 unless the ranking is by day
-	place int   // in its shard's ranking of the day
-	key   uint64
-}
-
+// A ranking by day takes these steps for all days at once.
 func (q *queryPart) mergeRanking() error {
-	notices, where := protocol.WantsNotices(q.query), protocol.Condition(q.query)
+	notices := protocol.WantsNotices(q.query)
 	var audited screen.Ranking
 	if notices {
 		audited = q.describe(q.query, &q.change, q.sc)
 		audited.Subjects.Numbers = q.Root.AppendOwned(nil, audited.Subjects.Numbers)
 	}
-	if where != "" {
-		if err := q.satisfy(where, momentOf(q.query, &q.change), q.query.Asked().KnownAt, q.sc); err != nil {
+	if protocol.Condition(q.query) != "" {
+		if err := q.satisfy(q.query, &q.change, q.sc, q.x); err != nil {
 			return err
 		}
 	} else if !q.Root.Partial(q.Slot) { // otherwise only its own subjects have reports, and a topic keeps its index
 		q.keepOwned()
 	}
-	eager := !notices && q.grouping == ranked && q.Offset <= maxEagerRows-q.Limit && q.sc.checkSize(maxEagerRows+1, len(q.plan.columns)+1) == nil
-	rows, parts, err := q.rankShards(eager)
-	var own *protocol.Result
-	if err == nil && !eager {
-		own, parts, err = q.fetchPage(rows, len(parts))
+	if err := q.formulas(); err != nil {
+		return err
+	}
+	columns := len(q.columns)
+	short := !notices && q.grouping == ranked && q.Offset <= partial.MaxShortPage-q.Limit && q.sc.checkSize(partial.MaxShortPage+1, columns+1) == nil
+	own, page, err := q.offer(short)
+	if err == nil {
+		err = cmp.Or(q.x.MergePage(page), q.sc.checkSize(len(page.Rows), columns))
+	}
+	if err == nil && !short {
+		own, err = q.rowsOnPage(own, page)
 	}
 	if err != nil {
 		return err
 	}
-	if q.x.Leads() {
-		q.fillPage(rows, parts)
+	parts, err := q.gatherRows(own, columns)
+	if parts != nil {
+		err = q.fillPage(page, parts)
 	}
-	if notices {
-		q.result.Notices, err = q.audit(&audited, own.Subjects, q.sc)
+	if err == nil && notices {
+		q.result.Notices, err = q.notices(&audited, own.Subjects, q.sc, q.x)
 	}
 	return err
 }
 
-// rankShards takes the first two steps. On the coordinator it returns the page, and the results to
-// which its rows refer.
-func (q *queryPart) rankShards(eager bool) (page []rankedRow, parts []*protocol.Result, err error) {
-	first := q.plan
+// offer returns this shard's candidates, as rows with or without their columns, and as a page.
+func (q *queryPart) offer(withColumns bool) (*protocol.Result, *partial.Page, error) {
+	first, page := q.plan, &partial.Page{Cut: q.Page}
 	first.Offset, first.Limit, first.columns = 0, min(q.Offset, int(q.Root.SubjectLimit()))+q.Limit+1, nil
-	if eager {
-		first.columns = slices.Clone(q.plan.columns)
+	if withColumns {
+		first.columns = slices.Clone(q.columns)
 	}
+	field := len(first.columns)
 	if q.Column >= 0 {
 		first.columns = append(first.columns, q.Column)
 	}
-	q.sc.keysOnly = !eager
+	q.sc.keysOnly = !withColumns
 	own, err := q.rowsOf(first)
 	if q.sc.keysOnly = false; err != nil {
 		return nil, nil, err
 	}
-	if parts, err = q.gatherRows("keys", own, len(first.columns)); parts == nil {
-		return nil, nil, err
+	if page.Grow(own.Rows()); q.grouping == byDay {
+		page.Cut, page.PerGroup = rank.Page{Limit: math.MaxInt}, q.Page
 	}
-	rows, err := q.candidates(parts, len(first.columns)-1)
-	slices.SortFunc(rows, func(a, b rankedRow) int {
-		if a.day != b.day || a.key != b.key {
-			return cmp.Or(cmp.Compare(b.day, a.day), cmp.Compare(a.key, b.key))
+	for row, s := range own.Subjects {
+		head, group := &own.Heads[row], ""
+		if day := q.dayOf(head); q.grouping == byDay {
+			page.Key(rank.Descending.OfInt(day))
+			group = strconv.FormatInt(day, 10)
 		}
-		return strings.Compare(q.Root.Key(a.subject), q.Root.Key(b.subject))
-	})
-	for from, to := 0, 0; from < len(rows); from = to {
-		for to < len(rows) && rows[to].day == rows[from].day {
-			to++
+		switch {
+		case q.Column >= 0:
+			page.Key(q.Direction.OfValue(own.Value(row, field)))
+		case q.byText():
+			page.TextKey(q.textOf(head, s.Key), q.Direction)
+		default:
+			page.Key(q.keyOf(head))
 		}
-		q.follow(to-from, q.result)
-		page = append(page, rank.Cut(q.Page, rows[from:to])...)
+		page.Add(s.Key, group)
 	}
-	return page, parts, cmp.Or(err, q.sc.checkSize(len(page), len(q.plan.columns)))
+	own.Values = own.Values[:field*own.Rows()]
+	return own, page, nil
 }
 
-// candidates returns the rows of all shards with their sort keys. field is the column of the
-// results that has the field, if that is an indicator or a formula.
-func (q *queryPart) candidates(parts []*protocol.Result, field int) (rows []rankedRow, err error) {
-	var texts []string
-	for i, part := range parts {
-		for row, s := range part.Subjects {
-			n, ok := q.Root.Find(s.Key)
-			if !ok {
-				return nil, errDiffers
-			}
-			c, head := rankedRow{partRow: partRow{i, row, n}}, &part.Heads[row]
-			if q.grouping == byDay {
-				c.day = protocol.DayStart(head.ReportDate)
-			}
-			if row > 0 && rows[len(rows)-1].day == c.day {
-				c.place = rows[len(rows)-1].place + 1
-			}
-			switch {
-			case q.Column >= 0:
-				c.key = q.Direction.OfValue(part.Value(row, field))
-			case q.byText():
-				texts = append(texts, q.textOf(head, n))
-			default:
-				c.key = q.keyOf(head)
-			}
-			rows = append(rows, c)
-		}
+// dayOf returns the day in whose ranking a row is; 0 unless the ranking is by day.
+func (p *plan) dayOf(h *protocol.Head) int64 {
+	if p.grouping != byDay {
+		return 0
 	}
-	items := make([]rank.Item, len(texts))
-	q.Direction.Texts(items, texts)
-	for i := range items {
-		rows[i].key = items[i].Key
-	}
-	return rows, nil
+	return protocol.DayStart(h.ReportDate)
 }
 
-// fetchPage takes the third step, and makes the rows refer to its results. own is that of this
-// shard.
-func (q *queryPart) fetchPage(rows []rankedRow, shards int) (own *protocol.Result, parts []*protocol.Result, err error) {
-	requests, counts := make([][]byte, shards), make([]int, shards)
-	for i := range rows {
-		r := &rows[i]
-		w := (*exchange.Writer)(&requests[r.part])
-		w.Int64(r.day)
-		w.Int(r.place)
-		r.row = counts[r.part]
-		counts[r.part]++
-	}
-	request, err := q.x.Scatter("page", requests)
+// rowsOnPage returns those of this shard's candidates that are on the page, with all columns.
+func (q *queryPart) rowsOnPage(offered *protocol.Result, page *partial.Page) (*protocol.Result, error) {
+	chosen, err := q.x.OnPage(page)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	p, in := q.plan, exchange.NewReader(request)
-	for p.dayPages = map[int64]rank.Page{}; in.More(); {
-		day, place := in.Int64(), in.Count(int(q.Root.SubjectLimit()))
+	p, first := q.plan, 0 // candidate of the day
+	p.dayPages = map[int64]rank.Page{}
+	for _, i := range chosen {
+		day := p.dayOf(&offered.Heads[i])
+		for p.dayOf(&offered.Heads[first]) != day {
+			first++
+		}
 		limit := p.dayPages[day].Limit
-		p.dayPages[day] = rank.Page{Offset: place - limit, Limit: limit + 1}
-	}
-	if err := in.Close(); err != nil {
-		return nil, nil, err
+		p.dayPages[day] = rank.Page{Offset: i - first - limit, Limit: limit + 1}
 	}
 	if p.grouping == ranked {
 		p.Page = p.dayPages[0]
 		p.Empty = p.Empty || p.Limit == 0
 	}
-	if own, err = q.rowsOf(p); err != nil {
-		return nil, nil, err
-	}
-	parts, err = q.gatherRows("rows", own, len(p.columns))
-	for i, part := range parts {
-		if part.Rows() != counts[i] {
-			return nil, nil, errDiffers
-		}
-	}
-	return own, parts, err
+	return q.rowsOf(p)
 }
 
-func (q *queryPart) fillPage(page []rankedRow, parts []*protocol.Result) {
-	rows := make([]partRow, len(page))
-	for i, r := range page {
-		if rows[i] = r.partRow; q.grouping == byDay && (i+1 == len(page) || page[i+1].day != r.day) {
+// fillPage fills in the coordinator's result.
+func (q *queryPart) fillPage(page *partial.Page, parts []*protocol.Result) error {
+	subjects, err := q.subjectsOf(page)
+	if err != nil {
+		return err
+	}
+	rows := make([]partRow, len(subjects))
+	for i, r := range page.Rows {
+		if rows[i] = (partRow{r.Part, r.Index, subjects[i]}); r.Index >= parts[r.Part].Rows() {
+			return errDiffers
+		}
+		if q.grouping == byDay && (i+1 == len(rows) || !bytes.Equal(page.Rows[i+1].Group, r.Group)) {
 			q.result.Groups = append(q.result.Groups, int32(i+1))
 		}
 	}
+	q.follow(page.Largest, q.result)
 	q.fillRows(rows, parts)
+	return nil
 }
 
 // keyOf is the sort key of a row of a result, by a row field that is no text.
@@ -201,14 +164,15 @@ func (p *plan) keyOf(h *protocol.Head) uint64 {
 }
 
 // textOf is the text by which a row of a result is ranked.
-func (p *plan) textOf(h *protocol.Head, subject uint32) string {
+func (p *plan) textOf(h *protocol.Head, key string) string {
 	switch p.Column {
 	case byReportType:
 		return h.Type
 	case byPeriod:
 		return h.Period
 	case byName:
-		return p.subject(subject).Name
+		n, _ := p.Root.Find(key)
+		return p.subject(n).Name
 	}
-	return p.Root.Key(subject)
+	return key
 }

@@ -1,100 +1,80 @@
 package engine
 
 import (
-	"context"
+	"cmp"
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// borrow returns a root that also has what a query reads of a subject of another shard.
-func (e *Engine) borrow(ctx context.Context, rt *derived.Root, reads *model.Reads, key string) (*derived.Root, error) {
-	if number, ok := rt.Find(key); !ok || rt.Owns(number) {
-		return rt, nil
-	}
-	for _, slot := range reads.Tables {
-		if !rt.Partial(slot) {
+// borrowed is some columns of a series that the function of reads.
+type borrowed struct {
+	slot    int
+	number  uint32
+	columns []int  // ascending
+	encoded string // "" = there is no series
+}
+
+// borrow is the stage at which the owners of some subjects give all shards what a request reads of
+// them.
+func (j *job) borrow(reads *model.Reads, subjects []uint32) error {
+	var all []borrowed
+	c := j.root.Catalog()
+	byNumber := func(a, b int) int { return cmp.Compare(c.Table(a).Number, c.Table(b).Number) } // slots differ between nodes
+	for _, slot := range slices.SortedFunc(slices.Values(reads.Tables), byNumber) {
+		if !j.root.Partial(slot) {
 			continue
 		}
-		q := &borrowRead{subject: key, table: rt.Catalog().Table(slot).Number}
-		for _, c := range reads.Columns {
-			if c.Table == slot {
-				q.columns = append(q.columns, c.Column)
+		b := borrowed{slot: slot}
+		for _, read := range reads.Columns {
+			if read.Table == slot {
+				b.columns = append(b.columns, read.Column)
 			}
 		}
-		slices.Sort(q.columns)
-		if err := e.lead(ctx, rt, q); err != nil {
-			return nil, err
+		slices.Sort(b.columns)
+		for _, b.number = range subjects {
+			w, err := b.encodeSeries(j)
+			if err = cmp.Or(j.sc.Reader.Err(), err); err != nil {
+				return err
+			}
+			b.encoded = string(w)
+			all = append(all, b)
 		}
-		rt = q.root
 	}
-	return rt, nil
+	err := j.x.Share("series", func(f *partial.Fold) {
+		for i := range all {
+			f.Least(&all[i].encoded)
+		}
+	})
+	for i := 0; err == nil && i < len(all); i++ {
+		if b := &all[i]; b.encoded != "" && !j.root.Owns(b.number) {
+			err = b.addTo(j)
+		}
+	}
+	return err
 }
 
-// borrowRead fetches some columns of one series from its owner.
-type borrowRead struct {
-	subject string
-	table   uint32
-	columns []int // ascending
-
-	root *derived.Root // of the coordinator, with the series
-}
-
-func (b *borrowRead) kind() taskKind { return taskBorrow }
-
-func (b *borrowRead) encode() []byte {
-	var w exchange.Writer
-	w.String(b.subject)
-	w.Int64(int64(b.table))
-	for _, column := range b.columns {
-		w.Int(column)
-	}
-	return w
-}
-
-func (b *borrowRead) decode(in *exchange.Reader) {
-	for b.subject, b.table = in.String(), uint32(in.Int64()); in.More(); {
-		b.columns = append(b.columns, in.Count(protocol.MaxIndicators))
-	}
-}
-
-func (b *borrowRead) run(j *job) error {
-	number, ok := j.root.Find(b.subject)
-	slot, err := j.slotOf(b.table)
-	if !ok || err != nil {
-		return errDiffers
-	}
-	if err := j.begin(new(model.Reads), []uint32{number}); err != nil {
-		return err
-	}
-	own, err := b.encodeSeries(j, slot, number)
+// addTo replaces the root of a job by one that has the series.
+func (b *borrowed) addTo(j *job) error {
+	rows, err := b.decodeRows(partial.NewReader([]byte(b.encoded)))
 	if err != nil {
 		return err
 	}
-	parts, err := j.gather("series", own)
-	if parts == nil {
-		return err
-	}
-	rows, err := b.decodeRows(exchange.NewReader(parts[1]))
-	if b.root = j.root; err != nil || len(rows) == 0 {
-		return err
-	}
-	data, err := j.root.WithBorrowed(&j.sc.Reader, model.Borrowed{Slot: slot, Subject: number, Sum: xxhash.Sum64(parts[1])}, rows)
+	data, err := j.root.WithBorrowed(&j.sc.Reader, model.Borrowed{Slot: b.slot, Subject: b.number, Sum: xxhash.Sum64String(b.encoded)}, rows)
 	if err == nil {
 		with := *j.root
-		with.Root, b.root = *data, &with
+		with.Root, j.root = *data, &with
 	}
 	return err
 }
 
 // encodeSeries returns the reports that this engine has of the subject, oldest first.
-func (b *borrowRead) encodeSeries(j *job, slot int, number uint32) (w exchange.Writer, err error) {
-	s, err := j.root.OpenSeries(&j.sc.Reader, slot, number)
+func (b *borrowed) encodeSeries(j *job) (w partial.Writer, err error) {
+	s, err := j.root.OpenSeries(&j.sc.Reader, b.slot, b.number)
 	if err != nil || !s.Exists() {
 		return nil, err
 	}
@@ -112,7 +92,7 @@ func (b *borrowRead) encodeSeries(j *job, slot int, number uint32) (w exchange.W
 	return w, nil
 }
 
-func (b *borrowRead) decodeRows(in *exchange.Reader) (rows []protocol.Report, err error) {
+func (b *borrowed) decodeRows(in *partial.Reader) (rows []protocol.Report, err error) {
 	var empty []float64
 	if n := len(b.columns); n > 0 {
 		empty = slices.Repeat([]float64{protocol.Missing}, b.columns[n-1]+1)
@@ -128,50 +108,24 @@ func (b *borrowRead) decodeRows(in *exchange.Reader) (rows []protocol.Report, er
 	return rows, in.Close()
 }
 
-// countRead finds the subjects that have a minimum of reports in a table, and then lists them.
-type countRead struct {
-	table string
-	least int
-	list  func(rt *derived.Root, enough map[uint32]bool) error // on the coordinator
-}
-
-func (c *countRead) kind() taskKind { return taskCount }
-
-func (c *countRead) encode() []byte {
-	var w exchange.Writer
-	w.String(c.table)
-	w.Int(c.least)
-	return w
-}
-
-func (c *countRead) decode(in *exchange.Reader) { c.table, c.least = in.String(), in.Int() }
-
-func (c *countRead) run(j *job) error {
-	all := j.root.AllSubjects() // in the same order on all nodes
-	slot, err := j.root.Catalog().Slot(c.table)
+// subjects is the plan of a list of the subjects that have a minimum of reports in a split table.
+func (j *job) subjects() error {
+	q, all := j.message.(*protocol.ListSubjects), j.root.AllSubjects()
+	slot, err := j.root.Catalog().Slot(q.Table)
 	if err == nil {
 		err = j.begin(new(model.Reads), all)
 	}
 	if err != nil {
 		return err
 	}
-	var w exchange.Writer
-	for i, n := range all {
-		if int(j.root.Table(slot).Summary(n).Reports) >= c.least {
-			w.Int(i)
+	enough := map[string]int{}
+	for _, n := range all {
+		if reports := int(j.root.Table(slot).Summary(n).Reports); reports >= q.MinReports {
+			enough[j.root.Key(n)] = reports
 		}
 	}
-	parts, err := j.gather("subjects", w)
-	if parts == nil {
+	if err := j.x.Collect("subjects", func(f *partial.Fold) { f.Counts(&enough) }); err != nil || !j.x.Leads() {
 		return err
 	}
-	positions, err := readPositions(slices.Concat(parts...), len(all))
-	if err != nil {
-		return err
-	}
-	enough := make(map[uint32]bool, len(positions))
-	for _, i := range positions {
-		enough[all[i]] = true
-	}
-	return c.list(j.root, enough)
+	return j.sc.engine.subjects(j.root, q, enough, j.response.(*protocol.SubjectList))
 }

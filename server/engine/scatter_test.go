@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/call"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
@@ -175,6 +176,14 @@ func TestShardsFailWholeQueriesAndNoOthers(t *testing.T) {
 		}
 	})
 
+	t.Run("a ranking ends with its caller's context", func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		e.SetShards(flakyShards{s, func(int, *protocol.ShardCall) bool { cancel(); <-t.Context().Done(); return true }})
+		_, err := e.Call(ctx, call.Call{Op: protocol.OpSnapshot, Request: splitRanking("px", "close", 0, 5), Response: new(protocol.Result)})
+		if s.link(); !errors.Is(err, context.Canceled) {
+			t.Errorf("got %v", err)
+		}
+	})
 	t.Run("event loops and the reply cache leave split tables alone", func(t *testing.T) {
 		for q, split := range map[protocol.Query]bool{splitRanking("px", "close", 0, 5): true, splitRanking("finance", "pe", 0, 5): true,
 			recent(0): true, splitRanking("finance", "eps", 0, 5): false, splitRanking("finance", "twice", 0, 5): false} {

@@ -1,8 +1,9 @@
 package engine
 
 import (
+	"context"
+
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
@@ -12,8 +13,9 @@ import (
 type scratch struct {
 	derived.Session
 	engine *Engine
-	root   *derived.Root // of the screen under way
-	quick  bool          // screens must not compute much
+	ctx    context.Context // of the request
+	root   *derived.Root   // of the screen under way
+	quick  bool            // screens must not compute much
 
 	columns []int    // column of each asked id
 	types   []uint32 // report types of the filter
@@ -30,15 +32,15 @@ type scratch struct {
 	formulas formulaWork
 
 	// Of a job (scatter.go).
-	exchange *exchange.Exchange
+	share    *screen.Share
 	now      int64 // the coordinator's time
 	keysOnly bool  // the rows are candidates of the coordinator, which limits the size of the result
 }
 
 // working returns working memory. With memory the store is not to be read.
-func (e *Engine) working(memory bool) *scratch {
+func (e *Engine) working(ctx context.Context, memory bool) *scratch {
 	sc := e.scratch.Get().(*scratch)
-	sc.Reader.MemoryOnly, sc.Waited, sc.quick = memory, false, false
+	sc.ctx, sc.Reader.MemoryOnly, sc.Waited, sc.quick = ctx, memory, false, false
 	return sc
 }
 
@@ -51,7 +53,7 @@ func (e *Engine) end(sc *scratch) {
 	clear(sc.near)
 	clear(sc.runs)
 	sc.refs, sc.dayRefs, sc.near, sc.runs = sc.refs[:0], sc.dayRefs[:0], sc.near[:0], sc.runs[:0]
-	sc.root, sc.exchange, sc.now = nil, nil, 0
+	sc.ctx, sc.root, sc.share, sc.now = nil, nil, nil, 0
 	sc.formulas.end()
 	sc.Reader.EndQuery()
 	e.scratch.Put(sc)

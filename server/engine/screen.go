@@ -3,7 +3,6 @@ package engine
 import (
 	"cmp"
 	"context"
-	"errors"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
@@ -27,21 +26,18 @@ func (o *Options) columnBytes() int64 {
 	return bytes
 }
 
-// screening runs a screen, or a query of its kind, on one root.
-func (r Reader) screening(ctx context.Context, run func(s *screen.Session) error) error {
-	return r.attempt(func(rt *derived.Root, sc *scratch) error {
-		s := sc.beginScreen(ctx, rt)
-		defer s.End()
-		return run(s)
-	})
-}
-
-func (s *scratch) beginScreen(ctx context.Context, rt *derived.Root) *screen.Session {
+func (s *scratch) beginScreen(rt *derived.Root) *screen.Session {
 	if s.root = rt; s.screen == nil {
 		s.screen = s.engine.screens.NewSession()
 	}
-	s.screen.Start(ctx, screen.View{Root: &rt.Root, Reader: &s.Reader, Host: (*screenSource)(s), Quick: s.quick, Exchange: s.exchange})
+	view := s.view(rt)
+	view.Host, view.Quick = (*screenSource)(s), s.quick
+	s.screen.Start(s.ctx, view)
 	return s.screen
+}
+
+func (s *scratch) view(rt *derived.Root) screen.View {
+	return screen.View{Root: &rt.Root, Reader: &s.Reader, Share: s.share}
 }
 
 // screenSource implements Host.
@@ -59,15 +55,10 @@ func (s *screenSource) AsOf(slot int, f *series.Filter, dates *model.DateRange, 
 	return in.Table, err
 }
 
-// satisfy keeps the subjects of a plan whose newest report that counts satisfies a condition, in
-// their order.
-func (p *plan) satisfy(where string, at, known protocol.Instant, sc *scratch) (err error) {
-	s := sc.beginScreen(context.Background(), p.Root)
-	defer s.End()
-	c := screen.Condition{Where: where, At: at, Known: known, Slot: p.Slot, Filter: p.filter, Dates: p.DateRange, Subjects: p.Selection}
-	sc.passed, err = s.Satisfy(sc.passed[:0], &c)
-	p.Set, p.Numbers, p.Distinct, p.kept = model.SubjectSet{}, sc.passed, true, nil
-	return err
+// condition returns that of a resolved ranking.
+func (p *plan) condition(q protocol.Query, c *protocol.Change) screen.Condition {
+	return screen.Condition{Where: protocol.Condition(q), At: momentOf(q, c), Known: q.Asked().KnownAt, Slot: p.Slot, Filter: p.filter,
+		Dates: p.DateRange, Subjects: p.Selection}
 }
 
 // momentOf returns the moment at which the condition of a query looks at other tables: its
@@ -91,17 +82,7 @@ func momentOf(q protocol.Query, c *protocol.Change) protocol.Instant {
 // Screen answers a screen. Texts of the answer may be those of the question. The end of ctx is
 // noticed between two blocks of subjects.
 func (r Reader) Screen(ctx context.Context, q *protocol.Screen, result *protocol.ScreenResult) error {
-	err := r.screening(ctx, func(s *screen.Session) error {
-		q, err := resolveLocal(s, q)
-		if err != nil {
-			return err
-		}
-		return s.Screen(q, result)
-	})
-	if errors.Is(err, errSplit) {
-		return r.scatter(ctx, &screenRead{op: protocol.OpScreen, request: q, result: result})
-	}
-	return err
+	return r.run(ctx, &request{op: protocol.OpScreen, message: q, response: result})
 }
 
 // Backtest answers a screen at each date of q, one after the other, into result, and calls each
@@ -109,37 +90,13 @@ func (r Reader) Screen(ctx context.Context, q *protocol.Screen, result *protocol
 // once. All dates show one moment, unless a write has replaced history on disk meanwhile that they
 // need: Applied tells.
 func (r Reader) Backtest(ctx context.Context, q *protocol.Backtest, result *protocol.ScreenResult, each func() error) error {
-	done := 0
-	err := r.screening(ctx, func(s *screen.Session) error {
-		if len(q.Dates) == 0 { // rejected: a client must know how many responses follow, so it cannot rely on saved dates
-			return s.Backtest(q, &done, result, each)
-		}
-		q, err := resolveLocal(s, q)
-		if err != nil {
-			return err
-		}
-		return s.Backtest(q, &done, result, each)
-	})
-	if errors.Is(err, errSplit) {
-		return r.scatter(ctx, &screenRead{op: protocol.OpBacktest, request: q, done: done, result: result, each: each})
-	}
-	return err
+	return r.run(ctx, &request{op: protocol.OpBacktest, message: q, response: result, each: each})
 }
 
 // Explain answers why a screen has a subject, or has not. Texts of the answer may be those of the
 // question.
 func (r Reader) Explain(ctx context.Context, q *protocol.Explain, result *protocol.Explanation) error {
-	err := r.screening(ctx, func(s *screen.Session) error {
-		q, err := resolveLocal(s, q)
-		if err != nil {
-			return err
-		}
-		return s.Explain(q, result)
-	})
-	if errors.Is(err, errSplit) {
-		return r.scatter(ctx, &screenRead{op: protocol.OpExplain, request: q, explanation: result})
-	}
-	return err
+	return r.run(ctx, &request{op: protocol.OpExplain, message: q, response: result})
 }
 
 // Groups answers figures of groups of the subjects that satisfy a condition. Texts of the answer
@@ -148,35 +105,13 @@ func (r Reader) Explain(ctx context.Context, q *protocol.Explain, result *protoc
 // The condition is evaluated over the universe. What satisfies it makes a universe of its own, in
 // which a subject stands once for each of its groups; over that the columns are evaluated.
 func (r Reader) Groups(ctx context.Context, q *protocol.Groups, result *protocol.GroupList) error {
-	if err := notSaved(&q.Screen, "groups"); err != nil {
-		return err
-	}
-	err := r.screening(ctx, func(s *screen.Session) error {
-		if err := checkLocal(s, &q.Screen, &q.By); err != nil {
-			return err
-		}
-		return s.Groups(q, result)
-	})
-	if errors.Is(err, errSplit) {
-		return r.scatter(ctx, &screenRead{op: protocol.OpGroups, request: q, groups: result})
-	}
-	return err
+	return r.run(ctx, &request{op: protocol.OpGroups, message: q, response: result})
 }
 
 // ExecuteScreen answers a prepared screen with a change, as Screen would. Where the change has
 // dates it is a back-test, and each is called as by Backtest.
 func (r Reader) ExecuteScreen(ctx context.Context, p *PreparedScreen, c *protocol.ScreenChange, result *protocol.ScreenResult, each func() error) error {
-	done := 0
-	err := r.screening(ctx, func(s *screen.Session) error {
-		if err := checkLocal(s, p.Screen(), nil); err != nil {
-			return err
-		}
-		return s.Execute(&p.screen, c, &done, result, each)
-	})
-	if errors.Is(err, errSplit) {
-		return r.scatter(ctx, &screenRead{op: protocol.OpExecuteScreen, request: p.Screen(), change: *c, done: done, result: result, each: each})
-	}
-	return err
+	return r.run(ctx, &request{op: protocol.OpScreen, message: p.Screen(), response: result, each: each, screen: &p.screen, screenChange: c})
 }
 
 // PreparedScreen is a screen that is asked again with other constants, dates and pages. Its

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
 // Shards reaches the nodes that hold the other shares of split tables. Its methods must be safe for
@@ -52,19 +53,21 @@ type taskKind int
 
 const (
 	taskSurvey taskKind = iota
-	taskQuery
-	taskScreen
-	taskAcross
-	taskBorrow
-	taskCount
-	taskKinds
+	taskRead
 )
+
+// version returns the one that this program speaks. Other releases have further kinds of read.
+func (t taskKind) version() exchange.Version {
+	if t == taskSurvey {
+		return exchange.Surveys
+	}
+	return exchange.Reads
+}
 
 // taskHeader begins each request to a shard.
 type taskHeader struct {
-	version exchange.Version
-	kind    taskKind
-	index   uint64 // of the log
+	kind  taskKind
+	index uint64 // of the log
 
 	// Of a read: two roots of one index have the same attributes if their next change is the same.
 	nextChange int64
@@ -73,10 +76,10 @@ type taskHeader struct {
 
 // open starts a task on other shards.
 func (e *Engine) open(ctx context.Context, h taskHeader, shards []int, body []byte) *exchange.Exchange {
-	x := e.shards.sessions.Open(ctx, e.shards.peers, shards, func(shard int) []byte {
+	return e.shards.sessions.Open(ctx, e.shards.peers, shards, func(shard int) []byte {
 		const headerBytes = 48
-		w := make(exchange.Writer, 0, headerBytes+len(body))
-		w.Int(int(h.version))
+		w := make(partial.Writer, 0, headerBytes+len(body))
+		w.Int(int(h.kind.version()))
 		w.Int(shard)
 		w.Int(int(h.kind))
 		w.Uint64(h.index)
@@ -85,22 +88,22 @@ func (e *Engine) open(ctx context.Context, h taskHeader, shards []int, body []by
 		w.Bytes(body)
 		return w
 	})
-	x.Version = h.version
-	return x
 }
+
+// errDeclined marks an error of this node alone, so that the caller tries another one.
+var errDeclined = exchange.ErrDeclined
 
 // catchUpWait is how long a shard waits for the index that a coordinator names.
 const catchUpWait = 2 * time.Second
 
 // decodeTask reads what open has written.
 func decodeTask(request []byte) (shard int, h taskHeader, body []byte, err error) {
-	r := exchange.NewReader(request)
-	version := exchange.Version(r.Int())
-	if version < exchange.First || version > exchange.Newest {
-		return 0, h, nil, version.Decline()
+	r := partial.NewReader(request)
+	version, shard, kind := exchange.Version(r.Int()), r.Int(), taskKind(r.Int()) // the same in all versions
+	if version != kind.version() {
+		return 0, h, nil, kind.version().Decline(version)
 	}
-	shard = r.Int()
-	h = taskHeader{version: version, kind: taskKind(r.Count(int(taskKinds))), index: r.Uint64(), nextChange: r.Int64(), now: r.Int64()}
+	h = taskHeader{kind: kind, index: r.Uint64(), nextChange: r.Int64(), now: r.Int64()}
 	body = r.Bytes()
 	return shard, h, body, r.Close()
 }
@@ -112,12 +115,12 @@ func (e *Engine) takePart(ctx context.Context, x *exchange.Exchange, request []b
 		return err
 	}
 	if err := e.catchUp(ctx, h.index); err != nil {
-		return fmt.Errorf("%w: %w", exchange.ErrDeclined, err)
+		return fmt.Errorf("%w: %w", errDeclined, err)
 	}
 	if own, _ := e.shard(); own != shard {
-		return fmt.Errorf("%w: it holds shard %d", exchange.ErrDeclined, own)
+		return fmt.Errorf("%w: it holds shard %d", errDeclined, own)
 	}
-	if x.Version = h.version; h.kind != taskSurvey {
+	if h.kind != taskSurvey {
 		return e.follow(ctx, x, h, body)
 	}
 	answer, err := e.answerSurvey(ctx, body)
@@ -144,7 +147,7 @@ func (e *Engine) askShards(ctx context.Context, index uint64, shards []int, ques
 		shards = allShards(count)
 	}
 	others := slices.DeleteFunc(slices.Clone(shards), func(shard int) bool { return shard == own })
-	x := e.open(ctx, taskHeader{version: exchange.First, kind: taskSurvey, index: index}, others, question)
+	x := e.open(ctx, taskHeader{kind: taskSurvey, index: index}, others, question)
 	defer x.Close()
 	var answer []byte
 	at := slices.Index(shards, own)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine"
 )
 
 // cannedShard responds to every query with one stream.
@@ -37,7 +36,7 @@ func withBody(stream []byte, nth int, body []byte) (changed []byte) {
 // nonsense from it or fail the query, but must not panic.
 func FuzzMessagesBetweenShards(f *testing.F) {
 	s, link := transcriptMarket(f)
-	queries := transcriptQueries(s, engine.ExchangeVersion)
+	queries := transcriptQueries(s)
 	var recorded []*conversation
 	for i, q := range queries {
 		if err := oracletest.Ask(s.shares[0], q.query, nil).Err; err != nil {

@@ -36,8 +36,8 @@ func (e *Engine) UsedChunks(slot int) (chunks, series int) {
 	return chunks, t.SeriesCount()
 }
 
-// ExchangeVersion is the newest version of the messages between shards.
-const ExchangeVersion = int(exchange.Newest)
+// ExchangeVersion is the version of the reads between shards.
+const ExchangeVersion = int(exchange.Reads)
 
 // FixSurveyID gives all surveys one ID until restore is called. The test must not be parallel.
 func FixSurveyID() (restore func()) {

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/write"
 )
 
@@ -78,7 +78,7 @@ func (e *Engine) surveyRoom(ctx context.Context, rt *model.Root, w *protocol.Wri
 		q.String(key)
 		q.Int(incoming[key])
 	}
-	return e.gather(ctx, rt.Applied(), shards, q, func(i int, r *exchange.Reader) {
+	return e.gather(ctx, rt.Applied(), shards, q, func(i int, r *partial.Reader) {
 		e.writer.Headroom.Learn(shards[i], r.Int64(), growth)
 	})
 }
@@ -105,7 +105,7 @@ func (e *Engine) surveyReports(ctx context.Context, rt *model.Root, w *protocol.
 		q.Bool(oldest)
 		q.Bytes(encodeWrite(write.Outline(w)))
 		s.Dates = nil
-		return e.gather(ctx, s.Index, shards, q, func(_ int, r *exchange.Reader) {
+		return e.gather(ctx, s.Index, shards, q, func(_ int, r *partial.Reader) {
 			var part write.Survey
 			if part.Decode(r.Bytes()) != nil {
 				r.Fail()
@@ -171,8 +171,8 @@ func (e *Engine) PreviewAll(ctx context.Context, w *protocol.Write) (protocol.Re
 }
 
 // addCounts adds the counts with which the other shards answer a question.
-func (e *Engine) addCounts(ctx context.Context, index uint64, q exchange.Writer, w *protocol.Write, total *write.Counts) error {
-	return e.gather(ctx, index, e.otherShards(), q, func(_ int, r *exchange.Reader) {
+func (e *Engine) addCounts(ctx context.Context, index uint64, q partial.Writer, w *protocol.Write, total *write.Counts) error {
+	return e.gather(ctx, index, e.otherShards(), q, func(_ int, r *partial.Reader) {
 		var theirs protocol.Removed
 		r.Message(&theirs)
 		total.Add(w, &theirs)
@@ -185,7 +185,7 @@ func (e *Engine) AllImports(ctx context.Context) (*protocol.ImportList, error) {
 	if _, shards := e.shard(); shards == 1 || len(l.Imports) == 0 {
 		return l, nil
 	}
-	err := e.gather(ctx, l.Applied, e.otherShards(), newQuestion(askImports), func(_ int, r *exchange.Reader) {
+	err := e.gather(ctx, l.Applied, e.otherShards(), newQuestion(askImports), func(_ int, r *partial.Reader) {
 		var theirs protocol.ImportList
 		r.Message(&theirs)
 		var kept []protocol.Import // a shard that is ahead may have forgotten some
@@ -209,13 +209,13 @@ func (e *Engine) otherShards() []int {
 }
 
 // gather is askShards, and has each answer read to its end.
-func (e *Engine) gather(ctx context.Context, index uint64, shards []int, q exchange.Writer, read func(i int, r *exchange.Reader)) error {
+func (e *Engine) gather(ctx context.Context, index uint64, shards []int, q partial.Writer, read func(i int, r *partial.Reader)) error {
 	answers, err := e.askShards(ctx, index, shards, q)
 	if err != nil {
 		return err
 	}
 	for i, answer := range answers {
-		r := exchange.NewReader(answer)
+		r := partial.NewReader(answer)
 		read(i, r)
 		if err := r.Close(); err != nil {
 			return err

@@ -5,12 +5,12 @@ import (
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/write"
 )
 
-// question begins what a node asks other shards about a write. A change of the questions or their
-// answers needs another exchange.Version.
+// question begins what a node asks other shards about a write. Questions may be added, but
+// none may change (see exchange.Surveys).
 type question int
 
 const (
@@ -22,7 +22,7 @@ const (
 	questions
 )
 
-func newQuestion(kind question) (q exchange.Writer) {
+func newQuestion(kind question) (q partial.Writer) {
 	q.Int(int(kind))
 	return q
 }
@@ -32,7 +32,7 @@ func encodeWrite(w *protocol.Write) []byte {
 }
 
 // readWrite reads the write that ends a question.
-func readWrite(r *exchange.Reader) (*protocol.Write, error) {
+func readWrite(r *partial.Reader) (*protocol.Write, error) {
 	var entry protocol.Entry
 	if entry.Decode(r.Bytes()) != nil || len(entry.Writes) != 1 {
 		r.Fail()
@@ -45,8 +45,8 @@ func readWrite(r *exchange.Reader) (*protocol.Write, error) {
 
 // answerSurvey answers a question of askShards.
 func (e *Engine) answerSurvey(_ context.Context, q []byte) (_ []byte, err error) {
-	var answer exchange.Writer
-	switch r := exchange.NewReader(q); question(r.Count(int(questions))) {
+	var answer partial.Writer
+	switch r := partial.NewReader(q); question(r.Count(int(questions))) {
 	case askRoom:
 		err = e.answerRoom(r, &answer)
 	case askInspect:
@@ -62,7 +62,7 @@ func (e *Engine) answerSurvey(_ context.Context, q []byte) (_ []byte, err error)
 	return answer, err
 }
 
-func (e *Engine) answerRoom(r *exchange.Reader, answer *exchange.Writer) error {
+func (e *Engine) answerRoom(r *partial.Reader, answer *partial.Writer) error {
 	rt, table := &e.root.Load().Root, r.String()
 	slot, err := rt.Catalog().Slot(table)
 	for n := r.Len(); err == nil && n > 0; n-- {
@@ -75,7 +75,7 @@ func (e *Engine) answerRoom(r *exchange.Reader, answer *exchange.Writer) error {
 	return r.Close()
 }
 
-func (e *Engine) answerInspect(r *exchange.Reader, answer *exchange.Writer) error {
+func (e *Engine) answerInspect(r *partial.Reader, answer *partial.Writer) error {
 	oldest := r.Bool()
 	w, err := readWrite(r)
 	if err != nil {
@@ -88,16 +88,16 @@ func (e *Engine) answerInspect(r *exchange.Reader, answer *exchange.Writer) erro
 	return err
 }
 
-func (e *Engine) answerCounts(r *exchange.Reader, answer *exchange.Writer) error {
+func (e *Engine) answerCounts(r *partial.Reader, answer *partial.Writer) error {
 	c, ok := e.writer.Counted(r.Uint64(), r.Uint64())
 	if !ok {
-		return fmt.Errorf("%w: it no longer has the counts", exchange.ErrDeclined)
+		return fmt.Errorf("%w: it no longer has the counts", errDeclined)
 	}
 	answer.Bytes(c.AppendTo(nil))
 	return r.Close()
 }
 
-func (e *Engine) answerPreview(r *exchange.Reader, answer *exchange.Writer) error {
+func (e *Engine) answerPreview(r *partial.Reader, answer *partial.Writer) error {
 	w, err := readWrite(r)
 	if err != nil {
 		return err

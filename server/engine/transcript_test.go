@@ -22,8 +22,6 @@ import (
 
 var recordTranscript = flag.Bool("record-transcript", false, "write the transcript of a new version of the messages between shards")
 
-func transcriptFile(version int) string { return fmt.Sprintf("testdata/exchange-%d.txt", version) }
-
 // conversation is the two byte streams of one session. How calls divide them depends on timing.
 type conversation struct {
 	session        uint64
@@ -33,8 +31,7 @@ type conversation struct {
 
 // tap is the link to the other of two shards. It records all sessions.
 type tap struct {
-	to      *target
-	version int // the newest that the other shard accepts; 0 = all
+	to *target
 
 	mu            sync.Mutex
 	conversations []*conversation
@@ -43,13 +40,6 @@ type tap struct {
 func (*tap) Readers(int) []string { return []string{"other"} }
 
 func (t *tap) Call(ctx context.Context, _ string, q *protocol.ShardCall, r *protocol.ShardReply) error {
-	if q.Sequence == 0 && !q.End && t.version > 0 {
-		if asked, _ := binary.Varint(messagesOf(q.Data)[0].body); int(asked) > t.version { // as release 0.2.0 responds
-			*r = protocol.ShardReply{State: protocol.ShardDeclines,
-				Data: fmt.Appendf(nil, "the node cannot take part: it has version %d of the messages between shards, not %d", t.version, asked)}
-			return nil
-		}
-	}
 	err := t.to.ServeShard(ctx, q, r)
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -147,7 +137,7 @@ type namedQuery struct {
 }
 
 // transcriptQueries returns reads that together take every step between shards.
-func transcriptQueries(s *sharded, version int) []namedQuery {
+func transcriptQueries(s *sharded) []namedQuery {
 	var own, other string
 	for i := range 8 {
 		if s.shares[0].OwnsKey(splitKey(i)) {
@@ -161,7 +151,7 @@ func transcriptQueries(s *sharded, version int) []namedQuery {
 	columns := []protocol.ScreenColumn{{Of: "close"}, {Of: "name"}, {Of: "report_date"}, {As: "g", Of: `tag("g")`}, {As: "high", Of: "close > 14"}}
 	noticed := splitRanking("finance", "eps", 0, protocol.All)
 	noticed.Notices = true
-	all := []namedQuery{
+	return []namedQuery{
 		{"ranking", splitRanking("px", "close", 0, 3)},
 		{"ranking with notices", noticed},
 		{"ranking by a formula of the universe", &protocol.Snapshot{View: protocol.View{Table: "px", IDs: []string{"place"}}, Subjects: []string{own}}},
@@ -185,27 +175,16 @@ func transcriptQueries(s *sharded, version int) []namedQuery {
 			Dates: []int64{splitDay(0), splitDay(1)}, Known: protocol.KnownAtDate}},
 		{"groups", &protocol.Groups{Screen: protocol.Screen{Table: "px", Columns: []protocol.ScreenColumn{{As: "m", Of: "max(close)"}}}, By: `tag("g")`}},
 		{"explanation", &protocol.Explain{Screen: protocol.Screen{Table: "px", Where: "rank(close) < 3", Among: "close > 0"}, Subject: other}},
+		{"history of a formula of the universe", &protocol.Recent{View: protocol.View{Table: "px", IDs: []string{"place"}}, Subjects: []string{own}, Limit: 1}},
+		{"notices of windows and series", &protocol.Screen{Table: "finance", Where: "sum(px.close, 1y) > ttm(eps)", Notices: true}},
 	}
-	if version >= 2 {
-		all = append(all,
-			namedQuery{"history of a formula of the universe", &protocol.Recent{View: protocol.View{Table: "px", IDs: []string{"place"}}, Subjects: []string{own}, Limit: 1}},
-			namedQuery{"notices of windows and series", &protocol.Screen{Table: "finance", Where: "sum(px.close, 1y) > ttm(eps)", Notices: true}})
-	}
-	return all
 }
 
-// Nodes that speak one version of the exchange must send the same bytes in the same order, or a
-// rolling upgrade fails queries. If this test fails, keep the file, and add an exchange.Version.
+// Nodes that speak one version must send the same bytes in the same order, or a rolling upgrade
+// fails queries. If the reads differ, raise exchange.Reads. The surveys are those of release 0.2.0.
 func TestMessagesBetweenShardsAreThoseOfTheirVersion(t *testing.T) {
 	defer engine.FixSurveyID()()
-	for version := 1; version <= engine.ExchangeVersion; version++ {
-		checkTranscript(t, version)
-	}
-}
-
-func checkTranscript(t *testing.T, version int) {
 	s, link := transcriptMarket(t)
-	link.version = version
 	var got strings.Builder
 	note := func(name string, err error) {
 		t.Helper()
@@ -216,7 +195,7 @@ func checkTranscript(t *testing.T, version int) {
 		fmt.Fprintf(&got, "# %s\n%s", name, messages)
 	}
 	e := s.shares[0]
-	for _, q := range transcriptQueries(s, version) {
+	for _, q := range transcriptQueries(s) {
 		note(q.name, oracletest.Ask(e, q.query, nil).Err)
 	}
 	var page protocol.ScreenResult
@@ -225,6 +204,8 @@ func checkTranscript(t *testing.T, version int) {
 		err = e.ExecuteScreen(t.Context(), prepared, &protocol.ScreenChange{Numbers: []float64{15}}, &page, nil)
 	}
 	note("prepared screen", err)
+	checkTranscript(t, fmt.Sprintf("testdata/reads-%d.txt", engine.ExchangeVersion), got.String(), *recordTranscript)
+	got.Reset()
 	_, err = e.AllImports(t.Context())
 	note("imports", err)
 	remove := &protocol.Remove{Kind: protocol.RemoveReports, Table: "px", Range: protocol.Range{To: protocol.At(splitDay(0))}}
@@ -247,21 +228,17 @@ func checkTranscript(t *testing.T, version int) {
 	}
 	note("room", apply(&protocol.Write{Put: put}))
 
-	path := transcriptFile(version)
-	if *recordTranscript && version == engine.ExchangeVersion {
-		if err := os.WriteFile(path, []byte(got.String()), 0o644); err != nil {
+	checkTranscript(t, "testdata/surveys-1.txt", got.String(), false)
+}
+
+func checkTranscript(t *testing.T, path, got string, record bool) {
+	if record {
+		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 	want, err := os.ReadFile(path)
-	if diff := cmp.Diff(withoutRepeats(string(want)), withoutRepeats(got.String())); err != nil || diff != "" {
+	if diff := cmp.Diff(string(want), got); err != nil || diff != "" {
 		t.Errorf("%s: %v (-want +got):\n%s", path, err, diff)
 	}
-}
-
-// withoutRepeats drops each session that equals the one before it. A query that starts again in an
-// older version borrows its series again.
-func withoutRepeats(transcript string) string {
-	marked := strings.NewReplacer("> open:", "\x00> open:", "# ", "\x00# ").Replace(transcript)
-	return strings.Join(slices.Compact(strings.Split(marked, "\x00")), "")
 }

@@ -172,3 +172,15 @@ func (m *Machine) derived(k, number int, b *Block, dst []float64) []float64 {
 	}
 	return values[:len(dst)]
 }
+
+// Inputs returns what a program reads. Columns includes the formulas that the Source supplies.
+func (p *Program) Inputs() Inputs {
+	var all derived
+	for _, pass := range p.passes {
+		all.addInputs(pass)
+	}
+	for i := range p.derived {
+		all.addInputs(p.derived[i].code)
+	}
+	return all.inputs
+}

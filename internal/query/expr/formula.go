@@ -91,12 +91,11 @@ func (f *Formula) Cost() float64 { return f.program.Cost(1, 1) }
 // Inputs returns what the formula reads. Columns includes the formulas that the Source supplies.
 func (f *Formula) Inputs() Inputs { return f.program.Inputs() }
 
-// Run evaluates the formula over a universe, as Machine.Run does. Its value is number 0 of the
-// results; a condition is 1, 0 or NaN.
-func (f *Formula) Run(u Universe, each func(block int, r *Results) error) error {
+// WithMachine lends a machine of the formula, which has no constants.
+func (f *Formula) WithMachine(use func(m *Machine) error) error {
 	m := f.machines.Get().(*Machine)
 	defer f.machines.Put(m)
-	return m.Run(u, nil, each)
+	return use(m)
 }
 
 // formulaUse is what an opFormula node names.

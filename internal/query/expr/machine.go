@@ -15,7 +15,9 @@ type Machine struct {
 	scratch   []byte
 	results   [][]float64
 	sample    sample
-	block     Block // that is evaluated
+	samples   []Sample // of the current stage
+	staged    int      // stages begun in this run
+	block     Block    // that is evaluated
 	shown     Results
 	groups    [][]int32
 	seconds   [][]float64 // by aggregate: the values of its second argument
@@ -68,36 +70,10 @@ func newFrame(c *code) *frame {
 // their order. The constants are those of the items that were compiled, or of others of the same
 // shapes; they are not kept. Run ends with the first error of the universe or of each.
 func (m *Machine) Run(u Universe, constants []Constant, each func(block int, r *Results) error) error {
-	m.constants = constants
-	m.runs++
-	m.identifyDerived()
-	defer func() {
-		m.constants, m.block, m.shown = nil, Block{}, Results{}
-		m.packed.reset()
-	}()
-	last := len(m.program.passes) - 1
-	for pass := range m.program.passes {
-		f, code := m.frames[pass], m.program.passes[pass]
-		m.uniform(f, code)
-		if pass < last {
-			if err := m.gather(u, pass); err != nil {
-				return err
-			}
-			continue
-		}
-		for i := range u.Blocks() {
-			var err error
-			if m.block, err = u.Block(i); err != nil {
-				return err
-			}
-			m.vary(f, code, i, &m.block)
-			m.shown = Results{Block: &m.block, frame: f, program: m.program}
-			if err := each(i, &m.shown); err != nil {
-				return err
-			}
-		}
+	if err := m.Stages(u, constants); err != nil {
+		return err
 	}
-	return nil
+	return m.Finish(u, each)
 }
 
 // uniform computes what is the same for all blocks.

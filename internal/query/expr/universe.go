@@ -3,7 +3,6 @@ package expr
 import (
 	"crypto/sha256"
 	"fmt"
-	"slices"
 )
 
 // CachingUniverse is a Universe that caches what functions of the universe come to. A Universe need
@@ -78,47 +77,6 @@ func (m *Machine) cached(u CachingUniverse, pass int) bool {
 		}
 	}
 	return true
-}
-
-// gather runs a pass over all blocks and computes the functions of the universe that read it.
-func (m *Machine) gather(u Universe, pass int) error {
-	blocks := u.Blocks()
-	for k := range m.program.aggregates {
-		if m.program.aggregates[k].pass == pass {
-			m.results[k] = slices.Grow(m.results[k][:0], blocks*BlockSize)[:blocks*BlockSize]
-			m.groups[k] = slices.Grow(m.groups[k][:0], blocks*BlockSize)[:blocks*BlockSize]
-			if m.program.aggregates[k].second >= 0 {
-				m.seconds[k] = sized(m.seconds[k], blocks*BlockSize)
-			}
-		}
-	}
-	if cached, err := m.allCached(u, pass); cached || err != nil {
-		return err
-	}
-	cache, caches := u.(CachingUniverse)
-	for i := range blocks {
-		b, err := u.Block(i)
-		if err != nil {
-			return err
-		}
-		m.vary(m.frames[pass], m.program.passes[pass], i, &b)
-		for k := range m.program.aggregates {
-			if m.program.aggregates[k].pass == pass {
-				m.keep(k, i, &b)
-			}
-		}
-	}
-	for k := range m.program.aggregates {
-		if a := &m.program.aggregates[k]; a.pass == pass {
-			if err := m.aggregate(u, k); err != nil {
-				return err
-			}
-			if caches && a.id != "" {
-				cache.StoreAggregate(a.id, m.results[k])
-			}
-		}
-	}
-	return nil
 }
 
 // keep stores what an aggregate reads of a block: the values of its arguments and the groups, of

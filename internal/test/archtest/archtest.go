@@ -140,6 +140,7 @@ func Check(sources []*Source, exceptions []Exception) (faults []Fault, unused []
 		faults = append(faults, comments(s)...)
 		faults = append(faults, errorTexts(s)...)
 		faults = append(faults, clocks(s, excuse)...)
+		faults = append(faults, boundary(s)...)
 		faults = append(faults, panics(s)...)
 		faults = append(faults, wording(s, excuse)...)
 	}

@@ -1,9 +1,9 @@
 // Package exchange connects the nodes that run one query of a split table.
 //
-// The coordinator and one node of each other shard run the same code on their own subjects. Where
-// a step needs all subjects, each of them makes the same call of an Exchange, such as Gather or
-// Fold. So the sequence of those calls must not depend on what a single node holds or has
-// cached. Each message names its step, and a node that finds another one fails the query.
+// The coordinator and one node of each other shard run the same plan on their own subjects. At each
+// stage of the plan they merge a value of package partial (stages.go). Which stage follows must
+// depend only on the request and on merged values, never on what a single node holds or has cached.
+// Each message names its stage, and a node that finds another one fails the query.
 //
 // Messages travel in two streams of bytes for each shard, which SHARD calls and their responses
 // carry. A shard batches its messages until it needs a response (session.go). The coordinator makes
@@ -15,6 +15,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
 // Step names the purpose of a message.
@@ -70,14 +71,14 @@ func joined(buffer, data []byte) []byte {
 
 func bodyOf(message []byte, want Step) ([]byte, error) {
 	if len(message) == 0 || int(message[0]) >= len(message) {
-		return nil, errMalformed
+		return nil, partial.ErrMalformed
 	}
 	step, body := message[1:][:message[0]], slices.Clip(message[1+int(message[0]):])
 	switch Step(step) {
 	case want:
 		return body, nil
 	case stepError:
-		r := NewReader(body)
+		r := partial.NewReader(body)
 		failure := &protocol.Error{Code: protocol.Code(r.Count(int(protocol.MaxCode) + 1)), Message: r.String(), Detail: r.String()}
 		if err := r.Close(); err != nil {
 			return nil, err
@@ -89,15 +90,13 @@ func bodyOf(message []byte, want Step) ([]byte, error) {
 
 // Exchange is one node's side of a query. It is not safe for concurrent use.
 type Exchange struct {
-	Version Version // that all nodes of the query speak
-
 	channels []channel // to each other shard, or to the coordinator
 	leads    bool
 	close    func()
 }
 
-// Leads reports whether this node is the coordinator.
-func (e *Exchange) Leads() bool { return e.leads }
+// Leads reports whether this node is the coordinator, as that of a nil Exchange is.
+func (e *Exchange) Leads() bool { return e == nil || e.leads }
 
 // Gather sends a part to the coordinator, without waiting. There it returns the parts of all nodes,
 // its own first; elsewhere it returns none.
@@ -128,80 +127,6 @@ func (e *Exchange) Scatter(step Step, responses [][]byte) ([]byte, error) {
 		}
 	}
 	return responses[0], nil
-}
-
-// Reduce gives every node what the coordinator makes of all parts.
-func (e *Exchange) Reduce(step Step, part []byte, reduce func(parts [][]byte) ([]byte, error)) ([]byte, error) {
-	parts, err := e.Gather(step, part)
-	if err != nil {
-		return nil, err
-	}
-	if e.leads {
-		result, err := reduce(parts)
-		if err != nil {
-			return nil, err
-		}
-		for i := range parts {
-			parts[i] = result
-		}
-	}
-	return e.Scatter(step, parts)
-}
-
-// Fold replaces each value by its combination with those of the other nodes.
-func (e *Exchange) Fold(step Step, values []int64, combine func(a, b int64) int64) error {
-	encode := func() []byte {
-		var w Writer
-		for _, v := range values {
-			w.Int64(v)
-		}
-		return w
-	}
-	result, err := e.Reduce(step, encode(), func(parts [][]byte) ([]byte, error) {
-		for _, part := range parts[1:] {
-			r := NewReader(part)
-			for i := range values {
-				values[i] = combine(values[i], r.Int64())
-			}
-			if err := r.Close(); err != nil {
-				return nil, err
-			}
-		}
-		return encode(), nil
-	})
-	if err != nil {
-		return err
-	}
-	r := NewReader(result)
-	for i := range values {
-		values[i] = r.Int64()
-	}
-	return r.Close()
-}
-
-// Union returns the distinct texts of all nodes in ascending order.
-func (e *Exchange) Union(step Step, texts []string) ([]string, error) {
-	var w Writer
-	w.Strings(texts)
-	result, err := e.Reduce(step, w, func(parts [][]byte) ([]byte, error) {
-		var all []string
-		for _, part := range parts {
-			r := NewReader(part)
-			if all = append(all, r.Strings()...); r.Close() != nil {
-				return nil, errMalformed
-			}
-		}
-		slices.Sort(all)
-		var w Writer
-		w.Strings(slices.Compact(all))
-		return w, nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	r := NewReader(result)
-	all := r.Strings()
-	return all, r.Close()
 }
 
 // Close ends the query on the shards that still work on it. It does not wait for them.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
 // network has two nodes, a and b, for every shard.
@@ -70,14 +72,23 @@ func sendName(node string, e *Exchange, _ []byte) error {
 	return err
 }
 
-func TestFoldAndUnionReachEveryNode(t *testing.T) {
+func union(e *Exchange, stage Step, texts []string) ([]string, error) {
+	counts := map[string]int{}
+	for _, text := range texts {
+		counts[text]++
+	}
+	err := e.Share(stage, func(f *partial.Fold) { f.Counts(&counts) })
+	return slices.Sorted(maps.Keys(counts)), err
+}
+
+func TestSharedValuesReachEveryNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		part := func(node string, e *Exchange) ([][]byte, error) {
-			sums := []int64{1, -int64(node[0] - '0')}
-			if err := e.Fold("sum", sums, func(a, b int64) int64 { return a + b }); err != nil {
+			sums := []int{1, -int(node[0] - '0')}
+			if err := e.Share("sum", func(f *partial.Fold) { f.Sum(&sums[0], &sums[1]) }); err != nil {
 				return nil, err
 			}
-			names, err := e.Union("names", []string{node, "all"})
+			names, err := union(e, "names", []string{node, "all"})
 			if err != nil {
 				return nil, err
 			}
@@ -97,17 +108,19 @@ func TestMessagesLargerThanACall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		large := bytes.Repeat([]byte("0123456"), 200_000)
 		n := &network{part: func(_ string, e *Exchange, request []byte) error {
-			echo, err := e.Reduce("echo", request, nil)
+			echo := string(request)
+			err := e.Share("echo", func(f *partial.Fold) { f.Least(&echo) })
 			if err == nil {
-				_, err = e.Gather("again", echo)
+				_, err = e.Gather("again", []byte(echo))
 			}
 			return err
 		}}
 		n.lead(t, large, func(e *Exchange) {
-			if _, err := e.Reduce("echo", nil, func(parts [][]byte) ([]byte, error) { return parts[2], nil }); err != nil {
+			echo := string(large[:len(large)-1]) // less than theirs, which it replaces
+			if err := e.Share("echo", func(f *partial.Fold) { f.Least(&echo) }); err != nil {
 				t.Fatal(err)
 			}
-			if parts, err := e.Gather("again", nil); err != nil || !bytes.Equal(parts[1], large) {
+			if parts, err := e.Gather("again", nil); err != nil || !bytes.Equal(parts[1], large[:len(large)-1]) {
 				t.Errorf("the message has changed: %v", err)
 			}
 		})
@@ -162,7 +175,7 @@ func TestCancelingEndsTheWaitAndTheSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := &network{part: func(_ string, e *Exchange, _ []byte) error {
 			time.Sleep(heartbeat / 2)
-			_, err := e.Union("names", nil)
+			_, err := union(e, "names", nil)
 			return err
 		}}
 		defer n.sessions.Close()
@@ -170,7 +183,7 @@ func TestCancelingEndsTheWaitAndTheSession(t *testing.T) {
 		defer cancel()
 		began, e := time.Now(), n.sessions.Open(ctx, n, []int{2}, func(int) []byte { return nil })
 		defer e.Close()
-		if _, err := e.Union("names", nil); !errors.Is(err, context.DeadlineExceeded) || time.Since(began) != heartbeat/4 {
+		if _, err := union(e, "names", nil); !errors.Is(err, context.DeadlineExceeded) || time.Since(began) != heartbeat/4 {
 			t.Errorf("got %v after %v", err, time.Since(began))
 		}
 		if time.Sleep(heartbeat); n.sessions.Len() > 0 {
@@ -181,7 +194,7 @@ func TestCancelingEndsTheWaitAndTheSession(t *testing.T) {
 
 func TestFailures(t *testing.T) {
 	twoRounds := func(_ string, e *Exchange, _ []byte) error {
-		if _, err := e.Union("first", nil); err != nil {
+		if _, err := union(e, "first", nil); err != nil {
 			return err
 		}
 		return sendName("", e, nil)
@@ -208,19 +221,5 @@ func TestFailures(t *testing.T) {
 				})
 			})
 		})
-	}
-}
-
-func TestReaderRejectsTruncatedMessages(t *testing.T) {
-	var w Writer
-	w.Strings([]string{"a", "", "bc"})
-	w.Instant(protocol.At(-5))
-	w.Float(1.5)
-	for n := range len(w) + 1 {
-		r := NewReader(w[:n])
-		got := fmt.Sprint(r.Strings(), r.Instant() == protocol.At(-5), r.Float())
-		if err := r.Close(); (err == nil) != (n == len(w)) || err == nil && got != "[a  bc] true 1.5" {
-			t.Errorf("%d of %d bytes: %s, %v", n, len(w), got, err)
-		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"io"
 	"slices"
 	"testing"
+
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
 // pieces is a link that delivers a stream in pieces of one size.
@@ -26,9 +28,9 @@ func (p *pieces) read() ([]byte, error) {
 
 // The outcome of a stream does not depend on how calls divide it.
 func FuzzStream(f *testing.F) {
-	var numbers, texts, failure Writer
+	var numbers, texts, failure partial.Writer
 	numbers.Int(-3)
-	texts.Strings([]string{"b", "a"})
+	texts = partial.Value(func(f *partial.Fold) { f.Counts(&map[string]int{"b": 1, "a": 2}) }).Encode()
 	failure.Int(1)
 	failure.String("message")
 	failure.String("detail")
@@ -36,11 +38,11 @@ func FuzzStream(f *testing.F) {
 	f.Add(appendMessage(appendMessage(nil, "sum", numbers), stepError, failure), uint8(0), false)
 	f.Fuzz(func(t *testing.T, stream []byte, size uint8, leads bool) {
 		outcome := func(size int) string {
-			e, sums := &Exchange{leads: leads, channels: []channel{{link: &pieces{stream, size}}}}, []int64{1}
-			if err := e.Fold("sum", sums, func(a, b int64) int64 { return a + b }); err != nil {
+			e, sums := &Exchange{leads: leads, channels: []channel{{link: &pieces{stream, size}}}}, []int{1}
+			if err := e.Share("sum", func(f *partial.Fold) { f.Sum(&sums[0]) }); err != nil {
 				return err.Error()
 			}
-			names, err := e.Union("names", nil)
+			names, err := union(e, "names", nil)
 			if len(names) > len(stream) {
 				t.Fatalf("%d texts in %d bytes", len(names), len(stream))
 			}

@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -51,9 +52,9 @@ type peer struct {
 	queued chan struct{} // the outbox has data
 
 	received chan []byte
-	err      error // why received is closed; nil = the part has ended
-	older    bool  // a node has declined the version
-	heard    bool  // data has arrived, so that no other node can take over
+	err      error    // why received is closed; nil = the part has ended
+	others   []string // the nodes that have declined the version
+	heard    bool     // data has arrived, so that no other node can take over
 }
 
 func (p *peer) send(step Step, body []byte) error {
@@ -134,8 +135,8 @@ func (p *peer) run(nodes []string, request []byte, first *firstCall) {
 		p.err = protocol.Errorf(protocol.CodeUnavailable, "shard %d is unavailable: no node that holds it is known to be ready", p.shard)
 	default:
 		p.err = protocol.Errorf(protocol.CodeUnavailable, "shard %d is unavailable: %s", p.shard, strings.Join(causes, "; "))
-		if p.older {
-			p.err = OlderShardError{p.err}
+		if len(p.others) > 0 {
+			p.err = &VersionError{p.err, p.others}
 		}
 	}
 }
@@ -180,7 +181,9 @@ func (p *peer) call(node string, q *protocol.ShardCall, made *firstCall) (protoc
 		return 0, err
 	}
 	if r.State >= protocol.ShardDeclines {
-		p.older = p.older || speaksOnlyFirst(r.Data)
+		if bytes.Contains(r.Data, []byte(otherVersion)) {
+			p.others = append(p.others, node)
+		}
 		return 0, errors.New(node + ": " + string(r.Data))
 	}
 	if len(r.Data) > 0 {

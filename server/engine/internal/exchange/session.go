@@ -11,6 +11,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/base/throttle"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
 const (
@@ -174,7 +175,7 @@ func (s *session) run(part Part) {
 		return
 	}
 	if err != nil {
-		failure, w := protocol.AsError(err), Writer{}
+		failure, w := protocol.AsError(err), partial.Writer{}
 		w.Int(int(failure.Code))
 		w.String(failure.Message)
 		w.String(failure.Detail)

@@ -1,38 +1,36 @@
 package exchange
 
-import (
-	"bytes"
-	"fmt"
-)
+import "fmt"
 
-// Version identifies the messages between shards and their order. Any change needs a new one.
+// Version identifies the messages of a kind of call between shards, and their order. A node speaks
+// one version of each kind, and any change needs a new one.
 type Version int
 
-// The versions. A node speaks all of them.
+// The versions of this program.
 const (
-	// First is that of release 0.2.0.
-	First Version = iota + 1
-	// KnownThen adds the notices of windows and series, and the declare limit of a formula's row.
-	KnownThen
-
-	Newest = KnownThen
+	// Surveys are the calls that accompany a write. They cannot be forwarded, since some follow its
+	// commit, so all releases that can be in one cluster must share them: add questions, but change
+	// none.
+	Surveys Version = 1
+	// Reads are the calls of a query. A node that finds too few others of its version forwards it.
+	Reads Version = 3
 )
 
-// speaksUpTo is in the response with which a node declines a later version than its own. It is
-// part of the protocol: the response has no other field for that.
-const speaksUpTo = "it has version %d of the messages between shards"
+// otherVersion is in the response with which a node declines a version. It is part of the protocol:
+// the response has no other field for that.
+const otherVersion = "of the messages between shards, not"
 
-// Decline returns the error of a node that does not speak the version.
-func (v Version) Decline() error {
-	return fmt.Errorf("%w: "+speaksUpTo+", not %d", ErrDeclined, Newest, v)
+// Decline returns the error of a node that speaks v, and was called with another version.
+func (v Version) Decline(asked Version) error {
+	return fmt.Errorf("%w: it has version %d %s %d", ErrDeclined, v, otherVersion, asked)
 }
 
-func speaksOnlyFirst(decline []byte) bool {
-	return bytes.Contains(decline, fmt.Appendf(nil, speaksUpTo, First))
+// VersionError is the error of a shard that is unavailable in this node's version. Any version that
+// covers all shards has a node among Nodes.
+type VersionError struct {
+	error
+	Nodes []string // of that shard, which speak other versions
 }
-
-// OlderShardError is the error of an unavailable shard that has a node of the version First.
-type OlderShardError struct{ error }
 
 // Unwrap returns the error that names the shard.
-func (o OlderShardError) Unwrap() error { return o.error }
+func (v *VersionError) Unwrap() error { return v.error }

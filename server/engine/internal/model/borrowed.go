@@ -26,13 +26,6 @@ func (r *Root) Borrowed(slot int, subject uint32) *Borrowed {
 	return nil
 }
 
-// WithoutBorrowed returns the root for another query, which may need other columns.
-func (r *Root) WithoutBorrowed() *Root {
-	without := *r
-	without.borrowed = nil
-	return &without
-}
-
 // WithBorrowed returns a copy of the root, for one query, that has another shard's reports of a
 // subject. They are in the table's calendar, so that the query's dates are not narrowed past them,
 // but not in its chunks, from which shared views are built.

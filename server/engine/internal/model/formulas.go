@@ -38,6 +38,11 @@ type Formula struct {
 	// Costs for each subject that is asked for, and for each subject that exists.
 	cost, universeCost float64
 	depth              int
+
+	inputs struct {
+		sync.Once
+		Reads
+	}
 }
 
 // formulas are compiled on first use, when the tables of a new catalog are complete.

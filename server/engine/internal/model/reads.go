@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
@@ -11,6 +12,9 @@ type Reads struct {
 	Tables   []int
 	Columns  []expr.Column // the stored ones that its expressions read
 	Subjects []string      // that the function of names
+	// Formulas are those with functions of the universe that it names itself. The other fields
+	// include what they read.
+	Formulas []*Formula
 }
 
 // AddTables adds tables.
@@ -18,18 +22,22 @@ func (r *Reads) AddTables(slots ...int) { r.Tables = appendNew(r.Tables, slots..
 
 // Add adds other reads.
 func (r *Reads) Add(other *Reads) {
+	r.addData(other)
+	r.Formulas = appendNew(r.Formulas, other.Formulas...)
+}
+
+func (r *Reads) addData(other *Reads) {
 	r.AddTables(other.Tables...)
 	r.Columns, r.Subjects = appendNew(r.Columns, other.Columns...), appendNew(r.Subjects, other.Subjects...)
 }
 
-// AddInputs adds the inputs of a program, and the split ratios that apply to them. A formula with
-// functions of the universe is a query of its own, so only its tables count.
+// AddInputs adds the inputs of a program, and the split ratios that apply to them.
 func (r *Reads) AddInputs(c *Catalog, in expr.Inputs) {
 	r.AddTables(in.Tables...)
 	r.Subjects = appendNew(r.Subjects, in.Subjects...)
 	for _, read := range in.Columns {
 		if c.IsFormula(read.Table, read.Column) {
-			r.AddTables(c.Formula(read.Table, read.Column).Reads...)
+			r.AddFormula(c, c.Formula(read.Table, read.Column))
 			continue
 		}
 		r.Columns = appendNew(r.Columns, read)
@@ -40,11 +48,22 @@ func (r *Reads) AddInputs(c *Catalog, in expr.Inputs) {
 	}
 }
 
-// AddFormula adds a formula that a query ranks or shows.
+// AddFormula adds a formula.
 func (r *Reads) AddFormula(c *Catalog, f *Formula) {
-	if r.AddTables(f.Reads...); f.Err == nil && !f.AcrossUniverse() {
-		r.AddInputs(c, f.Inputs())
+	switch r.AddTables(f.Reads...); {
+	case f.Err != nil:
+	case f.AcrossUniverse():
+		r.addData(c.ReadsOf(f))
+		r.Formulas = appendNew(r.Formulas, f)
+	default:
+		r.Add(c.ReadsOf(f))
 	}
+}
+
+// ReadsOf returns what the expression of a valid formula reads. The result is shared.
+func (c *Catalog) ReadsOf(f *Formula) *Reads {
+	f.inputs.Do(func() { f.inputs.AddInputs(c, f.Inputs()) })
+	return &f.inputs.Reads
 }
 
 func appendNew[T comparable](list []T, more ...T) []T {
@@ -77,4 +96,15 @@ func (r *Root) AppendOwned(dst, subjects []uint32) []uint32 {
 		}
 	}
 	return dst
+}
+
+// SplitFormulas returns those of reads.Formulas that need other shards, in the same order on all.
+func (r *Root) SplitFormulas(reads *Reads) (split []*Formula) {
+	for _, f := range reads.Formulas {
+		if r.AnyPartial(f.Reads) {
+			split = append(split, f)
+		}
+	}
+	slices.SortFunc(split, func(a, b *Formula) int { return cmp.Compare(a.name, b.name) })
+	return split
 }

@@ -14,7 +14,7 @@ import (
 // which hardly ever repeat, for the conditions of rankings, and for a narrowed universe over
 // several shards, which no single one of them can identify.
 func (u *universe) repeats() bool {
-	return u.question != nil && len(u.question.Subjects) == 0 && (u.Exchange == nil || !u.narrowed)
+	return u.question != nil && len(u.question.Subjects) == 0 && (u.Share == nil || !u.narrowed)
 }
 
 // aggregateColumn returns the derived column of a function of the universe, or nil where it is not
@@ -25,7 +25,7 @@ func (u *universe) aggregateColumn(id string) *derivedColumn {
 	}
 	if u.asked == "" {
 		q := u.question
-		u.asked = fmt.Sprintf("%q %q %v %v %t %d %t %s", q.Topic, q.Selection, q.At, q.KnownAt, q.Today, u.day, u.Shared(), u.narrowedKey())
+		u.asked = fmt.Sprintf("%q %q %v %v %t %d %t %s", q.Topic, q.Selection, q.At, q.KnownAt, q.Today, u.day, u.Share != nil, u.narrowedKey())
 	}
 	return u.derivedColumn(u.table(u.own), derivedID{id: id + u.asked}, nil).derivedColumn
 }

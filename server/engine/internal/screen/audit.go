@@ -12,8 +12,8 @@ import (
 // beforeAmong is the scope of the subjects that the option among sees.
 const beforeAmong = expr.WholeUniverse + 1
 
-// audit is what the notices of a result are computed from (notices.go). It runs after the query and
-// looks up the reports itself, so it does not matter which values came from caches.
+// audit is what the notices of a result are computed from (findings.go). It runs after the query
+// and looks up the reports itself, so it does not matter which values came from caches.
 type audit struct {
 	subjects [beforeAmong + 1][]uint32 // by scope; each list contains those before it
 	usages   []expr.Usage              // of the whole request; nil = not computed yet
@@ -26,7 +26,8 @@ type audit struct {
 	bounded   bool             // the query limits the age of its own table's reports
 	hindsight bool             // the query asks for all declarations on purpose
 	cached    bool             // the reports may come from a derived column (audit_cached.go)
-	day       []Current        // of a ranking by day: the reports of the day under audit
+	days      [][]Current      // of a ranking by day: the candidates of each day; else nil
+	day       []Current        // those of the day under audit
 }
 
 // Current is the report of a subject that a query uses.
@@ -63,19 +64,18 @@ func (a *audit) add(b *subjectBlock, members, passed expr.Bits) {
 	a.subjects[expr.Matches] = b.appendNumbers(a.subjects[expr.Matches], passed)
 }
 
-// screenNotices returns the notices of a screen or of groups that have just been computed. returned
-// are the subjects of the page, and rows is the number of rows before paging.
-func (s *Session) screenNotices(q *protocol.Screen, returned []uint32, rows int) ([]protocol.Notice, error) {
+// auditScreen completes the audit of a screen or of groups with the subjects of the page.
+func (s *Session) auditScreen(q *protocol.Screen, returned []uint32) error {
 	a, among := &s.audit, &s.narrowing.among
 	if a.usages == nil {
 		names := screenCatalog{s.Root, s.own}
 		own, err := s.expressions.usages(q, names)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		a.usages = slices.Concat(own, a.grouping)
 		if err := s.addUsagesOfAmong(names); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if a.subjects[expr.Returned] = append(a.subjects[expr.Returned], returned...); among.program != nil {
@@ -84,7 +84,7 @@ func (s *Session) screenNotices(q *protocol.Screen, returned []uint32, rows int)
 	a.at, a.counted, a.bounded = q.At, s.where || s.grouped, q.Fresh != ""
 	needsDeclareDates := q.At.Given && !q.KnownAt.Given && !a.hindsight
 	a.cached = a.cached && s.service.columns.limit > 0 && !needsDeclareDates
-	return s.notices(q.Offset, q.Limit, rows), s.failure()
+	return nil
 }
 
 // usages returns how the expressions of a screen that was scanned read each table.
@@ -131,20 +131,21 @@ type Ranking struct {
 	Offset, Limit int
 }
 
-// RankingNotices returns the notices of a ranking.
-func (s *Session) RankingNotices(r *Ranking) ([]protocol.Notice, error) {
+// auditRanking prepares the audit of a ranking. It returns the number of rows before paging, if a
+// notice can depend on that.
+func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	a := &s.audit
 	s.ofCondition(&r.Condition, r.Subjects.Numbers)
 	if r.Shown != nil {
 		s.table(s.own).shown = r.Shown
 	}
 	if err := s.rankingUsages(r); err != nil {
-		return nil, err
+		return 0, err
 	}
 	a.begin()
 	a.at, a.ranking, a.counted, a.bounded = r.Timestamp, true, r.Where != "", r.Bounded
-	if r.Days != nil {
-		return s.noticesOfDays(r), s.failure()
+	if a.days = r.Days; a.days != nil {
+		return 0, nil
 	}
 	for scope, numbers := range [...][]uint32{r.Returned, r.Matches, r.Subjects.Numbers} {
 		a.subjects[scope] = append(a.subjects[scope], numbers...)
@@ -158,11 +159,10 @@ func (s *Session) RankingNotices(r *Ranking) ([]protocol.Notice, error) {
 			a.subjects[expr.Matches] = append(a.subjects[expr.Matches][:0], universe...)
 		}
 	}
-	rows := 0
 	if r.Limit == protocol.All {
-		rows = s.total("rows", len(s.current(s.own, expr.Matches)))
+		rows = len(s.current(s.own, expr.Matches))
 	}
-	return s.notices(r.Offset, r.Limit, rows), s.failure()
+	return rows, nil
 }
 
 // rankingUsages sets the usages of a ranking: its condition, and its field as a sort key.
@@ -180,38 +180,6 @@ func (s *Session) rankingUsages(r *Ranking) error {
 	}
 	s.audit.usages = expr.Usages(screenCatalog{s.Root, s.own}, items, len(items), expr.AppendConstants(nil, items))
 	return nil
-}
-
-// noticesOfDays returns the notices of a ranking by day: of each code, that of the newest such day.
-func (s *Session) noticesOfDays(r *Ranking) (notices []protocol.Notice) {
-	var days []string
-	byDay := map[string][]Current{}
-	for _, reports := range r.Days {
-		day := dayText(dayOf(reports[0].Date))
-		days, byDay[day] = append(days, day), reports
-	}
-	slices.Reverse(days) // ascending, as those of several shards are
-	days = s.union("days", days)
-	for _, check := range [...]func(*expr.Usage) protocol.Notice{s.mixedSpans, s.mixedTypes,
-		func(*expr.Usage) protocol.Notice {
-			if r.Limit != protocol.All {
-				return protocol.Notice{}
-			}
-			return truncated(r.Offset, r.Limit, s.total("rows", len(s.audit.day)))
-		},
-	} {
-		for _, day := range slices.Backward(days) {
-			if s.audit.day = byDay[day]; s.audit.day == nil {
-				s.audit.day = []Current{} // only other shards have reports
-			}
-			if n := check(&s.audit.usages[0]); n.Count > 0 {
-				n.Message = "on " + day + ", " + n.Message
-				notices = append(notices, n)
-				break
-			}
-		}
-	}
-	return notices
 }
 
 // current returns the current reports that the subjects of a scope have in a table.
@@ -273,7 +241,7 @@ func (u *universe) newestDay(slot int) int64 {
 			newest = max(newest, newestDate(c))
 		}
 	}
-	return dayOf(u.largest("newest", newest))
+	return dayOf(newest)
 }
 
 // newestDate returns the date of the newest report in a chunk, which is cached with its views.

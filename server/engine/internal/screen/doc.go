@@ -1,19 +1,21 @@
 // Package screen evaluates expressions over a universe of subjects: screens, back-tests,
 // explanations, groups and the conditions of rankings. docs/screening.md defines the results.
 //
-// A Session runs one query on a View, in these steps:
+// A Plan runs one query on the View of a Session, in these steps:
 //
 //  1. Compile the expressions, or reuse the programs of their shape (parse.go, programs.go).
 //  2. Resolve the universe, and divide it into blocks of subjects (universe.go). Narrow it by
 //     fresh and among (options.go).
 //  3. Supply each block's columns, current and of other periods (source.go, periods.go).
 //  4. Rank the candidates (rank.go) and fill in the page (fill.go).
-//  5. If notices are requested, audit the reports that were used (audit.go, notices.go).
+//  5. If notices are requested, audit the reports that were used (audit.go, findings.go,
+//     notices.go).
 //
 // Invariants:
 //
 //   - Data is read only through the View, and never changed. The package imports neither the write
 //     path nor the derived views, and uses no builder of package model.
+//   - A Session computes from local data alone. Only a Plan talks to other shards (plan.go).
 //   - The Service caches only what can be recomputed. A cached column records the version of its
 //     chunk and has all other inputs in its key, so writes need not invalidate it.
 //   - Nothing is cached or returned after an error, including one of the series reader.

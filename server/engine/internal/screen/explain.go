@@ -1,96 +1,53 @@
 package screen
 
 import (
-	"slices"
-
-	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// Explain explains why a screen includes or excludes a subject.
-func (s *Session) Explain(q *protocol.Explain, r *protocol.Explanation) error {
-	if err := s.explain(q, r); err != nil {
-		return err
-	}
-	s.gatherExplanation(q.Subject, r)
-	return s.failure()
+// explaining is the state of an explanation between its runs.
+type explaining struct {
+	*protocol.Explanation
+	number uint32
+	listed []bool // see expr.ListedSteps
 }
 
-// explain fills in r on the shard that owns the subject. The others take part in the options and in
-// functions of the universe.
-func (s *Session) explain(q *protocol.Explain, r *protocol.Explanation) error {
-	*r = protocol.Explanation{Applied: s.Root.Applied()}
-	names, err := s.universe.open(&q.Screen)
-	if err != nil {
-		return err
-	}
-	number, known := s.Root.Find(q.Subject)
-	if !known {
-		return protocol.Errorf(protocol.CodeNotFound, "unknown subject %q%s", q.Subject, suggest.Hint(q.Subject, s.Root.KeysNear(q.Subject)))
-	}
-	group, _, err := s.compile(&q.Screen, names, 1)
-	if err != nil {
-		return err
-	}
-	of := s.subject(number)
-	r.Subject = protocol.ScreenRow{Subject: of.Key, Name: of.Name, Status: of.Status, ListingDate: of.ListingDate, Category: of.Category}
-	if group != nil {
-		r.Subject.Group = groupName(group, of)
-	}
-	if r.Member = s.anywhere("member", slices.Contains(s.members, number)); !r.Member {
+// explainRun fills in the parts of a program, if this node owns the subject.
+func (s *Session) explainRun(e *explaining, program *expr.Program, m *expr.Machine, parts []expr.Part) error {
+	if !s.owns(e.number) {
 		return nil
 	}
-	if removed, err := s.explainOptions(q, number, r); removed || err != nil {
-		return err
-	}
-	if err := s.parse(&q.Screen, names); err != nil {
-		return err
-	}
-	return s.explainParts(r, names, slices.Concat(s.picks[:s.firstKey()+len(s.sorts)], s.shows), number)
+	in, i := s.placeOf(e.number)
+	return m.Finish(&s.universe, func(block int, results *expr.Results) error {
+		if block == in && results.Members.Has(i) {
+			e.Reported, e.Passes = true, true
+			s.showParts(e.Explanation, program, parts, results, i)
+			e.listed = expr.ListedSteps(e.listed, parts, results, i)
+		}
+		return nil
+	})
 }
 
-// maxExplainRuns bounds the work of one explanation.
-const maxExplainRuns = 32
+func (s *Session) owns(number uint32) bool { return s.Share == nil || s.Root.Owns(number) }
 
-// explainParts lists the first protocol.MaxParts parts of the items for a subject. Which steps are
-// listed is known only after a run, so if those that are not listed have used up the room, it runs
-// again without them.
-func (s *Session) explainParts(r *protocol.Explanation, names expr.Catalog, items []expr.Item, number uint32) error {
-	var listed []bool
-	members := s.members
-	for range maxExplainRuns {
-		room := len(r.Parts) + protocol.MaxParts
-		program, parts, err := expr.Explain(names, items, room, listed)
-		if err != nil {
-			return s.located(items, err)
-		}
-		if program.AcrossUniverse() {
-			s.deal(members)
-		} else {
-			s.dealList([]uint32{number})
-		}
-		in, i := s.placeOf(number)
-		if s.Exchange != nil && !s.Root.Owns(number) {
-			in = -1
-		}
-		err = expr.NewMachine(program).Run(&s.universe, expr.AppendConstants(nil, items), func(block int, results *expr.Results) error {
-			if block == in && results.Members.Has(i) {
-				r.Reported, r.Passes = true, true
-				s.showParts(r, program, parts, results, i)
-				listed = expr.ListedSteps(listed, parts, results, i)
-			}
-			return nil
-		})
-		if err == nil {
-			err = s.failure()
-		}
-		if err != nil || !r.Reported || len(parts) < room || len(r.Parts) >= protocol.MaxParts {
-			r.Parts = r.Parts[:min(len(r.Parts), protocol.MaxParts)]
-			return err
-		}
+// progress returns what the next run depends on.
+func (e *explaining) progress() string {
+	var w partial.Writer
+	w.Int(len(e.Parts))
+	for _, listed := range e.listed {
+		w.Bool(listed)
 	}
-	return protocol.Errorf(protocol.CodeTooLarge, "the expressions nest too many functions over time to be explained; explain a part of them")
+	return string(w)
+}
+
+// resume continues from the owner's progress, and returns how many parts that has listed.
+func (e *explaining) resume(progress string) (parts int, err error) {
+	in := partial.NewReader([]byte(progress))
+	for parts, e.listed = in.Count(protocol.MaxParts), nil; in.More(); {
+		e.listed = append(e.listed, in.Bool())
+	}
+	return parts, in.Close()
 }
 
 // showParts fills in the parts from subject i of a block.

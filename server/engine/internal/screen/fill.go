@@ -8,18 +8,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// fill fills in the rows of the page, and their columns. These are computed for the page alone
-// where none depends on other subjects.
-func (s *Session) fill(m *expr.Machine, p *expr.Program, q *protocol.Screen, group *expr.GroupKey, r *protocol.ScreenResult) error {
-	if err := s.service.checkSize(len(s.onPage), len(q.Columns)); err != nil {
-		return err
-	}
-	s.fillRows(group, r)
-	return s.fillValues(m, p, q, r)
-}
-
-// fillValues fills in the columns alone.
-func (s *Session) fillValues(m *expr.Machine, p *expr.Program, q *protocol.Screen, r *protocol.ScreenResult) error {
+// prepareColumns lists the rows of the page, and makes room for their columns.
+func (s *Session) prepareColumns(p *expr.Program, q *protocol.Screen, r *protocol.ScreenResult) {
 	s.rows, s.numbers = s.rows[:0], s.numbers[:0]
 	for row, at := range s.onPage {
 		c := &s.candidates.list[at]
@@ -29,9 +19,10 @@ func (s *Session) fillValues(m *expr.Machine, p *expr.Program, q *protocol.Scree
 	for i := range r.Columns {
 		prepareColumn(&r.Columns[i], columnName(&q.Columns[i]), p.Type(i), len(s.onPage))
 	}
-	if othersNeedIt := s.Exchange != nil && p.AcrossUniverse(); len(s.onPage) == 0 && !othersNeedIt || len(q.Columns) == 0 {
-		return nil
-	}
+}
+
+// dealRows narrows the universe to the page, unless a column depends on other subjects.
+func (s *Session) dealRows(p *expr.Program) {
 	rows := s.rows
 	if p.AcrossUniverse() {
 		slices.SortFunc(rows, func(a, b pageRow) int { return cmp.Compare(a.place, b.place) })
@@ -41,7 +32,12 @@ func (s *Session) fillValues(m *expr.Machine, p *expr.Program, q *protocol.Scree
 			rows[i].place = int32(i)
 		}
 	}
-	err := m.Run(&s.universe, s.shown(), func(block int, results *expr.Results) error {
+}
+
+// fillValues fills in the columns of the page.
+func (s *Session) fillValues(m *expr.Machine, r *protocol.ScreenResult) error {
+	rows := s.rows
+	err := m.Finish(&s.universe, func(block int, results *expr.Results) error {
 		for ; len(rows) > 0 && int(rows[0].place) < (block+1)*expr.BlockSize; rows = rows[1:] {
 			fillColumns(r.Columns, int(rows[0].row), results, int(rows[0].place)%expr.BlockSize)
 		}
@@ -61,12 +57,17 @@ func (s *Session) fillRows(group *expr.GroupKey, r *protocol.ScreenResult) {
 	r.Rows = sized(r.Rows, len(s.onPage))
 	for row, at := range s.onPage {
 		c := &s.candidates.list[at]
-		of := s.subject(c.number)
-		r.Rows[row] = protocol.ScreenRow{Subject: of.Key, Name: of.Name, Status: of.Status, ListingDate: of.ListingDate, Category: of.Category}
+		r.Rows[row] = s.rowOf(c.number)
 		if group != nil {
 			r.Rows[row].Group = s.groups(*group).name(c.group)
 		}
 	}
+}
+
+// rowOf returns what a row says of its subject.
+func (s *Session) rowOf(number uint32) protocol.ScreenRow {
+	of := s.subject(number)
+	return protocol.ScreenRow{Subject: of.Key, Name: of.Name, Status: of.Status, ListingDate: of.ListingDate, Category: of.Category}
 }
 
 // prepareColumn makes room for the values of a column.

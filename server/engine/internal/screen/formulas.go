@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -12,17 +13,17 @@ import (
 
 // Evaluate computes formulas for a list of subjects, as a screen would. dst receives the values
 // column after column. A root that is not published yet must not leave columns in the cache.
-func (s *Service) Evaluate(rt *model.Root, reader *series.Reader, e *model.Evaluation, subjects []uint32, published bool, dst []float64) error {
-	u := s.borrow(context.Background(), View{Root: rt, Reader: reader, Host: fixedHost(e.Today)})
+func (s *Service) Evaluate(ctx context.Context, view View, e *model.Evaluation, subjects []uint32, published bool, dst []float64) error {
+	u, reported := s.openEvaluation(ctx, view, e)
 	defer s.release(u)
-	if allMissing(dst); !u.openAt(e.Slot, e.At, e.Filter, e.OthersKnown) {
+	if allMissing(dst); !reported {
 		return u.err
 	}
 	if u.dealList(subjects); published && len(subjects) > model.ChunkRows {
 		u.deal(subjects)
 	}
 	for i, column := range e.Columns {
-		f, values := rt.Catalog().Formula(e.Slot, column), dst[i*len(subjects):][:len(subjects)]
+		f, values := u.Root.Catalog().Formula(e.Slot, column), dst[i*len(subjects):][:len(subjects)]
 		switch {
 		case f.AcrossUniverse():
 			u.gatherAcross(f, subjects, values)
@@ -36,6 +37,11 @@ func (s *Service) Evaluate(rt *model.Root, reader *series.Reader, e *model.Evalu
 		}
 	}
 	return u.failure()
+}
+
+// EvaluateView is Evaluate for a derived view, which outlives the query that asks for it.
+func (s *Service) EvaluateView(rt *model.Root, reader *series.Reader, e *model.Evaluation, subjects []uint32, published bool, dst []float64) error {
+	return s.Evaluate(context.Background(), View{Root: rt, Reader: reader}, e, subjects, published, dst)
 }
 
 // CheckFormulaCost rejects an evaluation of formulas that costs more than a screen may.
@@ -58,14 +64,16 @@ func (fixedHost) AsOf(int, *series.Filter, *model.DateRange, int) (*model.Table,
 	return nil, nil
 }
 
-// borrow returns a universe for formulas. release must follow.
-func (s *Service) borrow(ctx context.Context, view View) *universe {
+// openEvaluation returns an empty universe of a table at a moment, and whether any report counts
+// there. The view needs no Host. release must follow.
+func (s *Service) openEvaluation(ctx context.Context, view View, e *model.Evaluation) (u *universe, reported bool) {
 	u, ok := s.universes.Get().(*universe)
 	if !ok {
 		u = &universe{service: s}
 	}
+	view.Host = fixedHost(e.Today)
 	u.ctx, u.View = ctx, view
-	return u
+	return u, u.openAt(e.Slot, e.At, e.Filter, e.OthersKnown)
 }
 
 func (s *Service) release(u *universe) {
@@ -86,9 +94,19 @@ func (u *universe) openAt(slot int, at protocol.Instant, filter series.Filter, o
 	return !c.Dates.Empty
 }
 
-// runFormula calls set with each value that is not missing, and its row in the current block.
+// runFormula runs a formula whose universe, if it needs one, is all on this node.
 func (u *universe) runFormula(f *model.Formula, set func(i int, v float64)) {
-	err := f.Run(u, func(_ int, r *expr.Results) error {
+	u.fail(f.WithMachine(func(m *expr.Machine) error {
+		if err := m.Stages(u, nil); err != nil {
+			return err
+		}
+		return u.finishFormula(m, set)
+	}))
+}
+
+// finishFormula calls set with each value that is not missing, and its row in the current block.
+func (u *universe) finishFormula(m *expr.Machine, set func(i int, v float64)) error {
+	return m.Finish(u, func(_ int, r *expr.Results) error {
 		for i, v := range r.Numbers(0) {
 			if v == v && r.Members.Has(i) {
 				set(i, v)
@@ -96,14 +114,16 @@ func (u *universe) runFormula(f *model.Formula, set func(i int, v float64)) {
 		}
 		return nil
 	})
-	if err != nil {
-		u.fail(err)
-	}
+}
+
+// noValues returns a missing value for each subject number.
+func (u *universe) noValues() []float64 {
+	return allMissing(make([]float64, u.Root.ChunkCount()*model.ChunkRows))
 }
 
 // valuesByNumber returns the values of a formula over the universe, by subject number.
 func (u *universe) valuesByNumber(f *model.Formula) []float64 {
-	all := allMissing(make([]float64, u.Root.ChunkCount()*model.ChunkRows))
+	all := u.noValues()
 	u.runFormula(f, func(i int, v float64) { all[u.block.number(i)] = v })
 	return all
 }
@@ -113,6 +133,9 @@ func (u *universe) valuesByNumber(f *model.Formula) []float64 {
 type acrossColumn struct {
 	formula *model.Formula
 	moment  acrossMoment
+	key     derivedKey
+	split   bool           // it needs other shards, so a stage of the plan has evaluated it
+	staged  [][]float64    // by that stage; nil = not looked up yet
 	cached  *derivedColumn // nil = there is no room
 	values  []float64      // by subject number; nil = the query has not computed them
 }
@@ -152,21 +175,27 @@ func (u *universe) acrossColumn(f *model.Formula) *acrossColumn {
 			return &u.across[i]
 		}
 	}
+	id := now
+	if !f.Dated { // a ranking then has no day, and shares the values of its condition
+		id.day = 0
+	}
 	key := derivedKey{epoch: u.Root.Epoch(), slot: f.Slot, catalog: u.Root.Catalog().Version(),
-		shared: string(appendTypes(nil, u.table(f.Slot))), derivedID: derivedID{id: fmt.Sprint("formula ", now, u.knownIn(f.Slot)), column: f.Column}}
-	u.across = append(u.across, acrossColumn{formula: f, moment: now, cached: u.service.columns.derivedColumn(&key, u.Root.ChunkCount(), true)})
+		shared: string(appendTypes(nil, u.table(f.Slot))), derivedID: derivedID{id: fmt.Sprint("formula ", id, u.knownIn(f.Slot)), column: f.Column}}
+	u.across = append(u.across, acrossColumn{formula: f, moment: now, key: key, split: u.Root.AnyPartial(f.Reads),
+		cached: u.service.columns.derivedColumn(&key, u.Root.ChunkCount(), true)})
 	return &u.across[len(u.across)-1]
 }
 
 // acrossChunk returns the values of a chunk. If they are not cached, it computes those of all
 // chunks.
 func (u *universe) acrossChunk(c *acrossColumn, chunk int) []float64 {
-	if c.values == nil && c.cached != nil {
-		if v := c.cached.views[chunk].Load(); v != nil && v.of == u.Root.Draft() {
-			return v.use()
-		}
+	if c.split {
+		return u.stagedChunk(c, chunk)
 	}
 	if c.values == nil {
+		if values := u.cachedChunk(c, chunk); values != nil {
+			return values
+		}
 		if c.values = u.computeAcross(c.formula); c.cached != nil && u.failure() == nil {
 			u.storeUntilWrite(c.cached, c.values)
 		}
@@ -174,63 +203,53 @@ func (u *universe) acrossChunk(c *acrossColumn, chunk int) []float64 {
 	return c.values[chunk*model.ChunkRows:][:model.ChunkRows]
 }
 
-// Across is a formula with functions of the universe, and the moment of a query that reads it.
-type Across struct {
-	Formula *model.Formula
-	At      protocol.Instant
-	Filter  series.Filter // the report types of its table, and known_at
-	Day     int64
-	// OthersKnown is as in model.Evaluation.
-	OthersKnown protocol.Instant
+// cachedChunk returns the values of a chunk if the cache has them.
+func (u *universe) cachedChunk(c *acrossColumn, chunk int) []float64 {
+	if c.cached != nil {
+		if v := c.cached.views[chunk].Load(); v != nil && v.of == u.Root.Draft() {
+			return v.use()
+		}
+	}
+	return nil
 }
 
-// computeAcross evaluates a formula over its own universe. If it reads a split table, that is a
-// query of its own over all shards, which yields the values of this shard's subjects.
-func (u *universe) computeAcross(f *model.Formula) (values []float64) {
-	u.acrossCost += u.Root.FormulaCost(f.Slot, []int{f.Column}, 0, 1)
-	if err := u.service.CheckFormulaCost(u.acrossCost); err != nil {
-		u.fail(err)
+// computeAcross evaluates a formula that reads no split table over its own universe.
+func (u *universe) computeAcross(f *model.Formula) []float64 {
+	if !u.spend(quickSpare+1) || u.err != nil {
+		return u.noValues()
 	}
-	a := Across{Formula: f, At: u.at, Filter: u.table(f.Slot).filter, Day: u.day}
-	if u.known != u.knownIn(f.Slot) {
-		a.OthersKnown = u.known
+	own := u.openFormula(f, nil)
+	defer u.service.release(own)
+	if u.fail(own.err); own.err != nil {
+		return u.noValues()
 	}
-	a.Filter.HasKnown, a.Filter.Known = u.knownIn(f.Slot).Given, u.knownIn(f.Slot).Seconds
-	run := u.service.RunAcross
-	if u.Root.AnyPartial(f.Reads) {
-		run = u.service.Scatter
-	}
-	if u.spend(quickSpare+1) && u.err == nil {
-		values, u.err = run(u.ctx, View{Root: u.Root, Reader: u.Reader}, &a)
-	}
-	if values == nil {
-		return allMissing(make([]float64, u.Root.ChunkCount()*model.ChunkRows))
-	}
+	values := own.valuesByNumber(f)
+	u.fail(own.failure())
 	return values
 }
 
-// RunAcross returns the values of a formula by subject number. The view needs no Host.
-func (s *Service) RunAcross(ctx context.Context, view View, a *Across) ([]float64, error) {
-	view.Host = fixedHost(a.Day * protocol.SecondsPerDay)
-	u := s.borrow(ctx, view)
-	defer s.release(u)
+// openFormula returns the universe of a formula at the moment at which u reads it, and charges u
+// its cost. With a share it has only this shard's subjects. It may have an error; release must
+// follow.
+func (u *universe) openFormula(f *model.Formula, share *Share) *universe {
+	known := u.knownIn(f.Slot)
+	e := model.Evaluation{Slot: f.Slot, At: u.at, Filter: u.table(f.Slot).filter, Today: u.day * protocol.SecondsPerDay}
+	if e.Filter.HasKnown, e.Filter.Known = known.Given, known.Seconds; u.known != known {
+		e.OthersKnown = u.known
+	}
+	own, reported := u.service.openEvaluation(u.ctx, View{Root: u.Root, Reader: u.Reader, Share: share}, &e)
+	u.acrossCost += u.Root.FormulaCost(f.Slot, []int{f.Column}, 0, 1)
+	own.fail(cmp.Or(u.err, u.service.CheckFormulaCost(u.acrossCost)))
 	var members []uint32
-	switch topic := a.Formula.Topic; {
-	case !u.openAt(a.Formula.Slot, a.At, a.Filter, a.OthersKnown):
-	case topic == "":
+	switch {
+	case !reported:
+	case f.Topic == "":
 		members = u.Root.AllSubjects()
-	case u.past:
-		members = u.Root.TopicAt(topic, u.moment)
+	case own.past:
+		members = u.Root.TopicAt(f.Topic, own.moment)
 	default:
-		members = u.Root.TopicMembers(topic)
+		members = u.Root.TopicMembers(f.Topic)
 	}
-	if u.err != nil {
-		return nil, u.err
-	}
-	if u.Exchange != nil {
-		u.dealOwned(members, a.Formula.Topic)
-	} else {
-		u.deal(members)
-	}
-	return u.valuesByNumber(a.Formula), u.failure()
+	own.dealOwned(members, f.Topic)
+	return own
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
@@ -15,6 +16,7 @@ type grouping struct {
 	machine   *expr.Machine
 	constants []expr.Constant
 	usages    []expr.Usage
+	reads     model.Reads
 }
 
 // compileGrouping compiles the expression whose values are the groups.
@@ -33,15 +35,15 @@ func compileGrouping(by string, names screenCatalog) (*grouping, error) {
 	}
 	items[0].Grouped = true // its universe functions compare the matches
 	g.machine, g.usages = expr.NewMachine(g.program), expr.Usages(names, items, len(items), g.constants)
+	g.reads.AddInputs(names.root.Catalog(), g.program.Inputs())
 	return g, nil
 }
 
 // assign puts the matches into their groups. They are the universe of the grouping.
-func (s *Session) assign(g *grouping, matches []uint32, r *protocol.GroupList) (*groupMembers, error) {
+func (s *Session) assign(g *grouping, r *protocol.GroupList) (*groupMembers, error) {
 	of, typ := &groupMembers{byName: map[string]int32{}}, g.program.Type(0)
-	s.restrict(matches)
 	var names []string
-	err := g.machine.Run(&s.universe, g.constants, func(_ int, results *expr.Results) error {
+	err := g.machine.Finish(&s.universe, func(_ int, results *expr.Results) error {
 		for i := range results.Len {
 			if !results.Members.Has(i) {
 				continue
@@ -55,15 +57,7 @@ func (s *Session) assign(g *grouping, matches []uint32, r *protocol.GroupList) (
 		}
 		return s.service.checkSize(len(of.numbers), 0)
 	})
-	if of.total = len(of.numbers); err == nil && s.Exchange != nil {
-		of.total = s.mergeGroups(of, r)
-		err = s.service.checkSize(of.total, 0)
-	}
-	if err == nil {
-		err = s.failure()
-	}
-	of.order(typ == expr.Number)
-	r.Groups = len(of.names)
+	of.total = len(of.numbers)
 	return of, err
 }
 

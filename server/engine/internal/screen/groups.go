@@ -2,13 +2,13 @@ package screen
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
@@ -19,90 +19,6 @@ type groupMembers struct {
 	names   []string // of the groups, in order
 	byName  map[string]int32
 	total   int // len(numbers), summed over all shards
-}
-
-// maxDateColumns limits the columns of all dates together, as the protocol does.
-const maxDateColumns = 1 << 18
-
-// Groups computes the columns of each group of the subjects that satisfy a condition, at one date
-// or at many.
-func (s *Session) Groups(q *protocol.Groups, r *protocol.GroupList) error {
-	if len(q.Dates) == 0 {
-		if q.Known != protocol.KnownUnsaid || q.Lag != 0 {
-			return validate.BadRequest("known: allowed only with dates")
-		}
-		return s.groupsAt(q, 1, r)
-	}
-	*r = protocol.GroupList{Applied: s.Root.Applied()}
-	dated := q.Backtest()
-	if err := checkBacktest(&dated); err != nil {
-		return err
-	}
-	if len(q.Dates)*len(q.Columns) > maxDateColumns {
-		return validate.BadRequest("columns: found %d at each of %d dates, expected at most %d in total", len(q.Columns), len(q.Dates), maxDateColumns)
-	}
-	s.audit.hindsight = q.Known == protocol.KnownLatest
-	s.Host.DisableBuilds() // as in Backtest
-	rows := 0
-	for i, date := range q.Dates {
-		var one protocol.GroupList
-		if err := s.groupsAt(&protocol.Groups{Screen: dated.Single(i), By: q.By}, len(q.Dates), &one); err != nil {
-			return err
-		}
-		rows += len(one.Names)
-		if err := s.service.checkSize(rows, len(q.Columns)); err != nil {
-			return err
-		}
-		r.AddDate(date, &one)
-	}
-	return nil
-}
-
-// groupsAt computes the groups at one of so many dates.
-func (s *Session) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (err error) {
-	*r = protocol.GroupList{Applied: s.Root.Applied()}
-	if s.page.Offset, s.page.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
-		return err
-	}
-	if q.TopPer != (protocol.TopPer{}) {
-		return validate.BadRequest("top_per: not allowed with groups; use limit to set the number of groups")
-	}
-	names, err := s.open(&q.Screen)
-	if err != nil {
-		return err
-	}
-	p, err := s.service.programs.of(&q.Screen, names, &s.expressions, true)
-	if err == nil {
-		err = s.compileOptions(&q.Screen, names)
-	}
-	if err != nil {
-		return err
-	}
-	by, err := compileGrouping(q.By, names)
-	if err != nil {
-		return err
-	}
-	if err := s.checkCost(s.cost(p, s.size(), dates)+by.program.Cost(s.size(), dates), s.size(), dates); err != nil {
-		return err
-	}
-	m := p.machines.Get().(*screenMachines)
-	defer p.machines.Put(m)
-	matches, err := s.satisfying(m.picks, r)
-	if err != nil {
-		return err
-	}
-	of, err := s.assign(by, matches, r)
-	if err != nil {
-		return err
-	}
-	if err := s.checkScreen(p, of.total, dates); err != nil {
-		return err
-	}
-	if err = s.fillGroups(m.shows, p.shows, q, of, r); err == nil && q.Notices {
-		s.audit.grouping = by.usages
-		r.Notices, err = s.screenNotices(&q.Screen, nil, r.Groups)
-	}
-	return err
 }
 
 // group makes the expressions of a screen those of groups.
@@ -116,13 +32,11 @@ func (e *expressions) group() {
 	e.picks = e.picks[:first]
 }
 
-// satisfying returns the subjects that satisfy the condition.
-func (s *Session) satisfying(m *expr.Machine, r *protocol.GroupList) (matches []uint32, err error) {
-	if err := s.narrow(); err != nil {
-		return nil, err
-	}
+// keepMatches restricts the universe to the subjects that satisfy the condition.
+func (s *Session) keepMatches(m *expr.Machine, r *protocol.GroupList) error {
+	var matches []uint32
 	s.audit.begin()
-	err = m.Run(&s.universe, s.picked(), func(_ int, results *expr.Results) error {
+	err := m.Finish(&s.universe, func(_ int, results *expr.Results) error {
 		passed := results.Members
 		r.Universe += count(&passed)
 		if s.where {
@@ -137,7 +51,8 @@ func (s *Session) satisfying(m *expr.Machine, r *protocol.GroupList) (matches []
 	if r.Total = len(matches); err == nil {
 		err = s.failure()
 	}
-	return matches, err
+	s.restrict(matches)
+	return err
 }
 
 // add adds a subject to a group.
@@ -150,23 +65,20 @@ func (g *groupMembers) add(number uint32, name string) {
 	g.numbers, g.groups = append(g.numbers, number), append(g.groups, n)
 }
 
-// order numbers the groups in the order of their names, or of the numbers that these spell.
+// order numbers the groups of byName, which may have gained those of other shards, in the order of
+// their names, or of the numbers that these spell.
 func (g *groupMembers) order(numeric bool) {
-	values := make([]float64, len(g.names))
-	for i := 0; numeric && i < len(values); i++ {
-		values[i], _ = strconv.ParseFloat(g.names[i], 64) // numberName has formatted it
+	names, values := slices.Collect(maps.Keys(g.byName)), map[string]float64{}
+	for i := 0; numeric && i < len(names); i++ {
+		values[names[i]], _ = strconv.ParseFloat(names[i], 64) // numberName has formatted it
 	}
-	places := make([]int32, len(g.names)) // of the groups, by their numbers so far
-	sorted := make([]int32, len(g.names))
-	for i := range sorted {
-		sorted[i] = int32(i)
+	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(values[a], values[b]), cmp.Compare(a, b)) })
+	for place, name := range names {
+		g.byName[name] = int32(place)
 	}
-	slices.SortFunc(sorted, func(a, b int32) int {
-		return cmp.Or(cmp.Compare(values[a], values[b]), cmp.Compare(g.names[a], g.names[b]))
-	})
-	names := make([]string, len(g.names))
-	for place, n := range sorted {
-		places[n], names[place] = int32(place), g.names[n]
+	places := make([]int32, len(g.names)) // of this node's groups, by their numbers so far
+	for n, name := range g.names {
+		places[n] = g.byName[name]
 	}
 	for i, n := range g.groups {
 		g.groups[i] = places[n]
@@ -174,11 +86,12 @@ func (g *groupMembers) order(numeric bool) {
 	g.names = names
 }
 
-// fillGroups evaluates the sort keys and columns of all groups, and fills in the page.
-func (s *Session) fillGroups(m *expr.Machine, p *expr.Program, q *protocol.Groups, of *groupMembers, r *protocol.GroupList) error {
+// prepareGroups makes the members of groups the universe, and returns room for the sort keys and
+// columns of all groups.
+func (s *Session) prepareGroups(p *expr.Program, q *protocol.Groups, of *groupMembers) ([]protocol.ScreenValues, error) {
 	values := make([]protocol.ScreenValues, len(q.Sort)+len(q.Columns))
 	if err := s.service.checkSize(len(of.names), len(values)); err != nil {
-		return err
+		return nil, err
 	}
 	for i := range values {
 		name := "" // sort keys are not shown
@@ -189,8 +102,14 @@ func (s *Session) fillGroups(m *expr.Machine, p *expr.Program, q *protocol.Group
 	}
 	s.dealList(of.numbers)
 	s.memberGroups = of.groups
+	return values, nil
+}
+
+// fillGroups fills in the values of the groups that have a member on this node, and returns which
+// these are.
+func (s *Session) fillGroups(m *expr.Machine, of *groupMembers, values []protocol.ScreenValues) ([]bool, error) {
 	seen := make([]bool, len(of.names))
-	err := m.Run(&s.universe, s.shown(), func(block int, results *expr.Results) error {
+	err := m.Finish(&s.universe, func(block int, results *expr.Results) error {
 		for i, group := range of.groups[block*expr.BlockSize:][:results.Len] {
 			if !seen[group] {
 				seen[group] = true
@@ -199,13 +118,11 @@ func (s *Session) fillGroups(m *expr.Machine, p *expr.Program, q *protocol.Group
 		}
 		return nil
 	})
-	if err == nil {
-		s.gatherGroups(values, seen)
-		err = s.failure()
-	}
-	if err != nil {
-		return err
-	}
+	return seen, err
+}
+
+// rankGroups fills in the page from the values of all groups.
+func (s *Session) rankGroups(of *groupMembers, values []protocol.ScreenValues, r *protocol.GroupList) {
 	order := make([]int32, len(of.names))
 	for i := range order {
 		order[i] = int32(i)
@@ -230,7 +147,6 @@ func (s *Session) fillGroups(m *expr.Machine, p *expr.Program, q *protocol.Group
 	for i := range r.Columns {
 		pickRows(&r.Columns[i], order)
 	}
-	return nil
 }
 
 // sortKeys returns the sort keys of the rows of a column.

@@ -1,9 +1,15 @@
 package screen
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
 // typeGroup is the report types that belong together, and how many reports have one of them.
@@ -12,48 +18,79 @@ type typeGroup struct {
 	count int
 }
 
-// typeGroups counts reports by their types, on all shards, and returns the total too.
-func (s *Session) typeGroups(rules *periodRules, reports []Current) (groups []typeGroup, total int) {
-	byNumber := make([]int, len(s.Root.Types()))
-	for _, c := range reports {
-		byNumber[c.Type()]++
-	}
-	var names []string
-	for typ, n := range byNumber {
-		if n > 0 {
-			names = append(names, s.Root.Types()[typ])
-		}
-	}
-	slices.Sort(names)
-	names = s.union("types", names)
-	types, counts := make([]uint32, len(names)), make([]int, len(names))
-	for i, name := range names {
-		types[i], _ = s.Root.FindType(name) // all shards know all report types
-		counts[i] = byNumber[types[i]]
-	}
-	s.sum("type counts", counts)
+// typeGroups sums the counts of report types that belong together, and returns the total too.
+func (s *Session) typeGroups(rules *periodRules, counts map[string]int) (groups []typeGroup, total int) {
 	inSeries := -1 // the group of the table's series
-	for i, typ := range types {
-		total += counts[i]
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		typ, known := s.Root.FindType(name)
+		if !known { // all shards know all report types
+			s.fail(partial.ErrMalformed)
+			continue
+		}
+		total += counts[name]
 		if _, ok := rules.months(typ); ok && inSeries >= 0 {
-			groups[inSeries].count += counts[i]
+			groups[inSeries].count += counts[name]
 			continue
 		} else if ok {
 			inSeries = len(groups)
 		}
-		groups = append(groups, typeGroup{typ, counts[i]})
+		groups = append(groups, typeGroup{typ, counts[name]})
 	}
 	return groups, total
 }
 
-// rivalOf returns a report type that is unrelated to that of a subject's current report, and has a
-// visible report of the same date.
-func (u *universe) rivalOf(d *datedTable, of series.Cursor, chosen uint32) (rival uint32, ok bool) {
-	first := of.Newest(&d.filter, d.From, d.To)
-	for row := first; row >= 0 && row < of.Len() && of.Date(row) == of.Date(first); row++ {
-		if r := of.Report(row); d.filter.Passes(r) && !u.rules(d).oneSeries(r.Type(), chosen) {
-			return r.Type(), true
-		}
+// mixedTypes finds reports of unrelated types that are compared, or of which one was chosen by its
+// name.
+func (s *Session) mixedTypes(use *expr.Usage, t *tableFindings) protocol.Notice {
+	d := s.table(use.Table)
+	if t.alternating > 0 {
+		return s.noSeries(d, use, t)
 	}
-	return 0, false
+	rules := s.rules(d)
+	groups, all := s.typeGroups(rules, t.types)
+	if len(groups) < 2 {
+		return s.rivalTypes(d, t)
+	}
+	slices.SortFunc(groups, func(a, b typeGroup) int {
+		return cmp.Or(cmp.Compare(b.count, a.count), cmp.Compare(s.Root.Types()[a.typ], s.Root.Types()[b.typ]))
+	})
+	others := all - groups[0].count
+	return notice(protocol.NoticeMixedTypes, others, "the reports%s of %s have a different type, such as %q, from those of the other %d; %s",
+		s.inTable(d.slot), subjects(others), s.Root.Types()[groups[1].typ], groups[0].count, s.typesRemedy(d, rules.seriesOf(groups[0].typ)...))
+}
+
+// rivalTypes finds current reports that were chosen over one of an unrelated type with the same
+// date.
+func (s *Session) rivalTypes(d *datedTable, t *tableFindings) protocol.Notice {
+	_, types, _ := strings.Cut(t.rivalExample, "\x00")
+	chosen, other, _ := strings.Cut(types, "\x00")
+	rival, known := s.Root.FindType(other)
+	if t.rivals == 0 || !known {
+		return protocol.Notice{}
+	}
+	return notice(protocol.NoticeMixedTypes, t.rivals, "for %s, one of several report types of the same date%s was chosen, such as %q over %q; %s, or the other type",
+		subjects(t.rivals), s.inTable(d.slot), chosen, other, s.typesRemedy(d, s.rules(d).seriesOf(rival)...))
+}
+
+// seriesOf returns the report types that belong together with one.
+func (p *periodRules) seriesOf(typ uint32) (types []uint32) {
+	if _, ok := p.months(typ); !ok {
+		return []uint32{typ}
+	}
+	for _, span := range p.series {
+		types = append(types, span.typ)
+	}
+	return types
+}
+
+// typesRemedy returns how to make a query read only some report types of a table.
+func (s *Session) typesRemedy(d *datedTable, types ...uint32) string {
+	names := make([]string, len(types))
+	for i, typ := range types {
+		names[i] = s.Root.Types()[typ]
+	}
+	if d.slot == s.own {
+		return fmt.Sprintf("set report_types to %q", strings.Join(names, ","))
+	}
+	return fmt.Sprintf("make %q the default report types of that table", strings.Join(names, ","))
 }

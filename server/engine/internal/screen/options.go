@@ -126,26 +126,10 @@ func (s *Session) firstFreshDay() int64 {
 	return max(s.narrowing.age.Start(s.day), dayOf(protocol.MinTime))
 }
 
-// narrow applies fresh and among to a universe that was just opened.
-func (s *Session) narrow() error {
-	if fresh := &s.narrowing.fresh; fresh.program != nil {
-		fresh.shape.Constants[0].Number = float64(s.firstFreshDay())
-		if err := s.apply(fresh); err != nil {
-			return err
-		}
-	}
-	if among := &s.narrowing.among; among.program != nil {
-		return s.apply(among)
-	}
-	return nil
-}
-
 // apply restricts the universe to the subjects that satisfy an option's condition.
-func (s *Session) apply(o *option) error {
-	m := o.program.machines.Get().(*screenMachines)
-	defer o.program.machines.Put(m)
+func (s *Session) apply(o *option, m *expr.Machine) error {
 	o.seen, o.kept = o.seen[:0], o.kept[:0]
-	err := m.picks.Run(&s.universe, o.picked(), func(_ int, results *expr.Results) error {
+	err := m.Finish(&s.universe, func(_ int, results *expr.Results) error {
 		o.seen, o.kept = s.block.appendNumbers(o.seen, results.Members), s.block.appendNumbers(o.kept, results.Passed(0))
 		return nil
 	})
@@ -214,31 +198,4 @@ func (u *universe) chooseTypes(f *series.Filter) {
 	}
 	slices.Sort(f.Types) // equal sets share cached columns
 	f.Types, f.NoTypes = slices.Compact(f.Types), len(u.types) > 0 && len(f.Types) == 0
-}
-
-// explainOptions narrows the universe, and reports whether that removes a member. If so, r explains
-// the option that removed it, unless the subject has no report.
-func (s *Session) explainOptions(q *protocol.Explain, number uint32, r *protocol.Explanation) (removed bool, err error) {
-	if err := s.narrow(); err != nil || s.anywhere("kept", slices.Contains(s.members, number)) {
-		return false, err
-	}
-	reached := func(o *option) bool { return o.program != nil && s.anywhere("seen", slices.Contains(o.seen, number)) }
-	condition, by := *q, ""
-	switch condition.Sort, condition.Among = nil, ""; {
-	case reached(&s.narrowing.among):
-		condition.Where, by = q.Among, protocol.ExcludedByAmong
-	case reached(&s.narrowing.fresh):
-		condition.Where, condition.Fresh, by = datedFrom(s.firstFreshDay()), "", protocol.ExcludedByFresh
-	default:
-		return true, nil
-	}
-	if err := s.explain(&condition, r); err != nil {
-		return true, err
-	}
-	r.Member, r.ExcludedBy = false, by
-	r.Parts = slices.DeleteFunc(r.Parts, func(p protocol.ExplainedPart) bool { return p.In != "where" })
-	for i := range r.Parts {
-		r.Parts[i].In = by
-	}
-	return true, nil
 }

@@ -99,20 +99,3 @@ func (p *Prepared) ProgramBytes() int {
 	}
 	return 0
 }
-
-// Execute runs a prepared screen with a change. If the change has dates, it calls backtest.
-func (s *Session) Execute(p *Prepared, c *protocol.ScreenChange, done *int, r *protocol.ScreenResult, each func() error) error {
-	s.executed.Prepared, s.executed.change = p, c
-	if c.Whose > protocol.UniverseOfToday {
-		return validate.BadRequest("universe_at: found %d, expected 0 to %d", c.Whose, protocol.UniverseOfToday)
-	}
-	if len(c.Dates) > 0 {
-		q := c.Backtest(p.Query)
-		return s.Backtest(&q, done, r, each)
-	}
-	if c.Known != protocol.KnownUnsaid || c.Lag != 0 {
-		return validate.BadRequest("known: allowed only in a screen at many dates")
-	}
-	s.executed.single = c.Screen(p.Query)
-	return s.Screen(&s.executed.single, r)
-}

@@ -22,7 +22,7 @@ func (s *Session) checkQuick(p *screenProgram) error {
 	if !s.Quick {
 		return nil
 	}
-	if s.Exchange != nil && len(p.reads().Subjects) > 0 {
+	if s.Share != nil && len(p.reads().Subjects) > 0 {
 		return ErrExpensive // their series must be borrowed from other shards
 	}
 	slow := p.picks.Slow()

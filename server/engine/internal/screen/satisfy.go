@@ -19,31 +19,29 @@ type Condition struct {
 	Subjects model.Selection
 }
 
-// Satisfy appends the subjects whose newest report that counts satisfies a condition, in their
-// order. With an exchange they are those of this shard.
-func (s *Session) Satisfy(dst []uint32, c *Condition) ([]uint32, error) {
-	program, err := s.service.programs.of(&protocol.Screen{Where: c.Where}, screenCatalog{s.Root, c.Slot}, &s.expressions, false)
-	if err != nil || c.Dates.Empty && s.Exchange == nil { // other shards may have reports
-		return dst, err
-	}
+// openCondition makes the universe of a ranking's condition.
+func (s *Session) openCondition(c *Condition, program *screenProgram) error {
 	numbers := s.Root.Matching(&c.Subjects.Set, c.Subjects.Numbers, &s.resolver)
 	if !c.Subjects.Distinct {
 		numbers = s.Root.Distinct(&s.resolver, numbers)
 	}
 	if err := s.checkScreen(program, len(numbers), 1); err != nil {
-		return dst, err
+		return err
 	}
 	if c.Dates.Empty {
 		numbers = nil
-	} else if s.Exchange != nil {
+	} else if s.Share != nil {
 		numbers = s.Root.AppendOwned(nil, numbers)
 	}
 	s.ofCondition(c, numbers)
-	m := program.machines.Get().(*screenMachines)
-	defer program.machines.Put(m)
 	s.deal(numbers) // in chunks, the condition shares the cached columns of screens
+	return nil
+}
+
+// appendPassed appends the members that satisfy the condition, in their order.
+func (s *Session) appendPassed(dst []uint32, m *expr.Machine) ([]uint32, error) {
 	s.passed = sized(s.passed, max(s.Blocks(), s.Root.ChunkCount()))
-	err = m.picks.Run(&s.universe, s.picked(), func(block int, results *expr.Results) error {
+	err := m.Finish(&s.universe, func(block int, results *expr.Results) error {
 		if s.chunked {
 			block = s.block.chunk
 		}
@@ -56,7 +54,7 @@ func (s *Session) Satisfy(dst []uint32, c *Condition) ([]uint32, error) {
 	if err != nil {
 		return dst, err
 	}
-	for i, n := range numbers {
+	for i, n := range s.members {
 		if s.chunked {
 			i = int(n)
 		}

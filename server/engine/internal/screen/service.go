@@ -10,7 +10,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
@@ -25,9 +24,6 @@ type Service struct {
 	owned      ownedSets
 	screenCost int64
 	maxValues  int
-
-	// Scatter runs RunAcross on all shards, and returns the result of this one.
-	Scatter func(ctx context.Context, view View, a *Across) ([]float64, error)
 }
 
 // NewService returns a service that caches columnBytes of columns, and rejects screens above
@@ -78,9 +74,9 @@ type View struct {
 	Host   Host
 	Quick  bool // fail with ErrExpensive instead of computing much
 
-	// Exchange connects the shards of a query that reads a split table (shards.go); otherwise it is
-	// nil.
-	Exchange *exchange.Exchange
+	// Share is set if the query reads a split table. Its universe then has only the subjects of
+	// this shard, and a Plan merges what it computes with the others.
+	Share *Share
 }
 
 // Host is what a screen needs besides data. No method is called per subject or per value.
@@ -97,7 +93,7 @@ type Host interface {
 // NewSession returns working memory for one screen at a time.
 func (s *Service) NewSession() *Session { return &Session{universe: universe{service: s}} }
 
-// Start begins a screen on a view. Call one query method, and then end.
+// Start begins a screen on a view. Call one method of a Plan, and then End.
 func (s *Session) Start(ctx context.Context, view View) { s.ctx, s.View = ctx, view }
 
 // Session is a screen under way, and the working memory of the next one.
@@ -118,7 +114,6 @@ type Session struct {
 	executed  execution
 	narrowing narrowing
 	audit     audit
-	merged    *Session // ranks the candidates of all shards; nil until it is needed
 }
 
 // maxScreened is the greatest number of candidates whose memory is kept for the next screen.
@@ -132,58 +127,9 @@ func (s *Session) End() {
 	s.narrowing.end()
 	s.audit.end()
 	s.executed = execution{}
-	if s.merged != nil {
-		s.merged.End()
-	}
 	if cap(s.candidates.list) > maxScreened {
 		*s = Session{universe: universe{service: s.service}}
 	}
-}
-
-// Screen runs a screen.
-func (s *Session) Screen(q *protocol.Screen, r *protocol.ScreenResult) (err error) {
-	r.Reset()
-	if s.page.Offset, s.page.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
-		return err
-	}
-	names, err := s.open(q)
-	if err != nil {
-		return err
-	}
-	group, p, err := s.compile(q, names, 1)
-	if err != nil {
-		return err
-	}
-	m := p.machines.Get().(*screenMachines)
-	defer p.machines.Put(m)
-	return s.run(q, p, m, group, r)
-}
-
-// run answers a screen whose universe is open and whose expressions are compiled.
-func (s *Session) run(q *protocol.Screen, p *screenProgram, m *screenMachines, group *expr.GroupKey, r *protocol.ScreenResult) (err error) {
-	r.Applied = s.Root.Applied()
-	if err := s.narrow(); err != nil {
-		return err
-	}
-	need := 0
-	if group == nil && s.page.Offset <= maxBest {
-		need = s.page.Offset + s.page.Limit
-	}
-	s.begin(p.picks, s.firstKey(), s.sorts, need)
-	s.audit.begin()
-	if err := s.pick(m.picks, group, r); err != nil {
-		return err
-	}
-	if s.Exchange != nil {
-		err = s.mergePage(q, p, m, group, r)
-	} else {
-		s.rank(&q.TopPer, r)
-		err = s.fill(m.shows, p.shows, q, group, r)
-	}
-	if err == nil && q.Notices {
-		r.Notices, err = s.screenNotices(q, s.numbers, r.Kept)
-	}
-	return err
 }
 
 // compile returns the program of a screen, unless that costs too much at so many dates, and what
@@ -229,7 +175,7 @@ func (s *Session) checkCost(cost float64, subjects, dates int) error {
 
 // pick gathers the subjects that satisfy the condition, with their sort keys.
 func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.ScreenResult) error {
-	err := m.Run(&s.universe, s.picked(), func(block int, results *expr.Results) error {
+	err := m.Finish(&s.universe, func(block int, results *expr.Results) error {
 		passed := results.Members
 		r.Universe += count(&passed)
 		if s.where {
@@ -249,9 +195,9 @@ func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.Screen
 }
 
 // rank fills s.onPage with the page, and counts what top_per keeps.
-func (s *Session) rank(top *protocol.TopPer, r *protocol.ScreenResult) {
+func (s *Session) rank(page rank.Page, top *protocol.TopPer, r *protocol.ScreenResult) {
 	s.rankTexts()
-	need := min(s.page.Offset, len(s.candidates.list)) + s.page.Limit
+	need := min(page.Offset, len(s.candidates.list)) + page.Limit
 	if top.By != "" {
 		need = len(s.candidates.list)
 	}
@@ -262,7 +208,7 @@ func (s *Session) rank(top *protocol.TopPer, r *protocol.ScreenResult) {
 	} else {
 		r.Kept = r.Total
 	}
-	s.onPage = rank.Cut(s.page, ordered)
+	s.onPage = rank.Cut(page, ordered)
 }
 
 // sized returns a list of n elements in the memory of another one.

@@ -102,11 +102,7 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	if err != nil {
 		return names, err
 	}
-	if u.Exchange != nil {
-		u.dealOwned(members, q.Topic)
-	} else {
-		u.deal(members)
-	}
+	u.dealOwned(members, q.Topic)
 	u.foreign = len(members) - len(u.members)
 	u.tables, u.derived = u.tables[:0], u.derived[:0]
 	u.derivation.end()

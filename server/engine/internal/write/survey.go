@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
@@ -89,7 +89,7 @@ const surveyVersion = 1
 
 // Encode returns the form of protocol.Write.Survey.
 func (s *Survey) Encode() []byte {
-	var w exchange.Writer
+	var w partial.Writer
 	w.Int(surveyVersion)
 	w.Uint64(s.ID)
 	w.Uint64(s.Index)
@@ -106,7 +106,7 @@ func (s *Survey) Encode() []byte {
 
 // Decode reads what Encode returns. Used refers to data.
 func (s *Survey) Decode(data []byte) error {
-	r := exchange.NewReader(data)
+	r := partial.NewReader(data)
 	if r.Int() != surveyVersion {
 		r.Fail()
 	}

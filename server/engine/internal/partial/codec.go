@@ -1,4 +1,6 @@
-package exchange
+// Package partial has the values that each shard computes of its own subjects, and the rules by
+// which they merge. It does no I/O: package exchange moves them between nodes.
+package partial
 
 import (
 	"encoding/binary"
@@ -7,7 +9,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-var errMalformed = protocol.Errorf(protocol.CodeInternal, "a message between shards is malformed")
+// ErrMalformed is the error of a message that cannot be decoded.
+var ErrMalformed = protocol.Errorf(protocol.CodeInternal, "a message between shards is malformed")
 
 // Writer builds the body of a message. Numbers keep all their bits.
 type Writer []byte
@@ -71,13 +74,16 @@ func NewReader(body []byte) *Reader { return &Reader{rest: body} }
 // Fail marks the message as malformed.
 func (r *Reader) Fail() { r.rest, r.failed = nil, true }
 
+// Failed reports whether the message is malformed so far.
+func (r *Reader) Failed() bool { return r.failed }
+
 // More reports whether anything is left to read.
 func (r *Reader) More() bool { return len(r.rest) > 0 }
 
 // Close returns an error unless the message was valid and has been read to its end.
 func (r *Reader) Close() error {
 	if r.failed || len(r.rest) > 0 {
-		return errMalformed
+		return ErrMalformed
 	}
 	return nil
 }

@@ -2,18 +2,20 @@ package screen
 
 import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
 // encodeSample returns a shard's arguments of a function of the universe. Groups by a key are
 // numbered differently on each node, so their names precede the subjects.
-func (u *universe) encodeSample(by expr.GroupKey, values, seconds []float64, groups []int32) []byte {
+func (u *universe) encodeSample(s *expr.Sample) []byte {
+	by, values, seconds, groups := s.By, s.Values, s.Seconds, s.Groups
 	members, count := 0, int32(0)
 	for _, g := range groups {
 		members, count = members+int(flag(g >= 0)), max(count, g+1)
 	}
 	const perMember = 18
-	w := make(exchange.Writer, 0, perMember*members)
+	w := make(partial.Writer, 0, perMember*members)
 	var names []string
 	for g := int32(0); !by.All && g < count; g++ {
 		names = append(names, u.groups(by).name(g))
@@ -35,12 +37,12 @@ func (u *universe) encodeSample(by expr.GroupKey, values, seconds []float64, gro
 
 // computeSample computes a function over the subjects of all shards, and returns the results of
 // each. Groups without names have numbers below groupLimit.
-func computeSample(parts [][]byte, groupLimit int, compute func(values, seconds []float64, groups []int32)) ([][]byte, error) {
+func computeSample(parts [][]byte, groupLimit int, m *expr.Machine, joined expr.Sample) ([][]byte, error) {
 	var values, seconds []float64
 	var groups []int32
 	numbers, ends := newGroupNumbers(), make([]int, len(parts))
 	for i, part := range parts {
-		r := exchange.NewReader(part)
+		r := partial.NewReader(part)
 		var renumbered []int32
 		for _, name := range r.Strings() {
 			renumbered = append(renumbered, numbers.of(name))
@@ -64,8 +66,9 @@ func computeSample(parts [][]byte, groupLimit int, compute func(values, seconds 
 		}
 		ends[i] = len(values)
 	}
-	compute(values, seconds, groups)
-	all, from := make(exchange.Writer, 0, valueBytes*len(values)), 0
+	joined.Values, joined.Seconds, joined.Groups = values, seconds, groups
+	m.Compute(&joined)
+	all, from := make(partial.Writer, 0, valueBytes*len(values)), 0
 	for _, v := range values {
 		all.Float(v)
 	}
@@ -74,4 +77,15 @@ func computeSample(parts [][]byte, groupLimit int, compute func(values, seconds 
 		results[i], from = all[valueBytes*from:valueBytes*end], end
 	}
 	return results, nil
+}
+
+// acceptResults replaces the values of a shard's sample by its part of computeSample's results.
+func acceptResults(s *expr.Sample, results []byte) error {
+	r := partial.NewReader(results)
+	for i, g := range s.Groups {
+		if s.Values[i] = protocol.Missing; g >= 0 {
+			s.Values[i] = r.Float()
+		}
+	}
+	return r.Close()
 }

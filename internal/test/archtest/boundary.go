@@ -1,0 +1,49 @@
+package archtest
+
+import (
+	"fmt"
+	"go/ast"
+	"path"
+	"slices"
+	"strconv"
+)
+
+// boundaryFiles are the only files of the engine whose code may wait for other shards during a
+// read.
+var boundaryFiles = []string{
+	"server/engine/request.go", "server/engine/scatter*.go", "server/engine/shardcalls.go",
+	"server/engine/internal/screen/plan*.go", "server/engine/internal/exchange/*.go",
+}
+
+// boundaryNames are the types and methods that lead to other shards.
+var boundaryNames = []string{"Plan", "job", "queryPart", "scatter", "peers"}
+
+// boundary returns the places where other files of the engine could reach the network: imports of
+// the exchange, and uses of what holds one. In a plan's file, it also finds code that local steps
+// could call.
+func boundary(s *Source) (faults []Fault) {
+	if s.Test() || !matches("server/engine/...", s.Dir()) {
+		return nil
+	}
+	inside := slices.ContainsFunc(boundaryFiles, func(pattern string) bool {
+		ok, _ := path.Match(pattern, s.Path) // the patterns are valid
+		return ok
+	})
+	ast.Inspect(s.Syntax, func(n ast.Node) bool {
+		var crosses bool
+		switch n := n.(type) {
+		case *ast.ImportSpec:
+			crosses = !inside && n.Path.Value == strconv.Quote(Module+"/server/engine/internal/exchange")
+		case *ast.Ident:
+			crosses = !inside && slices.Contains(boundaryNames, n.Name)
+		case *ast.FuncDecl:
+			crosses = inside && s.Syntax.Name.Name == "screen" && n.Recv != nil && fmt.Sprint(n.Recv.List[0].Type) != "Plan"
+		}
+		if crosses {
+			faults = append(faults, Fault{s.Path, s.line(n.Pos()), "crosses the boundary of sharded reads: compute a local value, " +
+				"and merge it in a stage of the plan (server/engine/DESIGN.md)"})
+		}
+		return true
+	})
+	return faults
+}

@@ -1,0 +1,141 @@
+package screen
+
+import (
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+)
+
+// findings is all that notices need to know of the data. Each shard fills it in for its own
+// subjects, in two rounds: inspect, and then followUp, which counts what depends on the merged
+// results of the first or is costly. describe turns the merged findings into notices (notices.go).
+type findings struct {
+	tables []tableFindings          // by usage
+	days   map[string]tableFindings // of a ranking by day, in place of tables
+	spans  int                      // that a day has
+	rows   int                      // before paging
+
+	// Of the option fresh: the subjects before and after it, and their newest report if it keeps
+	// none.
+	seen, kept int
+	newest     int64
+}
+
+// tableFindings is the findings of one usage of a table. Counts are of subjects.
+type tableFindings struct {
+	candidates int // of a day
+
+	spans []spanCounts   // by the usage's Spans
+	types map[string]int // of the current reports that are compared
+
+	alternating      int            // whose report types alternate without being one series
+	alternatingTypes map[string]int // their reports of a year
+
+	later, undeclared int // not known at the query's date, or perhaps not
+	rare, frequent    int // with an old window, by how often they had reports
+
+	assumed        int    // whose fiscal year is assumed to end in December
+	assumedExample string // the smallest key
+
+	newestDay, oldestReturned int64 // days of reports: of the whole table, and on the page
+	returnedRivals            bool  // a report on the page was chosen over one of an unrelated type
+
+	// Of the second round.
+	stale, rivals int
+	rivalExample  string // the smallest key, the chosen type and the other, separated by zero bytes
+}
+
+// spanCounts counts the current reports of a flow.
+type spanCounts struct {
+	byMonths [yearMonths + 1]int // 0 is a report without a fiscal quarter
+	longest  bool                // one has the type with the longest span
+}
+
+// first is the partial.Value of the first round.
+func (f *findings) first(m *partial.Fold) {
+	m.Sum(&f.rows, &f.seen, &f.kept)
+	m.Max(&f.newest)
+	for i := range f.tables {
+		f.tables[i].first(m)
+	}
+	partial.Map(m, &f.days, func(t *tableFindings) {
+		t.spans = grown(t.spans, f.spans-len(t.spans))
+		t.first(m)
+	})
+}
+
+func (t *tableFindings) first(m *partial.Fold) {
+	m.Sum(&t.candidates, &t.alternating, &t.later, &t.undeclared, &t.rare, &t.frequent, &t.assumed)
+	for i := range t.spans {
+		m.Any(&t.spans[i].longest)
+		for months := range t.spans[i].byMonths {
+			m.Sum(&t.spans[i].byMonths[months])
+		}
+	}
+	m.Counts(&t.types)
+	m.Counts(&t.alternatingTypes)
+	m.Least(&t.assumedExample)
+	m.Max(&t.newestDay)
+	m.Min(&t.oldestReturned)
+	m.Any(&t.returnedRivals)
+}
+
+// second is the partial.Value of the second round.
+func (f *findings) second(m *partial.Fold) {
+	fields := func(t *tableFindings) {
+		m.Sum(&t.stale, &t.rivals)
+		m.Least(&t.rivalExample)
+	}
+	for i := range f.tables {
+		fields(&f.tables[i])
+	}
+	partial.Map(m, &f.days, fields)
+}
+
+// inspect returns the findings of the first round.
+func (s *Session) inspect(rows int) *findings {
+	a, f := &s.audit, &findings{rows: rows, newest: protocol.MinTime}
+	if a.days != nil {
+		f.days, f.spans = map[string]tableFindings{}, len(a.usages[0].Spans)
+		s.eachDay(f, s.countSpans, s.countTypes, func(_ *expr.Usage, t *tableFindings) { t.candidates = len(a.day) })
+		return f
+	}
+	if fresh := &s.narrowing.fresh; fresh.program != nil {
+		if f.seen, f.kept = len(fresh.seen), len(fresh.kept); f.kept == 0 {
+			for _, c := range s.appendCurrent(nil, s.table(s.own), fresh.seen) {
+				f.newest = max(f.newest, c.Date)
+			}
+		}
+	}
+	f.tables = make([]tableFindings, len(a.usages))
+	s.eachTable(f, s.countSpans, s.countTypes, s.countUnknown, s.findAges, s.countAssumed, s.countOldWindows)
+	return f
+}
+
+// followUp adds the findings of the second round.
+func (s *Session) followUp(f *findings) {
+	s.eachTable(f, s.countRivals, s.countStale)
+	s.eachDay(f, s.countRivals)
+}
+
+// counter adds findings of this node's subjects.
+type counter func(use *expr.Usage, t *tableFindings)
+
+func (s *Session) eachTable(f *findings, counters ...counter) {
+	for i := range f.tables {
+		for _, count := range counters {
+			count(&s.audit.usages[i], &f.tables[i])
+		}
+	}
+}
+
+func (s *Session) eachDay(f *findings, counters ...counter) {
+	for _, s.audit.day = range s.audit.days {
+		day := dayText(dayOf(s.audit.day[0].Date))
+		t := f.days[day]
+		for _, count := range counters {
+			count(&s.audit.usages[0], &t)
+		}
+		f.days[day] = t
+	}
+}

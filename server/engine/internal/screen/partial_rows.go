@@ -1,0 +1,113 @@
+package screen
+
+import (
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+	"github.com/kamaitachi/kamaitachi/server/engine/rank"
+)
+
+// offer ranks a shard's candidates, and returns those that could be on the page of all shards.
+// s.onPage has them too.
+func (s *Session) offer(top *protocol.TopPer, group *expr.GroupKey, r *protocol.ScreenResult) partial.Page {
+	need := min(s.page.Offset, len(s.list)) + s.page.Limit
+	if group != nil { // each may be the first of its group, and they are counted
+		need = len(s.list)
+	}
+	s.rank(rank.Page{Limit: need}, top, r)
+	page := partial.Page{Cut: s.page, PerGroup: rank.Page{Limit: top.Limit}, Universe: r.Universe, Total: r.Total}
+	page.Grow(len(s.onPage))
+	for _, at := range s.onPage {
+		for k, key := range s.sorted {
+			if i := int(at)*len(s.sorted) + k; key.typ == expr.Text {
+				page.TextKey(s.texts[i], key.direction)
+			} else {
+				page.Key(s.keys[i])
+			}
+		}
+		c, name := &s.list[at], ""
+		if group != nil {
+			name = s.groups(*group).name(c.group)
+		}
+		page.Add(s.Root.KeyToCompare(c.number), name)
+	}
+	return page
+}
+
+// fillMerged fills in the coordinator's result from a merged page, its own columns, and the encoded
+// ones of the other parts.
+func (s *Session) fillMerged(page *partial.Page, own []protocol.ScreenValues, parts [][]byte, r *protocol.ScreenResult) error {
+	if r.Universe, r.Total, r.Kept = page.Universe, page.Total, page.Total; page.PerGroup.Limit > 0 {
+		r.Kept = page.Kept
+	}
+	r.Rows, r.Columns = sized(r.Rows, len(page.Rows)), sized(r.Columns, len(own))
+	for i := range own {
+		r.Columns[i].Name, r.Columns[i].Type = own[i].Name, own[i].Type
+		sizeColumn(&r.Columns[i], len(page.Rows))
+	}
+	readers, read := make([]partial.Reader, len(parts)), make([]int, len(parts))
+	for i, part := range parts {
+		readers[i] = *partial.NewReader(part)
+	}
+	for row, from := range page.Rows {
+		for i := 0; from.Part == 0 && i < len(own); i++ {
+			copyValue(&r.Columns[i], row, &own[i], from.Index)
+		}
+		for ; from.Part > 0 && read[from.Part] <= from.Index; read[from.Part]++ { // it overwrites those before the page
+			decodeRow(&readers[from.Part], r.Columns, row)
+		}
+		number, ok := s.Root.Find(string(from.Subject))
+		if !ok || readers[from.Part].Failed() {
+			return partial.ErrMalformed
+		}
+		r.Rows[row] = s.rowOf(number)
+		r.Rows[row].Group = string(from.Group)
+	}
+	return nil
+}
+
+// valueBytes is the size of a number in a message.
+const valueBytes = 8
+
+// encodeRows returns the rows [from, end) of some columns.
+func encodeRows(columns []protocol.ScreenValues, from, end int) []byte {
+	w := make(partial.Writer, 0, valueBytes*(end-from)*len(columns))
+	for row := from; row < end; row++ {
+		for i := range columns {
+			switch c := &columns[i]; c.Type {
+			case protocol.ValueText:
+				w.String(c.Texts[row])
+			case protocol.ValueSet:
+				w.Strings(c.Sets[row].Texts)
+			default:
+				w.Float(c.Numbers[row])
+			}
+		}
+	}
+	return w
+}
+
+// decodeRow reads the next of them into a row.
+func decodeRow(in *partial.Reader, columns []protocol.ScreenValues, row int) {
+	for i := range columns {
+		switch c := &columns[i]; c.Type {
+		case protocol.ValueText:
+			c.Texts[row] = in.String()
+		case protocol.ValueSet:
+			c.Sets[row].Texts = in.Strings()
+		default:
+			c.Numbers[row] = in.Float()
+		}
+	}
+}
+
+func copyValue(to *protocol.ScreenValues, row int, from *protocol.ScreenValues, at int) {
+	switch to.Type {
+	case protocol.ValueText:
+		to.Texts[row] = from.Texts[at]
+	case protocol.ValueSet:
+		to.Sets[row] = from.Sets[at]
+	default:
+		to.Numbers[row] = from.Numbers[at]
+	}
+}

@@ -1,0 +1,123 @@
+package screen
+
+import (
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+)
+
+// Plan runs a query as a sequence of local steps, which are methods of its Session, and of named
+// stages, at which all shards merge what these have computed. It is this package's boundary to
+// other nodes: a Session cannot reach it, and only the files plan*.go may name it.
+//
+// All shards must take the same stages. So a method of Plan may branch on the request, the catalog
+// and shared values, but not on local data or caches.
+type Plan struct {
+	*Session
+	Shards *exchange.Exchange // nil = this node has all subjects, and stages merge nothing
+}
+
+// share merges a value on all shards, unless it was computed after an error.
+func (p Plan) share(stage exchange.Step, v partial.Value) error {
+	if err := p.failure(); err != nil {
+		return err
+	}
+	return p.Shards.Share(stage, v)
+}
+
+// collect is share for a value that only the coordinator needs.
+func (p Plan) collect(stage exchange.Step, v partial.Value) error {
+	if err := p.failure(); err != nil {
+		return err
+	}
+	return p.Shards.Collect(stage, v)
+}
+
+// narrow applies fresh and among to a universe that was just opened, and evaluates the formulas of
+// the universe that the screen reads at its date.
+func (p Plan) narrow(program *screenProgram) error {
+	fresh, among := &p.narrowing.fresh, &p.narrowing.among
+	if fresh.program != nil {
+		fresh.shape.Constants[0].Number = float64(p.firstFreshDay())
+	}
+	if p.Share != nil {
+		clear(p.Share.formulas) // those of the previous date
+	}
+	for _, o := range [...]*option{fresh, among} {
+		if o.program == nil {
+			continue
+		}
+		if err := p.option(o); err != nil {
+			return err
+		}
+	}
+	return p.formulasOf(program)
+}
+
+// option restricts the universe to the subjects that satisfy an option's condition.
+func (p Plan) option(o *option) error {
+	m := o.program.machines.Get().(*screenMachines)
+	defer o.program.machines.Put(m)
+	if err := p.formulasOf(o.program); err != nil {
+		return err
+	}
+	if err := p.functions(&p.universe, m.picks, o.picked()); err != nil {
+		return err
+	}
+	return p.apply(o, m.picks)
+}
+
+// Satisfy appends the subjects whose newest report that counts satisfies the condition of a
+// ranking, in their order. On a shard they are its own.
+func (p Plan) Satisfy(dst []uint32, c *Condition) ([]uint32, error) {
+	program, err := p.service.programs.of(&protocol.Screen{Where: c.Where}, screenCatalog{p.Root, c.Slot}, &p.expressions, false)
+	if err != nil || c.Dates.Empty && p.Shards == nil { // other shards may have reports
+		return dst, err
+	}
+	if err := p.openCondition(c, program); err != nil {
+		return dst, err
+	}
+	m := program.machines.Get().(*screenMachines)
+	defer program.machines.Put(m)
+	if err := p.formulasOf(program); err != nil {
+		return dst, err
+	}
+	if err := p.functions(&p.universe, m.picks, p.picked()); err != nil {
+		return dst, err
+	}
+	return p.appendPassed(dst, m.picks)
+}
+
+// RankingNotices returns the notices of a ranking that has just run.
+func (p Plan) RankingNotices(r *Ranking) ([]protocol.Notice, error) {
+	rows, err := p.auditRanking(r)
+	if err != nil {
+		return nil, err
+	}
+	return p.notices(r.Offset, r.Limit, rows)
+}
+
+// screenNotices returns the notices of a screen or of groups that have just run. returned are this
+// shard's subjects on the page, and rows is the coordinator's number of rows before paging.
+func (p Plan) screenNotices(q *protocol.Screen, returned []uint32, rows int) ([]protocol.Notice, error) {
+	if err := p.auditScreen(q, returned); err != nil {
+		return nil, err
+	}
+	if !p.Shards.Leads() {
+		rows = 0
+	}
+	return p.notices(q.Offset, q.Limit, rows)
+}
+
+// notices gathers the findings of an audit. The rows of all shards are summed.
+func (p Plan) notices(offset, limit, rows int) ([]protocol.Notice, error) {
+	found := p.inspect(rows)
+	if err := p.share("findings", found.first); err != nil {
+		return nil, err
+	}
+	p.followUp(found)
+	if err := p.collect("follow-up", found.second); err != nil || !p.Shards.Leads() {
+		return nil, err
+	}
+	return p.describe(found, offset, limit), p.failure()
+}

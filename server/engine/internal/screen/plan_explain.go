@@ -1,0 +1,124 @@
+package screen
+
+import (
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+)
+
+// Explain explains why a screen includes or excludes a subject. The shard that owns it fills in the
+// parts; the others take part in the options and in functions of the universe.
+func (p Plan) Explain(q *protocol.Explain, r *protocol.Explanation) error {
+	e := explaining{Explanation: r}
+	if err := p.explain(q, &e); err != nil {
+		return err
+	}
+	var encoded string
+	if p.owns(e.number) && !p.Shards.Leads() {
+		encoded = string(r.AppendTo(nil))
+	}
+	err := p.collect("explanation", func(f *partial.Fold) { f.Least(&encoded) })
+	if err == nil && encoded != "" && p.Shards.Leads() {
+		err = r.Decode([]byte(encoded))
+		r.Applied = p.Root.Applied()
+	}
+	return err
+}
+
+func (p Plan) explain(q *protocol.Explain, e *explaining) error {
+	*e.Explanation = protocol.Explanation{Applied: p.Root.Applied()}
+	names, err := p.open(&q.Screen)
+	if err != nil {
+		return err
+	}
+	number, known := p.Root.Find(q.Subject)
+	if !known {
+		return protocol.Errorf(protocol.CodeNotFound, "unknown subject %q%s", q.Subject, suggest.Hint(q.Subject, p.Root.KeysNear(q.Subject)))
+	}
+	group, program, err := p.compile(&q.Screen, names, 1)
+	if err != nil {
+		return err
+	}
+	if e.number, e.Subject, e.Member = number, p.rowOf(number), slices.Contains(p.members, number); group != nil {
+		e.Subject.Group = groupName(group, p.subject(number))
+	}
+	if err := p.narrow(program); err != nil {
+		return err
+	}
+	reached := func(o *option) bool { return o.program != nil && slices.Contains(o.seen, number) }
+	kept, among, fresh := slices.Contains(p.members, number), reached(&p.narrowing.among), reached(&p.narrowing.fresh)
+	switch err := p.share("standing", func(f *partial.Fold) { f.Any(&e.Member, &kept, &among, &fresh) }); {
+	case err != nil:
+		return err
+	case kept:
+		return p.explainParts(&q.Screen, names, e)
+	case among && q.Among != "":
+		return p.explainOption(*q, q.Among, protocol.ExcludedByAmong, e)
+	case fresh && q.Fresh != "":
+		return p.explainOption(*q, datedFrom(p.firstFreshDay()), protocol.ExcludedByFresh, e)
+	}
+	return nil // it is no member, or has no report
+}
+
+// explainOption explains the condition of the option that has removed the subject.
+func (p Plan) explainOption(q protocol.Explain, condition, by string, e *explaining) error {
+	if q.Where, q.Sort, q.Among = condition, nil, ""; by == protocol.ExcludedByFresh {
+		q.Fresh = ""
+	}
+	if err := p.explain(&q, e); err != nil {
+		return err
+	}
+	e.Member, e.ExcludedBy = false, by
+	e.Parts = slices.DeleteFunc(e.Parts, func(part protocol.ExplainedPart) bool { return part.In != "where" })
+	for i := range e.Parts {
+		e.Parts[i].In = by
+	}
+	return nil
+}
+
+// maxExplainRuns bounds the work of one explanation.
+const maxExplainRuns = 32
+
+// explainParts lists the first protocol.MaxParts parts of a screen's expressions. Which steps are
+// listed is known only after a run, so if those that are not listed have used up the room, it runs
+// again without them. Only the owner can tell, so it shares its progress.
+func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explaining) error {
+	if err := p.parse(q, names); err != nil {
+		return err
+	}
+	items, members, listed := slices.Concat(p.picks[:p.firstKey()+len(p.sorts)], p.shows), p.members, 0
+	for range maxExplainRuns {
+		room := listed + protocol.MaxParts
+		program, parts, err := expr.Explain(names, items, room, e.listed)
+		if err != nil {
+			return p.located(items, err)
+		}
+		if program.AcrossUniverse() {
+			p.deal(members)
+		} else {
+			p.dealList([]uint32{e.number})
+		}
+		m := expr.NewMachine(program)
+		if err := p.functions(&p.universe, m, expr.AppendConstants(nil, items)); err != nil {
+			return err
+		}
+		if err := p.explainRun(e, program, m, parts); err != nil {
+			return err
+		}
+		var progress string // "" = done
+		if e.Reported && len(parts) >= room && len(e.Parts) < protocol.MaxParts {
+			progress = e.progress()
+		}
+		if err := p.share("progress", func(f *partial.Fold) { f.Least(&progress) }); err != nil || progress == "" {
+			e.Parts = e.Parts[:min(len(e.Parts), protocol.MaxParts)]
+			return err
+		}
+		if listed, err = e.resume(progress); err != nil {
+			return err
+		}
+	}
+	return protocol.Errorf(protocol.CodeTooLarge, "the expressions nest too many functions over time to be explained; explain a part of them")
+}

@@ -1,0 +1,158 @@
+package screen
+
+import (
+	"cmp"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
+)
+
+// maxDateColumns limits the columns of all dates together, as the protocol does.
+const maxDateColumns = 1 << 18
+
+// Groups computes the columns of each group of the subjects that satisfy a condition, at one date
+// or at many.
+func (p Plan) Groups(q *protocol.Groups, r *protocol.GroupList) error {
+	if len(q.Dates) == 0 {
+		if q.Known != protocol.KnownUnsaid || q.Lag != 0 {
+			return validate.BadRequest("known: allowed only with dates")
+		}
+		return p.groupsAt(q, 1, r)
+	}
+	*r = protocol.GroupList{Applied: p.Root.Applied()}
+	dated := q.Backtest()
+	if err := checkBacktest(&dated); err != nil {
+		return err
+	}
+	if len(q.Dates)*len(q.Columns) > maxDateColumns {
+		return validate.BadRequest("columns: found %d at each of %d dates, expected at most %d in total", len(q.Columns), len(q.Dates), maxDateColumns)
+	}
+	p.audit.hindsight = q.Known == protocol.KnownLatest
+	p.Host.DisableBuilds() // as in Backtest
+	rows := 0
+	for i, date := range q.Dates {
+		var one protocol.GroupList
+		if err := p.groupsAt(&protocol.Groups{Screen: dated.Single(i), By: q.By}, len(q.Dates), &one); err != nil {
+			return err
+		}
+		rows += len(one.Names)
+		if err := p.service.checkSize(rows, len(q.Columns)); err != nil {
+			return err
+		}
+		r.AddDate(date, &one)
+	}
+	return nil
+}
+
+// groupsAt computes the groups at one of so many dates.
+func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (err error) {
+	*r = protocol.GroupList{Applied: p.Root.Applied()}
+	if p.page.Offset, p.page.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
+		return err
+	}
+	if q.TopPer != (protocol.TopPer{}) {
+		return validate.BadRequest("top_per: not allowed with groups; use limit to set the number of groups")
+	}
+	names, err := p.open(&q.Screen)
+	if err != nil {
+		return err
+	}
+	program, err := p.service.programs.of(&q.Screen, names, &p.expressions, true)
+	if err == nil {
+		err = p.compileOptions(&q.Screen, names)
+	}
+	if err != nil {
+		return err
+	}
+	by, err := compileGrouping(q.By, names)
+	if err != nil {
+		return err
+	}
+	if err := p.checkCost(p.cost(program, p.size(), dates)+by.program.Cost(p.size(), dates), p.size(), dates); err != nil {
+		return err
+	}
+	m := program.machines.Get().(*screenMachines)
+	defer program.machines.Put(m)
+	of, err := p.groupMatches(program, m.picks, by, r)
+	if err != nil {
+		return err
+	}
+	if err := p.checkScreen(program, of.total, dates); err != nil {
+		return err
+	}
+	if err = p.groupColumns(m.shows, program.shows, q, of, r); err == nil && q.Notices {
+		p.audit.grouping = by.usages
+		r.Notices, err = p.screenNotices(&q.Screen, nil, r.Groups)
+	}
+	return err
+}
+
+// groupMatches puts this node's matches into the groups of all shards, and sets the counts of r.
+func (p Plan) groupMatches(program *screenProgram, m *expr.Machine, by *grouping, r *protocol.GroupList) (*groupMembers, error) {
+	if err := p.narrow(program); err != nil {
+		return nil, err
+	}
+	if err := p.formulas(&p.universe, &by.reads); err != nil {
+		return nil, err
+	}
+	if err := p.functions(&p.universe, m, p.picked()); err != nil {
+		return nil, err
+	}
+	if err := p.keepMatches(m, r); err != nil {
+		return nil, err
+	}
+	if err := p.functions(&p.universe, by.machine, by.constants); err != nil {
+		return nil, err
+	}
+	of, err := p.assign(by, r)
+	if err != nil {
+		return nil, err
+	}
+	err = p.share("groups", func(f *partial.Fold) {
+		f.Sum(&r.Universe, &r.Total, &r.Ungrouped, &of.total)
+		partial.Map(f, &of.byName, func(*int32) {}) // the names alone
+	})
+	of.order(by.program.Type(0) == expr.Number)
+	r.Groups = len(of.names)
+	return of, cmp.Or(err, p.service.checkSize(of.total, 0))
+}
+
+// groupColumns evaluates the sort keys and columns of all groups, and fills in the page. They are
+// equal for all members of a group, so any shard that has one supplies them.
+func (p Plan) groupColumns(m *expr.Machine, shows *expr.Program, q *protocol.Groups, of *groupMembers, r *protocol.GroupList) error {
+	values, err := p.prepareGroups(shows, q, of)
+	if err != nil {
+		return err
+	}
+	if err := p.functions(&p.universe, m, p.shown()); err != nil {
+		return err
+	}
+	seen, err := p.fillGroups(m, of, values)
+	if err != nil {
+		return err
+	}
+	rows := make([]string, len(seen))
+	for group := range rows {
+		if seen[group] && !p.Shards.Leads() {
+			rows[group] = string(encodeRows(values, group, group+1))
+		}
+	}
+	err = p.collect("group columns", func(f *partial.Fold) {
+		for group := range rows {
+			f.Least(&rows[group])
+		}
+	})
+	if err != nil || !p.Shards.Leads() {
+		return err
+	}
+	for group, row := range rows {
+		if in := partial.NewReader([]byte(row)); !seen[group] {
+			decodeRow(in, values, group)
+			err = cmp.Or(err, in.Close())
+		}
+	}
+	p.rankGroups(of, values, r)
+	return err
+}

@@ -1,0 +1,189 @@
+package screen
+
+import (
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
+)
+
+// Screen runs a screen.
+func (p Plan) Screen(q *protocol.Screen, r *protocol.ScreenResult) (err error) {
+	r.Reset()
+	if p.page.Offset, p.page.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
+		return err
+	}
+	names, err := p.open(q)
+	if err != nil {
+		return err
+	}
+	group, program, err := p.compile(q, names, 1)
+	if err != nil {
+		return err
+	}
+	m := program.machines.Get().(*screenMachines)
+	defer program.machines.Put(m)
+	return p.run(q, program, m, group, r)
+}
+
+// checkBacktest refuses a back-test that does not say its dates, or what is known at them.
+func checkBacktest(q *protocol.Backtest) error {
+	switch {
+	case q.At.Given:
+		return validate.BadRequest("at: not allowed in a screen at many dates; use dates")
+	case len(q.Dates) == 0:
+		return validate.BadRequest("dates: at least one is required")
+	case q.Known == protocol.KnownUnsaid || q.Known > protocol.KnownLatest || q.Known == protocol.KnownByDay && !q.KnownAt.Given:
+		return validate.BadRequest(`known_at: required in a screen at many dates: "at", "at+30d", a day, or "latest", which looks ahead`)
+	case q.Lag < -protocol.MaxLag || q.Lag > protocol.MaxLag:
+		return validate.BadRequest("known_at: found %d days after the date, expected %d to %d", q.Lag, -protocol.MaxLag, protocol.MaxLag)
+	}
+	return nil
+}
+
+// Backtest answers the dates from done on, which it counts.
+func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult, each func() error) (err error) {
+	if err := checkBacktest(q); err != nil {
+		return err
+	}
+	if p.page.Offset, p.page.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
+		return err
+	}
+	first := q.Single(*done)
+	names, err := p.open(&first)
+	if err != nil {
+		return err
+	}
+	group, program, err := p.compile(&first, names, len(q.Dates))
+	if err != nil {
+		return err
+	}
+	m := program.machines.Get().(*screenMachines)
+	defer program.machines.Put(m)
+	largest := p.size()
+	p.audit.hindsight = q.Known == protocol.KnownLatest
+	p.Host.DisableBuilds() // a view of each date would take more memory than there is for views
+	for ahead := *done; *done < len(q.Dates); *done++ {
+		if *done == ahead {
+			ahead += p.computeAhead(q, *done, program)
+		}
+		single := q.Single(*done)
+		if _, err := p.open(&single); err != nil {
+			return err
+		}
+		if p.size() > largest { // the pool had fewer subjects at the first date
+			largest = p.size()
+			if err := p.checkScreen(program, largest, len(q.Dates)); err != nil {
+				return err
+			}
+		}
+		r.Reset()
+		if err := p.run(&single, program, m, group, r); err != nil {
+			return err
+		}
+		if err := each(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Execute runs a prepared screen with a change. If the change has dates, it calls backtest.
+func (p Plan) Execute(prepared *Prepared, c *protocol.ScreenChange, done *int, r *protocol.ScreenResult, each func() error) error {
+	p.executed.Prepared, p.executed.change = prepared, c
+	if c.Whose > protocol.UniverseOfToday {
+		return validate.BadRequest("universe_at: found %d, expected 0 to %d", c.Whose, protocol.UniverseOfToday)
+	}
+	if len(c.Dates) > 0 {
+		q := c.Backtest(prepared.Query)
+		return p.Backtest(&q, done, r, each)
+	}
+	if c.Known != protocol.KnownUnsaid || c.Lag != 0 {
+		return validate.BadRequest("known: allowed only in a screen at many dates")
+	}
+	p.executed.single = c.Screen(prepared.Query)
+	return p.Screen(&p.executed.single, r)
+}
+
+// run runs a screen whose universe is open and whose expressions are compiled.
+func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines, group *expr.GroupKey, r *protocol.ScreenResult) (err error) {
+	r.Applied = p.Root.Applied()
+	if err := p.narrow(program); err != nil {
+		return err
+	}
+	need := 0
+	if group == nil && p.page.Offset <= maxBest {
+		need = p.page.Offset + p.page.Limit
+	}
+	p.begin(program.picks, p.firstKey(), p.sorts, need)
+	p.audit.begin()
+	if err := p.functions(&p.universe, m.picks, p.picked()); err != nil {
+		return err
+	}
+	if err := p.pick(m.picks, group, r); err != nil {
+		return err
+	}
+	if p.Shards != nil {
+		err = p.mergePage(q, program.shows, m.shows, group, r)
+	} else {
+		p.rank(p.page, &q.TopPer, r)
+		p.fillRows(group, r)
+		err = p.columns(q, program.shows, m.shows, r)
+	}
+	if err == nil && q.Notices {
+		r.Notices, err = p.screenNotices(q, p.numbers, r.Kept)
+	}
+	return err
+}
+
+// columns computes the columns of this node's rows of the page.
+func (p Plan) columns(q *protocol.Screen, shows *expr.Program, m *expr.Machine, r *protocol.ScreenResult) error {
+	if err := p.service.checkSize(len(p.onPage), len(q.Columns)); err != nil {
+		return err
+	}
+	p.prepareColumns(shows, q, r)
+	if staged := p.Shards != nil && shows.AcrossUniverse(); len(p.onPage) == 0 && !staged || len(q.Columns) == 0 {
+		return nil
+	}
+	p.dealRows(shows)
+	if err := p.functions(&p.universe, m, p.shown()); err != nil {
+		return err
+	}
+	return p.fillValues(m, r)
+}
+
+// mergePage ranks the candidates of all shards, and gathers the columns of the page. Only the
+// coordinator gets a result.
+func (p Plan) mergePage(q *protocol.Screen, shows *expr.Program, m *expr.Machine, group *expr.GroupKey, r *protocol.ScreenResult) error {
+	page := p.offer(&q.TopPer, group, r)
+	if err := p.Shards.MergePage(&page); err != nil {
+		return err
+	}
+	if err := p.service.checkSize(len(page.Rows), len(q.Columns)); err != nil {
+		return err
+	}
+	short := p.page.Offset <= partial.MaxShortPage-p.page.Limit && p.service.checkSize(partial.MaxShortPage, len(q.Columns)) == nil
+	if !short || q.Notices || group != nil {
+		chosen, err := p.Shards.OnPage(&page)
+		if err != nil {
+			return err
+		}
+		for row, i := range chosen {
+			p.onPage[row] = p.onPage[i]
+		}
+		p.onPage = p.onPage[:len(chosen)]
+	}
+	var own protocol.ScreenResult
+	if err := p.columns(q, shows, m, &own); err != nil {
+		return err
+	}
+	var encoded []byte
+	if !p.Shards.Leads() {
+		encoded = encodeRows(own.Columns, 0, len(p.onPage))
+	}
+	parts, err := p.Shards.Gather("columns", encoded)
+	if parts == nil {
+		return err
+	}
+	return p.fillMerged(&page, own.Columns, parts, r)
+}

@@ -1,0 +1,154 @@
+package screen
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+)
+
+// functions runs the stages of a program's functions of the universe. The machine's Finish follows.
+func (p Plan) functions(u *universe, m *expr.Machine, constants []expr.Constant) error {
+	if p.Shards == nil {
+		return m.Stages(u, constants)
+	}
+	for stage := range m.Begin(constants) {
+		if cacheable, cached := m.Restore(u, stage); cacheable && u.repeats() {
+			lacking := !cached
+			if err := p.share("cached functions", func(f *partial.Fold) { f.Any(&lacking) }); err != nil {
+				return err
+			}
+			if !lacking {
+				continue
+			}
+		}
+		samples, err := m.Collect(u, stage)
+		if err = cmp.Or(err, u.failure()); err != nil {
+			return err
+		}
+		if err := p.compute(u, m, samples); err != nil {
+			return err
+		}
+		m.Store(u, stage)
+	}
+	return nil
+}
+
+// compute has the coordinator compute functions over the samples of all shards, in one round trip.
+func (p Plan) compute(u *universe, m *expr.Machine, samples []expr.Sample) error {
+	results := make([][][]byte, len(samples))
+	for i := range samples {
+		parts, err := p.Shards.Gather("sample", u.encodeSample(&samples[i]))
+		if parts != nil {
+			results[i], err = computeSample(parts, (1+int(u.Root.SubjectLimit()))*protocol.MaxTags, m, samples[i])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	for i := range samples {
+		own, err := p.Shards.Scatter("results", results[i])
+		if err == nil {
+			err = acceptResults(&samples[i], own)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// formulasOf is formulas for those of a program, at the moment of the session.
+func (p Plan) formulasOf(program *screenProgram) error {
+	if p.Shards == nil {
+		return nil
+	}
+	return p.formulas(&p.universe, program.reads())
+}
+
+// formulas puts into u.Share the formulas of the universe that u will read from split tables. The
+// shards agree on the first that any of them lacks, evaluate it, and repeat. Its own formulas come
+// first and stay in the Share, so each is evaluated once, whatever the caches hold.
+func (p Plan) formulas(u *universe, reads *model.Reads) error {
+	for list := u.Root.SplitFormulas(reads); len(list) > 0; {
+		held := int64(u.holdFormulas(list))
+		if err := p.share("cached formulas", func(f *partial.Fold) { f.Min(&held) }); err != nil || held == int64(len(list)) {
+			return err
+		}
+		if held < 0 {
+			return partial.ErrMalformed
+		}
+		if err := p.formula(u, list[held]); err != nil {
+			return err
+		}
+		list = list[held+1:]
+	}
+	return nil
+}
+
+// formula evaluates a formula over its own universe, at the moment at which u reads it.
+func (p Plan) formula(u *universe, f *model.Formula) error {
+	own := u.openFormula(f, u.Share)
+	defer p.service.release(own)
+	if err := own.failure(); err != nil {
+		return err
+	}
+	if err := p.formulas(own, u.Root.Catalog().ReadsOf(f)); err != nil {
+		return err
+	}
+	return f.WithMachine(func(m *expr.Machine) error {
+		if err := p.functions(own, m, nil); err != nil {
+			return err
+		}
+		values := own.noValues()
+		err := own.finishFormula(m, func(i int, v float64) { values[own.block.number(i)] = v })
+		if err = cmp.Or(err, own.failure()); err == nil {
+			u.holdComputed(f, values)
+		}
+		return err
+	})
+}
+
+// Formulas prepares Service.Evaluate on all shards, for a moment that they all have.
+func (p Plan) Formulas(e *model.Evaluation, reads *model.Reads) error {
+	u, _ := p.service.openEvaluation(p.ctx, p.View, e)
+	defer p.service.release(u)
+	if err := u.failure(); err != nil {
+		return err
+	}
+	return p.formulas(u, reads)
+}
+
+// FormulasOfRows is Formulas for the moments of a table's reports, which differ between shards. Of
+// each moment it keeps only what this shard's rows need.
+func (p Plan) FormulasOfRows(slot int, own []Rows, reads *model.Reads) error {
+	lacking, subjects := map[string]int{}, map[string][]uint32{}
+	for i := range own {
+		key := encodeMoment(p.Root, &own[i].Evaluation)
+		if subjects[key] = append(subjects[key], own[i].Subjects...); !p.holdRows(&own[i], new(Share), reads) {
+			lacking[key] = 1
+		}
+	}
+	if err := p.share("moments", func(f *partial.Fold) { f.Counts(&lacking) }); err != nil {
+		return err
+	}
+	kept := p.Share
+	for _, key := range slices.Sorted(maps.Keys(lacking)) {
+		e, err := decodeMoment(p.Root, slot, key)
+		if err != nil {
+			return err
+		}
+		whole := new(Share)
+		p.Share = whole
+		err = p.Formulas(&e, reads)
+		if p.Share = kept; err != nil {
+			return err
+		}
+		p.holdRows(&Rows{e, subjects[key]}, whole, reads)
+	}
+	return nil
+}

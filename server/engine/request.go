@@ -1,0 +1,149 @@
+package engine
+
+import (
+	"context"
+	"errors"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/call"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
+)
+
+// request is a read, with the place for its response. All reads but the direct ones take one path:
+// run, which calls execute on this node alone and, if that is not enough, on all shards.
+type request struct {
+	op                protocol.Op // of message
+	message, response protocol.Message
+	each              func() error // after each date
+
+	// Of an execution, whose message is what was prepared.
+	prepared     *Prepared // nil on other shards
+	change       protocol.Change
+	screen       *screen.Prepared
+	screenChange *protocol.ScreenChange
+
+	done  int // dates that are delivered
+	tries int // of RETURNS
+}
+
+// Call executes any read with its caller's context. It is for the node; other programs use the
+// methods of each operation. c.Prepared is a *Prepared.
+func (r Reader) Call(ctx context.Context, c call.Call) (applied uint64, err error) {
+	switch p, _ := c.Prepared.(*Prepared); c.Op {
+	case protocol.OpPrepare:
+		err = r.prepare(ctx, p, c.Request.(protocol.Query), c.Response.(*protocol.Result))
+	case protocol.OpExecute:
+		err = r.run(ctx, &request{op: p.op, message: p.query, response: c.Response, prepared: p, change: c.Request.(*protocol.Execute).Change})
+	default:
+		err = r.run(ctx, &request{op: c.Op, message: c.Request, response: c.Response, each: c.Each})
+	}
+	if err != nil {
+		return 0, err
+	}
+	return *call.Applied(c.Response), nil
+}
+
+// errSplit means that a request reads a table of which this engine has only a share. It never
+// leaves run.
+var errSplit = errors.New("engine: the query reads a split table")
+
+// run executes a request.
+func (r Reader) run(ctx context.Context, q *request) error {
+	err := r.attempt(ctx, func(rt *derived.Root, sc *scratch) error { return q.execute(rt, sc, nil) })
+	if errors.Is(err, errSplit) {
+		return r.scatter(ctx, *q)
+	}
+	return err
+}
+
+// execute is the handler of each read, on one root. j is nil unless the request runs on all shards.
+func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
+	switch e := sc.engine; response := r.response.(type) {
+	case *protocol.Result:
+		response.Reset()
+		switch {
+		case j != nil:
+			return j.query()
+		case r.prepared != nil:
+			return r.prepared.at(rt, sc, &r.change, response)
+		}
+		return e.query(rt, sc, r.message.(protocol.Query), response)
+	case *protocol.ScreenResult, *protocol.Explanation, *protocol.GroupList:
+		return r.screening(rt, sc, j)
+	case *protocol.Performance:
+		return r.returns(rt, sc, j != nil)
+	case *protocol.SubjectList:
+		if j != nil {
+			return j.subjects()
+		}
+		return e.subjects(rt, r.message.(*protocol.ListSubjects), nil, response)
+	case *protocol.ValueList:
+		return e.Values(r.message.(*protocol.ListValues), response)
+	case *protocol.Catalog:
+		*response = *e.Catalog()
+	case *protocol.FeedList:
+		*response = *e.Feeds()
+	case *protocol.ImportList:
+		all, err := e.AllImports(sc.ctx)
+		if err != nil {
+			return err
+		}
+		*response = *all
+	default:
+		return call.Unsupported(r.op)
+	}
+	return nil
+}
+
+// screening executes a screen, or a request of its kind.
+func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
+	asked, err := resolveSaved(rt, r.message.(protocol.Screening))
+	if err != nil {
+		return err
+	}
+	p := screen.Plan{Session: sc.beginScreen(rt)}
+	defer p.End()
+	if j != nil {
+		p, err = j.beginScreen(p.Session, asked)
+	} else {
+		err = checkLocal(p.Session, asked)
+	}
+	if err != nil {
+		return err
+	}
+	page, _ := r.response.(*protocol.ScreenResult)
+	switch asked := asked.(type) {
+	case *protocol.Backtest:
+		return p.Backtest(asked, &r.done, page, r.each)
+	case *protocol.Explain:
+		return p.Explain(asked, r.response.(*protocol.Explanation))
+	case *protocol.Groups:
+		return p.Groups(asked, r.response.(*protocol.GroupList))
+	}
+	if r.screen != nil {
+		return p.Execute(r.screen, r.screenChange, &r.done, page, r.each)
+	}
+	return p.Screen(asked.Question(), page)
+}
+
+// satisfy keeps the subjects of a ranking whose newest report that counts satisfies its condition,
+// in their order. shards is nil unless it runs on all of them.
+func (p *plan) satisfy(q protocol.Query, c *protocol.Change, sc *scratch, shards *exchange.Exchange) (err error) {
+	s := screen.Plan{Session: sc.beginScreen(p.Root), Shards: shards}
+	defer s.End()
+	condition := p.condition(q, c)
+	sc.passed, err = s.Satisfy(sc.passed[:0], &condition)
+	p.Set, p.Numbers, p.Distinct, p.kept = model.SubjectSet{}, sc.passed, true, nil
+	return err
+}
+
+// notices returns those of a ranking that has just run. shards is as for satisfy.
+func (p *plan) notices(audited *screen.Ranking, returned []*protocol.Subject, sc *scratch, shards *exchange.Exchange) ([]protocol.Notice, error) {
+	p.completeAudit(audited, returned, sc)
+	s := screen.Plan{Session: sc.beginScreen(p.Root), Shards: shards}
+	defer s.End()
+	return s.RankingNotices(audited)
+}

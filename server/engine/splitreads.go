@@ -1,0 +1,72 @@
+package engine
+
+import (
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
+)
+
+// checkLocal returns errSplit if a screen, or a request of its kind, needs other shards. It leaves
+// errors to the run, which meets them before it reads a report.
+func checkLocal(s *screen.Session, q protocol.Screening) error {
+	if s.Root.Share() == nil {
+		return nil
+	}
+	if slot, ok := s.Root.Catalog().Find(q.Question().Table); ok && s.Root.Partial(slot) {
+		return errSplit
+	}
+	if reads, err := s.Reads(q); err == nil && s.Root.AnyPartial(reads.Tables) {
+		return errSplit
+	}
+	return nil
+}
+
+// checkLocal returns errSplit if a resolved query needs other shards.
+func (p *plan) checkLocal(q protocol.Query, sc *scratch) error {
+	if p.Root.Partial(p.Slot) {
+		return errSplit
+	}
+	if protocol.Condition(q) == "" && !p.Root.Catalog().HasFormulas(p.Slot) {
+		return nil
+	}
+	reads, err := p.reads(q, sc)
+	if err == nil && p.Root.AnyPartial(reads.Tables) {
+		return errSplit
+	}
+	return err
+}
+
+// reads returns what a resolved query reads.
+func (p *plan) reads(q protocol.Query, sc *scratch) (reads model.Reads, err error) {
+	reads = p.formulaReads(sc)
+	reads.AddTables(p.Slot)
+	if where := protocol.Condition(q); where != "" {
+		s := sc.beginScreen(p.Root)
+		defer s.End()
+		more, err := s.ConditionReads(p.Slot, where)
+		if err != nil {
+			return reads, err
+		}
+		reads.Add(more)
+	}
+	return reads, nil
+}
+
+// formulaReads returns what the formulas read that it ranks or shows, and leaves them in
+// sc.formulas.
+func (p *plan) formulaReads(sc *scratch) (reads model.Reads) {
+	if c := p.Root.Catalog(); p.findFormulas(&sc.formulas.Evaluation, p.columns) {
+		for _, column := range sc.formulas.Columns {
+			reads.AddFormula(c, c.Formula(p.Slot, column))
+		}
+	}
+	return reads
+}
+
+// Partial reports whether the engine has only a share of a table, whose queries therefore wait for
+// other nodes.
+func (e *Engine) Partial(table string) bool {
+	rt := e.root.Load()
+	slot, ok := rt.Catalog().Find(table)
+	return ok && rt.Partial(slot)
+}
