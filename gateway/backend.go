@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -21,122 +22,102 @@ func (g *Gateway) Query(ctx context.Context, q protocol.Query, r *protocol.Resul
 	return nil
 }
 
-// list asks the nodes for a listing.
-func (g *Gateway) list(ctx context.Context, op protocol.Op, q, answer protocol.Message) error {
-	nodes, err := g.link.get()
-	if err != nil {
-		return err
-	}
-	_, err = nodes.Call(ctx, op, q, answer, transport.CallOptions{User: auth.UserOf(ctx)})
-	return answered(err)
-}
-
-// write sends a write to the master and returns when all nodes show it (see Gateway.spread). answer
-// is what the master returns beside the index of the write; nil = nothing.
-func write[W any, P interface {
-	*W
-	protocol.WriteMessage
-}](ctx context.Context, g *Gateway, w P, answer protocol.Message) (index uint64, err error) {
+// Call passes any operation to the nodes. A write returns when all of them show it (see
+// Gateway.spread). It is for the HTTP endpoints; other programs use the methods below.
+func (g *Gateway) Call(ctx context.Context, c operation.Call) (applied uint64, err error) {
 	nodes, err := g.link.get()
 	if err != nil {
 		return 0, err
 	}
-	if index, err = transport.Write(ctx, nodes, w, answer, transport.CallOptions{User: auth.UserOf(ctx)}); err == nil {
-		g.spread(ctx, index)
+	if applied, err = nodes.Do(ctx, c, transport.CallOptions{User: auth.UserOf(ctx)}); err == nil && c.Op.Writes() {
+		g.spread(ctx, applied)
 	}
-	return index, answered(err)
+	return applied, answered(err)
 }
+
+func (g *Gateway) calls() operation.Handler { return g.Call }
 
 // Subjects lists subjects with their attributes.
 func (g *Gateway) Subjects(ctx context.Context, q *protocol.ListSubjects, l *protocol.SubjectList) error {
-	return g.list(ctx, protocol.OpSubjects, q, l)
+	return g.calls().Subjects(ctx, q, l)
 }
 
 // Values lists topics or texts of tags, with how many subjects carry each.
 func (g *Gateway) Values(ctx context.Context, q *protocol.ListValues, l *protocol.ValueList) error {
-	return g.list(ctx, protocol.OpValues, q, l)
+	return g.calls().Values(ctx, q, l)
 }
 
 // Screen asks which subjects satisfy a condition.
 func (g *Gateway) Screen(ctx context.Context, q *protocol.Screen, r *protocol.ScreenResult) error {
-	return g.list(ctx, protocol.OpScreen, q, r)
+	return g.calls().Screen(ctx, q, r)
 }
 
 // Backtest answers a screen at many dates: it fills r for one after the other, and calls each.
 func (g *Gateway) Backtest(ctx context.Context, q *protocol.Backtest, r *protocol.ScreenResult, each func() error) error {
-	nodes, err := g.link.get()
-	if err != nil {
-		return err
-	}
-	return answered(nodes.CallMany(ctx, protocol.OpBacktest, q, r, transport.CallOptions{User: auth.UserOf(ctx)}, func(applied uint64) error {
-		r.Applied = applied
-		return each()
-	}))
+	return g.calls().Backtest(ctx, q, r, each)
 }
 
 // Explain answers why a screen has a subject, or has not.
 func (g *Gateway) Explain(ctx context.Context, q *protocol.Explain, r *protocol.Explanation) error {
-	return g.list(ctx, protocol.OpExplain, q, r)
+	return g.calls().Explain(ctx, q, r)
 }
 
 // Groups answers figures of groups of subjects.
 func (g *Gateway) Groups(ctx context.Context, q *protocol.Groups, r *protocol.GroupList) error {
-	return g.list(ctx, protocol.OpGroups, q, r)
+	return g.calls().Groups(ctx, q, r)
 }
 
 // Returns computes what a screen would have earned.
 func (g *Gateway) Returns(ctx context.Context, q *protocol.Returns, p *protocol.Performance) error {
-	return g.list(ctx, protocol.OpReturns, q, p)
+	return g.calls().Read(ctx, protocol.OpReturns, q, p)
 }
 
 // Catalog answers which tables there are.
 func (g *Gateway) Catalog(ctx context.Context, c *protocol.Catalog) error {
-	return g.list(ctx, protocol.OpTables, protocol.Empty{}, c)
+	return g.calls().Catalog(ctx, c)
 }
 
 // Imports answers which imports are remembered.
 func (g *Gateway) Imports(ctx context.Context, l *protocol.ImportList) error {
-	return g.list(ctx, protocol.OpImports, protocol.Empty{}, l)
+	return g.calls().Imports(ctx, l)
 }
 
 // Put writes reports and returns the index at which reads see them.
 func (g *Gateway) Put(ctx context.Context, w *protocol.Put) (uint64, error) {
-	return write(ctx, g, w, nil)
+	return g.calls().Put(ctx, w)
 }
 
 // Delete removes the reports of subjects.
 func (g *Gateway) Delete(ctx context.Context, w *protocol.Delete) (uint64, error) {
-	return write(ctx, g, w, nil)
+	return g.calls().Delete(ctx, w)
 }
 
 // PutTables creates tables and appends indicators to them.
 func (g *Gateway) PutTables(ctx context.Context, w *protocol.PutTables) (uint64, error) {
-	return write(ctx, g, w, nil)
+	return g.calls().PutTables(ctx, w)
 }
 
 // PutSubjects creates and changes subjects. It fills w.Shadowed where w asks for it.
 func (g *Gateway) PutSubjects(ctx context.Context, w *protocol.PutSubjects) (uint64, error) {
-	return write(ctx, g, w, &w.Shadowed)
+	return g.calls().PutSubjects(ctx, w)
 }
 
 // Remove deletes by condition, or counts what it would delete.
 func (g *Gateway) Remove(ctx context.Context, w *protocol.Remove) (done protocol.Removed, err error) {
-	_, err = write(ctx, g, w, &done)
-	return done, err
+	return g.calls().Remove(ctx, w)
 }
 
 // Rename gives a subject another key, or counts what it would move.
 func (g *Gateway) Rename(ctx context.Context, w *protocol.Rename) (done protocol.Removed, err error) {
-	_, err = write(ctx, g, w, &done)
-	return done, err
+	return g.calls().Rename(ctx, w)
 }
 
 // Feed applies the changes of a feed and moves its cursor.
 func (g *Gateway) Feed(ctx context.Context, w *protocol.FeedWrite) (uint64, error) {
-	return write(ctx, g, w, nil)
+	return g.Call(ctx, operation.Call{Op: w.Op(), Request: w})
 }
 
 // Feeds lists the feeds.
 func (g *Gateway) Feeds(ctx context.Context, l *protocol.FeedList) error {
-	return g.list(ctx, protocol.OpFeeds, protocol.Empty{}, l)
+	return g.calls().Read(ctx, protocol.OpFeeds, protocol.Empty{}, l)
 }

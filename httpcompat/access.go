@@ -3,6 +3,7 @@ package httpcompat
 import (
 	"context"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -18,7 +19,7 @@ type access struct {
 // clear forgets who asked.
 func (a *access) clear() {
 	clear(a.credentials)
-	*a = access{credentials: a.credentials[:0]}
+	*a = access{credentials: a.credentials[:0], backend: a.backend}
 }
 
 // client returns where the request comes from.
@@ -62,7 +63,9 @@ func (e *exchange) authorize() bool {
 		e.fail(err)
 		return false
 	}
-	a.backend = permitted{e.h.backend, e.h.backend, e}
+	if a.backend.x == nil { // once for each exchange, since it allocates
+		a.backend = permitted{e.h.backend, e.call, e}
+	}
 	return true
 }
 
@@ -99,12 +102,11 @@ func (e *exchange) backend() Backend {
 	return &e.access.backend
 }
 
-// permitted is a backend that looks at what a user asks. It embeds no Queries and no Writes: a new
-// one does not compile before it says here who may ask it.
+// permitted is the backend as a user may use it: all its reads and writes go through exchange.call.
 type permitted struct {
 	Operations
-	backend Backend
-	x       *exchange
+	operation.Handler
+	x *exchange
 }
 
 // permit returns why the user may not ask this, or nil.
@@ -121,115 +123,27 @@ func (p *permitted) forUser(ctx context.Context) context.Context {
 	return auth.WithUser(ctx, p.x.access.user.Name)
 }
 
-// Query implements Backend, as what follows does.
-func (p *permitted) Query(ctx context.Context, q protocol.Query, r *protocol.Result) error {
-	if err := p.permit(q.Op(), q); err != nil {
-		return err
+// call is the handler of the endpoints: it passes on what the user may ask.
+func (e *exchange) call(ctx context.Context, c operation.Call) (uint64, error) {
+	u, p := e.access.user, &e.access.backend
+	if u != nil && u.Free()>>c.Op&1 == 0 {
+		if err := p.permit(c.Op, c.Request); err != nil {
+			return 0, err
+		}
+		if c.Op.Writes() {
+			ctx = p.forUser(ctx)
+		}
 	}
-	return p.backend.Query(ctx, q, r)
-}
-
-func (p *permitted) Subjects(ctx context.Context, q *protocol.ListSubjects, l *protocol.SubjectList) error {
-	if err := p.permit(protocol.OpSubjects, q); err != nil {
-		return err
+	applied, err := callBackend(ctx, e.h.backend, c)
+	if l, ok := c.Response.(*protocol.FeedList); ok && err == nil {
+		err = u.HideFeeds(ctx, l, e.h.backend.Catalog)
 	}
-	return p.backend.Subjects(ctx, q, l)
-}
-
-func (p *permitted) Values(ctx context.Context, q *protocol.ListValues, l *protocol.ValueList) error {
-	if err := p.permit(protocol.OpValues, q); err != nil {
-		return err
-	}
-	return p.backend.Values(ctx, q, l)
-}
-
-func (p *permitted) Screen(ctx context.Context, q *protocol.Screen, r *protocol.ScreenResult) error {
-	if err := p.permit(protocol.OpScreen, q); err != nil {
-		return err
-	}
-	return p.backend.Screen(ctx, q, r)
-}
-
-func (p *permitted) Backtest(ctx context.Context, q *protocol.Backtest, r *protocol.ScreenResult, each func() error) error {
-	if err := p.permit(protocol.OpBacktest, q); err != nil {
-		return err
-	}
-	return p.backend.Backtest(ctx, q, r, each)
-}
-
-func (p *permitted) Explain(ctx context.Context, q *protocol.Explain, r *protocol.Explanation) error {
-	if err := p.permit(protocol.OpExplain, q); err != nil {
-		return err
-	}
-	return p.backend.Explain(ctx, q, r)
-}
-
-func (p *permitted) Groups(ctx context.Context, q *protocol.Groups, r *protocol.GroupList) error {
-	if err := p.permit(protocol.OpGroups, q); err != nil {
-		return err
-	}
-	return p.backend.Groups(ctx, q, r)
-}
-
-func (p *permitted) Catalog(ctx context.Context, c *protocol.Catalog) error {
-	if err := p.permit(protocol.OpTables, protocol.Empty{}); err != nil {
-		return err
-	}
-	return p.backend.Catalog(ctx, c)
-}
-
-func (p *permitted) Imports(ctx context.Context, l *protocol.ImportList) error {
-	if err := p.permit(protocol.OpImports, protocol.Empty{}); err != nil {
-		return err
-	}
-	return p.backend.Imports(ctx, l)
-}
-
-func (p *permitted) Put(ctx context.Context, w *protocol.Put) (uint64, error) {
-	if err := p.permit(protocol.OpPut, w); err != nil {
-		return 0, err
-	}
-	return p.backend.Put(ctx, w)
-}
-
-func (p *permitted) Delete(ctx context.Context, w *protocol.Delete) (uint64, error) {
-	if err := p.permit(protocol.OpDelete, w); err != nil {
-		return 0, err
-	}
-	return p.backend.Delete(p.forUser(ctx), w)
-}
-
-func (p *permitted) PutSubjects(ctx context.Context, w *protocol.PutSubjects) (uint64, error) {
-	if err := p.permit(protocol.OpPutSubjects, w); err != nil {
-		return 0, err
-	}
-	return p.backend.PutSubjects(ctx, w)
-}
-
-func (p *permitted) PutTables(ctx context.Context, w *protocol.PutTables) (uint64, error) {
-	if err := p.permit(protocol.OpPutTables, w); err != nil {
-		return 0, err
-	}
-	return p.backend.PutTables(p.forUser(ctx), w)
-}
-
-func (p *permitted) Remove(ctx context.Context, w *protocol.Remove) (protocol.Removed, error) {
-	if err := p.permit(protocol.OpRemove, w); err != nil {
-		return protocol.Removed{}, err
-	}
-	return p.backend.Remove(p.forUser(ctx), w)
-}
-
-func (p *permitted) Rename(ctx context.Context, w *protocol.Rename) (protocol.Removed, error) {
-	if err := p.permit(protocol.OpRename, w); err != nil {
-		return protocol.Removed{}, err
-	}
-	return p.backend.Rename(p.forUser(ctx), w)
+	return applied, err
 }
 
 func (p *permitted) ResetCache(ctx context.Context) error {
 	if err := p.permit(protocol.OpResetCounters, protocol.Empty{}); err != nil {
 		return err
 	}
-	return p.backend.ResetCache(p.forUser(ctx))
+	return p.Operations.ResetCache(p.forUser(ctx))
 }

@@ -15,13 +15,10 @@ func (e *exchange) explain() error {
 	if err := e.resolveSaved(q.Saved, q.ResolveSaved); err != nil {
 		return err
 	}
-	ctx, cancel := e.querying()
-	defer cancel()
 	var r protocol.Explanation
-	if err := e.backend().Explain(ctx, &q, &r); err != nil {
+	if err := e.fetch(protocol.OpExplain, &q, &r); err != nil {
 		return err
 	}
-	e.showApplied(r.Applied)
 	if e.rows(func() *dataframe.Frame { return dataframe.OfExplanation(&r) }) {
 		return nil
 	}
@@ -35,13 +32,10 @@ func (e *exchange) groups() error {
 	if err := e.decoder.Groups(e.http.PostBody(), &q); err != nil {
 		return err
 	}
-	ctx, cancel := e.querying()
-	defer cancel()
 	var r protocol.GroupList
-	if err := e.backend().Groups(ctx, &q, &r); err != nil {
+	if err := e.fetch(protocol.OpGroups, &q, &r); err != nil {
 		return err
 	}
-	e.showApplied(r.Applied)
 	if len(q.Dates) > 0 {
 		e.showGroupDates(&q, &r)
 		return nil

@@ -90,13 +90,10 @@ func (e *exchange) answerCached(request []byte) bool {
 }
 
 func (e *exchange) tables() error {
-	ctx, cancel := e.querying()
-	defer cancel()
 	var c protocol.Catalog
-	if err := e.backend().Catalog(ctx, &c); err != nil {
+	if err := e.fetch(protocol.OpTables, protocol.Empty{}, &c); err != nil {
 		return err
 	}
-	e.showApplied(c.Applied)
 	if e.rows(func() *dataframe.Frame { return dataframe.OfCatalog(c.Tables) }) {
 		return nil
 	}

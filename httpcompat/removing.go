@@ -19,13 +19,10 @@ func (e *exchange) remove() error {
 
 // imports is GET /api/v1/imports.
 func (e *exchange) imports() error {
-	ctx, cancel := e.querying()
-	defer cancel()
 	var l protocol.ImportList
-	if err := e.backend().Imports(ctx, &l); err != nil {
+	if err := e.fetch(protocol.OpImports, protocol.Empty{}, &l); err != nil {
 		return err
 	}
-	e.showApplied(l.Applied)
 	if e.rows(func() *dataframe.Frame { return dataframe.OfImports(l.Imports) }) {
 		return nil
 	}

@@ -15,22 +15,6 @@ type ReturnsBackend interface {
 	Returns(ctx context.Context, q *protocol.Returns, p *protocol.Performance) error
 }
 
-func returnsOf(ctx context.Context, b Backend, q *protocol.Returns, p *protocol.Performance) error {
-	backend, ok := b.(ReturnsBackend)
-	if !ok {
-		return protocol.Errorf(protocol.CodeUnsupported, "this server does not compute returns")
-	}
-	return backend.Returns(ctx, q, p)
-}
-
-// Returns implements ReturnsBackend.
-func (p *permitted) Returns(ctx context.Context, q *protocol.Returns, r *protocol.Performance) error {
-	if err := p.permit(protocol.OpReturns, q); err != nil {
-		return err
-	}
-	return returnsOf(ctx, p.backend, q, r)
-}
-
 // returns is POST /api/v1/backtest.
 func (e *exchange) returns() error {
 	var q protocol.Returns
@@ -41,13 +25,10 @@ func (e *exchange) returns() error {
 	if err := e.resolveSaved(q.Saved, q.ResolveSaved); err != nil {
 		return err
 	}
-	ctx, cancel := e.querying()
-	defer cancel()
 	var p protocol.Performance
-	if err := returnsOf(ctx, e.backend(), &q, &p); err != nil {
+	if err := e.fetch(protocol.OpReturns, &q, &p); err != nil {
 		return err
 	}
-	e.showApplied(p.Applied)
 	if !e.rows(func() *dataframe.Frame { return dataframe.OfFigures(p.Periods) }) {
 		e.out = render.AppendPerformance(e.out, &p)
 	}

@@ -19,13 +19,10 @@ func (e *exchange) screen() error {
 	if len(q.Dates) > 0 {
 		return e.backtest(&q)
 	}
-	ctx, cancel := e.querying()
-	defer cancel()
 	var r protocol.ScreenResult
-	if err := e.backend().Screen(ctx, &q.Screen, &r); err != nil {
+	if err := e.fetch(protocol.OpScreen, &q.Screen, &r); err != nil {
 		return err
 	}
-	e.showApplied(r.Applied)
 	e.showTruncatedPage(&q.Screen, r.Kept)
 	grouped := q.TopPer.By != ""
 	if !e.rows(func() *dataframe.Frame { return dataframe.OfScreen(&r, grouped) }) {

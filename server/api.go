@@ -50,25 +50,6 @@ var _ Engine = (*engine.Engine)(nil)
 // the query may be reused once they return, the result's IDs then no more. Errors are
 // *protocol.Error, or a context's.
 
-// open returns why a call cannot be served, or nil.
-func (n *Node) open(ctx context.Context) error {
-	if n.closed.Load() {
-		return ErrClosed
-	}
-	return ctx.Err()
-}
-
-// readable returns why a query cannot be answered, or nil.
-func (n *Node) readable(ctx context.Context) error {
-	if err := n.open(ctx); err != nil {
-		return err
-	}
-	if n.unready.Load() {
-		return ErrStarting
-	}
-	return nil
-}
-
 // Applied returns the index of the newest write that reads see.
 func (n *Node) Applied() uint64 { return n.engine.Applied() }
 
@@ -90,162 +71,81 @@ func (n *Node) Barrier(ctx context.Context) error {
 
 // Query answers a query.
 func (n *Node) Query(ctx context.Context, q protocol.Query, r *protocol.Result) error {
-	if err := n.readable(ctx); err != nil {
-		return err
-	}
-	n.hits.direct.Add(1)
-	return n.engine.Query(q, r)
+	return n.calls().Query(ctx, q, r)
 }
 
 // Subjects lists subjects with their attributes.
 func (n *Node) Subjects(ctx context.Context, q *protocol.ListSubjects, l *protocol.SubjectList) error {
-	if err := n.readable(ctx); err != nil {
-		return err
-	}
-	return n.engine.Subjects(q, l)
+	return n.calls().Subjects(ctx, q, l)
 }
 
 // Values lists topics or texts of tags, with how many subjects carry each.
 func (n *Node) Values(ctx context.Context, q *protocol.ListValues, l *protocol.ValueList) error {
-	if err := n.readable(ctx); err != nil {
-		return err
-	}
-	return n.engine.Values(q, l)
+	return n.calls().Values(ctx, q, l)
 }
 
 // Screen answers which subjects satisfy a condition.
 func (n *Node) Screen(ctx context.Context, q *protocol.Screen, r *protocol.ScreenResult) error {
-	if err := n.readable(ctx); err != nil {
-		return err
-	}
-	return n.engine.Screen(ctx, q, r)
+	return n.calls().Screen(ctx, q, r)
 }
 
 // Backtest answers a screen at many dates: it fills r for one after the other, and calls each.
 func (n *Node) Backtest(ctx context.Context, q *protocol.Backtest, r *protocol.ScreenResult, each func() error) error {
-	if err := n.readable(ctx); err != nil {
-		return err
-	}
-	return n.engine.Backtest(ctx, q, r, each)
+	return n.calls().Backtest(ctx, q, r, each)
 }
 
 // Explain answers why a screen has a subject, or has not.
 func (n *Node) Explain(ctx context.Context, q *protocol.Explain, r *protocol.Explanation) error {
-	if err := n.readable(ctx); err != nil {
-		return err
-	}
-	return n.engine.Explain(ctx, q, r)
+	return n.calls().Explain(ctx, q, r)
 }
 
 // Groups answers figures of groups of subjects.
 func (n *Node) Groups(ctx context.Context, q *protocol.Groups, r *protocol.GroupList) error {
-	if err := n.readable(ctx); err != nil {
-		return err
-	}
-	return n.engine.Groups(ctx, q, r)
+	return n.calls().Groups(ctx, q, r)
 }
 
 // Catalog answers which tables there are. What c points to is immutable.
 func (n *Node) Catalog(ctx context.Context, c *protocol.Catalog) error {
-	if err := n.readable(ctx); err != nil {
-		return err
-	}
-	*c = *n.engine.Catalog()
-	return nil
+	return n.calls().Catalog(ctx, c)
 }
 
 // Imports answers which imports are remembered.
 func (n *Node) Imports(ctx context.Context, l *protocol.ImportList) error {
-	if err := n.readable(ctx); err != nil {
-		return err
-	}
-	all, err := n.imports(ctx)
-	if err == nil {
-		*l = *all
-	}
-	return err
+	return n.calls().Imports(ctx, l)
 }
 
 // Put writes reports and returns the index at which reads see them. So do the three below; none
 // keeps anything of p.
 func (n *Node) Put(ctx context.Context, p *protocol.Put) (uint64, error) {
-	return n.write(ctx, &protocol.Write{Put: p})
+	return n.calls().Put(ctx, p)
 }
 
 // Delete removes the reports of subjects.
 func (n *Node) Delete(ctx context.Context, p *protocol.Delete) (uint64, error) {
-	return n.write(ctx, &protocol.Write{Delete: p})
+	return n.calls().Delete(ctx, p)
 }
 
 // PutSubjects creates and changes subjects. It fills p.Shadowed where p asks for it.
 func (n *Node) PutSubjects(ctx context.Context, p *protocol.PutSubjects) (uint64, error) {
-	own := *p
-	own.Tell, own.Shadowed = false, protocol.Shadowed{} // the log has what is written alone
-	index, err := n.write(ctx, &protocol.Write{Subjects: &own})
-	if p.Shadowed = (protocol.Shadowed{}); err == nil && p.Tell {
-		p.Shadowed.Subjects = n.engine.Shadowed(p)
-	}
-	return index, err
+	return n.calls().PutSubjects(ctx, p)
 }
 
 // PutTables creates tables and appends indicators to them.
 func (n *Node) PutTables(ctx context.Context, p *protocol.PutTables) (uint64, error) {
-	return n.write(ctx, &protocol.Write{Tables: p})
+	return n.calls().PutTables(ctx, p)
 }
 
 // Remove deletes by condition, or counts what it would delete.
 func (n *Node) Remove(ctx context.Context, r *protocol.Remove) (protocol.Removed, error) {
-	return n.remove(ctx, &protocol.Write{Remove: r})
+	return n.calls().Remove(ctx, r)
 }
 
 // Rename gives a subject another key, or counts what it would move.
 func (n *Node) Rename(ctx context.Context, r *protocol.Rename) (protocol.Removed, error) {
-	return n.remove(ctx, &protocol.Write{Rename: r})
+	return n.calls().Rename(ctx, r)
 }
 
-// remove orders a write that counts what it removes. A dry run sees what the master sees.
-func (n *Node) remove(ctx context.Context, w *protocol.Write) (protocol.Removed, error) {
-	if !w.Dry() {
-		index, err := n.write(ctx, w)
-		w.Removed.Index = index
-		return w.Removed, err
-	}
-	if err := n.leads(ctx); err != nil {
-		return protocol.Removed{}, err
-	}
-	if err := n.catchUp(ctx); err != nil {
-		return protocol.Removed{}, err
-	}
-	return n.preview(ctx, w)
-}
-
-// leads returns why this node may not judge a write now, or nil.
-func (n *Node) leads(ctx context.Context) error {
-	if err := n.open(ctx); err != nil || !n.Clustered() {
-		return err
-	}
-	if n.stream != nil {
-		return n.stream.Writable()
-	}
-	return n.raft.Lead(ctx) // what is not applied here yet would be held against the write
-}
-
-// write orders a write. One that would be refused never enters the log.
-func (n *Node) write(ctx context.Context, w *protocol.Write) (uint64, error) {
-	if err := n.leads(ctx); err != nil {
-		return 0, err
-	}
-	if err := n.check(ctx, w); err != nil {
-		if err = n.makeWay(ctx, w, err); err != nil {
-			return w.Answer(0, err)
-		}
-	}
-	if w.Tables != nil {
-		w.Tables = withoutImpliedFlags(w.Tables, n.engine.Catalog().Tables)
-	}
-	index, err := n.submit(ctx, w)
-	if err == nil {
-		n.dropExpired(ctx)
-	}
-	return index, err
+// Returns computes what a screen would have earned.
+func (n *Node) Returns(ctx context.Context, q *protocol.Returns, p *protocol.Performance) error {
+	return n.calls().Read(ctx, protocol.OpReturns, q, p)
 }

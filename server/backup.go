@@ -26,15 +26,8 @@ func (r restoring) Replaceable(ctx context.Context, force bool) error {
 	if err := r.n.open(ctx); err != nil {
 		return err
 	}
-	if r.n.raft != nil {
-		if err := r.n.raft.Lead(ctx); err != nil {
-			return err
-		}
-	}
-	if r.n.stream != nil {
-		if err := r.n.stream.Installable(ctx); err != nil {
-			return err
-		}
+	if err := r.n.member.installable(ctx); err != nil {
+		return err
 	}
 	if err := r.n.disk.Room(); err != nil {
 		return err
@@ -51,26 +44,16 @@ func (r restoring) Identity() (cluster, node string) { return r.st.Identity() }
 
 // Install implements backup.Target.
 func (r restoring) Install(ctx context.Context, dir string) (uint64, error) {
-	if err := r.n.allowStore(ctx, dir); err != nil {
-		return 0, err
-	}
 	if err := r.n.backdateImports(ctx, dir); err != nil {
 		return 0, err
 	}
-	applied, err := r.replace(ctx, dir)
-	if err == nil && r.n.raft == nil {
-		r.n.numberSubjects(ctx)
-	}
-	return applied, err
-}
-
-// replace installs dir. On JetStream that takes long, and an empty cluster must still be empty
-// afterwards: nobody has agreed to replace what was written meanwhile.
-func (r restoring) replace(ctx context.Context, dir string) (uint64, error) {
-	if r.n.stream == nil || r.holdsData() {
-		return r.n.log.Install(ctx, dir)
-	}
-	return r.n.stream.InstallIf(ctx, dir, func() error { return r.Replaceable(ctx, false) })
+	forced := r.holdsData()
+	return r.n.member.install(ctx, dir, func() error {
+		if forced {
+			return nil
+		}
+		return r.Replaceable(ctx, false) // nobody has agreed to replace what was written meanwhile
+	})
 }
 
 func (r restoring) holdsData() bool {
@@ -89,26 +72,20 @@ func (n *Node) Backup(ctx context.Context, q *protocol.Backup, part *protocol.Ba
 	if err := n.checkBackup(q); err != nil {
 		return 0, err
 	}
-	if q.Hold {
+	if q.Hold || q.At != 0 {
 		*part = protocol.BackupPart{Data: part.Data[:0]}
-		return n.stream.Hold(ctx)
-	}
-	if q.At != 0 {
-		if err := n.stream.WaitApplied(ctx, q.At); err != nil {
-			return 0, err
+		if index, err := n.member.hold(ctx, q); err != nil || q.Hold {
+			return index, err
 		}
 	}
 	return n.sender.Part(q, part)
 }
 
-// checkBackup rejects a request that does not fit the node's log or its share.
+// checkBackup rejects a request that does not fit the node's share.
 func (n *Node) checkBackup(q *protocol.Backup) error {
 	switch {
 	case q.Hold && (q.At != 0 || q.Session != 0):
 		return protocol.Errorf(protocol.CodeBadRequest, "hold excludes at and session")
-	case n.stream == nil && (q.Hold || q.At != 0):
-		return protocol.Errorf(protocol.CodeBadRequest, "hold and at require a cluster on JetStream; this node has all data, so request "+
-			"an ordinary backup")
 	case n.share.Split() && !q.Hold && q.At == 0 && q.Session == 0:
 		return protocol.Errorf(protocol.CodeBadRequest, "this node holds only shard %d of %d; use kamaitachi backup, of version 0.2.0 or "+
 			"later, which merges all shards", n.share.Shard, n.share.Shards)

@@ -125,71 +125,11 @@ const (
 	numberEvery = time.Second
 )
 
-// settle looks, until the node is ready, at what it still lacks, and fills an empty catalog where
-// the node leads. It goes on until the node is removed from its cluster, from when on no query is
-// answered any more.
-func (n *Node) settle() {
-	if !n.Clustered() {
-		return
-	}
+// startSettling runs membership.settle until the node closes.
+func (n *Node) startSettling() {
 	ctx, cancel := context.WithCancel(context.Background())
 	n.settled = cancel
-	if n.stream != nil {
-		n.settling.Go(func() { n.followStream(ctx) })
-		return
-	}
-	n.settling.Go(func() {
-		tick := time.NewTicker(settleEvery)
-		defer tick.Stop()
-		for n.unsettled(ctx) != nil {
-			select {
-			case <-tick.C:
-			case <-ctx.Done():
-				return
-			}
-		}
-		n.unready.Store(false)
-		n.o.Logger.Info("the node is ready", "role", n.Role(), "applied", n.Applied())
-		tick.Reset(numberEvery)
-		for {
-			changed := n.raft.Changed()
-			n.unready.Store(n.raft.Differs() != "" || !n.raft.Ready())
-			select {
-			case <-changed:
-				continue
-			case <-tick.C:
-				if n.raft.Role() == replica.RoleMaster {
-					n.numberSubjects(ctx)
-				}
-				continue
-			case <-n.raft.Removed():
-				n.unready.Store(true)
-			case <-ctx.Done():
-			}
-			return
-		}
-	})
-}
-
-// unsettled returns what the node still lacks, or nil.
-func (n *Node) unsettled(ctx context.Context) error {
-	if !n.raft.Ready() {
-		return errBehind
-	}
-	if n.raft.Differs() != "" {
-		return errDiffers
-	}
-	if !n.bare() {
-		return nil
-	}
-	if n.raft.Role() == replica.RoleMaster {
-		ctx, cancel := context.WithTimeout(ctx, fillTimeout)
-		defer cancel()
-		if err := n.fillCatalog(ctx); err != nil {
-			n.o.Logger.Debug("cannot initialize the catalog yet", "error", err)
-		}
-	}
-	return n.bareReason()
+	n.settling.Go(func() { n.member.settle(ctx) })
 }
 
 // unsettle ends settle.
@@ -209,17 +149,6 @@ var (
 	errGone      = errors.New("it was removed from its cluster; restart it to join as a new member")
 )
 
-// bareReason returns why the catalog is empty, or nil when it is not.
-func (n *Node) bareReason() error {
-	if !n.bare() {
-		return nil
-	}
-	if s := n.raft.Status(); !s.Formed {
-		return fmt.Errorf("%w: it waits until %d voters have joined", errBare, n.o.Cluster.Expect)
-	}
-	return errBare
-}
-
 // Readiness returns which parts of the node are not ready: its data (loaded, with a catalog) and
 // its replication (caught up).
 func (n *Node) Readiness() (data, replication error) {
@@ -228,60 +157,29 @@ func (n *Node) Readiness() (data, replication error) {
 		return ErrClosed, nil
 	case n.listener != nil && !n.listener.Serving():
 		return ErrDraining, nil
-	case !n.Clustered() || !n.unready.Load():
+	case !n.unready.Load():
 		return nil, nil
-	case n.stream != nil:
-		return n.streamReadiness()
 	}
-	select {
-	case <-n.raft.Removed():
-		return nil, errGone
-	default:
-	}
-	if damage := n.raft.Repairing(); damage != "" {
-		return nil, fmt.Errorf("%w: %s", errRepairing, damage)
-	}
-	if !n.raft.Ready() {
-		return nil, errBehind
-	}
-	if why := n.raft.Differs(); why != "" {
-		return fmt.Errorf("%w: %s", errDiffers, why), nil
-	}
-	return n.bareReason(), nil
+	return n.member.readiness()
 }
 
 // Clustered reports whether the node belongs to a cluster.
-func (n *Node) Clustered() bool { return n.raft != nil || n.stream != nil }
+func (n *Node) Clustered() bool { return n.o.replicated() }
 
 // Replication returns the address of the built-in log's port; "" = the node has none.
 func (n *Node) Replication() string {
-	if n.raft == nil {
-		return ""
-	}
-	return n.raft.Addr()
+	_, address := n.member.addresses()
+	return address
 }
 
 // Native returns the address that clients and other nodes are told of this one; "" = there is none.
 func (n *Node) Native() string {
-	if n.raft != nil {
-		return n.raft.Native()
-	}
-	if native := n.native.Load(); native != nil {
-		return *native
-	}
-	if n.listener == nil {
-		return ""
-	}
-	return n.listener.Addr().String()
+	address, _ := n.member.addresses()
+	return address
 }
 
 // Status returns how the node sees its cluster. It must be one of a cluster.
-func (n *Node) Status() replica.Status {
-	if n.stream != nil {
-		return n.streamStatus()
-	}
-	return n.raft.Status()
-}
+func (n *Node) Status() replica.Status { return n.member.status() }
 
 // Join asks the nodes at the addresses, those for other nodes, to take this one in. See
 // replica.Raft.JoinBy.
@@ -289,36 +187,19 @@ func (n *Node) Join(ctx context.Context, addresses ...string) error {
 	if err := n.open(ctx); err != nil {
 		return err
 	}
-	if n.stream != nil {
-		return errNoMembers
-	}
-	return n.raft.JoinBy(ctx, addresses...)
+	return n.member.join(ctx, addresses)
 }
 
 // HandOver gives leadership to another node, if this one leads and another can: before it is shut
 // down. It does so once.
-func (n *Node) HandOver() {
-	if n.raft != nil {
-		n.leaving.Do(n.raft.HandOver)
-	}
-}
+func (n *Node) HandOver() { n.member.handOver() }
 
 // RemoveMember takes a node out of the cluster; only the master does it.
 func (n *Node) RemoveMember(ctx context.Context, node string) error {
 	if err := n.open(ctx); err != nil {
 		return err
 	}
-	if n.stream != nil {
-		return errNoMembers
-	}
-	if n.raft == nil {
-		return protocol.Errorf(protocol.CodeBadRequest, "this node is standalone: it has no members to remove")
-	}
-	err := n.raft.Remove(ctx, node)
-	if errors.Is(err, replica.ErrMember) {
-		return protocol.Errorf(protocol.CodeBadRequest, "%v", err)
-	}
-	return err
+	return n.member.expel(ctx, node)
 }
 
 func answerRemoveMember(ctx context.Context, n *Node, sc *scratch, m protocol.Message) (protocol.Message, uint64, error) {

@@ -3,31 +3,19 @@ package server
 import (
 	"context"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// feedLister is an Engine that has the records of feeds.
-type feedLister interface {
-	Feeds() *protocol.FeedList
-}
-
 // Feed applies the changes of a feed and moves its cursor. It keeps nothing of w.
 func (n *Node) Feed(ctx context.Context, w *protocol.FeedWrite) (uint64, error) {
-	return n.write(ctx, &protocol.Write{Feed: w})
+	return n.Call(ctx, operation.Call{Op: w.Op(), Request: w})
 }
 
 // Feeds lists the feeds.
 func (n *Node) Feeds(ctx context.Context, l *protocol.FeedList) error {
-	if err := n.readable(ctx); err != nil {
-		return err
-	}
-	e, ok := n.engine.(feedLister)
-	if !ok {
-		return protocol.Errorf(protocol.CodeUnsupported, "the engine of this node has no feeds")
-	}
-	*l = *e.Feeds()
-	return nil
+	return n.calls().Read(ctx, protocol.OpFeeds, protocol.Empty{}, l)
 }
 
 func answerFeeds(ctx context.Context, n *Node, sc *scratch, _ protocol.Message) (protocol.Message, uint64, error) {
@@ -43,12 +31,8 @@ func answerFeeds(ctx context.Context, n *Node, sc *scratch, _ protocol.Message) 
 // appendFeeds appends the statistics of each feed. The node computes them, so they also show a
 // feeder that has died.
 func (n *Node) appendFeeds(s protocol.StatList) protocol.StatList {
-	e, ok := n.engine.(feedLister)
-	if !ok {
-		return s
-	}
 	flag := map[bool]int{true: 1}
-	l := e.Feeds()
+	l := n.engine.Feeds()
 	for i := range l.Feeds {
 		f := &l.Feeds[i]
 		s = append(s,

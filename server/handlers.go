@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kamaitachi/kamaitachi/internal/net/bufpool"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
 	"github.com/kamaitachi/kamaitachi/server/wire"
@@ -12,7 +13,7 @@ import (
 // scratch is what a request is decoded into and answered from. Each event loop and each worker has
 // one, and writes take one from a pool, so that a request costs no allocation.
 type scratch struct {
-	reader Reader        // answers queries; that of an event loop never reads the store
+	reader reader        // answers queries; that of an event loop never reads the store
 	lists  *engine.Lists // answers the most frequent ones; nil = the scratch is no event loop's
 	series *engine.ListedSeries
 
@@ -25,7 +26,6 @@ type scratch struct {
 	subjects protocol.SubjectList
 	screened protocol.ScreenResult
 	stats    protocol.StatList
-	removed  protocol.Removed
 	handle   protocol.Handle
 	out      []byte // encoded replies
 
@@ -104,41 +104,28 @@ func (s *scratch) decode(op protocol.Op, payload []byte) (protocol.Message, erro
 }
 
 // handler is what this node does for an operation besides what the table of operations says.
-// Queries need none: the Reader answers them.
+// Reads and writes need none.
 type handler struct {
 	// open looks up what the decoded request refers to.
 	open func(sc *scratch, m protocol.Message) error
 	// cost estimates what answering takes, in points (cost.go), where the operation's class is
 	// protocol.CostEstimated.
 	cost func(e Engine, sc *scratch, m protocol.Message) int
-	// timed answers end when the context does, which is then that of the request's deadline.
+	// timed answers end when the context does, which is then that of the request's deadline. All
+	// listings are timed.
 	timed bool
 	// answer returns the reply, which the scratch owns or which is immutable, and the applied index
 	// that it shows.
 	answer func(ctx context.Context, n *Node, sc *scratch, m protocol.Message) (protocol.Message, uint64, error)
 }
 
-// handlers has every operation but queries, and HELLO and watches, which the listener serves.
+// handlers has the other operations, except for HELLO and watches, which the listener serves.
 var handlers = [protocol.MaxOp + 1]handler{
 	protocol.OpPing:     {answer: answerPing},
-	protocol.OpSubjects: {answer: answerSubjects, cost: costSubjects},
-	protocol.OpTables:   {answer: answerTables},
-	protocol.OpValues:   {answer: answerValues},
-	protocol.OpImports:  {answer: answerImports},
+	protocol.OpSubjects: {cost: costSubjects},
 	protocol.OpFeeds:    {answer: answerFeeds},
-	protocol.OpScreen:   {answer: answerScreen, cost: costScreen, timed: true},
-	protocol.OpBacktest: {answer: answerBacktest, timed: true},
-	protocol.OpExplain:  {answer: answerExplain, timed: true},
-	protocol.OpGroups:   {answer: answerGroups, timed: true},
-	protocol.OpReturns:  {answer: answerReturns, timed: true},
-
-	protocol.OpPut:         {answer: answerWrite},
-	protocol.OpDelete:      {answer: answerWrite},
-	protocol.OpPutSubjects: {answer: answerPutSubjects},
-	protocol.OpPutTables:   {answer: answerWrite},
-	protocol.OpRemove:      {answer: answerRemove},
-	protocol.OpRename:      {answer: answerRemove},
-	protocol.OpFeed:        {answer: answerWrite},
+	protocol.OpScreen:   {cost: costScreen},
+	protocol.OpBacktest: {answer: answerBacktest},
 
 	protocol.OpPrepare: {open: (*scratch).openPrepare, cost: costPrepare, answer: answerPrepare, timed: true},
 	protocol.OpExecute: {open: (*scratch).openExecute, cost: costExecute, answer: answerExecute},
@@ -158,10 +145,25 @@ var handlers = [protocol.MaxOp + 1]handler{
 
 // answer answers a decoded request.
 func (s *scratch) answer(ctx context.Context, n *Node, op protocol.Op, m protocol.Message) (protocol.Message, uint64, error) {
-	if q := s.queries[op]; q != nil {
-		return s.answered(s.reader.Query(q, s.encodeOnly()))
+	if answer := handlers[op].answer; answer != nil {
+		return answer(ctx, n, s, m)
 	}
-	return handlers[op].answer(ctx, n, s, m)
+	c, to := operation.Call{Op: op, Request: m}, operation.Caller(s.reader)
+	switch { // frequent responses reuse their memory
+	case s.queries[op] != nil:
+		c.Response = s.encodeOnly()
+	case op == protocol.OpScreen:
+		c.Response = &s.screened
+	case op == protocol.OpSubjects:
+		c.Response = &s.subjects
+	default:
+		c.Response = op.Operation().Reply()
+	}
+	if op.Writes() {
+		to = n
+	}
+	applied, err := to.Call(ctx, c)
+	return c.Response, applied, err
 }
 
 // encodeOnly returns the scratch's result for a query whose answer is only encoded.
@@ -170,29 +172,8 @@ func (s *scratch) encodeOnly() *protocol.Result {
 	return &s.result
 }
 
-// answered returns the scratch's result as a reply.
-func (s *scratch) answered(err error) (protocol.Message, uint64, error) {
-	return &s.result, s.result.Applied, err
-}
-
 func answerPing(_ context.Context, n *Node, sc *scratch, _ protocol.Message) (protocol.Message, uint64, error) {
 	return &sc.empty, n.engine.Applied(), nil
-}
-
-func answerSubjects(_ context.Context, n *Node, sc *scratch, m protocol.Message) (protocol.Message, uint64, error) {
-	err := n.engine.Subjects(m.(*protocol.ListSubjects), &sc.subjects)
-	return &sc.subjects, sc.subjects.Applied, err
-}
-
-func answerValues(_ context.Context, n *Node, _ *scratch, m protocol.Message) (protocol.Message, uint64, error) {
-	l := &protocol.ValueList{}
-	err := n.engine.Values(m.(*protocol.ListValues), l)
-	return l, l.Applied, err
-}
-
-func answerScreen(ctx context.Context, _ *Node, sc *scratch, m protocol.Message) (protocol.Message, uint64, error) {
-	err := sc.reader.Screen(ctx, m.(*protocol.Screen), &sc.screened)
-	return &sc.screened, sc.screened.Applied, err
 }
 
 // answerBacktest leaves the replies of all dates but the last one, which it returns.
@@ -222,47 +203,6 @@ func (s *scratch) eachDate(dates *[]int64) func() error {
 		}
 		return j.f.Part(j.c, &protocol.ReplyHeader{ID: j.h.ID, Applied: s.screened.Applied}, &j.sent, part.AppendTo)
 	}
-}
-
-func answerExplain(ctx context.Context, _ *Node, sc *scratch, m protocol.Message) (protocol.Message, uint64, error) {
-	r := &protocol.Explanation{}
-	err := sc.reader.Explain(ctx, m.(*protocol.Explain), r)
-	return r, r.Applied, err
-}
-
-func answerGroups(ctx context.Context, _ *Node, sc *scratch, m protocol.Message) (protocol.Message, uint64, error) {
-	r := &protocol.GroupList{}
-	err := sc.reader.Groups(ctx, m.(*protocol.Groups), r)
-	return r, r.Applied, err
-}
-
-func answerImports(ctx context.Context, n *Node, _ *scratch, _ protocol.Message) (protocol.Message, uint64, error) {
-	l, err := n.imports(ctx)
-	if err != nil {
-		return nil, 0, err
-	}
-	return l, l.Applied, nil
-}
-
-func answerWrite(ctx context.Context, n *Node, sc *scratch, m protocol.Message) (_ protocol.Message, index uint64, err error) {
-	index, err = n.write(ctx, protocol.WriteOf(m.(protocol.WriteMessage)))
-	return &sc.empty, index, err
-}
-
-func answerPutSubjects(ctx context.Context, n *Node, _ *scratch, m protocol.Message) (_ protocol.Message, index uint64, err error) {
-	p := m.(*protocol.PutSubjects)
-	index, err = n.PutSubjects(ctx, p)
-	return &p.Shadowed, index, err
-}
-
-func answerRemove(ctx context.Context, n *Node, sc *scratch, m protocol.Message) (_ protocol.Message, _ uint64, err error) {
-	sc.removed, err = n.remove(ctx, protocol.WriteOf(m.(protocol.WriteMessage)))
-	return &sc.removed, sc.removed.Index, err
-}
-
-func answerTables(_ context.Context, n *Node, _ *scratch, _ protocol.Message) (protocol.Message, uint64, error) {
-	c := n.engine.Catalog()
-	return c, c.Applied, nil
 }
 
 func answerStats(_ context.Context, n *Node, sc *scratch, _ protocol.Message) (protocol.Message, uint64, error) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
 )
@@ -53,7 +54,7 @@ func (w Warm) Query(ctx context.Context, q protocol.Query, r *protocol.Result) e
 	if err := w.readable(ctx); err != nil {
 		return err
 	}
-	err := w.warm.Query(q, r)
+	_, err := w.warm.Call(ctx, operation.Call{Op: q.Op(), Request: q, Response: r})
 	if errors.Is(err, engine.ErrNotResident) {
 		return ErrWouldBlock
 	}

@@ -17,7 +17,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/disk"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 	"github.com/kamaitachi/kamaitachi/server/state"
-	"github.com/kamaitachi/kamaitachi/server/stream"
 	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
@@ -29,17 +28,15 @@ type Node struct {
 	o         Options
 	nodeID    string
 	clusterID string
-	engine    Engine
+	engine    nodeEngine
 	expiring  atomic.Bool // an entry of dropExpired is in flight
-	warm      Reader      // the engine without its store, for callers that must not block
-	quick     Reader      // the same for event loops, which no screen may hold up
+	warm      reader      // the engine without its store, for callers that must not block
+	quick     reader      // the same for event loops, which no screen may hold up
 	log       replica.Log
 	disk      *disk.Disk
-	raft      *replica.Raft // log, if it is the built-in one of a cluster
-	stream    *stream.Log   // log, if it is an external stream
+	member    membership
 	share     protocol.Share
 	shardKey  *shards.Key
-	native    atomic.Pointer[string] // the advertised address of a node on a stream
 	front     *front
 	listener  *wire.Listener // of front; nil without Options.Listen
 	replies   *replies       // nil = none are kept
@@ -56,7 +53,6 @@ type Node struct {
 	unready  atomic.Bool // queries are not answered yet
 	settling sync.WaitGroup
 	settled  context.CancelFunc // ends settling
-	leaving  sync.Once          // hands leadership over
 	hits     hits
 	json     atomic.Pointer[func() JSONAnswers] // nil = there are none yet
 	scrubber *scrubber                          // nil = files are read only when they are needed
@@ -124,18 +120,17 @@ func Open(o Options) (_ *Node, err error) {
 	if err := n.listen(); err != nil {
 		return nil, err
 	}
-	n.settle()
+	n.startSettling()
 	n.startScrubbing(st)
 	n.startExpiring()
 	return n, nil
 }
 
 // newNode returns a node over its parts, which does not listen yet.
-func newNode(e Engine, warm Reader, log replica.Log, o Options) *Node {
+func newNode(e nodeEngine, warm reader, log replica.Log, o Options) *Node {
 	o = o.withDefaults()
 	n := &Node{o: o, engine: e, warm: warm, quick: warm, log: log, workers: newWorkers(&o), started: time.Now()}
-	n.raft, _ = log.(*replica.Raft)
-	n.stream, _ = log.(*stream.Log)
+	n.member = newMembership(n)
 	n.watches, n.shardKey = newWatches(n), o.shardKey()
 	return n
 }
@@ -163,22 +158,10 @@ func (n *Node) listen() error {
 	}
 	n.front = newFront(n)
 	n.listener = n.front.Listener // before it runs: STATS over the wire reads it
-	if err := n.listener.Start(); err != nil || !n.Clustered() {
+	if err := n.listener.Start(); err != nil {
 		return err
 	}
-	if n.stream != nil {
-		native, err := replica.Advertise(n.o.Stream.Native, n.listener.Addr().String())
-		if err != nil {
-			return fmt.Errorf("%w: Stream.Native: %w", ErrOptions, err)
-		}
-		n.native.Store(&native)
-		return nil
-	}
-	native, err := replica.Advertise(n.o.Cluster.Native, n.listener.Addr().String())
-	if err != nil {
-		return fmt.Errorf("%w: Cluster.Native: %w", ErrOptions, err)
-	}
-	return n.raft.SetNative(native)
+	return n.member.advertise(n.listener.Addr().String())
 }
 
 // Addr returns the address of the native listener, with the port that was really taken; nil if
@@ -201,15 +184,7 @@ func (n *Node) ClusterID() string { return n.clusterID }
 
 // Role returns what the node is at this moment: "master" or "slave" in a cluster, else
 // Options.Role.
-func (n *Node) Role() string {
-	if n.raft != nil {
-		return n.raft.Role()
-	}
-	if n.stream != nil {
-		return replica.RoleMaster
-	}
-	return n.o.Role
-}
+func (n *Node) Role() string { return n.member.role() }
 
 // Started returns when the node was opened.
 func (n *Node) Started() time.Time { return n.started }

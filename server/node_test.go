@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"log/slog"
@@ -11,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"go.uber.org/goleak"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
 	"github.com/kamaitachi/kamaitachi/server/replica"
@@ -35,14 +37,14 @@ func finance() []protocol.Table {
 
 // hooked is the real engine, whose queries can be held up or made to panic.
 type hooked struct {
-	Engine
+	*engine.Engine
 	search   atomic.Pointer[func()] // called by every SEARCH, which runs in a worker
 	snapshot atomic.Pointer[func()] // called by every SNAPSHOT, which runs on the loop when it is short
 }
 
-func (h *hooked) Query(q protocol.Query, r *protocol.Result) error {
+func (h *hooked) Call(ctx context.Context, c operation.Call) (uint64, error) {
 	var hook *func()
-	switch q.Op() { // no map: BenchmarkHandle measures what stands around it
+	switch c.Op { // no map: BenchmarkHandle measures what stands around it
 	case protocol.OpSearch:
 		hook = h.search.Load()
 	case protocol.OpSnapshot:
@@ -51,7 +53,7 @@ func (h *hooked) Query(q protocol.Query, r *protocol.Result) error {
 	if hook != nil {
 		(*hook)()
 	}
-	return h.Engine.Query(q, r)
+	return h.Engine.Call(ctx, c)
 }
 
 // holdSearches makes every SEARCH wait until the returned function is called.
@@ -99,7 +101,7 @@ func startNode(t testing.TB, o Options) (*Node, *hooked) {
 		t.Fatal(err)
 	}
 	h := &hooked{Engine: e}
-	var warm Reader = h
+	var warm reader = h
 	if o.Engine.HistoryBytes > 0 {
 		warm = e.Memory()
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -36,7 +37,11 @@ func TestEveryOperationIsAnswered(t *testing.T) {
 			}
 			continue
 		}
-		if hd.answer == nil {
+		if o.Kind == protocol.KindListing || o.Kind == protocol.KindWrite {
+			if _, err := n.Call(t.Context(), operation.Call{Op: op, Request: o.Request(), Response: o.Reply()}); errors.Is(err, protocol.ErrUnsupported) {
+				t.Errorf("%s has no handler in the engine: %v", op, err)
+			}
+		} else if hd.answer == nil {
 			t.Errorf("%s has no handler", op)
 		}
 		if (hd.cost != nil) != (o.Cost == protocol.CostEstimated) {

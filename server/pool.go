@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/invariants"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
 	"github.com/kamaitachi/kamaitachi/internal/net/bufpool"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/cache"
 	"github.com/kamaitachi/kamaitachi/server/engine"
@@ -228,7 +229,8 @@ func (j *job) Compute() {
 		reader = j.f.node.engine
 	}
 	ctx, cancel := j.c.Context(), func() {}
-	if handlers[j.h.Op].timed {
+	// Only a cold query can wait, for the disk or for other shards.
+	if handlers[j.h.Op].timed || j.h.Op.Operation().Kind == protocol.KindListing || j.cold && j.h.Deadline != 0 {
 		ctx, cancel = j.f.Deadline(j.c, &j.h, j.began)
 	}
 	defer cancel()
@@ -236,7 +238,10 @@ func (j *job) Compute() {
 }
 
 // compute answers a request with a scratch of its own.
-func (f *front) compute(ctx context.Context, j *job, reader Reader) {
+func (f *front) compute(ctx context.Context, j *job, reader reader) {
+	if string(j.h.User) == operation.ForwardedUser {
+		ctx = operation.AsForwarded(ctx)
+	}
 	var sc *scratch
 	select {
 	case sc = <-f.scratches:

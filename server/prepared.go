@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
 	"github.com/kamaitachi/kamaitachi/server/wire"
@@ -83,8 +84,11 @@ func answerPrepare(ctx context.Context, _ *Node, sc *scratch, m protocol.Message
 		if h.screen, err = sc.reader.PrepareScreen(ctx, q, &sc.screened); err == nil {
 			size, applied = size+h.screen.Size(), &sc.screened.Applied
 		}
-	} else if h.query, err = sc.reader.Prepare(sc.preparing.(protocol.Query), &sc.result); err == nil {
-		size += h.query.Size()
+	} else {
+		h.query = new(engine.Prepared)
+		if _, err = sc.reader.Call(ctx, operation.Call{Op: protocol.OpPrepare, Request: sc.preparing, Response: &sc.result, Prepared: h.query}); err == nil {
+			size += h.query.Size()
+		}
 	}
 	if err != nil {
 		return nil, 0, err
@@ -93,7 +97,7 @@ func answerPrepare(ctx context.Context, _ *Node, sc *scratch, m protocol.Message
 	return &sc.handle, *applied, err
 }
 
-func answerExecute(_ context.Context, _ *Node, sc *scratch, m protocol.Message) (protocol.Message, uint64, error) {
+func answerExecute(ctx context.Context, _ *Node, sc *scratch, m protocol.Message) (protocol.Message, uint64, error) {
 	e := m.(*protocol.Execute)
 	switch {
 	case sc.executed.screen != nil:
@@ -101,7 +105,8 @@ func answerExecute(_ context.Context, _ *Node, sc *scratch, m protocol.Message) 
 	case sc.executed.query == nil:
 		return nil, 0, wire.UnknownHandle(e.Handle)
 	}
-	return sc.answered(sc.reader.Execute(sc.executed.query, &e.Change, sc.encodeOnly()))
+	applied, err := sc.reader.Call(ctx, operation.Call{Op: protocol.OpExecute, Request: e, Response: sc.encodeOnly(), Prepared: sc.executed.query})
+	return &sc.result, applied, err
 }
 
 // answerExecuteScreen leaves the replies of several dates as answerBacktest does.

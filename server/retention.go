@@ -20,10 +20,7 @@ func (n *Node) dropExpired(ctx context.Context) { n.expire(context.WithoutCancel
 
 // expire is dropExpired until ctx ends. It returns false after a failure.
 func (n *Node) expire(ctx context.Context) bool {
-	e, ok := n.engine.(interface{ Backlog() (string, bool) })
-	if !ok {
-		return true
-	}
+	e := n.engine
 	for table, left := e.Backlog(); left && n.expiring.CompareAndSwap(false, true); table, left = e.Backlog() {
 		step, cancel := context.WithTimeout(ctx, expireTimeout)
 		_, err := n.submit(step, &protocol.Write{Remove: &protocol.Remove{Kind: protocol.RemoveExpired, Table: table}})

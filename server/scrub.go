@@ -73,38 +73,18 @@ func (s *scrubber) run(ctx context.Context) {
 		default:
 			s.rounds.Add(1)
 		}
-		if s.damaged.Load() != nil && s.awaitMended(ctx) {
+		if s.damaged.Load() != nil && s.n.member.awaitRepaired(ctx) {
 			wait = 0 // whether all is whole now
 		}
 	}
 }
 
-// awaitMended waits until the data of a member of a cluster are replaced. It returns false if they
-// are not going to be.
-func (s *scrubber) awaitMended(ctx context.Context) bool {
-	if s.n.raft == nil || s.n.raft.Mending() == "" {
-		return false
-	}
-	for s.n.raft.Mending() != "" {
-		changed := s.n.raft.Changed()
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return false
-		}
-	}
-	return true
-}
-
 // round reads all files once.
 func (s *scrubber) round(ctx context.Context) error {
 	pace := func(bytes int) error { return s.pace(ctx, bytes) }
-	if s.n.raft != nil {
-		damaged, err := s.n.raft.Scrub(pace)
-		s.found.Add(uint64(len(damaged)))
-		if err != nil {
-			return err
-		}
+	inLog, err := s.n.member.scrubLog(pace)
+	if s.found.Add(uint64(inLog)); err != nil {
+		return err
 	}
 	damaged, err := s.state.Scrub(pace)
 	if len(damaged) > 0 {
@@ -126,22 +106,12 @@ func (s *scrubber) report(damaged []*store.Damage) {
 	}
 	text := strings.Join(names, "; ")
 	known := s.damaged.Swap(&text) != nil
-	replaced := s.n.raft != nil && s.n.raft.Mend(text)
+	line := s.n.member.repair(text)
 	if known {
 		return
 	}
 	s.found.Add(uint64(len(damaged)))
-	if replaced {
-		s.n.o.Logger.Error("a file of the store is damaged; replacing the data with a copy from another node", "damage", text)
-		return
-	}
-	if s.n.stream != nil {
-		s.n.o.Logger.Error("a file of the store is damaged; move the data directory away and restart the node, which then loads a "+
-			"checkpoint and the log", "damage", text)
-		return
-	}
-	s.n.o.Logger.Error("a file of the store is damaged, and no other node has a copy; export what is needed and restore a backup, "+
-		"see docs/disks.md, Damage", "damage", text)
+	s.n.o.Logger.Error(line, "damage", text)
 }
 
 // pace waits before that many bytes are read: for as long as the rate says, and while the node is

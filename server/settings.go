@@ -1,12 +1,9 @@
 package server
 
 import (
-	"context"
-	"errors"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
 // withoutImpliedFlags returns p without the per-share flags that only repeat what the units imply.
@@ -46,21 +43,4 @@ func withoutImpliedFlags(p *protocol.PutTables, catalog []*protocol.Table) *prot
 		}
 	}
 	return &out
-}
-
-// allowStore returns nil if every member of the cluster can open the store in dir.
-func (n *Node) allowStore(ctx context.Context, dir string) error {
-	if n.raft == nil {
-		return nil
-	}
-	st, err := store.Open(dir, store.Options{ReadOnly: true, Logger: n.o.Logger})
-	if err != nil {
-		return err
-	}
-	extended := st.Extended()
-	tables, err := st.Tables()
-	if err := errors.Join(err, st.Close()); err != nil || !extended {
-		return err
-	}
-	return n.raft.AllowCatalog(ctx, tables)
 }

@@ -10,18 +10,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
-// shardServer is an Engine that takes part in the queries of other shards. Engine itself cannot
-// gain a method.
-type shardServer interface {
-	ServeShard(ctx context.Context, q *protocol.ShardCall, r *protocol.ShardReply) error
-	TryShard(q *protocol.ShardCall, r *protocol.ShardReply) bool
-	Partial(table string) bool
-}
-
-var (
-	_ shardServer         = (*engine.Engine)(nil)
-	_ engine.ShardStarter = (*shards.Client)(nil)
-)
+var _ engine.ShardStarter = (*shards.Client)(nil)
 
 // sharded reports whether the node is one of a cluster with several shards.
 func (o *Options) sharded() bool { return o.Stream != nil && o.Stream.Shards > 1 }
@@ -62,23 +51,21 @@ func (s *Stream) readers(shard int) (addresses []string) {
 }
 
 func answerShard(ctx context.Context, n *Node, _ *scratch, m protocol.Message) (protocol.Message, uint64, error) {
-	e, ok := n.engine.(shardServer)
-	if !ok || !n.o.sharded() {
+	if !n.o.sharded() {
 		return nil, 0, protocol.Errorf(protocol.CodeUnsupported, "this node is not a shard of a cluster")
 	}
 	q, r := m.(*protocol.ShardCall), new(protocol.ShardReply)
 	if err := n.shardKey.Verify(q); err != nil {
 		return nil, 0, protocol.Errorf(protocol.CodeForbidden, "%v", err)
 	}
-	err := e.ServeShard(ctx, q, r)
+	err := n.engine.ServeShard(ctx, q, r)
 	return r, n.engine.Applied(), err
 }
 
 // tryShard appends the response to a call of another shard if it can be executed on the loop. It
 // leaves all errors to answerShard.
 func (f *front) tryShard(lo *wire.Loop, sc *scratch, out []byte, h *protocol.RequestHeader, payload []byte) (_ []byte, ok bool) {
-	e, ok := f.node.engine.(shardServer)
-	if !ok || !f.node.o.sharded() || len(payload) > maxLoopFrame || lo.Budget <= 0 || f.mustWait(h) {
+	if !f.node.o.sharded() || len(payload) > maxLoopFrame || lo.Budget <= 0 || f.mustWait(h) {
 		return out, false
 	}
 	m, err := sc.decode(h.Op, payload)
@@ -86,7 +73,7 @@ func (f *front) tryShard(lo *wire.Loop, sc *scratch, out []byte, h *protocol.Req
 		return out, false
 	}
 	q, r := m.(*protocol.ShardCall), new(protocol.ShardReply)
-	if f.node.shardKey.Verify(q) != nil || !e.TryShard(q, r) {
+	if f.node.shardKey.Verify(q) != nil || !f.node.engine.TryShard(q, r) {
 		return out, false
 	}
 	lo.Budget -= maxLoopCost
@@ -101,11 +88,7 @@ const maxCoordinators = 32
 // nodes, which costs a worker two switches of threads each time, and a plain goroutine none.
 func (n *Node) coordinates(m protocol.Message) bool {
 	q, ok := m.(*protocol.Screen)
-	if !ok || !n.o.sharded() {
-		return false
-	}
-	e, ok := n.engine.(shardServer)
-	return ok && e.Partial(q.Table)
+	return ok && n.o.sharded() && n.engine.Partial(q.Table)
 }
 
 // coordinate executes such a screen, or queues it for the workers if too many are running.

@@ -28,7 +28,7 @@ func (n *Node) makeWay(ctx context.Context, w *protocol.Write, rejection error) 
 		}
 		dry := *w.Remove
 		dry.Dry = true
-		if _, err := n.preview(ctx, &protocol.Write{Remove: &dry}); err != nil {
+		if _, err := n.engine.PreviewAll(ctx, &protocol.Write{Remove: &dry}); err != nil {
 			return err
 		}
 		if _, err := n.PutTables(ctx, gone.DeletedIn(&protocol.PutTables{})); err != nil {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/kamaitachi/kamaitachi/internal/query/call"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
@@ -31,7 +31,7 @@ type request struct {
 
 // Call executes any read with its caller's context. It is for the node; other programs use the
 // methods of each operation. c.Prepared is a *Prepared.
-func (r Reader) Call(ctx context.Context, c call.Call) (applied uint64, err error) {
+func (r Reader) Call(ctx context.Context, c operation.Call) (applied uint64, err error) {
 	switch p, _ := c.Prepared.(*Prepared); c.Op {
 	case protocol.OpPrepare:
 		err = r.prepare(ctx, p, c.Request.(protocol.Query), c.Response.(*protocol.Result))
@@ -43,7 +43,7 @@ func (r Reader) Call(ctx context.Context, c call.Call) (applied uint64, err erro
 	if err != nil {
 		return 0, err
 	}
-	return *call.Applied(c.Response), nil
+	return *operation.Applied(c.Response), nil
 }
 
 // errSplit means that a request reads a table of which this engine has only a share. It never
@@ -93,7 +93,7 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 		}
 		*response = *all
 	default:
-		return call.Unsupported(r.op)
+		return operation.Unsupported(r.op)
 	}
 	return nil
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/query/call"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -27,7 +27,7 @@ func resolveSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, e
 			return q, nil
 		}
 	}
-	own := call.Copy(q)
+	own := operation.Copy(q)
 	return own, own.(interface{ ResolveSaved([]*protocol.Table) error }).ResolveSaved(rt.Catalog().CopyTables())
 }
 

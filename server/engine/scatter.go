@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
-	"github.com/kamaitachi/kamaitachi/internal/query/call"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
@@ -60,7 +60,7 @@ func (r Reader) scatter(ctx context.Context, q request) error {
 		}
 		j := &job{request: &q, root: rt, header: taskHeader{kind: taskRead, index: rt.Applied(), nextChange: rt.NextChange(), now: r.e.now()}}
 		err := j.run(r.e.working(ctx, false))
-		if mixed, ok := errors.AsType[*exchange.VersionError](err); ok && r.root == nil && !call.Forwarded(ctx) {
+		if mixed, ok := errors.AsType[*exchange.VersionError](err); ok && r.root == nil && !operation.Forwarded(ctx) {
 			err = r.e.forward(ctx, mixed, try, rt.Applied(), &q)
 		} else if ok || j.x == nil { // its caller forwards it, or its own requests have tried again
 			return err

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/query/call"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
@@ -30,11 +30,11 @@ func (r *request) encode() []byte {
 func decodeRequest(body []byte) (*request, error) {
 	in := partial.NewReader(body)
 	q := &request{op: protocol.Op(in.Count(int(protocol.MaxOp) + 1)), done: in.Count(protocol.MaxBacktestDates), each: func() error { return nil }}
-	operation := q.op.Operation()
-	if operation.Kind != protocol.KindQuery && operation.Kind != protocol.KindListing {
+	row := q.op.Operation()
+	if row.Kind != protocol.KindQuery && row.Kind != protocol.KindListing {
 		return nil, partial.ErrMalformed
 	}
-	q.message, q.response = operation.Request(), operation.Reply()
+	q.message, q.response = row.Request(), row.Reply()
 	in.Message(q.message)
 	if asked, ok := q.message.(*protocol.Screen); ok && in.More() {
 		var executed protocol.ExecuteScreen
@@ -65,7 +65,7 @@ func (r *request) dates() []int64 {
 type forwarder interface {
 	// Forward has a node execute a read as it would a client's, at an index or later. c.Prepared is
 	// the message that an execution runs.
-	Forward(ctx context.Context, node string, index uint64, c call.Call) error
+	Forward(ctx context.Context, node string, index uint64, c operation.Call) error
 }
 
 // forward passes the rest of a request to a node of another version, a different one on each try.
@@ -75,7 +75,7 @@ func (e *Engine) forward(ctx context.Context, mixed *exchange.VersionError, try 
 	if !ok {
 		return mixed
 	}
-	c := call.Call{Op: q.op, Request: q.message, Response: q.response}
+	c := operation.Call{Op: q.op, Request: q.message, Response: q.response}
 	if len(q.dates()) > 0 {
 		c.Each = func() error { q.done++; return q.each() }
 	}
@@ -89,7 +89,7 @@ func (e *Engine) forward(ctx context.Context, mixed *exchange.VersionError, try 
 	case q.change != protocol.Change{}:
 		c.Op, c.Request, c.Prepared = protocol.OpExecute, &protocol.Execute{Change: q.change}, q.message
 	}
-	call.Clear(q.response) // it may refer to this engine's subjects, which a decoder would overwrite
+	operation.Clear(q.response) // it may refer to this engine's subjects, which a decoder would overwrite
 	nodes := slices.Sorted(slices.Values(mixed.Nodes))
 	err := to.Forward(ctx, nodes[try%len(nodes)], index, c)
 	q.hideNumbers()

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/kamaitachi/kamaitachi/internal/query/call"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
@@ -179,7 +179,7 @@ func TestShardsFailWholeQueriesAndNoOthers(t *testing.T) {
 	t.Run("a ranking ends with its caller's context", func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		e.SetShards(flakyShards{s, func(int, *protocol.ShardCall) bool { cancel(); <-t.Context().Done(); return true }})
-		_, err := e.Call(ctx, call.Call{Op: protocol.OpSnapshot, Request: splitRanking("px", "close", 0, 5), Response: new(protocol.Result)})
+		_, err := e.Call(ctx, operation.Call{Op: protocol.OpSnapshot, Request: splitRanking("px", "close", 0, 5), Response: new(protocol.Result)})
 		if s.link(); !errors.Is(err, context.Canceled) {
 			t.Errorf("got %v", err)
 		}

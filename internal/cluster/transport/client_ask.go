@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -45,27 +46,52 @@ func (c *Client) Call(ctx context.Context, op protocol.Op, in, answer protocol.M
 	ask := request{op: op, in: in, out: answer, how: how}
 	ask.class, ask.key = routeOf(op, in)
 	applied, err = c.do(ctx, &ask)
-	switch l := answer.(type) {
-	case *protocol.SubjectList:
-		settle(l, &l.Applied, applied, err)
-	case *protocol.ValueList:
-		settle(l, &l.Applied, applied, err)
-	case *protocol.ScreenResult:
-		settle(l, &l.Applied, applied, err)
-	case *protocol.Explanation:
-		settle(l, &l.Applied, applied, err)
-	case *protocol.GroupList:
-		settle(l, &l.Applied, applied, err)
-	case *protocol.Performance:
-		settle(l, &l.Applied, applied, err)
-	case *protocol.ImportList:
-		settle(l, &l.Applied, applied, err)
-	case *protocol.FeedList:
-		settle(l, &l.Applied, applied, err)
-	case *protocol.Catalog:
-		settle(l, &l.Applied, applied, err)
+	if at := operation.Applied(answer); at != nil {
+		if err != nil {
+			operation.Clear(answer)
+		}
+		*at = applied
 	}
 	return applied, err
+}
+
+// Do sends any call, in the way that its operation takes. Its Prepared is a message, which is
+// prepared for this one execution.
+func (c *Client) Do(ctx context.Context, o operation.Call, how CallOptions) (applied uint64, err error) {
+	if w, ok := o.Request.(protocol.WriteMessage); ok {
+		return c.write(ctx, operation.Copy(w), o.Response, how)
+	}
+	each := func(applied uint64) error {
+		*operation.Applied(o.Response) = applied
+		return o.Each()
+	}
+	switch {
+	case o.Prepared != nil:
+		err = c.executeOnce(ctx, o, how, each)
+	case o.Op.Operation().Kind == protocol.KindQuery:
+		err = c.Query(ctx, o.Request.(protocol.Query), o.Response.(*protocol.Result), how)
+	case o.Each != nil:
+		err = c.CallMany(ctx, o.Op, o.Request, o.Response, how, each)
+	default:
+		return c.Call(ctx, o.Op, o.Request, o.Response, how)
+	}
+	return *operation.Applied(o.Response), err
+}
+
+func (c *Client) executeOnce(ctx context.Context, o operation.Call, how CallOptions, each func(applied uint64) error) error {
+	p, err := c.Prepare(ctx, o.Prepared.(protocol.Message), how)
+	if err != nil {
+		return err
+	}
+	defer p.Close()
+	if e, ok := o.Request.(*protocol.Execute); ok {
+		return p.Execute(ctx, &e.Change, o.Response.(*protocol.Result), how)
+	}
+	change, r := &o.Request.(*protocol.ExecuteScreen).ScreenChange, o.Response.(*protocol.ScreenResult)
+	if o.Each != nil {
+		return p.ExecuteMany(ctx, change, r, how, each)
+	}
+	return p.ExecuteScreen(ctx, change, r, how)
 }
 
 // settle empties a listing after an error, and sets its applied index, which lies in it.

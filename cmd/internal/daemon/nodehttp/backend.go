@@ -74,36 +74,32 @@ func (b *Backend) Ready(context.Context) []httpcompat.Check {
 
 // Put writes reports through the master.
 func (b *Backend) Put(ctx context.Context, w *protocol.Put) (uint64, error) {
-	return through(ctx, b.Forwarder, w, nil, b.Node.Put)
+	return b.calls().Put(ctx, w)
 }
 
 // Delete removes the reports of subjects through the master.
 func (b *Backend) Delete(ctx context.Context, w *protocol.Delete) (uint64, error) {
-	return through(ctx, b.Forwarder, w, nil, b.Node.Delete)
+	return b.calls().Delete(ctx, w)
 }
 
 // PutTables creates tables and appends indicators to them through the master.
 func (b *Backend) PutTables(ctx context.Context, w *protocol.PutTables) (uint64, error) {
-	return through(ctx, b.Forwarder, w, nil, b.Node.PutTables)
+	return b.calls().PutTables(ctx, w)
 }
 
 // PutSubjects creates and changes subjects through the master.
 func (b *Backend) PutSubjects(ctx context.Context, w *protocol.PutSubjects) (uint64, error) {
-	return through(ctx, b.Forwarder, w, &w.Shadowed, func(ctx context.Context, own *protocol.PutSubjects) (uint64, error) {
-		index, err := b.Node.PutSubjects(ctx, own)
-		w.Shadowed = own.Shadowed
-		return index, err
-	})
+	return b.calls().PutSubjects(ctx, w)
 }
 
 // Remove deletes by condition through the master.
 func (b *Backend) Remove(ctx context.Context, w *protocol.Remove) (protocol.Removed, error) {
-	return counting(ctx, b.Forwarder, w, b.Node.Remove)
+	return b.calls().Remove(ctx, w)
 }
 
 // Rename gives a subject another key through the master.
 func (b *Backend) Rename(ctx context.Context, w *protocol.Rename) (protocol.Removed, error) {
-	return counting(ctx, b.Forwarder, w, b.Node.Rename)
+	return b.calls().Rename(ctx, w)
 }
 
 // Breakers are none besides those of the endpoints: a node's reads ask nobody.

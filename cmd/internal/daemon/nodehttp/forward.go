@@ -13,6 +13,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/gateway"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -79,45 +80,29 @@ func (f *Forwarder) elsewhere(err error) bool {
 	return e.Code == protocol.CodeNotMaster || e.Code == protocol.CodeUnknownOutcome || e.Code == protocol.CodeUnavailable
 }
 
-// writeMessage is a pointer to a write.
-type writeMessage[W any] interface {
-	*W
-	protocol.WriteMessage
-}
-
-// through carries out a write here, or else through the master. w is not changed. answer is what
-// the write returns beside its index; nil = nothing.
-func through[W any, P writeMessage[W]](ctx context.Context, f *Forwarder, w P, answer protocol.Message,
-	here func(context.Context, P) (uint64, error)) (uint64, error) {
-	if f == nil || f.node.OnStream() { // there, the forwarder only asks other nodes for statistics
-		return here(ctx, w)
+// Call executes an operation on this node or, if it is a write that this node cannot order, on the
+// master. The request is not changed.
+func (b *Backend) Call(ctx context.Context, c operation.Call) (uint64, error) {
+	f := b.Forwarder
+	if !c.Op.Writes() || f == nil || b.OnStream() { // there, the forwarder only asks other nodes for statistics
+		return b.Node.Call(ctx, c)
 	}
-	own := *w
-	w = &own
-	if origin := w.WriteOrigin(); !origin.Given() {
+	c.Request = operation.Copy(c.Request)
+	if origin := c.Request.(protocol.WriteMessage).WriteOrigin(); !origin.Given() {
 		*origin = f.origin()
 	}
-	index, err := here(ctx, w)
+	index, err := b.Node.Call(ctx, c)
 	if !f.elsewhere(err) || !f.nodes.Connected() {
 		return index, err
 	}
-	if index, err = transport.Write(ctx, f.nodes, w, answer, transport.CallOptions{User: auth.UserOf(ctx)}); err != nil {
+	if index, err = f.nodes.Do(ctx, c, transport.CallOptions{User: auth.UserOf(ctx)}); err != nil {
 		return 0, gateway.Answered(err)
 	}
 	f.show(ctx, index)
 	return index, nil
 }
 
-// counting is through for a write that returns what it removed.
-func counting[W any, P writeMessage[W]](ctx context.Context, f *Forwarder, w P,
-	here func(context.Context, P) (protocol.Removed, error)) (done protocol.Removed, err error) {
-	_, err = through(ctx, f, w, &done, func(ctx context.Context, w P) (uint64, error) {
-		var err error
-		done, err = here(ctx, w)
-		return done.Index, err
-	})
-	return done, err
-}
+func (b *Backend) calls() operation.Handler { return b.Call }
 
 // showWait bounds how long a write that went through another node waits to be seen here too.
 const showWait = time.Second

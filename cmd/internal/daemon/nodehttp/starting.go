@@ -9,12 +9,15 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/httpcompat"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Starting implements the JSON endpoints for a node that is opening: health checks say what it
 // waits for, and all other requests are answered as unavailable with that reason.
 type Starting struct {
+	operation.Handler // rejects every operation
+
 	c     *conf.Config
 	waits func() error                 // what the node waits for before it opens its data, or nil
 	space atomic.Pointer[func() error] // returns why a write waits for space, or nil; nil until the disk is watched
@@ -26,7 +29,9 @@ var _ httpcompat.Backend = (*Starting)(nil)
 // NewStarting returns the backend of a node that is opening. waits returns what the node waits for
 // before it opens its data, or nil.
 func NewStarting(c *conf.Config, waits func() error) *Starting {
-	return &Starting{c: c, waits: waits, began: time.Now()}
+	s := &Starting{c: c, waits: waits, began: time.Now()}
+	s.Handler = func(context.Context, operation.Call) (uint64, error) { return 0, s.unavailable() }
+	return s
 }
 
 // Watch sets the function that returns why the node waits for space, or nil.
@@ -107,65 +112,5 @@ func (s *Starting) Requests(context.Context, *protocol.RequestList) error { retu
 // Breakers returns none.
 func (s *Starting) Breakers() []httpcompat.Breaker { return nil }
 
-// ResetCache returns an error, like all methods below.
+// ResetCache returns an error.
 func (s *Starting) ResetCache(context.Context) error { return s.unavailable() }
-
-func (s *Starting) Query(context.Context, protocol.Query, *protocol.Result) error {
-	return s.unavailable()
-}
-
-func (s *Starting) Subjects(context.Context, *protocol.ListSubjects, *protocol.SubjectList) error {
-	return s.unavailable()
-}
-
-func (s *Starting) Catalog(context.Context, *protocol.Catalog) error { return s.unavailable() }
-
-func (s *Starting) Put(context.Context, *protocol.Put) (uint64, error) { return 0, s.unavailable() }
-
-func (s *Starting) Delete(context.Context, *protocol.Delete) (uint64, error) {
-	return 0, s.unavailable()
-}
-
-func (s *Starting) PutTables(context.Context, *protocol.PutTables) (uint64, error) {
-	return 0, s.unavailable()
-}
-
-func (s *Starting) PutSubjects(context.Context, *protocol.PutSubjects) (uint64, error) {
-	return 0, s.unavailable()
-}
-
-func (s *Starting) Values(context.Context, *protocol.ListValues, *protocol.ValueList) error {
-	return s.unavailable()
-}
-
-func (s *Starting) Screen(context.Context, *protocol.Screen, *protocol.ScreenResult) error {
-	return s.unavailable()
-}
-
-func (s *Starting) Backtest(context.Context, *protocol.Backtest, *protocol.ScreenResult, func() error) error {
-	return s.unavailable()
-}
-
-func (s *Starting) Explain(context.Context, *protocol.Explain, *protocol.Explanation) error {
-	return s.unavailable()
-}
-
-func (s *Starting) Groups(context.Context, *protocol.Groups, *protocol.GroupList) error {
-	return s.unavailable()
-}
-
-func (s *Starting) Returns(context.Context, *protocol.Returns, *protocol.Performance) error {
-	return s.unavailable()
-}
-
-func (s *Starting) Imports(context.Context, *protocol.ImportList) error { return s.unavailable() }
-
-func (s *Starting) Feeds(context.Context, *protocol.FeedList) error { return s.unavailable() }
-
-func (s *Starting) Remove(context.Context, *protocol.Remove) (protocol.Removed, error) {
-	return protocol.Removed{}, s.unavailable()
-}
-
-func (s *Starting) Rename(context.Context, *protocol.Rename) (protocol.Removed, error) {
-	return protocol.Removed{}, s.unavailable()
-}

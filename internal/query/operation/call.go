@@ -1,11 +1,12 @@
-// Package call is the one form in which an operation passes between the layers of a process: HTTP
-// endpoints, access checks, a gateway, a node and its engine. A layer that treats all operations
-// alike is one Handler, and does not change when an operation is added.
-package call
+// Package operation is the one form in which an operation passes between the layers of a process:
+// HTTP endpoints, access checks, a gateway, a node and its engine. A layer that treats all
+// operations alike is one Handler, and does not change when an operation is added.
+package operation
 
 import (
 	"context"
 	"reflect"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -27,9 +28,14 @@ type Call struct {
 // of the request.
 type Handler func(ctx context.Context, c Call) (applied uint64, err error)
 
+// Caller is a layer whose method Call is a Handler.
+type Caller interface {
+	Call(ctx context.Context, c Call) (applied uint64, err error)
+}
+
 // Unsupported is the error of a handler that does not serve an operation.
 func Unsupported(op protocol.Op) error {
-	return protocol.Errorf(protocol.CodeUnsupported, "this server does not support %s", op)
+	return protocol.Errorf(protocol.CodeUnsupported, "this server does not compute %s", strings.ToLower(op.String()))
 }
 
 // Applied returns the field Applied, which the response of every read has, or else nil.
