@@ -201,6 +201,7 @@ func (s *streamMember) appendMembers(list protocol.StatList) protocol.StatList {
 		stat("stream_unusable", flag[st.Problem != nil]),
 		stat("stream_unsafe", flag[st.Risks != ""]),
 		stat("stream_reopened", st.Reopened),
+		stat(statWriteLevel, replica.MaxWriteLevel()),
 	)
 	c := st.Checkpoints
 	if c == nil {

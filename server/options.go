@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/shards"
 	"github.com/kamaitachi/kamaitachi/internal/net/sniff"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
@@ -100,6 +101,7 @@ type Options struct {
 	Logger *slog.Logger
 
 	sender *backup.Sender // set by Open before the log, which may apply a hold record at once
+	peers  *shards.Client // of a node on a stream
 }
 
 // Limits of the native protocol's clients.

@@ -15,13 +15,14 @@ var _ engine.ShardStarter = (*shards.Client)(nil)
 // sharded reports whether the node is one of a cluster with several shards.
 func (o *Options) sharded() bool { return o.Stream != nil && o.Stream.Shards > 1 }
 
-// connectShards connects the engine of a state to the other shards. The result disconnects it.
+// connectShards connects a state on a stream to the other nodes. The result disconnects it.
 func (o *Options) connectShards(st *state.State) (disconnect func() error) {
-	if !o.sharded() {
+	if o.Stream == nil {
 		return func() error { return nil }
 	}
 	s := o.Stream
 	client := shards.New(shards.Options{Nodes: s.readers, Identity: st.Identity, Secret: s.Secret, Token: s.Token, TLS: o.TLS, Dial: s.Dial})
+	o.peers = client
 	st.Engine().SetShards(client)
 	return func() error {
 		st.Engine().CloseShards()

@@ -30,6 +30,8 @@ type Stream struct {
 	// Peers returns all known nodes, with or without this one. It is called often and must not
 	// block. Default: no other node is known.
 	Peers func() []Peer
+	// PeersKnown reports whether Peers has received a list yet. Default: always.
+	PeersKnown func() bool
 	// Secret is the secret of the cluster, and Token what this node presents to other nodes.
 	Secret []byte
 	Token  string
@@ -85,6 +87,10 @@ func (o *Options) streamOptions(st *state.State) stream.Options {
 	return stream.Options{
 		Driver: s.Driver, Machine: st, Shard: s.Shard, Shards: s.Shards, Queue: o.Log, Timeout: s.Timeout, MaxLag: s.MaxLag,
 		Admit: s.Admit, Abort: s.Abort, OnWait: s.OnWait, OnFailure: s.OnFailure, OnHold: o.sender.Hold,
+		Gate: func(ctx context.Context, level uint64) error {
+			_, self := st.Identity()
+			return o.checkLevel(ctx, self, level)
+		},
 	}
 }
 

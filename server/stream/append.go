@@ -31,6 +31,9 @@ func (l *Log) Append(ctx context.Context, w *protocol.Write) (uint64, error) {
 	if err := l.Writable(); err != nil {
 		return 0, err
 	}
+	if err := l.allow(ctx, replica.WriteLevel(w)); err != nil {
+		return 0, err
+	}
 	return l.queue.Append(ctx, w)
 }
 
@@ -86,7 +89,7 @@ func (l *Log) appendGroup(group replica.Group) {
 func (l *Log) header(k kind) header {
 	at := l.current().at
 	h := header{Version: formatVersion, Kind: k, Shards: uint16(l.o.Shards), Cluster: l.cluster, Time: l.o.Queue.Now().Unix(),
-		Base: at.index, BaseChain: at.chain}
+		Level: uint16(l.level.Load()), Base: at.index, BaseChain: at.chain}
 	rand.Read(h.Nonce[:]) // it never returns an error
 	return h
 }
@@ -206,6 +209,9 @@ func (l *Log) InstallIf(ctx context.Context, dir string, allowed func() error) (
 	if err != nil {
 		return 0, fmt.Errorf("read the catalog of the backup: %w", err)
 	}
+	if err := l.allow(ctx, uint64(level)); err != nil {
+		return 0, err
+	}
 	name, err := l.o.Keeper.Stage(ctx, dir)
 	if err != nil {
 		return 0, errUnavailable(fmt.Errorf("upload the backup to the checkpoints: %w", err))
@@ -214,7 +220,7 @@ func (l *Log) InstallIf(ctx context.Context, dir string, allowed func() error) (
 		return 0, err
 	}
 	h := l.header(kindInstall)
-	h.Level = level
+	h.Level = max(h.Level, level)
 	r, err := l.submit(ctx, h, append(newRecord(len(name)), name...))
 	return r.index, err
 }

@@ -176,6 +176,7 @@ func (l *Log) verify(at position, r Record) (s step, err error) {
 		}
 	}
 	l.history[r.Index%historySize] = s.at
+	l.noteLevel(&s.header)
 	return s, nil
 }
 

@@ -200,7 +200,8 @@ func (l *Log) align(ctx context.Context) error {
 	case at.record != (position{}).next(&e).record:
 		return fmt.Errorf("%w: record %d is not the one that this node applied; %s", ErrRecreated, at.index, adviceLost)
 	}
-	return nil
+	l.noteLevel(&e.header)
+	return e.supported(at.index)
 }
 
 // bridge replaces the state with a checkpoint of at least an index, because the record needed is

@@ -47,6 +47,7 @@ type Log struct {
 	cluster   id
 	queue     *replica.Queue
 	maxRecord atomic.Int64
+	level     atomic.Uint64 // the highest in the stream; 0 = none above baseLevel
 
 	ctx     context.Context // ends with Close or a failure
 	cancel  context.CancelFunc

@@ -2,6 +2,7 @@ package stream
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -47,6 +48,9 @@ type Options struct {
 	// stream, a new id. It returns the cluster that the node must belong to, and whether this node
 	// may begin its stream. Errors are retried. Default: any cluster is joined or begun.
 	Admit func(cluster, node string) (id string, begin bool, err error)
+	// Gate returns why not all nodes can read a write level, or nil. It is called before the first
+	// record of each level that release 0.2.0 lacks. Default: all levels are allowed.
+	Gate func(ctx context.Context, level uint64) error
 	// Abort ends an Open that waits for the service or for a checkpoint. Default: it waits forever.
 	Abort <-chan struct{}
 	// OnWait is told what Open waits for, and nil once it no longer does.

@@ -26,12 +26,15 @@ func (o *overtaken) Append(ctx context.Context, data []byte) (uint64, error) {
 
 // serveTwoShards returns a node of each of two shards with the split table px, and the driver of
 // the second.
-func (w *world) serveTwoShards() ([]*server.Node, *overtaken) {
+func (w *world) serveTwoShards(change ...func([]server.Options)) ([]*server.Node, *overtaken) {
 	var peers atomic.Pointer[[]server.Peer]
 	peers.Store(new([]server.Peer))
 	options := []server.Options{w.serverOptions(), w.serverOptions()}
 	for shard, o := range options {
 		o.Stream.Shard, o.Stream.Shards, o.Stream.Peers = shard, len(options), func() []server.Peer { return *peers.Load() }
+	}
+	for _, f := range change {
+		f(options)
 	}
 	d := &overtaken{delaying: delaying{Driver: options[1].Stream.Driver}}
 	options[1].Stream.Driver = d

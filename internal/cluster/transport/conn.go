@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -221,7 +222,7 @@ func (c *conn) send(call *call, now time.Time) {
 	}
 	var h protocol.RequestHeader // a literal would be copied, which waits until the last request is written
 	h.Op, h.Flags, h.Deadline, h.Trace, h.MinIndex = call.op, call.flags, left, call.trace, call.index
-	if call.user != "" && c.audits && len(call.user) <= protocol.MaxUser {
+	if call.user != "" && (c.audits || call.user == operation.ForwardedUser) && len(call.user) <= protocol.MaxUser {
 		h.Flags, h.User = h.Flags|protocol.FlagUser, []byte(call.user)
 	}
 	h.ID = c.table.put(call)

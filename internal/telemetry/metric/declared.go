@@ -68,6 +68,7 @@ var declared = []Metric{
 	{Stat: "stream_unsafe", Help: "1 if the stream has unsafe settings that allow_unsafe permits."},
 	{Stat: "stream_reopened", Name: "stream_reopened_total", Kind: Counter, Help: "Times the reader of the stream was reopened after " +
 		"a reconnect, an election, a gap or a stall."},
+	{Stat: "write_level", Help: "Highest write level that this node can read from a stream."},
 	{Stat: "checkpoint_index", Help: "Index of the newest checkpoint of this node's shard; 0 = none."},
 	{Stat: "checkpoint_time", Name: "checkpoint_timestamp_seconds", Help: "Time of that checkpoint; 0 = none."},
 	{Stat: "checkpoint_bytes", Help: "Size of that checkpoint."},

@@ -22,8 +22,9 @@ func (m *Membership) StreamOptions(ctx context.Context) (*server.Stream, error) 
 	return &server.Stream{
 		Shard: m.c.Cluster.Shard, Shards: m.c.Cluster.Shards, Native: s.NativePort.Addr(s.Host()), Secret: secret,
 		Timeout: m.c.JetStream.Timeout, Abort: ctx.Done(), Peers: m.listPeers,
-		Admit:  func(cluster, node string) (string, bool, error) { return m.admitToStream(ctx, cluster, node) },
-		OnWait: func(reason error) { m.waits.Store(&reason) },
+		PeersKnown: func() bool { return m.peers.Load() != nil },
+		Admit:      func(cluster, node string) (string, bool, error) { return m.admitToStream(ctx, cluster, node) },
+		OnWait:     func(reason error) { m.waits.Store(&reason) },
 	}, nil
 }
 

@@ -5,6 +5,7 @@ package feeds_test
 import (
 	"bufio"
 	"cmp"
+	"errors"
 	"flag"
 	"fmt"
 	"path/filepath"
@@ -31,18 +32,17 @@ func TestRollingUpgradeKeepsFeedsAndWatches(t *testing.T) {
 		for _, n := range c.Nodes {
 			n.Args = []string{"-set", "cluster.secret_file=" + filepath.Join(c.Dir, "cluster.secret")}
 		}
-		upgradeUnderLoad(t, c, c.AwaitReady)
+		upgradeUnderLoad(t, c, slices.Collect(slices.Chunk(c.Nodes, 1)), c.AwaitReady)
 	})
 	t.Run("shards", func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Nodes: 4})
 		c.Shard(2, natstest.Start(t, 1).URLs()[0])
-		// Both nodes of shard 0 go first, so that a query must combine the versions.
-		c.Nodes[1], c.Nodes[2] = c.Nodes[2], c.Nodes[1]
-		upgradeUnderLoad(t, c, func() { c.AwaitShards(2) }, "-placement", "split")
+		// As docs/upgrading.md says: one node of each shard, and then the others together.
+		upgradeUnderLoad(t, c, [][]*clustertest.Node{c.Nodes[:1], c.Nodes[1:2], c.Nodes[2:]}, func() { c.AwaitShards(2) }, "-placement", "split")
 	})
 }
 
-func upgradeUnderLoad(t *testing.T, c *clustertest.Cluster, awaitReady func(), feedArgs ...string) {
+func upgradeUnderLoad(t *testing.T, c *clustertest.Cluster, steps [][]*clustertest.Node, awaitReady func(), feedArgs ...string) {
 	for _, n := range c.Nodes {
 		n.Program = *oldProgram
 	}
@@ -57,7 +57,7 @@ func upgradeUnderLoad(t *testing.T, c *clustertest.Cluster, awaitReady func(), f
 	w.status(func(f *protocol.Feed) bool { return strings.Contains(f.Cursor, "position") })
 	c.Level()
 
-	var commits, states, screens, events, oldEvents atomic.Int64
+	var commits, states, screens, writes, events, oldEvents atomic.Int64
 	stopChurn := w.churn(&commits)
 	defer w.watchBalance(&states)()
 	defer w.repeat(func() { w.rank(); screens.Add(1) })()
@@ -65,8 +65,11 @@ func upgradeUnderLoad(t *testing.T, c *clustertest.Cluster, awaitReady func(), f
 	gateway := c.StartGatewayOf(cmp.Or(*oldProgram, clustertest.Program(t)), "gateway")
 	c.Within("the gateway is ready", gateway.Ready)
 	w.followByCommand(gateway.Native, &oldEvents)
+	viaGateway := w.through(gateway.Native)
+	defer w.repeat(func() { viaGateway.rank() })()
+	defer w.repeat(w.putAndRemove(slices.Contains(feedArgs, "split"), &writes))()
 	progress := func() {
-		for name, counter := range map[string]*atomic.Int64{"feed": &states, "screens": &screens, "watch": &events, "old watch": &oldEvents} {
+		for name, counter := range map[string]*atomic.Int64{"feed": &states, "screens": &screens, "writes": &writes, "watch": &events, "old watch": &oldEvents} {
 			want := counter.Load() + 5
 			c.Within("progress of the "+name, func() bool { return counter.Load() >= want })
 		}
@@ -75,14 +78,14 @@ func upgradeUnderLoad(t *testing.T, c *clustertest.Cluster, awaitReady func(), f
 		}
 	}
 	progress()
-	for _, n := range c.Nodes {
-		if status := n.Stop(); status != 0 {
-			t.Errorf("%s exits with status %d", n.Name, status)
-		}
-		n.Program = ""
-		n.Start()
+	for i, nodes := range steps {
+		upgrade(t, nodes)
 		awaitReady()
 		progress()
+		mixed := *oldProgram != "" && i < len(steps)-1
+		if err := w.newKindOfWrite(nodes[0].Native); mixed && !errors.Is(err, protocol.ErrUnsupported) || !mixed && err != nil {
+			t.Errorf("a new kind of write after step %d: %v", i+1, err)
+		}
 	}
 	old.stop()
 	w.program = ""
@@ -99,6 +102,64 @@ func upgradeUnderLoad(t *testing.T, c *clustertest.Cluster, awaitReady func(), f
 	if copies := old.copies() + upgraded.copies(); copies != 1 {
 		t.Errorf("the source was copied %d times, want once", copies)
 	}
+}
+
+// upgrade drains some nodes together, and starts them with this version.
+func upgrade(t *testing.T, nodes []*clustertest.Node) {
+	var draining sync.WaitGroup
+	for _, n := range nodes {
+		draining.Go(func() {
+			if status := n.Stop(); status != 0 {
+				t.Errorf("%s exits with status %d", n.Name, status)
+			}
+		})
+	}
+	draining.Wait()
+	for _, n := range nodes {
+		n.Program = ""
+		n.Start()
+	}
+}
+
+// putAndRemove returns a write to each shard, and a removal, whose counts its node gathers after
+// the commit. Neither may fail.
+func (w *world) putAndRemove(split bool, rounds *atomic.Int64) func() {
+	table, put := protocol.Table{Name: "scratch", Indicators: []protocol.Indicator{{ID: "v"}}}, &protocol.Put{Table: "scratch"}
+	if split {
+		table.Placement = protocol.PlacementSplit
+	}
+	if _, err := w.sdk.PutTables(w.Context(), &protocol.PutTables{Tables: []protocol.Table{table}}); err != nil {
+		w.Fatal(err)
+	}
+	for i := range 8 {
+		put.Reports = append(put.Reports, protocol.Report{Subject: fmt.Sprint("scratch", i), ReportDate: protocol.SecondsPerDay, Values: []float64{1}})
+	}
+	return func() {
+		_, putErr := w.sdk.Put(w.Context(), put)
+		done, err := w.sdk.Remove(w.Context(), &protocol.Remove{Kind: protocol.RemoveReports, Table: "scratch"})
+		if err = cmp.Or(putErr, err); err != nil || !done.Repeated && done.Reports != len(put.Reports) {
+			w.Errorf("a write: %+v, %v", done, err)
+		}
+		rounds.Add(1)
+	}
+}
+
+// through returns a copy of the world whose SDK knows only one address.
+func (w *world) through(addr string) *world {
+	via := *w
+	var err error
+	if via.sdk, err = client.Connect(w.Context(), client.Options{Addresses: []string{addr}}); err != nil {
+		w.Fatal(err)
+	}
+	w.Cleanup(func() { via.sdk.Close() })
+	return &via
+}
+
+// newKindOfWrite returns the outcome of a write that release 0.2.0 cannot apply.
+func (w *world) newKindOfWrite(addr string) error {
+	_, err := w.through(addr).sdk.PutTables(w.Context(), &protocol.PutTables{Tables: []protocol.Table{{Name: "scratch",
+		Indicators: []protocol.Indicator{{ID: "count", Shares: true}}}}})
+	return err
 }
 
 func rankingScreen() *protocol.Screen {

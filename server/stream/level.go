@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 
@@ -11,6 +12,23 @@ import (
 
 // baseLevel is the write level of release 0.2.0, the first that reads a stream.
 const baseLevel = 7
+
+// allow is the version gate: it returns nil if every node reads records and formats of a level. No
+// node passes a record above its level, so once the stream has one, the nodes need not be asked.
+func (l *Log) allow(ctx context.Context, level uint64) error {
+	if level <= max(baseLevel, l.level.Load()) || l.o.Gate == nil {
+		return nil
+	}
+	return l.o.Gate(ctx, level)
+}
+
+// noteLevel takes the level of a record that is applied. Later records repeat the highest, so a
+// node that restarts, or loads a checkpoint, learns it from the last one.
+func (l *Log) noteLevel(h *header) {
+	if level := uint64(h.Level); level > max(baseLevel, l.level.Load()) {
+		l.level.Store(level)
+	}
+}
 
 // levelOfStore returns the write level that a node needs to open the store in dir. A node stops at
 // a record above its level, so a restore must not require more than its data use. All later levels
