@@ -1,4 +1,5 @@
 // The unit and format of an expression. A computed value inherits them from its operands where that is certain.
+import { functions } from "./functions.ts"
 import { callOf, masked, unquoted } from "./syntax.ts"
 import type { Style, Table } from "./types.ts"
 
@@ -19,8 +20,7 @@ export function entryOf(expression: string, { catalog, table }: Names) {
   return find(unquoted(expression), table) ?? find(unquoted(expression.slice(dot + 1).replace(/\s+within\s+\w+$/, "")), other)
 }
 
-const keepsFirst = new Set(["", "ttm", "sq", "fy", "ago", "ahead", "abs", "round", "floor", "ceil", "mean", "median", "sum", "stdev", "quantile", "ema", "rma", "winsorize"])
-const givesFraction = new Set(["yoy", "qoq", "cagr", "pct", "drawdown"])
+const displays = new Map(functions.map(f => [f.name, f.display])).set("", "first") // brackets have no name
 const fraction = { format: "0.0%" }
 const neutral = /^(-?\d[\d.e+-]*%?|missing|\d+[mqyd]|\w+\s*=.*)$/s // literals, and the arguments that are no operands
 
@@ -53,8 +53,11 @@ export function styleOf(expression: string, names: Names, seen = new Map<object,
   if (terms.length > 1) return shared(terms)
   if (of.startsWith("-")) return styleOf(of.slice(1), names, seen)
   if (!call) return {}
-  if (givesFraction.has(call.name)) return fraction
-  if (keepsFirst.has(call.name)) return styleOf(call.args[0], names, seen)
-  if (call.name === "if" || call.name === "of") return shared(call.args.slice(1))
-  return ["min", "max", "coalesce"].includes(call.name) ? shared(call.args) : {}
+  switch (displays.get(call.name)) {
+    case "percent": return fraction
+    case "first": return styleOf(call.args[0], names, seen)
+    case "rest": return shared(call.args.slice(1))
+    case "all": return shared(call.args)
+    default: return {}
+  }
 }

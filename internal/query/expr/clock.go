@@ -211,7 +211,7 @@ func (c *compiler) checkStep(n *node, clock Table) error {
 
 // planWindow sets the length of a window, and how many values it needs.
 func (c *compiler) planWindow(n *node, w *window) error {
-	w.fn = n.fn.id
+	w.fn, w.row = n.fn.id, n.fn
 	smooths := w.fn == fnEMA || w.fn == fnRMA
 	if n.last || w.daily && n.span.Unit != 'd' && n.every.N == 0 {
 		if smooths && n.last {

@@ -30,13 +30,7 @@ const (
 	codePower
 	codeNegate
 	codeAbs
-	codeSign
-	codeSqrt
-	codeLn
-	codeLog10
-	codeExp
-	codeFloor
-	codeCeil
+	codeScalar
 	codeRound // operand: decimals
 	codeMin
 	codeMax
@@ -104,7 +98,8 @@ type instruction struct {
 	operand int
 	number  float64
 	text    string
-	window  *window // text is its identity
+	window  *window   // text is its identity
+	fn      *function // of codeScalar; text is its name
 }
 
 // key appends what tells an instruction from others.
@@ -208,9 +203,11 @@ func (c *code) slow() (n int) {
 			n += int(bit(in.place.Earlier != 0 || in.place.Other || in.place.Flow != AsFiled))
 		case codeValue:
 			n += int(bit(Attribute(in.operand) == ListingDate))
+		case codeScalar:
+			n += int(bit(in.fn.slow))
 		case codeWindow:
 			n += 1 + int(in.window.walk.Cost)/stepsPerSlow
-		case codeText, codeSet, codePosition, codePower, codeSqrt, codeLn, codeLog10, codeExp, codeAtLeastText, codeEqualText,
+		case codeText, codeSet, codePosition, codePower, codeAtLeastText, codeEqualText,
 			codeContains, codeStartsWith, codeEndsWith, codeHas, codeSetContains, codeLower:
 			n++
 		}

@@ -20,28 +20,26 @@ func (c *compiler) call(n *node, at context) (value, error) {
 	case ofUniverse:
 		return c.acrossUniverse(n, at)
 	}
-	switch n.fn.id {
-	case fnIf:
-		return c.conditional(n, at)
-	case fnCoalesce:
-		return c.coalesce(n, at)
-	case fnMin, fnMax:
-		return c.extreme(n, at)
-	case fnScore:
-		return c.score(n, at)
-	case fnDays:
-		return c.days(n, at)
-	case fnLower:
-		return c.lower(n, at)
+	if n.fn.scalar != nil {
+		return c.ofNumber(n, at, instruction{code: codeScalar, text: n.fn.name, fn: n.fn})
 	}
+	return n.fn.compile(c, n, at)
+}
+
+// unary returns the compiler of a function of one number that has an instruction of its own.
+func unary(code opcode) func(*compiler, *node, context) (value, error) {
+	return func(c *compiler, n *node, at context) (value, error) {
+		return c.ofNumber(n, at, instruction{code: code, operand: n.count})
+	}
+}
+
+func (c *compiler) ofNumber(n *node, at context, in instruction) (value, error) {
 	v, err := c.operand(n.args[0], at, Number)
-	if err != nil {
-		return v, err
+	if err == nil {
+		in.args = []int32{v.id}
+		v.id = c.add(at, in)
 	}
-	codes := [...]opcode{fnAbs: codeAbs, fnSign: codeSign, fnSqrt: codeSqrt, fnLn: codeLn, fnLog10: codeLog10, fnExp: codeExp,
-		fnRound: codeRound, fnFloor: codeFloor, fnCeil: codeCeil}
-	v.id = c.add(at, instruction{code: codes[n.fn.id], args: []int32{v.id}, operand: n.count})
-	return v, nil
+	return v, err
 }
 
 func (c *compiler) conditional(n *node, at context) (value, error) {

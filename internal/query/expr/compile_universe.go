@@ -8,7 +8,7 @@ type aggregate struct {
 	// arg and second are its arguments among the kept registers of the pass; negative = none.
 	// Without any, every subject counts.
 	arg, second int32
-	fn          functionID
+	fn          *function
 	param       float64 // node.param
 	order       bool    // ascending
 	by          GroupKey
@@ -17,20 +17,11 @@ type aggregate struct {
 	id string
 }
 
-// perSubject reports whether the subjects of one group can have different results.
-func (a *aggregate) perSubject() bool {
-	switch a.fn {
-	case fnRank, fnPct, fnZscore, fnNtile, fnWinsorize, fnResidual:
-		return true
-	}
-	return false
-}
-
 // acrossUniverse compiles a function of all subjects: its arguments for an earlier pass, and the
 // reading of its result.
 func (c *compiler) acrossUniverse(n *node, at context) (value, error) {
-	a := aggregate{pass: c.measure(n).universe - 1, arg: -1, second: -1, fn: n.fn.id, param: n.param, order: n.order, by: GroupKey{All: true}}
-	v := value{typ: Number, varies: a.perSubject() || n.by != nil}
+	a := aggregate{pass: c.measure(n).universe - 1, arg: -1, second: -1, fn: n.fn, param: n.param, order: n.order, by: GroupKey{All: true}}
+	v := value{typ: Number, varies: n.fn.perSubject || n.by != nil}
 	var err error
 	for i, arg := range n.args {
 		if *[]*int32{&a.arg, &a.second}[i], err = c.sampled(arg, &a); err != nil {
@@ -61,10 +52,10 @@ func (c *compiler) sampled(n *node, a *aggregate) (int32, error) {
 	switch {
 	case err != nil:
 		return 0, err
-	case a.fn == fnCount && arg.typ == Condition:
+	case a.fn.id == fnCount && arg.typ == Condition:
 		return 0, c.fail(n, ErrType, "found a condition, expected a value to count; to count matches, use "+
 			"sum(if(condition, 1, 0))")
-	case a.fn == fnCount:
+	case a.fn.id == fnCount:
 		arg.id = c.choose(inner, Number, c.missing(arg, inner), -1, c.immediate(1, inner))
 	case arg.typ != Number:
 		return 0, c.fail(n, ErrType, "found %s, expected a number", arg.typ)

@@ -30,16 +30,25 @@ func (n *node) display(named func(table, name string) Display) Display {
 	return Display{}
 }
 
+// displayRule says how the results of a function are shown; "" = as plain numbers.
+type displayRule string
+
+const (
+	asPercent displayRule = "percent"
+	likeFirst displayRule = "first" // as its first argument is
+	likeAll   displayRule = "all"   // as all its arguments are, if they agree
+	likeRest  displayRule = "rest"  // the same, without the first
+)
+
 func (n *node) callDisplay(named func(table, name string) Display) Display {
-	switch n.fn.id {
-	case fnYoY, fnQoQ, fnCAGR, fnPct, fnDrawdown:
+	switch n.fn.display {
+	case asPercent:
 		return percentage
-	case fnMin, fnMax, fnCoalesce:
+	case likeAll:
 		return sharedDisplay(n.args, named)
-	case fnIf:
+	case likeRest:
 		return sharedDisplay(n.args[1:], named)
-	case fnAbs, fnRound, fnFloor, fnCeil, fnAgo, fnAhead, fnOf, fnSQ, fnTTM, fnFY, fnSum, fnMean, fnMedian, fnStdev,
-		fnQuantile, fnWinsorize, fnEMA, fnRMA:
+	case likeFirst:
 		return n.args[0].display(named)
 	}
 	return Display{}

@@ -1,8 +1,10 @@
 package expr
 
 import (
+	"cmp"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // family is what a function looks at.
@@ -14,23 +16,14 @@ const (
 	ofUniverse               // values of all subjects
 )
 
-// functionID names a function of one family.
+// functionID names a function for the compiler, or for a reducer that serves several. Most
+// functions need none.
 type functionID uint8
 
 const (
-	fnAbs functionID = iota
-	fnSign
-	fnSqrt
-	fnLn
-	fnLog10
-	fnExp
-	fnRound
-	fnFloor
-	fnCeil
+	_ functionID = iota
 	fnMin
 	fnMax
-	fnCoalesce
-	fnIf
 	fnAgo
 	fnYoY
 	fnQoQ
@@ -38,7 +31,6 @@ const (
 	fnSum
 	fnMean
 	fnStdev
-	fnMedian
 	fnSQ
 	fnTTM
 	fnRank
@@ -50,16 +42,11 @@ const (
 	fnWinsorize
 	fnCorr
 	fnResidual
-	fnScore
-	fnDays
-	fnLower
 	fnEMA
 	fnRMA
 	fnCov
-	fnBeta
 	fnSlope
 	fnStreak
-	fnDrawdown
 	fnArgmax
 	fnArgmin
 	fnFY
@@ -67,116 +54,85 @@ const (
 	fnAhead
 )
 
-// function is how a function is written, and what it costs.
+// function is a row of the table of functions (functions_table.go).
 type function struct {
-	name     string
-	id       functionID
-	family   family
-	min, max int    // arguments that are expressions
+	id functionID
+
+	// The signature.
+	example  string // a call, from which the name is taken
+	usage    string // for errors; default: the example
+	min, max int    // arguments that are expressions; default 1
 	weighted bool   // the second of them follows "weight ="
 	param    *param // a number literal follows the first of them; the same for all functions of a name
 	span     bool   // a span stands behind them
 	counts   bool   // a whole number may stand at the end: decimals, or how many values must exist
 	ordered  bool   // asc or desc may follow
-	steps    int    // of a period function without a window: how many periods it reads
-	usage    string // for errors
+
+	// How it is computed: one of these, unless it only moves in time (clock.go).
+	scalar     func(float64) float64                                 // of one number
+	compile    func(c *compiler, n *node, at context) (value, error) // of other values
+	reducer    *windowReducer                                        // of a window; it implies span and counts
+	sample     sampleReducer                                         // of the universe
+	perSubject bool                                                  // the sample reducer has a result for each subject, and not for each group
+
+	// The cost. That of a window follows from its span.
+	slow  bool // the scalar takes about as long as looking up a report
+	steps int  // of a function over time without a window: how many periods it reads
+
+	display  displayRule
+	spanless bool // the result does not scale with the arguments, so their spans raise no notice
+
+	// Set by register.
+	name   string
+	family family
+}
+
+var (
+	// functions has each function under its name. Several of one name are told apart by their
+	// arguments: min(a, b) is of values, min(x, 8q) of periods and min(x) of the universe.
+	functions = map[string][]*function{}
+	// callNames are what may stand in front of a bracket.
+	callNames []string
+)
+
+// The rows refer to the compiler, which refers to them, so no variable's initializer can hold them.
+func init() {
+	register(ofValues, valueFunctions())
+	register(ofUniverse, universeFunctions())
+	register(ofPeriods, periodFunctions())
+	callNames = append(slices.Sorted(maps.Keys(functions)), "date", "tag")
+}
+
+// register adds the functions of a family, with their defaults.
+func register(of family, rows []*function) {
+	for _, f := range rows {
+		f.family, f.name = of, f.example[:strings.IndexByte(f.example, '(')]
+		if f.max == 0 {
+			f.min = max(f.min, 1)
+			f.max = f.min
+		}
+		if f.reducer != nil {
+			f.span, f.counts = true, true
+		}
+		if f.usage == "" && of == ofUniverse {
+			f.usage = f.example + " or " + strings.TrimSuffix(f.example, ")") + `, by = tag("industry"))`
+		}
+		f.usage = cmp.Or(f.usage, f.example)
+		if same := functions[f.name]; f.isWindow() && len(same) > 0 && !strings.Contains(same[0].usage, f.example) {
+			same[0].usage += " over the universe, or " + f.usage + " over time" // errors show that of the first
+		}
+		functions[f.name] = append(functions[f.name], f)
+	}
 }
 
 // isWindow reports whether the function reduces all steps of a span.
 func (f *function) isWindow() bool { return f.span && f.counts }
-
-// windowFunctions returns the functions over time that have no row in functions.
-func windowFunctions() []*function {
-	all := []*function{
-		{name: "ema", id: fnEMA, min: 1, usage: "ema(x, 12d)"},
-		{name: "rma", id: fnRMA, min: 1, usage: "rma(x, 14d)"},
-		{name: "corr", id: fnCorr, min: 2, usage: "corr(x, y, 20d)"},
-		{name: "cov", id: fnCov, min: 2, usage: "cov(x, y, 20d)"},
-		{name: "beta", id: fnBeta, min: 2, usage: "beta(y, x, 252d)"},
-		{name: "slope", id: fnSlope, min: 1, usage: "slope(x, 20d)"},
-		{name: "pct", id: fnPct, min: 1, usage: "pct(x, 5y)"},
-		{name: "quantile", id: fnQuantile, min: 1, param: fraction, usage: "quantile(x, 80%, 1y)"},
-		{name: "count", id: fnCount, min: 1, usage: "count(condition, 8q)"},
-		{name: "drawdown", id: fnDrawdown, min: 1, usage: "drawdown(x, 1y)"},
-		{name: "argmax", id: fnArgmax, min: 1, usage: "argmax(x, 1y)"},
-		{name: "argmin", id: fnArgmin, min: 1, usage: "argmin(x, 1y)"},
-	}
-	for _, f := range all {
-		f.family, f.max, f.span, f.counts = ofPeriods, f.min, true, true
-	}
-	return append(all,
-		&function{name: "streak", id: fnStreak, family: ofPeriods, min: 1, max: 1, span: true, usage: "streak(condition, 1y)"},
-		&function{name: "fy", id: fnFY, family: ofPeriods, min: 1, max: 1, steps: 1, usage: "fy(x)"},
-		&function{name: ofName, id: fnOf, family: ofPeriods, min: 1, max: 1, steps: 1, usage: `of("subject", x)`})
-}
 
 // ofName is the function whose first argument is the key of a subject.
 const ofName = "of"
 
 // maxList bounds the arguments of min, max and coalesce; the nodes of a tree bound them earlier.
 const maxList = maxNodes
-
-// functions has each function under its name. Several of one name are told apart by their
-// arguments: min(a, b) is of values, min(x, 8q) of periods and min(x) of the universe.
-var functions = func() map[string][]*function {
-	all := []*function{
-		{name: "abs", id: fnAbs, min: 1, max: 1, usage: "abs(x)"},
-		{name: "sign", id: fnSign, min: 1, max: 1, usage: "sign(x)"},
-		{name: "sqrt", id: fnSqrt, min: 1, max: 1, usage: "sqrt(x)"},
-		{name: "ln", id: fnLn, min: 1, max: 1, usage: "ln(x)"},
-		{name: "log", id: fnLn, min: 1, max: 1, usage: "log(x), which is ln(x)"},
-		{name: "log10", id: fnLog10, min: 1, max: 1, usage: "log10(x)"},
-		{name: "exp", id: fnExp, min: 1, max: 1, usage: "exp(x)"},
-		{name: "floor", id: fnFloor, min: 1, max: 1, usage: "floor(x)"},
-		{name: "ceil", id: fnCeil, min: 1, max: 1, usage: "ceil(x)"},
-		{name: "round", id: fnRound, min: 1, max: 1, counts: true, usage: "round(x) or round(x, 2)"},
-		{name: "coalesce", id: fnCoalesce, min: 2, max: maxList, usage: "coalesce(a, b, ...)"},
-		{name: "if", id: fnIf, min: 3, max: 3, usage: "if(condition, a, b)"},
-		{name: "score", id: fnScore, min: 1, max: maxList, usage: "score(condition, condition, ...)"},
-		{name: "days", id: fnDays, min: 2, max: 2, usage: "days(from, to)"},
-		{name: "lower", id: fnLower, min: 1, max: 1, usage: "lower(text)"},
-		{name: "ago", id: fnAgo, family: ofPeriods, min: 1, max: 1, span: true, steps: 1, usage: "ago(x, 1y)"},
-		{name: "ahead", id: fnAhead, family: ofPeriods, min: 1, max: 1, span: true, steps: 1, usage: "ahead(x, 1m)"},
-		{name: "yoy", id: fnYoY, family: ofPeriods, min: 1, max: 1, steps: 2, usage: "yoy(x)"},
-		{name: "qoq", id: fnQoQ, family: ofPeriods, min: 1, max: 1, steps: 2, usage: "qoq(x)"},
-		{name: "cagr", id: fnCAGR, family: ofPeriods, min: 1, max: 1, span: true, steps: 2, usage: "cagr(x, 3y)"},
-		{name: "sq", id: fnSQ, family: ofPeriods, min: 1, max: 1, steps: 4, usage: "sq(indicator)"},
-		{name: "ttm", id: fnTTM, family: ofPeriods, min: 1, max: 1, steps: 7, usage: "ttm(indicator)"},
-		{name: "rank", id: fnRank, family: ofUniverse, min: 1, max: 1, ordered: true, usage: `rank(x), rank(x, asc) or rank(x, by = tag("industry"))`},
-		{name: "pct", id: fnPct, family: ofUniverse, min: 1, max: 1, usage: `pct(x) or pct(x, by = tag("industry"))`},
-		{name: "zscore", id: fnZscore, family: ofUniverse, min: 1, max: 1, usage: `zscore(x) or zscore(x, by = tag("industry"))`},
-		{name: "count", id: fnCount, family: ofUniverse, max: 1, usage: `count(), count(x) or count(x, by = tag("industry"))`},
-		{name: "quantile", id: fnQuantile, family: ofUniverse, min: 1, max: 1, param: fraction, usage: `quantile(x, 30%) or quantile(x, 30%, by = tag("industry"))`},
-		{name: "ntile", id: fnNtile, family: ofUniverse, min: 1, max: 1, param: buckets, usage: `ntile(x, 5) or ntile(x, 5, by = tag("industry"))`},
-		{name: "winsorize", id: fnWinsorize, family: ofUniverse, min: 1, max: 1, param: tail, usage: `winsorize(x, 1%) or winsorize(x, 1%, by = tag("industry"))`},
-		{name: "corr", id: fnCorr, family: ofUniverse, min: 2, max: 2, usage: `corr(x, y) or corr(x, y, by = tag("industry"))`},
-		{name: "residual", id: fnResidual, family: ofUniverse, min: 2, max: 2, usage: `residual(y, x) or residual(y, x, by = tag("industry"))`},
-	}
-	for name, id := range map[string]functionID{"min": fnMin, "max": fnMax, "sum": fnSum, "mean": fnMean, "stdev": fnStdev, "median": fnMedian} {
-		usage := name + "(x, 8q) over periods or " + name + "(x) over the universe"
-		if id == fnMean {
-			usage += ", or mean(x, weight = w)"
-			all = append(all, &function{name: name, id: id, family: ofUniverse, min: 2, max: 2, weighted: true, usage: usage})
-		}
-		if id == fnMin || id == fnMax {
-			usage = name + "(a, b, ...), " + usage
-			all = append(all, &function{name: name, id: id, min: 2, max: maxList, usage: usage})
-		}
-		all = append(all, &function{name: name, id: id, family: ofPeriods, min: 1, max: 1, span: true, counts: true, usage: usage},
-			&function{name: name, id: id, family: ofUniverse, min: 1, max: 1, usage: usage})
-	}
-	byName := map[string][]*function{}
-	for _, f := range append(all, windowFunctions()...) {
-		if same := byName[f.name]; f.isWindow() && len(same) > 0 && same[0].family == ofUniverse && same[0].usage != f.usage {
-			same[0].usage += " over the universe, or " + f.usage + " over time"
-		}
-		byName[f.name] = append(byName[f.name], f)
-	}
-	return byName
-}()
-
-// callNames are what may stand in front of a bracket.
-var callNames = append(slices.Sorted(maps.Keys(functions)), "date", "tag")
 
 // arguments are what stands in the brackets of a call.
 type arguments struct {

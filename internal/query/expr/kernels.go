@@ -55,9 +55,6 @@ func power(a, b float64) float64 {
 	return finite(math.Pow(a, b))
 }
 
-var functionsOfOne = [...]func(float64) float64{codeSign: sign, codeSqrt: math.Sqrt, codeLn: math.Log, codeLog10: math.Log10, codeExp: math.Exp,
-	codeFloor: math.Floor, codeCeil: math.Ceil}
-
 // one computes functions of one number.
 func one(in *instruction, dst, a []float64) {
 	switch in.code {
@@ -74,7 +71,7 @@ func one(in *instruction, dst, a []float64) {
 			dst[i] = round(a[i], in.operand)
 		}
 	default:
-		of := functionsOfOne[in.code]
+		of := in.fn.scalar
 		for i := range dst {
 			dst[i] = finite(of(a[i]))
 		}

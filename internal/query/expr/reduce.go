@@ -45,8 +45,8 @@ func (r *reducer) reduce(w *window, x, y []float64, windows []Window, dst []floa
 				y[i] = float64(chain[0].From - i)
 			}
 		}
-		if len(chain) > 1 && chain[0].To-chain[0].From > shortWindow {
-			r.slide(w, x, y, chain, dst)
+		if slide := w.row.reducer.slide; slide != nil && len(chain) > 1 && chain[0].To-chain[0].From > shortWindow {
+			slide(r, w, x, y, chain, dst)
 			continue
 		}
 		for _, one := range chain {
@@ -109,33 +109,13 @@ func streaks(x []float64, windows []Window, dst []float64) {
 
 // direct computes one window from its values alone.
 func (r *reducer) direct(w *window, x, y []float64, of Window) float64 {
-	x = x[of.From:of.To]
-	if len(x) < w.need {
+	if int(of.To-of.From) < w.need {
 		return missing
 	}
-	switch w.fn {
-	case fnSum, fnMean, fnCount:
-		return w.ofSum(r.sum(x))
-	case fnStdev:
-		if m, ok := quickVariance(x); ok {
-			return w.ofMoments(m)
-		}
-		return r.stdev(w, x)
-	case fnMin, fnMax, fnArgmin, fnArgmax:
-		return w.ofExtreme(extremeOf(x, w.sign()), 0)
-	case fnDrawdown:
-		return w.ofPath(pathOf(x))
-	case fnEMA, fnRMA:
-		return smooth(x, w.param, w.need)
-	case fnMedian, fnQuantile, fnPct:
-		return r.order(w, x)
+	if len(y) > 0 {
+		y = y[of.From:of.To]
 	}
-	y = y[of.From:of.To]
-	m, ok := quickMoments(x, y)
-	if !ok {
-		m = r.moments(x, y)
-	}
-	return w.ofMoments(m)
+	return w.row.reducer.direct(r, w, x[of.From:of.To], y)
 }
 
 func (r *reducer) sum(x []float64) *sum {
@@ -290,7 +270,7 @@ func smooth(x []float64, alpha float64, need int) (mean float64) {
 }
 
 // order computes a statistic that depends on the order of the values, in linear time.
-func (r *reducer) order(w *window, x []float64) float64 {
+func (r *reducer) order(w *window, x, _ []float64) float64 {
 	r.values = r.values[:0]
 	smaller := 0
 	for _, v := range x {

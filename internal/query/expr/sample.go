@@ -34,6 +34,11 @@ type tally struct {
 	last  uint64 // key
 }
 
+// sampleReducer computes a function of the universe for count groups. It fills s.results by group,
+// or replaces the values if the function is perSubject. It skips the subjects of negative groups,
+// and no result may depend on the order of the subjects.
+type sampleReducer func(s *sample, a *aggregate, values, seconds []float64, groups []int32, count int)
+
 // compute replaces the values of all subjects with a function of them; a subject without a group
 // has none. seconds are the values of a second argument.
 func (s *sample) compute(a *aggregate, values, seconds []float64, groups []int32) {
@@ -41,22 +46,8 @@ func (s *sample) compute(a *aggregate, values, seconds []float64, groups []int32
 	for _, g := range groups {
 		count = max(count, g+1)
 	}
-	switch fn := a.fn; {
-	case a.second >= 0:
-		s.ofPairs(fn, values, seconds, groups, int(count))
-	case fn == fnRank || fn == fnPct || fn == fnNtile:
-		s.order(values, groups, int(count))
-		s.rank(a, values)
-	case fn == fnQuantile || fn == fnWinsorize:
-		s.order(values, groups, int(count))
-		s.quantiles(a, values, groups)
-	case fn == fnMedian:
-		s.order(values, groups, int(count))
-		s.medians(values)
-	default:
-		s.moments(fn, values, groups, int(count))
-	}
-	ranks := a.perSubject()
+	a.fn.sample(s, a, values, seconds, groups, int(count))
+	ranks := a.fn.perSubject
 	for i, g := range groups {
 		switch {
 		case g < 0:
@@ -162,11 +153,12 @@ func (s *sample) insert() {
 
 // rank replaces the values with their ranks, percentiles or buckets within their groups. Equal
 // values share the smaller number.
-func (s *sample) rank(a *aggregate, values []float64) {
+func (s *sample) rank(a *aggregate, values, _ []float64, groups []int32, count int) {
+	s.order(values, groups, count)
 	last := len(s.entries) - 1
 	for i := range s.entries {
 		e := &s.entries[i]
-		if a.fn == fnRank && !a.order {
+		if a.fn.id == fnRank && !a.order {
 			e = &s.entries[last-i]
 		}
 		t := &s.tallies[e.group]
@@ -174,7 +166,7 @@ func (s *sample) rank(a *aggregate, values []float64) {
 			t.first, t.last = t.seen, e.key
 		}
 		t.seen++
-		switch a.fn {
+		switch a.fn.id {
 		case fnPct:
 			values[e.place] = float64(t.first) / float64(max(t.size-1, 1))
 		case fnNtile:
@@ -187,7 +179,8 @@ func (s *sample) rank(a *aggregate, values []float64) {
 
 // medians computes the median of each group: of an even number of values the mean of both in the
 // middle.
-func (s *sample) medians(values []float64) {
+func (s *sample) medians(_ *aggregate, values, _ []float64, groups []int32, count int) {
+	s.order(values, groups, count)
 	s.results = slices.Grow(s.results[:0], len(s.tallies))[:len(s.tallies)]
 	for g := range s.results {
 		s.results[g] = missing
@@ -205,12 +198,9 @@ func (s *sample) medians(values []float64) {
 }
 
 // moments computes what needs no order.
-func (s *sample) moments(fn functionID, values []float64, groups []int32, count int) {
+func (s *sample) moments(a *aggregate, values, _ []float64, groups []int32, count int) {
+	fn := a.fn.id
 	s.results = slices.Grow(s.results[:0], count)[:count]
-	if fn == fnMin || fn == fnMax {
-		s.extremes(fn, values, groups)
-		return
-	}
 	s.resetSums(count)
 	for i, g := range groups {
 		if x := values[i]; g >= 0 && x == x {
@@ -262,7 +252,9 @@ func (s *sample) resetSums(count int) {
 }
 
 // extremes finds the smallest or the largest value of each group.
-func (s *sample) extremes(fn functionID, values []float64, groups []int32) {
+func (s *sample) extremes(a *aggregate, values, _ []float64, groups []int32, count int) {
+	fn := a.fn.id
+	s.results = sized(s.results, count)
 	for g := range s.results {
 		s.results[g] = missing
 	}

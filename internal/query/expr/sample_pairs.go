@@ -16,7 +16,8 @@ func (p *pairSums) reset() {
 
 // ofPairs computes a function of two arguments, over the subjects that have both. residual
 // replaces the values of a; the others fill s.results.
-func (s *sample) ofPairs(fn functionID, a, b []float64, groups []int32, count int) {
+func (s *sample) ofPairs(of *aggregate, a, b []float64, groups []int32, count int) {
+	fn := of.fn.id
 	s.results, s.pairs = sized(s.results, count), sized(s.pairs, count)
 	for g := range s.pairs {
 		s.pairs[g].reset()

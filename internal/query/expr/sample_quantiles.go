@@ -21,7 +21,8 @@ func quantileOf(n int, p float64, at func(int) float64) float64 {
 }
 
 // quantiles computes quantile or winsorize from the sorted entries.
-func (s *sample) quantiles(a *aggregate, values []float64, groups []int32) {
+func (s *sample) quantiles(a *aggregate, values, _ []float64, groups []int32, count int) {
+	s.order(values, groups, count)
 	s.byGroup(values)
 	s.results, s.others = sized(s.results, len(s.tallies)), sized(s.others, len(s.tallies))
 	for g, t := range s.tallies {
@@ -31,7 +32,7 @@ func (s *sample) quantiles(a *aggregate, values []float64, groups []int32) {
 			s.results[g], s.others[g] = quantileOf(int(t.size), a.param, at), quantileOf(int(t.size), 1-a.param, at)
 		}
 	}
-	if a.fn != fnWinsorize {
+	if a.fn.id != fnWinsorize {
 		return
 	}
 	for i, g := range groups {

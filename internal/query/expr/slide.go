@@ -50,33 +50,7 @@ func slideSummaries[T summary[T]](suffixes *[]T, x []float64, chain []Window, on
 	}
 }
 
-// slide computes a chain of windows.
-func (r *reducer) slide(w *window, x, y []float64, chain []Window, dst []float64) {
-	switch w.fn {
-	case fnSum, fnMean, fnCount:
-		r.slideSum(w, x, chain, dst)
-	case fnMedian, fnQuantile, fnPct:
-		r.slideOrder(w, x, chain, dst)
-	case fnMin, fnMax, fnArgmin, fnArgmax:
-		sign := w.sign()
-		slideSummaries(&r.extremes, x, chain, func(i int) extreme { return extreme{1, i, sign * x[i]} },
-			func(of Window, e extreme) { dst[of.Row] = w.ofExtreme(e, int(of.From)) })
-	case fnDrawdown:
-		slideSummaries(&r.paths, x, chain, func(i int) path { return path{n: 1, high: x[i], low: x[i]} },
-			func(of Window, p path) { dst[of.Row] = w.ofPath(p) })
-	case fnEMA, fnRMA:
-		slideSummaries(&r.smoothed, x, chain, func(i int) smoothed { return smoothed{1, x[i], x[i], 1 - w.param} },
-			func(of Window, s smoothed) {
-				if s.n >= w.need {
-					dst[of.Row] = finite(s.mean)
-				}
-			})
-	default:
-		r.slideMoments(w, x, y, chain, dst)
-	}
-}
-
-func (r *reducer) slideSum(w *window, x []float64, chain []Window, dst []float64) {
+func (r *reducer) slideSum(w *window, x, _ []float64, chain []Window, dst []float64) {
 	s, from, to := r.sum(nil), chain[0].From, chain[0].From
 	for _, of := range chain {
 		for ; from < of.From; from++ {
@@ -94,7 +68,7 @@ func (r *reducer) slideSum(w *window, x []float64, chain []Window, dst []float64
 	}
 }
 
-func (r *reducer) slideOrder(w *window, x []float64, chain []Window, dst []float64) {
+func (r *reducer) slideOrder(w *window, x, _ []float64, chain []Window, dst []float64) {
 	from, to := chain[0].From, chain[0].To
 	sorted := slices.DeleteFunc(append(r.values[:0], x[from:to]...), math.IsNaN)
 	slices.Sort(sorted)

@@ -36,19 +36,21 @@ func TestSlidingMatchesRecomputation(t *testing.T) {
 	for from := int32(0); from < 300; from += 1 + rnd.Int32N(2) {
 		windows = append(windows, Window{Row: int32(len(windows)), From: from, To: min(from+40, 300)})
 	}
-	for _, fn := range []functionID{fnSum, fnMean, fnStdev, fnMin, fnMax, fnArgmin, fnArgmax, fnMedian, fnQuantile, fnPct, fnDrawdown,
-		fnEMA, fnCov, fnCorr, fnBeta, fnSlope} {
+	for fn := range functions {
+		if windowOf(fn, 0, 0) == nil {
+			continue
+		}
 		for name, x := range series {
 			for _, y := range [][]float64{series["gaps"], series["constant"], series["outliers"]} {
 				var r reducer
-				w, slid := &window{fn: fn, need: 20, param: 0.2}, slices.Repeat([]float64{missing}, len(windows))
+				w, slid := windowOf(fn, 20, 0.2), slices.Repeat([]float64{missing}, len(windows))
 				r.reduce(w, x, y, windows, slid)
 				for i, one := range windows {
 					alone := []float64{missing}
 					r.reduce(w, x, y, []Window{{From: one.From, To: one.To}}, alone)
 					got, want := slid[i], alone[0]
 					if (got != got) != (want != want) || math.Abs(got-want) > 1e-9*math.Abs(want) {
-						t.Fatalf("function %d of %s, steps %d to %d: %v, recomputed %v", fn, name, one.From, one.To, got, want)
+						t.Fatalf("function %s of %s, steps %d to %d: %v, recomputed %v", fn, name, one.From, one.To, got, want)
 					}
 				}
 			}
@@ -62,12 +64,12 @@ func TestConstantWindowsAreExact(t *testing.T) {
 	for from := range int32(30) {
 		windows = append(windows, Window{Row: from, From: from, To: from + 30})
 	}
-	for fn, want := range map[functionID]float64{fnMean: 0.1, fnEMA: 0.1, fnStdev: 0, fnCov: 0, fnSlope: 0, fnDrawdown: 0, fnCorr: missing, fnBeta: missing} {
+	for fn, want := range map[string]float64{"mean": 0.1, "ema": 0.1, "stdev": 0, "cov": 0, "slope": 0, "drawdown": 0, "corr": missing, "beta": missing} {
 		got := make([]float64, len(windows))
-		new(reducer).reduce(&window{fn: fn, need: 30, param: 0.3}, x, x, windows, got)
+		new(reducer).reduce(windowOf(fn, 30, 0.3), x, x, windows, got)
 		for i, v := range got[2:] {
 			if v != want && (v == v || want == want) {
-				t.Errorf("function %d, window %d: %v, want %v", fn, i+2, v, want)
+				t.Errorf("function %s, window %d: %v, want %v", fn, i+2, v, want)
 			}
 		}
 	}

@@ -233,9 +233,6 @@ func (w *walkForUsage) walkName(n *node, at usageContext) dimension {
 	return dimension{{table.Slot, in.Kind, 1, string(name.dst)}}
 }
 
-// spanless are the functions whose result does not scale with their arguments.
-var spanless = []string{"sign", "yoy", "qoq", "cagr", "count", "streak", "corr", "beta", "drawdown", "argmax", "argmin", "pct"}
-
 func (w *walkForUsage) walkCall(n *node, at usageContext) dimension {
 	name := n.fn.name
 	switch {
@@ -256,7 +253,7 @@ func (w *walkForUsage) walkCall(n *node, at usageContext) dimension {
 		at.quarters = name == "sq" || name == "ttm"
 		at.settled = at.settled || at.fiscal || at.quarters
 	}
-	if d := w.walkArgs(n, at); !slices.Contains(spanless, name) {
+	if d := w.walkArgs(n, at); !n.fn.spanless {
 		return d
 	}
 	return nil

@@ -42,7 +42,7 @@ func TestVectorWindowsHaveTheBitsOfSingleOnes(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(3, 4))
 	var r reducer
 	for range 500 {
-		length, w := int32(longWindow+rnd.IntN(40)), &window{fn: fnStdev, need: 2}
+		length, w := int32(longWindow+rnd.IntN(40)), windowOf("stdev", 2, 0)
 		x, dst := vectorValues(rnd, int(length)*(lanes+1)), make([]float64, lanes+1)
 		var windows []Window
 		for row := range int32(len(dst)) {

@@ -14,8 +14,9 @@ type window struct {
 	daily bool  // the clock is a daily table
 	args  *code // keeps the arguments, as numbers
 	fn    functionID
-	need  int     // the minimum number of values
-	param float64 // the fraction of quantile; the weight of the newest value in ema and rma
+	row   *function // of a function with a reducer
+	need  int       // the minimum number of values
+	param float64   // the fraction of quantile; the weight of the newest value in ema and rma
 	// nth is the step whose value fnAgo takes. -n is the last step of a window with more than n.
 	nth int
 }
@@ -35,6 +36,9 @@ func (w *window) step(k int) *window {
 func (w *window) describe(dst []byte) []byte {
 	walk := w.walk
 	walk.Cost, walk.Subject = 0, ""
+	if w.row != nil {
+		dst = append(dst, w.row.name...)
+	}
 	return fmt.Appendf(dst, "%v %q %d %d %v %d;", walk, w.walk.Subject, w.fn, w.need, w.param, w.nth)
 }
 
