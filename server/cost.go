@@ -3,6 +3,7 @@ package server
 import (
 	"math"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -151,7 +152,10 @@ func costOfScreen(e Engine, q *protocol.Screen, limit int) int {
 	if members == 0 || q.Notices && members > maxAudited {
 		return forWorkers
 	}
-	length := len(q.Where) + len(q.Among)
+	length := len(q.Where)
+	for text := range screenoption.Expressions(q) {
+		length += len(text)
+	}
 	for i := range q.Columns {
 		length += len(q.Columns[i].Of)
 	}

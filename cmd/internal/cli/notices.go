@@ -6,14 +6,20 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/query/backtest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // remedyFlags replaces the fields that the remedy of a notice sets by their flags.
-var remedyFlags = strings.NewReplacer("set known_at ", "set -known-at ", "set report_types ", "set -report-types ",
-	"set fresh ", "set -fresh ", "set among ", "set -among ", "set from ", "set -from ", "set at ", "set -at ",
-	"set price ", "set -price ", "set zero_is_loss ", "set -zero-is-loss ")
+var remedyFlags = func() *strings.Replacer {
+	pairs := []string{"set known_at ", "set -known-at ", "set from ", "set -from ", "set at ", "set -at ",
+		"set price ", "set -price ", "set zero_is_loss ", "set -zero-is-loss "}
+	for _, o := range screenoption.All {
+		pairs = append(pairs, "set "+o.Name+" ", "set -"+o.Flag()+" ")
+	}
+	return strings.NewReplacer(pairs...)
+}()
 
 // printNotices prints each notice on a line.
 func printNotices(w io.Writer, notices []protocol.Notice) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -162,12 +164,15 @@ func savedGrid(t *protocol.Table, s *protocol.SavedScreen) *grid {
 	}
 	number := func(n int) string { return strings.TrimPrefix(strconv.Itoa(n), "0") }
 	g := &grid{columns: []string{"field", "value"}}
-	for _, field := range [][2]string{{"name", s.Name}, {"title", s.Title}, {"table", t.Name}, {"where", q.Where}, {"topic", q.Topic},
-		{"subjects", strings.Join(q.Subjects, ",")}, {"selection", selection}, {"among", q.Among}, {"fresh", q.Fresh},
-		{"report-types", strings.Join(q.ReportTypes, ",")}, {"universe-now", strings.TrimPrefix(strconv.FormatBool(q.Today), "false")},
+	fields := [][2]string{{"name", s.Name}, {"title", s.Title}, {"table", t.Name}, {"where", q.Where}, {"topic", q.Topic},
+		{"subjects", strings.Join(q.Subjects, ",")}, {"selection", selection}}
+	for _, o := range screenoption.All {
+		fields = append(fields, [2]string{o.Flag(), o.Text(q)})
+	}
+	for _, field := range slices.Concat(fields, [][2]string{{"universe-now", strings.TrimPrefix(strconv.FormatBool(q.Today), "false")},
 		{"columns", strings.Join(columns, ", ")}, {"sort", sortText(q)}, {"top-per", number(q.TopPer.Limit)}, {"by", q.TopPer.By},
 		{"at", strings.Join(dataframe.AtTexts(s), ",")}, {"known-at", dataframe.KnownAtText(s)}, {"offset", number(q.Offset)},
-		{"limit", number(q.Limit)}} {
+		{"limit", number(q.Limit)}}) {
 		if field[1] != "" {
 			g.rows = append(g.rows, textCells(field[:]...))
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -81,9 +82,7 @@ func universeFlags(f *pflag.FlagSet, q *protocol.Screen) {
 	f.StringVar(&q.Table, "table", "", "`table` by name or number (default 1)")
 	f.StringVar(&q.Topic, "topic", "", "only subjects of this `topic`")
 	listVar(f, &q.Subjects, "subjects", "only these subject `keys`, comma separated")
-	f.StringVar(&q.Among, "among", "", "narrow the universe by this `condition`, before ranks and percentiles see it")
-	f.StringVar(&q.Fresh, "fresh", "", "leave out subjects whose current report is older than this `span`, such as 200d or 6m")
-	reportTypeFlags(f, &q.ReportTypes)
+	optionFlags(f, q)
 	f.BoolVar(&q.Today, "universe-now", false, "use the current names, topics and tags of subjects, not those as of that date")
 	f.Func("columns", "`columns`, comma separated: names, or NAME = EXPRESSION", func(v string) error {
 		for _, item := range splitExpressions(v) {
@@ -103,6 +102,26 @@ func universeFlags(f *pflag.FlagSet, q *protocol.Screen) {
 		}
 		return nil
 	})
+}
+
+// optionFlags defines the flags of screenoption.All.
+func optionFlags(f *pflag.FlagSet, q *protocol.Screen) {
+	for _, o := range screenoption.All {
+		switch field := o.Field(q).(type) {
+		case *string:
+			f.StringVar(field, o.Flag(), "", o.Help)
+		case *[]string:
+			listVar(f, field, o.Flag(), o.Help+", comma separated")
+		case *bool:
+			f.BoolVar(field, o.Flag(), false, o.Help)
+		case *int:
+			f.IntVar(field, o.Flag(), 0, o.Help)
+		}
+		if alias := *f.Lookup(o.Flag()); o.Alias != "" {
+			alias.Name, alias.Usage = o.Alias, "alias of -"+o.Flag()+": "+o.Help
+			f.AddFlag(&alias)
+		}
+	}
 }
 
 // momentFlags defines the flags of a single moment.

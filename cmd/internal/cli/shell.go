@@ -12,6 +12,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/shell"
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -39,7 +40,7 @@ func shellCommands(s Streams, c *client.Client, format string) []*cobra.Command 
 }
 
 // wrongPlace matches what the engine says of an expression: which one it is, and the column.
-var wrongPlace = regexp.MustCompile(`(?:^|: )(?:(where|among|top_per\.by|by)|column ("(?:[^"\\]|\\.)*")|sort key (\d+)): column (\d+): `)
+var wrongPlace = regexp.MustCompile(`(?:^|: )(?:([a-z_.]+)|column ("(?:[^"\\]|\\.)*")|sort key (\d+)): column (\d+): `)
 
 // atExpression returns the error of a query with the text of the expression that it is about, if it
 // is about one.
@@ -55,9 +56,9 @@ func atExpression(err error, q *protocol.Screen) error {
 	switch key, _ := strconv.Atoi(m[3]); { // no number is 0
 	case m[1] == "where":
 		text = q.Where
-	case m[1] == "among":
-		text = q.Among
-	case m[1] != "":
+	case screenoption.Expression(m[1]) != nil:
+		text = screenoption.Expression(m[1]).Text(q)
+	case m[1] == "by" || m[1] == "top_per.by":
 		text = q.TopPer.By
 	case key > 0 && key <= len(q.Sort):
 		text = q.Sort[key-1].Of

@@ -3,6 +3,7 @@ package decode
 import (
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -20,13 +21,10 @@ var (
 				q.Today = at != ""
 			}
 		},
-		"table":        func(q *protocol.Screen, r *reader) { q.Table = r.name() },
-		"where":        func(q *protocol.Screen, r *reader) { q.Where = r.OptionalText() },
-		"saved":        func(q *protocol.Screen, r *reader) { q.Saved = r.OptionalText() },
-		"among":        func(q *protocol.Screen, r *reader) { q.Among = r.OptionalText() },
-		"fresh":        func(q *protocol.Screen, r *reader) { q.Fresh = r.OptionalText() },
-		"report_types": func(q *protocol.Screen, r *reader) { q.ReportTypes = r.List(nil) },
-		"notices":      func(q *protocol.Screen, r *reader) { q.Notices = r.OptionalBool() },
+		"table":   func(q *protocol.Screen, r *reader) { q.Table = r.name() },
+		"where":   func(q *protocol.Screen, r *reader) { q.Where = r.OptionalText() },
+		"saved":   func(q *protocol.Screen, r *reader) { q.Saved = r.OptionalText() },
+		"notices": func(q *protocol.Screen, r *reader) { q.Notices = r.OptionalBool() },
 		"columns": func(q *protocol.Screen, r *reader) {
 			readItems(r, protocol.MaxIndicators, func() { q.Columns = append(q.Columns, readColumn(r)) })
 		},
@@ -136,10 +134,26 @@ func withScreen(fields map[string]func(*bodyOfScreen, *reader), without ...strin
 			fields[name] = func(b *bodyOfScreen, r *reader) { read(&b.Screen, r) }
 		}
 	}
+	for _, o := range screenoption.All {
+		fields[o.Name] = func(b *bodyOfScreen, r *reader) { readOption(r, o.Field(&b.Screen)) }
+	}
 	for _, name := range without {
 		delete(fields, name)
 	}
 	return fields
+}
+
+func readOption(r *reader, field any) {
+	switch field := field.(type) {
+	case *string:
+		*field = r.OptionalText()
+	case *[]string:
+		*field = r.List(nil)
+	case *bool:
+		*field = r.OptionalBool()
+	case *int:
+		*field = int(r.OptionalInt())
+	}
 }
 
 // readDates reads the field at of a screen: a time, a range of dates, or a list of times.

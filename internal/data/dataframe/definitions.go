@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -28,6 +31,47 @@ type describedFormula struct {
 
 // describedScreen is a name and a title with the body of POST /api/v1/screen.
 type describedScreen struct {
+	beforeOptions
+	options protocol.Screen // for the fields of screenoption.All
+	afterOptions
+}
+
+// MarshalJSON implements json.Marshaler.
+func (d describedScreen) MarshalJSON() ([]byte, error) {
+	text := bytes.TrimSuffix(marshal(d.beforeOptions), []byte("}"))
+	for _, o := range screenoption.All {
+		if o.Text(&d.options) != "" {
+			text = fmt.Appendf(text, ",%q:%s", o.Name, marshal(o.Field(&d.options)))
+		}
+	}
+	rest := marshal(d.afterOptions)[1:]
+	if len(rest) > 1 {
+		text = append(text, ',')
+	}
+	return append(text, rest...), nil
+}
+
+// UnmarshalJSON implements json.Unmarshaler. It rejects unknown fields.
+func (d *describedScreen) UnmarshalJSON(text []byte) error {
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(text, &fields); err != nil {
+		return err
+	}
+	for name, value := range fields {
+		if i := slices.IndexFunc(screenoption.All, func(o screenoption.Option) bool { return strings.EqualFold(o.Name, name) }); i >= 0 {
+			if err := json.Unmarshal(value, screenoption.All[i].Field(&d.options)); err != nil {
+				return fmt.Errorf("%s: %w", name, err)
+			}
+			delete(fields, name)
+		}
+	}
+	type plain describedScreen // without these methods
+	rest := json.NewDecoder(bytes.NewReader(marshal(fields)))
+	rest.DisallowUnknownFields()
+	return rest.Decode((*plain)(d))
+}
+
+type beforeOptions struct {
 	Name     string `json:"name"`
 	Title    string `json:"title,omitempty"`
 	Where    string `json:"where,omitempty"`
@@ -36,17 +80,17 @@ type describedScreen struct {
 		Subjects  []string           `json:"subjects,omitempty"`
 		Selection describedSelection `json:"selection,omitzero"`
 	} `json:"universe,omitzero"`
-	UniverseAt  string            `json:"universe_at,omitempty"`
-	Among       string            `json:"among,omitempty"`
-	Fresh       string            `json:"fresh,omitempty"`
-	ReportTypes []string          `json:"report_types,omitempty"`
-	Columns     []describedColumn `json:"columns,omitempty"`
-	Sort        []describedKey    `json:"sort,omitempty"`
-	TopPer      describedTopPer   `json:"top_per,omitzero"`
-	At          any               `json:"at,omitempty"` // a text, or a list of them
-	KnownAt     string            `json:"known_at,omitempty"`
-	Offset      int               `json:"offset,omitempty"`
-	Limit       int               `json:"limit,omitempty"`
+	UniverseAt string `json:"universe_at,omitempty"`
+}
+
+type afterOptions struct {
+	Columns []describedColumn `json:"columns,omitempty"`
+	Sort    []describedKey    `json:"sort,omitempty"`
+	TopPer  describedTopPer   `json:"top_per,omitzero"`
+	At      any               `json:"at,omitempty"` // a text, or a list of them
+	KnownAt string            `json:"known_at,omitempty"`
+	Offset  int               `json:"offset,omitempty"`
+	Limit   int               `json:"limit,omitempty"`
 }
 
 type describedSelection struct {
@@ -125,8 +169,8 @@ func definitionsOf(t *protocol.Table) (d definitions) {
 
 func describeScreen(s *protocol.SavedScreen) describedScreen {
 	q := &s.Screen
-	d := describedScreen{Name: s.Name, Title: s.Title, Where: q.Where, Among: q.Among, Fresh: q.Fresh, ReportTypes: q.ReportTypes,
-		TopPer: describedTopPer(q.TopPer), KnownAt: KnownAtText(s), Offset: q.Offset, Limit: q.Limit}
+	d := describedScreen{beforeOptions{Name: s.Name, Title: s.Title, Where: q.Where}, *q,
+		afterOptions{TopPer: describedTopPer(q.TopPer), KnownAt: KnownAtText(s), Offset: q.Offset, Limit: q.Limit}}
 	d.Universe.Topic, d.Universe.Subjects = q.Topic, q.Subjects
 	by := &q.Selection
 	d.Universe.Selection = describedSelection{Kind: by.Kind, Topic: by.Topic, Subject: by.Subject, Keyword: by.Keyword}
@@ -211,11 +255,11 @@ func (d *definitions) addTo(t *protocol.Table) error {
 // saved is the inverse of describeScreen.
 func (d *describedScreen) saved() (protocol.SavedScreen, error) {
 	by := &d.Universe.Selection
-	s := protocol.SavedScreen{Name: d.Name, Title: d.Title, Screen: protocol.Screen{Where: d.Where, Topic: d.Universe.Topic,
-		Subjects: d.Universe.Subjects, Today: d.UniverseAt == "now", Among: d.Among, Fresh: d.Fresh, ReportTypes: d.ReportTypes,
-		Selection: protocol.Selection{Kind: by.Kind, Topic: by.Topic, Subject: by.Subject, Keyword: by.Keyword},
-		TopPer:    protocol.TopPer(d.TopPer), Offset: d.Offset, Limit: d.Limit}}
+	s := protocol.SavedScreen{Name: d.Name, Title: d.Title, Screen: d.options}
 	q := &s.Screen
+	q.Where, q.Topic, q.Subjects, q.Today = d.Where, d.Universe.Topic, d.Universe.Subjects, d.UniverseAt == "now"
+	q.Selection = protocol.Selection{Kind: by.Kind, Topic: by.Topic, Subject: by.Subject, Keyword: by.Keyword}
+	q.TopPer, q.Offset, q.Limit = protocol.TopPer(d.TopPer), d.Offset, d.Limit
 	if d.UniverseAt != "" && !q.Today {
 		return s, fmt.Errorf("universe_at %.40q: expected now", d.UniverseAt)
 	}

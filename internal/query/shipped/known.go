@@ -3,6 +3,7 @@ package shipped
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -47,7 +48,7 @@ func definitionsOf(t *protocol.Table) (unchanged, others Definitions) {
 	}
 	for i := range t.Screens {
 		s := &t.Screens[i]
-		texts := []string{s.Screen.Among}
+		texts := slices.Collect(screenoption.Expressions(&s.Screen))
 		for _, column := range s.Screen.Columns {
 			texts = append(texts, column.Of)
 		}

@@ -11,10 +11,12 @@ import (
 	"html"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/query/backtest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -88,10 +90,13 @@ func (p *page) request(q *protocol.Returns) {
 		keys = append(keys, k.Of+map[protocol.Order]string{protocol.Ascending: " asc", protocol.Descending: " desc"}[k.Order])
 	}
 	p.add("<dl>")
-	for _, item := range [][2]string{{"Table", q.Table}, {"Topic", q.Topic}, {"Subjects", strings.Join(q.Subjects, ", ")},
-		{"Report types", strings.Join(q.ReportTypes, ", ")}, {"Fresh", q.Fresh}, {"Among", q.Among}, {"Columns", strings.Join(columns, ", ")},
+	items := [][2]string{{"Table", q.Table}, {"Topic", q.Topic}, {"Subjects", strings.Join(q.Subjects, ", ")}}
+	for _, o := range screenoption.All {
+		items = append(items, [2]string{strings.ToUpper(o.Name[:1]) + strings.ReplaceAll(o.Name[1:], "_", " "), o.Text(&q.Screen)})
+	}
+	for _, item := range slices.Concat(items, [][2]string{{"Columns", strings.Join(columns, ", ")},
 		{"Condition", q.Where}, {"Sort", strings.Join(keys, ", ")}, {"Holdings", holdings(q)}, {"Known at", knownAt(q)}, {"Trades", trades(q)},
-	} {
+	}) {
 		if item[1] != "" {
 			p.add("<dt>%s</dt><dd>%s</dd>", item[0], item[1])
 		}

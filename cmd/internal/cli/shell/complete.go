@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/internal/term/termtext"
@@ -184,7 +185,10 @@ func (c *completion) ofValue(ctx context.Context, f *pflag.Flag, table, kind str
 			return c.plain(c.names.values(ctx, protocol.TagPrefix+of, text))
 		}
 		return c.plain(c.names.kinds(ctx))
-	case "where", "among", "columns", "sort", "by":
+	case "where", "columns", "sort", "by":
+		return c.ofExpression(ctx, table)
+	}
+	if screenoption.Expression(f.Name) != nil {
 		return c.ofExpression(ctx, table)
 	}
 	return len(c.typed), nil

@@ -1,0 +1,73 @@
+// Package screenoption declares the options that all kinds of screen share. The flags of the
+// commands, the shell's completion, the JSON of requests, catalogs and exports, and OpenAPI all
+// read its table.
+package screenoption
+
+import (
+	"fmt"
+	"iter"
+	"reflect"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// Option is one of them.
+type Option struct {
+	Name  string // in JSON
+	Help  string // in lower case; a word in backquotes names the value of the flag
+	Alias string // another flag, if there is one
+	// Expression says that the value is one, so that it is completed, and an error points into it.
+	Expression bool
+	// Field returns a *string, *[]string, *bool or *int, whose zero value leaves the option out.
+	Field func(q *protocol.Screen) any
+}
+
+// All is the table.
+var All = []Option{
+	{Name: "among", Expression: true, Field: func(q *protocol.Screen) any { return &q.Among },
+		Help: "narrow the universe by this `condition`, before ranks and percentiles see it"},
+	{Name: "fresh", Field: func(q *protocol.Screen) any { return &q.Fresh },
+		Help: "leave out subjects whose current report is older than this `span`, such as 200d or 6m"},
+	{Name: "report_types", Alias: "report-type", Field: func(q *protocol.Screen) any { return &q.ReportTypes },
+		Help: "only these report `types`"},
+}
+
+// Flag returns the name of the option's flag.
+func (o *Option) Flag() string { return strings.ReplaceAll(o.Name, "_", "-") }
+
+// Text returns the option's value as its flag takes it; "" = it is not set.
+func (o *Option) Text(q *protocol.Screen) string {
+	switch field := o.Field(q).(type) {
+	case *[]string:
+		return strings.Join(*field, ",")
+	case *string:
+		return *field
+	default:
+		if v := reflect.ValueOf(field).Elem(); !v.IsZero() {
+			return fmt.Sprint(v)
+		}
+		return ""
+	}
+}
+
+// Expression returns the option of a name or flag if it is an expression, and otherwise nil.
+func Expression(name string) *Option {
+	for i := range All {
+		if o := &All[i]; o.Expression && (name == o.Name || name == o.Flag()) {
+			return o
+		}
+	}
+	return nil
+}
+
+// Expressions yields the texts of the options that are expressions, empty ones too.
+func Expressions(q *protocol.Screen) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for i := range All {
+			if o := &All[i]; o.Expression && !yield(o.Text(q)) {
+				return
+			}
+		}
+	}
+}
