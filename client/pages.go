@@ -62,12 +62,8 @@ func (c *Client) Backtest(ctx context.Context, q *protocol.Backtest, opts ...Cal
 	return backtest(func(r *protocol.ScreenResult, each func(applied uint64) error) error {
 		q := q
 		if q.Saved != "" && len(q.Dates) == 0 { // the dates determine the number of responses
-			var catalog protocol.Catalog
-			if err := c.Catalog(ctx, &catalog, opts...); err != nil {
-				return err
-			}
 			q = new(*q)
-			if err := q.ResolveSaved(catalog.Tables); err != nil {
+			if err := c.ResolveSaved(ctx, q, opts...); err != nil {
 				return err
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -102,4 +103,12 @@ func (c *Client) Imports(ctx context.Context, l *protocol.ImportList, opts ...Ca
 func (c *Client) Catalog(ctx context.Context, t *protocol.Catalog, opts ...CallOption) error {
 	_, err := c.call(ctx, protocol.OpTables, &empty, t, opts)
 	return err
+}
+
+// ResolveSaved replaces the saved screen that a request names by its fields, as a node would run
+// it. A user who is limited to some tables must do so first. Without Saved it does nothing.
+func (c *Client) ResolveSaved(ctx context.Context, q protocol.Screening, opts ...CallOption) error {
+	return operation.Handler(func(ctx context.Context, o operation.Call) (uint64, error) {
+		return c.call(ctx, o.Op, o.Request, o.Response, opts)
+	}).ResolveSaved(ctx, q)
 }

@@ -5,23 +5,20 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // resolveSaved fills in the saved screen that a request names, if it names one. The response
 // depends on its dates and grouping, and the user's permission on its tables.
-func (e *exchange) resolveSaved(name string, resolve func(tables []*protocol.Table) error) error {
-	if name == "" {
+func (e *exchange) resolveSaved(q protocol.Screening) error {
+	if q.Question().Saved == "" {
 		return nil
 	}
 	ctx, cancel := e.querying()
 	defer cancel()
-	var c protocol.Catalog
-	if err := e.backend().Catalog(ctx, &c); err != nil {
-		return err
-	}
-	return resolve(c.Tables)
+	return operation.Handler(e.call).ResolveSaved(ctx, q)
 }
 
 // keptTexts returns a warning if a write gave an existing indicator another title or unit without

@@ -12,7 +12,7 @@ func (e *exchange) explain() error {
 	if err := e.decoder.Explain(e.http.PostBody(), &q); err != nil {
 		return err
 	}
-	if err := e.resolveSaved(q.Saved, q.ResolveSaved); err != nil {
+	if err := e.resolveSaved(&q); err != nil {
 		return err
 	}
 	var r protocol.Explanation

@@ -22,7 +22,7 @@ func (e *exchange) returns() error {
 		return err
 	}
 	e.asked = &q
-	if err := e.resolveSaved(q.Saved, q.ResolveSaved); err != nil {
+	if err := e.resolveSaved(&q); err != nil {
 		return err
 	}
 	var p protocol.Performance

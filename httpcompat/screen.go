@@ -13,7 +13,7 @@ func (e *exchange) screen() error {
 		return err
 	}
 	e.asked = &q.Screen
-	if err := e.resolveSaved(q.Saved, q.ResolveSaved); err != nil {
+	if err := e.resolveSaved(&q); err != nil {
 		return err
 	}
 	if len(q.Dates) > 0 {

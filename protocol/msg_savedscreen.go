@@ -136,3 +136,31 @@ func (s *Screen) ResolveSaved(tables []*Table) error {
 	*s = b.Screen
 	return nil
 }
+
+var (
+	resolveLayout    = layoutOf[Resolve]()
+	resolutionLayout = layoutOfReply[Resolution]()
+)
+
+// Resolve asks a node to fill in the saved screen that a request names, without running it.
+type Resolve struct {
+	Request Backtest `wire:"backtest"`
+}
+
+// AppendTo appends the message.
+func (r *Resolve) AppendTo(dst []byte) []byte { return resolveLayout.appendTo(dst, r) }
+
+// Decode reads the message.
+func (r *Resolve) Decode(payload []byte) error { return resolveLayout.decodeMessage(payload, r) }
+
+// Resolution is the response to Resolve. Without Dates, its request is a single screen.
+type Resolution struct {
+	Applied uint64
+	Request Backtest `wire:"backtest"`
+}
+
+// AppendTo appends the message.
+func (r *Resolution) AppendTo(dst []byte) []byte { return resolutionLayout.appendTo(dst, r) }
+
+// Decode reads the message, which owns what it holds.
+func (r *Resolution) Decode(payload []byte) error { return resolutionLayout.decodeMessage(payload, r) }

@@ -54,6 +54,7 @@ const (
 
 	OpReturns Op = 39
 	OpFeeds   Op = 40
+	OpResolve Op = 41
 
 	OpUnwatch Op = 44
 
@@ -231,6 +232,8 @@ var operations = [MaxOp + 1]Operation{
 	OpGroups: {Name: "GROUPS", Kind: KindListing, Roles: RoleRead,
 		Request: message[Groups], Reply: message[GroupList],
 		Cost: CostWorker, Method: "Groups", HTTP: []string{"POST /api/v1/groups"}, Commands: []string{"groups"}},
+	OpResolve: {Name: "RESOLVE", Kind: KindListing, Roles: RoleRead,
+		Request: message[Resolve], Reply: message[Resolution], Cost: CostWorker, Method: "ResolveSaved"},
 	OpReturns: {Name: "RETURNS", Kind: KindListing, Roles: RoleRead,
 		Request: message[Returns], Reply: message[Performance],
 		Cost: CostWorker, Method: "Returns", HTTP: []string{"POST /api/v1/backtest"}, Commands: []string{"backtest"}},

@@ -141,6 +141,7 @@ func requestSamples() []sample {
 			Dates: []int64{1580515199}, Known: KnownAtDate, Lag: 30}},
 		{name: "watch", op: OpWatch, empty: fresh[Watch], message: NewWatch(&Screen{Where: "pe < 30"})},
 		{name: "unwatch", op: OpUnwatch, empty: fresh[Unwatch], message: &Unwatch{ID: 6}},
+		{name: "resolve", op: OpResolve, empty: fresh[Resolve], message: &Resolve{Request: Backtest{Screen: Screen{Saved: "cheap"}}}},
 		{name: "returns", op: OpReturns, empty: fresh[Returns], message: &Returns{Backtest: Backtest{Screen: Screen{Where: "pe < 30"},
 			Dates: []int64{1580515199, 1583020799}, Known: KnownAtDate}, Price: "px.close", Benchmark: "us:QQQ", Quantiles: 3, Cost: 0.001,
 			Delay: Some(2), AllHoldings: true}},
@@ -294,6 +295,7 @@ func replySamples() []sample {
 			Changes: []RowChange{{Left: true, Subject: "us:A"}, {Entered: true, Subject: "us:C", To: 1}}}},
 		{name: "watch_heartbeat", op: OpWatch, isReply: true, empty: fresh[WatchEvent], message: &WatchEvent{}},
 		{name: "watch_end", op: OpWatch, isReply: true, empty: fresh[WatchEvent], message: &WatchEvent{Kind: WatchEnd}},
+		{name: "resolve_reply", op: OpResolve, isReply: true, empty: fresh[Resolution], message: &Resolution{Request: Backtest{Screen: Screen{Where: "pe < 9"}}}},
 		{name: "returns_reply", op: OpReturns, isReply: true, empty: fresh[Performance], message: &Performance{
 			Summary: Figures{{Name: "series", Type: ValueText, Texts: []string{"portfolio"}}, {Name: "total_return", Numbers: []float64{0.25}}},
 			Periods: Figures{{Name: "from", Type: ValueDate, Numbers: []float64{18292}}}}},

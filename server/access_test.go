@@ -34,6 +34,7 @@ var rolesOf = map[protocol.Op]string{
 	protocol.OpScreen:         "read peer",
 	protocol.OpExplain:        "read peer",
 	protocol.OpGroups:         "read peer",
+	protocol.OpResolve:        "read peer",
 	protocol.OpReturns:        "read peer",
 	protocol.OpBacktest:       "read peer",
 	protocol.OpImports:        "read write peer",

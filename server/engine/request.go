@@ -82,6 +82,9 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 		return e.subjects(rt, r.message.(*protocol.ListSubjects), nil, response)
 	case *protocol.ValueList:
 		return e.Values(r.message.(*protocol.ListValues), response)
+	case *protocol.Resolution:
+		*response = protocol.Resolution{Applied: rt.Applied(), Request: r.message.(*protocol.Resolve).Request}
+		return response.Request.ResolveSaved(rt.Catalog().CopyTables())
 	case *protocol.Catalog:
 		*response = *e.Catalog()
 	case *protocol.FeedList:

@@ -16,7 +16,7 @@ from ._notices import warn
 from ._pages import joined_by_date, paged
 from ._returns import Performance, returns_request
 from ._screens import _FORMULAS, _knowledge, _page, screen
-from .errors import NotFoundError
+from .errors import NotFoundError, UnsupportedError
 from .table import Table
 from .times import DAY, MAX_TIME, Time, moments, upper
 
@@ -129,7 +129,7 @@ def run_saved(
 
     With ``dates``, given or saved, the result is that of backtest, and otherwise that of screen.
     """
-    fields, many = resolved((yield _tables()), name, at, _dates(dates, every), known_at)
+    fields, many = yield from _resolve(name, at, _dates(dates, every), known_at)
     grouped = bool(fields["top_per"]["by"])
 
     def page(skip: int, size: int) -> Request[Table]:
@@ -151,7 +151,7 @@ def explain_saved(
     name: str, subject: str, *, at: Optional[Time] = None, known_at: Optional[Time] = None
 ) -> Generator[Request[Any], Any, Table]:
     """Asks why a subject satisfies the condition of a saved screen, or not, as explain does."""
-    fields, many = resolved((yield _tables()), name, at, [], known_at)
+    fields, many = yield from _resolve(name, at, [], known_at)
     if many:
         raise ValueError(f"the saved screen {name!r} has {len(many['dates'])} dates: give one in at")
     result: Table = yield Request("EXPLAIN", {"screen": fields, "subject": subject}, answers.explanation, needs=FEATURE)
@@ -177,7 +177,7 @@ def saved_returns(
     """Computes what a saved screen would have earned, as returns does. The dates and the page override its own."""
     if math.isnan(cost):
         raise ValueError("cost is NaN: want a fraction such as 0.001")
-    fields, many = resolved((yield _tables()), name, None, _dates(dates, every), known_at)
+    fields, many = yield from _resolve(name, None, _dates(dates, every), known_at)
     if not many:
         raise ValueError(f"the saved screen {name!r} has no dates: give them in dates")
     page = _page(fields, fields["offset"] if offset is None else offset, fields["limit"] if limit is None else limit)
@@ -187,11 +187,29 @@ def saved_returns(
     return result
 
 
-def resolved(tables: List[Fields], name: str, at: Optional[Time], dates: List[int], known_at: Optional[Time]) -> Tuple[Fields, Fields]:
+def _resolve(
+    name: str, at: Optional[Time], dates: List[int], known_at: Optional[Time]
+) -> Generator[Request[Any], Any, Tuple[Fields, Fields]]:
     """Returns the fields of a saved screen with the dates that override its own, and those of its back-test, if it is one."""
-    table, saved = _saved(tables, name)
     if at is not None and dates:
         raise ValueError("at and dates exclude each other")
+    if not name:
+        raise NotFoundError(f"unknown saved screen {name!r}")
+    known = {} if known_at is None else _known(known_at)
+    asked = {"screen": {"saved": name, "at": upper(at), "known_at": known.pop("known_at", None)}, "dates": dates, **known}
+    try:
+        many: Fields = yield Request("RESOLVE", {"backtest": asked}, lambda response, _: response["backtest"])
+    except UnsupportedError:
+        return resolved((yield _tables()), name, at, dates, known_at)
+    fields = many.pop("screen")
+    if not many["dates"] and fields["at"] is None and known.get("known") == _AT_DATE:
+        raise ValueError(f"known_at is {known_at!r}, which requires a date in at")
+    return fields, many if many["dates"] else {}
+
+
+def resolved(tables: List[Fields], name: str, at: Optional[Time], dates: List[int], known_at: Optional[Time]) -> Tuple[Fields, Fields]:
+    """Is _resolve for nodes of release 0.2.0, which offer only the catalog."""
+    table, saved = _saved(tables, name)
     if at is not None or dates:
         saved = {**saved, "at": upper(at), "dates": dates}
     if known_at is not None:

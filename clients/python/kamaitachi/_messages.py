@@ -233,6 +233,8 @@ SCREEN = Message(
     " saved str",
 )
 BACKTEST = Message("Backtest", "screen Screen, dates [i64], known u8, lag i64")
+RESOLVE = Message("Resolve", "backtest Backtest")
+RESOLUTION = Message("Resolution", "backtest Backtest")
 EXPLAIN = Message("Explain", "screen Screen, subject str")
 GROUPS = Message("Groups", "screen Screen, by str, dates [i64], known u8, lag i64")
 RETURNS = Message(
@@ -363,4 +365,5 @@ OPERATIONS: Mapping[str, Tuple[int, Message, Message]] = {
     "WATCH": (33, WATCH, WATCH_EVENT),
     "RETURNS": (39, RETURNS, PERFORMANCE),
     "FEEDS": (40, NOTHING, FEED_LIST),
+    "RESOLVE": (41, RESOLVE, RESOLUTION),
 }

@@ -34,7 +34,7 @@ func explainCommand(l link) *cobra.Command {
 			if err := dates.resolveKnownAt(&q.Screen); err != nil {
 				return err
 			}
-			if err := l.resolveSaved(ctx, f, &q.Screen, q.ResolveSaved); err != nil {
+			if err := l.resolveSaved(ctx, f, &q); err != nil {
 				return err
 			}
 			var e protocol.Explanation

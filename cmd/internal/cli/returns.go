@@ -70,7 +70,7 @@ func backtestCommand(l link) *cobra.Command {
 			q.Notices, q.AllHoldings = true, out.show == showHoldings
 			ctx, cancel := context.WithTimeout(ctx, *timeout)
 			defer cancel()
-			if err := l.resolveSaved(ctx, f, &q.Screen, q.ResolveSaved); err != nil {
+			if err := l.resolveSaved(ctx, f, &q); err != nil {
 				return err
 			}
 			return atExpression(runReturns(ctx, &l, &q, out), &q.Screen)

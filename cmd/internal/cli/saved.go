@@ -51,22 +51,18 @@ func overrideSavedPage(f *pflag.FlagSet, q *protocol.Screen) {
 }
 
 // resolveSaved fills in the saved screen that a request names, if it names one: the output and the
-// paging depend on its fields. resolve is ResolveSaved of the request that holds q.
-func (l *link) resolveSaved(ctx context.Context, f *pflag.FlagSet, q *protocol.Screen, resolve func([]*protocol.Table) error) error {
-	if q.Saved == "" {
+// paging depend on its fields.
+func (l *link) resolveSaved(ctx context.Context, f *pflag.FlagSet, q protocol.Screening) error {
+	if q.Question().Saved == "" {
 		return nil
 	}
-	overrideSavedPage(f, q)
+	overrideSavedPage(f, q.Question())
 	c, done, err := l.connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer done()
-	var catalog protocol.Catalog
-	if err := c.Catalog(ctx, &catalog); err != nil {
-		return err
-	}
-	return resolve(catalog.Tables)
+	return c.ResolveSaved(ctx, q)
 }
 
 // saveFlags defines the flags of `kamaitachi catalog save`.

@@ -37,7 +37,7 @@ func screenCommand(l link) *cobra.Command {
 			}
 			ctx, cancel := context.WithTimeout(ctx, *timeout)
 			defer cancel()
-			if err := l.resolveSaved(ctx, f, &q.Screen, q.ResolveSaved); err != nil {
+			if err := l.resolveSaved(ctx, f, &q); err != nil {
 				return err
 			}
 			if len(q.Dates) > 0 {

@@ -35,7 +35,7 @@ func (w *watching) advance(ctx context.Context, t *watchTable, e *client.WatchEv
 	}
 	// The node resolves a saved screen, so that the watch follows a new definition.
 	var catalog protocol.Catalog
-	if q := w.query; w.client.Catalog(ctx, &catalog) == nil && q.ResolveSaved(catalog.Tables) == nil {
+	if q := w.query; w.client.Catalog(ctx, &catalog) == nil && w.client.ResolveSaved(ctx, &q) == nil {
 		t.tables, t.query, t.style = catalog.Tables, q, w.numbers.on(w.Out, w.Env)
 	}
 }

@@ -68,7 +68,7 @@ func audited(op protocol.Op) bool {
 func ofTables(op protocol.Op) bool {
 	switch op {
 	case protocol.OpHello, protocol.OpPing, protocol.OpExecute, protocol.OpExecuteScreen, protocol.OpForget, protocol.OpSubjects, protocol.OpValues,
-		protocol.OpTables, protocol.OpUnwatch, protocol.OpStats, protocol.OpCluster, protocol.OpFeeds:
+		protocol.OpTables, protocol.OpResolve, protocol.OpUnwatch, protocol.OpStats, protocol.OpCluster, protocol.OpFeeds:
 		return false
 	}
 	return true

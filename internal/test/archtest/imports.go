@@ -16,8 +16,9 @@ type limit struct {
 
 // limits do not apply to tests, which may use real parts.
 var limits = []limit{
-	{"client/...", []string{"protocol", "internal/cluster/...", "internal/security/..."}, "the SDK links no server"},
-	{"client", []string{"protocol", "internal/cluster/breaker", "internal/cluster/transport", "internal/security/..."}, "the SDK links etcd only through client/etcdv3"},
+	{"client/...", []string{"protocol", "internal/cluster/...", "internal/query/operation", "internal/security/..."}, "the SDK links no server"},
+	{"client", []string{"protocol", "internal/cluster/breaker", "internal/cluster/transport", "internal/query/operation", "internal/security/..."},
+		"the SDK links etcd only through client/etcdv3"},
 	{"examples/...", []string{"client/...", "embedding", "gateway", "httpcompat", "protocol", "server"}, "examples import what an application can"},
 	{"embedding", []string{"internal/..."}, "it only names the types of options"},
 	{"conf/maps", nil, "it only embeds files"},

@@ -68,7 +68,17 @@ func upgradeUnderLoad(t *testing.T, c *clustertest.Cluster, steps [][]*clusterte
 	viaGateway := w.through(gateway.Native)
 	defer w.repeat(func() { viaGateway.rank() })()
 	defer w.repeat(w.putAndRemove(slices.Contains(feedArgs, "split"), &writes))()
+	saved := protocol.SavedScreen{Name: "ranks", Screen: protocol.Screen{Where: "rank(v) < 3"}}
+	if _, err := w.sdk.PutTables(t.Context(), &protocol.PutTables{Tables: []protocol.Table{{Name: "scratch", Screens: []protocol.SavedScreen{saved}}}}); err != nil {
+		t.Fatal(err)
+	}
 	progress := func() {
+		for _, sdk := range []*client.Client{w.sdk, viaGateway.sdk} {
+			q := protocol.Screen{Saved: saved.Name}
+			if err := sdk.ResolveSaved(t.Context(), &q); err != nil || q.Where != saved.Screen.Where {
+				t.Errorf("the saved screen is %+v: %v", q, err)
+			}
+		}
 		for name, counter := range map[string]*atomic.Int64{"feed": &states, "screens": &screens, "writes": &writes, "watch": &events, "old watch": &oldEvents} {
 			want := counter.Load() + 5
 			c.Within("progress of the "+name, func() bool { return counter.Load() >= want })
