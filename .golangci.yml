@@ -91,6 +91,9 @@ linters:
       - text: G402 # where -insecure-skip-verify asks for it
         path: ^internal/security/certs/
         linters: [gosec]
+      - text: G704 # the request's URL is replaced by the one that the operator has configured
+        path: ^internal/telemetry/reqtrace/collector.go
+        linters: [gosec]
       - text: G703 # the file of the history is the one that the user's environment names
         path: ^cmd/internal/cli/shell/
         linters: [gosec]

@@ -1,12 +1,12 @@
 package reqtrace
 
 import (
-	"bytes"
 	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -14,8 +14,13 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/protobuf/encoding/protowire"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
+	service "go.opentelemetry.io/proto/otlp/collector/trace/v1"
+	"google.golang.org/genproto/googleapis/rpc/status"
+	"google.golang.org/protobuf/proto"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 )
 
@@ -29,36 +34,31 @@ const (
 	protobufType  = "application/x-protobuf"
 )
 
-// Field numbers of ExportTraceServiceResponse, ExportTracePartialSuccess and google.rpc.Status.
-const (
-	responsePartialSuccess = 1
-	partialRejectedSpans   = 1
-	partialErrorMessage    = 2
-	statusMessage          = 2
-)
-
-// retryable are the only status codes after which OTLP allows a request to be repeated.
-var retryable = []int{http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
-
-// collectorClient makes single OTLP/HTTP requests. Nothing that it returns contains credentials.
+// collectorClient is the transport under OpenTelemetry's exporter, which encodes, sends and
+// retries. It adds what that lacks: credentials in the URL, headers that no redirect takes to
+// another server, retries after any connection error, Retry-After between batches, and errors
+// without secrets. It serves one request at a time.
 type collectorClient struct {
-	url     string
-	headers http.Header
-	secrets *strings.Replacer // masks credentials that the collector quotes
-	http    http.Client
+	ctx      context.Context // of requests; that of an upload only ends its backoff
+	url      *url.URL
+	headers  http.Header
+	secrets  *strings.Replacer // masks credentials that the collector quotes
+	http     http.Client
+	retrying func(cause error)
+
+	last      *result   // of the current upload; nil = it has made no request
+	notBefore time.Time // of the next request
 }
 
 // result is the outcome of one request.
 type result struct {
-	err        error         // the collector did not accept the request
-	retry      bool          // the request may be repeated
-	retryAfter time.Duration // how long the collector wants no request; 0 = not specified
-	rejected   uint64        // spans rejected in a partial success
-	message    string        // why they were rejected, or a warning
+	err      error  // the collector did not accept the request
+	rejected uint64 // spans rejected in a partial success
+	message  string // why they were rejected, or a warning
 }
 
-func newCollectorClient(u *url.URL, headers http.Header) *collectorClient {
-	c := &collectorClient{url: u.String(), headers: headers, secrets: maskSecrets(u, headers)}
+func newCollectorClient(ctx context.Context, u *url.URL, headers http.Header) *collectorClient {
+	c := &collectorClient{ctx: ctx, url: u, headers: headers, secrets: maskSecrets(u, headers)}
 	c.http = http.Client{
 		Timeout: sendWait, CheckRedirect: c.redirect,
 		Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, IdleConnTimeout: time.Minute},
@@ -103,41 +103,64 @@ func (c *collectorClient) redirect(r *http.Request, via []*http.Request) error {
 	return nil
 }
 
-// post sends an ExportTraceServiceRequest once.
-func (c *collectorClient) post(ctx context.Context, body []byte) result {
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.url, bytes.NewReader(body))
-	if err != nil {
-		return result{err: withoutURL(err)}
+// exporter returns OpenTelemetry's client over c. Its Start and Stop would only serve features that
+// are not in use.
+func (c *collectorClient) exporter(retry otlptracehttp.RetryConfig) otlptrace.Client {
+	defer hideInvalidHeaders()()
+	return otlptracehttp.NewClient(otlptracehttp.WithEndpoint(c.url.Host), otlptracehttp.WithHTTPClient(&http.Client{Transport: c}),
+		otlptracehttp.WithHeaders(nil), otlptracehttp.WithCompression(otlptracehttp.NoCompression), otlptracehttp.WithRetry(retry))
+}
+
+// temporaryError is one after which the exporter retries.
+type temporaryError struct{ error }
+
+func (temporaryError) Temporary() bool { return true }
+
+// RoundTrip implements http.RoundTripper.
+func (c *collectorClient) RoundTrip(r *http.Request) (*http.Response, error) {
+	if c.last != nil {
+		c.retrying(c.last.err)
 	}
-	r.Header = c.headers.Clone()
+	if c.last = (&result{err: pause.For(c.ctx, time.Until(c.notBefore))}); c.last.err != nil {
+		return nil, c.last.err
+	}
+	r = r.Clone(c.ctx)
+	maps.Copy(r.Header, c.headers)
 	r.Header.Set("Content-Type", protobufType)
+	r.URL = c.url
 	response, err := c.http.Do(r)
 	if err != nil {
-		return result{err: withoutURL(err), retry: true}
+		c.last.err = withoutURL(err)
+		return nil, temporaryError{c.last.err}
 	}
 	defer response.Body.Close()
+	after := response.Header.Get("Retry-After")
+	if *c.last = c.read(response); c.last.err != nil {
+		c.notBefore = time.Now().Add(retryAfter(after, time.Now()))
+	}
+	return &http.Response{StatusCode: response.StatusCode, Header: http.Header{"Retry-After": {after}}, Body: http.NoBody}, nil
+}
+
+// read returns what a response says. If its body is malformed, the status code alone decides.
+func (c *collectorClient) read(response *http.Response) (r result) {
 	payload, err := io.ReadAll(io.LimitReader(response.Body, maxResponse))
-	if err != nil || !strings.HasPrefix(response.Header.Get("Content-Type"), protobufType) {
-		payload = nil // the status code alone decides
+	decodes := func(m proto.Message) bool {
+		return err == nil && strings.HasPrefix(response.Header.Get("Content-Type"), protobufType) && proto.Unmarshal(payload, m) == nil
 	}
-	if response.StatusCode/100 == 2 {
-		partial := field(payload, responsePartialSuccess, protowire.BytesType)
-		rejected, _ := protowire.ConsumeVarint(field(partial, partialRejectedSpans, protowire.VarintType))
-		return result{rejected: rejected, message: c.text(field(partial, partialErrorMessage, protowire.BytesType))}
+	if response.StatusCode/100 != 2 {
+		r.err = fmt.Errorf("HTTP %d %s", response.StatusCode, http.StatusText(response.StatusCode))
+		if s := new(status.Status); decodes(s) && s.Message != "" {
+			r.err = fmt.Errorf("%w: %s", r.err, c.text(s.Message))
+		}
+	} else if m := new(service.ExportTraceServiceResponse); decodes(m) {
+		r.rejected, r.message = uint64(m.PartialSuccess.GetRejectedSpans()), c.text(m.PartialSuccess.GetErrorMessage())
 	}
-	failed := result{err: fmt.Errorf("HTTP %d %s", response.StatusCode, http.StatusText(response.StatusCode))}
-	if message := c.text(field(payload, statusMessage, protowire.BytesType)); message != "" {
-		failed.err = fmt.Errorf("%w: %s", failed.err, message)
-	}
-	if slices.Contains(retryable, response.StatusCode) {
-		failed.retry, failed.retryAfter = true, retryAfter(response.Header.Get("Retry-After"), time.Now())
-	}
-	return failed
+	return r
 }
 
 // text returns a message of the collector as it may be logged.
-func (c *collectorClient) text(message []byte) string {
-	text := c.secrets.Replace(string(message))
+func (c *collectorClient) text(message string) string {
+	text := c.secrets.Replace(message)
 	return strings.ToValidUTF8(text[:min(len(text), maxMessage)], "")
 }
 
@@ -159,23 +182,4 @@ func retryAfter(value string, now time.Time) time.Duration {
 		return min(max(date.Sub(now), 0), maxRetryAfter)
 	}
 	return 0
-}
-
-// field returns the value of a field of a protobuf message, without its length prefix if it has
-// one. It returns nil if the field is absent or the message is malformed.
-func field(message []byte, number protowire.Number, kind protowire.Type) (value []byte) {
-	for len(message) > 0 {
-		n, k, length := protowire.ConsumeField(message)
-		if length < 0 {
-			return nil
-		}
-		if n == number && k == kind {
-			_, _, tag := protowire.ConsumeTag(message)
-			if value = message[tag:length]; kind == protowire.BytesType {
-				value, _ = protowire.ConsumeBytes(value)
-			}
-		}
-		message = message[length:]
-	}
-	return value
 }

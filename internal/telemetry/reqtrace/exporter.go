@@ -5,13 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"net/url"
-	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/pause"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
+	trace "go.opentelemetry.io/proto/otlp/trace/v1"
+
 	"github.com/kamaitachi/kamaitachi/internal/base/throttle"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 )
@@ -48,19 +49,20 @@ type Exporter struct {
 	waiting   chan *span
 	lost      atomic.Uint64
 
-	firstBackoff time.Duration
-	notBefore    time.Time // of the next request, by Retry-After; owned by run
+	retrying, once otlptrace.Client
 
-	closing sync.Once
-	closed  chan struct{} // no span is added any more
-	done    chan struct{} // everything is sent
-	ctx     context.Context
-	cancel  context.CancelFunc
+	open   context.Context // ends when no span is added any more
+	close  context.CancelFunc
+	done   chan struct{} // everything is sent
+	ctx    context.Context
+	cancel context.CancelFunc
 }
 
 // NewExporter returns an exporter, which takes request headers from the environment variables of
 // OpenTelemetry. The caller must close it.
-func NewExporter(o ExporterOptions) (*Exporter, error) {
+func NewExporter(o ExporterOptions) (*Exporter, error) { return newExporter(o, firstBackoff) }
+
+func newExporter(o ExporterOptions, backoff time.Duration) (*Exporter, error) {
 	u, err := url.Parse(o.Endpoint)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
 		return nil, fmt.Errorf("%.200q: %w", credentials.RedactURL(o.Endpoint), ErrEndpoint)
@@ -72,18 +74,24 @@ func NewExporter(o ExporterOptions) (*Exporter, error) {
 		o.Logger = slog.Default()
 	}
 	e := &Exporter{
-		endpoint: credentials.RedactURL(u.String()), collector: newCollectorClient(u, headersFromEnvironment(o.Logger)), firstBackoff: firstBackoff,
-		log: throttle.New(o.Logger), waiting: make(chan *span, maxWaiting), closed: make(chan struct{}), done: make(chan struct{}),
+		endpoint: credentials.RedactURL(u.String()), log: throttle.New(o.Logger), waiting: make(chan *span, maxWaiting), done: make(chan struct{}),
 		program: []attribute{{"service.name", o.Service}, {"service.version", o.Version}, {"service.instance.id", o.Instance}},
 	}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
+	e.open, e.close = context.WithCancel(e.ctx)
+	c := newCollectorClient(e.ctx, u, headersFromEnvironment(o.Logger))
+	c.retrying = func(cause error) {
+		e.log.Warn("retry", "cannot export spans; retrying", "endpoint", e.endpoint, "error", cause)
+	}
+	e.collector, e.once = c, c.exporter(otlptracehttp.RetryConfig{})
+	e.retrying = c.exporter(otlptracehttp.RetryConfig{Enabled: true, InitialInterval: backoff, MaxInterval: maxBackoff, MaxElapsedTime: retryFor})
 	go e.run()
 	return e, nil
 }
 
 // add hands over a span. It never waits.
 func (e *Exporter) add(s *span) {
-	if e.isClosed() {
+	if e.open.Err() != nil {
 		return
 	}
 	select {
@@ -98,7 +106,7 @@ func (e *Exporter) Close(ctx context.Context) {
 	if e == nil {
 		return
 	}
-	e.closing.Do(func() { close(e.closed) })
+	e.close()
 	select {
 	case <-e.done:
 	case <-ctx.Done():
@@ -122,7 +130,7 @@ func (e *Exporter) run() {
 				continue
 			}
 		case <-tick.C:
-		case <-e.closed:
+		case <-e.open.Done():
 			for {
 				select {
 				case s := <-e.waiting:
@@ -145,7 +153,7 @@ func (e *Exporter) send(batch []*span) {
 	if len(batch) == 0 {
 		return
 	}
-	r := e.deliver(appendRequest(nil, e.program, batch))
+	r := e.deliver(messagesOf(e.program, batch))
 	if r.err != nil {
 		e.log.Warn("send", "cannot export spans", "endpoint", e.endpoint, "error", r.err, "lost", e.lost.Add(uint64(len(batch))))
 		return
@@ -160,34 +168,16 @@ func (e *Exporter) send(batch []*span) {
 	}
 }
 
-// deliver sends a request, and repeats it for up to retryFor with exponential backoff and jitter.
-// Retry-After also delays the next batch. Close cuts the backoff short, for one last attempt.
-func (e *Exporter) deliver(body []byte) result {
-	began := time.Now()
-	for backoff := e.firstBackoff; ; backoff = min(2*backoff, maxBackoff) {
-		if err := pause.For(e.ctx, time.Until(e.notBefore)); err != nil {
-			return result{err: err}
-		}
-		last := e.isClosed()
-		r := e.collector.post(e.ctx, body)
-		e.notBefore = time.Now().Add(r.retryAfter)
-		delay := backoff/2 + rand.N(backoff/2)
-		if !r.retry || last || time.Since(began)+max(delay, r.retryAfter) > retryFor {
-			return r
-		}
-		e.log.Warn("retry", "cannot export spans; retrying", "endpoint", e.endpoint, "error", r.err)
-		select {
-		case <-time.After(delay):
-		case <-e.closed:
-		}
+// deliver uploads spans, with retries for up to retryFor. Close cuts the backoff short, for one
+// last attempt.
+func (e *Exporter) deliver(spans []*trace.ResourceSpans) result {
+	e.collector.last = nil
+	err := e.retrying.UploadTraces(e.open, spans)
+	if errors.Is(err, context.Canceled) {
+		err = e.once.UploadTraces(e.ctx, spans)
 	}
-}
-
-func (e *Exporter) isClosed() bool {
-	select {
-	case <-e.closed:
-		return true
-	default:
-		return false
+	if e.collector.last == nil {
+		return result{err: err}
 	}
+	return *e.collector.last
 }

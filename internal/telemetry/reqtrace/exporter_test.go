@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr"
+	"go.opentelemetry.io/otel"
 	service "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -73,11 +75,11 @@ func disconnect(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler
 func exporter(t *testing.T, endpoint string) (*Exporter, *bytes.Buffer) {
 	t.Helper()
 	var log bytes.Buffer
-	e, err := NewExporter(ExporterOptions{Endpoint: endpoint, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	otel.SetLogger(logr.FromSlogHandler(slog.NewTextHandler(&log, nil))) // by default it prints to standard error
+	e, err := newExporter(ExporterOptions{Endpoint: endpoint, Logger: slog.New(slog.NewTextHandler(&log, nil))}, time.Millisecond)
 	if err != nil {
 		t.Fatal(err)
 	}
-	e.firstBackoff = time.Millisecond
 	t.Cleanup(func() { e.Close(context.Background()) })
 	return e, &log
 }

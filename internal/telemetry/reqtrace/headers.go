@@ -26,8 +26,34 @@ func headersFromEnvironment(log *slog.Logger) http.Header {
 	if strings.TrimSpace(os.Getenv(variable)) == "" {
 		variable = headersVariable
 	}
-	headers := http.Header{}
-	for i, entry := range strings.Split(os.Getenv(variable), ",") {
+	headers, invalid := parseHeaders(os.Getenv(variable))
+	for _, entry := range invalid {
+		log.Warn("skipping an invalid trace header; expected name=value with a percent-encoded value", "variable", variable, "entry", entry)
+	}
+	return headers
+}
+
+// hideInvalidHeaders removes a variable with an invalid entry until restore is called, because
+// OpenTelemetry's exporter would print that entry.
+func hideInvalidHeaders() (restore func()) {
+	hidden := map[string]string{}
+	for _, variable := range []string{tracesHeadersVariable, headersVariable} {
+		text := os.Getenv(variable)
+		if _, invalid := parseHeaders(text); invalid != nil && os.Unsetenv(variable) == nil {
+			hidden[variable] = text
+		}
+	}
+	return func() {
+		for variable, text := range hidden {
+			_ = os.Setenv(variable, text) // it has had this value
+		}
+	}
+}
+
+// parseHeaders also returns the positions of invalid entries, from 1.
+func parseHeaders(text string) (headers http.Header, invalid []int) {
+	headers = http.Header{}
+	for i, entry := range strings.Split(text, ",") {
 		if strings.TrimSpace(entry) == "" {
 			continue
 		}
@@ -35,10 +61,10 @@ func headersFromEnvironment(log *slog.Logger) http.Header {
 		name = strings.TrimSpace(name)
 		value, err := url.PathUnescape(strings.TrimSpace(encoded))
 		if !found || err != nil || !headerName.MatchString(name) || strings.ContainsFunc(value, unicode.IsControl) {
-			log.Warn("skipping an invalid trace header; expected name=value with a percent-encoded value", "variable", variable, "entry", i+1)
+			invalid = append(invalid, i+1)
 			continue
 		}
 		headers.Set(name, value)
 	}
-	return headers
+	return headers, invalid
 }

@@ -28,7 +28,7 @@ var wallClocks = []Exception{
 	{"cmd/internal/cli/importretention.go", "whether a report date is in the future"},
 	{"internal/data/dataset/importer/mirror.go", "whether a report date is in the future"},
 	{"server/wire/observe.go", "the time of a request, for people"},
-	{"internal/telemetry/reqtrace/otlp.go", "the time of a span, for people"},
+	{"internal/telemetry/reqtrace/span.go", "the time of a span, for people"},
 	{"client/time.go", "dates of reports, which are data"},
 	{"internal/cluster/transport/conn_handshake.go", "a deadline in the past, which ends a handshake at once"},
 	{"server/backup/send.go", "the time of a backup, for people"},
