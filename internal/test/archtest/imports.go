@@ -61,7 +61,7 @@ type guard struct {
 // guards apply to programs, and to tests unless they say otherwise.
 var guards = []guard{
 	{Module + "/cmd/...", nil, false, "libraries do not import programs"},
-	{Module + "/cmd/internal/cli", []string{"cmd/kamaitachi/..."}, false, "it links every command"},
+	{Module + "/cmd/internal/cli", []string{"cmd/kamaitachi/...", "cmd/internal/querytest"}, false, "it links every command"},
 	{Module + "/server/engine/internal/screen", []string{"server/engine"}, false, "writes and derived views do not depend on screens"},
 	{Module + "/internal/test/...", nil, true, "test support is not linked into programs"},
 	{Module + "/internal/cluster/transport", []string{"client/...", "gateway/...", "internal/cluster/...", "cmd/internal/daemon/..."}, true,
