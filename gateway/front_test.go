@@ -13,6 +13,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
@@ -41,7 +42,7 @@ func realNode(t testing.TB) *server.Node {
 func before(t testing.TB, limits wire.Limits, nodes ...string) *Gateway {
 	t.Helper()
 	// The longest requests exceed the default timeout under the race detector on a busy machine.
-	return ready(t, Options{Limits: limits, Client: transport.Options{Addresses: nodes, Timeouts: transport.Timeouts{Request: time.Minute}}})
+	return ready(t, Options{Limits: limits, Client: transport.Options{Addresses: nodes, Timeouts: transport.Timeouts{Request: raceflag.Stretch(10 * time.Second)}}})
 }
 
 // ready is before with any options.
@@ -65,7 +66,7 @@ func sdkOf(t testing.TB, g *Gateway) *client.Client {
 	t.Helper()
 	// A test may have left thousands of connections in the accept queue ahead of this one.
 	c, err := client.Connect(t.Context(), client.Options{Addresses: []string{g.Addr().String()}, Pool: client.Pool{Conns: 1},
-		Timeouts: client.Timeouts{Dial: time.Minute, Request: time.Minute}})
+		Timeouts: client.Timeouts{Dial: time.Minute, Request: raceflag.Stretch(10 * time.Second)}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -292,7 +293,7 @@ func parityTables(t *testing.T, f *parityFront) {
 // openSDK returns a client of a node or gateway.
 func openSDK(t *testing.T, native string) *client.Client {
 	t.Helper()
-	sdk, err := client.Connect(t.Context(), client.Options{Addresses: []string{native}, Timeouts: client.Timeouts{Request: time.Minute}})
+	sdk, err := client.Connect(t.Context(), client.Options{Addresses: []string{native}, Timeouts: client.Timeouts{Request: raceflag.Stretch(10 * time.Second)}})
 	if err != nil {
 		t.Fatal(err)
 	}

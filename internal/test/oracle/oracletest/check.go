@@ -118,7 +118,7 @@ func (s *session) differingParts(q Query) string {
 // write applies one write to both sides and compares what they say. What was lent to the target is
 // overwritten afterwards.
 func (s *session) write(w *protocol.Write) {
-	if selective, ok := s.target.(Selective); s.failure != "" || ok && selective.Skips(w) {
+	if s.failure != "" || skips(s.target, w) {
 		return
 	}
 	s.clock = max(s.clock, w.Time)

@@ -31,8 +31,7 @@ type preparingScreens struct{ ScreenPreparer }
 
 // Skips implements Selective, which the embedded interface would hide.
 func (p *preparingScreens) Skips(w *protocol.Write) bool {
-	selective, ok := p.ScreenPreparer.(Selective)
-	return ok && selective.Skips(w)
+	return skips(p.ScreenPreparer, w)
 }
 
 // with prepares a screen of the shape of q for one use, which gets what makes it q again. Where

@@ -37,7 +37,7 @@ func RunRacing(t *rapid.T, readers int, target Target) string {
 	writes := world.Setup()
 	for range rapid.IntRange(1, 40).Draw(t, "number of writes") {
 		w := world.RandomWrite(t)
-		if selective, ok := target.(Selective); ok && selective.Skips(w) {
+		if skips(target, w) {
 			continue
 		}
 		w.Time = max(w.Time, writes[len(writes)-1].Time) // a log's clock never goes back

@@ -228,3 +228,8 @@ func usedResult() *protocol.Result {
 		Total:    666,
 	}
 }
+
+func skips(target any, w *protocol.Write) bool {
+	selective, ok := target.(Selective)
+	return ok && selective.Skips(w)
+}
