@@ -139,3 +139,12 @@ func TestANewKindOfWriteWaitsForAllNodes(t *testing.T) {
 	w.wantError(write(protocol.Table{Name: "px", Formulas: []protocol.Formula{{ID: "size", Expression: "log(plain)"}}}),
 		protocol.ErrUnavailable, "does not respond")
 }
+
+func TestTheFirstCatalogDoesNotWaitForOtherShards(t *testing.T) {
+	w := trial(t)
+	o := w.serverOptions()
+	o.Stream.Shards, o.Catalog = 2, []protocol.Table{{Name: "px", Indicators: []protocol.Indicator{{ID: "count", Shares: true}}}}
+	if tables := w.serve(o)[0].Engine().Catalog().Tables; !tables[0].Indicators[0].Shares {
+		t.Errorf("the catalog is %+v", tables[0])
+	}
+}
