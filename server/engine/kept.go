@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"sync"
 	"time"
+	"weak"
 
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -226,7 +227,12 @@ func (k *keptRoots) trim() {
 			continue
 		}
 		if k.timer == nil {
-			k.timer = time.AfterFunc(left, k.expire)
+			roots := weak.Make(k) // an engine has no Close that could stop the timer
+			k.timer = time.AfterFunc(left, func() {
+				if k := roots.Value(); k != nil {
+					k.expire()
+				}
+			})
 		}
 		return
 	}
