@@ -1,6 +1,8 @@
 package gateway
 
 import (
+	"errors"
+
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/wire"
 )
@@ -12,8 +14,8 @@ func downgrade(client *wire.Conn, op protocol.Op, code protocol.Code, payload []
 		return payload, nil
 	}
 	payload, err := op.DowngradePayload(payload, wire.FeaturesOf(client))
-	if err != nil { // not CodeProtocol, which would blame the client and close its connection
+	if err != nil && !errors.Is(err, protocol.ErrBadRequest) { // not CodeProtocol, which would blame the client and close its connection
 		return nil, protocol.Errorf(protocol.CodeInternal, "a node's response to %s is malformed: %v", op, err)
 	}
-	return payload, nil
+	return payload, err
 }

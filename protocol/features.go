@@ -115,6 +115,9 @@ func (o Op) decodeFor(payload []byte, have FeatureSet) (Message, error) {
 	if c, ok := m.(*Catalog); ok && have&FeatureSetOf(FeatureLogLast) == 0 {
 		c.dropLogAndLast()
 	}
+	if err := withholdScreens(m, have); err != nil {
+		return nil, err
+	}
 	responseGates[o].visit(reflect.ValueOf(m), func(field reflect.Value, feature FeatureSet) {
 		if feature&have == 0 {
 			field.SetZero()

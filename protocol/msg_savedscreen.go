@@ -164,3 +164,20 @@ func (r *Resolution) AppendTo(dst []byte) []byte { return resolutionLayout.appen
 
 // Decode reads the message, which owns what it holds.
 func (r *Resolution) Decode(payload []byte) error { return resolutionLayout.decodeMessage(payload, r) }
+
+// withholdScreens keeps from a client the saved screens with options that it does not know. Without
+// these it would run another screen.
+func withholdScreens(response Message, have FeatureSet) error {
+	lacking := func(q *Screen) FeatureSet { return OpScreen.RequestFeatures(q) &^ have }
+	switch r := response.(type) {
+	case *Catalog:
+		for _, t := range r.Tables {
+			t.Screens = slices.DeleteFunc(t.Screens, func(s SavedScreen) bool { return lacking(&s.Screen) != 0 })
+		}
+	case *Resolution:
+		if needed := lacking(&r.Request.Screen); needed != 0 {
+			return Errorf(CodeBadRequest, "the saved screen needs the features %q, which this client lacks; upgrade it", needed.Names())
+		}
+	}
+	return nil
+}
