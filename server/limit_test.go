@@ -227,6 +227,7 @@ func TestTwoThousandConnectionsAtOnceAreServed(t *testing.T) {
 		want = min(want, limit/4) // both ends are in this process
 	}
 	o := memory()
+	o.Limits.HelloTimeout = time.Minute // the first connection is silent until the last one is made
 	n, _ := startNode(t, o)
 	var wg sync.WaitGroup
 	peers := make([]*peer, want)
