@@ -141,6 +141,16 @@ func (e *exchange) call(ctx context.Context, c operation.Call) (uint64, error) {
 	return applied, err
 }
 
+// Feeds implements FeedsBackend.
+func (p *permitted) Feeds(ctx context.Context, l *protocol.FeedList) error {
+	return p.Read(ctx, protocol.OpFeeds, protocol.Empty{}, l)
+}
+
+// Returns implements ReturnsBackend.
+func (p *permitted) Returns(ctx context.Context, q *protocol.Returns, r *protocol.Performance) error {
+	return p.Read(ctx, protocol.OpReturns, q, r)
+}
+
 func (p *permitted) ResetCache(ctx context.Context) error {
 	if err := p.permit(protocol.OpResetCounters, protocol.Empty{}); err != nil {
 		return err

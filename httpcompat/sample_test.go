@@ -55,3 +55,25 @@ func TestSampleKeepsTheRulesOfWrites(t *testing.T) {
 		t.Errorf("with the roles write and admin: %d %s", got.status, got.body)
 	}
 }
+
+// inspectingSample loads nothing, and shows its backend to a test.
+type inspectingSample func(Backend)
+
+func (i inspectingSample) Load(_ context.Context, b Backend) (int, error) {
+	i(b)
+	return 0, nil
+}
+
+func TestAUsersBackendHasTheOptionalOperations(t *testing.T) {
+	o := quiet()
+	o.Sample = inspectingSample(func(b Backend) {
+		_, feeds := b.(FeedsBackend)
+		if _, returns := b.(ReturnsBackend); !feeds || !returns {
+			t.Errorf("feeds %v, returns %v", feeds, returns)
+		}
+	})
+	url, tokens := guardedServerWith(t, newModelBackend(), io.Discard, o)
+	if got := ask(t, "POST", url+pathSample, "", "Authorization: Bearer "+tokens["owner"]); !strings.Contains(got.body, `"reports":0`) {
+		t.Errorf("%d %s", got.status, got.body)
+	}
+}

@@ -25,7 +25,7 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 			return fmt.Errorf("the backtest did not finish: %w", err)
 		}
 		if held {
-			return Reader{e: sc.engine, root: rt}.run(sc.ctx, part)
+			return Reader{e: sc.engine, root: rt, memory: sc.Reader.MemoryOnly, quick: sc.quick}.run(sc.ctx, part)
 		}
 		return sc.try(rt, func(rt *derived.Root, sc *scratch) error { return part.execute(rt, sc, nil) })
 	})

@@ -44,7 +44,7 @@ const (
 
 // scatter coordinates a request, or has a node of another version do so.
 func (r Reader) scatter(ctx context.Context, q request) error {
-	if r.memory {
+	if r.memory && q.op != protocol.OpReturns { // RETURNS only holds a root; each of its requests comes here if it must
 		return ErrNotResident // it would wait for other nodes
 	}
 	var undelivered error // after which the job must not start again
@@ -59,7 +59,9 @@ func (r Reader) scatter(ctx context.Context, q request) error {
 			rt, release = r.e.holdNewest()
 		}
 		j := &job{request: &q, root: rt, header: taskHeader{kind: taskRead, index: rt.Applied(), nextChange: rt.NextChange(), now: r.e.now()}}
-		err := j.run(r.e.working(ctx, false))
+		sc := r.e.working(ctx, r.memory)
+		sc.quick = r.quick
+		err := j.run(sc)
 		if mixed, ok := errors.AsType[*exchange.VersionError](err); ok && r.root == nil && !operation.Forwarded(ctx) {
 			err = r.e.forward(ctx, mixed, try, rt.Applied(), &q)
 		} else if ok || j.x == nil { // its caller forwards it, or its own requests have tried again

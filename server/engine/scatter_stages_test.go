@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -56,6 +57,32 @@ func TestShardsExplainInSeveralRuns(t *testing.T) {
 			Subjects: []string{splitKey(0), splitKey(1), subjectOf(0), subjectOf(1), subjectOf(2), subjectOf(3)}}}
 		if err := s.Explain(q, new(protocol.Explanation)); err != nil {
 			t.Errorf("%.500v", err)
+		}
+	}
+}
+
+func TestAMemoryReaderOfAShardComputesReturnsOfWholeTables(t *testing.T) {
+	for _, split := range []bool{false, true} {
+		s := layout{shards: 2, split: func(string) bool { return split }}.open()
+		defer s.Close()
+		table := protocol.Table{Name: "px", Cadence: protocol.CadenceDay, Indicators: []protocol.Indicator{{ID: "close"}}}
+		put := &protocol.Put{Table: "px"}
+		for day := range 3 {
+			put.Reports = append(put.Reports, protocol.Report{Subject: splitKey(0), ReportDate: splitDay(day), Values: []float64{float64(1 + day)}})
+		}
+		for _, w := range []*protocol.Write{{Tables: &protocol.PutTables{Tables: []protocol.Table{table}}}, {Put: put}} {
+			if _, err := s.Apply(w); err != nil {
+				t.Fatal(err)
+			}
+		}
+		q := &protocol.Returns{Price: "close"}
+		q.Table, q.Known, q.Dates = "px", protocol.KnownAtDate, []int64{splitDay(0), splitDay(1)}
+		if err := s.shares[0].Returns(t.Context(), q, new(protocol.Performance)); err != nil {
+			t.Fatal(err)
+		}
+		err := s.shares[0].Memory().Returns(t.Context(), q, new(protocol.Performance))
+		if split && !errors.Is(err, engine.ErrNotResident) || !split && err != nil {
+			t.Errorf("split %v: %v", split, err)
 		}
 	}
 }

@@ -135,7 +135,9 @@ func (c *collectorClient) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	defer response.Body.Close()
 	after := response.Header.Get("Retry-After")
-	if *c.last = c.read(response); c.last.err != nil {
+	*c.last = c.read(response)
+	switch response.StatusCode { // those that OTLP retries
+	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		c.notBefore = time.Now().Add(retryAfter(after, time.Now()))
 	}
 	return &http.Response{StatusCode: response.StatusCode, Header: http.Header{"Retry-After": {after}}, Body: http.NoBody}, nil

@@ -212,3 +212,15 @@ func TestCredentialsAreSentButNeverLogged(t *testing.T) {
 		}
 	}
 }
+
+func TestRetryAfterOfAPermanentErrorIsIgnored(t *testing.T) {
+	c := script(t, respond(400, nil, "Retry-After", "300"), respond(200, nil))
+	e, _ := exporter(t, c.URL)
+	e.send(threeSpans)
+	e.add(threeSpans[0])
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	if e.Close(ctx); len(c.got()) != 2 || e.lost.Load() != 3 {
+		t.Errorf("%d requests, %d spans lost; want 2 and 3", len(c.got()), e.lost.Load())
+	}
+}
