@@ -127,14 +127,15 @@ func (s *streamMember) peers() []Peer {
 	if !s.unready.Load() && !s.closed.Load() {
 		all[0].Native = s.Native()
 	}
-	if s.o.Stream.Peers != nil {
-		for _, p := range s.o.Stream.Peers() {
-			if p.Node != s.nodeID {
-				all = append(all, p)
-			}
-		}
+	return append(all, s.o.Stream.otherPeers(s.nodeID)...)
+}
+
+// otherPeers returns the known nodes, except for self.
+func (s *Stream) otherPeers(self string) []Peer {
+	if s.Peers == nil {
+		return nil
 	}
-	return all
+	return slices.DeleteFunc(slices.Clone(s.Peers()), func(p Peer) bool { return p.Node == self })
 }
 
 // describe fills in the status of a node on a stream. It presents itself as the master and

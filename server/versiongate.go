@@ -18,10 +18,7 @@ const statWriteLevel = "write_level"
 func (o *Options) checkLevel(ctx context.Context, self string, level uint64) error {
 	const rejected = "nothing was written: this write needs a newer version on all nodes (write level %d), but %s"
 	s := o.Stream
-	var peers []Peer
-	if s.Peers != nil {
-		peers = slices.DeleteFunc(slices.Clone(s.Peers()), func(p Peer) bool { return p.Node == self })
-	}
+	peers := s.otherPeers(self)
 	var old, unknown []string
 	if s.PeersKnown != nil && !s.PeersKnown() {
 		unknown = append(unknown, "the nodes cannot be listed")

@@ -171,8 +171,11 @@ func (p *plan) rowsByMoment(sc *scratch) (all []screen.Rows, err error) {
 	for i := 0; err == nil && i < len(w.Columns); i++ {
 		err = p.admitFormulas(sc, w.Columns[i:i+1], 0, moments)
 	}
+	if err != nil {
+		return nil, err
+	}
 	for i, row := range w.rows {
-		if err != nil || row.rowMoment == noMoment {
+		if row.rowMoment == noMoment {
 			break // noMoment sorts last
 		}
 		if i == 0 || row.rowMoment != w.rows[i-1].rowMoment {
@@ -180,7 +183,7 @@ func (p *plan) rowsByMoment(sc *scratch) (all []screen.Rows, err error) {
 		}
 		all[len(all)-1].Subjects = append(all[len(all)-1].Subjects, row.number)
 	}
-	return all, err
+	return all, nil
 }
 
 // othersKnown returns the time by which the reports of other tables must have been declared for a

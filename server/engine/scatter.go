@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
@@ -123,7 +122,7 @@ func (j *job) begin(reads *model.Reads, subjects []uint32) error {
 		if len(j.root.SplitFormulas(reads)) > 0 {
 			subjects = j.root.AllSubjects()
 		}
-		j.x = j.sc.engine.open(j.sc.ctx, j.header, otherOwners(&j.root.Root, append(slices.Clip(subjects), named...)), j.encode())
+		j.x = j.sc.engine.open(j.sc.ctx, j.header, otherOwners(&j.root.Root, subjects, named), j.encode())
 	}
 	if len(named) == 0 {
 		return nil
@@ -149,17 +148,19 @@ func (j *job) beginScreen(s *screen.Session, asked protocol.Screening) (screen.P
 	return screen.Plan{Session: j.sc.beginScreen(j.root), Shards: j.x}, err
 }
 
-// otherOwners returns the other shards that own one of some subjects.
-func otherOwners(rt *model.Root, subjects []uint32) (shards []int) {
+// otherOwners returns the other shards that own a subject in one of the lists.
+func otherOwners(rt *model.Root, lists ...[]uint32) (shards []int) {
 	share := rt.Share()
 	if share == nil {
 		return nil
 	}
 	seen := make([]bool, share.Shards)
 	seen[share.Shard] = true
-	for i := 0; i < len(subjects) && len(shards) < share.Shards-1; i++ {
-		if shard := rt.ShardOf(subjects[i]); !seen[shard] {
-			seen[shard], shards = true, append(shards, shard)
+	for _, subjects := range lists {
+		for i := 0; i < len(subjects) && len(shards) < share.Shards-1; i++ {
+			if shard := rt.ShardOf(subjects[i]); !seen[shard] {
+				seen[shard], shards = true, append(shards, shard)
+			}
 		}
 	}
 	return shards

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"bytes"
-	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -42,7 +41,10 @@ func (q *queryPart) mergeRanking() error {
 	short := !notices && q.grouping == ranked && q.Offset <= partial.MaxShortPage-q.Limit && q.sc.checkSize(partial.MaxShortPage+1, columns+1) == nil
 	own, page, err := q.offer(short)
 	if err == nil {
-		err = cmp.Or(q.x.MergePage(page), q.sc.checkSize(len(page.Rows), columns))
+		err = q.x.MergePage(page)
+	}
+	if err == nil {
+		err = q.sc.checkSize(len(page.Rows), columns)
 	}
 	if err == nil && !short {
 		own, err = q.rowsOnPage(own, page)

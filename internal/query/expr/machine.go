@@ -66,16 +66,6 @@ func newFrame(c *code) *frame {
 	return f
 }
 
-// Run evaluates the program over a universe and calls each with the results of every block, in
-// their order. The constants are those of the items that were compiled, or of others of the same
-// shapes; they are not kept. Run ends with the first error of the universe or of each.
-func (m *Machine) Run(u Universe, constants []Constant, each func(block int, r *Results) error) error {
-	if err := m.Stages(u, constants); err != nil {
-		return err
-	}
-	return m.Finish(u, each)
-}
-
 // uniform computes what is the same for all blocks.
 func (m *Machine) uniform(f *frame, c *code) {
 	for i := range c.list {

@@ -20,7 +20,7 @@ func quantileOf(n int, p float64, at func(int) float64) float64 {
 	return finite(float64(low*(1-share)) + float64(high*share)) // high - low has overflowed
 }
 
-// quantiles computes quantile or winsorize from the sorted entries.
+// quantiles computes quantile or winsorize.
 func (s *sample) quantiles(a *aggregate, values, _ []float64, groups []int32, count int) {
 	s.order(values, groups, count)
 	s.byGroup(values)

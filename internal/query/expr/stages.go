@@ -3,8 +3,8 @@ package expr
 import "errors"
 
 // The functions of the universe of a program are computed in stages, each of which needs the
-// results of those before it. Run takes all steps. If the universe is only a part of all subjects,
-// its caller takes them, and joins the samples of all parts:
+// results of those before it. Stages computes them all. If the universe is only a part of all
+// subjects, its caller takes the steps, and joins the samples of all parts:
 //
 //	Begin; for each stage { Restore; if that is not enough { Collect; Compute; Store } }; Finish
 
@@ -105,7 +105,8 @@ func (m *Machine) Store(u Universe, stage int) {
 
 var errUnstaged = errors.New("expr: the stages of the program have not run")
 
-// Finish evaluates the rest of the program after its stages, and calls each as Run does.
+// Finish evaluates the rest of the program after its stages, and calls each with the results of
+// every block, in order. It ends with the first error of the universe or of each.
 func (m *Machine) Finish(u Universe, each func(block int, r *Results) error) (err error) {
 	defer func() {
 		m.constants, m.block, m.shown, m.staged = nil, Block{}, Results{}, -1

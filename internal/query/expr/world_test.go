@@ -234,7 +234,11 @@ func evaluate(world *screen.World, text string, size int) ([]any, error) {
 		return nil, err
 	}
 	var values []any
-	err = expr.NewMachine(program).Run(u, expr.AppendConstants(nil, items), func(_ int, r *expr.Results) error {
+	m := expr.NewMachine(program)
+	if err := m.Stages(u, expr.AppendConstants(nil, items)); err != nil {
+		return nil, err
+	}
+	err = m.Finish(u, func(_ int, r *expr.Results) error {
 		for i := 1; i < r.Len; i++ { // behind the stranger
 			values = append(values, valueOf(program.Type(0), r, i))
 		}
