@@ -44,12 +44,30 @@ func (s Span) Start(day int64) int64 {
 	if s.Unit == 'd' {
 		return day - int64(s.N)
 	}
-	year, month, dayOfMonth := civil(day)
-	month0 := year*12 + month - 1 - int64(s.Months())
-	year, month = month0/12, month0%12+1
-	first := daysOf(year, month)
-	next := daysOf((month0+1)/12, (month0+1)%12+1)
-	return min(first+dayOfMonth-1, next-1)
+	month, dayOfMonth := MonthAndDay(day)
+	return DayInMonth(month-int64(s.Months()), dayOfMonth)
+}
+
+// DayInMonth is the inverse of MonthAndDay. If the month has no such day, it returns its last.
+func DayInMonth(month, dayOfMonth int64) int64 {
+	return min(monthStart(month)+dayOfMonth, monthStart(month+1)) - 1
+}
+
+// monthStarts has the first days of the months from 1900 to 2099.
+var monthStarts = func() (days [200 * yearMonths]int32) {
+	for i := range int64(len(days)) {
+		days[i] = int32(daysOf(firstTabledYear+i/yearMonths, i%yearMonths+1))
+	}
+	return days
+}()
+
+const firstTabledYear = 1900
+
+func monthStart(month int64) int64 {
+	if i := month - firstTabledYear*yearMonths; i >= 0 && i < int64(len(monthStarts)) {
+		return int64(monthStarts[i])
+	}
+	return daysOf(month/yearMonths, month%yearMonths+1)
 }
 
 // civil returns the year, month and day of the month of a day in the years from 1. Its years begin

@@ -35,16 +35,20 @@ func (s *stepBlock) read(dst []float64, fill func(p *stepPiece, of series.Cursor
 	if s.gaps {
 		allMissing(dst)
 	}
+	var of series.Cursor
 	for i := range s.pieces {
 		p := &s.pieces[i]
-		of, part := s.universe.openSeries(s.table, p.subject), dst[p.row:p.row+p.length]
-		if !of.Exists() {
-			allMissing(part)
-			continue
+		if i == 0 || p.subject != s.pieces[i-1].subject {
+			of.Release()
+			of = s.universe.openSeries(s.table, p.subject)
 		}
-		fill(p, of, part)
-		of.Release()
+		if part := dst[p.row : p.row+p.length]; of.Exists() {
+			fill(p, of, part)
+		} else {
+			allMissing(part)
+		}
 	}
+	of.Release()
 	return dst
 }
 

@@ -32,6 +32,10 @@ func (s *stepBlock) readColumn(p *stepPiece, of series.Cursor, column int, dst [
 		of.Column(dst, column, int(p.position))
 		return
 	}
+	if len(dst) == 1 && len(s.runs) > 2*expr.BlockSize { // many steps of each subject, none adjacent
+		dst[0] = of.ScatteredValue(int(p.position), column)
+		return
+	}
 	s.universe.decodedRanges().Column(of, s.table.slot, p.subject, dst, column, int(p.position))
 }
 

@@ -19,10 +19,11 @@ type Reader struct {
 	readStore    bool
 	err          error
 
-	view   view
-	memo   memo
-	key    cacheKey // passed to the cache, which would move a local variable to the heap
-	buffer []byte   // receives entries of the cache
+	view     view
+	memo     memo
+	unpacked unpacked
+	key      cacheKey // passed to the cache, which would move a local variable to the heap
+	buffer   []byte   // receives entries of the cache
 	arena
 }
 
@@ -134,8 +135,8 @@ func (r *Reader) ReleaseAll() {
 		*s = Series{} // it may refer to the memory from before the arena grew
 	}
 	r.used, r.words = 0, r.words[:0]
-	if r.view.of != nil {
-		r.view = view{} // it would keep an old series alive
+	if r.view.of != nil || r.unpacked.of != nil {
+		r.view, r.unpacked.of = view{}, nil // they would keep an old series alive
 	}
 }
 
@@ -162,8 +163,8 @@ func (r *Reader) EndWrite() {
 	r.hits, r.misses, r.readStore = 0, 0, false
 	r.Reset()
 	r.memo.reset()
-	if cap(r.buffer)+cap(r.words)*8+cap(r.allocated)*overheadBytes > maxRetained {
-		r.buffer, r.arena = nil, arena{}
+	if cap(r.buffer)+cap(r.words)*8+cap(r.allocated)*overheadBytes+cap(r.unpacked.reports.all)*8*(headWords+unpackedColumns) > maxRetained {
+		r.buffer, r.arena, r.unpacked = nil, arena{}, unpacked{}
 	}
 }
 
@@ -297,3 +298,6 @@ func (c Cursor) Detach() *Series {
 	}
 	return c.s.clone(0, c.Len())
 }
+
+// RetainedBytes returns the memory of the loaded reports that have not been released.
+func (r *Reader) RetainedBytes() int { return 8 * len(r.words) }

@@ -79,20 +79,32 @@ func (s *Shape) offset(field int) int {
 }
 
 func (c Cursor) sealedDate(i int) int64 {
+	if r := c.unpackedReport(i); r != nil {
+		return r.Date
+	}
 	switch v, at := c.locate(i); at {
 	case 0:
 		return v.first.Date
 	case int(v.count) - 1:
 		return v.oldest
 	default:
+		if c.frequent() {
+			return c.unpackReports(i).Date
+		}
 		return int64(c.r.word(dateColumn, at))
 	}
 }
 
 func (c Cursor) sealedReport(i int) Report {
+	if r := c.unpackedReport(i); r != nil {
+		return *r
+	}
 	v, at := c.locate(i)
 	if at == 0 {
 		return v.first
+	}
+	if c.frequent() {
+		return c.unpackReports(i)
 	}
 	return Report{int64(c.r.word(dateColumn, at)), int64(c.r.word(declareColumn, at)), c.r.word(metaColumn, at)}
 }
@@ -134,6 +146,9 @@ func (c Cursor) sealedSearch(to int64, hint int) int {
 			return s.search(to, head)
 		}
 		return start
+	}
+	if c.unpackedReport(start) != nil {
+		return start + searchReports(c.r.unpacked.reports.all[start:][:b.count], to)
 	}
 	if v := &c.r.view; v.of != d || v.block != b {
 		*v = view{of: d, block: b}
