@@ -76,7 +76,7 @@ type Timeouts struct {
 	// Try is how long a read waits for one node until that is given up for another one. A read that
 	// takes much longer than others of its kind goes to a second node earlier, beside the first.
 	// With a single address there is neither. Default 3 s; negative: no second node until the first
-	// has failed.
+	// has failed. A screen, which may take long on any node, is never given up for another one.
 	Try time.Duration
 	// Stall is how long a node that has reads to answer may send nothing at all, not even the
 	// answer to a PING, until its reads are sent elsewhere. A single address is not given up; its

@@ -23,7 +23,8 @@ type Limits struct {
 	MaxPrepared      int   // prepared queries of one connection
 	MaxPreparedBytes int64 // bytes of the prepared queries of one connection
 	MaxPreparedTotal int64 // bytes of the prepared queries of all connections
-	ScreenCost       int   // docs/screening.md, Cost
+	MaxLongQueries   int
+	ScreenCost       int // docs/screening.md, Cost
 	MaxWait          time.Duration
 	MaxQueueAge      time.Duration // 0 = any
 	HelloTimeout     time.Duration
@@ -78,9 +79,11 @@ func (l *Limits) sizeKeys() []Key {
 		{Name: "max_prepared_total", Default: "256MiB", Doc: "Maximum memory for prepared queries across all native connections.",
 			setting: sizeSetting{&l.MaxPreparedTotal, 16 << 10, 1 << 40}},
 		{Name: "screen_cost", Default: "1000000000", Doc: "Maximum cost of a screen: its names, literals, operators and functions, " +
-			"times the periods they read, times its subjects. A screen that costs more is rejected before it runs. A billion takes a " +
-			"few seconds on one core.",
+			"times the periods they read, times its subjects. A screen that costs more is rejected before it runs. See " +
+			"[Cost](screening.md#cost) for how long a billion takes.",
 			setting: countSetting{&l.ScreenCost, 1_000, 1<<31 - 1}},
+		{Name: "max_long_queries", Default: "64", Doc: "Maximum long queries that compute or wait for their turn on a node; further ones " +
+			"get `overloaded` (503). Short queries are not affected.", setting: countSetting{&l.MaxLongQueries, 1, 1_024}},
 	}
 }
 

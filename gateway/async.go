@@ -64,10 +64,19 @@ func (f *forwarder) Ask(q protocol.Query, r *protocol.Result, timeout time.Durat
 	return nil
 }
 
+// requester is a httpcompat.Receiver that knows its client.
+type requester interface {
+	transport.Requester
+	UserName() string
+}
+
 // newQuery returns a query without its content.
 func (f *forwarder) newQuery(timeout time.Duration, trace []byte, to httpcompat.Receiver) *asyncQuery {
 	a := asyncQueries.Get().(*asyncQuery)
 	a.g, a.to, a.To = f.g, to, a
+	if r, ok := to.(requester); ok {
+		a.Requester, a.User = r, r.UserName()
+	}
 	if trace != nil {
 		a.Flags, a.Trace = protocol.FlagTrace, trace
 	}

@@ -15,7 +15,7 @@ func (g *Gateway) Query(ctx context.Context, q protocol.Query, r *protocol.Resul
 	if err != nil {
 		return err
 	}
-	if err := nodes.Query(ctx, q, r, transport.CallOptions{}); err != nil {
+	if err := nodes.Query(ctx, q, r, transport.CallOptions{User: auth.UserOf(ctx)}); err != nil {
 		return answered(err)
 	}
 	g.subjects.intern(r.Subjects)

@@ -31,7 +31,7 @@ type openBundle struct {
 // suits reports whether a request may be part of a bundle. It is well-formed then, and any node
 // will do.
 func (o *openBundle) suits(conn *wire.Conn, h *protocol.RequestHeader, payload, body []byte) bool {
-	return h.Op == protocol.OpSnapshot && h.Flags == 0 && len(body) <= maxLoopFrame && userOf(conn, h.Op) == "" &&
+	return h.Op == protocol.OpSnapshot && h.Flags == 0 && len(body) <= maxLoopFrame && (userOf(conn) == "" || conn.May(uint8(h.Op))) &&
 		o.list.Check(payload)
 }
 

@@ -42,20 +42,22 @@ func (c *call) begin(conn *wire.Conn, token wire.Token, h *protocol.RequestHeade
 	c.conn, c.token, c.id, c.bundled, c.next = conn, token, h.ID, 0, nil
 	c.body = append(append(c.body[:0], payload...), h.Trace...)
 	// A literal would be built aside and copied, which waits until the body is written.
-	c.Op, c.Flags, c.MinIndex, c.User, c.Deadline = h.Op, h.Flags, h.MinIndex, userOf(conn, h.Op), time.Time{}
+	c.Op, c.Flags, c.MinIndex, c.User, c.Deadline = h.Op, h.Flags, h.MinIndex, userOf(conn), time.Time{}
 	c.Payload, c.Trace = c.body[:len(payload)], c.body[len(payload):]
-	c.To, c.Of, c.token.Of = (*recipient)(conn), c, c
+	c.To, c.Of, c.token.Of, c.Requester = (*recipient)(conn), c, c, c
 }
+
+// Gone implements transport.Requester. A bundle has only short queries.
+func (c *call) Gone() bool { return c.bundled == 0 && c.conn.Abandoned(c.id) }
 
 // Request implements wire.Keeper.
 func (c *call) Request() (protocol.RequestHeader, []byte) {
 	return protocol.RequestHeader{Op: c.Op, Trace: c.Trace}, c.Payload
 }
 
-// userOf returns the user of a connection where a node's audit log may have a line of the
-// operation, else "".
-func userOf(conn *wire.Conn, op protocol.Op) string {
-	if u, ok := conn.Identity().(*auth.User); ok && !conn.May(uint8(op)) {
+// userOf returns the user of a connection, for a node's logs and its list of long queries.
+func userOf(conn *wire.Conn) string {
+	if u, ok := conn.Identity().(*auth.User); ok {
 		return u.Name
 	}
 	return ""

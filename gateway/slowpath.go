@@ -7,6 +7,8 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
 	"github.com/kamaitachi/kamaitachi/internal/net/bufpool"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/wire"
 )
@@ -22,6 +24,9 @@ type slowCall struct {
 
 // Request implements wire.Keeper.
 func (s *slowCall) Request() (protocol.RequestHeader, []byte) { return s.h, s.payload }
+
+// Gone reports whether the client no longer waits for the response.
+func (s *slowCall) Gone() bool { return s.conn.Abandoned(s.h.ID) }
 
 // slowAnswer answers a slow call by itself.
 type slowAnswer func(*front, context.Context, *slowCall) (protocol.Message, error)
@@ -39,6 +44,11 @@ func (f *front) slowPath(conn *wire.Conn, token wire.Token, h *protocol.RequestH
 		}()
 		ctx, cancel := f.Deadline(conn, &c.h, c.began)
 		defer cancel()
+		if operation.Reads(c.h.Op) {
+			q := running.Begin(ctx, running.Origin{Peer: c})
+			defer q.End()
+			ctx = q
+		}
 		if answer == nil {
 			f.forward(ctx, c)
 			return
@@ -75,7 +85,7 @@ func (f *front) forward(ctx context.Context, c *slowCall) {
 		return f.Part(c.conn, &protocol.ReplyHeader{ID: c.h.ID, Applied: applied}, &sent, func(dst []byte) []byte { return append(dst, payload...) })
 	}
 	if err == nil {
-		raw := &transport.RawRequest{Op: c.h.Op, Flags: c.h.Flags, MinIndex: c.h.MinIndex, Trace: c.h.Trace, User: userOf(c.conn, c.h.Op), Payload: c.payload}
+		raw := &transport.RawRequest{Op: c.h.Op, Flags: c.h.Flags, MinIndex: c.h.MinIndex, Trace: c.h.Trace, User: userOf(c.conn), Payload: c.payload}
 		if c.h.Op == protocol.OpExecuteScreen {
 			err = executeScreen(ctx, c, raw, &r, pass)
 		} else {
@@ -125,6 +135,8 @@ var slowAnswers = [protocol.MaxOp + 1]slowAnswer{
 	protocol.OpPrepare:       (*front).prepare,
 	protocol.OpStats:         (*front).stats,
 	protocol.OpRequests:      (*front).requests,
+	protocol.OpQueries:       (*front).longQueries,
+	protocol.OpCancel:        (*front).longQueries,
 	protocol.OpResetCounters: (*front).resetCounters,
 }
 
@@ -147,7 +159,7 @@ func (f *front) prepare(ctx context.Context, c *slowCall) (protocol.Message, err
 	if err != nil {
 		return nil, err
 	}
-	how := transport.CallOptions{Flags: c.h.Flags & (protocol.FlagAtLeast | protocol.FlagLinearizable), MinIndex: c.h.MinIndex}
+	how := transport.CallOptions{Flags: c.h.Flags & (protocol.FlagAtLeast | protocol.FlagLinearizable), MinIndex: c.h.MinIndex, User: userOf(c.conn)}
 	p, err := nodes.Prepare(ctx, query, how)
 	if err != nil {
 		return nil, err

@@ -6,12 +6,14 @@ import (
 	"errors"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/valyala/fasthttp"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -29,6 +31,8 @@ func asksManyDates(r *fasthttp.Request) bool {
 const (
 	pieceBytes = 64 << 10
 	pieceTime  = 100 * time.Millisecond
+	// maxPassed bounds what one request to a node sends through moreDates.pass.
+	maxPassed = 1 << 20
 	// maxWholeDates bounds the answer where it cannot be sent in pieces.
 	maxWholeDates = protocol.DefaultMaxReply
 	// maxKeptDate is the greatest number of rows of a date whose memory is kept for the next one.
@@ -92,7 +96,8 @@ func (e *exchange) leaveRest(ctx context.Context, m *moreDates) error {
 	if e.h.options.QueryTimeout > 0 {
 		m.until = e.start.Add(e.h.options.QueryTimeout)
 	}
-	e.stream, e.out = m, nil
+	m.last = e.reading.query
+	e.stream, e.out, m.origin = m, nil, e.streamOrigin(e.h.workers.Warm)
 	return nil
 }
 
@@ -100,6 +105,8 @@ func (e *exchange) leaveRest(ctx context.Context, m *moreDates) error {
 type moreDates struct {
 	h       *Handler
 	backend Queries
+	last    *running.Query // of the previous piece
+	origin  running.Origin
 	q       protocol.Backtest
 	r       protocol.ScreenResult
 	any     bool      // a date was answered
@@ -109,13 +116,20 @@ type moreDates struct {
 	text    []byte    // of the answer, that was not taken yet
 	over    bool      // text is the end
 
+	// pass sends a piece of slow dates without ending the request to a node, which so stays one
+	// query there. It is nil if a worker computes them, which must not wait for the client.
+	pass func(text []byte) error
+
 	truncated bool // the limit -1 cuts a date
 }
 
 // appendPiece appends the answers of the next dates.
 func (m *moreDates) appendPiece(ctx context.Context, dst []byte) ([]byte, error) {
-	began, start, q, done := time.Now(), len(dst), m.q, 0
+	began, start, q, done, passed := time.Now(), len(dst), m.q, 0, 0
 	err := m.backend.Backtest(ctx, &q, &m.r, func() error {
+		if err := m.h.expect(running.From(ctx), &m.r, formJSON); err != nil {
+			return err
+		}
 		if m.any {
 			dst = append(dst, ',')
 		} else {
@@ -128,10 +142,17 @@ func (m *moreDates) appendPiece(ctx context.Context, dst []byte) ([]byte, error)
 			dst = render.AppendNotices(dst, m.r.Notices)
 		}
 		dst = append(dst, '}')
-		if done++; done < len(q.Dates) && (len(dst)-start >= pieceBytes || time.Since(began) >= pieceTime) {
+		done++
+		full := len(dst)-start >= pieceBytes
+		if done == len(q.Dates) || !full && time.Since(began) < pieceTime {
+			return nil
+		}
+		if passed += len(dst); full || m.pass == nil || passed > maxPassed {
 			return errPiece
 		}
-		return nil
+		err := m.pass(dst)
+		began, start, dst = time.Now(), 0, dst[:0]
+		return err
 	})
 	m.q.Dates = m.q.Dates[done:]
 	if cap(m.r.Rows) > maxKeptDate {
@@ -152,19 +173,30 @@ func (m *moreDates) SupportsBodyWriteTo() bool { return true }
 func (m *moreDates) WriteTo(w io.Writer) (n int64, err error) {
 	m.conn.holdPiece(len(m.text))
 	defer m.conn.holdPiece(0)
-	for len(m.text) > 0 || m.advance() {
-		if m.conn != nil {
-			if err := m.conn.SetWriteDeadline(time.Now().Add(m.h.options.WriteTimeout)); err != nil {
-				return n, err
+	write := func(text []byte) error {
+		for piece := range slices.Chunk(text, pieceBytes) {
+			if err == nil && m.conn != nil {
+				err = m.conn.SetWriteDeadline(time.Now().Add(m.h.options.WriteTimeout))
+			}
+			if wrote := 0; err == nil {
+				wrote, err = w.Write(piece)
+				n += int64(wrote)
 			}
 		}
-		wrote, err := w.Write(m.text[:min(len(m.text), pieceBytes)])
-		m.text = m.text[wrote:]
-		if n += int64(wrote); err != nil {
-			return n, err
+		return err
+	}
+	if m.h.workers.Warm == nil {
+		m.pass = func(text []byte) error {
+			if write(text) != nil {
+				return errPiece // the loop below ends with the error
+			}
+			return nil
 		}
 	}
-	return n, nil
+	for more := true; more && write(m.text) == nil; {
+		more = m.advance()
+	}
+	return n, err
 }
 
 // Read is for servers that do not call WriteTo.
@@ -189,9 +221,13 @@ func (m *moreDates) advance() bool {
 	}
 	defer cancel()
 	text := []byte(nil)
-	err := m.h.workers.run(func() (err error) {
-		text, err = m.appendPiece(ctx, nil)
-		return err
+	err := onWorker(m.origin.Worker, func() error {
+		return asQuery(ctx, m.origin, func(q *running.Query) (err error) {
+			q.Continues(m.last)
+			m.last = q
+			text, err = m.appendPiece(q, nil)
+			return err
+		})
 	})
 	m.conn.holdPiece(0)
 	if full := m.h.room(len(text)); full != nil {

@@ -13,6 +13,9 @@ func (e *exchange) fetch(op protocol.Op, request, response protocol.Message) err
 	defer cancel()
 	applied, err := e.call(ctx, operation.Call{Op: op, Request: request, Response: response})
 	if err == nil {
+		err = e.h.expect(e.reading.query, response, e.form)
+	}
+	if err == nil {
 		e.showApplied(applied)
 	}
 	return err

@@ -26,16 +26,16 @@ func (c *computing) of(b Backend) {
 	}
 }
 
-// run runs a part of an answer on a worker, if there are any.
-func (c *computing) run(part func() error) (err error) {
-	if c.Warm == nil {
+// onWorker runs a part of a response on a worker of a pool, or without one on this goroutine.
+func onWorker(pool *admission.Pool, part func() error) (err error) {
+	if pool == nil {
 		return part()
 	}
-	if err := c.Warm.Enter(0); err != nil {
+	if err := pool.Enter(0); err != nil {
 		return err
 	}
-	if refused := c.Warm.Run(func() { err = part() }); refused != nil {
-		return refused
+	if closed := pool.Run(func() { err = part() }); closed != nil {
+		return closed
 	}
 	return err
 }
@@ -98,6 +98,7 @@ func (e *exchange) Compute() {
 		e.relay()
 		return
 	}
+	e.reading.worker = e.h.workers.Warm
 	e.answer(true)
 }
 
@@ -117,7 +118,7 @@ func (e *exchange) answer(warm bool) {
 		}
 	}()
 	if e.read(warm) == errWorker {
-		e.loop = onLoop{request: r}
+		e.loop, e.reading.worker = onLoop{request: r}, h.workers.Cold
 		err := h.workers.Cold.Enter(e.left())
 		if err == nil {
 			err = h.workers.Cold.Do((*cold)(e))
@@ -177,6 +178,7 @@ func (e *exchange) compute() {
 		return
 	}
 	w, left := &e.h.workers, error(nil)
+	e.reading.worker = w.Warm
 	err := w.Warm.Run(func() {
 		if e.free() {
 			e.loop = onLoop{inline: w.warm, wouldBlock: w.wouldBlock}
@@ -187,6 +189,7 @@ func (e *exchange) compute() {
 	})
 	if err == nil && left == errWorker { // it needs the store
 		if err = w.Cold.Enter(e.left()); err == nil {
+			e.reading.worker = w.Cold
 			err = w.Cold.Run(func() { _ = e.run() })
 		}
 	}

@@ -13,9 +13,11 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
+	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/data/export"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -45,7 +47,7 @@ func (e *exchange) export() error {
 	if err != nil {
 		return err
 	}
-	reader := &exportReader{h: e.h, backend: e.backend()}
+	reader := &exportReader{h: e.h, backend: e.backend(), origin: e.streamOrigin(e.h.workers.Cold)}
 	o, err := e.exportOptions(form == formArrow)
 	if err != nil {
 		return err
@@ -154,11 +156,12 @@ func (e *exchange) exportedTable(name string) (t protocol.Table, as string, err 
 type exportReader struct {
 	h       *Handler
 	backend Queries // first as the user may use it
+	origin  running.Origin
 	patient bool
 }
 
 // later is called before the request ends whose rights were looked at. What follows is of the same
-// table. A page that finds no worker waits for one from then on.
+// table. A page that is rejected for overload waits from then on.
 func (e *exportReader) later() { e.backend, e.patient = e.h.backend, true }
 
 func (e *exportReader) Subjects(ctx context.Context, q *protocol.ListSubjects, l *protocol.SubjectList) error {
@@ -175,28 +178,14 @@ func (e *exportReader) ask(ctx context.Context, query func(context.Context) erro
 		ctx, cancel = context.WithTimeout(ctx, limit)
 		defer cancel()
 	}
-	pool := e.h.workers.Cold
-	if pool == nil {
-		return query(ctx)
-	}
 	for {
-		full := pool.Enter(0)
-		if full == nil {
-			break
-		}
-		if !e.patient {
-			return full
-		}
-		select {
-		case <-ctx.Done():
-			return full
-		case <-time.After(exportPause):
+		err = onWorker(e.origin.Worker, func() error {
+			return asQuery(ctx, e.origin, func(q *running.Query) error { return query(q) })
+		})
+		if !e.patient || !errors.Is(err, protocol.ErrOverloaded) || e.origin.Peer.Gone() || pause.For(ctx, exportPause) != nil {
+			return err
 		}
 	}
-	if closed := pool.Run(func() { err = query(ctx) }); closed != nil {
-		return closed
-	}
-	return err
 }
 
 // exportStream is the body of an answer. It has one page in memory, and reads the next one when the

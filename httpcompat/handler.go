@@ -128,6 +128,7 @@ type exchange struct {
 	looked  bool       // replies has no answer to this request
 	queued  bool       // it has a place in the queue of workers
 	loop    onLoop
+	reading reading
 	access  access
 }
 
@@ -228,7 +229,7 @@ func (e *exchange) run() error {
 			e.judged(verdict)
 		}
 	}()
-	err := e.handle()
+	err := e.handleRead()
 	switch err {
 	case errAsked:
 		putOff = true
@@ -282,6 +283,9 @@ func (e *exchange) fail(err error) {
 	if _, ok := errors.AsType[notAcceptable](err); ok {
 		e.tell(e.endpoint.envelope, fasthttp.StatusNotAcceptable, err.Error())
 		return
+	}
+	if errors.Is(err, context.DeadlineExceeded) && e.endpoint.showsData() {
+		err = protocol.Errorf(protocol.CodeDeadline, "%v", err)
 	}
 	var known *protocol.Error
 	if !errors.As(err, &known) {
@@ -375,7 +379,7 @@ func (e *exchange) complete() {
 func (e *exchange) release() {
 	e.stream, e.catalog = nil, nil
 	e.http, e.endpoint, e.parameter, e.out, e.looked, e.queued, e.loop = nil, nil, nil, nil, false, false, onLoop{}
-	e.trace, e.mark = nil, nil
+	e.trace, e.mark, e.reading = nil, nil, reading{}
 	e.access.clear()
 	e.trim()
 	e.h.exchanges.Put(e)

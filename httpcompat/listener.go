@@ -72,13 +72,14 @@ func (l *listener) forget(c *conn) (lingers bool) {
 // conn is an accepted connection.
 type conn struct {
 	net.Conn
-	listener *listener
-	local    localAddr
-	lingers  bool   // guarded by listener.mu
-	looked   bool   // its first bytes were checked
-	answer   []byte // a long answer that is being written, whose memory is used again
-	piece    int    // bytes of a stream that are in memory until the client has taken them
-	peek     requestLinePeek
+	listener  *listener
+	local     localAddr
+	lingers   bool   // guarded by listener.mu
+	unflushed bool   // see Write
+	looked    bool   // its first bytes were checked
+	answer    []byte // a long answer that is being written, whose memory is used again
+	piece     int    // bytes of a stream that are in memory until the client has taken them
+	peek      requestLinePeek
 }
 
 // RemoteAddr returns the client's address; it is never nil.

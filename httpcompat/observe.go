@@ -30,6 +30,9 @@ func (e *exchange) observe() {
 
 // traced returns the context of calls of the backend, which passes the trace context on.
 func (e *exchange) traced() context.Context {
+	if q := e.reading.query; q != nil {
+		return q
+	}
 	if onward := e.mark.Onward(e.trace); onward != nil {
 		return traceparent.With(e.h.base, string(onward))
 	}

@@ -62,6 +62,7 @@ func (h *Handler) newLoop(on any) http1.Loop {
 func (l *looping) Serve(r *http1.Request) (answered bool) {
 	x := l.h.begin(&r.RequestCtx)
 	x.loop = onLoop{request: r, inline: l.inline, wouldBlock: l.wouldBlock, forwarder: l.forwarder}
+	x.reading.plain = r
 	var left error
 	defer func() {
 		if p := recover(); p != nil {
@@ -250,6 +251,9 @@ func (e *exchange) Unread() Waker {
 
 // Answered implements Receiver.
 func (e *exchange) Answered(err error) Waker {
+	if err == nil && leastText(&e.result) >= bufpool.Least {
+		err = e.h.roomFor(&e.result, e.form)
+	}
 	return e.conclude(e.unusual(err), e.result.Applied, nil)
 }
 

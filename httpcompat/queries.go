@@ -45,6 +45,9 @@ func (e *exchange) query() error {
 	if err := e.loop.querier(e.backend()).Query(ctx, q, &e.result); err != nil {
 		return e.loop.putOff(e.unusual(err))
 	}
+	if err := e.h.expect(e.reading.query, &e.result, e.form); err != nil {
+		return err
+	}
 	e.showApplied(e.result.Applied)
 	truncated := e.showTruncated(q)
 	start := len(e.out)
@@ -109,13 +112,12 @@ func (e *exchange) subjects() error {
 	ctx, cancel := e.querying()
 	defer cancel()
 	var l protocol.SubjectList
-	if err := e.backend().Subjects(ctx, q, &l); err != nil {
+	if err := e.fetch(protocol.OpSubjects, q, &l); err != nil {
 		return err
 	}
 	if err := e.showTruncatedSubjects(ctx, *q, &l); err != nil {
 		return err
 	}
-	e.showApplied(l.Applied)
 	if e.rows(func() *dataframe.Frame { return dataframe.OfSubjects(l.Subjects) }) {
 		return nil
 	}

@@ -76,14 +76,11 @@ func (e *exchange) get() error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := e.querying()
-	defer cancel()
 	q := &protocol.Get{Table: table, Subject: key}
 	e.asked = q
-	if err := e.backend().Query(ctx, q, &e.result); err != nil {
+	if err := e.fetch(protocol.OpGet, q, &e.result); err != nil {
 		return err
 	}
-	e.showApplied(e.result.Applied)
 	e.print(q, func(e *exchange) { e.out = render.AppendRow(e.out, &e.result, 0) })
 	return nil
 }

@@ -21,7 +21,7 @@ import (
 // features are all features of this version. A feature's position is its bit in a FeatureSet.
 var features = []string{FeatureRepeats, FeatureCredentials, FeatureNumbers, FeatureJSON, FeatureBundles, FeatureJoin, FeatureCounts,
 	FeatureOptions, FeatureNotices, FeatureSettings, FeatureFormulas, FeatureUndo, FeatureWatch, FeatureSearch,
-	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast}
+	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel}
 
 // FeatureSet is a set of the features that this version knows. Its value is not part of the
 // protocol.

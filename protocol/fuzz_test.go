@@ -95,6 +95,9 @@ func FuzzPerformance(f *testing.F)    { fuzzMessage(f, fresh[Performance]) }
 func FuzzImportList(f *testing.F)     { fuzzMessage(f, fresh[ImportList]) }
 func FuzzFeedWrite(f *testing.F)      { fuzzMessage(f, fresh[FeedWrite]) }
 func FuzzFeedList(f *testing.F)       { fuzzMessage(f, fresh[FeedList]) }
+func FuzzAbort(f *testing.F)          { fuzzMessage(f, fresh[Abort]) }
+func FuzzCancel(f *testing.F)         { fuzzMessage(f, fresh[Cancel]) }
+func FuzzLongQueries(f *testing.F)    { fuzzMessage(f, fresh[LongQueries]) }
 func FuzzRequestList(f *testing.F)    { fuzzMessage(f, fresh[RequestList]) }
 func FuzzRemove(f *testing.F)         { fuzzMessage(f, fresh[Remove]) }
 func FuzzRename(f *testing.F)         { fuzzMessage(f, fresh[Rename]) }

@@ -55,8 +55,11 @@ const (
 	OpReturns Op = 39
 	OpFeeds   Op = 40
 	OpResolve Op = 41
+	OpQueries Op = 42
+	OpCancel  Op = 43
 
 	OpUnwatch Op = 44
+	OpAbort   Op = 45
 
 	OpShard Op = 48
 
@@ -278,6 +281,8 @@ var operations = [MaxOp + 1]Operation{
 	OpWatch: {Name: "WATCH", Kind: KindSession, Roles: RoleRead,
 		Request: message[Watch], Reply: message[WatchEvent], Many: true,
 		Cost: CostWaits, Gateway: GatewayAnswers, Method: "Watch", HTTP: []string{"GET /api/v1/watch"}, Commands: []string{"watch"}},
+	OpAbort: {Name: "ABORT", Kind: KindSession, Roles: RoleRead,
+		Request: message[Abort], Reply: message[Empty], Route: RouteConnection, Gateway: GatewayAnswers, Early: true},
 	OpUnwatch: {Name: "UNWATCH", Kind: KindSession, Roles: RoleRead,
 		Request: message[Unwatch], Reply: message[Empty], Route: RouteConnection,
 		Gateway: GatewayAnswers, Early: true},
@@ -289,6 +294,11 @@ var operations = [MaxOp + 1]Operation{
 	OpRequests: {Name: "REQUESTS", Kind: KindNode, Roles: RoleAdmin,
 		Request: message[Empty], Reply: message[RequestList], Cost: CostWorker,
 		Gateway: GatewayAnswers, Early: true, Method: "Requests", HTTP: []string{"GET /api/v1/requests"}},
+	OpQueries: {Name: "QUERIES", Kind: KindNode, Roles: RoleAdmin,
+		Request: message[Empty], Reply: message[LongQueries], Cost: CostWaits, Gateway: GatewayAnswers, Early: true, Method: "LongQueries"},
+	OpCancel: {Name: "CANCEL", Kind: KindNode, Roles: RoleAdmin,
+		Request: message[Cancel], Reply: message[LongQueries], Cost: CostWaits,
+		Gateway: GatewayAnswers, Early: true, Method: "CancelQuery", Commands: []string{"cancel"}},
 	OpResetCounters: {Name: "RESET_COUNTERS", Kind: KindNode, Roles: RoleAdmin,
 		Request: message[Empty], Reply: message[Empty], Cost: CostWorker,
 		Gateway: GatewayAnswers, Early: true, Method: "ResetCounters",

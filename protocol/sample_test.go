@@ -140,6 +140,9 @@ func requestSamples() []sample {
 		{name: "groups_at_dates", op: OpGroups, empty: fresh[Groups], message: &Groups{By: "ntile(pe, 5)",
 			Dates: []int64{1580515199}, Known: KnownAtDate, Lag: 30}},
 		{name: "watch", op: OpWatch, empty: fresh[Watch], message: NewWatch(&Screen{Where: "pe < 30"})},
+		{name: "abort", op: OpAbort, empty: fresh[Abort], message: &Abort{ID: 6}},
+		{name: "queries", op: OpQueries, empty: fresh[Empty], message: &Empty{}},
+		{name: "cancel", op: OpCancel, empty: fresh[Cancel], message: &Cancel{ID: "k3x7qa2m5d"}},
 		{name: "unwatch", op: OpUnwatch, empty: fresh[Unwatch], message: &Unwatch{ID: 6}},
 		{name: "resolve", op: OpResolve, empty: fresh[Resolve], message: &Resolve{Request: Backtest{Screen: Screen{Saved: "cheap"}}}},
 		{name: "returns", op: OpReturns, empty: fresh[Returns], message: &Returns{Backtest: Backtest{Screen: Screen{Where: "pe < 30"},
@@ -314,6 +317,9 @@ func replySamples() []sample {
 				LastError: "connection refused", LastErrorAt: 1711843210, Failing: true, LagMillis: 12, SlotBytes: 4096, Interval: 10}}}},
 		{name: "cursor_mismatch_reply", op: OpFeed, reply: CodeCursorMismatch, isReply: true, empty: fresh[Error], message: &Error{
 			Message: "another feeder has this name", Detail: "0/16B3800"}},
+		{name: "queries_reply", op: OpQueries, isReply: true, empty: fresh[LongQueries], message: &LongQueries{Queries: []LongQuery{
+			{ID: "k3x7qa2m5d", Node: "127.0.0.1:7080", Operation: "SCREEN", Table: "finance", Query: `where="pe < 30"`, User: "ann",
+				Client: "127.0.0.1:50000", Age: 2_500_000, Bytes: 1 << 20, Waiting: true}}}},
 		{name: "requests_reply", op: OpRequests, isReply: true, empty: fresh[RequestList], message: &RequestList{Requests: []NotedRequest{
 			{Node: "127.0.0.1:7080", Protocol: "native", Operation: "SCREEN", Table: "finance", Query: `where="pe < 30"`, User: "ann",
 				Client: "127.0.0.1:50012", Code: "ok", Last: 1711843210000, Times: 2, Took: 1250000, Reply: 4096}}}},

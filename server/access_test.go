@@ -56,6 +56,9 @@ var rolesOf = map[protocol.Op]string{
 
 	protocol.OpWatch:   "read peer",
 	protocol.OpUnwatch: "read peer",
+	protocol.OpAbort:   "read peer",
+	protocol.OpQueries: "admin peer",
+	protocol.OpCancel:  "admin peer",
 
 	protocol.OpStats:         "read monitor peer",
 	protocol.OpRequests:      "admin peer",

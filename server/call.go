@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -41,6 +42,11 @@ func (n *Node) Call(ctx context.Context, c operation.Call) (applied uint64, err 
 	}
 	if c.Op.Operation().Kind == protocol.KindQuery {
 		n.hits.direct.Add(1)
+	}
+	if n.o.MemoryBytes > 0 && running.From(ctx) == nil { // a program that embeds the node
+		q := running.Begin(ctx, running.Origin{})
+		defer q.End()
+		ctx = q
 	}
 	return n.engine.Call(ctx, c)
 }

@@ -119,7 +119,8 @@ type handler struct {
 	answer func(ctx context.Context, n *Node, sc *scratch, m protocol.Message) (protocol.Message, uint64, error)
 }
 
-// handlers has the other operations, except for HELLO and watches, which the listener serves.
+// handlers has the other operations, except for HELLO, ABORT and watches, which the listener
+// serves.
 var handlers = [protocol.MaxOp + 1]handler{
 	protocol.OpPing:     {answer: answerPing},
 	protocol.OpSubjects: {cost: costSubjects},
@@ -135,6 +136,8 @@ var handlers = [protocol.MaxOp + 1]handler{
 
 	protocol.OpStats:         {answer: answerStats},
 	protocol.OpRequests:      {answer: answerRequests},
+	protocol.OpQueries:       {answer: answerQueries},
+	protocol.OpCancel:        {answer: answerQueries},
 	protocol.OpResetCounters: {answer: answerResetCounters},
 	protocol.OpCluster:       {answer: answerCluster},
 	protocol.OpRemoveMember:  {answer: answerRemoveMember},
@@ -197,6 +200,9 @@ func (s *scratch) eachDate(dates *[]int64) func() error {
 			return nil
 		}
 		last, j.parts = last-1, j.parts+1
+		if err := j.query.HoldResponse(&s.screened, false); err != nil {
+			return err
+		}
 		part, err := j.h.Op.Downgrade(&s.screened, wire.FeaturesOf(j.c))
 		if err != nil {
 			return err

@@ -32,7 +32,7 @@ func (i Inline) Query(ctx context.Context, q protocol.Query, r *protocol.Result)
 	if costOf(i.engine, q, &noChange) > maxTextCost {
 		return ErrWouldBlock
 	}
-	err := i.warm.Query(q, r)
+	err := i.quick.Query(q, r)
 	if errors.Is(err, engine.ErrNotResident) {
 		return ErrWouldBlock
 	}

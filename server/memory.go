@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -23,6 +24,7 @@ type Memory struct {
 
 const (
 	workingShare  = 4  // one of so many parts of the heap
+	queryShare    = 2  // one of so many parts of the working memory
 	indexShare    = 16 // fastcache's index takes one byte of the heap for so many outside, at values of some hundred bytes
 	defaultBlocks = 128 << 20
 )
@@ -67,6 +69,7 @@ func (o *Options) budget() (*cache.Store, error) {
 	if m.Engine > 0 && (o.Engine.HeapBytes == 0 || o.Engine.HeapBytes > m.Engine) {
 		o.Engine.HeapBytes = m.Engine
 	}
+	o.Engine.QueryBytes = cmp.Or(o.Engine.QueryBytes, m.Working/queryShare)
 	if !o.bounded() || o.BlockBytes < 0 || o.Engine.Blocks != nil {
 		return nil, nil
 	}

@@ -14,7 +14,7 @@ func TestEveryOperationIsAnswered(t *testing.T) {
 	n, _ := startNode(t, memory())
 	for op := range protocol.MaxOp + 1 {
 		o, hd := op.Operation(), &handlers[op]
-		if !o.Spoken() || op == protocol.OpHello || op == protocol.OpWatch || op == protocol.OpUnwatch { // the listener's
+		if !o.Spoken() || op == protocol.OpHello || op == protocol.OpWatch || op == protocol.OpUnwatch || op == protocol.OpAbort { // the listener's
 			if hd.answer != nil {
 				t.Errorf("%s has a handler, and the table no such operation", op)
 			}

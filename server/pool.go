@@ -9,7 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/invariants"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
 	"github.com/kamaitachi/kamaitachi/internal/net/bufpool"
-	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/cache"
 	"github.com/kamaitachi/kamaitachi/server/engine"
@@ -29,6 +29,9 @@ type job struct {
 	parts int    // replies that are sent, of a request that has several
 	sent  int    // bytes of them
 	cold  bool   // it needs the store
+
+	worker *admission.Pool // that has it; nil = none
+	query  *running.Query  // while a read is computed
 
 	coordinates bool // it is a screen of a split table
 }
@@ -110,6 +113,7 @@ func (f *front) submit(c *wire.Conn, sc *scratch, out []byte, h *protocol.Reques
 
 // queue hands over a job that has entered.
 func (j *job) queue(p *admission.Pool) {
+	j.worker = p
 	if err := p.Do(j); err != nil {
 		j.f.refuse(j, err)
 	}
@@ -228,20 +232,11 @@ func (j *job) Compute() {
 	if j.cold {
 		reader = j.f.node.engine
 	}
-	ctx, cancel := j.c.Context(), func() {}
-	// Only a cold query can wait, for the disk or for other shards.
-	if handlers[j.h.Op].timed || j.h.Op.Operation().Kind == protocol.KindListing || j.cold && j.h.Deadline != 0 {
-		ctx, cancel = j.f.Deadline(j.c, &j.h, j.began)
-	}
-	defer cancel()
-	j.f.compute(ctx, j, reader)
+	j.f.compute(j.c.Context(), j, reader)
 }
 
 // compute answers a request with a scratch of its own.
 func (f *front) compute(ctx context.Context, j *job, reader reader) {
-	if string(j.h.User) == operation.ForwardedUser {
-		ctx = operation.AsForwarded(ctx)
-	}
 	var sc *scratch
 	select {
 	case sc = <-f.scratches:
@@ -302,6 +297,8 @@ func (f *front) run(ctx context.Context, sc *scratch, j *job) (sound bool) {
 		hangup = wire.ErrorOf(err).Code == protocol.CodeProtocol
 	} else {
 		sc.replies.query.Keep = j.keep
+		ctx, end := f.begin(ctx, sc, j, m)
+		defer end()
 		out, left := f.answer(ctx, sc.out, f.Shared(), sc, &j.h, m, j.load)
 		if sc.out = out; left != nil {
 			cold = true
@@ -328,6 +325,9 @@ func (f *front) rescue(j *job) {
 func (f *front) answer(ctx context.Context, out []byte, cs *wire.Counters, sc *scratch, h *protocol.RequestHeader,
 	m protocol.Message, request []byte) (_ []byte, left error) {
 	reply, applied, err := sc.answer(ctx, f.node, h.Op, m)
+	if err == nil && sc.job != nil {
+		err = sc.job.query.HoldResponse(reply, false)
+	}
 	if err == nil {
 		reply, err = h.Op.Downgrade(reply, wire.FeaturesOf(sc.conn))
 	}

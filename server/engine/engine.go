@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/invariants"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -54,6 +55,12 @@ type Options struct {
 	// ScreenCost bounds what a screen may cost (docs/screening.md, Cost); one that costs more is
 	// refused. Default DefaultScreenCost.
 	ScreenCost int64
+	// QueryBytes bounds the working memory of a node's queries together, in bytes. They may also
+	// use what the data leaves of HeapBytes. Default 0: no bound.
+	QueryBytes int64
+	// MaxLongQueries bounds the long queries of a node that compute or wait for their turn. Default
+	// 64, at most protocol.MaxRequests.
+	MaxLongQueries int
 	// ColumnBytes bounds the columns that screens read often, which are kept besides the rows, in
 	// bytes; where HeapBytes is bounded they also take no more than a sixteenth of it. Default 64
 	// MiB; negative = none is kept.
@@ -88,6 +95,9 @@ func (o Options) Validate() error {
 	if o.ScreenCost < 0 {
 		return fmt.Errorf("engine: ScreenCost is %d, must not be negative", o.ScreenCost)
 	}
+	if o.QueryBytes < 0 || o.MaxLongQueries < 0 || o.MaxLongQueries > protocol.MaxRequests {
+		return fmt.Errorf("engine: QueryBytes (%d) must not be negative, and MaxLongQueries (%d) must be 0 to %d", o.QueryBytes, o.MaxLongQueries, protocol.MaxRequests)
+	}
 	if o.HistoryBytes < 0 || o.HeapBytes < 0 {
 		return fmt.Errorf("engine: HistoryBytes (%d) and HeapBytes (%d) must not be negative", o.HistoryBytes, o.HeapBytes)
 	}
@@ -109,6 +119,7 @@ type Engine struct {
 	versions    *versions.Table
 	derived     *derived.Manager
 	screens     *screen.Service
+	queries     *running.Scheduler
 	pager       *series.Pager
 	seriesReads atomic.Uint64 // from the store, by queries and writes
 	shards      shardLinks
@@ -144,7 +155,7 @@ func Open(st *store.Store, o Options) (*Engine, error) {
 	e.pager = series.NewPager(o.Blocks, &shared.Shapes, e.readSeries)
 	e.derived = derived.NewManager(o.viewLimits(), &e.root, e.settle, e.pager, &shared.Shapes)
 	e.screens = screen.NewService(o.columnBytes(), cmp.Or(o.ScreenCost, DefaultScreenCost), e.maxValues)
-	e.derived.Evaluate = e.screens.EvaluateView
+	e.derived.Evaluate, e.queries = e.screens.EvaluateView, e.newScheduler(&o)
 	e.writer = write.New(write.Config{
 		Root: &e.root, Publish: e.publish, Now: e.now, Dictionaries: shared, Pager: e.pager, Derived: e.derived, Versions: e.versions,
 		Since: o.Since, Sync: !o.NoSync, HistoryBytes: o.HistoryBytes, HeapBytes: o.HeapBytes, DraftBytes: o.draftBytes,

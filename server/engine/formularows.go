@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
@@ -203,6 +204,9 @@ func (p *plan) findMoments(sc *scratch) (moments int, err error) {
 	for i := range rows {
 		if i == 0 || rows[i].number != rows[i-1].number {
 			s.Release()
+			if err := sc.query.Check(); err != nil {
+				return 0, err
+			}
 			if s, err = p.Root.OpenSeries(&sc.Reader, p.Slot, rows[i].number); err != nil {
 				return 0, err
 			}
@@ -210,7 +214,9 @@ func (p *plan) findMoments(sc *scratch) (moments int, err error) {
 		rows[i].rowMoment = p.momentOfReport(s, rows[i].report, sc.formulas.Filter)
 	}
 	s.Release()
-	slices.SortFunc(rows, compareRows)
+	if err := running.Sort(sc.query, rows, compareRows); err != nil {
+		return 0, err
+	}
 	for i := range rows {
 		if i == 0 || rows[i].rowMoment != rows[i-1].rowMoment {
 			moments++

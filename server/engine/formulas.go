@@ -3,7 +3,9 @@ package engine
 import (
 	"cmp"
 	"slices"
+	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -130,7 +132,7 @@ func (p *plan) answerWithFormulas(q protocol.Query, c *protocol.Change, sc *scra
 	}
 	var in *derived.AsOfView
 	if !p.readsOtherShards(e.Columns) && sc.engine.screens.CheckFormulaCost(p.Root.FormulaCost(p.Slot, e.Columns, p.Table.SeriesCount(), 1)) == nil {
-		if in, err = sc.engine.derived.FormulaView(p.TableRef, e, p.From, len(p.Numbers), &sc.Session); err != nil {
+		if in, err = sc.engine.derived.FormulaView(sc.ctx, p.TableRef, e, p.From, len(p.Numbers), &sc.Session); err != nil {
 			return err
 		}
 	}
@@ -197,14 +199,14 @@ func (p *plan) shownFormulas(list []int) []int {
 // evaluate returns the values of formulas at the moment of a ranking, column after column.
 func (p *plan) evaluate(sc *scratch, columns []int, subjects []uint32) ([]float64, error) {
 	w := &sc.formulas
-	if w.values = sized(w.values, len(columns)*len(subjects)); len(w.values) == 0 {
+	if len(columns)*len(subjects) == 0 {
 		return nil, nil
 	}
 	if err := p.admitFormulas(sc, columns, len(subjects), 1); err != nil {
 		return nil, err
 	}
 	e := w.Evaluation
-	e.Columns = columns
+	e.Columns, w.values = columns, sized(w.values, len(columns)*len(subjects))
 	return w.values, sc.engine.screens.Evaluate(sc.ctx, sc.view(p.Root), &e, subjects, true, w.values)
 }
 
@@ -218,7 +220,8 @@ func (p *plan) admitFormulas(sc *scratch, columns []int, values, moments int) er
 	if sc.Reader.MemoryOnly && cost+float64(momentCost*moments) > maxInlineCost {
 		return ErrNotResident
 	}
-	return nil
+	sc.query.Expect(cost)
+	return sc.query.Hold(running.Formulas, 2*values*(int(unsafe.Sizeof(formulaRow{}))+8*len(columns)))
 }
 
 // placeFormulas copies the values of formulas for all rows of a result to their columns.

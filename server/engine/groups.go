@@ -1,11 +1,11 @@
 package engine
 
 import (
-	"slices"
-
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
+	"unsafe"
 )
 
 // answerBySubject answers a group for each subject that has reports which count: all of them,
@@ -54,6 +54,9 @@ type dayRef struct {
 	value float64 // of the field, if that is a formula
 }
 
+// dayRefBytes is the memory of a dayRef in a list that is copied as it grows.
+const dayRefBytes = 2 * int(unsafe.Sizeof(dayRef{}))
+
 // answerByDay answers a group for each day on which subjects have reports: one row each, ranked and
 // paged.
 func (p *plan) answerByDay(sc *scratch, r *protocol.Result) error {
@@ -95,6 +98,9 @@ func (p *plan) pickDays(numbers []uint32, sc *scratch) error {
 	out := sc.dayRefs[:0]
 	for i, n := range numbers {
 		s, err := p.Root.OpenSeries(&sc.Reader, p.Slot, n)
+		if err == nil {
+			err = sc.proceed(running.Candidates, len(out)*dayRefBytes)
+		}
 		if err != nil {
 			sc.dayRefs = out
 			return err
@@ -112,7 +118,8 @@ func (p *plan) pickDays(numbers []uint32, sc *scratch) error {
 			out = append(out, dayRef{Ref: f, day: day, place: uint32(i)})
 		}
 	}
-	slices.SortFunc(out, func(a, b dayRef) int {
+	sc.dayRefs = out
+	return running.Sort(sc.query, out, func(a, b dayRef) int {
 		switch {
 		case a.day != b.day && a.day > b.day:
 			return -1
@@ -121,8 +128,6 @@ func (p *plan) pickDays(numbers []uint32, sc *scratch) error {
 		}
 		return int(a.place) - int(b.place)
 	})
-	sc.dayRefs = out
-	return nil
 }
 
 // appendVisible appends the visible reports with from <= date <= to.

@@ -167,6 +167,11 @@ type Stats struct {
 
 	KeptRoots int // earlier indexes that At can read
 	KeptBytes int // estimated heap of those that no reader holds
+
+	LongQueries     int
+	QueryBytes      int64  // working memory that queries have reserved
+	QueriesRejected uint64 // by Options.MaxLongQueries or QueryBytes
+	QueriesCanceled uint64 // long ones
 }
 
 // Stats returns the counts of this moment.
@@ -187,6 +192,7 @@ func (e *Engine) Stats() Stats {
 	s.Orders, s.Pasts, s.Ranks, s.RowCaches = rt.Counts()
 	s.OrderBytes = rt.ViewBytes()
 	s.ScreenBytes = e.screens.CachedBytes()
+	s.LongQueries, s.QueryBytes, s.QueriesRejected, s.QueriesCanceled = e.queries.Counts()
 	s.KeptRoots, s.KeptBytes = e.kept.counts(rt.Applied())
 	return s
 }

@@ -25,7 +25,8 @@ type Reader struct {
 func (e *Engine) Memory() Reader { return Reader{e: e, memory: true} }
 
 // Quick returns a Reader for event loops: one of Memory that answers screens from columns which are
-// cached. One that would compute many of them anew returns ErrExpensive.
+// cached. One that would compute many of them anew returns ErrExpensive, and a query with a large
+// result ErrNotResident.
 func (e *Engine) Quick() Reader { return Reader{e: e, memory: true, quick: true} }
 
 // Query answers one of the queries of protocol.
@@ -38,8 +39,8 @@ func (r Reader) Execute(p *Prepared, c *protocol.Change, result *protocol.Result
 	return r.run(context.Background(), &request{op: p.op, message: p.query, response: result, prepared: p, change: *c})
 }
 
-// maxTries is how often a query that is overtaken by writes starts again before it blocks them.
-const maxTries = 4
+// maxTries is how often a query that is overtaken by writes starts again before it holds its root.
+const maxTries = 2
 
 // attempt runs a query at the newest root, and again at the next one if the store no longer has a
 // series that it needs as it was, so that an answer is always of one moment. A held root has all
@@ -61,9 +62,18 @@ func (r Reader) attempt(ctx context.Context, ask func(rt *derived.Root, sc *scra
 			return err
 		}
 	}
-	e.applying.Lock() // no write is applied now
-	defer e.done()
-	return sc.try(e.root.Load(), ask)
+	err := sc.tryHeld(ask)
+	if errors.Is(err, series.ErrMoved) {
+		return protocol.Errorf(protocol.CodeUnavailable, "the data of this node was replaced during the query; try again")
+	}
+	return err
+}
+
+// tryHeld runs a query on the newest root, whose history stays readable while writes go on.
+func (s *scratch) tryHeld(ask func(rt *derived.Root, sc *scratch) error) error {
+	rt, release := s.engine.holdNewest()
+	defer release()
+	return s.try(rt, ask)
 }
 
 // try runs a query once. A load error takes precedence, because it invalidates the query's outcome.

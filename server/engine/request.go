@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
@@ -25,8 +26,7 @@ type request struct {
 	screen       *screen.Prepared
 	screenChange *protocol.ScreenChange
 
-	done  int // dates that are delivered
-	tries int // of RETURNS
+	done int // dates that are delivered
 }
 
 // Call executes any read with its caller's context. It is for the node; other programs use the
@@ -52,11 +52,13 @@ var errSplit = errors.New("engine: the query reads a split table")
 
 // run executes a request.
 func (r Reader) run(ctx context.Context, q *request) error {
+	query := running.From(ctx)
+	query.Bind(r.e.queries, q.op, q.message)
 	err := r.attempt(ctx, func(rt *derived.Root, sc *scratch) error { return q.execute(rt, sc, nil) })
 	if errors.Is(err, errSplit) {
-		return r.scatter(ctx, *q)
+		err = r.scatter(ctx, *q)
 	}
-	return err
+	return query.Cause(err)
 }
 
 // execute is the handler of each read, on one root. j is nil unless the request runs on all shards.
@@ -85,6 +87,8 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 	case *protocol.Resolution:
 		*response = protocol.Resolution{Applied: rt.Applied(), Request: r.message.(*protocol.Resolve).Request}
 		return response.Request.ResolveSaved(rt.Catalog().CopyTables())
+	case *protocol.LongQueries:
+		*response = protocol.LongQueries{Applied: rt.Applied(), Queries: e.longQueries(r.message)}
 	case *protocol.Catalog:
 		*response = *e.Catalog()
 	case *protocol.FeedList:
@@ -103,7 +107,11 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 
 // screening executes a screen, or a request of its kind.
 func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
+	const manyColumns = 1_000 // compiling them takes tens of milliseconds
 	asked, err := resolveSaved(rt, r.message.(protocol.Screening))
+	if err == nil && len(asked.Question().Columns) > manyColumns {
+		err = sc.query.Lengthy()
+	}
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -21,7 +22,7 @@ func (r Reader) Returns(ctx context.Context, q *protocol.Returns, result *protoc
 // others, so the root must be held.
 func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 	source := backtestSource(func(part *request) error {
-		if err := sc.ctx.Err(); err != nil {
+		if err := cmp.Or(sc.ctx.Err(), sc.query.Check()); err != nil {
 			return fmt.Errorf("the backtest did not finish: %w", err)
 		}
 		if held {
@@ -29,12 +30,8 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 		}
 		return sc.try(rt, func(rt *derived.Root, sc *scratch) error { return part.execute(rt, sc, nil) })
 	})
-	switch r.tries++; {
-	case held:
-	case rt.Share() != nil:
+	if !held && rt.Share() != nil {
 		return errSplit
-	case r.tries > maxTries: // the last attempt blocks writes, for too long here
-		return protocol.Errorf(protocol.CodeOverloaded, "writes keep changing evicted history that the backtest reads; try again")
 	}
 	resolved, err := resolveSaved(rt, r.message.(protocol.Screening))
 	if err != nil {
@@ -44,7 +41,7 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 	if err := checkPrice(rt.Catalog(), &asked); err != nil {
 		return err
 	}
-	return backtest.Run(source, &asked, sc.engine.maxValues, r.response.(*protocol.Performance))
+	return backtest.Run(sc.query, source, &asked, sc.engine.maxValues, r.response.(*protocol.Performance))
 }
 
 // backtestSource implements backtest.Source.

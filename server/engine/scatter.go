@@ -9,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
@@ -90,7 +91,11 @@ func (e *Engine) follow(ctx context.Context, x *exchange.Exchange, h taskHeader,
 	if err != nil {
 		return err
 	}
-	return (&job{request: q, root: rt, header: h, x: x}).run(e.working(ctx, false))
+	part := running.Begin(ctx, running.Origin{})
+	defer part.End()
+	part.Bind(e.queries, protocol.OpShard, q.message)
+	x.Serves(part)
+	return part.Cause((&job{request: q, root: rt, header: h, x: x}).run(e.working(part, false)))
 }
 
 // run executes the job, and gives its working memory back.

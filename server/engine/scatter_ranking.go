@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
@@ -38,7 +39,7 @@ func (q *queryPart) mergeRanking() error {
 		return err
 	}
 	columns := len(q.columns)
-	short := !notices && q.grouping == ranked && q.Offset <= partial.MaxShortPage-q.Limit && q.sc.checkSize(partial.MaxShortPage+1, columns+1) == nil
+	short := !notices && q.grouping == ranked && q.Offset <= partial.MaxShortPage-q.Limit && validate.Size(partial.MaxShortPage+1, columns+1, q.sc.engine.maxValues) == nil
 	own, page, err := q.offer(short)
 	if err == nil {
 		err = q.x.MergePage(page)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/exchange"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
@@ -91,7 +92,8 @@ func (e *Engine) forward(ctx context.Context, mixed *exchange.VersionError, try 
 	}
 	operation.Clear(q.response) // it may refer to this engine's subjects, which a decoder would overwrite
 	nodes := slices.Sorted(slices.Values(mixed.Nodes))
-	err := to.Forward(ctx, nodes[try%len(nodes)], index, c)
+	var err error
+	running.From(ctx).Idle(func() { err = to.Forward(ctx, nodes[try%len(nodes)], index, c) })
 	q.hideNumbers()
 	return err
 }

@@ -1,8 +1,10 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -14,6 +16,7 @@ type scratch struct {
 	derived.Session
 	engine *Engine
 	ctx    context.Context // of the request
+	query  *running.Query  // of ctx; may be nil
 	root   *derived.Root   // of the screen under way
 	quick  bool            // screens must not compute much
 
@@ -41,6 +44,7 @@ type scratch struct {
 func (e *Engine) working(ctx context.Context, memory bool) *scratch {
 	sc := e.scratch.Get().(*scratch)
 	sc.ctx, sc.Reader.MemoryOnly, sc.Waited, sc.quick = ctx, memory, false, false
+	sc.query = running.From(ctx)
 	return sc
 }
 
@@ -53,7 +57,10 @@ func (e *Engine) end(sc *scratch) {
 	clear(sc.near)
 	clear(sc.runs)
 	sc.refs, sc.dayRefs, sc.near, sc.runs = sc.refs[:0], sc.dayRefs[:0], sc.near[:0], sc.runs[:0]
-	sc.ctx, sc.root, sc.share, sc.now = nil, nil, nil, 0
+	if max(cap(sc.refs), cap(sc.dayRefs), cap(sc.runs)) > maxKeptRefs {
+		sc.refs, sc.dayRefs, sc.runs = nil, nil, nil
+	}
+	sc.ctx, sc.query, sc.root, sc.share, sc.now = nil, nil, nil, nil, 0
 	sc.formulas.end()
 	sc.Reader.EndQuery()
 	e.scratch.Put(sc)
@@ -64,5 +71,32 @@ func (s *scratch) checkSize(rows, columns int) error {
 	if s.keysOnly {
 		columns = 0
 	}
-	return validate.Size(rows, columns, s.engine.maxValues)
+	if err := validate.Size(rows, columns, s.engine.maxValues); err != nil {
+		return err
+	}
+	if s.share != nil {
+		rows *= 2 // a shard encodes its part, and the coordinator merges the parts
+	}
+	return s.proceed(running.Rows, rows*(rowBytes+8*columns))
+}
+
+const (
+	// rowBytes is the memory of a row besides its values: its head, subject and reference.
+	rowBytes = 128
+	// maxQuickBytes bounds a result on an event loop.
+	maxQuickBytes = 2 << 20
+	// maxKeptRefs is the length up to which lists of reports are kept for the next query.
+	maxKeptRefs = 1 << 18
+)
+
+// proceed is called between two subjects. It reserves the memory of a use, with the evicted reports
+// that the query has copied for it, and lets other queries run.
+func (s *scratch) proceed(use running.Use, bytes int) error {
+	if s.query == nil {
+		if s.quick && bytes > maxQuickBytes {
+			return ErrNotResident // the estimate of its cost assumes short histories
+		}
+		return nil
+	}
+	return cmp.Or(s.query.Hold(use, bytes+2*s.Reader.RetainedBytes()), s.query.Check())
 }

@@ -122,7 +122,7 @@ func (t *Token) mayFollowParts() bool {
 // encode appends its payload. sent is how many bytes the replies to the request have so far. An
 // error is that of a limit, or of a connection that has closed, and ends the request.
 func (l *Listener) Part(c *Conn, h *protocol.ReplyHeader, sent *int, encode func(dst []byte) []byte) error {
-	if c.Gone() {
+	if c.Abandoned(h.ID) {
 		return context.Canceled
 	}
 	out := protocol.FinishFrame(encode(protocol.BeginReply(bufpool.Get(0), h)), 0)

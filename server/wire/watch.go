@@ -43,6 +43,9 @@ var errUnwatched = errors.New("the watch was cancelled")
 
 // answer passes a request to the service, unless it is about a watch.
 func (l *Listener) answer(c *Conn, out []byte, h *protocol.RequestHeader, payload, body []byte) (_ []byte, hangup bool) {
+	if h.Op == protocol.OpAbort {
+		return l.abort(c, out, h, payload)
+	}
 	if h.Op != protocol.OpWatch && h.Op != protocol.OpUnwatch {
 		return l.service.Answer(c, out, h, payload, body)
 	}

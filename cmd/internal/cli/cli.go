@@ -44,7 +44,7 @@ func Root(s Streams, more ...*cobra.Command) *cobra.Command {
 		checkCommand(link{Streams: s}), generateCommand(s), deleteCommand(s), subjectCommand(s), catalogCommand(link{Streams: s}),
 		queryCommand(s), screenCommand(link{Streams: s}), explainCommand(link{Streams: s}),
 		watchCommand(s), groupsCommand(link{Streams: s}), backtestCommand(link{Streams: s}), shellCommand(s), doctorCommand(s),
-		statusCommand(s), topCommand(s), memberCommand(s), userCommand(s), certCommand(s), clusterCommand(s), backupCommand(s),
+		statusCommand(s), topCommand(s), cancelCommand(s), memberCommand(s), userCommand(s), certCommand(s), clusterCommand(s), backupCommand(s),
 		restoreCommand(s), verifyCommand(s), versionCommand(s))
 	root.AddCommand(more...)
 	root.AddCommand(command.CompletionCommand("kamaitachi"))

@@ -213,7 +213,7 @@ var topText = command.Text{
 	Name: "top", Args: "[flags]", Short: "monitor the nodes of a cluster",
 	Long: "Shows each node's role, lag, disk, memory, requests, rejections and cache hits, and the cluster's latency by operation and " +
 		"its\nslowest requests. Press q to quit. In a pipe, or with -once, it prints one page and exits as kamaitachi status " +
-		"does.\nWith authentication it needs the role monitor, and admin to show the slowest requests.",
+		"does.\nWith authentication it needs the role monitor, and admin to show the slowest requests and the long queries in progress.",
 	Examples: `
   kamaitachi top                                             # the nodes that etcd lists
   kamaitachi top -addr localhost:7080 -interval 5s

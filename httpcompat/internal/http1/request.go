@@ -134,3 +134,6 @@ func (r *Request) answered() {
 		r.body = nil
 	}
 }
+
+// Probe reports whether the client of a reserved request has gone; see netloop.Conn.Probe.
+func (r *Request) Probe(prefix string) bool { return r.c.Probe(prefix) }

@@ -41,6 +41,15 @@ type binding struct {
 	handle atomic.Uint64 // 0 = there is none yet, or never
 	ready  chan struct{} // closed when it is known
 	fault  *Error        // why there is none; set before ready is closed
+
+	came, left atomic.Int32 // callers that have waited for it, and those that have given up
+	closed     atomic.Bool
+}
+
+// Gone implements Requester.
+func (b *binding) Gone() bool {
+	left := b.left.Load()
+	return b.closed.Load() || left > 0 && left == b.came.Load()
 }
 
 // Prepare prepares a query or a screen on one connection, so that an unanswerable one is refused
@@ -69,6 +78,7 @@ func (c *Client) Prepare(ctx context.Context, m protocol.Message, how CallOption
 	}
 	ask := request{op: protocol.OpPrepare, class: p.class(&protocol.Change{}), key: p.key, prepared: p, how: how}
 	if _, err := c.do(ctx, &ask); err != nil {
+		_ = p.Close() // returns nil
 		return nil, err
 	}
 	return p, nil
@@ -103,6 +113,7 @@ func (p *Prepared) Close() error {
 	p.bindings.Range(func(key, value any) bool {
 		c, b := key.(*conn), value.(*binding)
 		p.bindings.Delete(c)
+		b.closed.Store(true)
 		p.c.spawn(func() { p.forget(c, b) }) // a client that closes has no connection to forget it on
 		return true
 	})
@@ -170,8 +181,8 @@ func (p *Prepared) bindAnew(call *call, c *conn) (_ *binding, mine bool, err err
 	})
 	b := &binding{ready: make(chan struct{})}
 	p.bindings.Store(c, b)
-	flags, index := call.flags, call.index
-	if !p.c.spawn(func() { p.prepare(c, b, flags, index) }) {
+	flags, index, user := call.flags, call.index, call.user
+	if !p.c.spawn(func() { p.prepare(c, b, flags, index, user) }) {
 		p.bindings.Delete(c)
 		return nil, false, ErrClosed
 	}
@@ -180,11 +191,11 @@ func (p *Prepared) bindAnew(call *call, c *conn) (_ *binding, mine bool, err err
 
 // prepare prepares the query on a connection, in a goroutine of its own and without a deadline: a
 // caller who gives up must not leave a handle at the node that nobody knows.
-func (p *Prepared) prepare(c *conn, b *binding, flags protocol.Flags, index uint64) {
+func (p *Prepared) prepare(c *conn, b *binding, flags protocol.Flags, index uint64, user string) {
 	defer close(b.ready)
 	call := newCall(protocol.OpPrepare)
 	defer call.release()
-	call.flags, call.index = flags&^protocol.FlagTrace, index
+	call.flags, call.index, call.user, call.requester = flags&^protocol.FlagTrace, index, user, b
 	m := protocol.Prepare{Op: p.op, Query: p.queryFor(c)}
 	call.own(m.AppendTo(call.buf[:0]))
 	c.submit(call)
@@ -217,6 +228,7 @@ func (p *Prepared) prepare(c *conn, b *binding, flags protocol.Flags, index uint
 // wait returns nil when the outcome of a binding is known, or why the call does not wait for it.
 func (b *binding) wait(ctx context.Context, call *call, c *conn) *Error {
 	late := &Error{Op: protocol.OpPrepare, Addr: c.addr, Stage: StageRead}
+	b.came.Add(1)
 	var deadline, cut <-chan time.Time
 	if call.swept { // no context ends it
 		t := time.NewTimer(time.Until(call.deadline))
@@ -237,7 +249,9 @@ func (b *binding) wait(ctx context.Context, call *call, c *conn) *Error {
 		late.Err = c.late(fmt.Errorf("no response in time: %w", context.DeadlineExceeded))
 	case <-cut:
 		late.Err = errSilent
+		return late
 	}
+	b.left.Add(1)
 	return late
 }
 

@@ -282,7 +282,9 @@ func (c *conn) abandon(call *call, err error) bool {
 		return false
 	}
 	call.stage, call.unsent = c.remove(call)
-	call.err = c.late(err)
+	if call.err = c.late(err); call.parts != nil { // the node would go on sending
+		c.abortAbandoned(time.Now())
+	}
 	return true
 }
 

@@ -41,26 +41,27 @@ type call struct {
 	done chan struct{}
 
 	// The caller sets these before submit.
-	op       protocol.Op
-	flags    protocol.Flags
-	index    uint64              // with protocol.FlagAtLeast
-	trace    []byte              // with protocol.FlagTrace; its caller's
-	user     string              // for the audit log of nodes that have one; "" = none
-	deadline time.Time           // zero = none
-	swept    bool                // no context has this deadline: the connection's tick ends the call
-	began    int64               // when the try began, as Client.now counts
-	cut      time.Time           // when the connection's tick ends the try, for another node; zero = never
-	via      string              // address of the only node to ask; "" = as it is routed
-	ping     bool                // the connection's own: nobody waits for it
-	class    connClass           // of its request
-	prepared *Prepared           // of EXECUTE
-	others   int                 // queries of a bundle besides the first: each takes room in flight
-	numbers  bool                // its request is for nodes with protocol.FeatureNumbers alone
-	needs    protocol.FeatureSet // as in its request
-	async    *AsyncCall          // is told in place of done; nil = done is signalled
-	parts    *parts              // of a request that has several replies; nil = it has one
-	payload  []byte              // of the request: in buf, or that of a RawRequest, which is not copied
-	buf      []byte              // memory for the request's payload, and then for the reply's
+	op        protocol.Op
+	flags     protocol.Flags
+	index     uint64              // with protocol.FlagAtLeast
+	trace     []byte              // with protocol.FlagTrace; its caller's
+	user      string              // for the audit log of nodes that have one; "" = none
+	deadline  time.Time           // zero = none
+	swept     bool                // no context has this deadline: the connection's tick ends the call
+	began     int64               // when the try began, as Client.now counts
+	cut       time.Time           // when the connection's tick ends the try, for another node; zero = never
+	via       string              // address of the only node to ask; "" = as it is routed
+	ping      bool                // the connection's own: nobody waits for it
+	class     connClass           // of its request
+	prepared  *Prepared           // of EXECUTE
+	others    int                 // queries of a bundle besides the first: each takes room in flight
+	numbers   bool                // its request is for nodes with protocol.FeatureNumbers alone
+	needs     protocol.FeatureSet // as in its request
+	requester Requester           // may be nil
+	async     *AsyncCall          // is told in place of done; nil = done is signalled
+	parts     *parts              // of a request that has several replies; nil = it has one
+	payload   []byte              // of the request: in buf, or that of a RawRequest, which is not copied
+	buf       []byte              // memory for the request's payload, and then for the reply's
 
 	// The connection's lock guards these between submit and done.
 	state      callState

@@ -64,12 +64,15 @@ func (c *conn) sweep(now time.Time, o *Options) {
 		switch {
 		case call.swept && now.After(call.deadline):
 			return c.late(fmt.Errorf("no response in time (Timeouts.Request is %v): %w", o.Timeouts.Request, context.DeadlineExceeded))
-		case !call.cut.IsZero() && now.After(call.cut):
+		case call.op != protocol.OpPrepare && call.unwanted(): // PREPARE may still return a handle
+			return errUnwanted
+		case !call.cut.IsZero() && now.After(call.cut) && !mayTakeLong(call.op):
 			return fmt.Errorf("%w within Timeouts.Try of %v", errSlowTry, o.Timeouts.Try)
 		}
 		return nil
 	})
 	c.blame(o.Timeouts.Try)
+	c.abortAbandoned(now)
 }
 
 // silence says what follows from a peer that sends nothing.

@@ -20,14 +20,16 @@ type callTable struct {
 }
 
 type tableEntry struct {
-	uses   uint64
-	taken  bool
-	hedged bool        // it was sent to another node too
-	others int         // as call.others
-	more   int         // replies that follow after the next one
-	op     protocol.Op // of a hedged call
-	began  int64       // as call.began, so that a look at all entries stays in the table
-	call   *call       // nil in a taken entry: abandoned
+	uses    uint64
+	taken   bool
+	hedged  bool   // it was sent to another node too
+	aborted bool   // the node has been told that nobody waits
+	hedge   *hedge // nil = none is under way
+	others  int    // as call.others
+	more    int    // replies that follow after the next one
+	op      protocol.Op
+	began   int64 // as call.began, so that a look at all entries stays in the table
+	call    *call // nil in a taken entry: abandoned
 }
 
 // newCallTable returns a table for at most limit calls.
@@ -51,6 +53,7 @@ func (ct *callTable) put(c *call) uint64 {
 	e := &ct.entries[c.entry]
 	e.uses++
 	e.taken, e.hedged, e.began, e.call, e.more = true, false, c.began, c, 0
+	e.op, e.aborted = c.op, false
 	e.others, ct.others = c.others, ct.others+c.others
 	if c.parts != nil {
 		e.more = c.parts.replies - 1
@@ -92,7 +95,11 @@ func (ct *callTable) release(i int) {
 
 // abandon parts the call from its entry, which stays taken.
 func (ct *callTable) abandon(c *call) {
-	ct.entries[c.entry].call = nil
+	e := &ct.entries[c.entry]
+	if e.call = nil; e.hedge != nil {
+		e.hedge.needless.Store(true)
+		e.hedge = nil
+	}
 	c.state = callIdle
 	if !c.ping {
 		ct.live--

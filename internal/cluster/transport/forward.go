@@ -10,13 +10,14 @@ import (
 
 // RawRequest is a request as it came from elsewhere, which is passed on without building it anew.
 type RawRequest struct {
-	Op       protocol.Op
-	Flags    protocol.Flags // of the request's header
-	MinIndex uint64         // with protocol.FlagAtLeast
-	Trace    []byte         // with protocol.FlagTrace, at most protocol.MaxTrace bytes
-	User     string         // as CallOptions.User
-	Deadline time.Time      // zero = that of the context, or Timeouts.Request. The earlier one counts
-	Payload  []byte         // what follows the header. Payload and Trace are only read
+	Op        protocol.Op
+	Flags     protocol.Flags // of the request's header
+	MinIndex  uint64         // with protocol.FlagAtLeast
+	Trace     []byte         // with protocol.FlagTrace, at most protocol.MaxTrace bytes
+	User      string         // as CallOptions.User
+	Deadline  time.Time      // zero = that of the context, or Timeouts.Request. The earlier one counts
+	Requester Requester      // of a read; may be nil
+	Payload   []byte         // what follows the header. Payload and Trace are only read
 }
 
 // RawReply is the reply to a RawRequest, as it came.

@@ -173,7 +173,7 @@ func outcomeOf(call *call, fault *Error, waited time.Duration) outcome {
 		return success
 	}
 	plain := !call.op.Writes() && call.flags&(protocol.FlagAtLeast|protocol.FlagLinearizable) == 0
-	late := plain && waited >= blameAfter
+	late := plain && waited >= blameAfter && !mayTakeLong(call.op)
 	var refused *protocol.Error
 	switch {
 	case fault.Stage == StageNode && errors.As(fault.Err, &refused):

@@ -188,6 +188,7 @@ func (c *Client) pursue(ctx context.Context, call *call, q *request, past *histo
 func (c *call) demand(o *CallOptions, raw *RawRequest) {
 	if raw != nil {
 		c.flags, c.index, c.trace, c.user = raw.Flags&^protocol.FlagUser, raw.MinIndex, raw.Trace, raw.User
+		c.requester = raw.Requester
 	} else {
 		c.user = o.User
 	}

@@ -177,8 +177,8 @@ func (c *conn) overdue(now int64, h *hedger) (late bool) {
 		}
 		late = true
 		if !e.hedged {
-			e.hedged, e.op = true, e.call.op
-			h.found = append(h.found, newHedge(c, c.table.idOf(i), e.call))
+			e.hedged, e.hedge = true, newHedge(c, c.table.idOf(i), e.call)
+			h.found = append(h.found, e.hedge)
 		}
 	}
 	return late
@@ -192,7 +192,7 @@ func (c *conn) blame(try time.Duration) {
 	}
 	now := c.node.client.now()
 	for i := range c.table.entries {
-		if e := &c.table.entries[i]; e.taken && e.hedged && e.call == nil && now-e.began > int64(try) {
+		if e := &c.table.entries[i]; e.taken && e.hedged && e.call == nil && now-e.began > int64(try) && !mayTakeLong(e.op) {
 			e.hedged = false
 			b := c.node.health.breakers.of(e.op)
 			b.Leave(b.Enter(), breaker.Failure, now)
@@ -222,7 +222,12 @@ type hedge struct {
 	raw    RawRequest
 	reply  RawReply
 	change protocol.Change // of EXECUTE
+
+	needless atomic.Bool // the first call has ended
 }
+
+// Gone implements Requester.
+func (h *hedge) Gone() bool { return h.needless.Load() }
 
 // newHedge copies a call in flight. The lock of its connection is held.
 func newHedge(c *conn, id uint64, call *call) *hedge {
@@ -230,6 +235,7 @@ func newHedge(c *conn, id uint64, call *call) *hedge {
 		User: call.user, Deadline: call.deadline, Payload: bytes.Clone(call.payload)}}
 	h.q = request{op: call.op, class: call.class, numbers: call.numbers, needs: call.needs, raw: &h.raw, reply: &h.reply,
 		prepared: call.prepared, change: &h.change}
+	h.raw.Requester = h
 	return h
 }
 

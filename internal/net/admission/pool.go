@@ -41,6 +41,9 @@ type Pool struct {
 	unfinished atomic.Int64 // jobs that are queued or being computed
 	needPlaces func()       // maxprocs.Need: jobs overlap or are long, and would hold up event loops
 
+	detaches atomic.Uint64 // calls of Detach
+	surplus  atomic.Int64  // workers that have been replaced, and are to end
+
 	jobs    chan queued // has room for all that were admitted
 	start   sync.Once   // starts the workers
 	running sync.WaitGroup
@@ -169,15 +172,45 @@ func (p *Pool) work() {
 	long := time.AfterFunc(longJob, p.needPlaces)
 	long.Stop()
 	for q := range p.jobs {
-		began := time.Now()
+		began, detaches := time.Now(), p.detaches.Load()
 		p.waiting.Add(-1)
 		p.gate.Passed(began.Sub(q.since))
 		long.Reset(longJob)
 		q.job.Compute()
 		long.Stop()
 		p.unfinished.Add(-1)
-		p.note(time.Since(began))
+		if p.detaches.Load() == detaches { // the time of a detached job says nothing about the queue
+			p.note(time.Since(began))
+		} else if p.retire() {
+			return
+		}
 	}
+}
+
+// Detach starts a worker in place of one whose job takes long. That job must call Rejoin before it
+// ends. A nil pool does nothing.
+func (p *Pool) Detach() {
+	if p != nil {
+		p.detaches.Add(1)
+		p.running.Go(p.work)
+	}
+}
+
+// Rejoin undoes Detach: one worker ends after its job.
+func (p *Pool) Rejoin() {
+	if p != nil {
+		p.surplus.Add(1)
+	}
+}
+
+// retire reports whether the calling worker is one too many.
+func (p *Pool) retire() bool {
+	for n := p.surplus.Load(); n > 0; n = p.surplus.Load() {
+		if p.surplus.CompareAndSwap(n, n-1) {
+			return true
+		}
+	}
+	return false
 }
 
 // note takes the time of a request into the average.

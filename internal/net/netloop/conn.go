@@ -63,6 +63,7 @@ type Conn struct {
 		quiet   bool     // the loop has written everything before the reply; Ordered: and has no further input
 		away    *handed  // it was handed off with a request in flight, and continues there after the reply
 		kept    bool     // it was handed off
+		aborted []uint64 // ids of requests (Abandon)
 	}
 }
 

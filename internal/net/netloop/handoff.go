@@ -119,6 +119,7 @@ type handed struct {
 	since  time.Time    // when its request began
 	owed   []byte       // replies that the peer has not received, for below
 	read   []byte       // input that the loop has read and the fallback has not
+	ahead  bool         // the first byte of the next write has been sent (Probe)
 	waited bool         // the first read deadline was set
 	held   atomic.Int64 // bytes read since the latest reply, which count for Limits.MaxInputBytes
 	given  atomic.Bool  // the fallback has begun to read it, and so knows of it when it shuts down

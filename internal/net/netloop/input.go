@@ -49,6 +49,9 @@ func (h *handed) letGo() { _ = h.s.holdMore(int(-h.held.Swap(0))) } // less is n
 // Write writes a reply, in pieces, so that no system call takes long (maxWrite).
 func (h *handed) Write(b []byte) (n int, err error) {
 	h.letGo()
+	if h.ahead && len(b) > 0 {
+		h.ahead, n = false, 1
+	}
 	for len(b)-n > maxWrite && err == nil {
 		var sent int
 		sent, err = h.Conn.Write(b[n : n+maxWrite])

@@ -12,7 +12,9 @@ package backtest
 
 import (
 	"math"
+	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -25,6 +27,8 @@ type Source interface {
 
 // run is a backtest under way.
 type run struct {
+	query     *running.Query // may be nil
+	held      int            // bytes that it has reserved
 	source    Source
 	q         *protocol.Returns
 	maxValues int
@@ -72,16 +76,16 @@ type slot struct{ period, index int32 }
 
 // Run computes a backtest. maxValues limits its holdings and matches, summed over the dates. After
 // an error p is empty.
-func Run(source Source, q *protocol.Returns, maxValues int, p *protocol.Performance) error {
+func Run(query *running.Query, source Source, q *protocol.Returns, maxValues int, p *protocol.Performance) error {
 	*p = protocol.Performance{}
 	if err := check(q); err != nil {
 		return err
 	}
-	r := &run{source: source, q: q, maxValues: maxValues, byKey: map[string]int32{}, zeros: map[string]int64{}, jumps: map[string][2]quote{}}
+	r := &run{query: query, source: source, q: q, maxValues: maxValues, byKey: map[string]int32{}, zeros: map[string]int64{}, jumps: map[string][2]quote{}}
 	for i, date := range q.Dates[1:] {
 		r.periods = append(r.periods, period{from: dayOf(q.Dates[i]), to: dayOf(date), benchmark: protocol.Missing})
 	}
-	for _, step := range []func() error{r.checkPrice, r.findTradingDays, r.priceBenchmark, r.findHoldings, r.findMatches, r.priceSubjects} {
+	for _, step := range []func() error{r.checkPrice, r.findTradingDays, r.priceBenchmark, r.findHoldings, r.findMatches, r.priceSubjects, r.holdFigures} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -89,9 +93,42 @@ func Run(source Source, q *protocol.Returns, maxValues int, p *protocol.Performa
 	if q.Notices {
 		r.addTradeNotices()
 	}
-	*p = r.performance()
+	performance := r.performance()
+	if err := query.Check(); err != nil { // it has been cut short
+		return err
+	}
+	*p = performance
 	return nil
 }
+
+// The memory of a position with its slot, and of a row of the holdings, in lists that grow.
+const (
+	holdingBytes = int(unsafe.Sizeof(holding{}) + 2*unsafe.Sizeof(slot{}))
+	matchBytes   = int(unsafe.Sizeof(match{})+unsafe.Sizeof(slot{})) * 3 / 2
+	figureBytes  = (7*8 + 3*16) * 3 / 2
+)
+
+// reserve counts memory that the backtest keeps until it ends.
+func (r *run) reserve(bytes int) error {
+	r.held += bytes
+	return r.query.Hold(running.Positions, r.held)
+}
+
+// holdFigures reserves the memory of the holdings that the result lists.
+func (r *run) holdFigures() error {
+	rows := 0
+	for i := range r.periods {
+		for k := range r.periods[i].holdings {
+			if r.lists(&r.periods[i].holdings[k]) {
+				rows++
+			}
+		}
+	}
+	return r.reserve(rows * figureBytes)
+}
+
+// lists reports whether the result has a row for a holding.
+func (r *run) lists(h *holding) bool { return r.q.AllHoldings || h.note != "" }
 
 // check validates the fields that Returns adds to a backtest.
 func check(q *protocol.Returns) error {

@@ -73,7 +73,7 @@ func (m *market) request() *protocol.Returns {
 func (m *market) run(t *testing.T, q *protocol.Returns) *protocol.Performance {
 	t.Helper()
 	var p protocol.Performance
-	if err := Run(m, q, 1<<20, &p); err != nil {
+	if err := Run(nil, m, q, 1<<20, &p); err != nil {
 		t.Fatal(err)
 	}
 	return &p
@@ -181,7 +181,7 @@ func TestMatchesBeyondOnePage(t *testing.T) {
 	}
 	q := m.request()
 	expect(t, m.run(t, q).Periods, "q1 -", "q5 1")
-	if err := Run(&m, q, protocol.MaxLimit, &protocol.Performance{}); err == nil || !strings.Contains(err.Error(), "fewer dates") {
+	if err := Run(nil, &m, q, protocol.MaxLimit, &protocol.Performance{}); err == nil || !strings.Contains(err.Error(), "fewer dates") {
 		t.Errorf("over the limit: %v", err)
 	}
 }
@@ -211,7 +211,7 @@ func TestBadRequests(t *testing.T) {
 	} {
 		q := m.request()
 		change(q)
-		if err := Run(&m, q, 100, &protocol.Performance{}); err == nil || !strings.Contains(err.Error(), want) {
+		if err := Run(nil, &m, q, 100, &protocol.Performance{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}

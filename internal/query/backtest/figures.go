@@ -68,6 +68,9 @@ func (r *run) periodFigures(all []outcome) protocol.Figures {
 	var t table
 	for i, o := range all {
 		p := &r.periods[i]
+		if r.query.Check() != nil {
+			p.matches = nil // Run returns the error
+		}
 		t.beginRow()
 		t.day("from", float64(p.from))
 		t.day("to", float64(p.to))
@@ -150,10 +153,10 @@ func (r *run) holdingFigures(all []outcome) protocol.Figures {
 	for i := range t.columns {
 		t.columns[i].Numbers, t.columns[i].Texts = nil, nil
 	}
-	for i := range r.periods {
+	for i := 0; i < len(r.periods) && r.query.Check() == nil; i++ {
 		p := &r.periods[i]
 		for k := range p.holdings {
-			if h := &p.holdings[k]; r.q.AllHoldings || h.note != "" {
+			if h := &p.holdings[k]; r.lists(h) {
 				row(p.from, r.subjects[h.subject].key, h, 1/float64(max(all[i].held, 1)))
 			}
 		}

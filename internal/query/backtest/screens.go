@@ -47,6 +47,10 @@ func (r *run) findHoldings() error {
 	err := r.eachDate(&q, func(period int32, result *protocol.ScreenResult) error {
 		p := &r.periods[period]
 		p.total, r.applied, found = result.Total, result.Applied, append(found, slices.Clone(result.Notices))
+		if err := r.reserve(len(result.Rows) * holdingBytes); err != nil {
+			return err
+		}
+		p.holdings = make([]holding, 0, len(result.Rows))
 		for _, row := range result.Rows {
 			p.holdings = append(p.holdings, holding{subject: r.subjectOf(row.Subject), name: row.Name, trade: trade{note: NotBought}})
 		}
@@ -90,7 +94,7 @@ func (r *run) addMatches(period int32, result *protocol.ScreenResult) error {
 			p.matches = append(p.matches, match{key, protocol.Missing})
 		}
 	}
-	return nil
+	return r.reserve(len(keys.Numbers) * matchBytes)
 }
 
 // dropUnranked removes the holdings that lack the first sort key. A screen lists them last, in an

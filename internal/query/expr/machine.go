@@ -11,6 +11,8 @@ type Machine struct {
 	ofDerived []derivedState
 	runs      uint64 // begun so far
 	reducer   reducer
+	values    [2][]float64 // of the arguments of the window that is reduced, by step
+	spare     [][]float64  // see borrow
 	packed    packed
 	scratch   []byte
 	results   [][]float64
@@ -50,6 +52,31 @@ func NewMachine(p *Program) *Machine {
 		m.frames = append(m.frames, newFrame(pass))
 	}
 	return m
+}
+
+// Bytes returns the working memory of a run over so many rows, without the steps of its windows.
+func (m *Machine) Bytes(rows int) (bytes int) {
+	for _, pass := range m.program.passes {
+		bytes += pass.registerBytes()
+	}
+	for i := range m.program.derived {
+		bytes += m.program.derived[i].registerBytes()
+	}
+	for i := range m.program.aggregates {
+		if bytes += rows * (8 + 4); m.program.aggregates[i].second >= 0 {
+			bytes += rows * 8
+		}
+	}
+	return bytes
+}
+
+// registerBytes returns the memory of the frames of a list and of its windows.
+func (c *code) registerBytes() int {
+	bytes := BlockSize * int(8*c.size[bankNumbers]+16*c.size[bankTexts]+32*c.size[bankSets])
+	for _, w := range c.windows {
+		bytes += w.args.registerBytes()
+	}
+	return bytes
 }
 
 // newFrame returns registers for a list of instructions.

@@ -68,6 +68,8 @@ type Universe interface {
 	// Block returns a block by its number. An error ends the evaluation; a deadline is looked at
 	// here.
 	Block(i int) (Block, error)
+	// Check is called during work that reads no block. An error ends the evaluation.
+	Check() error
 }
 
 // Block is up to BlockSize subjects.

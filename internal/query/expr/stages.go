@@ -28,6 +28,9 @@ func (m *Machine) Stages(u Universe, constants []Constant) error {
 			return err
 		}
 		for i := range samples {
+			if err := u.Check(); err != nil {
+				return err
+			}
 			m.Compute(&samples[i])
 		}
 		m.Store(u, stage)

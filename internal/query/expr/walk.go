@@ -52,6 +52,8 @@ type Walk struct {
 
 	// Cost is that of the whole function for one subject. It is 0 in a nested walk.
 	Cost float64
+	// Vectors is how many numbers the machine holds for each step.
+	Vectors int
 }
 
 // Walker finds steps for its rows: the subjects of a block, or the steps of an outer function.

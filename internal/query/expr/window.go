@@ -55,9 +55,9 @@ func (w *window) identity() string {
 // windowState is the working memory of a window.
 type windowState struct {
 	frame   *frame
-	values  [2][]float64 // of the arguments, by step
-	results []float64    // by row, if the rows are the steps of another window
-	open    []bool       // by row: its streak has not ended yet
+	walk    Walk      // under way
+	results []float64 // by row, if the rows are the steps of another window
+	open    []bool    // by row: its streak has not ended yet
 }
 
 // A streak is first looked for in so many steps, and in a multiple of them while it does not end.
@@ -68,12 +68,14 @@ func (m *Machine) window(w *window, state *windowState, rows Walker, dst []float
 	for filled := 0; filled < len(dst); {
 		filled += copy(dst[filled:], nowhere[:])
 	}
-	m.walk(w, &w.walk, state, rows, nil, dst)
+	state.walk = w.walk
+	state.walk.Vectors = len(w.args.windows) + len(m.values) + 1 // the reducer has one too
+	m.walk(w, state, rows, nil, dst)
 	if w.fn != fnStreak {
 		return dst
 	}
 	state.open = sized(state.open, len(dst))
-	for longer := w.walk; ; {
+	for longer := &state.walk; ; {
 		for i, length := range dst {
 			state.open[i] = length == float64(longer.Count)
 		}
@@ -81,17 +83,17 @@ func (m *Machine) window(w *window, state *windowState, rows Walker, dst []float
 			return dst
 		}
 		longer.Count *= streakGrowth
-		m.walk(w, &longer, state, rows, state.open, dst)
+		m.walk(w, state, rows, state.open, dst)
 	}
 }
 
 // walk reduces the windows of the rows, batch by batch.
-func (m *Machine) walk(w *window, walk *Walk, state *windowState, rows Walker, wanted []bool, dst []float64) {
+func (m *Machine) walk(w *window, state *windowState, rows Walker, wanted []bool, dst []float64) {
 	for first := 0; first < len(dst); {
 		var steps Steps
-		if steps, first = rows.Walk(walk, first, wanted); len(steps.Windows()) > 0 {
+		if steps, first = rows.Walk(&state.walk, first, wanted); len(steps.Windows()) > 0 {
 			m.arguments(w, state, steps)
-			m.reducer.reduce(w, state.values[0], state.values[1], steps.Windows(), dst)
+			m.reducer.reduce(w, m.values[0], m.values[1], steps.Windows(), dst)
 		}
 	}
 }
@@ -103,13 +105,15 @@ func (m *Machine) arguments(w *window, state *windowState, steps Steps) {
 	f.stepping = true
 	for i, nested := range w.args.windows {
 		of := &f.windows[i]
-		of.results = m.window(nested, of, steps, sized(of.results, n))
+		of.results = m.window(nested, of, steps, m.borrow(n))
 	}
+	defer m.giveBack(f.windows)
+	m.values[1] = m.values[1][:0]
 	for i := range w.args.kept {
-		state.values[i] = sized(state.values[i], n)
+		m.values[i] = sized(m.values[i], n)
 	}
 	if list := w.args.list; len(list) == 1 && list[0].code == codeColumn && len(w.args.kept) == 1 {
-		steps.Column(list[0].place, list[0].operand, state.values[0]) // it needs no registers
+		steps.Column(list[0].place, list[0].operand, m.values[0]) // it needs no registers
 		return
 	}
 	for number := 0; number*BlockSize < n; number++ {
@@ -117,7 +121,7 @@ func (m *Machine) arguments(w *window, state *windowState, steps Steps) {
 		m.vary(f, w.args, number, &f.block)
 		gaps := f.block.Members != FirstBits(f.block.Len)
 		for i, register := range w.args.kept {
-			values := state.values[i][number*BlockSize:][:f.block.Len]
+			values := m.values[i][number*BlockSize:][:f.block.Len]
 			copy(values, f.numbers[register])
 			for k := 0; gaps && k < len(values); k++ {
 				if !f.block.Members.Has(k) {
@@ -127,6 +131,21 @@ func (m *Machine) arguments(w *window, state *windowState, steps Steps) {
 		}
 	}
 	f.block = Block{}
+}
+
+// borrow returns memory for the results of a nested window. All windows of a machine share it, so
+// that it does not grow with their number.
+func (m *Machine) borrow(n int) (results []float64) {
+	if last := len(m.spare) - 1; last >= 0 {
+		results, m.spare = m.spare[last], m.spare[:last]
+	}
+	return sized(results, n)
+}
+
+func (m *Machine) giveBack(nested []windowState) {
+	for i := len(nested) - 1; i >= 0; i-- {
+		m.spare, nested[i].results = append(m.spare, nested[i].results), nil
+	}
 }
 
 // ready returns the frame of a list that runs on demand, with the uniform values of the current

@@ -272,3 +272,5 @@ func valueOf(typ expr.Type, r *expr.Results, i int) any {
 	}
 	return nil
 }
+
+func (*universe) Check() error { return nil }

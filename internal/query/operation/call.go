@@ -78,3 +78,10 @@ func AsForwarded(ctx context.Context) context.Context {
 
 // Forwarded reports whether a context is one of AsForwarded.
 func Forwarded(ctx context.Context) bool { return ctx.Value(forwardedKey{}) != nil }
+
+// Reads reports whether an operation computes a result from data, and so can be canceled.
+func Reads(op protocol.Op) bool {
+	kind := op.Operation().Kind
+	return kind == protocol.KindQuery || kind == protocol.KindListing ||
+		op == protocol.OpPrepare || op == protocol.OpExecute || op == protocol.OpExecuteScreen
+}

@@ -2,10 +2,13 @@ package watch
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -70,19 +73,23 @@ func (e *Evaluator) Follow(ctx context.Context, f *Feed) error {
 	for {
 		together := e.batches.join()
 		page, took, err := e.onWorker(ctx, f.Query())
+		busy := errors.Is(err, protocol.ErrOverloaded) // other long queries leave it no room yet
 		// An expensive query rests for as long as it ran, so that it cannot occupy a worker.
 		rested := time.Since(e.epoch) + took
 		next := e.epoch.Add(rested.Truncate(e.o.Interval) + e.o.Interval)
 		if e.batches.finish(together); err == nil {
 			err = f.Publish(page, page.Applied)
 		}
-		if err != nil {
+		if err != nil && !busy {
 			return err
 		}
 		select {
 		case <-time.After(time.Until(next)):
 		case <-ctx.Done():
 			return ctx.Err()
+		}
+		if busy {
+			continue
 		}
 		quiet, cancel := context.WithTimeout(ctx, e.o.Refresh-e.o.Interval)
 		err = e.data.WaitApplied(quiet, page.Applied+1)
@@ -97,14 +104,17 @@ func (e *Evaluator) Follow(ctx context.Context, f *Feed) error {
 func (e *Evaluator) onWorker(ctx context.Context, query protocol.Message) (page *protocol.ScreenResult, took time.Duration, err error) {
 	select {
 	case e.slots <- struct{}{}:
-		defer func() { <-e.slots }()
 	case <-ctx.Done():
 		return nil, 0, ctx.Err()
 	}
+	free := sync.OnceFunc(func() { <-e.slots })
+	defer free()
 	e.o.Workers.Stay()
 	closed := e.o.Workers.Run(func() {
 		began := time.Now()
-		page, err = e.evaluate(ctx, query)
+		q := running.Begin(ctx, running.Origin{Worker: e.o.Workers, OnLong: free})
+		defer q.End()
+		page, err = e.evaluate(q, query)
 		took = time.Since(began)
 	})
 	if closed != nil {

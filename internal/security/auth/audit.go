@@ -112,24 +112,11 @@ func describe(m protocol.Message) []any {
 		}
 		return what
 	case *protocol.PutTables:
-		var names, keeps, defined []string
-		for i := range m.Tables {
-			t := &m.Tables[i]
-			if names = append(names, t.Name); t.Keep != "" { // it deletes reports
-				keeps = append(keeps, t.Name+"="+t.Keep)
-			}
-			defined = appendDefined(defined, t)
-		}
-		what := []any{"tables", some(names)}
-		if len(keeps) > 0 {
-			what = append(what, "keep", some(keeps))
-		}
-		if len(defined) > 0 {
-			what = append(what, "definitions", some(defined))
-		}
-		return what
+		return describeTables(m)
 	case *protocol.FeedWrite:
 		return describeFeed(m)
+	case *protocol.Cancel:
+		return []any{"query", shorten(m.ID)}
 	case *protocol.RemoveMember:
 		return []any{"member", shorten(m.Node)}
 	case *protocol.Backup:
@@ -190,4 +177,23 @@ func some(names []string) string {
 		fmt.Fprintf(&text, " and %d more", more)
 	}
 	return text.String()
+}
+
+func describeTables(m *protocol.PutTables) []any {
+	var names, keeps, defined []string
+	for i := range m.Tables {
+		t := &m.Tables[i]
+		if names = append(names, t.Name); t.Keep != "" { // it deletes reports
+			keeps = append(keeps, t.Name+"="+t.Keep)
+		}
+		defined = appendDefined(defined, t)
+	}
+	what := []any{"tables", some(names)}
+	if len(keeps) > 0 {
+		what = append(what, "keep", some(keeps))
+	}
+	if len(defined) > 0 {
+		what = append(what, "definitions", some(defined))
+	}
+	return what
 }

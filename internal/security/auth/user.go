@@ -56,7 +56,7 @@ func (u *User) line() string {
 func audited(op protocol.Op) bool {
 	switch op {
 	case protocol.OpDelete, protocol.OpPutTables, protocol.OpRemove, protocol.OpRename, protocol.OpResetCounters,
-		protocol.OpRemoveMember, protocol.OpBackup, protocol.OpRestore, protocol.OpFeed:
+		protocol.OpRemoveMember, protocol.OpBackup, protocol.OpRestore, protocol.OpFeed, protocol.OpCancel:
 		return true
 	}
 	return false
@@ -68,7 +68,7 @@ func audited(op protocol.Op) bool {
 func ofTables(op protocol.Op) bool {
 	switch op {
 	case protocol.OpHello, protocol.OpPing, protocol.OpExecute, protocol.OpExecuteScreen, protocol.OpForget, protocol.OpSubjects, protocol.OpValues,
-		protocol.OpTables, protocol.OpResolve, protocol.OpUnwatch, protocol.OpStats, protocol.OpCluster, protocol.OpFeeds:
+		protocol.OpTables, protocol.OpResolve, protocol.OpUnwatch, protocol.OpAbort, protocol.OpStats, protocol.OpCluster, protocol.OpFeeds:
 		return false
 	}
 	return true

@@ -23,6 +23,10 @@ var declared = []Metric{
 	{Stat: "rank_columns", Help: "Columns whose order over all subjects is cached for ranking lists."},
 	{Stat: "row_caches", Help: "Wide or large tables whose newest values are also cached in one array for reading pages."},
 	{Stat: "screen_columns_bytes", Help: "Memory used by columns cached for screens."},
+	{Stat: "long_queries", Help: "Long queries that compute or wait for their turn."},
+	{Stat: "query_bytes", Help: "Working memory that queries have reserved; 0 without a memory limit."},
+	{Stat: "queries_rejected", Name: "queries_rejected_total", Kind: Counter, Help: "Queries rejected by max_long_queries or the memory limit."},
+	{Stat: "queries_canceled", Name: "queries_canceled_total", Kind: Counter, Help: "Long queries ended by a deadline, a disconnect or an administrator."},
 	{Stat: "memory_max_bytes", Help: "Memory limit of the process; 0 = unlimited."},
 
 	// feeds

@@ -38,11 +38,12 @@ type View struct {
 	// Quorum reports whether there is one.
 	Stream *Stream `json:"stream,omitempty"`
 
-	reached int      // number of nodes that answered
-	refused error    // that of a node which wants other credentials; nil = there is none
-	asked   []string // addresses
-	mixed   error    // the nodes belong to several clusters; nil = to one
-	leads   string   // id of the master according to the nodes that answered; "" = none
+	reached    int      // number of nodes that answered
+	refused    error    // that of a node which wants other credentials; nil = there is none
+	responding []string // addresses
+	asked      []string // addresses
+	mixed      error    // the nodes belong to several clusters; nil = to one
+	leads      string   // id of the master according to the nodes that answered; "" = none
 }
 
 // Etcd describes whether etcd answers.
@@ -178,6 +179,9 @@ func (a *Asker) View(ctx context.Context) (*View, error) {
 		}
 	}
 	v.reached = len(all)
+	for _, r := range all {
+		v.responding = append(v.responding, r.addr)
+	}
 	for addr := range asked {
 		if addr != "" {
 			v.asked = append(v.asked, addr)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -17,6 +18,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // maxRequestsBytes bounds the answer of GET /api/v1/requests.
@@ -28,6 +30,9 @@ type sample struct {
 	view  *clusterview.View
 	nodes []node
 	slow  []request // requests that took long or had a large reply lately, on all nodes
+
+	long     []protocol.LongQuery
+	unlisted error // why some of them may be missing
 }
 
 // node is what one node says.
@@ -54,10 +59,11 @@ func (n *node) up() bool { return n.stats != nil }
 
 // collector takes samples of a cluster. Connections are kept for the next one.
 type collector struct {
-	asker *clusterview.Asker
-	first *clusterview.View // the last view of a cluster that answered, with what etcd said
-	webs  map[string]*web
-	token string
+	asker  *clusterview.Asker
+	first  *clusterview.View // the last view of a cluster that answered, with what etcd said
+	webs   map[string]*web
+	token  string
+	denied error // of the last request for long queries
 }
 
 // web asks the HTTP port of a node.
@@ -112,6 +118,10 @@ func (c *collector) take(ctx context.Context) (*sample, error) {
 	}
 	asking.Wait()
 	c.requests(ctx, s)
+	if !errors.Is(c.denied, protocol.ErrForbidden) { // each attempt would be a line of the audit log
+		s.long, s.unlisted = c.asker.LongQueries(ctx, v)
+		c.denied = s.unlisted
+	}
 	return s, ctx.Err()
 }
 

@@ -2,6 +2,7 @@ package top
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -10,10 +11,11 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
 	"github.com/kamaitachi/kamaitachi/internal/term/table"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // ownOperations are what this command asks itself.
-var ownOperations = []string{"hello", "ping", "cluster", "stats", "metrics", "requests"}
+var ownOperations = []string{"hello", "ping", "cluster", "stats", "metrics", "requests", "queries"}
 
 // Most rows of the tables of operations and of slow requests.
 const (
@@ -37,7 +39,7 @@ func page(before, now *sample) (string, error) {
 		fmt.Fprintf(&b, "%v\n", fault)
 	}
 	b.WriteString("\n")
-	for _, write := range []func(*strings.Builder, *sample, *sample) error{writeNodes, writeCaches, writeOperations, writeSlow} {
+	for _, write := range []func(*strings.Builder, *sample, *sample) error{writeNodes, writeLong, writeCaches, writeOperations, writeSlow} {
 		if err := write(&b, before, now); err != nil {
 			return "", err
 		}
@@ -219,6 +221,28 @@ func writeOperations(b *strings.Builder, before, now *sample) error {
 	for _, o := range operations(before, now) {
 		t.Row(o.operation, o.protocol, rate(o.lately.Total()/seconds), duration(o.lately.Quantile(0.5)), duration(o.lately.Quantile(0.99)),
 			rate(o.failed/seconds), fmt.Sprintf("%.0f", o.ever.Total()), duration(o.ever.Quantile(0.5)), duration(o.ever.Quantile(0.99)))
+	}
+	b.WriteString("\n")
+	return t.Write(b)
+}
+
+func writeLong(b *strings.Builder, _, now *sample) error {
+	if err := now.unlisted; err != nil && !errors.Is(err, protocol.ErrForbidden) {
+		fmt.Fprintf(b, "not all long queries are listed: %v\n", err)
+	}
+	if len(now.long) == 0 {
+		return nil
+	}
+	t := table.New("LONG QUERY", "AGE", "STATE", "MEMORY", "NODE", "USER", "OPERATION", "QUERY")
+	for _, q := range now.long {
+		state, memory := "computing", "-"
+		if q.Waiting {
+			state = "waiting"
+		}
+		if q.Bytes > 0 {
+			memory = bytes(float64(q.Bytes))
+		}
+		t.Row(q.ID, duration(float64(q.Age)/1e6), state, memory, q.Node, cmp.Or(q.User, "-"), q.Operation, q.Query)
 	}
 	b.WriteString("\n")
 	return t.Write(b)

@@ -299,7 +299,7 @@ func nodeOptions(c *conf.Config, log *slog.Logger) (server.Options, error) {
 		Dir: c.Server.DataDir, Catalog: tables, Role: string(c.Server.Mode), Insecure: c.Server.Insecure, Logger: log,
 		Limits: daemon.NativeLimits(&c.Limits),
 	}
-	o.Engine.ScreenCost = int64(c.Limits.ScreenCost)
+	o.Engine.ScreenCost, o.Engine.MaxLongQueries = int64(c.Limits.ScreenCost), c.Limits.MaxLongQueries
 	memoryOptions(&o, c, log)
 	if c.Server.NativePort.On() {
 		o.Listen = c.Server.NativePort.Addr(c.Server.Bind)

@@ -1,9 +1,11 @@
 package derived
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -14,7 +16,7 @@ import (
 // tables. It gains formulas as queries ask for them.
 
 // Evaluator computes formulas for a list of subjects into dst, column after column.
-type Evaluator func(rt *model.Root, reader *series.Reader, e *model.Evaluation, subjects []uint32, published bool, dst []float64) error
+type Evaluator func(ctx context.Context, rt *model.Root, reader *series.Reader, e *model.Evaluation, subjects []uint32, published bool, dst []float64) error
 
 // formulaKey is the part of an asOfKey that only formula views have. Formulas that expire get views
 // of their own, so that they do not take others with them.
@@ -86,7 +88,7 @@ func (r *Root) FindFormulaView(e *model.Evaluation, from int64) *AsOfView {
 
 // FormulaView returns the view with some formulas for a query of size subjects, or nil if the query
 // must evaluate them itself. Views are built when AsOf and AsOfForList would build one.
-func (m *Manager) FormulaView(at TableRef, e *model.Evaluation, from int64, size int, sc *Session) (*AsOfView, error) {
+func (m *Manager) FormulaView(ctx context.Context, at TableRef, e *model.Evaluation, from int64, size int, sc *Session) (*AsOfView, error) {
 	key, ok := newFormulaKey(at.Root, e, from)
 	if !ok {
 		return nil, nil
@@ -110,7 +112,7 @@ func (m *Manager) FormulaView(at TableRef, e *model.Evaluation, from int64, size
 	case sc.Reader.MemoryOnly:
 		return nil, series.ErrNotResident
 	default:
-		return m.awaitFormulas(at.Root, key, e.Columns, sc)
+		return m.awaitFormulas(ctx, at.Root, key, e.Columns, sc)
 	}
 	return nil, nil
 }
@@ -120,20 +122,52 @@ func (m *Manager) formulasAside(rt *Root, key asOfKey, columns []int) {
 	sc := &Session{Reader: m.pager.NewReader()}
 	sc.Reader.MemoryOnly = true
 	defer sc.Reader.EndQuery()
-	_, _ = m.buildFormulas(rt, key, columns, sc)
+	_, _ = m.buildFormulas(context.Background(), rt, key, columns, sc)
 }
 
-// awaitFormulas builds a formula view, or waits for the query that builds it.
-func (m *Manager) awaitFormulas(rt *Root, key asOfKey, columns []int, sc *Session) (*AsOfView, error) {
-	made, err := m.shared(fmt.Sprintf("%d %+v %d", rt.Epoch(), key, columns), rt, sc, func() (builtView, error) {
-		p, err := m.buildFormulas(rt, key, columns, sc)
-		return builtView{at: TableRef{Root: rt}, asOf: p}, err
+// awaitFormulas builds a formula view, or waits for the query that builds it. That can take long,
+// so unlike with other views each query can be canceled by itself.
+func (m *Manager) awaitFormulas(ctx context.Context, rt *Root, key asOfKey, columns []int, sc *Session) (_ *AsOfView, err error) {
+	sc.Waited = true
+	name, own := fmt.Sprintf("%d %+v %d", rt.Epoch(), key, columns), &formulaBuild{draft: rt.Draft(), done: make(chan struct{})}
+	if other, found := m.formulaBuilds.LoadOrStore(name, own); found {
+		return other.(*formulaBuild).await(ctx, rt, m.Holds.Load() > 0)
+	}
+	defer close(own.done)
+	defer m.formulaBuilds.Delete(name)
+	own.view, err = m.buildFormulas(ctx, rt, key, columns, sc)
+	return own.view, err
+}
+
+// formulaBuild is a formula view that a query is building.
+type formulaBuild struct {
+	draft uint64 // of its root
+	done  chan struct{}
+	view  *AsOfView // nil = that query has failed
+}
+
+// await returns the view if it is of the given root. If it is of another, the query starts again
+// and finds it in the newest root, unless it may be bound to a held one.
+func (f *formulaBuild) await(ctx context.Context, rt *Root, held bool) (*AsOfView, error) {
+	running.From(ctx).Idle(func() {
+		select {
+		case <-f.done:
+		case <-ctx.Done():
+		}
 	})
-	return made.asOf, err
+	switch {
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	case f.draft == rt.Draft():
+		return f.view, nil
+	case held || f.view == nil:
+		return nil, nil
+	}
+	return nil, series.ErrMoved
 }
 
 // buildFormulas adds formulas to the view of a key, which need not exist, and offers the result.
-func (m *Manager) buildFormulas(rt *Root, key asOfKey, columns []int, sc *Session) (_ *AsOfView, err error) {
+func (m *Manager) buildFormulas(ctx context.Context, rt *Root, key asOfKey, columns []int, sc *Session) (_ *AsOfView, err error) {
 	all := &viewFormulas{catalog: rt.Catalog()}
 	base := rt.asOfViews.find(&key)
 	if base != nil {
@@ -150,7 +184,7 @@ func (m *Manager) buildFormulas(rt *Root, key asOfKey, columns []int, sc *Sessio
 	slices.Sort(all.reads)
 	all.reads = slices.Compact(all.reads)
 	t := model.NewTableBuilder(base.Table, m.shapes)
-	if err := m.fillFormulas(t, rt, key.evaluation(all.columns[known:]), rt.AllSubjects(), &sc.Reader, true); err != nil {
+	if err := m.fillFormulas(ctx, t, rt, key.evaluation(all.columns[known:]), rt.AllSubjects(), &sc.Reader, true); err != nil {
 		return nil, err
 	}
 	p := &AsOfView{key: key, Table: t.Table(), use: new(usage), formulas: all}
@@ -160,10 +194,10 @@ func (m *Manager) buildFormulas(rt *Root, key asOfKey, columns []int, sc *Sessio
 }
 
 // fillFormulas computes formulas for those of some subjects that have a row in a table.
-func (m *Manager) fillFormulas(t *model.TableBuilder, rt *Root, e *model.Evaluation, subjects []uint32, reader *series.Reader, published bool) error {
+func (m *Manager) fillFormulas(ctx context.Context, t *model.TableBuilder, rt *Root, e *model.Evaluation, subjects []uint32, reader *series.Reader, published bool) error {
 	subjects = keep(subjects, func(n uint32) bool { return t.Table().Latest(n).Exists() })
 	values := make([]float64, len(e.Columns)*len(subjects))
-	if err := m.Evaluate(&rt.Root, reader, e, subjects, published, values); err != nil {
+	if err := m.Evaluate(ctx, &rt.Root, reader, e, subjects, published, values); err != nil {
 		return err
 	}
 	for c, column := range e.Columns {

@@ -1,6 +1,7 @@
 package derived
 
 import (
+	"context"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -29,6 +30,9 @@ func (v *viewFormulas) changedSince(from, to *Root) []uint32 {
 	return v.changedIn(&c)
 }
 
+// maxAdvanceCost bounds what a write computes for one view, in the unit of screen_cost.
+const maxAdvanceCost = 20_000_000
+
 // advanceFormulas returns a formula view at a later root, at which only the changed subjects may
 // differ. It returns nil if the view must be built again, or is not worth keeping up to date. Its
 // indexes and rank columns are left to the caller.
@@ -41,6 +45,9 @@ func (m *Manager) advanceFormulas(a *AsOfView, to *Root, changed []uint32, reade
 		next.unasked = 0
 	}
 	if next.unasked += len(changed); a.key.shared || next.unasked > maxUnaskedChanges(to.Table(a.key.slot).SeriesCount()) {
+		return nil
+	}
+	if to.FormulaCost(a.key.slot, a.formulas.columns, len(changed), 0) > maxAdvanceCost {
 		return nil
 	}
 	memoryOnly := reader.MemoryOnly
@@ -64,7 +71,7 @@ func (m *Manager) advanceFormulas(a *AsOfView, to *Root, changed []uint32, reade
 		}
 		s.Release()
 	}
-	if m.fillFormulas(t, to, e, changed, reader, false) != nil {
+	if m.fillFormulas(context.Background(), t, to, e, changed, reader, false) != nil {
 		return nil
 	}
 	next.Table = t.Table()

@@ -42,22 +42,23 @@ type Manager struct {
 	// Holds counts the holders of roots. Their queries cannot restart on a newer one.
 	Holds atomic.Int32
 
-	limits      Limits
-	current     *atomic.Pointer[Root]
-	settle      func() // has the owner call adopt, now or after the write under way
-	pager       *series.Pager
-	shapes      *series.Shapes
-	sessions    sync.Pool                // for building in the background
-	moved       atomic.Pointer[movement] // the newest, or nil
-	moving      []rank.Moved             // working memory of the writer
-	least       int                      // members of a topic that has them; 0 = every topic has them, from the first time on
-	flights     singleflight.Group
-	asked       [askedSlots]atomic.Uint64 // hashes of what was asked for and does not exist yet
-	missed      missedRanks
-	missedAsOf  missedAsOf
-	cachingRows atomic.Bool // a RowCache is being built, or waits to be adopted
-	built       atomic.Uint64
-	waiting     atomic.Int32 // what was built and is in no root yet
+	limits        Limits
+	current       *atomic.Pointer[Root]
+	settle        func() // has the owner call adopt, now or after the write under way
+	pager         *series.Pager
+	shapes        *series.Shapes
+	sessions      sync.Pool                // for building in the background
+	moved         atomic.Pointer[movement] // the newest, or nil
+	moving        []rank.Moved             // working memory of the writer
+	least         int                      // members of a topic that has them; 0 = every topic has them, from the first time on
+	formulaBuilds sync.Map                 // of *formulaBuild
+	flights       singleflight.Group
+	asked         [askedSlots]atomic.Uint64 // hashes of what was asked for and does not exist yet
+	missed        missedRanks
+	missedAsOf    missedAsOf
+	cachingRows   atomic.Bool // a RowCache is being built, or waits to be adopted
+	built         atomic.Uint64
+	waiting       atomic.Int32 // what was built and is in no root yet
 
 	mu      sync.Mutex
 	offered []builtView

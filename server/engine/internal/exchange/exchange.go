@@ -14,6 +14,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
@@ -37,6 +38,8 @@ type link interface {
 type channel struct {
 	link
 	unread []byte
+	query  *running.Query // of the coordinator
+	peers  int            // whose messages of a stage it holds together
 }
 
 func appendMessage(dst []byte, step Step, body []byte) []byte {
@@ -54,6 +57,9 @@ func (c *channel) receive(step Step) ([]byte, error) {
 			return bodyOf(message, step)
 		}
 		data, err := c.read()
+		if err == nil { // a message is copied as it grows, and then decoded
+			err = c.query.Hold(running.Shards, (len(c.unread)+len(data))*(2*c.peers+1))
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -93,6 +99,14 @@ type Exchange struct {
 	channels []channel // to each other shard, or to the coordinator
 	leads    bool
 	close    func()
+}
+
+// Serves names the query of a shard's part. It gives up its turn while it waits for the
+// coordinator.
+func (e *Exchange) Serves(q *running.Query) {
+	if s, ok := e.channels[0].link.(*session); ok {
+		s.query = q
+	}
 }
 
 // Leads reports whether this node is the coordinator, as that of a nil Exchange is.

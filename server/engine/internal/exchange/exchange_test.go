@@ -2,6 +2,7 @@ package exchange
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -222,4 +223,21 @@ func TestFailures(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestASessionOutlastsASlowCoordinator(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sum := func(e *Exchange) (int, error) {
+			n := 1
+			err := cmp.Or(e.Share("first", func(f *partial.Fold) { f.Sum(&n) }), e.Collect("second", func(f *partial.Fold) { f.Sum(&n) }))
+			return n, err
+		}
+		n := &network{part: func(_ string, e *Exchange, _ []byte) error { _, err := sum(e); return err }}
+		n.lead(t, nil, func(e *Exchange) {
+			time.Sleep(3 * idleTimeout)
+			if got, err := sum(e); got != 9 || err != nil {
+				t.Errorf("got %d, %v", got, err)
+			}
+		})
+	})
 }

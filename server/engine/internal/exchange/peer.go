@@ -8,7 +8,10 @@ import (
 	"math/rand/v2"
 	"strings"
 	"sync"
+	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/pause"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -35,7 +38,7 @@ func (s *Sessions) Open(ctx context.Context, caller Caller, shards []int, reques
 	e := &Exchange{leads: true, close: cancel, channels: make([]channel, len(shards))}
 	for i, shard := range shards {
 		p := &peer{ctx: ctx, caller: caller, shard: shard, queued: make(chan struct{}, 1), received: make(chan []byte, readAhead)}
-		e.channels[i].link = p
+		e.channels[i] = channel{link: p, query: running.From(ctx), peers: len(shards)}
 		p.start(appendMessage(nil, stepOpen, request(shard)), &s.runners)
 	}
 	return e
@@ -68,7 +71,15 @@ func (p *peer) send(step Step, body []byte) error {
 	return nil
 }
 
-func (p *peer) read() ([]byte, error) {
+func (p *peer) read() (data []byte, err error) {
+	if len(p.received) > 0 {
+		return p.await()
+	}
+	running.From(p.ctx).Idle(func() { data, err = p.await() })
+	return data, err
+}
+
+func (p *peer) await() ([]byte, error) {
 	select {
 	case data, ok := <-p.received:
 		if ok {
@@ -147,6 +158,7 @@ func (p *peer) converse(node string, unsent []byte, first *firstCall) (err error
 	if first != nil {
 		q.Session = first.session
 	}
+	defer p.keepAlive(node, q.Session)()
 	for state := protocol.ShardWaits; state != protocol.ShardDone; q.Sequence, first = q.Sequence+1, nil {
 		if q.Data = nil; state == protocol.ShardWaits {
 			if len(unsent) == 0 {
@@ -209,6 +221,22 @@ func (p *peer) awaitOutbox() (data []byte) {
 		p.mu.Unlock()
 	}
 	return data
+}
+
+// keepAlive keeps a session from expiring while the coordinator computes or waits for its turn.
+func (p *peer) keepAlive(node string, session uint64) (stop func()) {
+	const every = idleTimeout / 3
+	ctx, cancel := context.WithCancel(p.ctx)
+	first := time.AfterFunc(every, func() {
+		for ; ctx.Err() == nil; _ = pause.For(ctx, every) {
+			// The next call of the query reports any failure.
+			_ = p.caller.Call(ctx, node, &protocol.ShardCall{Session: session, Sequence: keepAliveSequence}, new(protocol.ShardReply))
+		}
+	})
+	return func() {
+		first.Stop()
+		cancel()
+	}
 }
 
 // abandon frees a session. If the call fails, the session expires.

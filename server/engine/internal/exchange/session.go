@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/throttle"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
@@ -19,6 +21,8 @@ const (
 	maxSessions = 4_096
 	// idleTimeout ends a session whose coordinator has gone.
 	idleTimeout = 30 * time.Second
+	// keepAliveSequence marks a call that only restarts that timeout.
+	keepAliveSequence = math.MaxUint32
 	// heartbeat is the longest that a call waits, so that a coordinator can tell a slow node from
 	// one that hangs.
 	heartbeat = time.Second
@@ -50,6 +54,7 @@ type Sessions struct {
 type session struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
+	query   *running.Query // may be nil
 	idle    *time.Timer
 	next    uint32 // sequence; Sessions.mu guards it
 	input   chan []byte
@@ -64,6 +69,10 @@ func (s *Sessions) Serve(ctx context.Context, q *protocol.ShardCall, r *protocol
 	*r = protocol.ShardReply{}
 	if q.End {
 		s.end(q.Session)
+		return nil
+	}
+	if q.Sequence == keepAliveSequence {
+		s.prolong(q.Session)
 		return nil
 	}
 	c, err := s.find(q, part)
@@ -109,6 +118,14 @@ func (s *Sessions) find(q *protocol.ShardCall, part Part) (*session, error) {
 		c.run(part)
 	})
 	return c, nil
+}
+
+func (s *Sessions) prolong(id uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if c := s.open[id]; c != nil {
+		c.idle.Reset(idleTimeout)
+	}
 }
 
 func (s *Sessions) end(id uint64) {
@@ -218,18 +235,21 @@ func (o *opening) read() ([]byte, error) {
 	return o.await()
 }
 
-func (s *session) send(step Step, body []byte) error {
+func (s *session) send(step Step, body []byte) (err error) {
 	if s.unsent = appendMessage(s.unsent, step, body); len(s.unsent) < batchBytes && time.Since(s.flushed) < batchAge {
 		return nil
 	}
-	return s.flush(protocol.ShardWorks)
+	s.query.Idle(func() { err = s.flush(protocol.ShardWorks) })
+	return err
 }
 
-func (s *session) read() ([]byte, error) {
-	if err := s.flush(protocol.ShardWaits); err != nil {
-		return nil, err
-	}
-	return s.await()
+func (s *session) read() (data []byte, err error) {
+	s.query.Idle(func() {
+		if err = s.flush(protocol.ShardWaits); err == nil {
+			data, err = s.await()
+		}
+	})
+	return data, err
 }
 
 func (s *session) await() ([]byte, error) {

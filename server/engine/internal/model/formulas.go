@@ -269,7 +269,20 @@ func (c *Catalog) FormulaError(slot int, columns []int) (err error) {
 func (r *Root) FormulaCost(slot int, columns []int, values, moments int) (cost float64) {
 	for _, column := range columns {
 		f := r.catalog.Formula(slot, column)
-		cost += f.cost*float64(values) + f.universeCost*float64(len(r.all))*float64(moments)
+		cost += f.cost*float64(values) + f.universeCost*float64(r.universeOf(f))*float64(moments)
 	}
 	return cost
+}
+
+// universeOf returns the number of subjects in the largest table that a formula reads. A shard
+// assumes that the others have as many as itself.
+func (r *Root) universeOf(f *Formula) (subjects int) {
+	for _, slot := range f.Reads {
+		n := r.Table(slot).SeriesCount()
+		if r.Partial(slot) {
+			n *= r.Share().Shards
+		}
+		subjects = max(subjects, n)
+	}
+	return min(subjects, len(r.all))
 }

@@ -70,7 +70,7 @@ func (s *Session) computeAhead(q *protocol.Backtest, done int, p *screenProgram)
 	slices.SortFunc(a.dates, func(x, y dateAhead) int { return cmp.Or(cmp.Compare(y.to, x.to), cmp.Compare(y.known, x.known)) })
 	a.values = make([][aheadRows]float64, 1+len(a.columns))
 	table := s.Root.Table(s.own)
-	for i := 0; i < s.Blocks() && s.ctx.Err() == nil; i++ {
+	for i := 0; i < s.Blocks() && s.proceed(); i++ {
 		number := i
 		if len(s.masks) > 0 {
 			number = int(s.chunks[i])

@@ -231,6 +231,9 @@ func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([
 		}
 		return nil, nil
 	}
+	if d.slot != s.universe.own && s.fewOf(d) {
+		return nil, nil
+	}
 	values, from := s.derived(d, derivedID{id: id}, inputs)
 	if from == nil {
 		return values, nil
@@ -238,6 +241,14 @@ func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([
 	w := &s.universe.derivation
 	w.seen = expr.Block{Source: from, Len: from.len, Members: from.members}
 	return nil, &w.seen
+}
+
+// fewOf reports whether the query's table has far fewer subjects in the chunk than another one. A
+// column of that one would cost more than the estimate, which counts the first.
+func (s *subjectBlock) fewOf(other *datedTable) bool {
+	const farFewer = 16
+	own, theirs := s.universe.Root.Table(s.universe.own).Chunk(s.chunk), other.base.Chunk(s.chunk)
+	return theirs != nil && (own == nil || count(reportedRows(own))*farFewer < count(reportedRows(theirs)))
 }
 
 // StoreDerived takes a column that was computed from the block that derived returned last.

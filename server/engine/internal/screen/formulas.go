@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -39,9 +40,9 @@ func (s *Service) Evaluate(ctx context.Context, view View, e *model.Evaluation, 
 	return u.failure()
 }
 
-// EvaluateView is Evaluate for a derived view, which outlives the query that asks for it.
-func (s *Service) EvaluateView(rt *model.Root, reader *series.Reader, e *model.Evaluation, subjects []uint32, published bool, dst []float64) error {
-	return s.Evaluate(context.Background(), View{Root: rt, Reader: reader}, e, subjects, published, dst)
+// EvaluateView is Evaluate for a derived view.
+func (s *Service) EvaluateView(ctx context.Context, rt *model.Root, reader *series.Reader, e *model.Evaluation, subjects []uint32, published bool, dst []float64) error {
+	return s.Evaluate(ctx, View{Root: rt, Reader: reader}, e, subjects, published, dst)
 }
 
 // CheckFormulaCost rejects an evaluation of formulas that costs more than a screen may.
@@ -72,7 +73,7 @@ func (s *Service) openEvaluation(ctx context.Context, view View, e *model.Evalua
 		u = &universe{service: s}
 	}
 	view.Host = fixedHost(e.Today)
-	u.ctx, u.View = ctx, view
+	u.start(ctx, view)
 	return u, u.openAt(e.Slot, e.At, e.Filter, e.OthersKnown)
 }
 
@@ -97,6 +98,9 @@ func (u *universe) openAt(slot int, at protocol.Instant, filter series.Filter, o
 // runFormula runs a formula whose universe, if it needs one, is all on this node.
 func (u *universe) runFormula(f *model.Formula, set func(i int, v float64)) {
 	u.fail(f.WithMachine(func(m *expr.Machine) error {
+		if err := u.holdMachine(m); err != nil {
+			return err
+		}
 		if err := m.Stages(u, nil); err != nil {
 			return err
 		}
@@ -240,6 +244,8 @@ func (u *universe) openFormula(f *model.Formula, share *Share) *universe {
 	own, reported := u.service.openEvaluation(u.ctx, View{Root: u.Root, Reader: u.Reader, Share: share}, &e)
 	u.acrossCost += u.Root.FormulaCost(f.Slot, []int{f.Column}, 0, 1)
 	own.fail(cmp.Or(u.err, u.service.CheckFormulaCost(u.acrossCost)))
+	u.query.Expect(u.acrossCost)
+	own.fail(u.query.Hold(running.Formulas, 8*len(u.across)*u.Root.ChunkCount()*model.ChunkRows))
 	var members []uint32
 	switch {
 	case !reported:

@@ -55,7 +55,7 @@ func (s *Session) assign(g *grouping, r *protocol.GroupList) (*groupMembers, err
 				of.add(s.block.number(i), name)
 			}
 		}
-		return s.service.checkSize(len(of.numbers), 0)
+		return s.checkSize(len(of.numbers), 0)
 	})
 	of.total = len(of.numbers)
 	return of, err

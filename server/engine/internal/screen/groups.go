@@ -90,7 +90,7 @@ func (g *groupMembers) order(numeric bool) {
 // columns of all groups.
 func (s *Session) prepareGroups(p *expr.Program, q *protocol.Groups, of *groupMembers) ([]protocol.ScreenValues, error) {
 	values := make([]protocol.ScreenValues, len(q.Sort)+len(q.Columns))
-	if err := s.service.checkSize(len(of.names), len(values)); err != nil {
+	if err := s.checkSize(len(of.names), len(values)); err != nil {
 		return nil, err
 	}
 	for i := range values {

@@ -38,7 +38,7 @@ func (p Plan) Groups(q *protocol.Groups, r *protocol.GroupList) error {
 			return err
 		}
 		rows += len(one.Names)
-		if err := p.service.checkSize(rows, len(q.Columns)); err != nil {
+		if err := p.checkSize(rows, len(q.Columns)); err != nil {
 			return err
 		}
 		r.AddDate(date, &one)
@@ -70,7 +70,7 @@ func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (er
 	if err != nil {
 		return err
 	}
-	if err := p.checkCost(p.cost(program, p.size(), dates)+by.program.Cost(p.size(), dates), p.size(), dates); err != nil {
+	if err := p.checkCost(p.cost(program)+by.program.Cost(1, 1), p.size(), dates, p.reporting); err != nil {
 		return err
 	}
 	m := program.machines.Get().(*screenMachines)
@@ -79,7 +79,7 @@ func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (er
 	if err != nil {
 		return err
 	}
-	if err := p.checkScreen(program, of.total, dates); err != nil {
+	if err := p.checkCost(p.cost(program), of.total, dates, func() int { return of.total }); err != nil {
 		return err
 	}
 	if err = p.groupColumns(m.shows, program.shows, q, of, r); err == nil && q.Notices {
@@ -116,7 +116,7 @@ func (p Plan) groupMatches(program *screenProgram, m *expr.Machine, by *grouping
 	})
 	of.order(by.program.Type(0) == expr.Number)
 	r.Groups = len(of.names)
-	return of, cmp.Or(err, p.service.checkSize(of.total, 0))
+	return of, cmp.Or(err, p.checkSize(of.total, 0))
 }
 
 // groupColumns evaluates the sort keys and columns of all groups, and fills in the page. They are

@@ -73,7 +73,7 @@ func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult
 		}
 		if p.size() > largest { // the pool had fewer subjects at the first date
 			largest = p.size()
-			if err := p.checkScreen(program, largest, len(q.Dates)); err != nil {
+			if err := p.checkScreen(program, len(q.Dates)); err != nil {
 				return err
 			}
 		}
@@ -138,7 +138,7 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines,
 
 // columns computes the columns of this node's rows of the page.
 func (p Plan) columns(q *protocol.Screen, shows *expr.Program, m *expr.Machine, r *protocol.ScreenResult) error {
-	if err := p.service.checkSize(len(p.onPage), len(q.Columns)); err != nil {
+	if err := p.checkSize(len(p.onPage), len(q.Columns)); err != nil {
 		return err
 	}
 	p.prepareColumns(shows, q, r)
@@ -159,7 +159,7 @@ func (p Plan) mergePage(q *protocol.Screen, shows *expr.Program, m *expr.Machine
 	if err := p.Shards.MergePage(&page); err != nil {
 		return err
 	}
-	if err := p.service.checkSize(len(page.Rows), len(q.Columns)); err != nil {
+	if err := p.checkSize(len(page.Rows), len(q.Columns)); err != nil {
 		return err
 	}
 	short := p.page.Offset <= partial.MaxShortPage-p.page.Limit && p.service.checkSize(partial.MaxShortPage, len(q.Columns)) == nil

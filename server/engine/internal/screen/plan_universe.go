@@ -13,6 +13,9 @@ import (
 
 // functions runs the stages of a program's functions of the universe. The machine's Finish follows.
 func (p Plan) functions(u *universe, m *expr.Machine, constants []expr.Constant) error {
+	if err := u.holdMachine(m); err != nil {
+		return err
+	}
 	if p.Shards == nil {
 		return m.Stages(u, constants)
 	}
@@ -42,6 +45,9 @@ func (p Plan) functions(u *universe, m *expr.Machine, constants []expr.Constant)
 func (p Plan) compute(u *universe, m *expr.Machine, samples []expr.Sample) error {
 	results := make([][][]byte, len(samples))
 	for i := range samples {
+		if !u.proceed() {
+			return u.err
+		}
 		parts, err := p.Shards.Gather("sample", u.encodeSample(&samples[i]))
 		if parts != nil {
 			results[i], err = computeSample(parts, (1+int(u.Root.SubjectLimit()))*protocol.MaxTags, m, samples[i])

@@ -25,9 +25,7 @@ func (s *Session) openCondition(c *Condition, program *screenProgram) error {
 	if !c.Subjects.Distinct {
 		numbers = s.Root.Distinct(&s.resolver, numbers)
 	}
-	if err := s.checkScreen(program, len(numbers), 1); err != nil {
-		return err
-	}
+	all := len(numbers)
 	if c.Dates.Empty {
 		numbers = nil
 	} else if s.Share != nil {
@@ -35,7 +33,7 @@ func (s *Session) openCondition(c *Condition, program *screenProgram) error {
 	}
 	s.ofCondition(c, numbers)
 	s.deal(numbers) // in chunks, the condition shares the cached columns of screens
-	return nil
+	return s.checkCost(s.cost(program), all, 1, func() int { return s.reporting() * all / max(len(numbers), 1) })
 }
 
 // appendPassed appends the members that satisfy the condition, in their order.

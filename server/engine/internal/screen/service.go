@@ -2,13 +2,13 @@ package screen
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -94,7 +94,7 @@ type Host interface {
 func (s *Service) NewSession() *Session { return &Session{universe: universe{service: s}} }
 
 // Start begins a screen on a view. Call one method of a Plan, and then End.
-func (s *Session) Start(ctx context.Context, view View) { s.ctx, s.View = ctx, view }
+func (s *Session) Start(ctx context.Context, view View) { s.start(ctx, view) }
 
 // Session is a screen under way, and the working memory of the next one.
 type Session struct {
@@ -146,31 +146,10 @@ func (s *Session) compile(q *protocol.Screen, names screenCatalog, dates int) (*
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := s.checkScreen(p, s.size(), dates); err != nil {
+	if err := s.checkScreen(p, dates); err != nil {
 		return nil, nil, err
 	}
 	return group, p, s.checkQuick(p)
-}
-
-// checkScreen refuses a screen that costs too much, before it runs.
-func (s *Session) checkScreen(p *screenProgram, subjects, dates int) error {
-	return s.checkCost(s.cost(p, subjects, dates), subjects, dates)
-}
-
-func (s *Session) cost(p *screenProgram, subjects, dates int) float64 {
-	return p.picks.Cost(subjects, dates) + p.shows.Cost(subjects, dates) + s.narrowing.cost(subjects, dates)
-}
-
-func (s *Session) checkCost(cost float64, subjects, dates int) error {
-	if cost <= float64(s.service.screenCost) {
-		return nil
-	}
-	times := fmt.Sprintf("times %d subjects", subjects)
-	if dates > 1 {
-		times += fmt.Sprintf(", times %d dates", dates)
-	}
-	return protocol.Errorf(protocol.CodeBadRequest, "the screen costs %.0f (names, literals, operators and functions, times periods, "+
-		"%s), at most %d is allowed by [limits] screen_cost; use fewer subjects, periods or dates", cost, times, s.service.screenCost)
 }
 
 // pick gathers the subjects that satisfy the condition, with their sort keys.
@@ -186,7 +165,7 @@ func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.Screen
 			s.audit.add(&s.block, results.Members, passed)
 		}
 		s.candidates.add(block, &passed, &s.universe.block, results, group)
-		return nil
+		return s.query.Hold(running.Candidates, bytesOf(s.candidates.list)+bytesOf(s.keys)+bytesOf(s.texts))
 	})
 	if err == nil {
 		err = s.failure() // of the last block

@@ -1,8 +1,6 @@
 package screen
 
 import (
-	"fmt"
-
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -17,6 +15,7 @@ type steps struct {
 	runs     []stepRun
 	views    []stepView
 	rows     int
+	held     int // bytes of these steps and of those that lead to them
 	windows  []expr.Window
 	// hindsight says that the steps are those of ahead, or are reached from them.
 	hindsight bool
@@ -69,7 +68,7 @@ const maxKeptRuns = 1 << 14
 func (s *steps) reset(u *universe, table *datedTable) {
 	s.universe, s.table, s.rows, s.current = u, table, 0, nil
 	s.runs, s.views, s.windows = s.runs[:0], s.views[:0], s.windows[:0]
-	s.hindsight = false
+	s.hindsight, s.held = false, 0
 }
 
 // end lets go of the screen's data.
@@ -169,6 +168,9 @@ func (s *subjectBlock) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps,
 	return s.subjects.Walk(w, first, wanted)
 }
 
+// checkBlocks is how many blocks of steps are evaluated before other queries may run.
+const checkBlocks = 32
+
 // batchSteps is the number of steps after which a batch ends, so that its values stay in the
 // processor's cache.
 const batchSteps = 2048
@@ -182,9 +184,7 @@ func (s *steps) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 	if first == 0 {
 		s.walked = 0
 	}
-	if err := u.ctx.Err(); err != nil {
-		u.fail(fmt.Errorf("the screen did not finish: %w", err))
-	}
+	u.proceed()
 	k := s.walker
 	k.begin(s, w, wanted)
 	for s.walked < len(s.runs) && k.out.rows < batchSteps && u.err == nil {
@@ -199,6 +199,7 @@ func (s *steps) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 		k.walk(runs, int32(first))
 		s.walked, first = s.walked+len(runs), first+rows
 	}
+	k.hold()
 	if u.failure() != nil {
 		k.out.reset(u, nil)
 		return &k.out, s.rows
@@ -233,6 +234,9 @@ func (s *steps) Block(i int) expr.Block {
 	b := &s.block
 	if i == 0 {
 		b.steps, b.run, b.offset = s, 0, 0
+	}
+	if i%checkBlocks == checkBlocks-1 {
+		s.universe.proceed() // an error ends the next walk
 	}
 	n := min(expr.BlockSize, s.rows-i*expr.BlockSize)
 	members := expr.FirstBits(n)

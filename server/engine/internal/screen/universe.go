@@ -2,11 +2,11 @@ package screen
 
 import (
 	"context"
-	"fmt"
 	"math/bits"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -20,7 +20,8 @@ import (
 // them: their columns are read without looking up subjects. Otherwise they are pieces of the list
 // of subjects.
 type universe struct {
-	ctx context.Context
+	ctx   context.Context
+	query *running.Query // of ctx; may be nil
 	View
 	service  *Service
 	resolver model.Resolver
@@ -117,7 +118,7 @@ func (u *universe) end() {
 	}
 	u.ctx, u.View, u.members, u.memberGroups, u.err, u.question = nil, View{}, nil, nil, nil, nil
 	u.calendars.of, u.across, u.acrossCost = visibleReports{}, nil, 0
-	u.types, u.narrowed, u.foreign = nil, false, 0
+	u.query, u.types, u.narrowed, u.foreign = nil, nil, false, 0
 	u.splits.end()
 	u.releaseDecoded()
 	u.block.end()
@@ -207,10 +208,7 @@ func (u *universe) Blocks() int {
 
 // Block implements expr.Universe.
 func (u *universe) Block(i int) (expr.Block, error) {
-	if err := u.ctx.Err(); err != nil {
-		return expr.Block{}, fmt.Errorf("the screen did not finish: %w", err)
-	}
-	if u.err != nil {
+	if !u.proceed() {
 		return expr.Block{}, u.err
 	}
 	s := &u.block

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
@@ -26,13 +27,16 @@ type walker struct {
 	wanted []bool
 	out    steps
 
-	subject uint32
-	group   int32
-	of      series.Cursor // the subject's series in out.table
-	near    int           // the position that was found last
+	subject  uint32
+	group    int32
+	of       series.Cursor // the subject's series in out.table
+	searches int           // by onOrBefore, in this series
+	regular  bool          // the whole series is known to be; see series.Cursor.Regular
+	near     int           // the position that was found last
 
 	spans  []startSpan
 	starts []start
+	dealt  []start // of sortStarts
 	slots  []int32 // the positions in the slots of the current track
 	axis   []int32 // the positions of consecutive daily steps
 	dates  [2][]int64
@@ -42,28 +46,6 @@ type walker struct {
 
 // startSpan is consecutive rows whose steps 0 are at adjacent positions, and have one view.
 type startSpan struct{ row, position, length, view int32 }
-
-// start is step 0 of a row.
-type start struct {
-	row, position, view int32
-	count               int32 // of steps
-	report              series.Report
-	months              uint8 // see stepRun
-	track               trackKey
-	slot                int64
-}
-
-// trackKey tells apart the tracks of one view.
-type trackKey struct {
-	series  int64 // the report type, or -1 for those of the table's series
-	variant int64 // the fiscal year and the span of flows
-	phase   int64 // the offset within a step
-}
-
-func compareStarts(a, b start) int {
-	return cmp.Or(cmp.Compare(a.view, b.view), cmp.Compare(a.track.series, b.track.series), cmp.Compare(a.track.variant, b.track.variant),
-		cmp.Compare(a.track.phase, b.track.phase), cmp.Compare(a.slot, b.slot), cmp.Compare(a.position, b.position))
-}
 
 // begin starts a batch.
 func (w *walker) begin(from *steps, spec *expr.Walk, wanted []bool) {
@@ -104,6 +86,7 @@ func (w *walker) walk(runs []stepRun, row int32) {
 	if w.of = w.openSeries(w.out.table, w.subject); !w.of.Exists() {
 		return
 	}
+	w.searches, w.regular = 0, false
 	w.findStarts(runs, row)
 	switch {
 	case len(w.spans) == 0:
@@ -227,8 +210,8 @@ func (w *walker) addStart(s start) {
 
 // eachTrack calls walk with the starts of each track. Windows of one step need no sorting.
 func (w *walker) eachTrack(starts []start, sort bool, walk func([]start)) {
-	if sort && len(starts) > 1 && !slices.IsSortedFunc(starts, compareStarts) {
-		slices.SortFunc(starts, compareStarts)
+	if sort && len(starts) > 1 {
+		w.sortStarts(starts)
 	}
 	for len(starts) > 0 && w.err == nil {
 		n := 1
@@ -277,7 +260,19 @@ func (w *walker) walkTrack(starts []start) {
 	w.checkSteps()
 }
 
+// hold reserves the memory of the batch so far, and of its values.
+func (w *walker) hold() {
+	if out := &w.out; w.query.Limited() {
+		out.held = w.from.held + 8*out.rows*w.spec.Vectors + 2*bytesOf(out.runs) + bytesOf(out.views) + bytesOf(out.windows) + 2*bytesOf(w.starts)
+		w.fail(w.query.Hold(running.Windows, out.held))
+	}
+}
+
 func (w *walker) checkSteps() {
+	if w.out.rows > checkBlocks*expr.BlockSize {
+		w.hold()
+		w.proceed()
+	}
 	if w.out.rows > maxSteps {
 		w.fail(validate.BadRequest("nested functions over time need more than %d steps for %s; use shorter windows", maxSteps,
 			w.Root.Subject(w.subject).Key))
@@ -297,7 +292,8 @@ func (w *walker) find(d *datedTable, s *start, step int) int {
 		if months > maxMonths {
 			return pastHistory
 		}
-		return w.onOrBefore(d, s.report, expr.Span{N: months, Unit: 'm'}.Start(dayOf(s.report.Date)))
+		month := s.track.phase - s.slot*int64(w.spec.Months) // of step 0; see addStart
+		return w.onOrBefore(d, s.report, expr.DayInMonth(month-int64(months), s.track.variant))
 	}
 	if position := w.earlier(d, w.of, w.subject, s.report, months); position != noReport {
 		return position

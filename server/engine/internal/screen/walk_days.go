@@ -15,7 +15,18 @@ func (w *walker) onOrBefore(d *datedTable, r series.Report, day int64) int {
 	if w.near = w.of.SearchNear(min(d.To, endOfDay(day)), w.near); w.near == w.of.Len() {
 		return pastHistory
 	}
-	return w.nextInSeries(d, r, w.near, (day-maxDaysEarlier)*protocol.SecondsPerDay, series.Latest)
+	const worthChecking = 16
+	if w.searches++; w.searches == worthChecking {
+		w.regular = w.of.Regular(0, w.of.Len())
+	}
+	from := (day - maxDaysEarlier) * protocol.SecondsPerDay
+	switch {
+	case !w.regular:
+		return w.nextInSeries(d, r, w.near, from, series.Latest)
+	case w.of.Date(w.near) < max(from, d.From):
+		return noReport
+	}
+	return w.near // it was known before r, which is visible, or it is read in hindsight
 }
 
 // nextInSeries returns the first position from one on whose report is visible, in the series of r

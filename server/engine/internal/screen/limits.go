@@ -1,0 +1,100 @@
+package screen
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"unsafe"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// checkScreen rejects a screen that costs too much, before it runs.
+func (s *Session) checkScreen(p *screenProgram, dates int) error {
+	return s.checkCost(s.cost(p), s.size(), dates, s.reporting)
+}
+
+// cost returns the cost of a screen for one subject and date.
+func (s *Session) cost(p *screenProgram) float64 {
+	return p.picks.Cost(1, 1) + p.shows.Cost(1, 1) + s.narrowing.cost(1, 1)
+}
+
+// checkCost rejects a query that costs so much for each subject and date. subjects is an upper
+// bound. Only if that is too many does it call count, which takes longer.
+func (s *Session) checkCost(each float64, subjects, dates int, count func() int) error {
+	each *= float64(dates)
+	if each*float64(subjects) > float64(s.service.screenCost) {
+		subjects = min(subjects, count())
+	}
+	cost := each * float64(subjects)
+	if cost <= float64(s.service.screenCost) {
+		s.query.Expect(cost)
+		return nil
+	}
+	times := fmt.Sprintf("times %d subjects", subjects)
+	if dates > 1 {
+		times += fmt.Sprintf(", times %d dates", dates)
+	}
+	return protocol.Errorf(protocol.CodeBadRequest, "the screen costs %.0f (names, literals, operators and functions, times periods, "+
+		"%s), at most %d is allowed by [limits] screen_cost; use fewer subjects, periods or dates", cost, times, s.service.screenCost)
+}
+
+// reporting returns how many subjects of the universe have reports in its table. A shard scales up
+// the share of its own subjects that do.
+func (u *universe) reporting() (n int) {
+	table := u.Root.Table(u.own)
+	for _, number := range u.members {
+		if table.Latest(number).Exists() {
+			n++
+		}
+	}
+	return n * u.size() / max(len(u.members), 1)
+}
+
+func (u *universe) start(ctx context.Context, view View) {
+	u.ctx, u.query, u.View = ctx, running.From(ctx), view
+}
+
+// proceed lets other queries run, and reports whether this one may go on.
+func (u *universe) proceed() bool {
+	if err := cmp.Or(u.query.Check(), u.ctx.Err()); err != nil {
+		u.fail(fmt.Errorf("the screen did not finish: %w", err))
+	}
+	return u.err == nil
+}
+
+// holdMachine reserves the memory of a run over the universe. It counts twice, because a screen has
+// two programs, and on shards once more, for the samples that the coordinator joins.
+func (u *universe) holdMachine(m *expr.Machine) error {
+	if !u.query.Limited() {
+		return nil
+	}
+	bytes := 2 * m.Bytes(u.Blocks()*expr.BlockSize)
+	if u.Share != nil {
+		bytes += m.Bytes(u.size())
+	}
+	return u.query.Hold(running.Expressions, bytes)
+}
+
+// checkSize rejects a result over a limit before its memory is allocated.
+func (s *Session) checkSize(rows, columns int) error {
+	if err := s.service.checkSize(rows, columns); err != nil {
+		return err
+	}
+	const valueBytes = 16 // of a text, or of a number in a column that grows
+	return s.query.Hold(running.Rows, rows*(int(unsafe.Sizeof(protocol.ScreenRow{}))+columns*valueBytes))
+}
+
+// bytesOf returns the memory of a list that is copied as it grows.
+func bytesOf[T any](list []T) int {
+	var element T
+	return 2 * len(list) * int(unsafe.Sizeof(element))
+}
+
+// Check implements expr.Universe.
+func (u *universe) Check() error {
+	u.proceed()
+	return u.err
+}
