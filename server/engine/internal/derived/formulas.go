@@ -106,7 +106,7 @@ func (m *Manager) FormulaView(ctx context.Context, at TableRef, e *model.Evaluat
 	case sc.Waited || bytes > m.Limit(at.Root.SubjectLimit()):
 	case size*asOfShare < subjects:
 		if m.wantAsOf(at, &key, size, sc) {
-			go m.formulasAside(at.Root, key, slices.Clone(e.Columns))
+			m.formulasAside(at.Root, key, slices.Clone(e.Columns))
 		}
 	case !m.wanted(at.Root, key.hash(), size, bytes):
 	case sc.Reader.MemoryOnly:
@@ -117,12 +117,15 @@ func (m *Manager) FormulaView(ctx context.Context, at TableRef, e *model.Evaluat
 	return nil, nil
 }
 
-// formulasAside builds a formula view for later queries, unless that would read the store.
+// formulasAside starts to build a formula view for later queries, unless that would read the store.
+// It outlives the query that asks for it.
 func (m *Manager) formulasAside(rt *Root, key asOfKey, columns []int) {
-	sc := &Session{Reader: m.pager.NewReader()}
-	sc.Reader.MemoryOnly = true
-	defer sc.Reader.EndQuery()
-	_, _ = m.buildFormulas(context.Background(), rt, key, columns, sc)
+	go func() {
+		sc := &Session{Reader: m.pager.NewReader()}
+		sc.Reader.MemoryOnly = true
+		defer sc.Reader.EndQuery()
+		_, _ = m.buildFormulas(context.Background(), rt, key, columns, sc)
+	}()
 }
 
 // awaitFormulas builds a formula view, or waits for the query that builds it. That can take long,
