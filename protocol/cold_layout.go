@@ -76,7 +76,7 @@ var limits = map[string]int{
 	"maxList": maxList, "MaxFeatures": MaxFeatures, "MaxIndicators": MaxIndicators, "MaxWriteRows": MaxWriteRows,
 	"MaxTables": MaxTables, "MaxTopics": MaxTopics, "MaxTags": MaxTags, "MaxLimit": MaxLimit, "MaxStats": MaxStats,
 	"MaxNodes": MaxNodes, "MaxScreenKeys": MaxScreenKeys, "MaxParts": MaxParts, "MaxBacktestDates": MaxBacktestDates,
-	"MaxConstants": MaxConstants, "MaxResultRows": MaxResultRows, "MaxImports": MaxImports, "MaxRequests": MaxRequests,
+	"MaxConstants": MaxConstants, "MaxResultRows": MaxResultRows, "MaxKeptImports": MaxKeptImports, "MaxRequests": MaxRequests,
 	"MaxBackupPart": MaxBackupPart, "MaxNotices": MaxNotices, "MaxFormulas": MaxFormulas, "MaxSavedScreens": MaxSavedScreens,
 	"maxRowChanges": maxRowChanges,
 	"MaxFeeds":      MaxFeeds,

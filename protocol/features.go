@@ -21,7 +21,7 @@ import (
 // features are all features of this version. A feature's position is its bit in a FeatureSet.
 var features = []string{FeatureRepeats, FeatureCredentials, FeatureNumbers, FeatureJSON, FeatureBundles, FeatureJoin, FeatureCounts,
 	FeatureOptions, FeatureNotices, FeatureSettings, FeatureFormulas, FeatureUndo, FeatureWatch, FeatureSearch,
-	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel}
+	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel, FeatureTableImports}
 
 // FeatureSet is a set of the features that this version knows. Its value is not part of the
 // protocol.
@@ -81,14 +81,15 @@ func (o Op) RequestFeatures(m Message) FeatureSet {
 // NeedsDowngrade reports whether a response of the operation can have fields that a client with
 // these features does not know.
 func (o Op) NeedsDowngrade(have FeatureSet) bool {
-	return o <= MaxOp && responseGates[o].all&^have != 0 || o == OpTables && have&FeatureSetOf(FeatureLogLast) == 0
+	return o <= MaxOp && responseGates[o].all&^have != 0 || o == OpTables && have&FeatureSetOf(FeatureLogLast) == 0 ||
+		o == OpImports && have&FeatureSetOf(FeatureTableImports) == 0
 }
 
 // Downgrade returns the response m of the operation without the fields that a client with these
 // features does not know: m itself if it sets none, else a copy. It does not change m, which may
 // share memory with stored data.
 func (o Op) Downgrade(m Message, have FeatureSet) (Message, error) {
-	if !o.NeedsDowngrade(have) || responseGates[o].used(m)&^have == 0 && !hasLogOrLast(m) {
+	if !o.NeedsDowngrade(have) || responseGates[o].used(m)&^have == 0 && !hasLogOrLast(m) && !hasManyImports(m) {
 		return m, nil
 	}
 	return o.decodeFor(m.AppendTo(nil), have)
@@ -114,6 +115,9 @@ func (o Op) decodeFor(payload []byte, have FeatureSet) (Message, error) {
 	}
 	if c, ok := m.(*Catalog); ok && have&FeatureSetOf(FeatureLogLast) == 0 {
 		c.dropLogAndLast()
+	}
+	if l, ok := m.(*ImportList); ok && have&FeatureSetOf(FeatureTableImports) == 0 {
+		l.Imports = l.Imports[max(len(l.Imports)-MaxImports, 0):]
 	}
 	if err := withholdScreens(m, have); err != nil {
 		return nil, err

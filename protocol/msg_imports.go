@@ -5,6 +5,13 @@ import (
 	"fmt"
 )
 
+// FeatureTableImports is the feature of HELLO for lists of more than MaxImports imports. A client
+// without it receives the newest ones.
+const FeatureTableImports = "table_imports"
+
+// MaxKeptImports bounds the imports that are remembered of all tables together.
+const MaxKeptImports = 256
+
 // Import is what is remembered of an import, besides which reports it created.
 type Import struct {
 	ID      ImportID `wire:"id"`
@@ -24,7 +31,13 @@ type Import struct {
 // ImportList answers IMPORTS: the imports that are remembered, oldest first.
 type ImportList struct {
 	Applied uint64
-	Imports []Import `wire:"imports,max=MaxImports"`
+	Imports []Import `wire:"imports,max=MaxKeptImports"`
+}
+
+// hasManyImports reports whether a response needs FeatureTableImports.
+func hasManyImports(m Message) bool {
+	l, ok := m.(*ImportList)
+	return ok && len(l.Imports) > MaxImports
 }
 
 // String returns the id as 32 hexadecimal digits.

@@ -3,7 +3,7 @@ package protocol
 // RemoveKind says what a Remove takes away.
 type RemoveKind uint8
 
-// The kinds of a Remove.
+// The kinds of a Remove. Numbers from 128 on are reserved for records of the log.
 const (
 	RemoveReports   RemoveKind = 1 // of one table: those that meet every condition that is given
 	RemoveSubjects  RemoveKind = 2 // with their reports in all tables, their attributes, topics and tags
@@ -16,7 +16,7 @@ const (
 	RemoveExpired RemoveKind = 6
 )
 
-// Remove deletes by condition, all or nothing. It is one entry of the log, whatever it deletes.
+// Remove deletes by condition, all or nothing. It takes effect in one entry of the log.
 // Removing what is not there is no error where it is reports or subjects.
 type Remove struct {
 	Kind  RemoveKind `wire:"kind"`

@@ -8,6 +8,9 @@ const FeatureUndo = "undo"
 // MaxUndoBytes bounds what is kept to undo one import.
 const MaxUndoBytes = 128 << 20
 
+// MaxTotalUndoBytes bounds what a node keeps to undo all imports.
+const MaxTotalUndoBytes = 4 << 30
+
 // UndoState says whether an import can be undone (Remove.Undo).
 type UndoState uint8
 
@@ -15,7 +18,7 @@ type UndoState uint8
 const (
 	UndoNotRecorded UndoState = 0 // a write of the import was not Undoable
 	UndoAvailable   UndoState = 1
-	UndoTooLarge    UndoState = 2 // it replaced more than MaxUndoBytes
+	UndoTooLarge    UndoState = 2 // it replaced more than MaxUndoBytes, or than was left of MaxTotalUndoBytes
 )
 
 // String returns not_recorded, available or too_large.
@@ -37,7 +40,8 @@ func (u UndoState) Reason() string {
 	case UndoAvailable:
 		return ""
 	case UndoTooLarge:
-		return "what it replaced exceeds the " + strconv.Itoa(MaxUndoBytes>>20) + " MiB that are kept for one import"
+		return "what it replaced exceeds the " + strconv.Itoa(MaxUndoBytes>>20) + " MiB that are kept for one import, or what is left of the " +
+			strconv.Itoa(MaxTotalUndoBytes>>30) + " GiB for all"
 	}
 	return "what it replaced was not recorded, which requires that the importing program and all nodes are newer than 0.1.0, " +
 		"and that all nodes respond the first time"

@@ -11,7 +11,7 @@ const (
 	MaxTags        = 1_024  // of one subject
 	MaxYear        = 9_999
 	MaxSubjectRows = 100_000 // reports of one subject in one table
-	MaxImports     = 16      // of which it is remembered what they created: the newest
+	MaxImports     = 16      // that are remembered of one table: the newest
 )
 
 // WriteMessage is a write as it travels. Each operation of KindWrite has one.
@@ -51,7 +51,7 @@ type Put struct {
 	Keep Keep `wire:"keep"`
 	// Import is the import that the Put belongs to, if it is one; Source says whose and of what,
 	// for people: a file, a user. The cluster remembers which reports the last MaxImports imports
-	// created.
+	// of each table created.
 	Import ImportID `wire:"import"`
 	Source string   `wire:"source"`
 	// CreateTime and UpdateTime, in UTC seconds, become those of the subjects in the table, as GET

@@ -43,6 +43,9 @@ if git merge-base --is-ancestor $release "$from"; then
 	git grep -q FeatureUndo "$from" -- protocol || tests+='|UndoWaitsForTheUpgrade'
 	git grep -q OpFeed "$from" -- protocol || tests+='|FeedsWaitForTheUpgrade'
 	git grep -q FeatureShareCounts "$from" -- protocol || tests+='|ShareCountsWaitForTheUpgrade'
+	if git merge-base --is-ancestor $sharded "$from"; then
+		git grep -q FeatureTableImports "$from" -- protocol || tests+='|StepsInClusters'
+	fi
 else
 	echo "$from is older than 0.1.0: its Go SDK and the exchange of snapshots are not tested"
 fi

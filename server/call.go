@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/logstep"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -20,6 +21,12 @@ type nodeEngine interface {
 	operation.Caller
 	Feeds() *protocol.FeedList
 	Backlog() (table string, left bool)
+
+	// Of long writes.
+	Divides(w *protocol.Write) bool
+	Divide(ctx context.Context, w *protocol.Write, log logstep.Log) (*protocol.Write, error)
+	NextPurge() *protocol.Write
+	Unpurged() int
 
 	// Of split tables.
 	Partial(table string) bool
@@ -128,7 +135,7 @@ func (n *Node) write(ctx context.Context, w *protocol.Write) (uint64, error) {
 	if w.Tables != nil {
 		w.Tables = withoutImpliedFlags(w.Tables, n.engine.Catalog().Tables)
 	}
-	index, err := n.submit(ctx, w)
+	index, err := n.submitInSteps(ctx, w)
 	if err == nil {
 		n.dropExpired(ctx)
 	}

@@ -206,10 +206,15 @@ func (r *raftMember) allowStore(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	extended := st.Extended()
+	extended, steps := st.Extended(), st.RequiresSteps()
 	tables, err := st.Tables()
 	if err := errors.Join(err, st.Close()); err != nil || !extended {
 		return err
+	}
+	if steps {
+		if err := r.raft.AllowSteps(ctx); err != nil {
+			return err
+		}
 	}
 	return r.raft.AllowCatalog(ctx, tables)
 }

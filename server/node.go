@@ -123,6 +123,7 @@ func Open(o Options) (_ *Node, err error) {
 	n.startSettling()
 	n.startScrubbing(st)
 	n.startExpiring()
+	n.startPurging()
 	return n, nil
 }
 

@@ -44,6 +44,7 @@ func (n *Node) appendStats(s protocol.StatList) protocol.StatList {
 		stat("series", e.Series),
 		stat("reports", e.Reports),
 		stat("values", e.Values),
+		stat("unpurged_series", n.engine.Unpurged()),
 		stat("columns_bytes", e.ColumnBytes),
 		stat("columns_max_bytes", e.ColumnMax),
 		stat("history_bytes", e.HistoryBytes),

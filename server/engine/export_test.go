@@ -78,6 +78,12 @@ func (l *Lists) ReadsRowCache() bool { return l.cached.from != nil }
 // LimitUndo lowers the bytes that are kept to undo one import.
 func (e *Engine) LimitUndo(bytes int) { e.writer.LimitUndo(bytes) }
 
+// LimitStep lowers the work of a step of a long write.
+func (e *Engine) LimitStep(work int) { e.writer.LimitStep(work) }
+
+// Compared returns how many reports log entries have compared with the lists of imports.
+func (e *Engine) Compared() int { return e.writer.Compared() }
+
 // ForgetSearchIndex makes the next search the first one.
 func (e *Engine) ForgetSearchIndex() { e.searchIndex.chunks = nil }
 

@@ -79,7 +79,7 @@ func (p *plan) resolveRows(q protocol.Query, keys []string, sc *scratch, r *prot
 	for column, indicator := range p.Root.Catalog().Table(p.Slot).Indicators {
 		id := indicator.ID
 		if indicator.Retired {
-			id = "" // the position stays, and no name leads to it
+			id, column = "", retiredColumn // the position stays, and no name leads to it
 		}
 		r.IDs = append(r.IDs, id)
 		sc.columns = append(sc.columns, column)
@@ -93,6 +93,9 @@ func (p *plan) resolveRows(q protocol.Query, keys []string, sc *scratch, r *prot
 	p.Root.SortByKey(p.Numbers)
 	return nil
 }
+
+// retiredColumn has no values. That of a deleted indicator has some until they are purged.
+const retiredColumn = model.DateColumn - 1
 
 // noColumn is the column of an id that was not asked for.
 const noColumn = math.MinInt

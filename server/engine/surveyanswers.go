@@ -81,6 +81,7 @@ func (e *Engine) answerInspect(r *partial.Reader, answer *partial.Writer) error 
 	if err != nil {
 		return err
 	}
+	e.examine(w)
 	e.applying.Lock()
 	defer e.done()
 	s, err := e.writer.Inspect(w, oldest)
@@ -112,6 +113,10 @@ func (e *Engine) answerPreview(r *partial.Reader, answer *partial.Writer) error 
 
 // previewShare counts what a write would remove of this engine's share.
 func (e *Engine) previewShare(w *protocol.Write) (write.Counts, error) {
+	if w.Remove != nil && w.Remove.Kind == protocol.RemoveIndicator {
+		return e.countIndicator(w)
+	}
+	e.examine(w)
 	e.applying.Lock()
 	defer e.done()
 	return e.writer.Preview(w)

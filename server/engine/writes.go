@@ -23,11 +23,14 @@ func (e *Engine) Apply(index uint64, writes []*protocol.Write) (outcomes []error
 
 // ApplyAll is Apply of several log entries, in the order of their indexes, by one commit: what the
 // last of them leaves becomes durable and visible at once. outcomes[i] are those of entry i.
+// Only an entry with a step of Divide or NextPurge ends a commit early.
 func (e *Engine) ApplyAll(entries []protocol.Entry) (outcomes [][]error, err error) {
-	e.applying.Lock()
-	defer e.done()
-	outcomes, err = e.writer.Apply(entries)
-	e.writer.Restore()
+	outcomes, err = e.applyRun(entries)
+	for len(outcomes) < len(entries) { // after an error the writer applies nothing, and repeats it
+		var more [][]error
+		more, err = e.applyRun(entries[len(outcomes):])
+		outcomes = append(outcomes, more...)
+	}
 	return outcomes, err
 }
 
@@ -69,7 +72,7 @@ func (e *Engine) Covers(w *protocol.Write) bool {
 }
 
 // Preview returns what a Remove or Rename would remove or move now, and changes nothing. Writes
-// wait meanwhile.
+// wait for it, or for its current part if Divide would divide the write.
 func (e *Engine) Preview(w *protocol.Write) (protocol.Removed, error) {
 	return e.PreviewAll(context.Background(), w)
 }

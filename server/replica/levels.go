@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica/raftfiles"
 )
@@ -189,6 +190,10 @@ func (r *Raft) AllowCatalog(ctx context.Context, tables []protocol.Table) error 
 	return r.allowLevel(ctx, min(max(extendedLevel, catalogLevel(tables)), r.supported()))
 }
 
+// AllowSteps returns nil if every present and future member can apply the steps of long writes, and
+// open a store that requires them.
+func (r *Raft) AllowSteps(ctx context.Context) error { return r.allowKind(ctx, logstep.Sample()) }
+
 // allowLevel returns nil if every member supports a level. It enables the level if necessary.
 func (r *Raft) allowLevel(ctx context.Context, level uint64) error {
 	if level <= r.levels.enabled.Load() {
@@ -239,6 +244,9 @@ func (r *Raft) addSupporting(ctx context.Context, s raft.Server) raft.Future {
 	}
 	if m, ok := r.o.Machine.(interface{ Tables() []protocol.Table }); ok {
 		required = max(required, min(catalogLevel(m.Tables()), r.supported()))
+	}
+	if m, ok := r.o.Machine.(interface{ RequiresSteps() bool }); ok && m.RequiresSteps() {
+		required = max(required, levelOf(r.o.kinds, logstep.Sample()))
 	}
 	if required > 0 {
 		round := levelRound{needed: required, required: required, enabled: r.levels.enabled.Load()}

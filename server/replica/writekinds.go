@@ -3,6 +3,7 @@ package replica
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -25,6 +26,7 @@ var writeKinds = []writeKind{
 	{"the placement of a table", places},
 	{"the indicator flag shares", setsShares},
 	{"a formula with log or last", definesLogOrLast},
+	{"deleting in steps, or keeping imports for each table", logstep.Is},
 }
 
 // extendedLevel is a level that only programs support which can open a store of the extended

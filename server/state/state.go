@@ -77,6 +77,9 @@ func (s *State) Applied() uint64 { return s.engine.Applied() }
 // Extended reports whether the store has a format that release 0.1.0 cannot open.
 func (s *State) Extended() bool { return s.Store().Extended() }
 
+// RequiresSteps reports whether the store has a format that release 0.2.0 cannot open.
+func (s *State) RequiresSteps() bool { return s.Store().RequiresSteps() }
+
 // Tables returns the catalog, from which a log learns which releases can use the state.
 func (s *State) Tables() (tables []protocol.Table) {
 	for _, t := range s.engine.Catalog().Tables {

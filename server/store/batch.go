@@ -29,7 +29,7 @@ type Batch struct {
 	catalogAt uint64
 	// created is true if a list of created reports changes, and parts if one gets a part.
 	created, parts bool
-	extended       bool // a record needs extendedFormat
+	format         uint32 // that its records need; 0: any
 }
 
 // NewBatch returns an empty batch.
@@ -210,7 +210,7 @@ func (b *Batch) Commit(applied uint64, sync bool) error {
 	if damage := s.damage.Load(); damage != nil {
 		return fmt.Errorf("commit %d: %w", applied, *damage)
 	}
-	if b.created || b.extended {
+	if b.created || b.format != 0 {
 		s.folding.Lock()
 		defer s.folding.Unlock()
 	}
@@ -248,8 +248,8 @@ func (b *Batch) Commit(applied uint64, sync bool) error {
 
 // noteCommitted updates what the store keeps in memory of its meta records.
 func (b *Batch) noteCommitted() {
-	if b.extended {
-		b.store.extended.Store(true)
+	if b.format > b.store.format.Load() {
+		b.store.format.Store(b.format)
 	}
 	if b.catalog {
 		b.store.catalog.Store(b.catalogAt)

@@ -130,14 +130,14 @@ func (s *Store) eachCreatedList(lower, upper []byte, fn func(*createdList) error
 	return fn(&l)
 }
 
-// putFormat writes the format in the batch that has the first part or the first extended record.
+// putFormat writes the format in the batch that has the first part or that raises the format.
 // The caller must hold folding if the batch has either.
 func (b *Batch) putFormat() error {
 	s := b.store
-	if (!b.parts || s.parts) && (!b.extended || s.Extended()) {
+	if (!b.parts || s.parts) && b.format <= s.format.Load() {
 		return nil
 	}
-	return b.b.Set(keyFormat, formatRecord(b.extended || s.Extended(), b.parts || s.parts), nil)
+	return b.b.Set(keyFormat, formatRecord(max(b.format, s.format.Load()), b.parts || s.parts), nil)
 }
 
 // foldCreated rewrites every list that has parts as one record, if the store can write. Each commit
@@ -174,7 +174,7 @@ func (s *Store) foldCreated() error {
 		return s.commitFolded(full)
 	})
 	if err == nil {
-		err = b.Set(keyFormat, formatRecord(s.Extended(), false), nil)
+		err = b.Set(keyFormat, formatRecord(s.format.Load(), false), nil)
 	}
 	if err == nil {
 		err = s.commitFolded(b)

@@ -256,12 +256,16 @@ func (s *Store) Imports() (list []protocol.Import, err error) {
 // EachCreated calls fn for every table and subject in which an import created reports. fn may keep
 // its arguments. It stops at the first error of fn and returns it.
 func (s *Store) EachCreated(id protocol.ImportID, fn func(table uint32, subject string, list []Created) error) error {
+	return s.EachCreatedFrom(id, 0, "", fn)
+}
+
+// EachCreatedFrom is EachCreated from a table and a subject on.
+func (s *Store) EachCreatedFrom(id protocol.ImportID, table uint32, subject string, fn func(uint32, string, []Created) error) error {
 	if err := s.use(); err != nil {
 		return err
 	}
 	defer s.done()
-	lower := appendCreatedPrefix(nil, id)
-	return s.eachCreatedList(lower, behind(lower), func(l *createdList) error {
+	return s.eachCreatedList(appendCreatedKey(nil, id, table, subject), behind(appendCreatedPrefix(nil, id)), func(l *createdList) error {
 		list, err := l.decode()
 		if err != nil {
 			return err

@@ -17,26 +17,43 @@ import (
 // FormatVersion is the format of a new store.
 const FormatVersion = 1
 
-// extendedFormat is the format of a store that has, or had, a record which release 0.1.0 would
-// report as damage. It is the newest one that this program reads.
-const extendedFormat = 2
+// The later formats. A store never returns to an earlier one.
+const (
+	// extendedFormat has, or had, a record which release 0.1.0 would report as damage.
+	extendedFormat = 2
+	// stepsFormat may have values of deleted indicators, which release 0.2.0 would return, or more
+	// imports than it can list. It is the newest one that this program reads.
+	stepsFormat = 3
+)
 
 // extend raises the store to extendedFormat when the batch is committed.
-func (b *Batch) extend() { b.extended = true }
+func (b *Batch) extend() { b.format = max(b.format, extendedFormat) }
+
+// RequireSteps gives the store a format that release 0.2.0 cannot open when the batch is committed.
+// It must be called before rows keep the values of a deleted indicator.
+func (b *Batch) RequireSteps() { b.format = stepsFormat }
 
 // Extended reports whether the store has a format that release 0.1.0 cannot open.
-func (s *Store) Extended() bool { return s.extended.Load() }
+func (s *Store) Extended() bool { return s.format.Load() >= extendedFormat }
+
+// RequiresSteps reports whether the store has a format that release 0.2.0 cannot open.
+func (s *Store) RequiresSteps() bool { return s.format.Load() >= stepsFormat }
+
+// formatAsShare returns the format that the store needs as a share, which may be split.
+func (s *Store) formatAsShare(split bool) uint32 {
+	if split {
+		return max(s.format.Load(), extendedFormat)
+	}
+	return s.format.Load()
+}
 
 // formatRecord returns the value of the meta record "format".
-func formatRecord(extended, parts bool) []byte {
-	version, flag := FormatVersion, ""
-	if extended {
-		version = extendedFormat
-	}
+func formatRecord(version uint32, parts bool) []byte {
+	flag := ""
 	if parts {
 		flag = partsFlag
 	}
-	return fmt.Appendf(nil, "%s%d%s", formatName, version, flag)
+	return fmt.Appendf(nil, "%s%d%s", formatName, max(version, FormatVersion), flag)
 }
 
 // formatName precedes the version in the meta record "format".
@@ -68,7 +85,7 @@ type meta struct {
 	catalog       uint64 // applied index of the latest change to a table
 	time          int64  // latest timestamp of a log entry, in UTC seconds; 0: not known
 	member        bool   // the store belongs to a replicated log beside it
-	extended      bool   // the store has extendedFormat
+	format        uint32 // its version; 0 = FormatVersion
 	kept          bool   // the store has DURABLE and SYNCED; if both are missing they were lost
 	parts         bool   // the format has partsFlag
 
@@ -86,8 +103,12 @@ func readMeta(db pebble.Reader) (m meta, ok bool, err error) {
 		return m, false, err
 	}
 	format, m.parts = bytes.CutSuffix(format, []byte(partsFlag))
-	m.extended = bytes.Equal(format, formatRecord(true, false))
-	if err := checkFormat(format); err != nil && !m.extended {
+	for version := uint32(extendedFormat); version <= stepsFormat; version++ {
+		if bytes.Equal(format, formatRecord(version, false)) {
+			m.format = version
+		}
+	}
+	if err := checkFormat(format); err != nil && m.format == 0 {
 		return m, false, err
 	}
 	if m.cluster, err = readID(db, keyCluster); err != nil {
@@ -194,7 +215,7 @@ func (s *Store) createMeta() (meta, error) {
 	b := s.db.NewBatch()
 	defer b.Close()
 	for _, record := range []struct{ key, value []byte }{
-		{keyFormat, formatRecord(false, false)},
+		{keyFormat, formatRecord(FormatVersion, false)},
 		{keyCluster, ids[:idBytes]},
 		{keyNode, ids[idBytes:]},
 		{keyApplied, make([]byte, 8)},

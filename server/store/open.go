@@ -126,7 +126,7 @@ func (s *Store) openFiles(o Options, found bool) (err error) {
 	}
 	s.applied.Store(s.meta.applied)
 	s.catalog.Store(s.meta.catalog)
-	s.extended.Store(s.meta.extended)
+	s.format.Store(s.meta.format)
 	s.member.Store(s.meta.member)
 	s.parts = s.meta.parts
 	if s.readOnly {

@@ -174,7 +174,7 @@ func (e *extraction) finish() error {
 	if err != nil {
 		return err
 	}
-	errs := []error{e.to.set(keyFormat, formatRecord(e.from.Extended() || e.share.Split(), e.from.parts))}
+	errs := []error{e.to.set(keyFormat, formatRecord(e.from.formatAsShare(e.share.Split()), e.from.parts))}
 	for i := range imports {
 		m := &imports[i]
 		if e.share.Shard > 0 { // the counts of all shards are added up

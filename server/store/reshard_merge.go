@@ -101,7 +101,11 @@ func (s *shareMerge) run() (err error) {
 		return err
 	}
 	parts := slices.ContainsFunc(s.shares, func(of *source) bool { return of.parts })
-	errs := []error{s.to.set(keyFormat, formatRecord(true, parts))}
+	format := uint32(extendedFormat)
+	for _, of := range s.shares {
+		format = max(format, of.format.Load())
+	}
+	errs := []error{s.to.set(keyFormat, formatRecord(format, parts))}
 	for id, m := range s.imports {
 		errs = append(errs, s.to.set(appendImportKey(nil, id), appendImport(nil, &m.Import)))
 	}

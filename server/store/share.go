@@ -89,7 +89,7 @@ func (s *Store) setShare(share *protocol.Share) error {
 	return nil
 }
 
-func (s *Store) writeShare(value []byte, extend bool) error {
+func (s *Store) writeShare(value []byte, split bool) error {
 	if err := s.use(); err != nil {
 		return err
 	}
@@ -98,14 +98,14 @@ func (s *Store) writeShare(value []byte, extend bool) error {
 	defer s.folding.Unlock()
 	b := s.db.NewBatch()
 	defer b.Close()
-	extend = extend || s.Extended()
-	if err := errors.Join(b.Set(keyShare, value, nil), b.Set(keyFormat, formatRecord(extend, s.parts), nil)); err != nil {
+	format := s.formatAsShare(split)
+	if err := errors.Join(b.Set(keyShare, value, nil), b.Set(keyFormat, formatRecord(format, s.parts), nil)); err != nil {
 		return err
 	}
 	if err := s.write(b); err != nil {
 		return err
 	}
-	s.extended.Store(extend)
+	s.format.Store(format)
 	return s.flush() // nothing would reveal the loss of this record from a damaged log
 }
 
@@ -203,7 +203,7 @@ func (w *Written) decode(value []byte) error {
 	r := reader{b: value}
 	r.version(writtenVersion)
 	w.Put, w.Removed = r.uvarint(), r.uvarint()
-	for range r.count(protocol.MaxImports, 2+importBytes) {
+	for range r.count(protocol.MaxKeptImports, 2+importBytes) {
 		if id, index := r.view(), r.uvarint(); len(id) == importBytes {
 			w.Imports[protocol.ImportID(id)] = index
 		} else {

@@ -31,7 +31,7 @@ type Store struct {
 	applied  atomic.Uint64
 	catalog  atomic.Uint64
 	member   atomic.Bool
-	extended atomic.Bool // it has extendedFormat
+	format   atomic.Uint32 // see meta.format
 	// damage is what Pebble found in the background; nil: nothing. The store writes nothing after
 	// damage.
 	damage atomic.Pointer[error]

@@ -193,6 +193,8 @@ func (v *verifier) imports(key, value []byte) bool {
 		_, err = decodeFeed(key, value)
 	case bytes.HasPrefix(key, prefixImport):
 		_, err = decodeImport(key, value)
+	case bytes.Equal(key, keyImportTables):
+		_, err = decodeImportTables(value)
 	case bytes.HasPrefix(key, prefixUndo):
 		err = checkUndo(key, value)
 	case bytes.HasPrefix(key, prefixCreated):

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 	"github.com/kamaitachi/kamaitachi/server/store"
@@ -22,6 +23,11 @@ func (l *Log) allow(ctx context.Context, level uint64) error {
 	return l.o.Gate(ctx, level)
 }
 
+// AllowSteps returns nil if every node can apply the steps of long writes.
+func (l *Log) AllowSteps(ctx context.Context) error {
+	return l.allow(ctx, replica.WriteLevel(logstep.Sample()))
+}
+
 // noteLevel takes the level of a record that is applied. Later records repeat the highest, so a
 // node that restarts, or loads a checkpoint, learns it from the last one.
 func (l *Log) noteLevel(h *header) {
@@ -32,7 +38,7 @@ func (l *Log) noteLevel(h *header) {
 
 // levelOfStore returns the write level that a node needs to open the store in dir. A node stops at
 // a record above its level, so a restore must not require more than its data use. All later levels
-// show in the catalog.
+// show in the catalog or in the format.
 func levelOfStore(dir string, logger *slog.Logger) (uint16, error) {
 	st, err := store.Open(dir, store.Options{ReadOnly: true, Logger: logger})
 	if err != nil {
@@ -40,5 +46,8 @@ func levelOfStore(dir string, logger *slog.Logger) (uint16, error) {
 	}
 	tables, err := st.Tables()
 	level := replica.WriteLevel(&protocol.Write{Tables: &protocol.PutTables{Tables: tables}})
+	if st.RequiresSteps() {
+		level = max(level, replica.WriteLevel(logstep.Sample()))
+	}
 	return uint16(max(level, baseLevel)), errors.Join(err, st.Close())
 }

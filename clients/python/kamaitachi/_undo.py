@@ -44,7 +44,7 @@ class Undone(NamedTuple):
 
 
 def imports() -> Request[List[Import]]:
-    """Lists the 16 most recent imports, oldest first."""
+    """Lists the 16 most recent imports of each table, oldest first."""
     return Request("IMPORTS", None, _imports)
 
 

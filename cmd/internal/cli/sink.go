@@ -25,6 +25,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/data/filekind"
+	"github.com/kamaitachi/kamaitachi/internal/data/logstep"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 	"github.com/kamaitachi/kamaitachi/internal/sys/private"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -254,17 +255,26 @@ func (l *local) write(w *protocol.Write) error {
 	if err := l.cover(w); err != nil {
 		return fmt.Errorf("%w: %w", importer.ErrNotWritten, err)
 	}
+	if w.Remove == nil { // nothing waits for a delete here, but a new import may need steps
+		steps := logstep.Log{Allowed: func(string) bool { return true }, Append: l.applyStep}
+		if _, err := l.engine.Divide(context.Background(), w, steps); err != nil {
+			return fmt.Errorf("%w: %w", importer.ErrNotWritten, err)
+		}
+	}
 	outcomes, err := l.engine.Apply(l.engine.Applied()+1, []*protocol.Write{w})
 	if err == nil && outcomes[0] != nil {
 		return fmt.Errorf("%w: %w", importer.ErrNotWritten, outcomes[0])
 	}
 	for table, left := l.engine.Backlog(); left && err == nil; table, left = l.engine.Backlog() {
-		expire := &protocol.Write{Time: w.Time, Remove: &protocol.Remove{Kind: protocol.RemoveExpired, Table: table}}
-		if outcomes, err = l.engine.Apply(l.engine.Applied()+1, []*protocol.Write{expire}); err == nil {
-			err = outcomes[0]
-		}
+		err = l.applyStep(&protocol.Write{Time: w.Time, Remove: &protocol.Remove{Kind: protocol.RemoveExpired, Table: table}})
 	}
 	return err
+}
+
+// applyStep applies a write that the engine has asked for.
+func (l *local) applyStep(w *protocol.Write) error {
+	outcomes, err := l.engine.Apply(l.engine.Applied()+1, []*protocol.Write{w})
+	return errors.Join(err, outcomes[0])
 }
 
 func (l *local) PutTables(_ context.Context, w *protocol.PutTables) error {

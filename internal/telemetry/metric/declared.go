@@ -11,6 +11,7 @@ var declared = []Metric{
 	{Stat: "series", Help: "Subject and table pairs that have reports."},
 	{Stat: "reports", Help: "Reports, including restatements."},
 	{Stat: "values", Help: "Values that are not missing."},
+	{Stat: "unpurged_series", Help: "Series that may still hold values of deleted indicators."},
 	{Stat: "columns_bytes", Help: "Memory used by the newest reports."},
 	{Stat: "columns_max_bytes", Help: "Memory that subjects and newest reports may use, or the node does not start; 0 = unlimited."},
 	{Stat: "history_bytes", Help: "Memory used by older reports."},

@@ -152,7 +152,7 @@ func TestABlockThatCannotBeLoadedFailsTheReader(t *testing.T) {
 func TestMergeAndDropColumnRewriteBlocks(t *testing.T) {
 	m, old := coldModel(300)
 	joined := m.Merge(m.reader.Open(old), m.reader.Open(m.Apply(Cursor{}, Edit{Puts: dailyPuts(300, 500)})))
-	c := m.reader.Open(m.DropColumn(m.reader.Open(joined), 1))
+	c := m.reader.Open(m.DropColumns(m.reader.Open(joined), 1))
 	if err := errors.Join(m.reader.Err(), m.Validate(m.reader.Open(joined)), m.Validate(c)); err != nil || c.Len() != 500 {
 		t.Fatalf("%d reports: %v", c.Len(), err)
 	}

@@ -65,19 +65,6 @@ func (c Cursor) Value(i, column int) float64 {
 	return c.sealedValue(i, column)
 }
 
-// CountValues returns the number of values at position i that are not missing.
-func (c Cursor) CountValues(i int) (n int) {
-	if c.inHead(i) {
-		return c.s.present(i, i+1)
-	}
-	for _, column := range c.s.shape.columns {
-		if !protocol.IsMissing(c.sealedValue(i, int(column))) {
-			n++
-		}
-	}
-	return n
-}
-
 // AppendValues appends the values at position i in table order, up to the shape's last column.
 func (c Cursor) AppendValues(dst []float64, i int) []float64 {
 	for column := range c.s.shape.indexes {

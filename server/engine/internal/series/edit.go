@@ -128,15 +128,19 @@ func (e Editor) Merge(first, second Cursor) *Series {
 	return e.Shapes.layout().sealed(out)
 }
 
-// DropColumn returns a series without the values of a column, which its shape has.
-func (e Editor) DropColumn(c Cursor, column int) *Series {
+// DropColumns returns a series without the values of some columns, which its shape has.
+func (e Editor) DropColumns(c Cursor, columns ...int) *Series {
 	mask := slices.Clone(c.s.shape.mask)
-	mask[column>>6] &^= 1 << (column & 63)
+	for _, column := range columns {
+		mask[column>>6] &^= 1 << (column & 63)
+	}
 	out := newSeries(e.Shapes.of(mask, EmptyShape), c.Len(), c.s.stamp)
 	c.appendTo(out, 0, c.Len())
-	if index := out.shape.Index(column); index >= 0 { // beyond maxShapes, the new shape may still have it
-		for i := range c.Len() {
-			out.row(i)[index] = protocol.MissingBits
+	for _, column := range columns {
+		if index := out.shape.Index(column); index >= 0 { // beyond maxShapes, the new shape may still have it
+			for i := range c.Len() {
+				out.row(i)[index] = protocol.MissingBits
+			}
 		}
 	}
 	return e.Shapes.layout().sealed(out)

@@ -133,7 +133,14 @@ func (m *model) checkPositions(t *rapid.T, c Cursor) {
 				t.Fatalf("position %d has %x in column %d, want %x", i, got, column, m.bits(i, column))
 			}
 		}
-		values += c.CountValues(i)
+		values += c.CountValues(i, i+1)
+	}
+	byColumn := 0
+	for column := range testColumns {
+		byColumn += c.CountColumn(column)
+	}
+	if inParts := c.CountValues(0, c.Len()/3) + c.CountValues(c.Len()/3, c.Len()); byColumn != values || inParts != values {
+		t.Fatalf("%d values by column and %d in two parts, want %d", byColumn, inParts, values)
 	}
 	if sum := c.s.Summary(0); int(sum.Values) != values || sum.Newest != m.want[0].Report || c.Search(-1) != c.Len() {
 		t.Fatalf("the summary is %+v, want %d values", sum, values)

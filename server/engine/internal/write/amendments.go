@@ -57,11 +57,11 @@ func (d *draft) inheriting(slot int, n uint32, changes *staged, s series.Cursor)
 	return d.reader.Open(d.w.editor().Apply(s, series.Edit{Puts: puts, Stamp: s.Stamp()}))
 }
 
-// positions are the reports [first, end) of a series, which are all reports of their dates.
+// positions are the reports [first, end) of a series.
 type positions struct{ first, end int }
 
 // amendable returns where the series, as it is now, may have reports that inherit values: at the
-// dates that were written, and at those that had such reports before.
+// dates that were written, and at those that had such reports before. A span has whole dates.
 func (s *staged) amendable(now series.Cursor, before amended) (spans []positions) {
 	if s.anywhere || 2*len(s.edits) > now.Len() {
 		return []positions{{0, now.Len()}}
@@ -108,7 +108,7 @@ func (a *amended) inherit(puts []series.Put, s series.Cursor, span positions) []
 // that finish derives them again.
 func (d *draft) restageAmended(slot int) {
 	d.eachSeries(slot, func(n uint32, s series.Cursor) bool {
-		if len(new(amended).inherit(nil, s, positions{0, s.Len()})) > 0 {
+		if !s.Regular(0, s.Len()) && len(new(amended).inherit(nil, s, positions{0, s.Len()})) > 0 {
 			d.table(slot).staged(n).replace(s)
 		}
 		return true

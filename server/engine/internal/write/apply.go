@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/crashpoint"
+	"github.com/kamaitachi/kamaitachi/internal/data/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -64,6 +65,8 @@ func (w *Writer) Apply(entries []protocol.Entry) (outcomes [][]error, err error)
 	w.Publish(next)
 	w.Headroom.grow(d.share.growth)
 	w.noteBacklog(next.Catalog())
+	w.noteUnpurged()
+	w.dropIdleExams()
 	return outcomes, nil
 }
 
@@ -95,7 +98,9 @@ type draft struct {
 	freshImports map[protocol.ImportID]bool             // those that began in this draft
 	created      map[place]*createdBy
 	journals     map[place]*journal
-	cleared      map[uint32]bool // tables of which the store's records of what was created count no more
+	cleared      map[uint32]bool                // tables of which the store's records of what was created count no more
+	recorded     map[protocol.ImportID][]uint32 // caches store.TablesWithRecords
+	assigned     bool                           // Writer.importTables has changed
 }
 
 func newDraft(e *Writer, base *derived.Root, batch *store.Batch) *draft {
@@ -148,6 +153,9 @@ func (d *draft) once(w *protocol.Write) error {
 
 // write applies one write wholly or returns why not.
 func (d *draft) write(w *protocol.Write) error {
+	if logstep.Is(w) && !d.preview { // a dry run comes from a client
+		return d.step(w.Remove)
+	}
 	if d.next.Share() != nil {
 		return d.writeShare(w)
 	}

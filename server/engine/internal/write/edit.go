@@ -139,6 +139,7 @@ func (t *tableEdit) finish(d *draft, slot int) error {
 			continue
 		}
 		key := subject.Key
+		d.w.outdateFindings(info.Number, key, staged)
 		switch {
 		case !after.Exists() && existed:
 			d.batch.DeleteStamp(info.Number, key)

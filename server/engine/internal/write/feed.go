@@ -143,7 +143,7 @@ func (d *draft) removeOfSubject(slot int, removals []protocol.Removal, notes *im
 	}
 	slices.Sort(gone)
 	gone = slices.Compact(gone)
-	if err := notes.noteRemoved(removals[0].Subject, s, gone); err != nil {
+	if err := notes.noteRemoved(slot, removals[0].Subject, s, gone); err != nil {
 		return err
 	}
 	d.take(slot, n, s, gone, &protocol.Removed{})

@@ -2,6 +2,7 @@ package write
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -19,26 +20,28 @@ type importer struct {
 	within *createdBy       // what the import created for the subject of the last report
 	counts *protocol.Import // of that subject; see tally
 	run    int              // how many reports of that subject follow each other
+	room   int              // bytes that the journals of the import may have
 }
 
 // importing returns the importer of a Put, and notes its import.
 func (d *draft) importing(p *protocol.Put, slot int, time int64) importer {
-	im := d.importerOf(p.Import, p.Source, p.Undoable, time)
+	table := d.next.Catalog().Table(slot).Number
+	im := d.importerOf(p.Import, table, p.Source, p.Undoable, time)
 	if im.record != nil {
 		im.record.Reports += len(p.Reports)
-		im.at = place{id: p.Import, table: d.next.Catalog().Table(slot).Number}
+		im.at = place{id: p.Import, table: table}
 	}
 	return im
 }
 
 // importerOf returns the importer of a write, and notes its import if it has one.
-func (d *draft) importerOf(id protocol.ImportID, source string, undoable bool, time int64) importer {
+func (d *draft) importerOf(id protocol.ImportID, table uint32, source string, undoable bool, time int64) importer {
 	if !id.Given() {
 		return importer{d: d}
 	}
 	m := d.importRecord(id)
 	if m == nil {
-		d.dropOldest()
+		d.makeRoom(table)
 		m = &protocol.Import{ID: id, Source: strings.Clone(source), Index: d.index, First: time}
 		if undoable {
 			m.Undo = protocol.UndoAvailable
@@ -54,7 +57,9 @@ func (d *draft) importerOf(id protocol.ImportID, source string, undoable bool, t
 		d.giveUpUndo(m, protocol.UndoNotRecorded)
 	}
 	m.Last = max(m.Last, time)
-	return importer{d: d, record: m}
+	d.keepFor(id, table)
+	d.dropExam(id)
+	return importer{d: d, record: m, room: d.undoRoom(id)}
 }
 
 // importRecord returns the record of an import as one that may be changed, or nil.
@@ -74,19 +79,14 @@ func (d *draft) importRecord(id protocol.ImportID) *protocol.Import {
 	return &m
 }
 
-// dropOldest makes room for one more import.
-func (d *draft) dropOldest() {
-	if len(d.next.Imports()) >= protocol.MaxImports {
-		d.forgetImport(d.next.Imports()[0].ID)
-	}
-}
-
 // forgetImport forgets an import and what it created.
 func (d *draft) forgetImport(id protocol.ImportID) {
 	d.forgetJournals(d.importRecord(id))
 	d.build.SetImports(slices.DeleteFunc(slices.Clone(d.next.Imports()), func(m *protocol.Import) bool { return m.ID == id }))
 	delete(d.ownImports, id)
 	delete(d.freshImports, id)
+	d.setTables(id, nil)
+	d.dropExam(id)
 	d.w.created.forget(id)
 	d.w.long.forget(func(at *place) bool { return at.id == id })
 	for at := range d.created {
@@ -139,7 +139,9 @@ func (i *importer) note(r *protocol.Report, id series.ID, old *replaced, same bo
 
 // flushImports writes what the draft changed of the imports into the batch.
 func (d *draft) flushImports() {
-	d.flushJournals()
+	if d.flushJournals(); d.assigned {
+		d.batch.PutImportTables(d.w.importTables)
+	}
 	for _, m := range d.ownImports {
 		d.batch.PutImport(m)
 	}
@@ -155,7 +157,7 @@ func (d *draft) flushImports() {
 // moveCreated moves what imports created and replaced of a subject in a table to another key;
 // "" = it is forgotten.
 func (d *draft) moveCreated(table uint32, from, to string) error {
-	for _, m := range d.next.Imports() {
+	for _, m := range d.importsIn(table) {
 		old, err := d.createdAt(place{m.ID, table, from})
 		if err != nil {
 			return err
@@ -180,6 +182,7 @@ func (d *draft) forgetCreated(table uint32) {
 	d.forgetTableJournals(table)
 	for _, m := range d.next.Imports() {
 		d.batch.DeleteCreatedTable(m.ID, table)
+		d.unassign(m.ID, table)
 	}
 	for at := range d.created {
 		if at.table == table {
@@ -203,11 +206,7 @@ func (d *draft) removeImport(id protocol.ImportID, done *protocol.Removed) error
 	}
 	slices.SortFunc(places, comparePlaces)
 	for _, at := range places {
-		c, err := d.createdAt(at)
-		if err == nil {
-			err = d.takeBack(at, c, d.tally(at.subject, done))
-		}
-		if err != nil {
+		if err := d.takeBack(at, d.tally(at.subject, done)); err != nil {
 			return err
 		}
 		delete(d.created, at)
@@ -216,8 +215,11 @@ func (d *draft) removeImport(id protocol.ImportID, done *protocol.Removed) error
 	return nil
 }
 
-// placesOf returns the places in which an import has a list of created reports, in any order.
+// placesOf returns the places in which an import may have a list of created reports, in any order.
 func (d *draft) placesOf(id protocol.ImportID) ([]place, error) {
+	if e := d.w.exams[id]; e != nil && e.complete {
+		return slices.Collect(maps.Keys(e.findings)), nil
+	}
 	places, err := d.readImport(id)
 	for at := range d.created {
 		if at.id == id {
@@ -258,7 +260,7 @@ func (d *draft) readImport(id protocol.ImportID) (others []place, err error) {
 }
 
 // takeBack removes the reports of a place that are as an import wrote them.
-func (d *draft) takeBack(at place, by *createdBy, done *protocol.Removed) error {
+func (d *draft) takeBack(at place, done *protocol.Removed) error {
 	slot, ok := d.next.Catalog().SlotOf(at.table)
 	if !ok {
 		return nil
@@ -271,30 +273,34 @@ func (d *draft) takeBack(at place, by *createdBy, done *protocol.Removed) error 
 	if err != nil || !s.Exists() {
 		return err
 	}
-	gone, changed := d.findCreated(at.subject, by, s)
+	gone, changed, err := d.createdIn(at, slot, n, s)
 	done.Left += len(changed)
 	d.take(slot, n, s, gone, done)
-	return nil
+	return err
 }
 
 // findCreated returns the positions of the reports that an import created, in ascending order:
 // those that are as it wrote them, and the others.
-func (d *draft) findCreated(subject string, by *createdBy, s series.Cursor) (same, changed []int) {
-	if !s.Exists() {
-		return nil, nil
+func (d *draft) findCreated(slot int, subject string, by *createdBy, s series.Cursor) (same, changed []int) {
+	if !d.preview {
+		d.w.compared += len(by.rows)
 	}
+	residue := d.residueColumns(slot)
 	var (
 		values  []float64
 		scratch []byte
 	)
 	for _, want := range by.rows {
+		if want.other {
+			continue
+		}
 		i := d.w.editor().Find(s, want.ID)
-		if i < 0 || want.other {
+		if i < 0 {
 			continue
 		}
 		r := d.reportAt(s, i, subject)
 		values = s.AppendValues(values[:0], i)
-		r.Values = values
+		r.Values = withoutColumns(values, residue)
 		var sum uint64
 		if sum, scratch = store.RowSum(&r, scratch); sum == want.sum {
 			same = append(same, i)

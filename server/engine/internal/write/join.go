@@ -138,6 +138,7 @@ func (d *draft) applyJoin(p *joinPlan, done *protocol.Removed) error {
 			continue
 		}
 		d.putSeries(number, toKey, moved, func(int) bool { return true })
+		d.moveResidue(slot, p.from, p.to)
 		staged := d.table(slot).staged(p.to)
 		staged.replace(joined)
 		staged.restamp = true
@@ -161,7 +162,7 @@ func (d *draft) joinCreated(table uint32, from, to string, moved series.Cursor) 
 			isMoved[moved.Report(i).ID()] = true
 		}
 	}
-	for _, m := range d.next.Imports() {
+	for _, m := range d.importsIn(table) {
 		if err := d.joinJournals(m, table, from, to, isMoved); err != nil {
 			return err
 		}

@@ -51,7 +51,7 @@ func (i *importer) keep(table uint32, subject string) {
 	last := &j.records[len(j.records)-1]
 	last.Steps = append(last.Steps, d.w.step...)
 	m.UndoBytes += len(d.w.step)
-	if j.index, j.end = d.index, m.UndoBytes; m.UndoBytes > d.w.maxUndo {
+	if j.index, j.end = d.index, m.UndoBytes; m.UndoBytes > i.room {
 		d.giveUpUndo(m, protocol.UndoTooLarge)
 	}
 }
@@ -102,7 +102,7 @@ func (i *importer) keepChange(r *protocol.Report, old *replaced) {
 }
 
 // noteRemoved notes that the import is about to remove the reports at some positions of a series.
-func (i *importer) noteRemoved(subject string, s series.Cursor, gone []int) error {
+func (i *importer) noteRemoved(slot int, subject string, s series.Cursor, gone []int) error {
 	if i.record == nil || len(gone) == 0 {
 		return nil
 	}
@@ -111,6 +111,7 @@ func (i *importer) noteRemoved(subject string, s series.Cursor, gone []int) erro
 	if err != nil {
 		return err
 	}
+	residue := d.residueColumns(slot)
 	for _, at := range gone {
 		if row := own.find(s.Report(at).ID()); row != nil && !row.other {
 			continue
@@ -118,7 +119,7 @@ func (i *importer) noteRemoved(subject string, s series.Cursor, gone []int) erro
 		if i.tally(subject).Removed++; i.keeps() {
 			step := store.ReportStep{Before: d.reportAt(s, at, subject), Removed: true}
 			d.w.stepValues = s.AppendValues(d.w.stepValues[:0], at)
-			step.Before.Values = d.w.stepValues
+			step.Before.Values = withoutColumns(d.w.stepValues, residue)
 			d.w.step = store.AppendReportStep(d.w.step[:0], &step)
 			i.keep(i.at.table, subject)
 		}
@@ -168,7 +169,7 @@ func (d *draft) putJournal(at place, records []store.UndoRecord) {
 // moveJournals moves what imports replaced of a subject in a table to another key; "" = it is
 // forgotten.
 func (d *draft) moveJournals(table uint32, from, to string) error {
-	for _, m := range d.next.Imports() {
+	for _, m := range d.importsIn(table) {
 		if m.UndoBytes == 0 {
 			continue
 		}

@@ -28,6 +28,7 @@ type loader struct {
 
 	amended  amendedSeries
 	retained map[int]*retained // by slot
+	residue  residue
 }
 
 // tables loads all tables, part by part.
@@ -53,7 +54,7 @@ func (l *loader) tables() error {
 // part reach beyond the subjects that there are, so that no row goes unseen.
 func (l *loader) part(slot, first int) error {
 	info := l.rt.Catalog().Table(slot)
-	p := loading{loader: l, slot: slot, info: info,
+	p := loading{loader: l, slot: slot, info: info, retired: retiredColumns(info),
 		types: numbers{of: &l.w.Dictionaries.Types, known: map[string]uint32{}}, periods: numbers{of: &l.w.Dictionaries.Periods, known: map[string]uint32{}}}
 	p.rows = series.Converter{Shapes: &l.w.Dictionaries.Shapes, Columns: len(info.Indicators), Names: p.names}
 	var from, before string
@@ -72,6 +73,7 @@ type loading struct {
 	*loader
 	slot    int
 	info    *protocol.Table
+	retired []int // columns
 	types   numbers
 	periods numbers
 	rows    series.Converter
@@ -100,6 +102,7 @@ func (l *loading) subject(key string, stamp protocol.Stamp, rows []protocol.Repo
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.noteDates(l.reader.Open(s))
+	l.noteResidue(n, l.reader.Open(s))
 	l.build.EditTable(l.slot).Set(n, l.reader.Open(s), l.rt.Applied())
 	if err := l.w.fits(int64(l.rt.ColumnBytes())); err != nil {
 		return err

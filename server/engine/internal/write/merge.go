@@ -42,10 +42,11 @@ func (s *staged) lastEdit(id series.ID) (series.Put, bool) {
 // columnMerger completes the reports of one Put by what is stored of their identity
 // (protocol.Keep).
 type columnMerger struct {
-	d     *draft
-	keep  protocol.Keep
-	slot  int
-	named []bool // columns that the Put names
+	d       *draft
+	keep    protocol.Keep
+	slot    int
+	named   []bool // columns that the Put names
+	residue []int  // columns whose stored values do not count
 
 	number uint32 // of the subject whose series is held; several reports of a subject often follow each other
 	held   bool
@@ -53,7 +54,7 @@ type columnMerger struct {
 }
 
 func newColumnMerger(d *draft, plan *putPlan, p *protocol.Put, width int) columnMerger {
-	k := columnMerger{d: d, keep: p.Keep, slot: plan.slot}
+	k := columnMerger{d: d, keep: p.Keep, slot: plan.slot, residue: d.residueColumns(plan.slot)}
 	if k.keep&protocol.KeepColumns == 0 {
 		return k
 	}
@@ -79,15 +80,17 @@ func (c *columnMerger) close() {
 // replaced is the report that one of a Put replaces. The zero value is none.
 type replaced struct {
 	series.Report
-	exists bool
-	values []float64     // of a report of this log entry, in table order
-	base   series.Cursor // of another one
-	at     int           // in base
+	exists  bool
+	values  []float64     // of a report of this log entry, in table order
+	base    series.Cursor // of another one
+	at      int           // in base
+	residue []int         // see columnMerger
 }
 
 // value returns the value of a column.
 func (r *replaced) value(column int) float64 {
 	switch {
+	case slices.Contains(r.residue, column):
 	case r.base.Exists():
 		return r.base.Value(r.at, column)
 	case column < len(r.values):
@@ -103,13 +106,13 @@ func (c *columnMerger) find(id series.ID, number uint32, s *staged) (replaced, e
 		return replaced{}, nil
 	}
 	if last, ok := s.lastEdit(id); ok {
-		return replaced{Report: last.Report, exists: true, values: last.Values}, nil
+		return replaced{Report: last.Report, exists: true, values: last.Values, residue: c.residue}, nil
 	}
 	i, err := c.stored(id, number, s)
 	if err != nil || i < 0 {
 		return replaced{}, err
 	}
-	return replaced{Report: c.base.Report(i), exists: true, base: c.base, at: i}, nil
+	return replaced{Report: c.base.Report(i), exists: true, base: c.base, at: i, residue: c.residue}, nil
 }
 
 // stored returns the place of an identity in the series before this log entry, or -1.

@@ -44,11 +44,11 @@ func checkRemove(rt *model.Root, r *protocol.Remove) (p removal, err error) {
 	case protocol.RemoveExpired:
 		return p, checkExpired(rt.Catalog().Table(p.slot), r)
 	case protocol.RemoveImport:
-		if i := slices.IndexFunc(rt.Imports(), func(m *protocol.Import) bool { return m.ID == r.Import }); i < 0 {
-			err = protocol.Errorf(protocol.CodeNotFound, "unknown import %q; only the newest %d are kept, until they are undone",
+		if m := FindImport(rt, r.Import); m == nil {
+			err = protocol.Errorf(protocol.CodeNotFound, "unknown import %q; only the newest %d are kept for each table, until they are undone",
 				r.Import, protocol.MaxImports)
 		} else if r.Undo && rt.Share() == nil { // shards may differ, so their survey checks it
-			err = CheckUndo(rt.Imports()[i])
+			err = CheckUndo(m)
 		}
 	case protocol.RemoveIndicator:
 		if p.column, err = rt.Catalog().Column(p.slot, r.Indicator); err == nil {

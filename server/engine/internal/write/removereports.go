@@ -60,29 +60,45 @@ func (d *draft) removeMeeting(slot int, n uint32, c *condition, done *protocol.R
 		return err
 	}
 	var gone []int
-	first, end := s.Between(c.from, c.to)
-	for i := int(first); i < int(end); i++ {
-		if c.meets(s.Report(i)) {
-			gone = append(gone, i)
+	from, to := s.Between(c.from, c.to)
+	switch first, end := int(from), int(to); {
+	case first >= end:
+	case c.onlyDates():
+		gone = positionsOf([]positions{{first, end}}, 0)
+	case !c.declared && !c.undeclared && s.Regular(first, end): // they have one type
+		if c.meets(s.Report(first)) {
+			gone = positionsOf([]positions{{first, end}}, 0)
+		}
+	default:
+		for i := first; i < end; i++ {
+			if c.meets(s.Report(i)) {
+				gone = append(gone, i)
+			}
 		}
 	}
 	d.take(slot, n, s, gone, done)
 	return nil
 }
 
-// take removes the reports at some positions, in ascending order. It may keep gone.
+// take removes the reports at some positions, in ascending order.
 func (d *draft) take(slot int, n uint32, s series.Cursor, gone []int, done *protocol.Removed) {
 	if len(gone) == 0 {
 		return
 	}
 	number, key := d.next.Catalog().Table(slot).Number, d.next.Subject(n).Key
 	done.Reports += len(gone)
-	for _, i := range gone {
-		done.Values += s.CountValues(i)
+	runs := runsOf(gone, 0)
+	for _, run := range runs {
+		if done.Values += s.CountValues(run.first, run.end); !d.preview {
+			d.deleteRows(number, key, s, run)
+		}
 	}
-	d.deleteRows(number, key, s, gone)
+	all := len(gone) == s.Len()
 	d.rewrite(slot, n, s, func(c series.Cursor) *series.Series {
-		return d.w.editor().Apply(c, series.Edit{Removals: gone, Stamp: c.Stamp()})
+		if all {
+			return nil
+		}
+		return d.w.editor().Apply(c, series.Edit{Removals: positionsOf(runs, 0), Stamp: c.Stamp()})
 	})
 }
 
@@ -90,26 +106,18 @@ func (d *draft) take(slot int, n uint32, s series.Cursor, gone []int, done *prot
 // Every range tombstone slows down all reads of the store until it is flushed.
 const minRangeRows = 16
 
-// deleteRows deletes the reports at some positions of a series, in ascending order, from the store.
-func (d *draft) deleteRows(table uint32, key string, s series.Cursor, gone []int) {
-	for len(gone) > 0 {
-		n := 1
-		for n < len(gone) && gone[n] == gone[0]+n {
-			n++
+// deleteRows deletes a run of reports of a series from the store.
+func (d *draft) deleteRows(table uint32, key string, s series.Cursor, run positions) {
+	if n := run.end - run.first; n >= minRangeRows {
+		from, to := s.Date(run.end-1), s.Date(run.first)
+		if first, end := s.Between(from, to); int(end-first) == n { // no report of these dates stays
+			d.batch.DeleteRowsWithin(table, key, from, to)
+			return
 		}
-		run := gone[:n]
-		gone = gone[n:]
-		if n >= minRangeRows {
-			from, to := s.Date(run[n-1]), s.Date(run[0])
-			if first, end := s.Between(from, to); int(end-first) == n { // no report of these dates stays
-				d.batch.DeleteRowsWithin(table, key, from, to)
-				continue
-			}
-		}
-		for _, i := range run {
-			r := d.reportAt(s, i, key)
-			d.batch.DeleteRow(table, &r)
-		}
+	}
+	for i := run.first; i < run.end; i++ {
+		r := d.reportAt(s, i, key)
+		d.batch.DeleteRow(table, &r)
 	}
 }
 
@@ -131,6 +139,7 @@ func (d *draft) emptyTable(slot int, done *protocol.Removed) error {
 	}
 	d.batch.DeleteTableRows(d.next.Catalog().Table(slot).Number)
 	d.build.ClearTable(slot)
+	d.dropExams()
 	delete(d.tables, slot)
 	d.table(slot) // so that the next root gets it
 	d.stale[slot], d.everything = true, true
@@ -150,6 +159,9 @@ func (d *draft) reportAt(s series.Cursor, i int, key string) protocol.Report {
 
 // putSeries writes all reports of a series, or some of them, to the store.
 func (d *draft) putSeries(table uint32, key string, s series.Cursor, which func(i int) bool) {
+	if d.preview {
+		return
+	}
 	var values []float64
 	for i := range s.Len() {
 		if which(i) {

@@ -1,7 +1,6 @@
 package write
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -108,7 +107,7 @@ func (d *draft) rename(r *protocol.Rename, done *protocol.Removed) error {
 	if err := checkRename(d.next, r); err != nil {
 		return err
 	}
-	if r.Join {
+	if d.dropExams(); r.Join {
 		return d.join(r, done)
 	}
 	n, _ := d.next.Find(r.From)
@@ -142,6 +141,7 @@ func (d *draft) rename(r *protocol.Rename, done *protocol.Removed) error {
 			continue
 		}
 		d.putSeries(number, s.Key, history, func(int) bool { return true })
+		d.moveResidue(slot, n, to)
 		staged := d.table(slot).staged(to)
 		staged.replace(history)
 		staged.restamp = true // by finish, should the series still be there then
@@ -149,46 +149,6 @@ func (d *draft) rename(r *protocol.Rename, done *protocol.Removed) error {
 	}
 	done.Subjects++
 	return nil
-}
-
-// removeIndicator removes the values of an indicator and retires it.
-func (d *draft) removeIndicator(slot, column int, done *protocol.Removed) error {
-	for n := range d.next.SubjectLimit() {
-		if d.table(slot).rows(n) == 0 {
-			continue
-		}
-		s, err := d.seriesNow(slot, n)
-		if err != nil {
-			return err
-		}
-		if s.Exists() && s.Shape().Index(column) >= 0 {
-			done.Values += d.stripColumn(slot, n, s, column)
-		}
-	}
-	tables := d.next.Catalog().CopyTables()
-	t := *tables[slot]
-	t.Indicators = slices.Clone(t.Indicators)
-	t.Indicators[column].Retired = true
-	tables[slot] = &t
-	d.build.SetCatalog(model.NewCatalog(tables, d.index))
-	d.batch.PutTable(&t)
-	d.stale[slot] = true
-	done.Indicators++
-	return nil
-}
-
-// stripColumn takes a column, which its shape has, from a series, and returns how many values that
-// were. Rows without one stay as they lie in the store.
-func (d *draft) stripColumn(slot int, n uint32, s series.Cursor, column int) (values int) {
-	out := d.rewrite(slot, n, s, func(c series.Cursor) *series.Series { return d.w.editor().DropColumn(c, column) })
-	had := func(i int) bool { return !protocol.IsMissing(s.Value(i, column)) }
-	for i := range s.Len() {
-		if had(i) {
-			values++
-		}
-	}
-	d.putSeries(d.next.Catalog().Table(slot).Number, d.next.Subject(n).Key, out, had)
-	return values
 }
 
 // removeTable removes a table with its reports. Its number and its name are free again.

@@ -212,10 +212,8 @@ func (d *draft) countExpired(slot int, keep protocol.Retention) (done protocol.R
 		if first < s.Len() {
 			done.Subjects++
 		}
-		for i := first; i < s.Len(); i++ {
-			done.Reports++
-			done.Values += s.CountValues(i)
-		}
+		done.Reports += s.Len() - first
+		done.Values += s.CountValues(first, s.Len())
 		return true
 	})
 	return done

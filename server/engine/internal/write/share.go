@@ -207,7 +207,11 @@ func (d *draft) split(slot int) error {
 	d.w.outdateRetention()
 	number, types := d.next.Catalog().Table(slot).Number, d.w.Dictionaries.Types.All()
 	d.eachSeries(slot, func(n uint32, s series.Cursor) bool {
-		for i := range s.Len() {
+		distinct := s.Len()
+		if s.Regular(0, distinct) { // they have one type
+			distinct = 1
+		}
+		for i := range distinct {
 			if typ := s.Report(i).Type(); i == 0 || typ != s.Report(i-1).Type() {
 				d.shareType(types[typ])
 			}
@@ -219,7 +223,7 @@ func (d *draft) split(slot int) error {
 		return true
 	})
 	d.stale[slot], d.everything = true, true
-	for _, m := range d.next.Imports() {
+	for _, m := range d.importsIn(number) {
 		if err := d.splitImport(m.ID, number); err != nil {
 			return err
 		}
@@ -227,18 +231,27 @@ func (d *draft) split(slot int) error {
 	return nil
 }
 
+// splitCreated is split for an import's lists of created reports.
+func (d *draft) splitCreated(id protocol.ImportID, table uint32) error {
+	parts, err := d.w.store.CreatedSubjects(id, table)
+	drop := func(at place) {
+		if at.id == id && at.table == table && !d.next.OwnsKey(at.subject) {
+			d.created[at] = &createdBy{parts: parts[at.subject], changed: true}
+		}
+	}
+	for at := range d.created {
+		drop(at)
+	}
+	for subject := range parts {
+		drop(place{id, table, subject})
+	}
+	return err
+}
+
 // splitImport is split for the records of an import.
 func (d *draft) splitImport(id protocol.ImportID, table uint32) error {
-	places, err := d.placesOf(id)
-	if err != nil {
+	if err := d.splitCreated(id, table); err != nil {
 		return err
-	}
-	for _, at := range places {
-		if at.table == table && !d.next.OwnsKey(at.subject) {
-			if err := d.replaceCreated(at, nil); err != nil {
-				return err
-			}
-		}
 	}
 	journals, err := d.readJournals(id)
 	if err != nil {

@@ -49,7 +49,7 @@ func (d *draft) putSubjects(p *protocol.PutSubjects) error {
 	if err := checkSubjects(d.next, p); err != nil {
 		return err
 	}
-	notes := d.importerOf(p.Import, p.Source, true, d.w.time)
+	notes := d.importerOf(p.Import, noTable, p.Source, true, d.w.time)
 	for i := range p.Subjects {
 		u := p.Subjects[i]
 		n, ok := d.next.Find(u.Key)

@@ -162,11 +162,9 @@ func (d *draft) undoReports(at place, records []store.UndoRecord, oldest map[int
 			return err
 		}
 	}
-	created, err := d.createdAt(at)
-	if err != nil {
+	if u.gone, u.changed, err = d.createdIn(at, u.slot, u.subject, u.series); err != nil {
 		return err
 	}
-	u.gone, u.changed = d.findCreated(at.subject, created, u.series)
 	reversals, err := d.reverseSteps(&u, at.subject, records)
 	if err != nil {
 		return err
@@ -175,7 +173,9 @@ func (d *draft) undoReports(at place, records []store.UndoRecord, oldest map[int
 	d.take(u.slot, u.subject, u.series, u.gone, done)
 	for _, r := range restored {
 		rows := d.table(u.slot).staged(u.subject)
-		d.batch.PutRow(at.table, r)
+		if !d.preview {
+			d.batch.PutRow(at.table, r)
+		}
 		rows.add(d.w.reportOf(r), r.Values, d.w.time)
 		d.longest = max(d.longest, rows.rows())
 		if date, ok := oldest[u.slot]; !ok || r.ReportDate < date {
@@ -236,7 +236,7 @@ func (d *draft) settle(u *placeUndo, reversals []reversal, done *protocol.Remove
 	for i := range reversals {
 		r := &reversals[i]
 		switch {
-		case !r.exists, r.at >= 0 && d.stores(u.series, r.at, &r.Report):
+		case !r.exists, r.at >= 0 && d.stores(u, r.at, &r.Report):
 		case r.at >= 0:
 			restored = append(restored, &r.Report)
 		case room > 0:
@@ -248,17 +248,20 @@ func (d *draft) settle(u *placeUndo, reversals []reversal, done *protocol.Remove
 			done.Left++
 		}
 	}
-	u.gone = slices.DeleteFunc(u.gone, func(at int) bool { return stays[at] })
+	if len(stays) > 0 {
+		u.gone = slices.DeleteFunc(u.gone, func(at int) bool { return stays[at] })
+	}
 	return restored
 }
 
 // stores reports whether report i of a series equals r, which has a value for every column.
-func (d *draft) stores(s series.Cursor, i int, r *protocol.Report) bool {
+func (d *draft) stores(u *placeUndo, i int, r *protocol.Report) bool {
+	s, indicators := u.series, d.next.Catalog().Table(u.slot).Indicators
 	if stored := d.reportAt(s, i, r.Subject); stored.Period != r.Period || stored.Year != r.Year {
 		return false
 	}
 	for column, v := range r.Values {
-		if !sameValue(v, s.Value(i, column)) {
+		if !sameValue(v, s.Value(i, column)) && !indicators[column].Retired {
 			return false
 		}
 	}

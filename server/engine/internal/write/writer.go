@@ -52,6 +52,13 @@ type Writer struct {
 	step       []byte    // scratch: a step of a journal
 	stepValues []float64 // scratch: its values
 
+	stepWork     int // see the constant
+	residue      residue
+	unpurged     atomic.Int64 // series in residue
+	exams        map[protocol.ImportID]*exam
+	compared     int                // see Compared
+	importTables store.ImportTables // nil until imports are kept for each table
+
 	amended  amendedSeries
 	retained map[int]*retained      // by slot
 	backlog  atomic.Pointer[string] // the name of a table with expired reports; nil = none
@@ -64,7 +71,7 @@ type Writer struct {
 
 // New returns a writer. Call reload before anything else.
 func New(c Config) *Writer {
-	return &Writer{Config: c, reader: c.Pager.NewReader(), long: newLongLists(), maxUndo: protocol.MaxUndoBytes}
+	return &Writer{Config: c, reader: c.Pager.NewReader(), long: newLongLists(), maxUndo: protocol.MaxUndoBytes, stepWork: stepWork}
 }
 
 // Time returns the stamp of the newest applied entry, in UTC seconds.
@@ -85,7 +92,7 @@ func (w *Writer) load(st *store.Store) (*loader, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &loader{w: w, rt: b.Root(), build: b, store: st, amended: amendedSeries{}, retained: map[int]*retained{}}
+	l := &loader{w: w, rt: b.Root(), build: b, store: st, amended: amendedSeries{}, retained: map[int]*retained{}, residue: residue{}}
 	if err := l.tables(); err != nil {
 		return nil, err
 	}
@@ -108,6 +115,10 @@ func (w *Writer) Load(st *store.Store) error {
 	if err != nil {
 		return fmt.Errorf("load the records of the share: %w", err)
 	}
+	importTables, err := st.ImportTables()
+	if err != nil {
+		return fmt.Errorf("load the tables of imports: %w", err)
+	}
 	l, err := w.load(st)
 	if err != nil {
 		return fmt.Errorf("load the columns: %w", err)
@@ -121,6 +132,8 @@ func (w *Writer) Load(st *store.Store) error {
 	st.NoteLongest(w.lengths.total())
 	w.repeats.Replace(remembered)
 	w.amended, w.retained, w.sharing = l.amended, l.retained, shared
+	w.residue, w.exams, w.importTables = l.residue, map[protocol.ImportID]*exam{}, importTables
+	w.noteUnpurged()
 	w.Headroom.setLongest(w.lengths.total())
 	w.noteBacklog(l.rt.Catalog())
 	w.drafts++

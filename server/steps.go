@@ -1,0 +1,109 @@
+package server
+
+import (
+	"context"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/data/logstep"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/replica"
+)
+
+const (
+	gateTimeout   = 3 * time.Second  // for all nodes to report that they can apply steps
+	divideTimeout = 15 * time.Minute // of a delete with all the steps before it
+	purgeTimeout  = time.Minute      // of one step
+	purgeEvery    = time.Second      // at which a node looks for values of deleted indicators
+	purgePause    = 10 * time.Second // after it has failed to remove some
+)
+
+// submitInSteps is submit for a write that the engine may divide.
+func (n *Node) submitInSteps(request context.Context, w *protocol.Write) (uint64, error) {
+	ctx := request
+	if !n.engine.Divides(w) {
+		return n.submit(ctx, w)
+	}
+	if w.Remove != nil {
+		// It outlasts its request, as a single long entry does. Otherwise a client's timeout would
+		// limit the size of what can be deleted.
+		detached, cancel := context.WithTimeout(context.WithoutCancel(request), divideTimeout)
+		defer cancel()
+		ctx = detached
+	}
+	step, err := n.engine.Divide(ctx, w, n.stepLog(ctx))
+	switch {
+	case err != nil:
+		return w.Answer(0, err)
+	case step == nil:
+		return n.submit(ctx, w)
+	}
+	index, err := n.log.Append(ctx, step)
+	if err != nil || step.Removed.Repeated {
+		w.Removed = step.Removed
+	}
+	return index, err
+}
+
+func (n *Node) stepLog(ctx context.Context) logstep.Log {
+	gate, replicated := n.log.(interface{ AllowSteps(context.Context) error })
+	allowed := func(otherwise string) bool {
+		if !replicated {
+			return true
+		}
+		timeout := gateTimeout
+		if deadline, ok := ctx.Deadline(); ok {
+			timeout = min(timeout, time.Until(deadline)/2) // the write itself needs the rest
+		}
+		asking, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		err := gate.AllowSteps(asking)
+		if err != nil {
+			n.o.Logger.Warn("not all nodes are known to be upgraded, so "+otherwise, "error", err)
+		}
+		return err == nil
+	}
+	return logstep.Log{Allowed: allowed, Replicated: replicated, Append: func(step *protocol.Write) error {
+		_, err := n.log.Append(ctx, step)
+		return err
+	}}
+}
+
+// startPurging removes the values of deleted indicators in the background, whenever the node can
+// append to the log.
+func (n *Node) startPurging() {
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	n.closers = append(n.closers, func() error { cancel(); <-done; return nil })
+	go func() {
+		defer close(done)
+		for pause := purgeEvery; ; pause = n.purge(ctx) {
+			select {
+			case <-time.After(pause):
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+}
+
+// purge appends at most one step, and returns the pause before the next: as long as the step took,
+// which leaves other writes half of the time.
+func (n *Node) purge(ctx context.Context) time.Duration {
+	if n.engine.Unpurged() == 0 || n.unready.Load() || n.Clustered() && n.Role() != replica.RoleMaster {
+		return purgeEvery
+	}
+	step := n.engine.NextPurge()
+	if step == nil {
+		return purgeEvery
+	}
+	began := time.Now()
+	appending, cancel := context.WithTimeout(ctx, purgeTimeout)
+	defer cancel()
+	if _, err := n.log.Append(appending, step); err != nil {
+		if ctx.Err() == nil {
+			n.o.Logger.Warn("cannot remove the values of a deleted indicator yet", "table", step.Remove.Table, "error", err)
+		}
+		return purgePause
+	}
+	return min(time.Since(began), purgeEvery)
+}
