@@ -3,7 +3,7 @@ package server
 import (
 	"context"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/logstep"
+	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/logstep"
+	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/write"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/crashpoint"
-	"github.com/kamaitachi/kamaitachi/internal/data/logstep"
+	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"

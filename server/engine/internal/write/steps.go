@@ -3,7 +3,7 @@ package write
 import (
 	"strconv"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/logstep"
+	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 

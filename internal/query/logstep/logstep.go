@@ -14,7 +14,7 @@ const (
 	// Examine has each node do a part of the reading that an undo of Import needs. It changes no
 	// data.
 	Examine protocol.RemoveKind = 130
-	// Assign records that Import has written to Table, or to no known table if that is "0". From the
+	// Assign records that Import has written to Table, or to no table if that is "0". From the
 	// first one on, imports are kept for each table.
 	Assign protocol.RemoveKind = 131
 )
