@@ -9,6 +9,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/write"
 )
 
+// StepLog is the log to which Divide appends.
+type StepLog = logstep.Log
+
 // Divides reports whether Divide may have anything to do for a write. It does not block.
 func (e *Engine) Divides(w *protocol.Write) bool {
 	if w.Remove == nil {
@@ -20,7 +23,7 @@ func (e *Engine) Divides(w *protocol.Write) bool {
 // Divide appends the steps that should precede a checked write (DESIGN.md, "Long writes"). If it
 // returns a step, the caller appends that instead of w, and w.Removed has the counts. Applying a
 // write without Divide is correct, but other writes may wait long for it.
-func (e *Engine) Divide(ctx context.Context, w *protocol.Write, log logstep.Log) (instead *protocol.Write, err error) {
+func (e *Engine) Divide(ctx context.Context, w *protocol.Write, log StepLog) (instead *protocol.Write, err error) {
 	switch {
 	case !e.Divides(w):
 	case w.Remove == nil:

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 	"github.com/kamaitachi/kamaitachi/server/store"
@@ -20,6 +21,9 @@ func TestARestoreRequiresOnlyTheLevelOfItsData(t *testing.T) {
 		b := st.NewBatch()
 		b.PutTable(&protocol.Table{Number: 1, Name: "px", Indicators: []protocol.Indicator{{ID: "volume", Shares: want == 8}},
 			Formulas: []protocol.Formula{{ID: "size", Expression: map[bool]string{false: "ln(volume)", true: "log(volume)"}[want == 9]}}})
+		if want == replica.WriteLevel(logstep.Sample()) {
+			b.RequireSteps()
+		}
 		if err := errors.Join(b.Commit(1, true), b.Close(), st.Close()); err != nil {
 			t.Fatal(err)
 		}

@@ -37,7 +37,7 @@ func TestStoreFormat3Opens(t *testing.T) {
 	c.AwaitReady()
 	must(t, "restore", "-addr", c.Nodes[1].Native, filepath.Join(formats, "backup.kama"))
 	for _, n := range c.Nodes {
-		if _, row := n.Get("/data/v1/get/s1?tableId=2"); !strings.Contains(row, "[null,2]") {
+		if _, row := n.Get("/data/v1/get/s1?table=px"); !strings.Contains(row, "[null,2]") {
 			t.Errorf("a report with a deleted value: %s", row)
 		}
 		importOften(t, 1, "-addr", n.Native)
