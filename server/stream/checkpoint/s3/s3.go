@@ -1,5 +1,4 @@
-// Package s3 stores checkpoints in Amazon S3 or a compatible server, which must support
-// conditional writes (If-None-Match).
+// Package s3 stores checkpoints in Amazon S3 or a compatible server.
 //
 // It uses only the credentials in Options, and contacts only the endpoint: it never reads
 // credential files or variables, and never queries a cloud metadata service.
@@ -15,8 +14,9 @@ import (
 	"io"
 	"io/fs"
 	"net"
-	"net/url"
+	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -33,28 +33,39 @@ const (
 	DefaultTimeout  = time.Minute
 )
 
-// attempts is the number of times that a request is sent. Callers retry too.
-const attempts = 3
-
 // Options of a bucket, which must exist.
 type Options struct {
 	// Location is s3://BUCKET or s3://BUCKET/PREFIX. It is required.
 	Location string
 	// Endpoint is https://HOST or http://HOST. Default DefaultEndpoint.
 	Endpoint string
-	// Region defaults to DefaultRegion.
+	// Region defaults to that of an endpoint of Amazon, or DefaultRegion, until the server names
+	// another one.
 	Region string
 	// AccessKey and SecretKey sign requests. Default: requests are anonymous.
 	AccessKey, SecretKey string
 	// TLS verifies the server. Default: with the system's trusted CAs.
 	TLS *tls.Config
-	// Timeout is how long a connection may transfer nothing. Default DefaultTimeout.
+	// Timeout is how long a connection may transfer nothing. A busy server is retried for half as
+	// long. Default DefaultTimeout.
 	Timeout time.Duration
+	// VirtualHost sends requests to BUCKET.HOST. Default: only for providers known to support it.
+	VirtualHost bool
 }
 
 type bucket struct {
-	client       *minio.Client
+	client       atomic.Pointer[regional]
 	name, prefix string // the prefix is empty or ends with a slash
+	host         string
+	options      minio.Options
+	anyRegion    bool          // none is configured
+	patience     time.Duration // with a busy server
+}
+
+// regional is a client that signs for one region.
+type regional struct {
+	*minio.Client
+	region string
 }
 
 // Open returns a bucket without contacting the server.
@@ -67,9 +78,9 @@ func Open(o Options) (checkpoint.Bucket, error) {
 	if prefix != "" {
 		prefix += "/"
 	}
-	u, err := url.Parse(cmp.Or(o.Endpoint, DefaultEndpoint))
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") != "" {
-		return nil, errors.New("invalid S3 endpoint: expected https://HOST or http://HOST, without credentials or a path")
+	u, lookup, err := o.endpoint(name)
+	if err != nil {
+		return nil, err
 	}
 	secure := u.Scheme == "https"
 	if !secure && o.TLS != nil {
@@ -81,12 +92,24 @@ func Open(o Options) (checkpoint.Bucket, error) {
 	}
 	transport.TLSClientConfig = cmp.Or(o.TLS, transport.TLSClientConfig)
 	transport.DialContext = dialer(cmp.Or(o.Timeout, DefaultTimeout))
-	client, err := minio.New(u.Host, &minio.Options{Creds: credentials.NewStaticV4(o.AccessKey, o.SecretKey, ""), Secure: secure,
-		Region: cmp.Or(o.Region, DefaultRegion), Transport: transport, MaxRetries: attempts})
-	if err != nil {
+	b := &bucket{name: name, prefix: prefix, host: u.Host, anyRegion: o.Region == "", patience: cmp.Or(o.Timeout, DefaultTimeout) / 2,
+		options: minio.Options{Creds: credentials.NewStaticV4(o.AccessKey, o.SecretKey, ""), Secure: secure, BucketLookup: lookup,
+			Transport: transport, MaxRetries: attempts}}
+	if err := b.useRegion(cmp.Or(o.Region, regionOf(u))); err != nil {
 		return nil, fmt.Errorf("invalid S3 endpoint: %w", err)
 	}
-	return &bucket{client, name, prefix}, nil
+	return b, nil
+}
+
+// useRegion replaces the client.
+func (b *bucket) useRegion(region string) error {
+	o := b.options
+	o.Region = region
+	client, err := minio.New(b.host, &o)
+	if err == nil {
+		b.client.Store(&regional{client, region})
+	}
+	return err
 }
 
 func (b *bucket) String() string { return strings.TrimSuffix("s3://"+b.name+"/"+b.prefix, "/") }
@@ -96,47 +119,76 @@ func (b *bucket) explain(verb, name string, err error) error {
 	if err == nil {
 		return nil
 	}
-	switch minio.ToErrorResponse(err).Code {
-	case minio.NoSuchKey:
+	switch e := minio.ToErrorResponse(err); {
+	case e.Code == minio.NoSuchKey:
 		err = fs.ErrNotExist
-	case minio.PreconditionFailed:
+	case e.Code == minio.PreconditionFailed:
 		err = checkpoint.ErrExists
+	case e.Code == minio.NotImplemented || e.StatusCode == http.StatusNotImplemented:
+		err = fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 	}
 	return fmt.Errorf("%s %s/%s: %w", verb, b, name, err)
 }
 
 func (b *bucket) Put(ctx context.Context, name string, r io.Reader, size int64) error {
-	_, err := b.client.PutObject(ctx, b.name, b.prefix+name, r, size, minio.PutObjectOptions{})
-	return b.explain("upload", name, err)
+	return b.explain("upload", name, b.put(ctx, name, r, size, minio.PutObjectOptions{}))
 }
 
 func (b *bucket) Create(ctx context.Context, name string, data []byte) error {
 	o := minio.PutObjectOptions{DisableMultipart: true}
 	o.SetMatchETagExcept("*")
-	_, err := b.client.PutObject(ctx, b.name, b.prefix+name, bytes.NewReader(data), int64(len(data)), o)
-	return b.explain("create", name, err)
+	return b.explain("create", name, b.put(ctx, name, bytes.NewReader(data), int64(len(data)), o))
 }
 
-func (b *bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
-	// Unlike Client.GetObject, this sends the request at once.
-	body, _, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
+// put uploads an object, with retries if r can be read again.
+func (b *bucket) put(ctx context.Context, name string, r io.Reader, size int64, o minio.PutObjectOptions) error {
+	send := func(c *minio.Client, body io.Reader) error {
+		_, err := c.PutObject(ctx, b.name, b.prefix+name, body, size, o)
+		return err
+	}
+	if file, ok := r.(interface {
+		io.ReaderAt
+		io.Seeker
+	}); ok {
+		if start, err := file.Seek(0, io.SeekCurrent); err == nil {
+			return b.retry(ctx, func(c *minio.Client) error { return send(c, io.NewSectionReader(file, start, size)) })
+		}
+	}
+	return send(b.client.Load().Client, r)
+}
+
+func (b *bucket) Get(ctx context.Context, name string) (body io.ReadCloser, err error) {
+	err = b.retry(ctx, func(c *minio.Client) (err error) {
+		// Unlike Client.GetObject, this sends the request at once.
+		body, _, _, err = minio.Core{Client: c}.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
+		return err
+	})
 	return body, b.explain("download", name, err)
 }
 
 func (b *bucket) List(ctx context.Context, prefix string) (names []string, err error) {
-	for object := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + prefix, Recursive: true}) {
-		if object.Err != nil {
-			return nil, b.explain("list", prefix, object.Err)
+	err = b.retry(ctx, func(c *minio.Client) error {
+		names = nil
+		for object := range c.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + prefix, Recursive: true}) {
+			if object.Err != nil {
+				return object.Err
+			}
+			if !strings.HasSuffix(object.Key, "/") { // some servers list folders
+				names = append(names, strings.TrimPrefix(object.Key, b.prefix))
+			}
 		}
-		if !strings.HasSuffix(object.Key, "/") { // some servers list folders
-			names = append(names, strings.TrimPrefix(object.Key, b.prefix))
-		}
+		return ctx.Err() // a cancelled listing ends without an error
+	})
+	if err != nil {
+		return nil, b.explain("list", prefix, err)
 	}
-	return names, b.explain("list", prefix, ctx.Err()) // a cancelled listing ends without an error
+	return names, nil
 }
 
 func (b *bucket) Delete(ctx context.Context, name string) error {
-	err := b.explain("delete", name, b.client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
+	err := b.explain("delete", name, b.retry(ctx, func(c *minio.Client) error {
+		return c.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{})
+	}))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -34,6 +34,7 @@ func TestInvalidOptionsAreRejected(t *testing.T) {
 		{Endpoint: local}, {Location: "s3://b", Endpoint: local}, {Location: "bucket/p", Endpoint: local},
 		{Location: "s3://bucket/../p", Endpoint: local}, {Location: "s3://bucket", Endpoint: "127.0.0.1:1"},
 		{Location: "s3://bucket", Endpoint: local + "/path"}, {Location: "s3://bucket", Endpoint: "http://ann:s3cret@127.0.0.1:1"},
+		{Location: "s3://bucket", Endpoint: local, VirtualHost: true},
 		{Location: "s3://bucket", Endpoint: local, TLS: &tls.Config{MinVersion: tls.VersionTLS12}},
 	} {
 		if _, err := s3.Open(o); err == nil || strings.Contains(err.Error(), "s3cret") {
