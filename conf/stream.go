@@ -72,10 +72,17 @@ type JetStream struct {
 	User                   string // "" = none
 	Password, PasswordFile string // one of them if User is set
 	CredentialsFile        string // instead of User; "" = none
+	Token, TokenFile       string // one of them, instead of User; "" = none
+
+	Domain   string // "" = that of the connected server
+	MaxBytes int64  // 0 = the stream's limit is left as it is
 }
 
 // safeReplicas is the smallest number of replicas that survives the loss of a server.
 const safeReplicas = 3
+
+// minStreamBytes is the smallest limit of a stream.
+const minStreamBytes = 1 << 20
 
 func (j *JetStream) keys() []Key {
 	return []Key{
@@ -85,6 +92,13 @@ func (j *JetStream) keys() []Key {
 			setting: serversSetting{wordsSetting{p: &j.Servers}}},
 		{Name: "stream", Default: "", Doc: "Name of the stream, which the first node creates. Empty = `KAMAITACHI_` and `cluster.name`.",
 			setting: textSetting{&j.Stream, false, "a name"}},
+		{Name: "domain", Default: "", Doc: "JetStream domain of the stream, if `servers` are leaf nodes outside it. The node then " +
+			"publishes its requests to `$JS.DOMAIN.API.>`. Empty = that of the servers.",
+			setting: textSetting{&j.Domain, false, "a name"}},
+		{Name: "max_bytes", Default: "0", Doc: "Maximum size of the stream, at least 1MiB; the same on every node. Set it below " +
+			"`max_file_store` of the servers, so that [a full stream](checkpoints.md#a-full-stream) recovers by itself. 0 = a new " +
+			"stream has no limit, and an existing one keeps its own.",
+			setting: sizeSetting{&j.MaxBytes, 0, 1 << 50}},
 		{Name: "replicas", Default: "3", Doc: "Number of servers that store a new stream. Fewer than three requires `allow_unsafe`.",
 			setting: countSetting{&j.Replicas, 1, 5}},
 		{Name: "allow_unsafe", Default: "false", Doc: "For a trial: accept fewer than three replicas, memory storage, asynchronous " +
@@ -108,6 +122,12 @@ func (j *JetStream) keys() []Key {
 		{Name: "credentials_file", Default: "", Doc: "NATS credentials file (a JWT and a seed), instead of `user`. It is reloaded for " +
 			"each connection.",
 			setting: textSetting{&j.CredentialsFile, false, "a file"}},
+		{Name: "token", Default: "", Secret: true, Doc: "NATS token, instead of `user`. Do not pass it with `-set`: other users can see " +
+			"a command line.",
+			setting: textSetting{&j.Token, false, "a token"}},
+		{Name: "token_file", Default: "", Doc: "File with the NATS token, instead of `token`. It must not be world-readable, and is " +
+			"read at startup.",
+			setting: textSetting{&j.TokenFile, false, "a file"}},
 	}
 }
 
@@ -137,6 +157,16 @@ func (j *JetStream) Validate() error {
 	case len(j.Stream) > maxStreamName || notInStreamName.MatchString(j.Stream):
 		return &Error{Section: "jetstream", Key: "stream", Value: j.Stream,
 			Err: fmt.Errorf("%w: expected up to %d ASCII letters, digits, hyphens and underscores", ErrBadValue, maxStreamName)}
+	case strings.ContainsAny(j.Domain, " \t.*>"):
+		return &Error{Section: "jetstream", Key: "domain", Value: j.Domain,
+			Err: fmt.Errorf("%w: expected a name without spaces, dots and wildcards", ErrBadValue)}
+	case 0 < j.MaxBytes && j.MaxBytes < minStreamBytes:
+		return &Error{Section: "jetstream", Key: "max_bytes", Value: formatSize(j.MaxBytes),
+			Err: fmt.Errorf("%w: expected 0, or at least %s", ErrBadValue, formatSize(minStreamBytes))}
+	case j.Token != "" && j.TokenFile != "":
+		return conflict("jetstream", "token", "", "token_file is also set; set only one of them")
+	case j.Token+j.TokenFile != "" && j.User+j.CredentialsFile != "":
+		return conflict("jetstream", "token", "", "user or credentials_file is also set; set only one kind of credentials")
 	case j.Replicas < safeReplicas && !j.AllowUnsafe:
 		return conflict("jetstream", "replicas", fmt.Sprint(j.Replicas), "fewer than three replicas do not survive the loss of a server; "+
 			"for a trial, set allow_unsafe = true")
@@ -193,6 +223,8 @@ type Checkpoint struct {
 
 	AccessKey                string
 	SecretKey, SecretKeyFile string // one of them if AccessKey is set
+
+	VirtualHost bool
 }
 
 func (c *Checkpoint) keys() []Key {
@@ -200,13 +232,19 @@ func (c *Checkpoint) keys() []Key {
 		{Name: "location", Default: "", Doc: "Where checkpoints are stored: `s3://BUCKET/PREFIX`, or a directory that all nodes " +
 			"share. Empty = none: the log is never trimmed, a new node replays all of it, and backups cannot be restored.",
 			setting: urlSetting{textSetting{&c.Location, false, "a URL or a directory"}}},
-		{Name: "every", Default: "10m", Doc: "Time between the checkpoints of a shard, while the log grows.",
+		{Name: "every", Default: "10m", Doc: "Time between the checkpoints of a shard, while the log grows. They come sooner as " +
+			"the stream fills.",
 			setting: timeSetting{&c.Every, "s", 100 * time.Millisecond, 7 * 24 * time.Hour}},
 		{Name: "keep", Default: "2", Doc: "Number of checkpoints retained for each shard.",
 			setting: countSetting{&c.Keep, 2, 1000}},
 		{Name: "endpoint", Default: "", Doc: "URL of the S3 server; it is unencrypted only with `http://`. Empty = Amazon S3.",
 			setting: urlSetting{textSetting{&c.Endpoint, false, "a URL"}}},
-		{Name: "region", Default: "", Doc: "Region of the bucket. Empty = `us-east-1`.", setting: textSetting{&c.Region, false, "a name"}},
+		{Name: "region", Default: "", Doc: "Region of the bucket. Empty = the one that an Amazon `endpoint` or the server " +
+			"names, or else `us-east-1`.",
+			setting: textSetting{&c.Region, false, "a name"}},
+		{Name: "virtual_host", Default: "false", Doc: "Address the bucket as `BUCKET.HOST` instead of `HOST/BUCKET`. For Amazon, Google " +
+			"and Aliyun this is automatic.",
+			setting: boolSetting{&c.VirtualHost}},
 		{Name: "ca_file", Default: "", Doc: "CA certificates (PEM) used to verify the S3 server. Empty = the system's trusted CAs.",
 			setting: textSetting{&c.CAFile, false, "a file"}},
 		{Name: "access_key", Default: "", Doc: "Access key ID for S3. Empty = anonymous.", setting: textSetting{&c.AccessKey, false, "a name"}},

@@ -200,6 +200,9 @@ func (s *streamMember) appendMembers(list protocol.StatList) protocol.StatList {
 		stat("stream_last_index", st.Last),
 		stat("stream_lag", st.Last-st.Applied),
 		stat("stream_unusable", flag[st.Problem != nil]),
+		stat("stream_full", flag[st.Space.Full != nil]),
+		stat("stream_bytes", st.Space.Bytes),
+		stat("stream_limit_bytes", st.Space.Limit),
 		stat("stream_unsafe", flag[st.Risks != ""]),
 		stat("stream_reopened", st.Reopened),
 		stat(statWriteLevel, replica.MaxWriteLevel()),
@@ -218,5 +221,7 @@ func (s *streamMember) appendMembers(list protocol.StatList) protocol.StatList {
 		stat("checkpoint_failing", flag[c.Err != nil]),
 		stat("checkpoints_saved", c.Saved),
 		stat("checkpoints_failed", c.Failed),
+		stat("checkpoints_damaged", c.Damaged),
+		stat("checkpoint_uploaded_bytes", c.Uploaded),
 	)
 }

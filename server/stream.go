@@ -113,12 +113,15 @@ func (o *Options) openStream(st *state.State) (replica.Log, error) {
 		return nil, fmt.Errorf("open the node in %s: %w", o.Dir, err)
 	}
 	if limit := log.MaxWrite(); cmp.Or(o.Limits.MaxRequest, protocol.DefaultMaxRequest) > limit {
-		o.Logger.Warn("the limit on requests is lowered to fit the records of the log; raise max_payload of the NATS servers",
-			"max_request", limit)
+		o.Logger.Warn("the limit on requests is lowered to fit the records of the log; raise max_payload of the NATS servers or "+
+			"jetstream.max_bytes", "max_request", limit)
 		o.Limits.MaxRequest = limit
 	}
 	if risks := log.Status().Risks; risks != "" {
 		o.Logger.Warn("the stream has unsafe settings, which allow_unsafe permits; use it only for a trial", "settings", risks)
+	}
+	if warnings := log.Status().Warnings; warnings != "" {
+		o.Logger.Warn("the stream cannot recover by itself if it fills", "settings", warnings)
 	}
 	return log, nil
 }

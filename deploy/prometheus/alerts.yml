@@ -22,12 +22,17 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} is {{ $value }} entries behind the master"}
-      # The next four concern a cluster on JetStream.
+      # The next five concern a cluster on JetStream.
       - alert: KamaitachiStreamUnusable
-        expr: kamaitachi_stream_unusable == 1
+        expr: kamaitachi_stream_unusable == 1 unless kamaitachi_stream_full == 1
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} cannot use its log and rejects writes"}
+      - alert: KamaitachiStreamFull
+        expr: kamaitachi_stream_full == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} rejects writes because the stream is full"}
       - alert: KamaitachiStreamBehind
         expr: kamaitachi_stream_lag_entries > 1000
         for: 2m

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/nats-io/nats.go"
@@ -14,6 +15,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 	"github.com/kamaitachi/kamaitachi/internal/test/natstest"
 	"github.com/kamaitachi/kamaitachi/internal/test/testcerts"
+	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 	"github.com/kamaitachi/kamaitachi/server/stream"
 )
 
@@ -97,5 +99,32 @@ func TestCredentialsFile(t *testing.T) {
 	w.driver.CredentialsFile = file
 	if !w.filled(stream.Options{}).has("s2", 2) {
 		t.Error("the node lacks its write")
+	}
+}
+
+func TestTokens(t *testing.T) {
+	w := newWorld(t, natstest.Options{Config: "authorization { token: s3cret, timeout: 30 }", Client: []nats.Option{nats.Token("s3cret")}})
+	w.driver.Token = "wrong"
+	w.wantError(w.failure("", stream.Options{}), stream.ErrAccess)
+	w.driver.Token = "s3cret"
+	w.wantSame(w.filled(stream.Options{}), w.open("", stream.Options{}))
+}
+
+func TestAStreamInAnotherDomain(t *testing.T) {
+	link := testport.Address(t)
+	w := newWorld(t, natstest.Options{JetStream: "domain: hub", Config: fmt.Sprintf("leafnodes { listen: %q }", link)})
+	leaf := natstest.StartWith(t, natstest.Options{JetStream: "domain: leaf",
+		Config: fmt.Sprintf("server_name: leaf\nleafnodes { remotes: [{url: %q}] }", "nats://"+link)})
+	w.driver.Servers, w.driver.Domain = leaf.URLs(), "hub"
+	n := w.filled(stream.Options{})
+	w.wantSame(n, w.open("", stream.Options{}))
+	w.must(w.newDriver().Trim(t.Context(), 3))
+	if first := w.admin().CachedInfo().State.FirstSeq; first != 3 {
+		t.Errorf("the stream of the hub begins at %d", first)
+	}
+	w.wantError(w.newDriver().Follow(t.Context(), 1, nil), stream.ErrTrimmed) // which takes a request to the leader
+	w.driver.Domain = "other"
+	if _, err := w.newDriver().Check(t.Context()); !strings.Contains(fmt.Sprint(err), "jetstream.domain") {
+		t.Errorf("an unknown domain: %v", err)
 	}
 }

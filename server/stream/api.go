@@ -54,6 +54,9 @@ type Info struct {
 	Service string // "jetstream"
 	Name    string
 	Risks   string // unsafe settings that the latest Check tolerated; "" = none
+	// Warnings are settings, found by the latest Check, under which a full stream cannot recover.
+	Warnings string
+	Space    Space // as of the latest Bounds or Append
 }
 
 // Keeper stores checkpoints of the state outside the node. Errors of Recover and Install stop the
@@ -72,6 +75,14 @@ type Keeper interface {
 	Status() KeeperStatus
 }
 
+// Host is the log as its Keeper sees it. Open passes it to a Keeper with a method Attach(Host).
+type Host interface {
+	// Allow is the version gate: it returns nil if every node reads the formats of a write level.
+	Allow(ctx context.Context, level uint64) error
+	// Status is Log.Status.
+	Status() Status
+}
+
 // KeeperStatus describes the checkpoints of a node's shard.
 type KeeperStatus struct {
 	Index         uint64    // of the newest one; 0 = there is none
@@ -79,6 +90,8 @@ type KeeperStatus struct {
 	Bytes         int64     // its size
 	Saved, Failed uint64    // attempts of this process
 	Err           error     // of the latest attempt
+	Uploaded      int64     // bytes of files that this process has uploaded
+	Damaged       uint64    // checkpoints that this process has found damaged
 }
 
 // Errors for errors.Is.
@@ -103,6 +116,8 @@ var (
 	ErrAccess = errors.New("access was denied")
 	// ErrNoStream: the stream does not exist.
 	ErrNoStream = errors.New("the stream does not exist")
+	// ErrFull: the stream has no room for a record.
+	ErrFull = errors.New("the stream is full")
 	// ErrNotStored: a record is certainly not in the stream.
 	ErrNotStored = errors.New("the record was not stored")
 )

@@ -66,7 +66,7 @@ func (l *Log) appendGroup(group replica.Group) {
 	if limit := int(l.maxRecord.Load()); len(record) > limit {
 		if len(writes) == 1 {
 			group.Fail(protocol.Errorf(protocol.CodeTooLarge, "the write takes %d bytes in the log, whose records are limited to %d; "+
-				"write fewer rows at once, or raise max_payload of the NATS servers", len(record), limit))
+				"write fewer rows at once, or raise max_payload of the NATS servers or jetstream.max_bytes", len(record), limit))
 			return
 		}
 		first, second := group.Halves()
@@ -104,10 +104,12 @@ func (l *Log) submit(ctx context.Context, h header, record []byte) (result, erro
 	l.waiting[h.Nonce] = done
 	l.mu.Unlock()
 	defer l.deliver(h.Nonce, result{}) // forgets the nonce
-	index, err := l.o.Driver.Append(ctx, h.seal(record))
+	index, err := l.store(ctx, h.seal(record))
 	switch {
 	case len(done) > 0: // even if the acknowledgement was lost
 		return <-done, nil
+	case errors.Is(err, ErrNotStored) && errors.Is(err, ErrFull):
+		return result{}, l.errFull(err)
 	case errors.Is(err, ErrNotStored):
 		return result{}, errUnavailable(l.named(err))
 	case err != nil:

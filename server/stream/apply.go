@@ -204,6 +204,7 @@ func (l *Log) commit(batch []step) error {
 		l.o.OnHold(last.at.index)
 	}
 	for i := range entries {
+		l.applied.Add(int64(headerSize + len(batch[i].payload)))
 		entries[i].Recycle() // the machine keeps nothing of them
 		l.deliver(batch[i].Nonce, result{entries[i].Index, outcomes[i], entries[i].Writes})
 	}

@@ -220,7 +220,7 @@ func TestSettingsAreWatchedAndAFullStreamRejectsWrites(t *testing.T) {
 	n.write(put("last", 1))
 	over := put("over", 1)
 	_, err = n.Append(t.Context(), &over)
-	w.wantError(err, protocol.ErrUnavailable, "nothing was written", "maximum messages")
+	w.wantError(err, protocol.ErrDiskFull, "nothing was written", "maximum messages", "set checkpoint.location")
 }
 
 var update = flag.Bool("update", false, "write the fixture of the current format")

@@ -48,6 +48,7 @@ type Log struct {
 	queue     *replica.Queue
 	maxRecord atomic.Int64
 	level     atomic.Uint64 // the highest in the stream; 0 = none above baseLevel
+	applied   atomic.Int64  // Status.AppliedBytes
 
 	ctx     context.Context // ends with Close or a failure
 	cancel  context.CancelFunc
@@ -93,6 +94,10 @@ func Open(o Options) (*Log, error) {
 	l.sending.Go(l.send)
 	l.running.Go(l.run)
 	l.running.Go(l.watch)
+	l.running.Go(l.resize)
+	if k, ok := o.Keeper.(interface{ Attach(Host) }); ok {
+		k.Attach(host{l})
+	}
 	if o.Keeper != nil {
 		l.running.Go(func() { o.Keeper.Run(l.ctx, l.trim) })
 	}

@@ -2,8 +2,11 @@ package stream
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/server/replica"
 )
 
 // health is what a Log knows about the stream and its own progress.
@@ -100,7 +103,9 @@ func (l *Log) obstacle(h *health) error {
 // Writable returns the error with which Append would reject any write now, or nil.
 func (l *Log) Writable() error {
 	h := l.current()
-	if err := l.obstacle(&h); err != nil {
+	if err := l.obstacle(&h); errors.Is(err, ErrFull) {
+		return fmt.Errorf("%w: %w", replica.ErrDiskFull, err)
+	} else if err != nil {
 		return errUnavailable(err)
 	}
 	return nil
@@ -123,13 +128,16 @@ type Status struct {
 	Reopened    uint64        // times the reader was reopened
 	Problem     error         // why the stream cannot be written; nil = it can
 	Checkpoints *KeeperStatus // nil = there are none
+	// AppliedBytes is the size of the records that this process has applied.
+	AppliedBytes int64
 }
 
 // Status returns the current view, without contacting the service.
 func (l *Log) Status() Status {
 	h := l.current()
 	s := Status{Info: l.o.Driver.Info(), First: h.first, Last: max(h.last, h.at.index), Applied: h.at.index, Reopened: h.reopened,
-		Problem: l.problem(&h)}
+		AppliedBytes: l.applied.Load()}
+	s.Problem = cmp.Or(l.problem(&h), l.explainFull(s.Space.Full))
 	if l.o.Keeper != nil {
 		checkpoints := l.o.Keeper.Status()
 		s.Checkpoints = &checkpoints

@@ -49,6 +49,11 @@ func (l *Log) report(h *health) {
 	} else {
 		l.lines.Ended("unusable", "the log is usable again")
 	}
+	if err := l.explainFull(l.o.Driver.Info().Space.Full); err != nil {
+		l.lines.Warn("full", "the stream is full; reads continue, and writes fail", "error", err)
+	} else {
+		l.lines.Ended("full", "the stream has room again")
+	}
 	if err := h.unready(); err != nil && h.caughtUp {
 		l.lines.Warn("unready", "the node serves no queries", "reason", err)
 	} else {

@@ -78,6 +78,9 @@ func checkAccess(c *conf.Config) error {
 		}
 	}
 	if c.OnJetStream() {
+		if _, err := NATSToken(&c.JetStream); err != nil {
+			return err
+		}
 		if _, _, err := NATSAccess(&c.JetStream); err != nil {
 			return err
 		}

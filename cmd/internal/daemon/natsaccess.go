@@ -30,3 +30,15 @@ func NATSAccess(j *conf.JetStream) (config *tls.Config, password string, err err
 	}
 	return config, password, nil
 }
+
+// NATSToken returns the token of [jetstream], or "".
+func NATSToken(j *conf.JetStream) (string, error) {
+	if j.TokenFile == "" {
+		return j.Token, nil
+	}
+	token, err := auth.ReadPassword(j.TokenFile)
+	if err != nil {
+		return "", fmt.Errorf("[jetstream] token_file: %w", err)
+	}
+	return token, nil
+}

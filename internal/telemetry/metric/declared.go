@@ -69,7 +69,11 @@ var declared = []Metric{
 	{Stat: "stream_first_index", Help: "Index of the oldest record in the stream."},
 	{Stat: "stream_last_index", Help: "Index of the newest record in the stream."},
 	{Stat: "stream_lag", Name: "stream_lag_entries", Help: "Records of the stream that this node has not applied."},
-	{Stat: "stream_unusable", Help: "1 if the node rejects writes because the stream is unreachable, lacks records or has unsafe settings."},
+	{Stat: "stream_unusable", Help: "1 if the node rejects writes because the stream is unreachable or full, lacks records or has " +
+		"unsafe settings."},
+	{Stat: "stream_full", Help: "1 if the stream has rejected a write for lack of room, and has gained none since."},
+	{Stat: "stream_bytes", Help: "Size of the records in the stream."},
+	{Stat: "stream_limit_bytes", Help: "Size at which the stream is expected to be full; 0 = unknown."},
 	{Stat: "stream_unsafe", Help: "1 if the stream has unsafe settings that allow_unsafe permits."},
 	{Stat: "stream_reopened", Name: "stream_reopened_total", Kind: Counter, Help: "Times the reader of the stream was reopened after " +
 		"a reconnect, an election, a gap or a stall."},
@@ -81,6 +85,10 @@ var declared = []Metric{
 	{Stat: "checkpoints_saved", Name: "checkpoints_saved_total", Kind: Counter, Sum: true, Help: "Checkpoints that this node has saved."},
 	{Stat: "checkpoints_failed", Name: "checkpoints_failed_total", Kind: Counter, Sum: true, Help: "Failed attempts of this node to " +
 		"save a checkpoint or trim the log."},
+	{Stat: "checkpoints_damaged", Name: "checkpoints_damaged_total", Kind: Counter, Sum: true, Help: "Checkpoints that this node has " +
+		"found damaged."},
+	{Stat: "checkpoint_uploaded_bytes", Name: "checkpoint_uploaded_bytes_total", Kind: Counter, Sum: true, Help: "Size of the " +
+		"checkpoint files that this node has uploaded."},
 
 	// disk
 	{Stat: "disk_free_bytes", Help: "Free space on the file system of the data directory."},

@@ -30,6 +30,7 @@ type Options struct {
 	Servers    int           // default 1, which is not clustered
 	MaxPayload string        // default "8MB"
 	Config     string        // more lines for each server's configuration
+	JetStream  string        // more lines for its block jetstream
 	Client     []nats.Option // what a client needs to connect under Config
 }
 
@@ -82,8 +83,8 @@ func (c *Cluster) end() {
 }
 
 func (c *Cluster) config(s *server) string {
-	text := fmt.Sprintf("server_name: %s\nlisten: %q\nmax_payload: %s\njetstream { store_dir: %q, sync_interval: always }\n%s\n",
-		s.name, s.client, cmp.Or(c.o.MaxPayload, "8MB"), s.dir, c.o.Config)
+	text := fmt.Sprintf("server_name: %s\nlisten: %q\nmax_payload: %s\njetstream { store_dir: %q, sync_interval: always\n%s\n}\n%s\n",
+		s.name, s.client, cmp.Or(c.o.MaxPayload, "8MB"), s.dir, c.o.JetStream, c.o.Config)
 	if len(c.servers) == 1 {
 		return text
 	}
@@ -145,6 +146,9 @@ func (c *Cluster) Restart(i int) {
 		return err
 	})
 }
+
+// SetJetStream changes Options.JetStream for servers that are restarted later.
+func (c *Cluster) SetJetStream(lines string) { c.o.JetStream = lines }
 
 // Dir returns the directory with the data of a server.
 func (c *Cluster) Dir(i int) string { return filepath.Join(c.servers[i].dir, "jetstream") }

@@ -12,6 +12,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -24,7 +25,8 @@ var ErrExists = errors.New("the object exists")
 type Bucket interface {
 	// Put stores size bytes, replacing any object of that name.
 	Put(ctx context.Context, name string, r io.Reader, size int64) error
-	// Create stores an object unless the name is taken; the error then wraps ErrExists.
+	// Create stores an object unless the name is taken; the error then wraps ErrExists. If the
+	// store has no conditional writes, it wraps errors.ErrUnsupported.
 	Create(ctx context.Context, name string, data []byte) error
 	// Get reads an object. The error wraps fs.ErrNotExist if the object, but not the bucket, is
 	// missing.
@@ -38,8 +40,8 @@ type Bucket interface {
 // directory is a Bucket in a file system.
 type directory string
 
-// Dir returns the bucket in a directory, which it creates if necessary. The file system must
-// support hard links.
+// Dir returns the bucket in a directory, which it creates if necessary. Its conditional writes
+// are hard links.
 func Dir(path string) (Bucket, error) {
 	root, err := filepath.Abs(path)
 	if err == nil {
@@ -75,9 +77,15 @@ func (d directory) Create(ctx context.Context, name string, data []byte) error {
 		if errors.Is(err, fs.ErrExist) {
 			return fmt.Errorf("%s: %w", target, ErrExists)
 		}
+		if errors.Is(err, syscall.EPERM) { // how Linux reports a file system without hard links
+			return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
+		}
 		return err
 	})
 }
+
+// createAttempts allows for other nodes, which remove a folder whenever they have emptied it.
+const createAttempts = 10
 
 // write fills a temporary file, which commit then gives the name of the object. One that a crash
 // leaves is listed beside the object, and deleted with it.
@@ -86,15 +94,17 @@ func (d directory) write(ctx context.Context, name string, r io.Reader, size int
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(target), 0o700); err != nil {
-		return err
-	}
 	temporary := target + "." + rand.Text() + ".tmp"
 	defer os.Remove(temporary)
-	err = writeFile(temporary, func(w io.Writer) error {
-		_, err := io.CopyN(w, r, size)
-		return err
-	})
+	for attempt, opened := 0, false; attempt < createAttempts && !opened; attempt++ {
+		if err = os.MkdirAll(filepath.Dir(target), 0o700); err == nil {
+			err = writeFile(temporary, func(w io.Writer) error {
+				opened = true
+				_, err := io.CopyN(w, r, size)
+				return err
+			})
+		}
+	}
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -26,12 +27,16 @@ func (o oneObject) Get(context.Context, string) (io.ReadCloser, error) {
 // A manifest is rejected with its cause, or names distinct files directly inside its folder.
 func FuzzManifest(f *testing.F) {
 	const cluster = "00112233445566778899aabbccddeeff"
-	fixture, err := os.ReadFile("testdata/format-1/" + cluster + "/shard-1-of-2/00000000000000000003.json")
-	if err != nil {
-		f.Fatal(err)
+	fixtures, _ := filepath.Glob("testdata/format-*/" + cluster + "/shard-1-of-2/*.json")
+	for _, name := range fixtures {
+		fixture, err := os.ReadFile(name)
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(fixture)
+		f.Add(bytes.Replace(fixture, []byte("DURABLE"), []byte("../DURABLE"), 1))
+		f.Add(bytes.Replace(fixture, []byte(`"sha256": "`), []byte(`"sha256": "../`), 1))
 	}
-	f.Add(fixture)
-	f.Add(bytes.Replace(fixture, []byte("DURABLE"), []byte("../DURABLE"), 1))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		k := &Keeper{o: Options{Bucket: oneObject{content: text}}, shard: 1, shards: 2}
 		m, err := k.readManifest(t.Context(), cluster, "manifest")
@@ -41,10 +46,15 @@ func FuzzManifest(f *testing.F) {
 			}
 			return
 		}
+		for _, o := range m.objects("shard") {
+			if folder := path.Dir(o.name); path.Dir(folder) != "shard" && folder != sharedFolder(cluster, 1, 2) || o.Size < 0 {
+				t.Fatalf("accepted %+v", o)
+			}
+		}
 		seen := map[string]bool{}
 		for _, file := range m.Files {
-			name := path.Join("shard", m.Folder, file.Name)
-			if path.Dir(path.Dir(name)) != "shard" || seen[name] || file.Size < 0 {
+			name := path.Join("store", file.Name)
+			if path.Dir(name) != "store" || seen[name] || file.Size < 0 {
 				t.Fatalf("accepted %q with %d bytes", name, file.Size)
 			}
 			seen[name] = true

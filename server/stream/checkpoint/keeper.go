@@ -1,19 +1,22 @@
 // Package checkpoint keeps copies of each shard's store in an object store, so that the log can be
 // trimmed and a node with an empty disk need not replay all of it. The objects are:
 //
-//	CLUSTER/shard-K-of-N/INDEX-TOKEN/FILE   the files of a store; INDEX has 20 digits
-//	CLUSTER/shard-K-of-N/INDEX.json         their manifest
-//	CLUSTER/shard-K-of-N/INDEX.damaged      written by a node that could not load them
+//	CLUSTER/shard-K-of-N/INDEX.json         the manifest of a store; INDEX has 20 digits
+//	CLUSTER/shard-K-of-N/INDEX-TOKEN/FILE   its files, in format 1
+//	CLUSTER/files/shard-K-of-N/SHA256       its files, in format 2, which checkpoints share
+//	CLUSTER/shard-K-of-N/INDEX.damaged      written by a node that found one of them damaged
+//	CLUSTER/shard-K-of-N/INDEX.verified     written by a node that read them all (trim.go)
+//	CLUSTER/leases/shard-K-of-N/NODE.KIND   an upload or a deletion in progress (lease.go)
 //	CLUSTER/staged/NAME/shard-K-of-N/FILE   a share of a backup that is being restored
 //	CLUSTER/staged/NAME/shard-K-of-N.json   its manifest
 //	CLUSTER/staged/NAME/installed-INDEX     the index of the record that installs it
 //
 // A manifest is written last, only if absent, and only after all its files were read back and
 // compared. It is deleted first. A checkpoint therefore exists exactly while its manifest does.
-// Checkpoints share no objects, so damage to one never affects another.
+// Damage to a shared file affects several checkpoints, so nodes keep reading them (audit.go).
 //
-// Nodes do not coordinate. Each saves when its shard's newest checkpoint is old enough, and each
-// trims the log before the second newest checkpoint of every shard.
+// No node leads. Each saves when its shard needs a checkpoint (schedule.go), and each trims the log
+// before the second newest checkpoint of every shard, or before the newest if the stream is full.
 package checkpoint
 
 import (
@@ -60,6 +63,7 @@ type Keeper struct {
 	scratch       string
 	shard, shards int
 	lines         *throttle.Log
+	host          stream.Host // nil = not attached
 
 	mu     sync.Mutex
 	status stream.KeeperStatus
@@ -80,6 +84,10 @@ func New(o Options, st *state.State, dir string, share protocol.Share) *Keeper {
 	return k
 }
 
+// Attach connects the keeper to its log; stream.Open calls it before Run. Without it, checkpoints
+// have format 1 and are saved by time alone.
+func (k *Keeper) Attach(host stream.Host) { k.host = host }
+
 // Status implements stream.Keeper.
 func (k *Keeper) Status() stream.KeeperStatus {
 	k.mu.Lock()
@@ -94,7 +102,9 @@ func (k *Keeper) update(change func(*stream.KeeperStatus)) {
 }
 
 // shardName returns the folder of a shard.
-func (k *Keeper) shardName(shard int) string { return fmt.Sprintf("shard-%d-of-%d", shard, k.shards) }
+func (k *Keeper) shardName(shard int) string { return shardName(shard, k.shards) }
+
+func shardName(shard, shards int) string { return fmt.Sprintf("shard-%d-of-%d", shard, shards) }
 
 // address returns the name of an object as an operator would look for it.
 func (k *Keeper) address(name string) string {

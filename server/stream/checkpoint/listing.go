@@ -78,3 +78,16 @@ func (e entries) unfinished(after uint64) (objects int) {
 	}
 	return objects
 }
+
+// damagedAfter reports whether a checkpoint after an index is known to be damaged.
+func (e entries) damagedAfter(index uint64) bool {
+	return slices.ContainsFunc(e, func(one *entry) bool { return one.index > index && one.complete && one.damaged })
+}
+
+func setOf(names []string) map[string]bool {
+	set := make(map[string]bool, len(names))
+	for _, name := range names {
+		set[name] = true
+	}
+	return set
+}

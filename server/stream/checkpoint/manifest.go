@@ -16,12 +16,15 @@ import (
 )
 
 const (
-	format = 1
+	wholeFormat  = 1 // each checkpoint has a folder with all its files
+	sharedFormat = 2 // the checkpoints of a shard share files, which are named by their hashes
+
 	// maxManifest bounds the size of a manifest, which takes about 130 bytes for each file.
 	maxManifest = 64 << 20
 
 	manifestSuffix = ".json"
 	damagedSuffix  = ".damaged"
+	verifiedSuffix = ".verified"
 )
 
 // manifest describes the files of one store.
@@ -32,13 +35,19 @@ type manifest struct {
 	Shards  int       `json:"shards"`
 	Index   uint64    `json:"index"`
 	Time    time.Time `json:"time"`
-	Node    string    `json:"node"`   // that saved it
-	Folder  string    `json:"folder"` // of the files, beside the manifest
+	Node    string    `json:"node"`             // that saved it
+	Folder  string    `json:"folder,omitempty"` // whole format: of the files, beside the manifest
+	ID      string    `json:"id,omitempty"`     // shared format: random
 	Files   []file    `json:"files"`
 }
 
 type file struct {
-	Name   string `json:"name"`
+	Name string `json:"name"`
+	content
+	Parts []content `json:"parts,omitempty"` // shared format: its objects, if there are several
+}
+
+type content struct {
 	Size   int64  `json:"size"`
 	SHA256 string `json:"sha256"`
 }
@@ -55,16 +64,32 @@ func (m *manifest) wellFormed() bool {
 	plain := func(name string) bool {
 		return name != "." && filepath.IsLocal(name) && !strings.ContainsAny(name, "/\\\x00")
 	}
+	named := m.Format == wholeFormat && plain(m.Folder) || m.Format == sharedFormat && m.ID != ""
 	seen := map[string]bool{}
-	return plain(m.Folder) && len(m.Files) > 0 && !slices.ContainsFunc(m.Files, func(f file) bool {
+	return named && len(m.Files) > 0 && !slices.ContainsFunc(m.Files, func(f file) bool {
 		repeated := seen[f.Name]
 		seen[f.Name] = true
-		return repeated || !plain(f.Name) || f.Size < 0
+		return repeated || !plain(f.Name) || f.Size < 0 || m.Format == sharedFormat && !f.validObjects()
 	})
 }
 
-// readManifest returns a manifest, which must be of this node's cluster and shard.
-func (k *Keeper) readManifest(ctx context.Context, cluster, name string) (*manifest, error) {
+// validObjects reports whether a file of the shared format consists of objects named by hashes.
+func (f *file) validObjects() bool {
+	left := f.Size
+	for _, p := range f.Parts {
+		if !isHash(p.SHA256) || p.Size <= 0 || p.Size > left {
+			return false
+		}
+		left -= p.Size
+	}
+	return isHash(f.SHA256) && (len(f.Parts) == 0 || left == 0)
+}
+
+// upload returns what distinguishes manifests of the same index.
+func (m *manifest) upload() string { return m.Folder + m.ID }
+
+// readSmall returns up to maxManifest bytes of an object.
+func (k *Keeper) readSmall(ctx context.Context, name string) ([]byte, error) {
 	r, err := k.o.Bucket.Get(ctx, name)
 	if err != nil {
 		return nil, err
@@ -74,16 +99,29 @@ func (k *Keeper) readManifest(ctx context.Context, cluster, name string) (*manif
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", k.address(name), err)
 	}
+	return text, nil
+}
+
+// readManifest returns a manifest, which must be of this node's cluster and shard.
+func (k *Keeper) readManifest(ctx context.Context, cluster, name string) (*manifest, error) {
+	return k.readManifestOf(ctx, cluster, k.shard, name)
+}
+
+func (k *Keeper) readManifestOf(ctx context.Context, cluster string, shard int, name string) (*manifest, error) {
+	text, err := k.readSmall(ctx, name)
+	if err != nil {
+		return nil, err
+	}
 	m := &manifest{}
 	switch err := json.Unmarshal(text, m); {
-	case m.Format > format:
+	case m.Format > sharedFormat:
 		return nil, fmt.Errorf("%w: %s has format %d, and this program reads %d; upgrade this node", stream.ErrNewer, k.address(name),
-			m.Format, format)
+			m.Format, sharedFormat)
 	case err != nil:
 		return nil, fmt.Errorf("%w: %s is not a manifest: %w", stream.ErrDamaged, k.address(name), err)
-	case m.Format != format || !m.wellFormed():
+	case !m.wellFormed():
 		return nil, fmt.Errorf("%w: %s has no valid format or list of files", stream.ErrDamaged, k.address(name))
-	case m.Cluster != cluster || m.Shard != k.shard || m.Shards != k.shards:
+	case m.Cluster != cluster || m.Shard != shard || m.Shards != k.shards:
 		return nil, fmt.Errorf("%w: %s describes shard %d of %d of cluster %.40q", stream.ErrForeign, k.address(name), m.Shard, m.Shards,
 			m.Cluster)
 	}
@@ -92,9 +130,9 @@ func (k *Keeper) readManifest(ctx context.Context, cluster, name string) (*manif
 
 // current reports whether a manifest is still in the bucket.
 func (k *Keeper) current(ctx context.Context, name string, m *manifest) (bool, error) {
-	stored, err := k.readManifest(ctx, m.Cluster, name)
+	stored, err := k.readManifestOf(ctx, m.Cluster, m.Shard, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	return err == nil && stored.Folder == m.Folder, err
+	return err == nil && stored.upload() == m.upload(), err
 }

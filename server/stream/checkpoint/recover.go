@@ -36,7 +36,9 @@ func (k *Keeper) Recover(ctx context.Context, cluster string, atLeast uint64) er
 		case errors.Is(err, fs.ErrNotExist):
 			return fmt.Errorf("checkpoint %d: %w", e.index, errPruned)
 		case errors.Is(err, stream.ErrDamaged), errors.Is(err, stream.ErrForeign):
-			k.markDamaged(ctx, e, err)
+			if err := k.markDamaged(ctx, e, err); err != nil {
+				k.o.Logger.Warn("cannot mark a checkpoint as damaged", "index", e.index, "error", err)
+			}
 		case !errors.Is(err, stream.ErrNewer):
 			return fmt.Errorf("checkpoint %d: %w", e.index, err)
 		}
@@ -55,11 +57,27 @@ func (k *Keeper) Recover(ctx context.Context, cluster string, atLeast uint64) er
 }
 
 // markDamaged makes the other nodes replace a checkpoint, and keep the log for the one before it.
-func (k *Keeper) markDamaged(ctx context.Context, e *entry, cause error) {
-	text := fmt.Sprintln(cause)
-	if err := k.o.Bucket.Put(ctx, e.base+damagedSuffix, strings.NewReader(text), int64(len(text))); err != nil {
-		k.o.Logger.Warn("cannot mark a checkpoint as damaged", "index", e.index, "error", err)
+func (k *Keeper) markDamaged(ctx context.Context, e *entry, cause error) error {
+	if !e.damaged {
+		k.update(func(status *stream.KeeperStatus) { status.Damaged++ })
 	}
+	e.damaged = true
+	text := fmt.Sprintln(cause)
+	return k.o.Bucket.Put(ctx, e.base+damagedSuffix, strings.NewReader(text), int64(len(text)))
+}
+
+// unlessPruned returns the error of reading a checkpoint's files. If they seemed damaged because
+// the manifest was deleted or replaced meanwhile, the result wraps fs.ErrNotExist instead.
+func (k *Keeper) unlessPruned(ctx context.Context, name string, m *manifest, err error) error {
+	if !errors.Is(err, stream.ErrDamaged) {
+		return err
+	}
+	if still, failure := k.current(ctx, name, m); failure != nil {
+		return failure
+	} else if !still {
+		return fmt.Errorf("%s: %w", k.address(name), fs.ErrNotExist)
+	}
+	return err
 }
 
 // load replaces the state with the store of a manifest. Unless they are 0, the store must have the
@@ -74,15 +92,8 @@ func (k *Keeper) load(ctx context.Context, cluster, name string, want, renumber 
 		return err
 	}
 	defer k.discard(dir)
-	if err := k.download(ctx, dir, path.Dir(name), m); errors.Is(err, stream.ErrDamaged) {
-		if still, failure := k.current(ctx, name, m); failure != nil {
-			return failure
-		} else if !still {
-			return fmt.Errorf("%s: %w", k.address(name), fs.ErrNotExist)
-		}
-		return err
-	} else if err != nil {
-		return err
+	if err := k.download(ctx, dir, path.Dir(name), m); err != nil {
+		return k.unlessPruned(ctx, name, m, err)
 	}
 	found, err := k.describe(ctx, dir, false)
 	if err == nil {

@@ -22,6 +22,7 @@ func TestRealS3IsABucket(t *testing.T) {
 		return b
 	}
 	checkpoint.CheckBucket(t, open(s3test.Location, s3test.SecretKey), 20<<20) // in several parts
+	checkpoint.CheckIncremental(t, open(s3test.Location, s3test.SecretKey))
 	// Neither may be mistaken for a lost checkpoint.
 	for says, b := range map[string]checkpoint.Bucket{"signature": open(s3test.Location, "wrong"), "bucket": open("s3://absent", s3test.SecretKey)} {
 		_, listing := b.List(t.Context(), "a/")

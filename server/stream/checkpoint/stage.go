@@ -56,7 +56,7 @@ func (k *Keeper) stage(ctx context.Context, whole, folder string, share protocol
 		return err
 	}
 	m.Folder = k.shardName(share.Shard)
-	if err := k.upload(ctx, dir, folder, m); err != nil {
+	if err := k.uploadWhole(ctx, dir, folder, m); err != nil {
 		return err
 	}
 	return k.publish(ctx, path.Join(folder, m.Folder+manifestSuffix), m)

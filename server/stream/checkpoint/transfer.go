@@ -2,8 +2,6 @@ package checkpoint
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -26,16 +24,16 @@ const (
 	cleanupWait = 5 * time.Second
 )
 
-// eachFile calls do for all files, several at once, until one fails.
-func eachFile(ctx context.Context, files []file, do func(context.Context, *file) error) error {
+// each calls do for all items, several at once, until one fails.
+func each[T any](ctx context.Context, items []T, do func(context.Context, *T) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(transfers)
-	for i := range files {
+	for i := range items {
 		g.Go(func() error {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			return do(ctx, &files[i])
+			return do(ctx, &items[i])
 		})
 	}
 	return g.Wait()
@@ -55,7 +53,8 @@ func (k *Keeper) describe(ctx context.Context, dir string, scrub bool) (*manifes
 	}
 	_, node := k.state.Identity()
 	share := st.Share()
-	m := &manifest{Format: format, Cluster: st.ClusterID(), Shard: share.Shard, Shards: max(share.Shards, 1), Index: st.Applied(), Node: node}
+	m := &manifest{Format: wholeFormat, Cluster: st.ClusterID(), Shard: share.Shard, Shards: max(share.Shards, 1),
+		Index: st.Applied(), Node: node}
 	if scrub {
 		var damaged []*store.Damage
 		if damaged, err = st.Scrub(func(int) error { return ctx.Err() }); len(damaged) > 0 {
@@ -65,48 +64,35 @@ func (k *Keeper) describe(ctx context.Context, dir string, scrub bool) (*manifes
 	return m, errors.Join(err, st.Close())
 }
 
-// upload copies the files in dir to m.Folder below parent, reads them back, and lists them in m.
-func (k *Keeper) upload(ctx context.Context, dir, parent string, m *manifest) error {
-	found, err := os.ReadDir(dir)
-	if err != nil {
+// uploadWhole lists the files in dir in m, and copies them to m.Folder below parent.
+func (k *Keeper) uploadWhole(ctx context.Context, dir, parent string, m *manifest) error {
+	if err := m.addFiles(ctx, dir); err != nil {
 		return err
 	}
-	for _, f := range found {
-		if f.Name() != "LOCK" {
-			m.Files = append(m.Files, file{Name: f.Name()})
-		}
-	}
-	err = eachFile(ctx, m.Files, func(ctx context.Context, f *file) error {
-		name := path.Join(parent, m.Folder, f.Name)
-		if err := k.put(ctx, filepath.Join(dir, f.Name), name, f); err != nil {
-			return err
-		}
-		return k.get(ctx, name, f, io.Discard)
-	})
+	err := each(ctx, m.objects(parent), func(ctx context.Context, o *object) error { return k.put(ctx, dir, o) })
 	if err != nil {
 		k.abandon(ctx, path.Join(parent, m.Folder))
 	}
-	m.Time = time.Now()
 	return err
 }
 
-// put uploads a file, and records its size and hash in f.
-func (k *Keeper) put(ctx context.Context, from, name string, f *file) error {
-	in, err := os.Open(from)
+// put uploads an object from the store in dir, and reads it back.
+func (k *Keeper) put(ctx context.Context, dir string, o *object) error {
+	in, err := os.Open(filepath.Join(dir, o.file))
 	if err != nil {
 		return err
 	}
 	defer in.Close()
-	hash := sha256.New()
-	if f.Size, err = io.Copy(hash, in); err != nil {
+	if err := k.o.Bucket.Put(ctx, o.name, io.NewSectionReader(in, o.offset, o.Size), o.Size); err != nil { // it can seek for a retry
 		return err
 	}
-	f.SHA256 = hex.EncodeToString(hash.Sum(nil))
-	return k.o.Bucket.Put(ctx, name, io.NewSectionReader(in, 0, f.Size), f.Size) // it can seek for a retry
+	k.update(func(status *stream.KeeperStatus) { status.Uploaded += o.Size })
+	return k.get(ctx, o, io.Discard)
 }
 
-// get copies an object to w. The error wraps stream.ErrDamaged if it is missing or differs from f.
-func (k *Keeper) get(ctx context.Context, name string, f *file, w io.Writer) error {
+// get copies an object to w. The error wraps stream.ErrDamaged if it is missing or differs.
+func (k *Keeper) get(ctx context.Context, o *object, w io.Writer) error {
+	name := o.name
 	r, err := k.o.Bucket.Get(ctx, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: %s is missing", stream.ErrDamaged, k.address(name))
@@ -115,13 +101,12 @@ func (k *Keeper) get(ctx context.Context, name string, f *file, w io.Writer) err
 		return err
 	}
 	defer r.Close()
-	hash := sha256.New()
-	switch size, err := io.Copy(io.MultiWriter(w, hash), io.LimitReader(r, f.Size+1)); {
+	switch found, err := contentOf(io.TeeReader(io.LimitReader(r, o.Size+1), w)); {
 	case err != nil:
 		return fmt.Errorf("download %s: %w", k.address(name), err)
-	case size != f.Size:
-		return fmt.Errorf("%w: %s does not have the expected size of %d bytes", stream.ErrDamaged, k.address(name), f.Size)
-	case hex.EncodeToString(hash.Sum(nil)) != f.SHA256:
+	case found.Size != o.Size:
+		return fmt.Errorf("%w: %s does not have the expected size of %d bytes", stream.ErrDamaged, k.address(name), o.Size)
+	case found.SHA256 != o.SHA256:
 		return fmt.Errorf("%w: %s does not have the expected SHA-256 hash", stream.ErrDamaged, k.address(name))
 	}
 	return nil
@@ -132,9 +117,14 @@ func (k *Keeper) download(ctx context.Context, dir, parent string, m *manifest) 
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
-	err := eachFile(ctx, m.Files, func(ctx context.Context, f *file) error {
+	err := each(ctx, m.Files, func(ctx context.Context, f *file) error {
 		return writeFile(filepath.Join(dir, f.Name), func(w io.Writer) error {
-			return k.get(ctx, path.Join(parent, m.Folder, f.Name), f, w)
+			for _, o := range m.pieces(parent, f) {
+				if err := k.get(ctx, &o, w); err != nil {
+					return err
+				}
+			}
+			return nil
 		})
 	})
 	if err != nil {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -29,11 +28,16 @@ func (d *Driver) Append(ctx context.Context, data []byte) (uint64, error) {
 	id, deadline := js.WithMsgID(rand.Text()), time.Now().Add(d.o.Timeout)
 	var uncertain error // of an attempt that may have stored the record
 	for {
+		first := d.current().space.first
 		sequence, err := d.publish(ctx, data, id)
 		if err == nil {
 			return sequence, nil
 		}
 		final := rejected(err)
+		if code := lacksRoom(err); code != 0 {
+			d.overflowed(ctx, code, first, len(data))
+			final, err = true, errFull(code)
+		}
 		if !final && !errors.Is(err, errUnsent) {
 			uncertain = err
 		}
@@ -53,9 +57,7 @@ func rejected(err error) bool {
 	if !ok {
 		return errors.Is(err, nats.ErrMaxPayload)
 	}
-	// Limits of the stream share their code with failures of a disk.
-	return e.Code == http.StatusBadRequest || e.ErrorCode == codeNoResources ||
-		e.ErrorCode == codeStoreFailed && strings.HasPrefix(e.Description, "maximum ")
+	return e.Code == http.StatusBadRequest
 }
 
 // publish makes one attempt to append a record, and notifies the readers of its success.

@@ -43,6 +43,13 @@ type Options struct {
 	User, Password, CredentialsFile string
 	// Logger gets errors that the servers report outside of requests. Default slog.Default().
 	Logger *slog.Logger
+	// Token identifies the node, instead of User or CredentialsFile.
+	Token string
+	// Domain is the JetStream domain of the stream. Default: that of the connected server.
+	Domain string
+	// MaxBytes limits the size of a new stream and, through Resize, of an existing one. A record may
+	// take half of it. Default 0: a new stream has no limit, and an existing one keeps its own.
+	MaxBytes int64
 }
 
 // Driver implements stream.Driver.
@@ -73,6 +80,10 @@ type view struct {
 	epoch   uint64 // counts reconnects and changes of the leader
 	risks   string
 	cause   error // the latest error outside of a request, until the next success
+
+	warnings string
+	space    space
+	resizeTo int64 // Options.MaxBytes, until Resize succeeds
 }
 
 // Open returns a driver. It connects when it is first used, and reconnects by itself.
@@ -82,11 +93,15 @@ func Open(o Options) (*Driver, error) {
 		return nil, errors.New("jetstream: Servers is empty")
 	case o.Stream == "" || strings.ContainsAny(o.Stream, " \t\r\n.*>/\\"):
 		return nil, fmt.Errorf("jetstream: %q is not a valid name of a stream", o.Stream)
+	case strings.ContainsAny(o.Domain, " \t\r\n.*>"):
+		return nil, fmt.Errorf("jetstream: %q is not a valid name of a domain", o.Domain)
+	case o.MaxBytes < 0:
+		return nil, fmt.Errorf("jetstream: MaxBytes (%d) must not be negative", o.MaxBytes)
 	case o.Replicas < 0 || o.Timeout < 0:
 		return nil, fmt.Errorf("jetstream: Replicas (%d) and Timeout (%v) must not be negative", o.Replicas, o.Timeout)
 	}
 	o.Replicas, o.Timeout = cmp.Or(o.Replicas, safeReplicas), cmp.Or(o.Timeout, 5*time.Second)
-	d := &Driver{o: o, lines: throttle.New(cmp.Or(o.Logger, slog.Default()))}
+	d := &Driver{o: o, lines: throttle.New(cmp.Or(o.Logger, slog.Default())), view: view{resizeTo: o.MaxBytes}}
 	d.view.session, d.view.end = context.WithCancel(context.Background())
 	return d, nil
 }
@@ -151,13 +166,20 @@ func (d *Driver) connect() (js.JetStream, error) {
 		}
 		return nil, fmt.Errorf("connect to NATS: %w", err)
 	}
-	api, err := js.New(conn)
+	api, err := d.newAPI(conn)
 	if err != nil {
 		conn.Close()
 		return nil, err
 	}
 	d.update(func(v *view) { v.api, v.stream, v.listening, v.epoch = api, nil, false, v.epoch+1 })
 	return api, nil
+}
+
+func (d *Driver) newAPI(conn *nats.Conn) (js.JetStream, error) {
+	if d.o.Domain != "" {
+		return js.NewWithDomain(conn, d.o.Domain)
+	}
+	return js.New(conn)
 }
 
 func (d *Driver) connectOptions() []nats.Option {
@@ -180,6 +202,9 @@ func (d *Driver) connectOptions() []nats.Option {
 	}
 	if d.o.User != "" {
 		options = append(options, nats.UserInfo(d.o.User, d.o.Password))
+	}
+	if d.o.Token != "" {
+		options = append(options, nats.Token(d.o.Token))
 	}
 	if d.o.CredentialsFile != "" {
 		options = append(options, nats.UserCredentials(d.o.CredentialsFile))
@@ -210,7 +235,8 @@ func (d *Driver) explain(err error) error {
 
 // Info implements stream.Driver.
 func (d *Driver) Info() stream.Info {
-	return stream.Info{Service: "jetstream", Name: d.o.Stream, Risks: d.current().risks}
+	v := d.current()
+	return stream.Info{Service: "jetstream", Name: d.o.Stream, Risks: v.risks, Warnings: v.warnings, Space: v.space.describe(v.resizeTo)}
 }
 
 // Close implements stream.Driver.

@@ -107,7 +107,11 @@ func (d *Driver) get(ctx context.Context, v *view, sequence uint64) ([]byte, err
 func (d *Driver) getFromLeader(ctx context.Context, v *view, sequence uint64) ([]byte, error) {
 	ctx, cancel := d.request(ctx)
 	defer cancel()
-	m, err := v.api.Conn().RequestWithContext(ctx, js.DefaultAPIPrefix+"STREAM.MSG.GET."+d.o.Stream, fmt.Appendf(nil, `{"seq":%d}`, sequence))
+	prefix := js.DefaultAPIPrefix
+	if d.o.Domain != "" {
+		prefix = "$JS." + d.o.Domain + ".API."
+	}
+	m, err := v.api.Conn().RequestWithContext(ctx, prefix+"STREAM.MSG.GET."+d.o.Stream, fmt.Appendf(nil, `{"seq":%d}`, sequence))
 	if err != nil {
 		return nil, d.explain(err)
 	}

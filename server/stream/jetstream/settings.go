@@ -43,7 +43,10 @@ func (d *Driver) Check(ctx context.Context) (maxRecord int, err error) {
 	if found != "" && !d.o.AllowUnsafe {
 		return 0, fmt.Errorf("%w: %s; correct them or, for a trial, set jetstream.allow_unsafe = true", stream.ErrUnsafe, found)
 	}
-	d.update(func(v *view) { v.risks = found })
+	d.update(func(v *view) { v.risks, v.warnings = found, strings.Join(d.warnings(&config), ", ") })
+	if d.o.MaxBytes > 0 { // trimming leaves the last record, and the next must fit beside it
+		payload = int(min(int64(payload), d.o.MaxBytes/2))
+	}
 	if config.MaxMsgSize > 0 {
 		payload = min(payload, int(config.MaxMsgSize))
 	}
@@ -80,6 +83,15 @@ func (d *Driver) discards(c *js.StreamConfig) []string {
 		finding{len(c.Subjects) > 1 || len(c.Sources) > 0, "other subjects or sources add foreign records"},
 		finding{c.Duplicates < 2*d.o.Timeout, fmt.Sprintf("duplicate_window %v lets a retry store a record twice (expected at least %v)",
 			c.Duplicates, 2*d.o.Timeout)},
+	)
+}
+
+// warnings returns the settings under which a full stream does not recover by itself.
+func (d *Driver) warnings(c *js.StreamConfig) []string {
+	return holding(
+		finding{c.DenyPurge, "deny_purge prevents trimming (move to a stream without it)"},
+		finding{c.Replicas > 1 && c.MaxBytes <= 0 && d.o.MaxBytes == 0,
+			"without max_bytes it loses its leader when the servers reach max_file_store (set jetstream.max_bytes below that)"},
 	)
 }
 

@@ -18,9 +18,12 @@ import (
 
 // Codes of the JetStream API that the client does not name.
 const (
-	codeNoResources  js.ErrorCode = 10023
-	codeNotClustered js.ErrorCode = 10074
-	codeStoreFailed  js.ErrorCode = 10077
+	codeAccountFull   js.ErrorCode = 10002
+	codeNoResources   js.ErrorCode = 10023
+	codeNotClustered  js.ErrorCode = 10074
+	codeStoreFailed   js.ErrorCode = 10077
+	codeLimitRequired js.ErrorCode = 10113
+	codeLimitTooHigh  js.ErrorCode = 10122
 )
 
 // lease is how recently a majority must have responded to a leader for its state to count as
@@ -37,7 +40,7 @@ func (d *Driver) newConfig() js.StreamConfig {
 		Name: d.o.Stream, Description: "The log of a Kamaitachi cluster",
 		Subjects: []string{"kamaitachi." + d.o.Stream + "." + rand.Text()},
 		Replicas: d.o.Replicas, Storage: js.FileStorage, Retention: js.LimitsPolicy, Discard: js.DiscardNew,
-		Duplicates: max(2*time.Minute, 2*d.o.Timeout), AllowDirect: true, DenyDelete: true,
+		Duplicates: max(2*time.Minute, 2*d.o.Timeout), AllowDirect: true, DenyDelete: true, MaxBytes: d.o.MaxBytes,
 	}
 }
 
@@ -60,6 +63,8 @@ func (d *Driver) describe(ctx context.Context) (js.Stream, error) {
 	switch {
 	case errors.Is(err, js.ErrStreamNotFound):
 		return nil, stream.ErrNoStream
+	case errors.Is(err, nats.ErrNoResponders) && d.o.Domain != "":
+		return nil, fmt.Errorf("JetStream is starting, or no server has the domain %q: %w; check jetstream.domain", d.o.Domain, err)
 	case errors.Is(err, nats.ErrNoResponders):
 		return nil, fmt.Errorf("JetStream is starting, or is not enabled on the server: %w", err)
 	case err != nil:
@@ -96,10 +101,12 @@ func (d *Driver) recognize(api js.JetStream, s js.Stream) error {
 	return nil
 }
 
-// notified handles a notification, which has the sequence of an acknowledged record.
+// notified handles a notification, which has the sequence of an acknowledged record or an overflow.
 func (d *Driver) notified(m *nats.Msg) {
 	if sequence, err := strconv.ParseUint(string(m.Data), 10, 64); err == nil {
 		d.update(func(v *view) { v.known = max(v.known, sequence) })
+	} else if o, ok := parseOverflow(string(m.Data)); ok {
+		d.update(func(v *view) { v.space.note(o) })
 	}
 }
 
@@ -107,19 +114,21 @@ func (d *Driver) notified(m *nats.Msg) {
 func (d *Driver) Bounds(ctx context.Context) (first, last uint64, err error) {
 	s, err := d.describe(ctx)
 	if err != nil {
-		return 0, 0, err
+		return 0, 0, d.adviseLeader(err)
 	}
 	info := s.CachedInfo()
 	leader, err := leaderOf(info)
 	if err != nil {
-		return 0, 0, err
+		return 0, 0, d.adviseLeader(err)
 	}
 	d.update(func(v *view) {
 		if v.leader != leader {
 			v.leader, v.epoch = leader, v.epoch+1
 		}
 		v.known = max(v.known, info.State.LastSeq)
+		v.space.observe(info)
 	})
+	d.announce(announceEvery)
 	return info.State.FirstSeq, info.State.LastSeq, nil
 }
 
@@ -174,7 +183,7 @@ func (d *Driver) create(ctx context.Context) error {
 		return fmt.Errorf("%w: %d replicas need a cluster of NATS servers, and this one is alone; for a trial, set jetstream.replicas = 1 "+
 			"and jetstream.allow_unsafe = true", stream.ErrUnsafe, d.o.Replicas)
 	case err != nil && !errors.Is(err, js.ErrStreamNameAlreadyInUse):
-		return d.explain(fmt.Errorf("create the stream with %d replicas: %w", d.o.Replicas, err))
+		return d.explain(fmt.Errorf("create the stream with %d replicas: %w", d.o.Replicas, d.adviseLimit(err)))
 	}
 	return nil
 }
@@ -188,6 +197,9 @@ func (d *Driver) Trim(ctx context.Context, before uint64) error {
 	if err != nil {
 		return err
 	}
+	if s.CachedInfo().Config.DenyPurge {
+		return errors.New("the stream has deny_purge, which NATS cannot unset; back up, and restore into a cluster with a new stream")
+	}
 	if last := s.CachedInfo().State.LastSeq; before > last {
 		return fmt.Errorf("cannot trim before record %d: the stream ends at %d", before, last)
 	}
@@ -196,5 +208,6 @@ func (d *Driver) Trim(ctx context.Context, before uint64) error {
 	if err := s.Purge(ctx, js.WithPurgeSequence(before)); err != nil {
 		return d.explain(fmt.Errorf("trim the stream before record %d: %w", before, err))
 	}
+	_, _, _ = d.Bounds(ctx) // ends an overflow at once; otherwise the next call does
 	return nil
 }

@@ -63,8 +63,13 @@ func OpenDriver(c *conf.Config, log *slog.Logger) (stream.Driver, error) {
 	if err != nil {
 		return nil, err
 	}
+	token, err := daemon.NATSToken(j)
+	if err != nil {
+		return nil, err
+	}
 	d, err := jetstream.Open(jetstream.Options{Servers: j.Servers, Stream: c.StreamName(), Replicas: j.Replicas, AllowUnsafe: j.AllowUnsafe,
-		Timeout: j.Timeout, TLS: config, User: j.User, Password: password, CredentialsFile: j.CredentialsFile, Logger: log})
+		Timeout: j.Timeout, TLS: config, User: j.User, Password: password, CredentialsFile: j.CredentialsFile, Logger: log,
+		Token: token, Domain: j.Domain, MaxBytes: j.MaxBytes})
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@
 package scaleout_test
 
 import (
+	"encoding/json"
 	"flag"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -135,6 +137,27 @@ func TestFourShardsServeFromMemoryWhatOneNodeCannot(t *testing.T) {
 	}
 }
 
+// logObjects returns the path of the last write-ahead log of each checkpoint in dir, oldest first.
+// Checkpoints of different indexes cannot share it.
+func logObjects(dir string) (paths []string) {
+	manifests, _ := filepath.Glob(filepath.Join(dir, "*", "shard-0-of-1", "*.json"))
+	for _, name := range manifests {
+		var m struct {
+			Cluster string
+			Files   []struct{ Name, SHA256 string }
+		}
+		text, _ := os.ReadFile(name) // it may just have been pruned
+		_ = json.Unmarshal(text, &m)
+		for _, f := range slices.Backward(m.Files) {
+			if filepath.Ext(f.Name) == ".log" {
+				paths = append(paths, filepath.Join(dir, m.Cluster, "files", "shard-0-of-1", f.SHA256))
+				break
+			}
+		}
+	}
+	return paths
+}
+
 func TestAnEmptyNodeSkipsDamagedCheckpointsOrNamesThem(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -145,11 +168,8 @@ func TestAnEmptyNodeSkipsDamagedCheckpointsOrNamesThem(t *testing.T) {
 		must(t, err)
 		c.Within("a checkpoint", func() bool { return stat(n, "checkpoint_index") >= float64(index) })
 	}
-	manifests := func() []string {
-		found, _ := filepath.Glob(filepath.Join(dir, "*", "shard-0-of-1", "*", "MANIFEST-*"))
-		return found
-	}
-	c.Within("the log is trimmed", func() bool { return stat(n, "stream_first_index") > 1 && len(manifests()) == 2 })
+	logs := func() []string { return logObjects(dir) }
+	c.Within("the log is trimmed", func() bool { return stat(n, "stream_first_index") > 1 && len(logs()) == 2 })
 	var want, got protocol.ScreenResult
 	must(t, sdk.Screen(t.Context(), &protocol.Screen{}, &want))
 	restart := func(damaged ...string) {
@@ -160,7 +180,7 @@ func TestAnEmptyNodeSkipsDamagedCheckpointsOrNamesThem(t *testing.T) {
 		}
 		n.Launch()
 	}
-	newest := manifests()[1]
+	newest := logs()[1]
 	n.Args = sets("checkpoint.every=1h")
 	restart(newest)
 	n.AwaitListening()
@@ -169,7 +189,7 @@ func TestAnEmptyNodeSkipsDamagedCheckpointsOrNamesThem(t *testing.T) {
 	if !reflect.DeepEqual(got.Rows, want.Rows) || len(got.Rows) != 3 || n.Said(newest) == 0 {
 		t.Errorf("got %+v; the log names %s %d times", got, newest, n.Said(newest))
 	}
-	restart(manifests()...)
+	restart(logs()...)
 	if n.Listens() || n.Status() != 1 || n.Said("no checkpoint of shard 0 can be loaded") == 0 {
 		t.Error("a node without an intact checkpoint did not stop with that error")
 	}
