@@ -28,11 +28,6 @@ func (l *Log) AllowSteps(ctx context.Context) error {
 	return l.allow(ctx, replica.WriteLevel(logstep.Sample()))
 }
 
-// host implements Host.
-type host struct{ *Log }
-
-func (h host) Allow(ctx context.Context, level uint64) error { return h.allow(ctx, level) }
-
 // noteLevel takes the level of a record that is applied. Later records repeat the highest, so a
 // node that restarts, or loads a checkpoint, learns it from the last one.
 func (l *Log) noteLevel(h *header) {

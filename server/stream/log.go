@@ -158,6 +158,11 @@ func (l *Log) fail(err error) {
 	}
 }
 
+// host implements Host.
+type host struct{ *Log }
+
+func (h host) Allow(ctx context.Context, level uint64) error { return h.allow(ctx, level) }
+
 // trim removes records for the Keeper. It never removes one that this node has yet to apply, nor
 // the last that it has applied.
 func (l *Log) trim(ctx context.Context, before uint64) error {

@@ -43,6 +43,10 @@ func (p *program) jetStream(ctx context.Context) {
 	default:
 		p.ok("jetstream", "the stream %s has safe settings; the servers also need sync_interval: always, which a client cannot see", info.Name)
 	}
+	if info := d.Info(); info.Warnings != "" {
+		p.warn("jetstream", "see docs/checkpoints.md, A full stream", "the stream %s cannot recover by itself if it fills: %s", info.Name,
+			info.Warnings)
+	}
 }
 
 // stream reports on a cluster on an external log. every is the interval of its checkpoints.
