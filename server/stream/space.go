@@ -17,7 +17,7 @@ const roomPoll = 50 * time.Millisecond
 type Space struct {
 	Bytes int64 // the size of its records
 	Limit int64 // the size at which it is expected to be full; 0 = unknown
-	// Full wraps ErrFull from when any node's record is rejected for lack of room until there is room.
+	// Full wraps ErrFull from the rejection of any node's record until there is room.
 	Full      error
 	FullSince time.Time
 }

@@ -14,8 +14,8 @@ import (
 const (
 	hashDigits = 2 * sha256.Size
 	// partBytes is the size of the parts of a file that the store appends to. All but the last stay
-	// the same. Flushing the write-ahead log instead would cause compactions, and since new rows are
-	// spread over all subjects, those rewrite a whole level.
+	// the same. Flushing the write-ahead log instead would cause compactions, and since new rows
+	// are spread over all subjects, those rewrite a whole level.
 	partBytes = 1 << 20
 )
 

@@ -17,7 +17,7 @@ const (
 	// savesPerStream is the number of checkpoints in which the log grows by the stream's limit. The
 	// stream then stays about half empty, which leaves room for the writes during an upload.
 	savesPerStream = 4
-	// minGrace is the least time that the node which saved the newest checkpoint has to begin the next.
+	// minGrace is the least time that the node which saved last has to begin the next checkpoint.
 	minGrace = 2 * time.Second
 )
 

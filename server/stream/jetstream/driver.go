@@ -47,8 +47,8 @@ type Options struct {
 	Token string
 	// Domain is the JetStream domain of the stream. Default: that of the connected server.
 	Domain string
-	// MaxBytes limits the size of a new stream and, through Resize, of an existing one. A record may
-	// take half of it. Default 0: a new stream has no limit, and an existing one keeps its own.
+	// MaxBytes limits the size of a new stream and, through Resize, of an existing one. A record
+	// may take half of it. Default 0: a new stream has no limit, and an existing one keeps its own.
 	MaxBytes int64
 }
 

@@ -17,8 +17,8 @@ const (
 	overflowFormat = "full %d %d %d %d %d %d"
 	// announceEvery is how often it is repeated, for nodes that have started since.
 	announceEvery = time.Second
-	// rememberFor is how long the size at which a server or an account was full counts as the limit.
-	// Other streams share that space, so it changes.
+	// rememberFor is how long the size at which a server or an account was full counts as the
+	// limit. Other streams share that space, so it changes.
 	rememberFor = time.Hour
 	// resizeMargin is the room that a lower limit must leave, unless the stream is idle.
 	resizeMargin = 32 << 20
@@ -175,8 +175,10 @@ func (d *Driver) adviseLimit(err error) error {
 	switch {
 	case hasCode(err, codeLimitRequired):
 		return fmt.Errorf("%w; set jetstream.max_bytes", err)
-	case d.o.MaxBytes > 0 && (hasCode(err, codeLimitTooHigh) || strings.Contains(err.Error(), "insufficient storage")):
+	case d.o.MaxBytes > 0 && hasCode(err, codeLimitTooHigh, codeNoStorage):
 		return fmt.Errorf("%w; lower jetstream.max_bytes, or raise max_file_store of the servers or the limits of the account", err)
+	case d.o.MaxBytes > 0 && hasCode(err, codeNoPlacement):
+		return fmt.Errorf("%w; check that enough servers run, and have room for jetstream.max_bytes", err)
 	}
 	return err
 }

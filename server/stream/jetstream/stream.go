@@ -19,7 +19,9 @@ import (
 // Codes of the JetStream API that the client does not name.
 const (
 	codeAccountFull   js.ErrorCode = 10002
+	codeNoPlacement   js.ErrorCode = 10005
 	codeNoResources   js.ErrorCode = 10023
+	codeNoStorage     js.ErrorCode = 10047
 	codeNotClustered  js.ErrorCode = 10074
 	codeStoreFailed   js.ErrorCode = 10077
 	codeLimitRequired js.ErrorCode = 10113
