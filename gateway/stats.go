@@ -28,8 +28,24 @@ func (g *Gateway) Cluster(ctx context.Context) (httpcompat.Stats, error) {
 	for i, p := range peers {
 		names[i] = p.name
 	}
-	return ClusterStats("gateway", g.started, names, func(i int) (protocol.StatList, error) { return g.statsOf(ctx, peers[i]) }), nil
+	away := map[string]bool{}
+	if nodes, err := g.link.get(); err == nil {
+		for _, n := range nodes.Nodes() {
+			away[n.Addr] = n.Conns == 0
+		}
+	}
+	brief, cancel := context.WithTimeout(ctx, awayWait)
+	defer cancel()
+	return ClusterStats("gateway", g.started, names, func(i int) (protocol.StatList, error) {
+		if away[peers[i].addr] {
+			return g.statsOf(brief, peers[i])
+		}
+		return g.statsOf(ctx, peers[i])
+	}), nil
 }
+
+// awayWait is how long statistics, which every import reads, wait for a node without a connection.
+const awayWait = 250 * time.Millisecond
 
 // ClusterStats returns a row for each of some nodes, and the cluster's figures: the sum of what the
 // nodes do, and the greatest of what they hold, since each holds a full copy. A node that does not

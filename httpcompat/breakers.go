@@ -102,11 +102,11 @@ func ShownBreaker(name string, s breaker.Status) Breaker {
 }
 
 // judge returns the outcome for the breaker (docs/semantics.md, rule 23). Faults of the client,
-// full disks and overload do not count: a breaker would refuse what could be answered. Neither does
-// "unavailable" while the process is not ready: the breaker would refuse requests after it has
-// become ready.
+// full disks, missing shards and overload do not count: a breaker would refuse what could be
+// answered. Neither does "unavailable" while the process is not ready: the breaker would refuse
+// requests after it has become ready.
 func (e *exchange) judge() breaker.Outcome {
-	if e.code == statusDiskFull || e.overload {
+	if e.code == statusDiskFull || e.excused {
 		return breaker.Nothing
 	}
 	switch outcomeOf(e.code) {

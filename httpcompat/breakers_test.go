@@ -83,6 +83,7 @@ func TestBreakerCountsFailures(t *testing.T) {
 	}{
 		{"overload", overload, rankBody, nil, false},
 		{"a deadline", protocol.Errorf(protocol.CodeDeadline, "late"), rankBody, nil, false},
+		{"a missing shard", &protocol.Error{Code: protocol.CodeUnavailable, Detail: protocol.ShardUnavailable}, rankBody, nil, false},
 		{"a fault", protocol.Errorf(protocol.CodeInternal, "oops"), rankBody, nil, true},
 		{"what cannot be while the process is not ready", protocol.Errorf(protocol.CodeUnavailable, "loading"), rankBody, away, false},
 		{"a fault while the process is not ready", protocol.Errorf(protocol.CodeInternal, "oops"), rankBody, away, true},

@@ -114,7 +114,7 @@ type exchange struct {
 	asked     protocol.Message  // what is asked of the backend, for the log; nil = it is not known
 	epoch     uint32            // of the endpoint's breaker
 	code      int               // code of the answer: 200 or that of an error
-	overload  bool              // the answer says that there is too much to do
+	excused   bool              // the error is overload, a deadline or a missing shard
 	out       []byte            // the body of the answer
 	form      form              // of the answer
 	shown     bool              // the answer has rows in that form
@@ -152,7 +152,7 @@ var (
 // begin starts an exchange. The response is appended directly to the body buffer of c.
 func (h *Handler) begin(c *fasthttp.RequestCtx) *exchange {
 	e := h.exchanges.Get().(*exchange)
-	e.http, e.start, e.code, e.overload, e.form, e.shown = c, time.Now(), fasthttp.StatusOK, false, formJSON, false
+	e.http, e.start, e.code, e.excused, e.form, e.shown = c, time.Now(), fasthttp.StatusOK, false, formJSON, false
 	e.out = c.Response.SwapBody(nil)[:0]
 	e.head = answerHead{}
 	e.id = h.ids.append(e.id[:0], c.Request.Header.PeekCanonical(headerRequestID))
@@ -293,7 +293,7 @@ func (e *exchange) fail(err error) {
 		return
 	}
 	code := statusOf(known.Code)
-	e.overload = known.Code == protocol.CodeOverloaded || known.Code == protocol.CodeDeadline
+	e.excused = known.Code == protocol.CodeOverloaded || known.Code == protocol.CodeDeadline || known.Detail == protocol.ShardUnavailable
 	if code == fasthttp.StatusInternalServerError {
 		e.h.options.Logger.Error("request failed", e.attributes(slog.String("error", err.Error()))...)
 	}

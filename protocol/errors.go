@@ -100,6 +100,10 @@ var (
 	ErrCursorMismatch   = &Error{Code: CodeCursorMismatch}
 )
 
+// ShardUnavailable is the Detail of a request that failed because it needs a shard of which no node
+// responds. The node that reports it still serves all other requests.
+const ShardUnavailable = "shard"
+
 // Errorf returns an Error of the code with a formatted message, which should name what was wrong,
 // where, and what to do.
 func Errorf(code Code, format string, args ...any) *Error {

@@ -42,7 +42,9 @@ func (o *Options) checkLevel(ctx context.Context, self string, level uint64) err
 	case old != nil:
 		return protocol.Errorf(protocol.CodeUnsupported, rejected, level, "these are too old: "+strings.Join(old, ", ")+"; upgrade them")
 	case unknown != nil:
-		return protocol.Errorf(protocol.CodeUnavailable, rejected, level, strings.Join(unknown, "; "))
+		err := protocol.Errorf(protocol.CodeUnavailable, rejected, level, strings.Join(unknown, "; "))
+		err.Detail = protocol.ShardUnavailable // other kinds of write continue
+		return err
 	}
 	return nil
 }

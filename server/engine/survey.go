@@ -139,7 +139,9 @@ func (e *Engine) Total(ctx context.Context, index uint64, w *protocol.Write) err
 	q.Uint64(index)
 	q.Uint64(s.ID)
 	if err := e.addCounts(ctx, index, q, w, &total); err != nil {
-		return protocol.Errorf(protocol.CodeUnknownOutcome, "the write was applied at index %d, but a shard did not report its counts: %v", index, err)
+		uncounted := protocol.Errorf(protocol.CodeUnknownOutcome, "the write was applied at index %d, but a shard did not report its counts: %v", index, err)
+		uncounted.Detail = protocol.ShardUnavailable
+		return uncounted
 	}
 	total.Index = w.Removed.Index
 	w.Removed = total.Removed

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
@@ -21,9 +22,26 @@ type undoer interface {
 	undo(ctx context.Context, id protocol.ImportID, dry bool) (protocol.Removed, error)
 }
 
+// shardedListTimeout bounds the listing of imports if tables are split. It follows each import, and
+// needs all shards, which the import may not have needed.
+const shardedListTimeout = 3 * time.Second
+
+// imports takes two requests, since a linearizable listing would wait for a shard that is down.
 func (r *remote) imports(ctx context.Context) ([]protocol.Import, error) {
+	var catalog protocol.Catalog
+	if err := patiently(ctx, func() error { return r.c.Catalog(ctx, &catalog, client.Linearizable()) }); err != nil {
+		return nil, err
+	}
+	timeout := importTimeout
+	if slices.ContainsFunc(catalog.Tables, func(t *protocol.Table) bool { return t.Placement == protocol.PlacementSplit }) {
+		timeout = shardedListTimeout
+	}
 	var l protocol.ImportList
-	err := patiently(ctx, func() error { return r.c.Imports(ctx, &l, client.Linearizable()) })
+	err := patiently(ctx, func() error {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		return r.c.Imports(ctx, &l, client.AtLeast(r.c.Applied()))
+	})
 	return l.Imports, err
 }
 

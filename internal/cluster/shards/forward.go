@@ -34,7 +34,9 @@ func (c *Client) Forward(ctx context.Context, address string, index uint64, read
 	case ctx.Err() != nil:
 		return fmt.Errorf("wait for %s: %w", address, ctx.Err())
 	}
-	return protocol.Errorf(protocol.CodeUnavailable, "the nodes of this version lack a shard, and %s did not take over: %v", address, err)
+	failure := protocol.Errorf(protocol.CodeUnavailable, "the nodes of this version lack a shard, and %s did not take over: %v", address, err)
+	failure.Detail = protocol.ShardUnavailable
+	return failure
 }
 
 // Stats returns the statistics of a node.

@@ -18,6 +18,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
+// PeersFile is the file, in the data directory of a shard's node, with its last known peers.
+const PeersFile = "PEERS"
+
 // Options of a Client.
 type Options struct {
 	// Nodes returns the native addresses of the ready nodes of a shard, in memory of the caller's.
@@ -129,7 +132,9 @@ func (c *Client) node(address string) (*node, error) {
 			Addresses: []string{address}, ClusterID: cluster, Name: "node " + id, Credentials: transport.Credentials{Token: c.o.Token, Ambient: true},
 			TLS: c.o.TLS, Dial: c.o.Dial, PassOverload: true, Pool: transport.Pool{MaxBackoff: maxBackoff},
 			Timeouts: transport.Timeouts{Request: callTimeout},
-			Retry:    transport.Retry{Max: -1}, Breaker: breaker.Options{MinRequests: math.MaxInt32}, // the coordinator tries other nodes itself
+			// A query must fail before its client blames this node, and later ones at once.
+			DropStalled: true,
+			Retry:       transport.Retry{Max: -1}, Breaker: breaker.Options{MinRequests: math.MaxInt32}, // the coordinator tries other nodes itself
 		})
 		if err != nil {
 			return nil, err

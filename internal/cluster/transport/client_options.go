@@ -47,6 +47,9 @@ type Options struct {
 	// programs that pass requests on: their clients know how long they can wait. Default false: the
 	// call is made again when the node expects to have room.
 	PassOverload bool
+	// DropStalled gives up a silent connection after Timeouts.Stall even to the only node,
+	// for callers that must fail in time themselves. Default false: only if there are other nodes.
+	DropStalled bool
 
 	Logger    *slog.Logger
 	Dial      func(ctx context.Context, network, address string) (net.Conn, error)

@@ -158,7 +158,7 @@ func (n *node) keep(s *connSlot) {
 		refused := hopeless(err)
 		if err == nil {
 			born := time.Now()
-			if !n.client.single() && s.set != &n.sets[classWrite] {
+			if (o.DropStalled || !n.client.single()) && s.set != &n.sets[classWrite] {
 				c.stall = o.Timeouts.Stall
 			}
 			err = n.serve(s, c)

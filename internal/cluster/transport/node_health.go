@@ -177,6 +177,9 @@ func outcomeOf(call *call, fault *Error, waited time.Duration) outcome {
 	var refused *protocol.Error
 	switch {
 	case fault.Stage == StageNode && errors.As(fault.Err, &refused):
+		if refused.Detail == protocol.ShardUnavailable {
+			return nothing // the fault is another node's
+		}
 		return outcomeOfCode(refused.Code, plain)
 	case fault.Stage <= StagePool, errors.Is(fault.Err, ErrClosed), errors.Is(fault.Err, protocol.ErrTooLarge),
 		errors.Is(fault.Err, errSilent):

@@ -95,6 +95,8 @@ func (c *Client) retryOf(call *call, fault *Error, past *history) (pause time.Du
 		return c.awaitRoom(fault, refused, pauses, past)
 	case past.retries >= c.o.Retry.Max || call.op.Writes() && uncertain(fault) && !past.repeatable:
 		return 0, false
+	case refused != nil && refused.Detail == protocol.ShardUnavailable && !c.budget.halfFull():
+		return 0, false // the rest is for requests that another node can serve
 	case errors.Is(fault.Err, ErrConnLost) && fault.Stage != StageDial:
 		if past.retries > 0 && !others {
 			pause = pauses.pause(past.retries - 1)

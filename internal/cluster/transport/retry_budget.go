@@ -39,6 +39,9 @@ func (r *retryBudget) addRequests(n int) {
 // ample reports whether a token is likely to be left for a repetition that is made later.
 func (r *retryBudget) ample() bool { return r.share < 0 || r.tokens.Load() >= budgetBurst*1000/10 }
 
+// halfFull reports whether at least half of the tokens are left.
+func (r *retryBudget) halfFull() bool { return r.share < 0 || r.tokens.Load() >= budgetBurst*1000/2 }
+
 // spent reports whether there is no token, as far as that can be said without taking one.
 func (r *retryBudget) spent() bool { return r.share >= 0 && r.tokens.Load() < 1000 }
 

@@ -3,6 +3,8 @@ package transport
 import (
 	"testing"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 func TestTheRetryBudgetIsAShareOfTheRequests(t *testing.T) {
@@ -30,5 +32,25 @@ func TestTheRetryBudgetIsAShareOfTheRequests(t *testing.T) {
 		if !unbound.take(0) {
 			t.Fatal("an unbound budget is spent")
 		}
+	}
+}
+
+func TestAMissingShardCostsOtherRequestsNeitherRetriesNorANode(t *testing.T) {
+	c := &Client{o: Options{Retry: Retry{Max: 2, Backoff: time.Millisecond, MaxBackoff: time.Second}}, budget: newRetryBudget(0.1), started: time.Now()}
+	c.topology.Store(&topology{})
+	read := &call{op: protocol.OpSnapshot}
+	fault := func(detail string) *Error {
+		return &Error{Stage: StageNode, Err: &protocol.Error{Code: protocol.CodeUnavailable, Detail: detail}}
+	}
+	for i := range 2 * budgetBurst {
+		if _, again := c.retryOf(read, fault(protocol.ShardUnavailable), &history{}); i == 0 && !again {
+			t.Error("the first read is not retried, although another node may reach the shard")
+		}
+	}
+	if _, again := c.retryOf(read, fault(""), &history{}); !again || !c.budget.ample() {
+		t.Error("other reads have no retries left")
+	}
+	if got := outcomeOf(read, fault(protocol.ShardUnavailable), time.Second); got != nothing {
+		t.Errorf("the node that reports it gets the outcome %d", got)
 	}
 }

@@ -143,13 +143,19 @@ func (p *peer) run(nodes []string, request []byte, first *firstCall) {
 	case p.ctx.Err() != nil:
 		p.err = p.canceled()
 	case len(causes) == 0:
-		p.err = protocol.Errorf(protocol.CodeUnavailable, "shard %d is unavailable: no node that holds it is known to be ready", p.shard)
+		p.err = p.unavailable("no node that holds it is known to be ready")
 	default:
-		p.err = protocol.Errorf(protocol.CodeUnavailable, "shard %d is unavailable: %s", p.shard, strings.Join(causes, "; "))
+		p.err = p.unavailable(strings.Join(causes, "; "))
 		if len(p.others) > 0 {
 			p.err = &VersionError{p.err, p.others}
 		}
 	}
+}
+
+func (p *peer) unavailable(cause string) error {
+	err := protocol.Errorf(protocol.CodeUnavailable, "shard %d is unavailable: %s", p.shard, cause)
+	err.Detail = protocol.ShardUnavailable
+	return err
 }
 
 // converse makes the calls of one session, except for a first one that has been made.
