@@ -33,7 +33,7 @@ func (e *Etcd) keys() []Key {
 		{Name: "timeout", Default: "3s", Doc: "Timeout for connecting to etcd and for each request to it.",
 			setting: timeSetting{&e.Timeout, "s", 100 * time.Millisecond, time.Minute}},
 		{Name: "last_known", Default: "", Doc: "File with the last known list of nodes, used at startup if etcd is unavailable. It is " +
-			"only a hint and may be deleted. Empty = none.",
+			"only a hint and may be deleted. Empty = none; a node on JetStream always keeps its peers in `data_dir`.",
 			setting: textSetting{&e.LastKnown, false, "a file"}},
 		{Name: "ca_file", Default: "", Doc: "CA certificates (PEM) used to verify etcd's certificate. Setting this or `cert_file` " +
 			"enables TLS to etcd.",

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/shards"
 	"github.com/kamaitachi/kamaitachi/server/backup"
 	"github.com/kamaitachi/kamaitachi/server/cache"
 	"github.com/kamaitachi/kamaitachi/server/disk"
@@ -38,7 +39,7 @@ type Verified struct {
 func Verify(dir, snapshot string) (Verified, error) {
 	var v Verified
 	var err error
-	v.Store, err = store.Verify(dir, LogDir, disk.BallastName, backup.ScratchName)
+	v.Store, err = store.Verify(dir, LogDir, disk.BallastName, backup.ScratchName, shards.PeersFile)
 	if err != nil && !errors.Is(err, store.ErrDamaged) {
 		return v, err
 	}

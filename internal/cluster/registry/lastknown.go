@@ -36,50 +36,49 @@ func (l lastKnownFile) format() ([]byte, error) {
 	return json.Marshal(l)
 }
 
-// keepLastKnown writes the list to the file, if Options.LastKnown names one. It never writes an
-// empty list, which would be useless.
-func (r *Registry) keepLastKnown(nodes []Record) {
-	if r.o.LastKnown == "" || len(nodes) == 0 {
+// SaveNodes writes a list to a file, unless path or the list is empty. It logs a failure.
+func (r *Registry) SaveNodes(path string, nodes []Record) {
+	if path == "" || len(nodes) == 0 {
 		return
 	}
-	if err := r.writeLastKnown(nodes); err != nil {
-		r.lines.Warn("keep list", "cannot save the last known nodes", "file", r.o.LastKnown, "error", err)
+	if err := r.writeLastKnown(path, nodes); err != nil {
+		r.lines.Warn("keep list", "cannot save the last known nodes", "file", path, "error", err)
 	}
 }
 
-func (r *Registry) writeLastKnown(nodes []Record) error {
+func (r *Registry) writeLastKnown(path string, nodes []Record) error {
 	text, err := lastKnownFile{Cluster: r.o.base(), Nodes: nodes}.format()
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(r.o.LastKnown), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	fresh := r.o.LastKnown + ".new"
+	fresh := path + ".new"
 	if err := os.WriteFile(fresh, text, 0o600); err != nil {
 		return err
 	}
-	return os.Rename(fresh, r.o.LastKnown)
+	return os.Rename(fresh, path)
 }
 
 // LastKnown returns the list in the file of Options.LastKnown, nil if there is none that can be
 // used. It is for programs that have not reached etcd yet.
-func (r *Registry) LastKnown() []Record { return r.lastKnown() }
+func (r *Registry) LastKnown() []Record { return r.LoadNodes(r.o.LastKnown) }
 
-// lastKnown implements LastKnown.
-func (r *Registry) lastKnown() []Record {
-	if r.o.LastKnown == "" {
+// LoadNodes returns what SaveNodes wrote, or nil. It logs why an existing file cannot be used.
+func (r *Registry) LoadNodes(path string) []Record {
+	if path == "" {
 		return nil
 	}
-	nodes, err := r.readLastKnown()
+	nodes, err := r.readLastKnown(path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		r.lines.Warn("read list", "cannot load the last known nodes", "file", r.o.LastKnown, "error", err)
+		r.lines.Warn("read list", "cannot load the last known nodes", "file", path, "error", err)
 	}
 	return nodes
 }
 
-func (r *Registry) readLastKnown() ([]Record, error) {
-	f, err := os.Open(r.o.LastKnown)
+func (r *Registry) readLastKnown(path string) ([]Record, error) {
+	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}

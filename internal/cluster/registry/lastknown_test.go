@@ -27,7 +27,7 @@ func TestLastKnownDamagedIsNotUsed(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	if err := r.writeLastKnown(known); err != nil {
+	if err := r.writeLastKnown(r.o.LastKnown, known); err != nil {
 		t.Fatal(err)
 	}
 	whole, err := os.ReadFile(path)

@@ -125,7 +125,7 @@ func (w *watcher) announce(nodes map[string]entry) {
 	}
 	if list := sorted(nodes); !w.delivered || !slices.Equal(list, w.last) {
 		w.hand(list)
-		w.r.keepLastKnown(list)
+		w.r.SaveNodes(w.r.o.LastKnown, list)
 	}
 }
 
@@ -140,7 +140,7 @@ func (w *watcher) useLastKnown() {
 	if w.delivered {
 		return
 	}
-	if list := w.r.lastKnown(); len(list) > 0 {
+	if list := w.r.LastKnown(); len(list) > 0 {
 		w.r.o.Logger.Info("using the last known nodes", "nodes", len(list), "file", w.r.o.LastKnown)
 		w.hand(list)
 	}

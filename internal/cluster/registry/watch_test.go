@@ -243,13 +243,13 @@ func TestWatchUsesLastKnownWithoutEtcd(t *testing.T) {
 
 	s := watch(t, e.open(keep))
 	s.wait(t, "a1")
-	if other := e.open(keep, func(o *Options) { o.Cluster = "other" }); other.lastKnown() != nil {
+	if other := e.open(keep, func(o *Options) { o.Cluster = "other" }); other.LastKnown() != nil {
 		t.Error("the list of another cluster was used")
 	}
 	if err := os.WriteFile(path, []byte(`{"cluster":"/kamaitachi/main","nodes":[{}]}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if list := e.open(keep).lastKnown(); list != nil {
+	if list := e.open(keep).LastKnown(); list != nil {
 		t.Errorf("a damaged list was used: %v", list)
 	}
 	e.start()

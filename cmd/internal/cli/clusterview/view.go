@@ -17,6 +17,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/discovery"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/registry"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/shards"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -115,7 +116,7 @@ func (a *Asker) guesses() []string {
 	if s := &a.Config.Server; s.NativePort.On() {
 		ask = append(ask, s.NativePort.Addr(s.Host()))
 	}
-	files := []string{a.Config.Etcd.LastKnown}
+	files := []string{a.Config.Etcd.LastKnown, filepath.Join(a.Config.Server.DataDir, shards.PeersFile)}
 	gateway, err := conf.Load(existing(filepath.Join(conf.Dir, conf.GatewayFile)), conf.LoadOptions{Builtin: conf.GatewayFile})
 	if err == nil { // this command does not report a wrong gateway configuration
 		files = append(files, gateway.Etcd.LastKnown)

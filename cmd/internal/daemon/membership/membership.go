@@ -40,7 +40,8 @@ type Membership struct {
 	served atomic.Bool                   // the latest record has the addresses for clients
 	found  atomic.Bool                   // etcd has listed those addresses at least once
 	waits  atomic.Pointer[error]         // what the node waits for before it can open; nil: nothing
-	peers  atomic.Pointer[[]server.Peer] // of a node on JetStream
+	peers  atomic.Pointer[[]server.Peer] // of a node on JetStream, as etcd last listed them
+	known  atomic.Pointer[[]server.Peer] // those and the remembered ones, for use without etcd
 
 	stop context.CancelFunc
 	wg   sync.WaitGroup
@@ -184,7 +185,8 @@ func (m *Membership) Begin(n *server.Node, http, admin string) error {
 	ctx, stop := context.WithCancel(context.Background())
 	m.stop = stop
 	if n.OnStream() {
-		m.wg.Go(func() { m.watchPeers(ctx) })
+		remembered := m.recallPeers()
+		m.wg.Go(func() { m.watchPeers(ctx, remembered) })
 	} else {
 		m.wg.Go(func() { m.join(ctx) })
 	}

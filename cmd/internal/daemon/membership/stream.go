@@ -36,29 +36,10 @@ func (m *Membership) admitToStream(ctx context.Context, cluster, node string) (i
 	switch {
 	case configured != "" && (errors.Is(err, registry.ErrUnavailable) || err == nil && founding.ClusterID != configured):
 		return configured, false, nil
+	case errors.Is(err, registry.ErrUnavailable) && m.belongedTo(cluster): // it was killed before its first commits reached the disk
+		return cluster, false, nil
 	case err != nil:
 		return "", false, fmt.Errorf("%w: %w", errNoCluster, err)
 	}
 	return founding.ClusterID, own, nil
-}
-
-// listPeers returns the nodes of this cluster as etcd last listed them.
-func (m *Membership) listPeers() []server.Peer {
-	if peers := m.peers.Load(); peers != nil {
-		return *peers
-	}
-	return nil
-}
-
-// watchPeers keeps the list of peers up to date until ctx ends.
-func (m *Membership) watchPeers(ctx context.Context) {
-	_ = m.registry.Watch(ctx, func(records []registry.Record) { // it returns the error of ctx
-		var peers []server.Peer
-		for _, r := range records {
-			if r.ClusterID == m.node.ClusterID() && r.Shards == m.c.Cluster.Shards {
-				peers = append(peers, server.Peer{Node: r.ID, Native: r.Native, Shard: r.Shard})
-			}
-		}
-		m.peers.Store(&peers)
-	})
 }
