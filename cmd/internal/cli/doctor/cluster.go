@@ -46,6 +46,9 @@ func examineCluster(ctx context.Context, s subject, all []*program, o *Options) 
 		s.fault("state", fault, "`kamaitachi status` shows the nodes of each cluster")
 	case v.Stream != nil:
 		s.stream(v, p.conf.Checkpoint.Every, time.Now())
+		for _, other := range all {
+			other.shardIn(v)
+		}
 	case fault != nil:
 		s.fault("state", fault, "`kamaitachi status` lists the missing nodes: start them, or fix the network between the replication ports")
 	case v.Voters == 1:

@@ -22,6 +22,8 @@ type program struct {
 	runs bool
 	pid  int // 0 = it does not run, or the system does not say
 	web  *web
+
+	empty bool // it has applied no write, so its data belong to no shard yet
 }
 
 // programs loads the configurations, and reports those that cannot be used.
@@ -126,6 +128,7 @@ func (p *program) examine(ctx context.Context, timeout time.Duration) {
 	p.descriptors()
 	if p.conf.Server.Mode != conf.Gateway {
 		p.data()
+		p.storedShard()
 		p.disk()
 	}
 	p.ports()

@@ -33,7 +33,7 @@ func (p *program) jetStream(ctx context.Context) {
 	case errors.Is(err, stream.ErrNoStream) && p.isNew():
 		p.ok("jetstream", "NATS responds, and the first node will create the stream %s", info.Name)
 	case errors.Is(err, stream.ErrNoStream):
-		p.problem("jetstream", "check jetstream.stream and cluster.name; if the stream is lost, restore a backup into a new cluster",
+		p.problem("jetstream", "check jetstream.stream and cluster.name; if the stream is lost, follow docs/recovery.md, Recover from a lost stream",
 			"the node has data, but the stream %s does not exist", info.Name)
 	case err != nil:
 		p.fault("jetstream", err, "start the NATS servers, or correct jetstream.servers")
