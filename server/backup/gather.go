@@ -25,7 +25,7 @@ func checkWhole(r *store.Report) error {
 	if r.Shards <= 1 {
 		return nil
 	}
-	return fmt.Errorf("%w: this is shard %d of %d; back up the running cluster with kamaitachi backup -addr", ErrShare, r.Shard, r.Shards)
+	return fmt.Errorf("%w: this is shard %d of %d; kamaitachi backup needs -addr, or -db for each shard", ErrShare, r.Shard, r.Shards)
 }
 
 // Pull writes the archive of one node's share to w, and returns when ctx ends.

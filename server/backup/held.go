@@ -56,24 +56,22 @@ func (s *Sender) Hold(index uint64) {
 	}
 }
 
-// sourceAt returns the source of a request with that At.
-func (s *Sender) sourceAt(index uint64) (Source, error) {
-	if index == 0 {
-		return s.source, nil
-	}
+// sourceAt returns the source of a request with that At. Without a held copy it is the current
+// state, which stays at its index while the log is unavailable. The caller checks the index.
+func (s *Sender) sourceAt(index uint64) Source {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, h := range s.held {
 		if h.index == index {
-			return h, nil
+			return h
 		}
 	}
-	return nil, notHeld(index)
+	return s.source
 }
 
 func notHeld(index uint64) error {
 	return protocol.Errorf(protocol.CodeNotFound, "this node holds no copy of index %d: it has restarted, or %s have passed, or %d "+
-		"later backups have begun; start the backup again", index, heldFor, maxHeld)
+		"later backups have begun, or writes have resumed; start the backup again", index, heldFor, maxHeld)
 }
 
 // Checkpoint links the files of the copy into dir, so that several sessions can send it.

@@ -74,7 +74,8 @@ func NewSender(dir, program string, source Source, log *slog.Logger) (*Sender, e
 }
 
 // Part reads the requested part into part, and returns the applied index of the backup. A request
-// with At needs an earlier Hold. Errors are *protocol.Error or faults of the node.
+// with At needs an earlier Hold, or a state that is still at that index. Errors are *protocol.Error
+// or faults of the node.
 func (s *Sender) Part(q *protocol.Backup, part *protocol.BackupPart) (applied uint64, err error) {
 	*part = protocol.BackupPart{Data: part.Data[:0]}
 	session := q.Session
@@ -138,10 +139,6 @@ func (s *Sender) begin(at uint64) (uint64, error) {
 
 // checkpoint copies the state, by hard links, and starts to read it.
 func (s *Sender) checkpoint(session, at uint64) (_ *sending, err error) {
-	source, err := s.sourceAt(at)
-	if err != nil {
-		return nil, err
-	}
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -151,6 +148,7 @@ func (s *Sender) checkpoint(session, at uint64) (_ *sending, err error) {
 			err = errors.Join(err, os.RemoveAll(b.dir))
 		}
 	}()
+	source := s.sourceAt(at)
 	if err := source.Checkpoint(b.dir); err != nil {
 		return nil, err
 	}
@@ -158,6 +156,9 @@ func (s *Sender) checkpoint(session, at uint64) (_ *sending, err error) {
 		return nil, err
 	}
 	if at != 0 && b.applied != at {
+		if _, ok := source.(*held); !ok {
+			return nil, notHeld(at)
+		}
 		return nil, fmt.Errorf("the copy that was held for index %d is at index %d", at, b.applied)
 	}
 	if b.total, err = archive.DirSize(vfs.Default, b.dir); err != nil {

@@ -20,13 +20,22 @@ var ErrShares = errors.New("the shares do not fit")
 // in any order, and must not be in use. Its ids are those of shard 0. After an error dst does not
 // exist.
 func Merge(dst string, shares []string, o Options) error {
-	if err := merge(dst, shares, o); err != nil {
+	if err := merge(dst, shares, o, true); err != nil {
 		return fmt.Errorf("merge %d shares into %s: %w", len(shares), dst, err)
 	}
 	return nil
 }
 
-func merge(dst string, dirs []string, o Options) (err error) {
+// MergeSome is Merge for any of the shares at one index. dst lacks what only the other shards hold
+// of split tables and imports, so the caller must add their reports and delete the imports.
+func MergeSome(dst string, shares []string, o Options) error {
+	if err := merge(dst, shares, o, false); err != nil {
+		return fmt.Errorf("merge %d shares into %s: %w", len(shares), dst, err)
+	}
+	return nil
+}
+
+func merge(dst string, dirs []string, o Options, all bool) (err error) {
 	var shares []*source
 	defer func() {
 		for _, s := range shares {
@@ -41,14 +50,14 @@ func merge(dst string, dirs []string, o Options) (err error) {
 		shares = append(shares, s)
 	}
 	slices.SortStableFunc(shares, func(a, b *source) int { return a.Share().Shard - b.Share().Shard })
-	if err := checkShares(shares); err != nil {
+	if err := checkShares(shares, all); err != nil {
 		return fmt.Errorf("%w: %w", ErrShares, err)
 	}
 	return refill(dst, o, func(to *refiller) error { return (&shareMerge{shares: shares, to: to}).run() })
 }
 
-// checkShares returns why stores, sorted by shard, are not all shares of one state.
-func checkShares(shares []*source) error {
+// checkShares returns why stores, sorted by shard, are not shares of one state, or not all of them.
+func checkShares(shares []*source, all bool) error {
 	if len(shares) == 0 {
 		return errors.New("there are none")
 	}
@@ -63,13 +72,13 @@ func checkShares(shares []*source) error {
 			return fmt.Errorf("%s is at index %d, and %s at %d", s.dir, s.Applied(), first.dir, first.Applied())
 		case share.Shards != layout.Shards || !slices.Equal(share.Owners, layout.Owners):
 			return fmt.Errorf("%s and %s have different slot maps, of %d and %d shards", s.dir, first.dir, share.Shards, layout.Shards)
-		case share.Shard < shard:
+		case shard > 0 && share.Shard == shares[shard-1].Share().Shard:
 			return fmt.Errorf("shard %d is given twice", share.Shard)
-		case share.Shard > shard:
+		case all && share.Shard > shard:
 			return fmt.Errorf("shard %d of %d is missing", shard, share.Shards)
 		}
 	}
-	if len(shares) < layout.Shards {
+	if all && len(shares) < layout.Shards {
 		return fmt.Errorf("shard %d of %d is missing", len(shares), layout.Shards)
 	}
 	return nil
@@ -149,7 +158,7 @@ func (s *shareMerge) copyRecords() error {
 			return readError("read "+from.dir, err)
 		}
 		defer it.Close()
-		c := &shareCursor{from: from, share: from.Share(), slots: s.slots, it: it}
+		c := &shareCursor{from: from, share: from.Share(), slots: s.slots, it: it, first: from == s.shares[0]}
 		it.First()
 		if err := c.settle(); err != nil {
 			return err
@@ -215,12 +224,13 @@ func (s *shareMerge) copyJournal(key, value []byte) error {
 }
 
 // shareCursor visits the records that a share contributes: those of its own subjects in split
-// tables, and for shard 0 all that every shard has. So no key comes from two shares.
+// tables, and for the first share all that every shard has. So no key comes from two shares.
 type shareCursor struct {
 	from  *source
 	share protocol.Share
 	slots map[string]uint16
 	it    *pebble.Iterator
+	first bool
 
 	subject []byte // of the previous record
 	owned   bool   // whether it belongs to the share
@@ -239,7 +249,7 @@ func (s *shareCursor) settle() error {
 		case err != nil:
 			return err
 		case subject == nil:
-			if s.share.Shard == 0 && !rewritten(key) {
+			if s.first && !rewritten(key) {
 				return nil
 			}
 		case s.owns(subject):

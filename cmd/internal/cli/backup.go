@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,7 +17,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/term/progress"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/backup"
-	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
 // progressEvery is the time between two lines about the progress, without a terminal.
@@ -36,7 +34,7 @@ func restoreTimeout(bytes int64) time.Duration {
 
 func backupCommand(s Streams) *cobra.Command {
 	return command.New(backupText, 1, func(f *pflag.FlagSet) command.Run {
-		var from origin
+		var from backupOrigin
 		from.flags(f, s)
 		return func(ctx context.Context, args []string) error {
 			path := command.First(args)
@@ -47,7 +45,7 @@ func backupCommand(s Streams) *cobra.Command {
 				return err
 			}
 			save := backupRunning
-			if from.db != "" {
+			if from.db != "" || from.checkpoints != "" {
 				save = backupStopped
 			}
 			began := time.Now()
@@ -67,7 +65,7 @@ func backupCommand(s Streams) *cobra.Command {
 }
 
 // backupRunning writes a backup of one of the nodes of -addr.
-func backupRunning(ctx context.Context, from *origin, path string, s Streams) (backup.Meta, error) {
+func backupRunning(ctx context.Context, from *backupOrigin, path string, s Streams) (backup.Meta, error) {
 	o := client.Options{Addresses: credentials.List(from.addr), Name: "kamaitachi backup", Timeouts: client.Timeouts{Request: backupTimeout}}
 	c, err := client.Connect(ctx, o)
 	if err != nil {
@@ -76,7 +74,7 @@ func backupRunning(ctx context.Context, from *origin, path string, s Streams) (b
 	defer c.Close()
 	// Without a status the backup below reports the cause. A shard rejects it.
 	if status, err := c.ClusterStatus(ctx); err == nil && status.Shards > 1 {
-		return backupShards(ctx, o, status, path, s)
+		return backupShards(ctx, from, o, status, path, s)
 	}
 	show, finish := byteProgress(s.Err, "backup")
 	in, out := io.Pipe()
@@ -96,19 +94,6 @@ func backupRunning(ctx context.Context, from *origin, path string, s Streams) (b
 		err = fmt.Errorf("%w; if the node cannot become ready, stop it and use kamaitachi backup -db DIR", err)
 	}
 	return m, err
-}
-
-// backupStopped writes a backup of the directory of -db. Its temporary copy lies beside the backup.
-func backupStopped(ctx context.Context, from *origin, path string, s Streams) (backup.Meta, error) {
-	c, err := from.openStopped(ctx, filepath.Dir(filepath.Clean(path)), s.Out)
-	if err != nil {
-		return backup.Meta{}, err
-	}
-	m, err := c.Backup(path, s.Version)
-	if errors.Is(err, store.ErrDamaged) {
-		err = fmt.Errorf("%w; kamaitachi export -db may still read the tables", err)
-	}
-	return m, errors.Join(err, c.Close())
 }
 
 // askNode adds the probable reason to the error of an address that does not support backups.

@@ -1,15 +1,18 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/rescue"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/backup"
@@ -25,8 +28,11 @@ type shardedBackup struct {
 	show        func(done, total uint64)
 }
 
+// logFailures are the errors of a log that accepts no record.
+var logFailures = []error{protocol.ErrUnavailable, protocol.ErrUnknownOutcome, protocol.ErrDiskFull}
+
 // backupShards writes an ordinary backup of the cluster that status describes.
-func backupShards(ctx context.Context, o client.Options, status *protocol.ClusterStatus, path string, s Streams) (backup.Meta, error) {
+func backupShards(ctx context.Context, from *backupOrigin, o client.Options, status *protocol.ClusterStatus, path string, s Streams) (backup.Meta, error) {
 	shards := min(status.Shards, protocol.MaxShards)
 	b := &shardedBackup{options: o, nodes: make([][]string, shards), done: make([]uint64, shards), total: make([]uint64, shards)}
 	for _, n := range status.Nodes {
@@ -36,10 +42,13 @@ func backupShards(ctx context.Context, o client.Options, status *protocol.Cluste
 	}
 	if shard := slices.IndexFunc(b.nodes, func(of []string) bool { return len(of) == 0 }); shard >= 0 {
 		return backup.Meta{}, protocol.Errorf(protocol.CodeUnavailable, "shard %d of %d has no ready node, and a backup needs one of "+
-			"each shard; see kamaitachi status", shard, shards)
+			"each shard; see kamaitachi status, or use -db or -checkpoints", shard, shards)
 	}
 	index, err := b.hold(ctx)
-	if err != nil {
+	if slices.ContainsFunc(logFailures, func(failure error) bool { return errors.Is(err, failure) }) && ctx.Err() == nil {
+		fmt.Fprintf(s.Err, "warning: the log cannot fix an index for the backup, so each shard is read at its own: %v\n", err)
+		return from.saveShares(ctx, path, s, func(to *rescue.Shares) error { return b.collect(ctx, to, s.Err) })
+	} else if err != nil {
 		return backup.Meta{}, err
 	}
 	pulls := make([][]backup.Pull, shards)
@@ -68,6 +77,42 @@ func (s *shardedBackup) hold(ctx context.Context) (index uint64, err error) {
 		errs = append(errs, err)
 	}
 	return 0, fmt.Errorf("begin the backup at a node of shard 0: %w", errors.Join(errs...))
+}
+
+// collect reads each shard without a hold, which works only while its nodes apply no writes.
+func (s *shardedBackup) collect(ctx context.Context, to *rescue.Shares, progress io.Writer) error {
+	show, finish := byteProgress(progress, "backup")
+	defer finish()
+	s.show = show
+	for shard := range s.nodes {
+		if err := s.collectShard(ctx, to, shard); err != nil {
+			return fmt.Errorf("shard %d of %d: %w; stop the nodes, and give -db for each shard", shard, len(s.nodes), err)
+		}
+	}
+	return nil
+}
+
+// collectShard tries the nodes of a shard, the most advanced one first.
+func (s *shardedBackup) collectShard(ctx context.Context, to *rescue.Shares, shard int) error {
+	var errs []error
+	applied := map[string]uint64{}
+	for _, addr := range s.nodes[shard] {
+		errs = append(errs, s.with(ctx, addr, func(c *client.Client) error {
+			_, err := c.ClusterStatus(ctx)
+			if err == nil {
+				applied[addr] = c.Applied()
+			}
+			return err
+		}))
+	}
+	for _, addr := range slices.SortedFunc(maps.Keys(applied), func(a, b string) int { return cmp.Compare(applied[b], applied[a]) }) {
+		err := to.AddNode(ctx, addr, s.pull(addr, shard, applied[addr]))
+		if err == nil {
+			return nil
+		}
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
 }
 
 func (s *shardedBackup) pull(addr string, shard int, index uint64) backup.Pull {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -76,13 +77,27 @@ func (f *forgetting) forget(ctx context.Context, r *registry.Registry, v *cluste
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(f.Out, "Deleted %s and %d records of nodes. No data directory was changed.\n"+
-		"1. Save the data of every node that has any: kamaitachi backup -db DIR FILE\n"+
-		"2. Move the data directory of every node of that cluster away.\n"+
-		"3. Restore the newest backup on the node with bootstrap = true: kamaitachi restore -db DIR FILE\n"+
-		"4. Then start the nodes again: that node founds a new cluster.\n", r.FoundingKey(), records)
+	steps := raftRecovery
+	if v.Config.OnJetStream() {
+		steps = streamRecovery
+	}
+	_, err = fmt.Fprintf(f.Out, "Deleted %s and %d records of nodes. No data directory was changed.\n%s", r.FoundingKey(), records, steps)
 	return err
 }
+
+// The steps that follow, by the kind of log.
+const (
+	raftRecovery = `1. Save the data of every node that has any: kamaitachi backup -db DIR FILE
+2. Move the data directory of every node of that cluster away.
+3. Restore the newest backup on the node with bootstrap = true: kamaitachi restore -db DIR FILE
+4. Then start the nodes again: that node founds a new cluster.
+`
+	streamRecovery = `1. Save the data of all shards, if you have not yet: kamaitachi backup -db DIR -db DIR ... FILE
+2. Move the data directory of every node of that cluster away.
+3. Start the nodes again. If the old stream still exists, first set jetstream.stream to a new name.
+4. Restore the backup: kamaitachi restore -addr HOST:PORT FILE
+`
+)
 
 // unused returns an error if the cluster is in use.
 func (f *forgetting) unused(ctx context.Context, v *clusterview.Asker, cluster string) error {
@@ -94,7 +109,7 @@ func (f *forgetting) unused(ctx context.Context, v *clusterview.Asker, cluster s
 		switch {
 		case n.Listed:
 			return fmt.Errorf("%w: etcd lists node %s at %s. Stop it (the record of a killed node expires after %v), or use -force",
-				errInUse, n.ID, n.Replication, v.Config.Etcd.TTL)
+				errInUse, n.ID, cmp.Or(n.Replication, n.Native), v.Config.Etcd.TTL)
 		case n.State != clusterview.Unreachable && found.ClusterID == cluster:
 			return fmt.Errorf("%w: node %s responds at %s. Stop it, or use -force", errInUse, n.ID, n.Native)
 		}
@@ -113,7 +128,7 @@ func (f *forgetting) confirm(name string) error {
 	if in, ok := f.In.(*os.File); !ok || !progress.OnTerminal(in) {
 		return usageError("standard input is not a terminal: confirm with -yes")
 	}
-	fmt.Fprintf(f.Out, "Has it permanently lost its majority, and are the data of its survivors saved (kamaitachi backup -db DIR FILE)? "+
+	fmt.Fprintf(f.Out, "Has it permanently lost its majority or its stream, and are the data of its survivors saved (kamaitachi backup -db DIR FILE)? "+
 		"Type the cluster's name to continue: ")
 	line, err := bufio.NewReader(io.LimitReader(f.In, 1<<10)).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {

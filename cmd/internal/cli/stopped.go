@@ -15,13 +15,25 @@ import (
 // origin has the flags of a command that reads a running node or the directory of a stopped one.
 type origin struct {
 	addr, db string
+	dirs     []string // every -db; db is the last
 	given    func(flag string) bool
 }
 
 func (o *origin) flags(f *pflag.FlagSet, s Streams) {
 	addrFlag(f, s, &o.addr)
-	f.StringVar(&o.db, "db", "", "read this data `directory` of a stopped node, with its Raft log, instead of -addr; it is not changed")
+	f.Var(dirFlag{o}, "db", "read this data `directory` of a stopped node, with its Raft log, instead of -addr; it is not changed")
 	o.given = f.Changed
+}
+
+// dirFlag is -db, a string flag that remembers all its values.
+type dirFlag struct{ o *origin }
+
+func (d dirFlag) Type() string   { return "string" }
+func (d dirFlag) String() string { return d.o.db }
+
+func (d dirFlag) Set(dir string) error {
+	d.o.db, d.o.dirs = dir, append(d.o.dirs, dir)
+	return nil
 }
 
 // check rejects flags that name no source or two. An empty -db, as from an unset shell variable,
@@ -70,6 +82,10 @@ func printIncluded(w io.Writer, c *rescue.Copy) {
 	fmt.Fprintln(w)
 	for _, warning := range c.Warnings {
 		fmt.Fprintf(w, "warning   %s\n", warning)
+	}
+	if share := c.Share(); share.Split() {
+		fmt.Fprintf(w, "note      this is shard %d of %d; to read split tables, back up the directories of all shards and restore that\n",
+			share.Shard, share.Shards)
 	}
 	if c.Member {
 		fmt.Fprintln(w, "note      writes that the cluster acknowledged before this node received them are not included")

@@ -311,11 +311,15 @@ var backupText = command.Text{
 		"a\ndirectory if it exists as one or ends with a slash. Writes continue during the backup.\n\nWith -db it reads the directory " +
 		"of a stopped node, including the entries that are only in its Raft log, and prints what it\nincluded. It needs no cluster and " +
 		"does not change the directory. A temporary copy of the store is created beside PATH.\n\nWith several shards it reads one " +
-		"node of each, and merges their data beside PATH. The backup restores into any cluster.",
+		"node of each, and merges their data beside PATH. The backup restores into any cluster.\nIt needs no NATS, and also reads " +
+		"the directories of stopped shards (repeat -db), their checkpoints, or both. If the shards are at\ndifferent indexes, it prints " +
+		"what may be inconsistent, and requires -allow-inconsistent.",
 	Examples: `
   kamaitachi backup monday.kama                        # from the node on this machine
   kamaitachi backup -addr 10.0.0.7:7080 /backups/monday/
   kamaitachi backup -db data/slave1 survivor.kama      # from a stopped node
+  kamaitachi backup -db shard0 -db shard1 all.kama     # from stopped shards
+  kamaitachi backup -checkpoints s3://bucket/kamaitachi -config node.ini all.kama
   kamaitachi verify monday.kama
   kamaitachi restore -db data/master monday.kama       # see kamaitachi restore -h
 `}

@@ -4,6 +4,9 @@
 // Open copies the store into a temporary directory, opens the copy, and applies what only the
 // node's Raft log has. If the store of a cluster member is damaged, Open rebuilds it from the
 // snapshot and the log alone.
+//
+// Shares does the same for a cluster on JetStream, whose nodes have no log: it collects the newest
+// copy of each shard from directories, checkpoints or running nodes, and merges them.
 package rescue
 
 import (
@@ -171,6 +174,9 @@ func (c *Copy) rebuild(ctx context.Context, log string, damage error) (err error
 
 // Engine returns the engine over the copy.
 func (c *Copy) Engine() *engine.Engine { return c.state.Engine() }
+
+// Share returns the part of the split tables that the copy holds.
+func (c *Copy) Share() protocol.Share { return c.state.Share() }
 
 // Subjects lists subjects, for an export.
 func (c *Copy) Subjects(ctx context.Context, q *protocol.ListSubjects, l *protocol.SubjectList) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/server"
 	"github.com/kamaitachi/kamaitachi/server/stream"
+	"github.com/kamaitachi/kamaitachi/server/stream/checkpoint"
 	"github.com/kamaitachi/kamaitachi/server/stream/jetstream"
 )
 
@@ -74,4 +75,10 @@ func OpenDriver(c *conf.Config, log *slog.Logger) (stream.Driver, error) {
 		return nil, err
 	}
 	return d, nil
+}
+
+// OpenBucket returns the bucket that [checkpoint] describes. It contacts no server.
+func OpenBucket(c *conf.Config) (checkpoint.Bucket, error) {
+	o, err := checkpointOptions(&c.Checkpoint)
+	return o.Bucket, err
 }
