@@ -45,6 +45,8 @@ func answered(err error) error {
 		return err
 	case e.Op.Writes() && !e.Unsent:
 		return protocol.Errorf(protocol.CodeUnknownOutcome, "the write may or may not have taken effect: %v", err)
+	case said && refused.Detail == protocol.ShardUnavailable:
+		return &protocol.Error{Code: protocol.CodeUnavailable, Message: err.Error(), Detail: refused.Detail}
 	}
 	return protocol.Errorf(protocol.CodeUnavailable, "%v", err)
 }

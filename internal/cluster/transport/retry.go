@@ -17,6 +17,7 @@ type history struct {
 	redirects int               // answers "not master" that named one
 	elections int               // vain tries for want of a master
 	refused   *protocol.Error   // the latest "not master"; nil = none
+	shard     *protocol.Error   // the latest "shard unavailable"; nil = none
 	nodes     [maxAvoided]*node // the latest, for choosing others
 	node      *node             // of the last try; nil = none was chosen
 	next      *node             // named by the last try; nil = none
@@ -69,6 +70,9 @@ func (c *Client) retryOf(call *call, fault *Error, past *history) (pause time.Du
 	var refused *protocol.Error
 	if fault.Stage == StageNode {
 		errors.As(fault.Err, &refused)
+	}
+	if refused != nil && refused.Detail == protocol.ShardUnavailable {
+		past.shard = refused
 	}
 	pauses := backoff{c.o.Retry.Backoff, c.o.Retry.MaxBackoff}
 	others := c.others(call, past)
@@ -186,6 +190,9 @@ func uncertain(fault *Error) bool {
 func (h *history) summary(fault *Error) *Error {
 	if h.refused != nil && !errors.Is(fault.Err, protocol.ErrNotMaster) {
 		fault.Err = fmt.Errorf("%w; before that: %w", fault.Err, h.refused)
+	}
+	if h.shard != nil && fault.Stage != StageNode { // the last try may have gone to that shard's node
+		fault.Err = fmt.Errorf("%w; before that: %w", fault.Err, h.shard)
 	}
 	if h.begun == nil || h.begun == fault || uncertain(fault) {
 		return fault

@@ -50,6 +50,11 @@ func TestAMissingShardCostsOtherRequestsNeitherRetriesNorANode(t *testing.T) {
 	if _, again := c.retryOf(read, fault(""), &history{}); !again || !c.budget.ample() {
 		t.Error("other reads have no retries left")
 	}
+	var past history
+	c.retryOf(read, fault(protocol.ShardUnavailable), &past)
+	if err := past.summary(&Error{Stage: StageDial, Err: ErrUnreachable}); protocol.AsError(err).Detail != protocol.ShardUnavailable {
+		t.Errorf("a retry at the dead node hides the shard: %v", err)
+	}
 	if got := outcomeOf(read, fault(protocol.ShardUnavailable), time.Second); got != nothing {
 		t.Errorf("the node that reports it gets the outcome %d", got)
 	}
