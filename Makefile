@@ -204,6 +204,9 @@ bench-floors: program ## only the floors against another build, without peers, i
 bench-large: program nats-server ## the benchmarks on large data; writes docs/benchmarks-large.json (ONLY=name ARGS='-scale 0.1' tries one)
 	$(COMPARE) -large-rows $(if $(PARTIAL),,-json docs/benchmarks-large.json) $(ARGS)
 
+bench-isolation: ## small screens beside slow ones, writes beside a delete, and the size of checkpoints, in about 6 minutes
+	go test -p 1 -run '^$$' -bench Isolation -benchtime 1x -timeout 30m ./cmd/internal/e2e ./server ./server/stream/checkpoint
+
 bench-quick: program ## the four scenarios and HTTP against their peers, with short rounds (ARGS=...)
 	$(COMPARE) -quick $(ARGS)
 

@@ -70,7 +70,10 @@ func (r Reader) scatter(ctx context.Context, q request) error {
 		if undelivered != nil {
 			return undelivered
 		}
-		if try == maxScatters || !errors.Is(err, protocol.ErrUnavailable) || pause.For(ctx, scatterPause) != nil {
+		if try == maxScatters || !errors.Is(err, protocol.ErrUnavailable) {
+			return err
+		}
+		if running.From(ctx).Vacate(); pause.For(ctx, scatterPause) != nil {
 			return err
 		}
 	}

@@ -101,6 +101,7 @@ var addressed = []struct {
 	{"shell", "", 0, ""},
 	{"status", "-timeout 1m", 0, "master"},
 	{"top", "-once -interval 100ms -timeout 1m", 0, "master"},
+	{"cancel", "none -timeout 1m", 1, "may have ended"},
 	{"member list", "-timeout 1m", 0, "voter"},
 	{"member remove", "00000000000000000000000000000000 -timeout 1m", 1, "00000000000000000000000000000000"},
 }

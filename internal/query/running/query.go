@@ -48,6 +48,7 @@ type Query struct {
 	request   protocol.Message
 	began     time.Time
 	waited    time.Duration // for other nodes and queries
+	vacated   bool          // another worker has taken the place of its own
 	revoked   bool          // by an administrator; guarded by Scheduler.mu
 	costly    bool
 	long      *longQuery // nil while it is short

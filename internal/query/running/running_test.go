@@ -189,3 +189,26 @@ func TestMemory(t *testing.T) {
 		t.Error(err, bytes, rejected)
 	}
 }
+
+func TestQueriesThatWaitLeaveTheirWorkersWhenTheQueueIsFull(t *testing.T) {
+	s := NewScheduler(Options{Processors: 1, MaxLong: 1})
+	pool := admission.NewPool(admission.Options{Workers: 1, Room: 16})
+	defer pool.Close()
+	responds := make(chan struct{})
+	var all sync.WaitGroup
+	for range 3 {
+		pool.Stay()
+		all.Go(func() {
+			_ = pool.Run(func() {
+				q := start(t, s, Origin{Worker: pool})
+				defer q.End()
+				q.Idle(func() { <-responds })
+			})
+		})
+	}
+	wait.Until(t, "all wait at once", func() bool { return s.vacated.Load() == 3 })
+	close(responds)
+	if all.Wait(); s.vacated.Load() != 0 {
+		t.Error("a query has not rejoined")
+	}
+}

@@ -28,6 +28,7 @@ type Scheduler struct {
 	lastShort atomic.Int64  // the age of the scheduler when a short query ended; 0 = never
 	reserved  atomic.Int64  // bytes
 	canceled  atomic.Uint64 // long queries
+	vacated   atomic.Int64  // queries that have left their workers
 	rejected  atomic.Uint64
 
 	mu        sync.Mutex
@@ -55,10 +56,28 @@ func (s *Scheduler) admit(q *Query) bool {
 	q.long = &longQuery{shown: q.describe(), turn: make(chan struct{}, 1)}
 	s.long = append(s.long, q)
 	s.mu.Unlock()
-	if q.origin.Worker.Detach(); q.origin.OnLong != nil {
+	if q.vacate(); q.origin.OnLong != nil {
 		q.origin.OnLong()
 	}
 	return true
+}
+
+// maxWaiting bounds the short queries that have left their workers. Each holds a thread.
+const maxWaiting = 512
+
+// Vacate frees the query's worker before it waits for a node that may be down.
+func (q *Query) Vacate() {
+	if q.bound() && q.scheduler.vacated.Load() < int64(q.scheduler.o.MaxLong+maxWaiting) {
+		q.vacate()
+	}
+}
+
+func (q *Query) vacate() {
+	if !q.vacated && q.origin.Worker != nil {
+		q.vacated = true
+		q.scheduler.vacated.Add(1)
+		q.origin.Worker.Detach()
+	}
 }
 
 // describe returns what does not change while the query runs. It borrows nothing of the request.
@@ -75,11 +94,15 @@ func (s *Scheduler) release(q *Query) {
 	if bytes := q.reserved.Swap(0); bytes > 0 {
 		s.reserved.Add(-bytes)
 	}
+	if q.vacated {
+		s.vacated.Add(-1)
+		q.origin.Worker.Rejoin()
+	}
 	if q.long == nil {
 		s.lastShort.Store(int64(time.Since(s.born)))
 		return
 	}
-	if q.origin.Worker.Rejoin(); q.Err() != nil {
+	if q.Err() != nil {
 		s.canceled.Add(1)
 	}
 	s.mu.Lock()

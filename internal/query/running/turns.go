@@ -138,10 +138,15 @@ func (q *Query) Idle(wait func()) {
 	s, l, began := q.scheduler, q.long, time.Now()
 	defer func() { q.waited += time.Since(began) }()
 	if l == nil {
-		admitted := make(chan bool, 1)
-		late := time.AfterFunc(longAfter-began.Sub(q.began), func() { admitted <- s.admit(q) })
+		freed := make(chan struct{})
+		late := time.AfterFunc(longAfter-began.Sub(q.began), func() {
+			defer close(freed)
+			if !s.admit(q) {
+				q.Vacate()
+			}
+		})
 		if wait(); !late.Stop() {
-			<-admitted
+			<-freed
 		}
 		return
 	}

@@ -85,7 +85,14 @@ func (s *Shares) complete(ctx context.Context, st *store.Store, others []*Share)
 			return fmt.Errorf("add shard %d, from %s: %w", c.layout.Shard, c.From, err)
 		}
 	}
+	assigned, err := st.ImportTables()
+	if err != nil {
+		return err
+	}
 	return commit(st, func(b *store.Batch) {
+		if assigned != nil {
+			b.PutImportTables(store.ImportTables{})
+		}
 		for _, m := range newest.imports {
 			b.DeleteJournals(m.ID)
 			b.DeleteImport(m.ID)
