@@ -52,7 +52,7 @@ export PATH := $(SERVERS):$(PATH):$(SEAWEED)/bin
 .DEFAULT_GOAL := help
 .PHONY: help build program man test docs-test python-test python-frames console console-test console-pictures slowest race invariants \
 	histories torture soak upgrade torture-mutants simulation simulation-mutants fuzz lint lint-python lint-console vulncheck \
-	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
+	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
 	race-concurrent lint-workflows demo-sharded nats-server seaweedfs
 
 help: ## list the targets
