@@ -165,7 +165,9 @@ func (j *JetStream) Validate() error {
 			Err: fmt.Errorf("%w: expected 0, or at least %s", ErrBadValue, formatSize(minStreamBytes))}
 	case j.Token != "" && j.TokenFile != "":
 		return conflict("jetstream", "token", "", "token_file is also set; set only one of them")
-	case j.Token+j.TokenFile != "" && j.User+j.CredentialsFile != "":
+	case j.TokenFile != "" && j.User+j.CredentialsFile != "":
+		return conflict("jetstream", "token_file", j.TokenFile, "user or credentials_file is also set; set only one kind of credentials")
+	case j.Token != "" && j.User+j.CredentialsFile != "":
 		return conflict("jetstream", "token", "", "user or credentials_file is also set; set only one kind of credentials")
 	case j.Replicas < safeReplicas && !j.AllowUnsafe:
 		return conflict("jetstream", "replicas", fmt.Sprint(j.Replicas), "fewer than three replicas do not survive the loss of a server; "+

@@ -98,12 +98,12 @@ func connectAs(t testing.TB, addr, token string) *client.Client {
 	return sdk
 }
 
-// awaitLong waits for a query of the reader and its part on another shard, and returns its id.
-func (i *isolated) awaitLong(t *testing.T) (id string) {
+// awaitLong waits for a query of a user and its part on another shard, and returns its id.
+func (i *isolated) awaitLong(t *testing.T, user string) (id string) {
 	t.Helper()
 	wait.Until(t, "the query is listed", func() bool {
 		list, _ := i.admin.LongQueries(t.Context())
-		at := slices.IndexFunc(list, func(q protocol.LongQuery) bool { return q.User == "alice" && q.Table == "px" })
+		at := slices.IndexFunc(list, func(q protocol.LongQuery) bool { return q.User == user && q.Operation != "SHARD" && q.Table == "px" })
 		if at >= 0 {
 			id = list[at].ID
 		}
@@ -200,7 +200,7 @@ func TestLongQueriesEndOnEveryFront(t *testing.T) {
 		for way, start := range c.waysToLeave(addrs["native"], addrs["http"]) {
 			t.Run(front+"/"+way, func(t *testing.T) {
 				before, leave := c.canceled(t), start(t)
-				c.awaitLong(t)
+				c.awaitLong(t, "alice")
 				leave()
 				if c.awaitNoneLong(t); c.canceled(t) < before+2 {
 					t.Error("the query or its part has run to its end")
@@ -217,6 +217,14 @@ func TestLongQueriesEndOnEveryFront(t *testing.T) {
 			}
 		})
 		t.Run(front+"/admin", func(t *testing.T) { c.cancelAsAdmin(t, addrs["native"]) })
+		t.Run(front+"/watch", func(t *testing.T) {
+			ended, sdk := make(chan error), connectAs(t, addrs["native"], c.reader)
+			go func() { ended <- firstPage(t.Context(), sdk, verySlow()) }()
+			if found, err := c.admin.CancelQuery(t.Context(), c.awaitLong(t, "")); !found || !errors.Is(<-ended, protocol.ErrForbidden) {
+				t.Error("the watch was not canceled", err)
+			}
+			c.awaitNoneLong(t)
+		})
 		t.Run(front+"/a client that only stops sending", func(t *testing.T) {
 			for _, more := range []string{"", `,"at":"2023-10..2023-12","known_at":"at"`} {
 				nc := c.send(t, addrs["http"], "/api/v1/screen HTTP/1.1", fmt.Sprintf(`{"table":"px","where":%q%s}`, slowCondition(8), more))
@@ -237,7 +245,7 @@ func TestLongQueriesEndOnEveryFront(t *testing.T) {
 func (i *isolated) cancelAsAdmin(t *testing.T, addr string) {
 	ended, sdk := make(chan error), connectAs(t, addr, i.reader)
 	go func() { ended <- sdk.Screen(t.Context(), verySlow(), new(protocol.ScreenResult)) }()
-	id := i.awaitLong(t)
+	id := i.awaitLong(t, "alice")
 	if page := must(t, "top", "-interval", "100ms", "-addr", addr, "-token-file", i.adminFile); !regexp.MustCompile(id + `.* alice +SCREEN`).MatchString(page) {
 		t.Errorf("top lacks %s:\n%s", id, page)
 	}

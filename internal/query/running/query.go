@@ -57,11 +57,11 @@ type Query struct {
 	reserved atomic.Int64    // of the scheduler's memory
 }
 
-// Canceled queries fail as if their deadline had passed: clients of every release neither retry
-// that nor blame the node.
+// Clients of every release know these codes, and do not blame the node for them. The second one
+// also keeps them from resuming a watch.
 var (
 	errGone     = protocol.Errorf(protocol.CodeDeadline, "the query was canceled: its client no longer waits for it")
-	errCanceled = protocol.Errorf(protocol.CodeDeadline, "the query was canceled by an administrator")
+	errCanceled = protocol.Errorf(protocol.CodeForbidden, "the query was canceled by an administrator")
 )
 
 // pollEvery is the interval at which a query checks that its client still waits. Polling costs the

@@ -129,7 +129,7 @@ func TestThePiecesOfAResponseAreOneQuery(t *testing.T) {
 			t.Fatal(err, s.List())
 		}
 		second.End() // before it has noticed
-		if err := compute(next(second), 1, nil); !errors.Is(err, protocol.ErrDeadline) {
+		if err := compute(next(second), 1, nil); !errors.Is(err, protocol.ErrForbidden) {
 			t.Error(err)
 		}
 	})

@@ -17,7 +17,7 @@ func ReadPassword(file string) (string, error) {
 	}
 	password := strings.TrimRight(string(text), "\r\n")
 	if password == "" || strings.ContainsAny(password, "\r\n") {
-		return "", fmt.Errorf("%s: expected one line with the password", file)
+		return "", fmt.Errorf("%s: expected one line with the password or token", file)
 	}
 	return password, nil
 }

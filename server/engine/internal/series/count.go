@@ -5,7 +5,8 @@ import "github.com/kamaitachi/kamaitachi/protocol"
 // CountValues returns the number of values at the positions [from, end) that are not missing. It
 // decodes at most the first and the last block.
 func (c Cursor) CountValues(from, end int) (n int) {
-	for stop := from; from < end; from = stop {
+	var stop int
+	for ; from < end; from = stop {
 		if stop = c.pieceEnd(from, end); c.inHead(from) {
 			n += c.s.present(from, stop)
 		} else if v, _ := c.locate(from); stop-from == int(v.count) {
