@@ -105,9 +105,10 @@ type Feed struct {
 
 // The states of a feed.
 const (
-	FeedOK      = "ok"
-	FeedFailing = "failing" // its feeder has reported an error
-	FeedSilent  = "silent"  // its feeder has missed three intervals
+	FeedOK       = "ok"
+	FeedFailing  = "failing"  // its feeder has reported an error
+	FeedSilent   = "silent"   // its feeder has missed three intervals
+	FeedDegraded = "degraded" // it runs, but skips bad rows: its cursor is JSON with the key skipped_rows
 )
 
 // Silent reports whether the feeder has missed three intervals and 30 s, at a time in UTC seconds.
@@ -119,13 +120,15 @@ func (f *Feed) Silent(now int64) bool {
 	return now-f.Heartbeat > 3*interval+30
 }
 
-// State returns FeedOK, FeedFailing or FeedSilent. A feeder that stopped with an error is failing.
+// State returns one of the states above. A feeder that stopped with an error is failing.
 func (f *Feed) State(now int64) string {
 	switch {
 	case f.Failing:
 		return FeedFailing
 	case f.Silent(now):
 		return FeedSilent
+	case strings.Contains(f.Cursor, `"skipped_rows":`):
+		return FeedDegraded
 	}
 	return FeedOK
 }

@@ -27,6 +27,7 @@ const (
 	NoticeOldWindow         = "old_window"          // a window ends long before the query's date
 	NoticeUnadjustedPrice   = "unadjusted_price"    // a price of a backtest moves as at a split
 	NoticeZeroPrice         = "zero_price"          // the prices of a subject in a backtest end with 0
+	NoticeFeedStopped       = "feed_stopped"        // the feed of a table is failing, or its feeder is not running
 )
 
 // WantsNotices reports whether a query requests notices. Only rankings can.

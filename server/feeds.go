@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -35,9 +36,14 @@ func (n *Node) appendFeeds(s protocol.StatList) protocol.StatList {
 	l := n.engine.Feeds()
 	for i := range l.Feeds {
 		f := &l.Feeds[i]
+		if !feedstate.Overdue(f, l.Now) { // only a feeder can measure it
+			s = append(s, stat("feed_slot_bytes_"+f.Name, f.SlotBytes))
+		}
+		found := feedstate.FindingsOf(f)
 		s = append(s,
-			stat("feed_lag_seconds_"+f.Name, float64(f.LagMillis)/1000),
-			stat("feed_slot_bytes_"+f.Name, f.SlotBytes),
+			stat("feed_lag_seconds_"+f.Name, float64(feedstate.LagMillis(f, l.Now))/1000),
+			stat("feed_repaired_"+f.Name, found.Repaired),
+			stat("feed_skipped_rows_"+f.Name, found.Skipped),
 			stat("feed_last_success_"+f.Name, f.LastSuccess),
 			stat("feed_last_error_"+f.Name, f.LastErrorAt),
 			stat("feed_failing_"+f.Name, flag[f.Failing]),

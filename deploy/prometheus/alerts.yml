@@ -87,6 +87,15 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "the source of the feed {{ $labels.feed }} retains {{ $value | humanize1024 }}B of log"}
+      - alert: KamaitachiFeedDiverged
+        expr: min by (feed) (increase(kamaitachi_feed_repaired_total[2h])) > 0
+        labels: {severity: warning}
+        annotations: {summary: "the table of the feed {{ $labels.feed }} differed from its source"}
+      - alert: KamaitachiFeedDegraded
+        expr: min by (feed) (kamaitachi_feed_skipped_rows) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "the feed {{ $labels.feed }} skips {{ $value }} bad rows"}
       - alert: KamaitachiRequestsRefused
         expr: >-
           sum by (instance) (rate(kamaitachi_request_duration_seconds_count{outcome="unavailable"}[5m]))

@@ -13,7 +13,8 @@ from .table import Table
 def feeds() -> Request[Table]:
     """Lists the feeds by name, with their lag in milliseconds, slot size, last success and last error.
 
-    The state is "ok", "failing" if the feeder reports an error, or "silent" if it has missed three heartbeats.
+    The state is "ok", "degraded" if the feeder skips bad rows, "failing" if it reports an error, or "silent" if it has missed
+    three heartbeats.
     """
     return Request("FEEDS", None, feed_table)
 
@@ -45,4 +46,6 @@ def feed_table(response: dict[str, Any], applied: int) -> Table:
 def _state(feed: dict[str, Any], now: int) -> str:
     if feed["failing"]:
         return "failing"
-    return "silent" if now - feed["heartbeat"] > 3 * (feed["interval"] or 60) + 30 else "ok"
+    if now - feed["heartbeat"] > 3 * (feed["interval"] or 60) + 30:
+        return "silent"
+    return "degraded" if '"skipped_rows":' in feed["cursor"] else "ok"

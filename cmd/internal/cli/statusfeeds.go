@@ -19,7 +19,7 @@ func printFeeds(w io.Writer, feeds []clusterview.Feed) error {
 	err := g.printTable(w)
 	for i := 0; i < len(feeds) && err == nil; i++ {
 		switch f := &feeds[i]; {
-		case f.State == protocol.FeedFailing:
+		case f.State == protocol.FeedFailing, f.State == protocol.FeedDegraded:
 			_, err = fmt.Fprintf(w, "feed %s: %s\n", f.Name, f.LastError)
 		case f.State == protocol.FeedSilent:
 			_, err = fmt.Fprintf(w, "feed %s: its feeder last reported %s\n", f.Name, f.Ago(f.Heartbeat))

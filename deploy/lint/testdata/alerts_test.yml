@@ -23,6 +23,9 @@ tests:
       - {series: 'kamaitachi_feed_silent{instance="a",feed="slow"}', values: 0x20}
       - {series: 'kamaitachi_feed_lag_seconds{instance="a",feed="slow"}', values: 600x20}
       - {series: 'kamaitachi_feed_slot_bytes{instance="a",feed="slow"}', values: 2147483648x20}
+      - {series: 'kamaitachi_feed_repaired_total{instance="a",feed="slow"}', values: 0x10 3x10}
+      - {series: 'kamaitachi_feed_repaired_total{instance="a",feed="dead"}', values: 3x20}
+      - {series: 'kamaitachi_feed_skipped_rows{instance="a",feed="slow"}', values: 2x20}
     alert_rule_test:
       - {eval_time: 1m, alertname: KamaitachiMemberLost, exp_alerts: []}
       - eval_time: 20m
@@ -65,6 +68,16 @@ tests:
         exp_alerts:
           - exp_labels: {feed: slow, severity: warning}
             exp_annotations: {summary: "the source of the feed slow retains 2GiB of log"}
+      - eval_time: 20m
+        alertname: KamaitachiFeedDiverged
+        exp_alerts:
+          - exp_labels: {feed: slow, severity: warning}
+            exp_annotations: {summary: "the table of the feed slow differed from its source"}
+      - eval_time: 20m
+        alertname: KamaitachiFeedDegraded
+        exp_alerts:
+          - exp_labels: {feed: slow, severity: warning}
+            exp_annotations: {summary: "the feed slow skips 2 bad rows"}
       - eval_time: 20m
         alertname: KamaitachiStreamBehind
         exp_alerts:

@@ -31,9 +31,13 @@ var declared = []Metric{
 	{Stat: "memory_max_bytes", Help: "Memory limit of the process; 0 = unlimited."},
 
 	// feeds
-	{Stat: "feed_lag_seconds_*", Name: "feed_lag_seconds", Label: "feed", Help: "How far a feed is behind its source, as its feeder " +
-		"last reported."},
-	{Stat: "feed_slot_bytes_*", Name: "feed_slot_bytes", Label: "feed", Help: "Log that the source retains for a feed."},
+	{Stat: "feed_lag_seconds_*", Name: "feed_lag_seconds", Label: "feed", Help: "How far a feed is behind its source. It grows while " +
+		"its feeder does not report."},
+	{Stat: "feed_slot_bytes_*", Name: "feed_slot_bytes", Label: "feed", Help: "Log that the source retains for a feed; absent " +
+		"while its feeder does not report."},
+	{Stat: "feed_repaired_*", Name: "feed_repaired_total", Kind: Counter, Label: "feed", Help: "Differences from the source that the " +
+		"comparisons of a replicated feed have found."},
+	{Stat: "feed_skipped_rows_*", Name: "feed_skipped_rows", Label: "feed", Help: "Bad rows that a feed of feed -config skips."},
 	{Stat: "feed_last_success_*", Name: "feed_last_success_timestamp_seconds", Label: "feed", Help: "Time of a feed's last write " +
 		"without an error; 0 = never."},
 	{Stat: "feed_last_error_*", Name: "feed_last_error_timestamp_seconds", Label: "feed", Help: "Time of a feed's last error; 0 = never."},

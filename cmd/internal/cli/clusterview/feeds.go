@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -16,7 +17,7 @@ type Feed struct {
 	Name        string `json:"name"`
 	Table       string `json:"table"`
 	Source      string `json:"source"`
-	State       string `json:"state"` // protocol.FeedOK, FeedFailing or FeedSilent
+	State       string `json:"state"` // protocol.FeedOK, FeedDegraded, FeedFailing or FeedSilent
 	LagMillis   int64  `json:"lag_ms"`
 	SlotBytes   int64  `json:"slot_bytes"`
 	Heartbeat   int64  `json:"heartbeat"`
@@ -31,14 +32,14 @@ type Feed struct {
 func FeedsOf(l *protocol.FeedList) (feeds []Feed) {
 	for i := range l.Feeds {
 		f := &l.Feeds[i]
-		feeds = append(feeds, Feed{Name: f.Name, Table: f.Table, Source: f.Source, State: f.State(l.Now), LagMillis: f.LagMillis,
+		feeds = append(feeds, Feed{Name: f.Name, Table: f.Table, Source: f.Source, State: f.State(l.Now), LagMillis: feedstate.LagMillis(f, l.Now),
 			SlotBytes: f.SlotBytes, Heartbeat: f.Heartbeat, LastSuccess: f.LastSuccess, LastError: f.LastError, LastErrorAt: f.LastErrorAt,
 			Now: l.Now})
 	}
 	return feeds
 }
 
-// Lag returns how far the feed was behind its source at its last write.
+// Lag returns how far the feed may be behind its source.
 func (f *Feed) Lag() time.Duration { return time.Duration(f.LagMillis) * time.Millisecond }
 
 // Slot returns the size of the log that the source retains for the feed.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -20,6 +21,33 @@ func (r *Root) Feed(name string) (_ protocol.Feed, ok bool) {
 		return r.feeds[at], true
 	}
 	return protocol.Feed{}, false
+}
+
+// feedOf returns the feed that fills a table; nil = none does.
+func (r *Root) feedOf(slot int) *protocol.Feed {
+	for i := range r.feeds {
+		if r.feeds[i].Table == r.Catalog().Table(slot).Name {
+			return &r.feeds[i]
+		}
+	}
+	return nil
+}
+
+// StoppedFeed returns the feed of a table if it makes no progress at a time in UTC seconds, or nil.
+// The caller must not change it.
+func (r *Root) StoppedFeed(slot int, now int64) *protocol.Feed {
+	if f := r.feedOf(slot); f != nil && feedstate.Stopped(f, now) {
+		return f
+	}
+	return nil
+}
+
+// UndatedBefore returns the day of the first copy of a table whose source has no dates, or 0.
+func (r *Root) UndatedBefore(slot int) int64 {
+	if f := r.feedOf(slot); f != nil {
+		return feedstate.UndatedBefore(f)
+	}
+	return 0
 }
 
 // SetFeed adds or replaces the record of a feed, and keeps its strings.

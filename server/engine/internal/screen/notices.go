@@ -33,9 +33,12 @@ func (s *Session) describe(f *findings, offset, limit int) (notices []protocol.N
 		if use.Table == s.own && s.audit.bounded {
 			return s.nothingFresh(f)
 		}
+		if s.Root.UndatedBefore(use.Table) != 0 { // its values hold until they change
+			return protocol.Notice{}
+		}
 		return s.stale(use, t)
 	}
-	for _, check := range [...]check{s.mixedSpans, s.mixedTypes, s.lookAhead, stale, assumedFiscalYear, oneStep, s.oldWindow} {
+	for _, check := range [...]check{s.mixedSpans, s.mixedTypes, s.lookAhead, stale, assumedFiscalYear, oneStep, s.oldWindow, s.stoppedFeed} {
 		for i := range f.tables {
 			if n := check(&s.audit.usages[i], &f.tables[i]); n.Count > 0 {
 				notices = append(notices, n)
@@ -62,6 +65,9 @@ func (s *Session) describeDays(f *findings, offset, limit int) (notices []protoc
 				break
 			}
 		}
+	}
+	if n := s.stoppedFeed(&expr.Usage{Table: s.own}, nil); n.Count > 0 {
+		notices = append(notices, n)
 	}
 	return notices
 }
@@ -141,7 +147,7 @@ func (s *Session) spanRemedy(d *datedTable, flow *expr.SpanUsage, hasLongest boo
 func (s *Session) lookAhead(use *expr.Usage, t *tableFindings) protocol.Notice {
 	later, undeclared := t.later, t.undeclared
 	if later+undeclared == 0 {
-		return protocol.Notice{}
+		return s.beforeFirstCopy(use.Table)
 	}
 	d, day := s.table(use.Table), dayText(dayOf(s.cutoff().Seconds))
 	if later > 0 {

@@ -1,0 +1,53 @@
+// Package feedstate interprets the stored record of a feed. Times are UTC seconds by the clock of a
+// node.
+package feedstate
+
+import (
+	"cmp"
+	"encoding/json"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// Findings are the keys of a JSON cursor that nodes and commands show.
+type Findings struct {
+	Repaired int64 `json:"repaired,omitempty"`     // differences that comparisons have found under replication
+	Skipped  int   `json:"skipped_rows,omitempty"` // bad rows that the table lacks
+	// Undated is the day of the first copy of a source without dates. The values before it are
+	// assumed to be those of that copy. 0 = the source has dates.
+	Undated int64 `json:"undated_before,omitempty"`
+}
+
+// FindingsOf returns the findings in a feed's cursor.
+func FindingsOf(f *protocol.Feed) (found Findings) {
+	if json.Unmarshal([]byte(f.Cursor), &found) != nil {
+		return Findings{} // another program may store any text
+	}
+	return found
+}
+
+// UndatedBefore returns Findings.Undated, without parsing the cursors that lack it.
+func UndatedBefore(f *protocol.Feed) int64 {
+	if !strings.Contains(f.Cursor, `"undated_before"`) {
+		return 0
+	}
+	return FindingsOf(f).Undated
+}
+
+// Overdue reports whether the feeder has missed three heartbeats, so that its status is out of
+// date. Unlike Feed.Silent, which pages people, it allows no time for an election.
+func Overdue(f *protocol.Feed, now int64) bool {
+	return now-f.Heartbeat > 3*cmp.Or(f.Interval, protocol.DefaultFeedInterval)
+}
+
+// Stopped reports whether changes of the source do not reach the table.
+func Stopped(f *protocol.Feed, now int64) bool { return f.Failing || Overdue(f, now) }
+
+// LagMillis returns how far the table may be behind its source. It grows while no feeder reports.
+func LagMillis(f *protocol.Feed, now int64) int64 {
+	if Overdue(f, now) {
+		return f.LagMillis + 1000*(now-f.Heartbeat)
+	}
+	return f.LagMillis
+}
