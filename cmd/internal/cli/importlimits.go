@@ -37,6 +37,7 @@ func (i *importFlags) limitsFor(ctx context.Context, d destination, path string)
 	if err := d.limit(ctx, limits); err != nil {
 		return nil, err
 	}
+	i.sql.subjects = limits.Subjects
 	if pace := &limits.Pace; pace.MaxRequest > 0 {
 		pace.MaxRequest -= requestOverhead + len(sourceOf(path))
 	}

@@ -3,8 +3,10 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"strings"
+	"sync"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/detect"
@@ -17,8 +19,10 @@ const fromUsage = "`table` or view of a PostgreSQL or MySQL database to read, as
 
 // sqlSources are the databases among the arguments of an import.
 type sqlSources struct {
-	from   string
-	byName map[string]*sqldb.Database
+	from     string
+	byName   map[string]*sqldb.Database
+	subjects sqldb.Subjects // of the destination
+	warned   sync.Once      // a source may be read twice
 }
 
 // adopt replaces each database URL among the arguments by its name, which has no password.
@@ -71,6 +75,12 @@ func (s *sqlSources) open(ctx context.Context, streams Streams, path string, o d
 	if err != nil {
 		return nil, err
 	}
+	warn := func(text string) { s.warned.Do(func() { fmt.Fprintf(streams.Err, "%s: warning: %s\n", path, text) }) }
+	if s.subjects != nil {
+		if err := rows.KeepStoredCodes(ctx, o.Mapping, s.subjects, warn); err != nil {
+			return nil, errors.Join(err, rows.Close())
+		}
+	}
 	o.Name = path
 	return files.OpenTable(rows, rows.Close, o)
 }
@@ -85,6 +95,20 @@ func (s *sqlSources) detect(ctx context.Context, streams Streams, path string, w
 	if err != nil {
 		return nil, err
 	}
-	m, err := files.DetectTable(path, rows, words)
-	return m, errors.Join(err, rows.Close())
+	defer rows.Close()
+	var declared []sqldb.Key
+	if s.from != "" {
+		if declared, err = db.Keys(ctx, s.from); err != nil {
+			return nil, err
+		}
+	}
+	var keys detect.Keys
+	for _, k := range declared {
+		if k.Table != "" {
+			keys.Foreign = append(keys.Foreign, k.Columns...)
+		} else if k.Primary && len(k.Columns) == 1 {
+			keys.Primary = k.Columns[0]
+		}
+	}
+	return files.DetectTable(path, rows, words, keys)
 }

@@ -64,7 +64,7 @@ func (c *compilation) options() {
 	a.constantDeclared, a.hasKnownBy = m.constantDeclared, m.knownBy
 	a.skipNoSubject, a.skipNoDate, a.nulls = m.skipNoSubject, m.skipNoDate, m.nulls
 	a.numbers, a.comma, a.skipCommas = m.form.numbers, m.form.comma, m.form.Skip.Commas
-	a.attributesOnly = m.canonical && m.constantKey == "" && !m.constantDate.Given
+	a.attributesOnly = m.undated || m.canonical && m.constantKey == "" && !m.constantDate.Given
 	a.layout, a.pad = m.form.dates, m.form.pad
 	a.mapping = m
 	a.uses[kindSubject] = m.constantKey != "" || m.form.Names == NamesSubjects

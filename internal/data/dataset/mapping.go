@@ -25,6 +25,7 @@ type Mapping struct {
 	canonical    bool
 	ownNames     bool // columns that the mapping does not mention are indicators of their own names
 	ignoresAll   bool // or they have no use
+	undated      bool // the rows only describe subjects
 	constantKey  string
 	constantDate protocol.Instant
 	named        string               // the column with the names of indicators, where each row has one value

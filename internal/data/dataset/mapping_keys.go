@@ -47,6 +47,10 @@ func (m *mappingParser) reportDate(s section) error {
 		return m.use(column, action{kind: kindReportDate, layout: layout})
 	case m.canonical || m.form.Names == NamesDates || m.form.Names.twoRows():
 		return nil
+	case !m.file.HasSection(s.name) && !m.file.HasSection("indicators") &&
+		slices.ContainsFunc([]string{"attributes", "constants", "names"}, m.file.HasSection):
+		m.undated = true
+		return nil
 	}
 	return errNoColumn
 }

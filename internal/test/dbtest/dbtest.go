@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -107,8 +108,30 @@ func (s *Server) run(t testing.TB, args ...string) {
 	}
 }
 
-// Start starts a stopped server and waits until it accepts queries.
-func (s *Server) Start(t testing.TB) {
+// WriteFile writes a file that the server can read, and returns its path.
+func (s *Server) WriteFile(t testing.TB, name, text string) string {
+	t.Helper()
+	path := filepath.Join(s.dir, name)
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil { //nolint:gosec // the server's user reads it
+		t.Fatal(err)
+	}
+	return path
+}
+
+// SaveDisk restarts the server to copy its files. restore restarts it from that copy.
+func (s *Server) SaveDisk(t testing.TB) (restore func()) {
+	t.Helper()
+	offline := func(script string) {
+		s.Kill()
+		s.run(t, "sh", "-c", script)
+		s.Start(t)
+	}
+	offline("cp -a data saved")
+	return func() { offline("rm -r data && mv saved data") }
+}
+
+// Start starts a stopped server, with more options, and waits until it accepts queries.
+func (s *Server) Start(t testing.TB, options ...string) {
 	t.Helper()
 	path := filepath.Join(s.dir, "log")
 	log, err := os.Create(path)
@@ -116,7 +139,7 @@ func (s *Server) Start(t testing.TB) {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	process, exited := s.newCommand(s.command...), make(chan struct{})
+	process, exited := s.newCommand(slices.Concat(s.command, options)...), make(chan struct{})
 	process.Stdout, process.Stderr = log, log
 	if err := process.Start(); err != nil {
 		t.Fatal(err)

@@ -18,24 +18,28 @@ func MariaDB(t testing.TB) *Database {
 	return sharedServer(t, "mariadb", StartMariaDB).MariaDBDatabase(t)
 }
 
-// StartMariaDB starts a server for one test, which may kill it.
+// StartMariaDB starts a server for one test, which may kill it. If KAMAITACHI_TEST_MYSQLD has the
+// path of Oracle's mysqld, that takes the place of MariaDB.
 func StartMariaDB(t testing.TB) *Server {
 	t.Helper()
-	install, server := need.Program(t, "mariadb-install-db"), "/usr/sbin/mariadbd"
-	if _, err := os.Stat(server); err != nil {
-		server = need.Program(t, "mariadbd")
+	server := os.Getenv("KAMAITACHI_TEST_MYSQLD")
+	install, own := []string{server, "--no-defaults", "--initialize-insecure"}, []string{"--mysqlx=OFF", "--skip-log-bin", "--innodb-redo-log-capacity=8M"}
+	if server == "" {
+		install, own = []string{need.Program(t, "mariadb-install-db"), "--no-defaults", "--skip-test-db"}, []string{"--innodb-log-file-size=8M"}
+		server = "/usr/sbin/mariadbd"
+		if _, err := os.Stat(server); err != nil {
+			server = need.Program(t, "mariadbd")
+		}
 	}
 	s := newServer(t, "mysql")
-	data, users := "--datadir="+filepath.Join(s.dir, "data"), filepath.Join(s.dir, "users.sql")
-	grant := "GRANT ALL ON *.* TO admin@'127.0.0.1' IDENTIFIED BY '" + Password + "';\n"
-	if err := os.WriteFile(users, []byte(grant), 0o644); err != nil { //nolint:gosec // the server's user reads it
-		t.Fatal(err)
-	}
-	temporary := "--tmpdir=" + s.dir // a starting server deletes the temporary tables that it finds
-	s.run(t, install, "--no-defaults", data, temporary, "--skip-test-db", "--innodb-log-file-size=8M")
-	s.command = []string{server, "--no-defaults", data, temporary, "--port=" + s.Port, "--bind-address=127.0.0.1", "--skip-name-resolve",
-		"--socket=" + filepath.Join(s.dir, "socket"), "--init-file=" + users, "--innodb-log-file-size=8M",
-		"--innodb-flush-log-at-trx-commit=2", "--character-set-server=utf8mb4", "--default-time-zone=+08:00"}
+	users := s.WriteFile(t, "users.sql", "CREATE USER IF NOT EXISTS admin@'127.0.0.1' IDENTIFIED BY '"+Password+"';\n"+
+		"GRANT ALL ON *.* TO admin@'127.0.0.1';\n")
+	// A starting server deletes the temporary tables that it finds.
+	own = append(own, "--datadir="+filepath.Join(s.dir, "data"), "--tmpdir="+s.dir)
+	s.run(t, append(install, own...)...)
+	s.command = append([]string{server, "--no-defaults", "--port=" + s.Port, "--bind-address=127.0.0.1", "--skip-name-resolve",
+		"--socket=" + filepath.Join(s.dir, "socket"), "--init-file=" + users,
+		"--innodb-flush-log-at-trx-commit=2", "--character-set-server=utf8mb4", "--default-time-zone=+08:00"}, own...)
 	s.crash = os.Kill
 	s.ping = func(ctx context.Context) error {
 		_, err := s.mariaDBQuery(ctx, "", "SELECT 1")

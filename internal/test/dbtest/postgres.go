@@ -2,7 +2,7 @@ package dbtest
 
 import (
 	"context"
-	"os"
+	"errors"
 	"os/exec"
 	"path/filepath"
 	"syscall"
@@ -30,13 +30,26 @@ func StartPostgres(t testing.TB) *Server {
 		need.Absent(t, "this test needs PostgreSQL, which is not installed")
 	}
 	initdb, s := found[len(found)-1], newServer(t, "postgres")
-	if err := os.WriteFile(filepath.Join(s.dir, "password"), []byte(Password), 0o644); err != nil { //nolint:gosec // the server's user reads it
-		t.Fatal(err)
-	}
+	s.WriteFile(t, "password", Password)
 	s.run(t, initdb, "-D", "data", "-A", "md5", "-U", "admin", "--pwfile=password", "-E", "UTF8", "--locale=C", "--no-sync")
-	s.command = []string{filepath.Join(filepath.Dir(initdb), "postgres"), "-D", "data", "-p", s.Port, "-h", "127.0.0.1", "-k", "",
-		"--wal_level=logical", "--fsync=off", "--max_wal_senders=40", "--max_replication_slots=60", "--autovacuum=off",
-		"--shared_buffers=32MB", "--jit=off"}
+	return s.startPostgres(t, filepath.Dir(initdb))
+}
+
+// Standby starts a standby of a PostgreSQL server, and returns a database as the standby has it.
+func (s *Server) Standby(t testing.TB, d *Database) *Database {
+	t.Helper()
+	standby, bin := newServer(t, "postgres"), filepath.Dir(s.command[0])
+	standby.run(t, filepath.Join(bin, "pg_basebackup"), "-d", d.URL, "-D", "data", "-R", "-C", "-S", "standby", "-c", "fast", "--no-sync")
+	there := standby.startPostgres(t, bin).newDatabase(t, "postgres", d.Name)
+	there.query = func(sql string) ([][]string, error) { return postgresQuery(t.Context(), there.URL, sql) }
+	return there
+}
+
+func (s *Server) startPostgres(t testing.TB, bin string) *Server {
+	t.Helper()
+	s.command = []string{filepath.Join(bin, "postgres"), "-D", "data", "-p", s.Port, "-h", "127.0.0.1", "-k", "",
+		"--wal_level=logical", "--fsync=off", "--max_wal_senders=40", "--max_replication_slots=100", "--autovacuum=off",
+		"--shared_buffers=32MB", "--jit=off", "--hot_standby_feedback=on"}
 	s.crash = syscall.SIGQUIT // unlike SIGKILL it also ends the sessions at once
 	s.ping = func(ctx context.Context) error {
 		_, err := postgresQuery(ctx, s.newDatabase(t, "postgres", "postgres").URL, "SELECT 1")
@@ -55,6 +68,28 @@ func (s *Server) PostgresDatabase(t testing.TB) *Database {
 	}
 	d.query = func(sql string) ([][]string, error) { return postgresQuery(t.Context(), d.URL, sql) }
 	return d
+}
+
+// CommitWhenAwaited runs statements that lock a table of PostgreSQL, and commits them when another
+// session waits for them. It returns once they have run; wait waits for the commit.
+func (d *Database) CommitWhenAwaited(sql string) (wait func()) {
+	d.t.Helper()
+	ctx := d.t.Context()
+	conn, err := pgconn.Connect(ctx, d.URL+"?sslmode=disable")
+	if err == nil {
+		err = conn.Exec(ctx, "SET statement_timeout = '1min'; BEGIN; "+sql).Close()
+	}
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	result := conn.Exec(ctx, `DO 'BEGIN WHILE NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid)))
+		LOOP PERFORM pg_sleep(0.01); END LOOP; END'; COMMIT`)
+	return func() {
+		d.t.Helper()
+		if err := errors.Join(result.Close(), conn.Close(ctx)); err != nil {
+			d.t.Fatal(err)
+		}
+	}
 }
 
 func postgresQuery(ctx context.Context, url, sql string) (rows [][]string, err error) {

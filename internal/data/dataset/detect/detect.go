@@ -24,6 +24,13 @@ type Sample struct {
 	CSV bool
 	// AssumeUTC says that an import reads times without a zone as UTC, so that none must be given.
 	AssumeUTC bool
+	Keys      Keys
+}
+
+// Keys are what a database declares about the columns of a table.
+type Keys struct {
+	Primary string // "" = there is none of one column
+	Foreign []string
 }
 
 // Row is a row of a sample.
@@ -91,6 +98,7 @@ func Describe(s Sample) (*Mapping, error) {
 	g.canonical = slices.Contains(g.header, "subject") && slices.Contains(g.header, "report_date")
 	g.readColumns()
 	g.useGiven()
+	g.useKeys()
 	g.numbers()
 	if g.canonical {
 		g.dates()

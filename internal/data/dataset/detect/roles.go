@@ -206,6 +206,9 @@ func (g *guess) subject(spread bool) {
 	if several := g.all(subjectNames, kindText, kindNumber, kindCode); len(several) > 1 {
 		found, texts = nil, several
 	}
+	if found == nil && len(g.all(subjectNames, kindText, kindNumber, kindCode)) == 0 && len(g.foreignKeys()) > 0 {
+		texts = g.foreignKeys()
+	}
 	if found == nil && len(texts) == 1 {
 		found = texts[0]
 	}
@@ -224,4 +227,25 @@ func (g *guess) subject(spread bool) {
 		g.say("subject", question, "the subject of all rows: =ID. If the column names are subjects, delete this line and add: columns = "+
 			"subjects and indicator = =close")
 	}
+}
+
+// useKeys keeps the keys of a table that refers to others from becoming indicators. Its own key
+// only numbers its rows, so that is no subject either.
+func (g *guess) useKeys() {
+	for i := range g.columns {
+		switch c := &g.columns[i]; {
+		case len(g.Keys.Foreign) == 0 || c.kind == kindDate || slices.Contains(dateNames, plain(c.name)):
+		case slices.Contains(g.Keys.Foreign, c.name):
+			if c.kind != kindText {
+				c.kind = kindCode
+			}
+		case c.name == g.Keys.Primary && (plain(c.name) == "id" || !slices.Contains(subjectNames, plain(c.name))):
+			c.kind = kindLabel
+		}
+	}
+}
+
+// foreignKeys returns the unused columns that refer to other tables.
+func (g *guess) foreignKeys() []*column {
+	return slices.DeleteFunc(append(g.of(kindCode), g.of(kindText)...), func(c *column) bool { return !slices.Contains(g.Keys.Foreign, c.name) })
 }

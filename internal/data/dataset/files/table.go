@@ -23,8 +23,8 @@ func OpenTable(t dataset.Table, closeTable func() error, o dataset.SourceOptions
 func OpenNames(name string) (dataset.Input, error) { return beside(dataset.Stdin)(name) }
 
 // DetectTable is Detect for a table that is not a file.
-func DetectTable(name string, t dataset.Table, words map[string]string) (m *detect.Mapping, err error) {
-	s := detect.Sample{Name: name, Words: words}
+func DetectTable(name string, t dataset.Table, words map[string]string, keys detect.Keys) (m *detect.Mapping, err error) {
+	s := detect.Sample{Name: name, Words: words, Keys: keys}
 	if s.Rows, err = sampleTable(t); err == nil {
 		m, err = detect.Describe(s)
 	}

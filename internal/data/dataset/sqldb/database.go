@@ -9,9 +9,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/go-sql-driver/mysql"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 )
@@ -96,16 +100,23 @@ func (d *Database) Quote(name string) string {
 // QuoteTable returns TABLE or SCHEMA.TABLE as identifiers. Letter case counts. A part that contains
 // a dot is written in double quotes.
 func (d *Database) QuoteTable(name string) (string, error) {
-	var parts []string
+	parts, err := splitTable(name)
+	for i := range parts {
+		parts[i] = d.Quote(parts[i])
+	}
+	return strings.Join(parts, "."), err
+}
+
+func splitTable(name string) (parts []string, err error) {
 	var part strings.Builder
 	quoted := false
 	for i := 0; i <= len(name); i++ {
 		switch {
 		case i == len(name) || name[i] == '.' && !quoted:
 			if part.Len() == 0 || quoted || len(parts) == 2 {
-				return "", fmt.Errorf("-from %q: expected TABLE or SCHEMA.TABLE", name)
+				return nil, fmt.Errorf("-from %q: expected TABLE or SCHEMA.TABLE", name)
 			}
-			parts = append(parts, d.Quote(part.String()))
+			parts = append(parts, part.String())
 			part.Reset()
 		case quoted && strings.HasPrefix(name[i:], `""`):
 			part.WriteByte('"')
@@ -116,7 +127,7 @@ func (d *Database) QuoteTable(name string) (string, error) {
 			part.WriteByte(name[i])
 		}
 	}
-	return strings.Join(parts, "."), nil
+	return parts, nil
 }
 
 // Statement returns the SQL of either a table name (-from) or a query (-query).
@@ -136,6 +147,9 @@ type Query struct {
 	SQL string
 	// Snapshot is the name of an exported snapshot of PostgreSQL in which it runs; "" = its own.
 	Snapshot string
+	// Unfiltered makes PostgreSQL's row security fail the query instead of hiding rows, which
+	// replication would send all the same.
+	Unfiltered bool
 }
 
 // Read starts a query. The context ends the whole read.
@@ -149,6 +163,37 @@ func (d *Database) Read(ctx context.Context, q Query) (*Rows, error) {
 		return nil, fmt.Errorf("%s: %w", d, err)
 	}
 	return r, nil
+}
+
+// Texts returns all cells of a small result. NULL is "".
+func (d *Database) Texts(ctx context.Context, sql string) (all [][]string, err error) {
+	r, err := d.Read(ctx, Query{SQL: sql})
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	var row dataset.Row
+	for err = r.NextRow(&row); err == nil; err = r.NextRow(&row) {
+		texts := make([]string, len(row.Fields))
+		for i, field := range row.Fields {
+			texts[i] = string(field)
+		}
+		all = append(all, texts)
+	}
+	if err != io.EOF {
+		return nil, fmt.Errorf("%s: %w", d, err)
+	}
+	return all, nil
+}
+
+// IsAbsent reports whether an error says that a table or its schema does not exist.
+func IsAbsent(err error) bool {
+	const undefinedTable, undefinedSchema, noSuchTable, invalidView = "42P01", "3F000", 1146, 1356
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return e.Code == undefinedTable || e.Code == undefinedSchema
+	}
+	e, ok := errors.AsType[*mysql.MySQLError](err)
+	return ok && (e.Number == noSuchTable || e.Number == invalidView)
 }
 
 // IsRejection reports whether an error is one that a retry cannot fix: a bad URL, a rejected login,

@@ -3,27 +3,24 @@ package sqldb
 import (
 	"cmp"
 	"context"
-	"database/sql"
+	"crypto/tls"
+	"crypto/x509"
+	"database/sql/driver"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/go-sql-driver/mysql"
 	"gopkg.in/ini.v1"
-)
 
-// mysqlKinds are the kinds of types by name; others are text. The session's zone is UTC, so that a
-// TIMESTAMP is unambiguous.
-var mysqlKinds = map[string]Kind{
-	"TINYINT": Decimal, "SMALLINT": Decimal, "MEDIUMINT": Decimal, "INT": Decimal, "BIGINT": Decimal, "DECIMAL": Decimal,
-	"YEAR": Decimal, "FLOAT": Float32, "DOUBLE": Float64, "BIT": Bits, "DATE": Local, "DATETIME": Local, "TIMESTAMP": Instant,
-}
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+)
 
 // mysqlConfig reads the URL. As with the mysql client, ~/.my.cnf and MYSQL_PWD supply what it
 // omits.
@@ -40,18 +37,38 @@ func (d *Database) mysqlConfig() (*mysql.Config, error) {
 	c.User, c.Passwd = cmp.Or(u.User.Username(), options["user"]), cmp.Or(d.password, options["password"], os.Getenv("MYSQL_PWD"))
 	c.Net, c.Addr = "tcp", net.JoinHostPort(cmp.Or(u.Hostname(), "localhost"), cmp.Or(u.Port(), "3306"))
 	c.DBName, c.Timeout, c.TLSConfig, c.Logger = strings.TrimPrefix(u.Path, "/"), connectTimeout, "preferred", &mysql.NopLogger{}
-	c.Params = map[string]string{"time_zone": "'+00:00'", "net_write_timeout": "3600"} // an import may pause reading
 	for key, values := range u.Query() {
 		switch value := values[0]; {
 		case key == "socket":
 			c.Net, c.Addr = "unix", value
 		case key == "tls" && slices.Contains([]string{"true", "false", "skip-verify", "preferred"}, value):
 			c.TLSConfig = value
+		case key == "ca":
 		default:
-			return nil, fmt.Errorf("%w: parameter %s: expected socket=PATH or tls=true|false|skip-verify|preferred", ErrURL, key)
+			return nil, fmt.Errorf("%w: parameter %s: expected socket=PATH, ca=PATH or tls=true|false|skip-verify|preferred", ErrURL, key)
 		}
 	}
-	return c, nil
+	if u.Query().Has("ca") {
+		if mode := u.Query().Get("tls"); mode != "" && mode != "true" {
+			return nil, fmt.Errorf("%w: ca verifies the server, which contradicts tls=%s", ErrURL, mode)
+		}
+		c.TLSConfig = ""
+		c.TLS, err = trusting(u.Query().Get("ca"), cmp.Or(u.Hostname(), "localhost"))
+	}
+	return c, err
+}
+
+// trusting returns the TLS settings for a host whose certificate an authority in a file has signed.
+func trusting(path, host string) (*tls.Config, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, fmt.Errorf("%w: parameter ca: %w", ErrURL, err)
+	}
+	roots := x509.NewCertPool()
+	if !roots.AppendCertsFromPEM(text) {
+		return nil, fmt.Errorf("%w: parameter ca: %s has no certificate in PEM format", ErrURL, path)
+	}
+	return &tls.Config{RootCAs: roots, ServerName: host, MinVersion: tls.VersionTLS12}, nil
 }
 
 // clientOptions returns the section [client] of ~/.my.cnf, if there is one.
@@ -84,25 +101,27 @@ func (d *Database) readMySQL(ctx context.Context, q Query) (*Rows, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrURL, err)
 	}
-	db := sql.OpenDB(connector)
+	conn, err := connector.Connect(ctx)
+	if e, ok := errors.AsType[*mysql.MySQLError](err); ok && string(e.SQLState[:]) == "28000" {
+		return nil, fmt.Errorf("%w; set the password in MYSQL_PWD or ~/.my.cnf", err)
+	} else if err != nil {
+		return nil, err
+	}
 	ctx, cancel := context.WithCancel(ctx)
-	var result *sql.Rows
+	var result driver.Rows
+	var reading sync.Mutex // the driver's connection has no lock
 	r := &Rows{close: func() error {
-		if cancel(); result != nil {
-			_ = result.Close() // it reports the cancellation
+		if !reading.TryLock() {
+			cancel()
+			reading.Lock()
 		}
-		_ = db.Close() // nothing was written
+		defer reading.Unlock()
+		defer cancel()
+		_ = conn.Close() // nothing was written
 		return nil
 	}}
-	tx, err := db.BeginTx(ctx, &sql.TxOptions{ReadOnly: true})
-	if err == nil {
-		result, err = tx.QueryContext(ctx, q.SQL)
-	}
-	if err == nil {
-		err = r.scan(result)
-	}
-	if e, ok := errors.AsType[*mysql.MySQLError](err); ok && string(e.SQLState[:]) == "28000" {
-		err = fmt.Errorf("%w; set the password in MYSQL_PWD or ~/.my.cnf", err)
+	if result, err = queryMySQL(ctx, conn, q.SQL); err == nil {
+		err = r.scan(result, &reading)
 	}
 	if err != nil {
 		return nil, errors.Join(err, r.Close())
@@ -110,24 +129,30 @@ func (d *Database) readMySQL(ctx context.Context, q Query) (*Rows, error) {
 	return r, nil
 }
 
-// scan makes a result the source of the rows.
-func (r *Rows) scan(result *sql.Rows) error {
-	types, err := result.ColumnTypes()
-	if err != nil || len(types) == 0 {
-		return cmp.Or(err, errNoColumns)
-	}
-	values, targets := make([][]byte, len(types)), make([]any, len(types))
-	for i, t := range types {
-		r.Columns = append(r.Columns, Column{t.Name(), mysqlKinds[strings.TrimPrefix(t.DatabaseTypeName(), "UNSIGNED ")]})
-		targets[i] = &values[i]
-	}
-	r.fetch = func() ([][]byte, error) {
-		if !result.Next() {
-			return nil, cmp.Or(result.Err(), io.EOF)
+// mysqlSetup overrides the server's defaults that would cut a result short, show uncommitted rows,
+// or lock rows. MySQL runs the first comment, and MariaDB the second. An import may pause reading.
+var mysqlSetup = []string{
+	"SET /*!50708 max_execution_time = 0, */ /*M! max_statement_time = 0, */ time_zone = '+00:00', net_write_timeout = 3600, " +
+		"sql_select_limit = 18446744073709551615",
+	"SET TRANSACTION ISOLATION LEVEL REPEATABLE READ",
+	"START TRANSACTION READ ONLY",
+}
+
+// queryMySQL runs a query as a prepared statement, whose result is binary. As text, a FLOAT has
+// only six digits.
+func queryMySQL(ctx context.Context, conn driver.Conn, sql string) (driver.Rows, error) {
+	for _, setup := range mysqlSetup {
+		if _, err := conn.(driver.ExecerContext).ExecContext(ctx, setup, nil); err != nil {
+			return nil, err
 		}
-		return values, result.Scan(targets...)
 	}
-	return nil
+	statement, err := conn.(driver.ConnPrepareContext).PrepareContext(ctx, sql)
+	if err != nil {
+		return nil, err
+	} else if statement.NumInput() > 0 {
+		return nil, fmt.Errorf("%w: the query has a parameter (?); write its value", dataset.ErrHeader)
+	}
+	return statement.(driver.StmtQueryContext).QueryContext(ctx, nil)
 }
 
 func mysqlRejects(err error) bool {

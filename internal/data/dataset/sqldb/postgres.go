@@ -6,21 +6,31 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// postgresKinds are the kinds of types by OID; others are text. A domain has its base type's OID.
+// postgresKinds are the kinds of types by OID; others are arrays or text. A domain has its base
+// type's OID.
 var postgresKinds = map[uint32]Kind{
 	16: Boolean, 20: Decimal, 21: Decimal, 23: Decimal, 26: Decimal, 1700: Decimal, 700: Float32, 701: Float64,
-	1082: Local, 1114: Local, 1184: Instant, 1009: List, 1015: List,
+	1082: Local, 1114: Local, 1184: Instant, 25: Text, 1043: Text, 114: JSON, 3802: JSON,
 }
 
 // postgresSettings fix how values are printed, whatever the defaults of the user or database are.
 const postgresSettings = "SET client_encoding = 'UTF8'; SET DateStyle = ISO; SET extra_float_digits = 3; " +
 	"SET standard_conforming_strings = on"
+
+// NoTimeouts returns the statements that lift PostgreSQL's time limits for the transaction, or else
+// for the session. They are meant for an application's queries, and a copy takes longer.
+func NoTimeouts(transaction bool) string {
+	return fmt.Sprintf("SELECT set_config('statement_timeout', '0', %t); SELECT set_config(name, '0', %[1]t) FROM unnest("+
+		"'{lock_timeout,transaction_timeout,idle_in_transaction_session_timeout,idle_session_timeout}'::text[]) name "+
+		"WHERE current_setting(name, true) <> '0'", transaction)
+}
 
 // Connect opens a connection to PostgreSQL, optionally for logical replication. What the URL omits
 // comes from libpq's environment variables, ~/.pgpass and the service file.
@@ -72,20 +82,16 @@ func (d *Database) readPostgres(ctx context.Context, q Query) (*Rows, error) {
 		_ = conn.Close(context.WithoutCancel(ctx)) // nothing was written
 		return nil
 	}}
-	begin := "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
-	if q.Snapshot != "" { // replication ignores row security, so a policy must fail the copy, not filter it
-		begin += "; SET TRANSACTION SNAPSHOT " + Literal(q.Snapshot) + "; SET LOCAL row_security = off"
+	if err = conn.Exec(ctx, q.begin()).Close(); err == nil {
+		r.Columns, err = postgresColumns(ctx, conn, q.SQL)
 	}
-	if err := conn.Exec(ctx, begin).Close(); err != nil {
+	if err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
 	result := conn.ExecParams(ctx, q.SQL, nil, nil, nil, nil)
-	for _, f := range result.FieldDescriptions() {
-		r.Columns = append(r.Columns, Column{f.Name, postgresKinds[f.DataTypeOID]})
-	}
-	if len(r.Columns) == 0 {
+	if len(result.FieldDescriptions()) != len(r.Columns) {
 		_, err := result.Close()
-		return nil, errors.Join(cmp.Or(err, errNoColumns), r.Close())
+		return nil, errors.Join(cmp.Or(err, errors.New("the columns changed while the query started")), r.Close())
 	}
 	r.fetch = func() ([][]byte, error) {
 		if result.NextRow() {
@@ -95,6 +101,42 @@ func (d *Database) readPostgres(ctx context.Context, q Query) (*Rows, error) {
 		return nil, cmp.Or(err, io.EOF)
 	}
 	return r, nil
+}
+
+// begin returns the statements that start the query's transaction. A table that was truncated or
+// rewritten looks empty to an older snapshot, and only READ COMMITTED takes the snapshot after the
+// query has its locks. Whoever passes a snapshot must check for that.
+func (q *Query) begin() string {
+	sql := "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY"
+	if q.Snapshot != "" {
+		sql = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT " + Literal(q.Snapshot)
+	}
+	if q.Unfiltered {
+		sql += "; SET LOCAL row_security = off"
+	}
+	return sql + "; " + NoTimeouts(true)
+}
+
+// postgresColumns describes a query. That locks its tables, so the columns stay as they are.
+func postgresColumns(ctx context.Context, conn *pgconn.PgConn, sql string) (columns []Column, err error) {
+	statement, err := conn.Prepare(ctx, "", sql, nil)
+	if err != nil || len(statement.Fields) == 0 {
+		return nil, cmp.Or(err, errNoColumns)
+	}
+	kinds := maps.Clone(postgresKinds)
+	for _, f := range statement.Fields {
+		if _, known := kinds[f.DataTypeOID]; !known {
+			array := conn.ExecParams(ctx, fmt.Sprint("SELECT 1 FROM pg_type WHERE typarray = ", f.DataTypeOID), nil, nil, nil, nil).Read()
+			if array.Err != nil {
+				return nil, array.Err
+			}
+			if kinds[f.DataTypeOID] = Text; len(array.Rows) > 0 {
+				kinds[f.DataTypeOID] = List
+			}
+		}
+		columns = append(columns, Column{Name: f.Name, Kind: kinds[f.DataTypeOID]})
+	}
+	return columns, nil
 }
 
 // rejectionClasses are the classes of SQLSTATE that blame the request: unsupported feature, bad

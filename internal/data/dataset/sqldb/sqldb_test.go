@@ -1,9 +1,12 @@
 package sqldb
 
 import (
+	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -82,7 +85,8 @@ func firstRow(t *testing.T, url, query string) ([]string, error) {
 func TestPostgresValues(t *testing.T) {
 	db := dbtest.Postgres(t)
 	db.Exec(fmt.Sprintf(`ALTER DATABASE %[1]s SET DateStyle = German; ALTER DATABASE %[1]s SET TimeZone = 'Asia/Kolkata';
-		ALTER DATABASE %[1]s SET extra_float_digits = -5; CREATE DOMAIN price AS numeric`, db.Name))
+		ALTER DATABASE %[1]s SET extra_float_digits = -5; CREATE DOMAIN price AS numeric; CREATE TYPE size AS ENUM ('s', 'l');
+		CREATE DOMAIN sizes AS size[]`, db.Name))
 	cases := [][2]string{
 		{"12345678901234567890.123456789", "number 12345678901234567890.123456789"}, {"1.5::price", "number 1.5"},
 		{"9007199254740993", "number 9007199254740993"}, {"0.1::float8 + 0.2", "number 0.30000000000000004"},
@@ -93,6 +97,8 @@ func TestPostgresValues(t *testing.T) {
 		{"date 'infinity'", "unusable infinity is not a time in the years 1 to 9999"},
 		{"date '0044-03-15 BC'", "unusable 0044-03-15 BC is not a time in the years 1 to 9999"},
 		{`ARRAY['a', NULL, 'b "c"', 'NULL']`, `text a;b "c";NULL`}, {"'{}'::text[]", "text"},
+		{"'{s,l}'::size[]", "text s;l"}, {"'{l}'::sizes", "text l"}, {"'{1,2}'::int[]", "text 1;2"}, {"'{ab}'::char(2)[]", "text ab"},
+		{"'l'::size", "text l"}, {`'["a", null, 10]'::jsonb`, "text a;10"}, {"'[[1]]'::json", "unusable the array is nested"}, {"'1.5'::json", "text 1.5"},
 	}
 	var columns []string
 	for _, c := range cases {
@@ -151,19 +157,67 @@ func TestPostgresReading(t *testing.T) {
 
 func TestMariaDBReading(t *testing.T) {
 	checkReading(t, dbtest.MariaDB(t), "MYSQL_PWD", ".my.cnf", "[client]\nno-beep\npassword = \""+dbtest.Password+"\"\n",
-		"SELECT seq FROM seq_1_to_2000000000")
+		"SELECT 1 FROM information_schema.collations a, information_schema.collations b, information_schema.collations c, "+
+			"information_schema.collations d")
 }
 
 func TestMariaDBValues(t *testing.T) {
 	db := dbtest.MariaDB(t)
-	db.Exec(`CREATE TABLE t (a decimal(30,9), b bigint unsigned, c double, d float, e bit(9), f date, g datetime(3), h timestamp, i date,
-		j int, k text);
+	db.Exec(`SET sql_mode = '';
+		CREATE TABLE t (a decimal(30,9), b bigint unsigned, c double, d float, e bit(9), f date, g datetime(3), h timestamp, i date,
+		j int, k text, l float, m int(6) zerofill, n float(9,2), o set('x','y'), p bigint(4) zerofill, q year, r int zerofill);
 		INSERT INTO t VALUES (12345678901234567890.123456789, 18446744073709551615, 0.30000000000000004, 0.1, 257, '2023-12-31',
-		'2023-12-31 16:30:00.750', '2024-01-01 00:00:00', '0000-00-00', NULL, '贵州')`)
+		'2023-12-31 16:30:00.750', '2024-01-01 00:00:00', '0000-00-00', NULL, '贵州', 12345.67, 1, 0.1, 'x,y', 12345, 2024, NULL)`)
 	got, err := firstRow(t, db.URL, "SELECT * FROM t")
 	want := "number 12345678901234567890.123456789|number 18446744073709551615|number 0.30000000000000004|number 0.1|number 257|" +
-		"local 2023-12-31|local 2023-12-31T16:30:00|instant 2023-12-31T16:00:00-00:00|text|text|text 贵州"
+		"local 2023-12-31|local 2023-12-31T16:30:00|instant 2023-12-31T16:00:00-00:00|text|text|text 贵州|" +
+		"number 12345.67|number 000001|number 0.1|text x;y|number 12345|number 2024|text"
 	if err != nil || strings.Join(got, "|") != want {
 		t.Errorf("got %q, %v\nwant %s", got, err, want)
+	}
+}
+
+func TestPostgresReadIgnoresTimeouts(t *testing.T) {
+	db := dbtest.Postgres(t)
+	db.Exec("ALTER DATABASE " + db.Name + " SET statement_timeout = 500")
+	if _, err := firstRow(t, db.URL, "SELECT pg_sleep(0.7)"); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestPostgresSnapshotFollowsTheLockWait(t *testing.T) {
+	db := dbtest.Postgres(t)
+	db.Exec("CREATE TABLE t (a int) PARTITION BY LIST (a); CREATE TABLE part PARTITION OF t DEFAULT; CREATE VIEW v AS SELECT * FROM t")
+	for _, sql := range []string{"TRUNCATE t; INSERT INTO t VALUES (1)", "TRUNCATE part; INSERT INTO t VALUES (1)",
+		"ALTER TABLE t ADD b float8 DEFAULT random()"} {
+		committed := db.CommitWhenAwaited(sql)
+		if got, err := firstRow(t, db.URL, "SELECT a FROM v"); err != nil || got[0] != "number 1" {
+			t.Errorf("%s: got %q, %v", sql, got, err)
+		}
+		committed()
+	}
+}
+
+func TestMariaDBServerSettings(t *testing.T) {
+	server, web := dbtest.StartMariaDB(t), httptest.NewTLSServer(nil) // for its certificate of 127.0.0.1
+	web.Close()
+	key, _ := x509.MarshalPKCS8PrivateKey(web.TLS.Certificates[0].PrivateKey)
+	file := func(kind string, data []byte) string {
+		return server.WriteFile(t, kind[:4], string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: data})))
+	}
+	db, ca := server.MariaDBDatabase(t), file("CERTIFICATE", web.Certificate().Raw)
+	if _, err := firstRow(t, db.URL+"?ca="+ca, "SELECT 1"); err == nil {
+		t.Error("a server without that certificate was accepted")
+	}
+	server.Kill()
+	server.Start(t, "--ssl-cert="+ca, "--ssl-key="+file("PRIVATE KEY", key), "--loose-max-statement-time=0.5", "--loose-max-execution-time=500")
+	db.Exec("SET GLOBAL sql_select_limit = 0")
+	if got, err := firstRow(t, db.URL+"?ca="+ca, "SELECT sleep(0.7)"); err != nil || got[0] != "number 0" {
+		t.Errorf("got %q, %v", got, err)
+	}
+	for _, parameters := range []string{"?tls=true", "?ca=absent", "?tls=false&ca=" + ca} {
+		if _, err := firstRow(t, db.URL+parameters, "SELECT 1"); err == nil {
+			t.Errorf("%s was accepted", parameters)
+		}
 	}
 }

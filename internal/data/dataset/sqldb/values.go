@@ -2,7 +2,9 @@ package sqldb
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,13 +26,19 @@ const (
 	Bits    // a big-endian integer
 	Local   // a day, or a time without a zone
 	Instant // a time with an offset; UTC if it has none
-	List    // an array of text, whose items are joined by semicolons
+	List    // an array, whose items are joined by semicolons
+	Set     // items between commas, read as a List
+	JSON    // an array is read as a List, and anything else as text
 )
+
+// IsNumber reports whether the values of a kind are read as numbers.
+func (k Kind) IsNumber() bool { return k >= Decimal && k <= Bits }
 
 // Column is a column of a result.
 type Column struct {
-	Name string
-	Kind Kind
+	Name  string
+	Kind  Kind
+	Width int // to which MySQL pads its integers with zeros; 0 = it does not
 }
 
 // Decoder turns values, as a server prints them, into cells. The zero value works.
@@ -72,6 +80,12 @@ func appendCell(dst []byte, kind Kind, value []byte) ([]byte, cells.Type) {
 		return appendTime(dst, kind, value)
 	case List:
 		return appendList(dst, value)
+	case Set:
+		return appendItems(dst, strings.Split(string(value), ","))
+	case JSON:
+		if bytes.HasPrefix(bytes.TrimSpace(value), []byte("[")) {
+			return appendJSONList(dst, value)
+		}
 	}
 	return append(dst, value...), cells.Text
 }
@@ -139,4 +153,32 @@ func appendList(dst, value []byte) ([]byte, cells.Type) {
 		}
 	}
 	return dst[:max(start, len(dst)-1)], cells.Text
+}
+
+// appendJSONList appends the items of an array such as ["a", 1, null].
+func appendJSONList(dst, value []byte) ([]byte, cells.Type) {
+	var values []any
+	d := json.NewDecoder(bytes.NewReader(value))
+	d.UseNumber()
+	if err := d.Decode(&values); err != nil {
+		return append(dst, err.Error()...), cells.Unusable
+	}
+	var items []string
+	for _, v := range values {
+		switch v.(type) {
+		case nil:
+		case []any, map[string]any:
+			return append(dst, "the array is nested"...), cells.Unusable
+		default:
+			items = append(items, fmt.Sprint(v))
+		}
+	}
+	return appendItems(dst, items)
+}
+
+func appendItems(dst []byte, items []string) ([]byte, cells.Type) {
+	if slices.ContainsFunc(items, func(item string) bool { return strings.Contains(item, ";") }) {
+		return append(dst, "the list has an item with a semicolon"...), cells.Unusable
+	}
+	return append(dst, strings.Join(items, ";")...), cells.Text
 }
