@@ -3,14 +3,10 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
-	"net"
-	"net/http"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,7 +15,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/feed"
 	"github.com/kamaitachi/kamaitachi/conf/maps"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
@@ -28,7 +23,7 @@ import (
 )
 
 var feedText = command.Text{
-	Name: "feed", Args: "[flags] URL", Short: "keep a table equal to a PostgreSQL or MySQL table",
+	Name: "feed", Args: "[flags] URL | -config FILE", Short: "keep a table equal to a PostgreSQL or MySQL table",
 	Long: "Copies a table or query, and then applies its inserts, updates and deletes until it is stopped. A PostgreSQL table is\n" +
 		"followed by logical replication; everything else is polled. Columns are read as by import. The password comes from\n" +
 		"PGPASSWORD, ~/.pgpass, MYSQL_PWD or ~/.my.cnf. See docs/feeds.md.",
@@ -36,6 +31,8 @@ var feedText = command.Text{
   kamaitachi feed postgres://app@db/market -from public.reports -table finance -create
   kamaitachi feed postgres://app@db/market -from companies -subject code -ignore id    # attributes of subjects
   kamaitachi feed mysql://app@db/market -query 'SELECT * FROM prices' -watermark updated_at -poll 30s -table px
+  kamaitachi feed init postgres://app@db/market > feeds.ini                            # all tables of a database
+  kamaitachi feed -config feeds.ini
   kamaitachi feed status
 `}
 
@@ -44,12 +41,18 @@ const defaultPoll = 30 * time.Second
 // fileWords are the options of the importer that have no meaning for a feed.
 var fileWords = []string{"format", "encoding", "delimiter", "sheet", "merged", "path", "columns"}
 
+// textWords are the options of the importer for numbers and dates in text. They work, but help
+// omits them: a database has types.
+var textWords = []string{"decimal", "thousands", "percent", "suffix", "pivot", "skip"}
+
 // feedFlags are the flags of `kamaitachi feed`.
 type feedFlags struct {
 	importFlags // addr, table, words, mapping, cadence, placement and dryRun
 	options     feed.Options
 	onTruncate  string
 	metrics     string
+	config      string
+	series      string // of a new table
 }
 
 func feedCommand(s Streams) *cobra.Command {
@@ -58,18 +61,26 @@ func feedCommand(s Streams) *cobra.Command {
 		flags.define(f, s)
 		return func(ctx context.Context, args []string) error { return flags.run(ctx, f, args, s) }
 	})
-	c.AddCommand(feedStatusCommand(link{Streams: s}), feedVerifyCommand(s), feedDropCommand(link{Streams: s}))
+	c.AddCommand(feedInitCommand(s), feedStatusCommand(link{Streams: s}), feedVerifyCommand(s), feedDropCommand(link{Streams: s}))
 	return c
 }
 
 func (f *feedFlags) define(set *pflag.FlagSet, s Streams) {
-	o := &f.options
 	addrFlag(set, s, &f.addr)
+	set.StringVar(&f.config, "config", "", "follow all tables of this `file`, which feed init writes; instead of a URL")
+	set.BoolVar(&f.dryRun, "dry-run", false, "check the source and report what a copy would change; write nothing")
+	set.StringVar(&f.metrics, "metrics", "", "serve Prometheus metrics at /metrics on this `address`, such as localhost:9180")
+	f.defineKeys(set)
+}
+
+// defineKeys defines the flags of one feed, which are also the keys of a configuration file.
+func (f *feedFlags) defineKeys(set *pflag.FlagSet) {
+	o := &f.options
 	set.StringVar(&f.table, "table", "1", "`table` by name or number")
 	set.StringVar(&o.Name, "name", "", "`name` of the feed (default: -table if it is given, otherwise -from)")
 	set.StringVar(&o.From, "from", "", fromUsage)
 	f.words.define(set)
-	for _, name := range fileWords {
+	for _, name := range slices.Concat(fileWords, textWords) {
 		set.Lookup(name).Hidden = true
 	}
 	set.Lookup("query").Usage = "`SQL` that selects the rows, which are then polled; instead of -from"
@@ -78,7 +89,6 @@ func (f *feedFlags) define(set *pflag.FlagSet, s Streams) {
 	set.StringVar(&f.cadence, "cadence", "", "with -create: `cadence` of a new table: quarter, month or day")
 	choices(set, "cadence", "quarter", "month", "day")
 	f.placementFlag(set)
-	set.BoolVar(&f.dryRun, "dry-run", false, "check the source and report what a copy would change; write nothing")
 	set.BoolVar(&o.Yes, "yes", false, "let a copy remove more than half of the table")
 	set.IntVar(&o.MaxErrors, "max-errors", 0, "skip up to this many bad rows; -1 = any number")
 	set.DurationVar(&o.Poll, "poll", 0, "poll at this `interval` (default: replicate a PostgreSQL table, and poll anything else every "+
@@ -86,19 +96,19 @@ func (f *feedFlags) define(set *pflag.FlagSet, s Streams) {
 	set.StringVar(&o.Watermark, "watermark", "", "time or integer `column` that grows with each change; without it, every poll compares all rows")
 	set.StringVar(&o.Overlap, "overlap", "", "`distance` before the watermark at which a poll starts, for late commits (default: "+
 		feed.DefaultTimeOverlap+" for times, "+feed.DefaultNumberOverlap+" for integers)")
-	set.DurationVar(&o.Compare, "compare", time.Hour, "with -watermark: `interval` of the full comparisons, which find deletes")
+	set.DurationVar(&o.Compare, "compare", time.Hour, "`interval` of the full comparisons, which repair differences; with replication, "+
+		"only if it is given")
 	set.StringVar(&o.Slot, "slot", "", "`name` of the replication slot and the publication (default: unique to the feed and the cluster)")
 	set.StringVar(&f.onTruncate, "on-truncate", "stop", "`action` when the replicated table is truncated: stop or copy")
 	choices(set, "on-truncate", "stop", "copy")
 	set.DurationVar(&o.Heartbeat, "heartbeat", 5*time.Second, "`interval` of status updates and of checks for changed columns")
-	set.StringVar(&f.metrics, "metrics", "", "serve Prometheus metrics at /metrics on this `address`, such as localhost:9180")
 }
 
 // complete checks the flags and derives the options that they leave open.
 func (f *feedFlags) complete(set *pflag.FlagSet, args []string) (err error) {
 	o := &f.options
 	if len(args) != 1 || !sqldb.IsURL(args[0]) {
-		return usageError("specify one postgres:// or mysql:// URL, or one of status, verify, drop")
+		return usageError("specify one postgres:// or mysql:// URL, -config FILE, or one of init, status, verify, drop")
 	}
 	if o.Database, err = sqldb.Parse(args[0]); err != nil {
 		return usageError("%v", err)
@@ -115,77 +125,51 @@ func (f *feedFlags) complete(set *pflag.FlagSet, args []string) (err error) {
 		o.Name = f.table
 	}
 	o.Name, o.CopyOnTruncate = cmp.Or(o.Name, o.From), f.onTruncate == "copy"
+	if o.Poll == 0 && o.Source == "" && !set.Changed("compare") {
+		o.Compare = 0
+	}
 	switch err := protocol.CheckName(o.Name); {
 	case err != nil:
 		return usageError("%q cannot be the name of a feed: %v; specify -name", o.Name, err)
-	case o.Poll < 0 || o.Compare <= 0 || o.Heartbeat < 10*time.Millisecond || o.Heartbeat > time.Hour:
+	case o.Poll < 0 || o.Compare < 0 || o.Compare == 0 && o.Poll > 0 || o.Heartbeat < 10*time.Millisecond || o.Heartbeat > time.Hour:
 		return usageError("-poll and -compare must be positive, and -heartbeat from 10ms to 1h")
 	case !o.CopyOnTruncate && f.onTruncate != "stop":
 		return usageError("-on-truncate %s: expected stop or copy", f.onTruncate)
 	case o.Poll > 0 && (set.Changed("slot") || set.Changed("on-truncate")):
 		return usageError("-slot and -on-truncate apply to replication, and this source is polled")
-	case o.Watermark == "" && (set.Changed("overlap") || set.Changed("compare")):
-		return usageError("-overlap and -compare need -watermark")
+	case o.Watermark == "" && (set.Changed("overlap") || set.Changed("compare") && o.Poll > 0 && o.Source == ""):
+		return usageError("-overlap, and -compare of a polled source, need -watermark")
 	}
 	return cmp.Or(f.applyCadence(&protocol.Table{}), f.applyPlacement(&protocol.Table{}))
 }
 
-func (f *feedFlags) run(ctx context.Context, set *pflag.FlagSet, args []string, s Streams) error {
-	if err := f.complete(set, args); err != nil {
-		return err
-	}
-	feeder, done, err := f.open(s)
-	if err != nil {
-		return err
-	}
-	defer done()
-	if f.dryRun {
-		if err := feeder.Check(ctx); err != nil {
-			return err
-		}
-		sum, err := feeder.Compare(ctx)
-		if err == nil {
-			printDifferences(s.Out, f.options.Name, sum)
-		}
-		return err
-	}
-	if f.metrics != "" {
-		stop, err := serveFeedMetrics(ctx, f.metrics, feeder, f.options.Log)
-		if err != nil {
-			return err
-		}
-		defer stop()
-	}
-	return feeder.Run(ctx)
+// feedClient returns the client of feeders. It does not wait for the cluster, which may start
+// later.
+func feedClient(addr string) (*client.Client, error) {
+	return client.Open(client.Options{Addresses: credentials.List(addr), Name: "kamaitachi feed", Timeouts: client.Timeouts{Request: importTimeout}})
 }
 
-// open returns the feeder of the options. It does not wait for the cluster, which may start later.
-func (f *feedFlags) open(s Streams) (feeder *feed.Feeder, done func(), err error) {
-	o := &f.options
-	if o.Mapping, err = dataset.ReadMapping(o.Map, o.Words); err != nil {
-		return nil, nil, err
+// open returns the feeder of the options.
+func (f *feedFlags) open(s Streams, c *client.Client, log *slog.Logger) (feeder *feed.Feeder, err error) {
+	o, d := &f.options, &remote{c}
+	if o.Mapping, err = o.ReadMapping(); err != nil {
+		return nil, err
 	}
-	o.Client, err = client.Open(client.Options{Addresses: credentials.List(f.addr), Name: "kamaitachi feed",
-		Timeouts: client.Timeouts{Request: importTimeout}})
-	if err != nil {
-		return nil, nil, err
-	}
-	d := &remote{o.Client}
-	o.Retry, o.Log = patiently, slog.New(slog.NewTextHandler(s.Err, nil)).With("feed", o.Name)
+	o.Client, o.Retry, o.Log = c, patiently, log.With("feed", o.Name)
 	o.Table = func(ctx context.Context) (protocol.Table, error) { return f.destination(ctx, d) }
 	o.OnCopy = func(ctx context.Context, t *protocol.Table, sum *importer.MirrorSummary) error {
 		if sum.Table != nil && sum.Table.Name != "" {
 			o.Log.Info("created the table", "table", t.Name, "settings", settingsText(sum.Table))
 		}
-		if sum.Rows > 0 {
+		if sum.Rows > 0 && o.DatedBy == "" {
 			f.warn(s.Err, o.Name, &sum.Summary, nil)
 		}
 		return (&fileDefinitions{offered: o.Mapping.Formulas()}).write(ctx, s, d, o.Name, t.Name)
 	}
 	if feeder, err = feed.New(*o); err != nil {
-		return nil, nil, errors.Join(usageError("%v", err), d.close())
+		return nil, usageError("%v", err)
 	}
-	return feeder, func() { _ = d.close() }, nil // every write was durable when it returned
+	return feeder, nil
 }
 
 // destination returns the table of the feed, as it is or as -create will create it.
@@ -205,30 +189,13 @@ func (f *feedFlags) destination(ctx context.Context, d *remote) (t protocol.Tabl
 	}
 	if err == nil {
 		f.options.Mapping.Describe(&t)
+		if t.Number == 0 {
+			t.Series = cmp.Or(f.series, t.Series)
+		}
 		err = cmp.Or(f.applyCadence(&t), f.applyPlacement(&t))
 	}
 	if err != nil {
 		return t, fmt.Errorf("%w: %w", feed.ErrNoTable, err)
 	}
 	return t, nil
-}
-
-func serveFeedMetrics(ctx context.Context, address string, feeder *feed.Feeder, log *slog.Logger) (stop func(), err error) {
-	if !strings.Contains(address, ":") {
-		return nil, usageError("-metrics %s: expected HOST:PORT", address)
-	}
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
-	if err != nil {
-		return nil, fmt.Errorf("-metrics: %w", err)
-	}
-	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", feeder.Metrics())
-	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 5 * time.Minute}
-	go func() {
-		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			log.Error("the metrics are no longer served", "error", err)
-		}
-	}()
-	log.Info("serving metrics", "address", listener.Addr())
-	return func() { _ = server.Close() }, nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
 	"strings"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -80,8 +82,8 @@ func feedStatusGrid(list *protocol.FeedList, whole bool) *grid {
 	}
 	for i := range list.Feeds {
 		f := &list.Feeds[i]
-		row := []cell{textCell(f.Name), optional(f.Table), textCell(f.State(list.Now)), numberCell(float64(f.LagMillis) / 1000),
-			intCell(f.SlotBytes), moment(f.LastSuccess), moment(f.LastErrorAt), optional(f.LastError)}
+		row := []cell{textCell(f.Name), optional(f.Table), textCell(f.State(list.Now)),
+			numberCell(float64(feedstate.LagMillis(f, list.Now)) / 1000), intCell(f.SlotBytes), moment(f.LastSuccess), moment(f.LastErrorAt), optional(f.LastError)}
 		if url, _, _ := strings.Cut(f.Source, " "); whole {
 			row = append(row, optional(f.Source), textCell(f.Cursor))
 		} else {
@@ -144,15 +146,18 @@ func feedVerifyCommand(s Streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			// A feed of attributes needs no table, so one that does not exist stands in.
-			flags := feedFlags{importFlags: importFlags{addr: l.addr, table: cmp.Or(stored.Table, "attributes of subjects")},
+			flags := feedFlags{importFlags: importFlags{addr: l.addr, table: cmp.Or(stored.Table, noTable)},
 				options: feed.Options{Name: stored.Name, Definition: *definition, Create: stored.Table == "", Yes: true}}
 			flags.options.MaxErrors = -1 // count them all
-			feeder, done, err := flags.open(s)
+			c, err := feedClient(l.addr)
 			if err != nil {
 				return err
 			}
-			defer done()
+			defer c.Close()
+			feeder, err := flags.open(s, c, slog.New(slog.NewTextHandler(s.Err, nil)))
+			if err != nil {
+				return err
+			}
 			sum, err := feeder.Compare(ctx)
 			if err != nil {
 				return err
@@ -225,6 +230,15 @@ func dropFeedSlot(ctx context.Context, s Streams, c *client.Client, stored *prot
 	d, err := feed.ParseDefinition(stored.Source)
 	if err != nil || d.Slot == "" {
 		return nil //nolint:nilerr // the feed of another program has no slot of ours
+	}
+	var list protocol.FeedList
+	if err := c.Feeds(ctx, &list, client.Linearizable()); err != nil {
+		return err
+	} else if n := len(feed.SharingSlot(list.Feeds, d)); n > 1 {
+		fmt.Fprintf(s.Out, "the replication slot %s stays for %d other feeds\n", d.Slot, n-1)
+		return nil
+	} else if d.Source != "" && slices.ContainsFunc(list.Feeds, func(f protocol.Feed) bool { return f.Source == auth.Hidden }) {
+		return fmt.Errorf("another feed may share the slot, and %w; %s", errHiddenSource, remedy)
 	}
 	if err := trust.check(s, stored.Name, d); err != nil {
 		return err

@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,16 +12,26 @@ import (
 // Converter turns single rows into records, for readers that get a table's rows one change at a
 // time. Unlike NewTable it infers nothing from the first rows, so a row's record does not depend on
 // the rows around it.
-type Converter struct{ *Assembler }
+type Converter struct {
+	*Assembler
+	long   *pivot // resolves the names of indicators; nil = a row is a whole report
+	column int    // of the last row's value
+}
+
+// Unused replaces the name of a column that NewConverter must ignore.
+const Unused = "(unused)"
 
 // NewConverter returns the converter of rows with these columns. The column spare is ignored unless
 // the mapping, the canonical format or the table has a use for it.
 func NewConverter(names []string, spare string, o SourceOptions) (*Converter, error) {
-	if m := o.Mapping; m != nil && (m.named != "" || m.form.Names != "" && m.form.Names != NamesIndicators) {
-		return nil, fmt.Errorf("%s: %w: a feed needs one row per report; reshape the rows in a view or in -query", o.name(), ErrMapping)
+	if m := o.Mapping; m != nil && (m.IsLong() && m.changesOnly || m.form.Names != "" && m.form.Names != NamesIndicators) {
+		return nil, fmt.Errorf("%s: %w: a feed needs one row per report or value, without changes_only; reshape the rows in a view or in -query", o.name(), ErrMapping)
 	}
 	if spare != "" && reservedFor(spare) == "" && !newColumns(&o.Table, false).has(spare) {
 		o.Mapping = o.Mapping.ignoring(spare)
+	}
+	if slices.Contains(names, Unused) {
+		o.Mapping = o.Mapping.ignoring(Unused)
 	}
 	fields := make([][]byte, len(names))
 	for i, name := range names {
@@ -36,8 +47,27 @@ func NewConverter(names []string, spare string, o SourceOptions) (*Converter, er
 		return nil, err
 	}
 	a.bareSubjects = true
-	return &Converter{a}, a.learn(nil)
+	c := &Converter{Assembler: a}
+	if o.Mapping.IsLong() {
+		c.long = newPivot(&tableSource{Assembler: a})
+		for _, id := range o.Table.IDs() {
+			if _, _, err := a.columns.resolve(id); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return c, a.learn(nil)
 }
+
+// IsLong reports whether each row has one value, and names its indicator.
+func (m *Mapping) IsLong() bool { return m != nil && m.named != "" }
+
+// IsLong reports whether each row has one value. Columns then starts with all indicators of the
+// table, and Convert appends new ones.
+func (c *Converter) IsLong() bool { return c.long != nil }
+
+// Cell returns the value of the last row in long format, and its place in Columns.
+func (c *Converter) Cell() (column int, value float64) { return c.column, c.value }
 
 // ignoring returns a mapping that ignores a column, unless this one mentions it.
 func (m *Mapping) ignoring(column string) *Mapping {
@@ -57,7 +87,15 @@ func (c *Converter) Convert(row *Row, rec *Record) error {
 		return &RowError{File: c.file, Line: row.Line, Reason: errors.New("the row is blank"), Skip: true}
 	}
 	c.cellTypes = row.Types
-	return c.Assemble(row.Line, row.Fields, rec)
+	err := c.Assemble(row.Line, row.Fields, rec)
+	if err != nil || c.long == nil || rec.NoReport {
+		return err
+	}
+	if c.column, err = c.long.slotOf(c.indicator); err == nil && c.column >= 0 {
+		return nil
+	}
+	return &RowError{File: c.file, Line: row.Line, Column: c.mapping.named, Value: shown(c.indicator),
+		Reason: cmp.Or(err, errors.New("the indicator is ignored")), Skip: err == nil}
 }
 
 // HasReports reports whether the rows are reports. Otherwise they only describe subjects.
@@ -72,12 +110,14 @@ func (c *Converter) Used() []int {
 	return c.sortedFields(kinds...)
 }
 
-// Identity returns the fields that identify a row's report, or the version of its subject.
+// Identity returns the fields that identify a row's report, or the version of its subject. In long
+// format, the name of the indicator follows.
 func (c *Converter) Identity() []int {
 	if !c.HasReports() {
 		return c.sortedFields(kindSubject, kindEffective)
 	}
-	return c.sortedFields(kindSubject, kindReportDate, kindDeclareDate, kindDeclareTime, kindKnownBy, kindReportType)
+	return append(c.sortedFields(kindSubject, kindReportDate, kindDeclareDate, kindDeclareTime, kindKnownBy, kindReportType),
+		c.fieldsOf(kindIndicator)...)
 }
 
 func (c *Converter) sortedFields(kinds ...kind) []int {

@@ -114,6 +114,9 @@ func (m *Mapping) Form() Form {
 	return m.form
 }
 
+// Zone returns the zone of times that have none; nil = it is not given.
+func (f Form) Zone() *time.Location { return f.clock.Zone }
+
 // delimiters are names of characters that separate columns.
 var delimiters = map[string]byte{"tab": '\t', `\t`: '\t', "comma": ',', "semicolon": ';', "space": ' '}
 

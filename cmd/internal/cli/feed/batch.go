@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"reflect"
 	"slices"
@@ -10,47 +11,17 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Upper bounds of the encoded size of a change without its texts and values, and of those.
-const (
-	changeBytes = 48
-	textBytes   = 5
-	valueBytes  = 9
-)
-
-// change is an update of a subject, or else the put or removal of a report.
-type change struct {
-	subject *protocol.SubjectUpdate
-	report  protocol.Report
-	removes bool
-}
-
-func (c *change) size() int {
-	u := c.subject
-	if u == nil {
-		return changeBytes + len(c.report.Subject) + len(c.report.Type) + len(c.report.Period) + valueBytes*len(c.report.Values)
-	}
-	n := changeBytes + len(u.Key) + len(u.Name) + len(u.Status) + len(u.ListingDate) + len(u.Category)
-	for _, topic := range u.Topics {
-		n += textBytes + len(topic)
-	}
-	for _, tag := range u.Tags {
-		n += 2*textBytes + len(tag.Kind) + len(tag.Text)
-	}
-	return n
-}
-
-// batch collects the changes of source rows, and writes them so that a transaction is divided only
-// if it exceeds a write by itself.
+// batch turns changed rows into changes, and writes them.
 type batch struct {
-	session *session
-	plan    *plan
-	mapped  protocol.SubjectUpdate // the attributes that rows can set
-	limit   int
+	*session
+	plan   *plan
+	mapped protocol.SubjectUpdate // the attributes that rows can set
+	limit  int                    // bytes of a write
 
-	changes   []change
-	bytes     int
-	committed int    // how many of the changes belong to complete transactions
-	position  string // after those; "" = nothing awaits a write
+	open    transaction
+	day     int64    // of its commit
+	touched *touched // by a running comparison; nil = there is none
+	created int      // how many of the plan's new indicators exist
 
 	// described has the last attributes that report rows gave each subject. Writing them with every
 	// report would invalidate cached responses.
@@ -60,137 +31,136 @@ type batch struct {
 }
 
 func (s *session) newBatch(p *plan) *batch {
-	return &batch{session: s, plan: p, mapped: p.Attributes(), limit: s.writeBytes(), described: map[string]*protocol.SubjectUpdate{}}
+	s.note(&s.cursor, p) // for a cursor of an earlier release
+	return &batch{session: s, plan: p, mapped: p.attributes(), limit: s.writeBytes(), day: today(), described: map[string]*protocol.SubjectUpdate{}}
 }
 
-func (b *batch) add(c change) { b.changes, b.bytes = append(b.changes, c), b.bytes+c.size() }
-
-// removal returns the change that removes what a row has written; ok is false if it cannot have
-// written anything. Only the identity of the row is read.
-func (b *batch) removal(row *dataset.Row) (c change, ok bool) {
-	key := &b.keyRow
+// remove removes what a row has written. Only the identity of the row is read. version tells it
+// from other rows with that identity.
+func (b *batch) remove(row *dataset.Row, version uint64) {
+	p, key, rec := b.plan, &b.keyRow, &b.record
+	if b.touched != nil || b.bad.count() > 0 {
+		hash := b.hashOf(row, p.identity)
+		b.bad.set(hash, "")
+		b.touched.add(touch{row: hash})
+	}
 	key.Fields, key.Types = append(key.Fields[:0], make([][]byte, len(row.Fields))...), row.Types
-	for _, i := range b.plan.identity {
+	for _, i := range p.identity {
 		key.Fields[i] = row.Fields[i]
 	}
-	rec := &b.record
-	if b.plan.Convert(key, rec) != nil || rec.NoReport && b.plan.HasReports() {
-		return c, false
+	if p.keyTag != "" {
+		if *rec = (dataset.Record{}); p.identify(key, rec) != nil {
+			return
+		}
+	} else if p.Convert(key, rec) != nil || rec.NoReport && p.HasReports() {
+		return // it has written nothing
 	}
-	r := &rec.Report
-	if b.plan.HasReports() {
-		return change{removes: true, report: protocol.Report{Subject: strings.Clone(r.Subject), ReportDate: r.ReportDate, Type: r.Type,
-			DeclareDate: r.DeclareDate}}, true
+	c := change{removes: true}
+	if p.HasReports() {
+		c.report, c.column = b.report()
+		c.report.Values = nil
+	} else {
+		c.subject = new(b.mapped)
+		c.subject.Key, c.subject.Effective = strings.Clone(rec.Report.Subject), rec.Attributes.Effective
 	}
-	u := b.mapped
-	u.Key, u.Effective = strings.Clone(r.Subject), rec.Attributes.Effective
-	return change{subject: new(u.Cleared())}, true
+	b.open.remove(c, version)
 }
 
-// apply adds the changes for a row that was inserted (before is nil), deleted (after is nil) or
-// updated. A row that becomes invalid and is skipped loses its report, as it would in a copy.
-func (b *batch) apply(ctx context.Context, before, after *dataset.Row) error {
-	if before != nil {
-		if c, ok := b.removal(before); ok {
-			b.add(c)
-		}
+// report returns a copy of the report of the last row, and in long format the column of its value.
+func (b *batch) report() (r protocol.Report, column int) {
+	r = b.record.Report
+	r.Subject, r.Type = strings.Clone(r.Subject), cmp.Or(r.Type, b.plan.table.DefaultReportType, protocol.DefaultReportType)
+	if b.o.DatedBy != "" {
+		r.ReportDate = b.day
 	}
-	if after != nil {
-		if err := b.put(ctx, after); err != nil {
-			return err
-		}
+	if b.plan.IsLong() {
+		r.Values = make([]float64, 1)
+		column, r.Values[0] = b.plan.Cell()
+	} else {
+		r.Values = slices.Clone(r.Values)
 	}
-	if b.bytes <= b.limit {
-		return nil
-	}
-	if err := b.flush(ctx); err != nil || b.bytes <= b.limit {
-		return err
-	}
-	return b.session.write(ctx, b.take(len(b.changes)))
+	return r, column
 }
 
-func (b *batch) put(ctx context.Context, row *dataset.Row) error {
+// put adds a row. It fails if that is bad and may not be skipped. The source's log keeps such a row
+// even after it is corrected, so the caller must require a copy.
+func (b *batch) put(row *dataset.Row, version uint64) error {
 	rec := &b.record
 	if bad := b.plan.convert(row, rec); bad != nil {
-		return b.reject(ctx, row, bad)
+		return b.reject(row, bad)
 	}
-	if rec.Attributes.Set != 0 {
+	if rec.Attributes.Set != 0 || !b.plan.HasReports() {
 		u := new(dataset.CloneAttributes(&rec.Attributes))
 		if !b.plan.HasReports() {
-			b.add(change{subject: u})
+			b.open.put(change{subject: u}, version)
 		} else if !reflect.DeepEqual(b.described[u.Key], u) {
-			b.described[u.Key] = u
-			b.add(change{subject: u})
+			b.described[u.Key], b.open.described = u, append(b.open.described, change{subject: new(*u)})
 		}
 	}
-	if rec.NoReport {
-		return nil
+	if !rec.NoReport {
+		r, column := b.report()
+		b.open.put(change{report: r, column: column}, version)
 	}
-	r := rec.Report
-	r.Subject, r.Values = strings.Clone(r.Subject), slices.Clone(r.Values)
-	if n := len(b.changes); n > b.committed && b.changes[n-1].removes && sameIdentity(&b.changes[n-1].report, &r) {
-		b.bytes -= b.changes[n-1].size() // the put replaces the whole report anyway
-		b.changes = b.changes[:n-1]
-	}
-	b.add(change{report: r})
 	return nil
 }
 
-func sameIdentity(a, b *protocol.Report) bool {
-	return a.Subject == b.Subject && a.ReportDate == b.ReportDate && a.Type == b.Type && a.DeclareDate == b.DeclareDate
-}
-
-// reject skips a bad row or stops the feed. The source's log keeps the bad row even after it is
-// corrected, so the next start must copy.
-func (b *batch) reject(ctx context.Context, row *dataset.Row, bad *dataset.RowError) error {
-	s := b.session
+func (b *batch) reject(row *dataset.Row, bad *dataset.RowError) error {
 	if bad.Skip {
 		return nil
 	}
-	s.logRejected(bad)
-	if s.o.MaxErrors < 0 {
+	b.logRejected(bad)
+	hash := b.hashOf(row, b.plan.identity)
+	b.bad.add(hash, bad)
+	if b.touched.add(touch{row: hash}); b.o.MaxErrors < 0 {
 		return nil
 	}
-	if s.skipped[s.hash(row)] = true; len(s.skipped) <= s.o.MaxErrors {
+	if b.skipped[b.hash(row)] = true; len(b.skipped) <= b.o.MaxErrors {
 		return nil
 	}
-	return b.abandon(ctx, badRowError(bad))
+	return badRowError(bad)
 }
 
-// abandon writes the complete transactions, requires a new copy, and returns the reason.
-func (b *batch) abandon(ctx context.Context, reason error) error {
-	if err := b.flush(ctx); err != nil {
-		return err
+// store writes changes, in several parts if they exceed a write. Only the last part has the new
+// position.
+func (b *batch) store(ctx context.Context, changes []change, position string, last commit) error {
+	changes, err := b.resolve(ctx, changes)
+	switch {
+	case err != nil || len(changes) == 0:
+	case b.plan.IsLong():
+		changes, err = b.wholeReports(ctx, changes)
+	case b.o.DatedBy != "":
+		changes, err = b.datedReports(ctx, changes)
 	}
-	return b.session.requireCopy(ctx, reason)
-}
-
-// commit ends a transaction at a position.
-func (b *batch) commit(position string) { b.committed, b.position = len(b.changes), position }
-
-// flush writes the complete transactions.
-func (b *batch) flush(ctx context.Context) error {
-	if b.position == "" {
-		return nil
+	next := b.cursor
+	next.Last = last
+	for done := false; err == nil && !done; {
+		w := &protocol.FeedWrite{}
+		if changes = b.fill(w, changes); len(changes) == 0 {
+			next.Position, done = position, true
+		}
+		err = b.advance(ctx, w, next)
 	}
-	position := b.position
-	return b.session.advance(ctx, b.take(b.committed), position)
+	return b.named(err)
 }
 
-// take moves the first changes, which include all committed ones, into a write.
-func (b *batch) take(n int) *protocol.FeedWrite {
-	w := &protocol.FeedWrite{}
-	for i := range b.changes[:n] {
-		c := &b.changes[i]
-		switch b.bytes -= c.size(); {
+// fill moves changes into a write until it is full, and returns the others.
+func (b *batch) fill(w *protocol.FeedWrite, changes []change) []change {
+	for i, bytes := 0, 0; i < len(changes); i++ {
+		c := &changes[i]
+		if bytes += c.size(); bytes > b.limit && i > 0 {
+			return changes[i:]
+		}
+		b.touched.addChange(c)
+		switch r := &c.report; {
+		case c.subject != nil && c.removes:
+			w.Subjects = append(w.Subjects, c.subject.Cleared())
 		case c.subject != nil:
 			w.Subjects = append(w.Subjects, *c.subject)
 		case c.removes:
-			w.Remove(c.report.Subject, c.report.ReportDate, c.report.Type, c.report.DeclareDate)
+			w.Remove(r.Subject, r.ReportDate, r.Type, r.DeclareDate)
 		default:
-			w.Put.IDs, w.Put.Reports = b.plan.Columns(), append(w.Put.Reports, c.report)
+			w.Put.IDs, w.Put.Reports = b.plan.Columns(), append(w.Put.Reports, *r)
 		}
 	}
-	b.changes, b.committed, b.position = slices.Delete(b.changes, 0, n), 0, ""
-	return w
+	return nil
 }

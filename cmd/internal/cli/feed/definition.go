@@ -9,7 +9,9 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
 )
 
 // Definition says which rows a feed reads, and how. The cluster stores its text as the feed's
@@ -22,13 +24,36 @@ type Definition struct {
 	Watermark string
 	Slot      string // of the slot and the publication; "" = not replicated, or not chosen yet
 	MaxErrors int    // bad rows that a copy, and the changes of a process, may skip; -1 = any
+
+	// Only a configuration file sets the rest.
+	Source     string // the name of its database there
+	ID         string // the column with the source's ID of each subject: see directory
+	References string // the feed whose IDs the subject column has
+	Tags       string // the columns that become tags, between commas
+	DatedBy    string // ByCommit, or "" = the rows have their dates
+}
+
+// ByCommit dates the values of a source that has no date column.
+const ByCommit = "commit"
+
+// configured reports whether the feed comes from a configuration file.
+func (d *Definition) configured() bool { return d.Source != "" }
+
+// ReadMapping returns the mapping of Map and Words.
+func (d *Definition) ReadMapping() (*dataset.Mapping, error) {
+	words := map[string]string{}
+	if maps.Copy(words, d.Words); d.DatedBy != "" {
+		words["date"] = "=" + times.Format(beginning)
+	}
+	return dataset.ReadMapping(d.Map, words)
 }
 
 const maxErrorsOption = "max-errors"
 
 // fields returns the text options that are not words of the importer.
 func (d *Definition) fields() map[string]*string {
-	return map[string]*string{"from": &d.From, "map": &d.Map, "watermark": &d.Watermark, "slot": &d.Slot}
+	return map[string]*string{"from": &d.From, "map": &d.Map, "watermark": &d.Watermark, "slot": &d.Slot,
+		"source": &d.Source, "id": &d.ID, "references": &d.References, "tags": &d.Tags, "dated-by": &d.DatedBy}
 }
 
 // String returns the definition as arguments of the command, without the password.

@@ -8,6 +8,9 @@
 //  3. mirrors the source, unless the cursor's position is still valid;
 //  4. applies changes, each write moving the cursor together with the data.
 //
+// The feeds of a Group run their sessions together. Each has its own cursor; replicated ones share
+// a slot, and the snapshot of a copy.
+//
 // Any error ends the session. Errors that need an operator also end the feeder; after the others a
 // new session starts, with backoff.
 //
@@ -15,7 +18,7 @@
 //
 //   - A cursor has a position only if the table contains everything up to it, as read with the
 //     setup (source, columns and mapping) whose fingerprint the cursor holds.
-//   - PostgreSQL is told a position only after the cluster has stored it. A slot that is ahead of
+//   - PostgreSQL is told a position only after every feed has stored it. A slot that is ahead of
 //     the cursor has therefore discarded changes, and forces a new copy.
 //   - A cursor names the cluster that its slot belongs to. Another cluster that restores the record
 //     neither uses nor drops that slot, unless the user names it.

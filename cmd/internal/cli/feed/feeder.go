@@ -1,28 +1,20 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"hash/maphash"
 	"log/slog"
-	mathrand "math/rand/v2"
-	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
-	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/protocol"
-)
-
-// Bounds of the wait between two sessions.
-const (
-	minBackoff = 100 * time.Millisecond
-	maxBackoff = 15 * time.Second
 )
 
 // Options configure a Feeder.
@@ -38,7 +30,7 @@ type Options struct {
 	Retry func(context.Context, func() error) error
 
 	Poll      time.Duration // between polls; 0 = logical replication
-	Compare   time.Duration // between full comparisons of a polled source
+	Compare   time.Duration // between full comparisons; with replication, 0 = none
 	Overlap   string        // how far before the watermark a poll starts; "" = the default
 	Heartbeat time.Duration // between status writes, and between checks of the source's catalog
 
@@ -51,7 +43,7 @@ type Options struct {
 	Log    *slog.Logger
 }
 
-// Feeder runs one feed.
+// Feeder is one feed. A Group runs it.
 type Feeder struct {
 	o       Options
 	query   string // of all rows
@@ -60,6 +52,12 @@ type Feeder struct {
 	session int64  // of its last claim; 0 = none yet
 	status  status
 
+	known     atomic.Pointer[cursor] // the last one that was read or written
+	directory *directory             // nil = the rows name their subjects
+	bad       badRows
+	warned    sync.Map
+
+	tableOID  string // of the replicated table at the last session
 	givenSlot string // by the user; o.Slot is the one in use
 
 	seed maphash.Seed // of the hashes of rows
@@ -88,70 +86,16 @@ func New(o Options) (*Feeder, error) {
 	if o.Slot != "" && !validSlot.MatchString(o.Slot) {
 		return nil, fmt.Errorf("-slot %q: expected up to %d lowercase letters, digits and underscores", o.Slot, maxSlotName)
 	}
-	return &Feeder{o: o, query: query, mapping: string(mapping), owner: rand.Text()[:12], seed: maphash.MakeSeed(),
-		skipped: map[uint64]bool{}, givenSlot: o.Slot}, nil
-}
-
-// stopError is an error that needs an operator.
-type stopError struct{ error }
-
-func (s stopError) Unwrap() error { return s.error }
-
-func stopf(format string, args ...any) error { return stopError{fmt.Errorf(format, args...)} }
-
-// retryError is an error after which a new session starts, whatever its cause is.
-type retryError struct{ error }
-
-var (
-	// errRestart ends a session that is out of date. It is not a failure.
-	errRestart = errors.New("starting over")
-	// errFenced ends a feeder that no longer owns its feed.
-	errFenced = errors.New("this feeder no longer owns the feed")
-)
-
-// permanentErrors are the errors of other packages that a retry cannot fix.
-var permanentErrors = []error{
-	importer.ErrTooManyErrors, importer.ErrMassRemoval, importer.ErrLimit, dataset.ErrOptions,
-	protocol.ErrBadRequest, protocol.ErrUnauthenticated, protocol.ErrForbidden, protocol.ErrTooLarge, protocol.ErrUnsupported,
-	client.ErrForeign, errFenced,
-}
-
-func isPermanent(err error) bool {
-	_, stops := errors.AsType[stopError](err)
-	return stops || sqldb.IsRejection(err) || slices.ContainsFunc(permanentErrors, func(kind error) bool { return errors.Is(err, kind) })
-}
-
-// Run follows the source until the context ends, which is no error, or an error needs an operator.
-func (f *Feeder) Run(ctx context.Context) error {
-	follow := f.replicate
-	if f.o.Poll > 0 {
-		follow = f.poll
+	if _, key := o.Mapping.SubjectColumn(); o.References != "" && key("1") != "1" {
+		return nil, fmt.Errorf("the subject column has IDs, so pad and prefix belong to the feed %s", o.References)
 	}
-	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
-		began, advances := time.Now(), f.status.advances.Load()
-		f.status.fallBehind(began)
-		err := follow(ctx)
-		if f.status.advances.Load() > advances || time.Since(began) > 2*maxBackoff {
-			backoff = minBackoff
-		}
-		switch {
-		case ctx.Err() != nil:
-		case errors.Is(err, errFenced):
-			return err
-		case isPermanent(err):
-			f.recordFailure(ctx, err)
-			return err
-		case errors.Is(err, errRestart), errors.Is(err, protocol.ErrCursorMismatch):
-			f.o.Log.Info("restarting the session", "reason", err)
-		default:
-			f.o.Log.Warn("the feed is interrupted", "error", err, "retry", backoff)
-			f.recordFailure(ctx, err)
-		}
-		if pause.For(ctx, backoff/2+mathrand.N(backoff/2)) != nil || ctx.Err() != nil { //nolint:gosec // jitter
-			f.o.Log.Info("stopped")
-			return nil
-		}
+	f := &Feeder{o: o, query: query, mapping: string(mapping), owner: rand.Text()[:12], seed: maphash.MakeSeed(),
+		skipped: map[uint64]bool{}, givenSlot: o.Slot}
+	f.known.Store(&cursor{})
+	if o.ID != "" || o.References != "" {
+		f.directory = &directory{feed: cmp.Or(o.References, o.Name)}
 	}
+	return f, nil
 }
 
 // recordFailure stores an error in the feed's status, if the feed exists and the cluster answers.
@@ -160,7 +104,8 @@ func (f *Feeder) recordFailure(ctx context.Context, failure error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	stored, err := f.load(ctx)
-	if err == nil && stored.Name != "" {
+	// The write is also a heartbeat, for which a standby would wait.
+	if err == nil && stored.Name != "" && (!f.o.configured() || stored.cursor.Owner == f.owner || stored.cursor.Released) {
 		w := &protocol.FeedWrite{Name: stored.Name, Expected: stored.Cursor, Cursor: stored.Cursor, Put: protocol.Put{Table: stored.Table},
 			Status: f.status.report(f.o.Heartbeat)}
 		if f.session == 0 {
@@ -173,25 +118,41 @@ func (f *Feeder) recordFailure(ctx context.Context, failure error) {
 	}
 }
 
+// warnOnce logs a warning that every session would repeat.
+func (f *Feeder) warnOnce(text string) {
+	if _, done := f.warned.LoadOrStore(text, true); !done {
+		f.o.Log.Warn(text)
+	}
+}
+
 // Compare compares the whole source with the table, and writes nothing.
 func (f *Feeder) Compare(ctx context.Context) (*importer.MirrorSummary, error) {
-	r, err := f.read(ctx, sqldb.Query{SQL: f.query})
+	if _, err := f.load(ctx); err != nil {
+		return nil, err
+	}
+	if err := f.previewSubjects(ctx); err != nil {
+		return nil, err
+	}
+	r, err := f.readAll(ctx, "")
 	if err != nil {
 		return nil, err
 	}
 	defer r.close()
-	return f.mirror(ctx, r, nil)
+	return f.mirror(ctx, r, nil, f.o.MaxErrors, true)
 }
 
-// Check returns why the source cannot be followed, and changes nothing.
-func (f *Feeder) Check(ctx context.Context) error {
-	if f.o.Poll > 0 {
-		_, _, err := f.describePolled(ctx)
-		return err
-	}
-	r, err := f.inspect(ctx)
-	if err == nil {
-		r.control.close()
-	}
-	return err
+// MayRemoveMost reports whether the next copy may remove more than half of the table.
+func (f *Feeder) MayRemoveMost() bool {
+	c := f.known.Load()
+	return f.o.Yes || c.Trusted && c.Definition == f.digest()
+}
+
+// subjects lists subjects, and sees all earlier writes.
+func (f *Feeder) subjects(ctx context.Context, q *protocol.ListSubjects, list *protocol.SubjectList) error {
+	return f.o.Retry(ctx, func() error { return f.o.Client.Subjects(ctx, q, list, client.Linearizable()) })
+}
+
+// reports queries reports, and sees all earlier writes.
+func (f *Feeder) reports(ctx context.Context, q *protocol.Period, result *protocol.Result) error {
+	return f.o.Retry(ctx, func() error { return f.o.Client.Period(ctx, q, result, client.Linearizable()) })
 }

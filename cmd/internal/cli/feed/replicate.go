@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -17,107 +16,144 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// minPostgres is the first version with wal_status and publish_via_partition_root.
-const minPostgres = 13_0000
-
-// replicator is a session that follows PostgreSQL's log.
+// replicator is a session of the feeds that follow the log of one PostgreSQL database.
 type replicator struct {
-	*session
-	control     *control
-	conn        *pgconn.PgConn // for replication
-	source      string         // the table, quoted
-	database    string
-	catalog     *catalog
-	plan        *plan
-	publication string // its version
-	holdsSlot   bool   // this session has created or used the slot
+	*Group
+	team
+	members []*member
+	control *control
+	conn    *pgconn.PgConn // for replication
+	server  *server
+
+	slot            string // also the name of the publication
+	publication     publication
+	ownsPublication bool // its name is derived, or a feed of this cluster has used it
+	holdsSlot       bool // this session has created or used the slot
 }
 
-// inspect connects to the source and checks that it can be replicated. The caller closes control.
-func (f *Feeder) inspect(ctx context.Context) (_ *replicator, err error) {
-	r := &replicator{}
-	if r.source, err = f.o.Database.QuoteTable(f.o.From); err != nil {
-		return nil, stopError{err}
-	}
-	if r.control, err = connectControl(ctx, f.o.Database); err != nil {
-		return nil, err
-	}
-	defer func() {
-		if err != nil {
-			r.control.close()
-		}
-	}()
-	rows, err := r.control.query(ctx, "SELECT current_database(), current_setting('server_version_num'), current_setting('wal_level'), "+
-		"pg_is_in_recovery()")
-	if err != nil {
-		return nil, err
-	}
-	server := rows[0]
-	switch version, _ := strconv.Atoi(server[1]); {
-	case version < minPostgres:
-		return nil, stopf("replication needs PostgreSQL 13 or later; %s", usePolling)
-	case server[2] != "logical":
-		return nil, stopf("wal_level is %s; run ALTER SYSTEM SET wal_level = logical and restart PostgreSQL, or %s", server[2], usePolling)
-	case server[3] == "t":
-		return nil, fmt.Errorf("the source is a standby; name the primary, or %s", usePolling)
-	}
-	r.database = server[0]
-	// The catalog is read first: a change after this makes watch start over.
-	if r.catalog, err = r.control.readCatalog(ctx, r.source); err != nil {
-		return nil, err
-	}
-	if r.plan, err = f.describe(ctx); err != nil {
-		return nil, err
-	}
-	if err := r.catalog.check(r.plan); err != nil {
-		return nil, err
-	}
-	return r, f.warnOfRisks(ctx, r)
+// member is a feed of a replicator.
+type member struct {
+	feeder  *Feeder
+	session *session // nil until it is claimed
+	source  string   // the table, quoted
+	catalog *catalog
+	plan    *plan
 }
 
-// warnOfRisks logs, until the first claim, what can harm the source or the copy later.
-func (f *Feeder) warnOfRisks(ctx context.Context, r *replicator) error {
-	if f.session > 0 {
-		return nil
-	}
-	unique, err := r.control.isUnique(ctx, r.catalog.table(), r.plan)
+// inspect connects to the source and checks that it can be replicated. The caller calls close.
+func (r *replicator) inspect(ctx context.Context) error {
+	o := &r.lead.o
+	stored, err := r.lead.load(ctx)
 	if err != nil {
 		return err
 	}
-	if !unique {
-		f.o.Log.Warn("no unique index covers the columns that identify a report; if two rows share them, deleting either removes the report")
-	}
-	rows, err := r.control.query(ctx, "SELECT current_setting('max_slot_wal_keep_size')")
-	if err == nil && rows[0][0] == "-1" {
-		f.o.Log.Warn("the source keeps its log without limit while the feed is stopped; set max_slot_wal_keep_size")
-	}
-	return err
-}
-
-// replicate runs one session of a replicated feed.
-func (f *Feeder) replicate(ctx context.Context) error {
-	if _, err := f.load(ctx); err != nil {
+	if r.control, err = connectControl(ctx, o.Database); err != nil {
 		return err
 	}
-	r, err := f.inspect(ctx)
-	if err != nil {
+	if r.server, err = r.control.readServer(ctx); err != nil {
+		return err
+	} else if err := r.server.check(); err != nil {
 		return err
 	}
-	defer r.control.close()
-	if r.conn, err = f.o.Database.Connect(ctx, true); hasState(err, insufficientPrivilege) {
+	r.slot = cmp.Or(r.lead.givenSlot, slotName(o.slotOwner(o.Name), r.server.database, stored.cluster))
+	r.ownsPublication = r.lead.givenSlot == "" || stored.slot() == r.slot && stored.cursor.Compared != 0 && !stored.cursor.inherited(stored.cluster)
+	if r.publication, err = r.control.readPublication(ctx, r.slot); err != nil {
+		return err
+	}
+	if err := r.inspectTables(ctx); err != nil {
+		return err
+	}
+	if r.conn, err = o.Database.Connect(ctx, true); hasState(err, insufficientPrivilege) {
 		return fmt.Errorf("%w; grant it with ALTER ROLE ... REPLICATION, or %s", err, usePolling)
 	} else if err != nil {
-		return fmt.Errorf("%s: %w", f.o.Database, err)
+		return fmt.Errorf("%s: connect for replication: %w", o.Database, err)
 	}
-	first := f.session == 0
-	if r.session, err = f.claim(ctx, r.plan.destination(), r.database); err == nil && first {
-		err = r.warnOfOtherSlots(ctx)
+	if _, err := pglogrepl.IdentifySystem(ctx, r.conn); err != nil {
+		return fmt.Errorf("%s: replication needs a direct connection, without a pooler: %w", o.Database, err)
 	}
-	if err == nil {
-		err = r.run(ctx, r.follow)
+	if err := r.conn.Exec(ctx, sqldb.NoTimeouts(false)).Close(); err != nil { // it is idle in a transaction during a copy
+		return err
 	}
+	return r.checkSlot(ctx, stored)
+}
+
+// inspectTables reads the catalogs before the columns: a change in between makes watch start over.
+func (r *replicator) inspectTables(ctx context.Context) (err error) {
+	for _, f := range r.feeders {
+		m := &member{feeder: f}
+		if m.source, err = f.o.Database.QuoteTable(f.o.From); err != nil {
+			return f.named(stopError{err})
+		}
+		if m.catalog, err = r.control.readCatalog(ctx, m.source); err != nil {
+			return f.named(err)
+		}
+		if f.tableOID != "" && f.tableOID != m.catalog.table().oid {
+			r.absentAt = time.Now()
+		}
+		f.o.Slot, f.tableOID, r.members = r.slot, m.catalog.table().oid, append(r.members, m)
+	}
+	for _, m := range r.members {
+		if m.plan, err = m.feeder.describe(ctx); err != nil {
+			return m.feeder.named(err)
+		}
+		if err := r.checkTable(ctx, m); err != nil {
+			return m.feeder.named(tableError{err})
+		}
+	}
+	return nil
+}
+
+func (r *replicator) close() {
+	if r.conn != nil {
+		closeConn(r.conn)
+	}
+	if r.control != nil {
+		r.control.close()
+	}
+}
+
+// checkReplication makes the checks of replicate.
+func (g *Group) checkReplication(ctx context.Context) error {
+	for _, f := range g.feeders {
+		if _, err := f.load(ctx); err != nil {
+			return err
+		}
+	}
+	r := &replicator{Group: g}
+	defer r.close()
+	if err := r.inspect(ctx); err != nil {
+		return err
+	}
+	for _, m := range r.members {
+		if err := m.feeder.checkClaim(ctx, m.plan.destination()); err != nil {
+			return m.feeder.named(err)
+		}
+	}
+	return r.publish(ctx, "ROLLBACK")
+}
+
+// replicate runs one session of replicated feeds.
+func (g *Group) replicate(ctx context.Context) (err error) {
+	r := &replicator{Group: g}
+	defer r.close()
+	if err := r.inspect(ctx); err != nil {
+		r.withdraw(ctx)
+		return err
+	}
+	if g.lead.session == 0 {
+		if err := r.warnOfOtherSlots(ctx); err != nil {
+			return err
+		}
+	}
+	for _, m := range r.members {
+		if m.session, err = r.join(ctx, m.feeder, m.plan); err != nil {
+			return err
+		}
+	}
+	err = r.run(ctx, r.follow)
 	closeConn(r.conn)
-	if r.holdsSlot && r.cursor.Position == "" && !errors.Is(err, protocol.ErrCursorMismatch) {
+	mustCopy := slices.ContainsFunc(r.sessions, func(s *session) bool { return s.cursor.Position == "" })
+	if r.holdsSlot && mustCopy && !errors.Is(err, protocol.ErrCursorMismatch) {
 		r.dropUselessSlot(context.WithoutCancel(ctx))
 	}
 	return err
@@ -127,9 +163,9 @@ func (f *Feeder) replicate(ctx context.Context) error {
 // them may belong to the cluster that this one has replaced, and then nothing else would drop it.
 func (r *replicator) warnOfOtherSlots(ctx context.Context) error {
 	rows, err := r.control.query(ctx, "SELECT slot_name FROM pg_replication_slots WHERE NOT active AND starts_with(slot_name::text, $1) "+
-		"AND slot_name <> $2", slotPrefix(r.o.Name, r.database), r.o.Slot)
+		"AND slot_name <> $2", slotPrefix(r.lead.o.slotOwner(r.lead.o.Name), r.server.database), r.slot)
 	for _, row := range rows {
-		r.o.Log.Warn("an idle slot retains the source's log", "reason", foreignSlot(row[0]))
+		r.log.Warn("an idle slot retains the source's log", "reason", foreignSlot(row[0]))
 	}
 	return err
 }
@@ -138,111 +174,42 @@ func (r *replicator) warnOfOtherSlots(ctx context.Context) error {
 func (r *replicator) dropUselessSlot(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 2*releaseWait)
 	defer cancel()
-	c, err := connectControl(ctx, r.o.Database)
+	c, err := connectControl(ctx, r.lead.o.Database)
 	if err == nil {
 		defer c.close()
-		err = c.dropSlot(ctx, r.o.Slot)
+		err = c.dropSlot(ctx, r.slot)
 	}
 	if err != nil {
-		r.o.Log.Warn("the replication slot stays until the next start or feed drop", "slot", r.o.Slot, "error", err)
+		r.log.Warn("the replication slot stays until the next start or feed drop", "slot", r.slot, "error", err)
 		return
 	}
-	r.status.slotBytes.Store(0)
+	r.noteSlotBytes(0)
 }
 
-// follow copies the table if necessary, and then streams its changes.
-func (r *replicator) follow(ctx context.Context) (err error) {
-	derived := r.o.Slot == slotName(r.o.Name, r.database, r.cursor.Cluster)
-	if r.publication, err = r.control.publish(ctx, r.o.Slot, r.catalog.table(), derived); err != nil {
-		return err
+func (r *replicator) noteSlotBytes(n int64) {
+	for _, f := range r.feeders {
+		f.status.slotBytes.Store(n)
 	}
-	r.every(ctx, r.o.Heartbeat, r.watch)
-	system, err := pglogrepl.IdentifySystem(ctx, r.conn)
+}
+
+// watch measures the slot, and ends the session if the publication or the table of one of some
+// members has changed. The next session decides whether the change needs a copy.
+func (r *replicator) watch(ctx context.Context, members ...*member) error {
+	slot, err := r.control.readSlot(ctx, r.slot)
 	if err != nil {
 		return err
 	}
-	slot, err := r.control.readSlot(ctx, r.o.Slot)
-	if err != nil {
-		return err
-	}
-	r.status.slotBytes.Store(slot.bytes)
-	setup := r.fingerprint(r.plan, append(r.catalog.versions(r.plan), r.publication, system.SystemID, fmt.Sprint(system.Timeline))...)
-	position, invalid := pglogrepl.ParseLSN(r.cursor.Position)
-	why := cmp.Or(r.staleness(r.plan, setup), slot.gap(position))
-	if why == "" && (invalid != nil || position > system.XLogPos) {
-		why = "the table is ahead of the source, as after a restore of the source"
-	}
-	if why != "" {
-		if position, err = r.copySnapshot(ctx, why, setup); err != nil {
-			return err
+	r.noteSlotBytes(slot.bytes)
+	for _, m := range members {
+		if catalog, err := r.control.readCatalog(ctx, m.source); err != nil {
+			return m.feeder.named(err)
+		} else if !reflect.DeepEqual(catalog, m.catalog) {
+			return fmt.Errorf("%w: the definition or the storage of %s has changed", errRestart, catalog.table().name)
 		}
 	}
-	return r.stream(ctx, position)
-}
-
-// copySnapshot creates a new slot and mirrors the snapshot at which its changes begin.
-func (r *replicator) copySnapshot(ctx context.Context, why, setup string) (pglogrepl.LSN, error) {
-	r.o.Log.Info("copying the source", "reason", why, "slot", r.o.Slot)
-	if err := r.requireCopy(ctx, nil); err != nil {
-		return 0, err
-	}
-	if err := r.control.dropSlot(ctx, r.o.Slot); err != nil {
-		return 0, err
-	}
-	waiting := time.AfterFunc(10*time.Second, func() { r.o.Log.Info("the new slot waits for the source's open transactions to end") })
-	created, err := pglogrepl.CreateReplicationSlot(ctx, r.conn, `"`+r.o.Slot+`"`, "pgoutput",
-		pglogrepl.CreateReplicationSlotOptions{Mode: pglogrepl.LogicalReplication, SnapshotAction: "EXPORT_SNAPSHOT"})
-	if waiting.Stop(); err != nil {
-		return 0, retryError{fmt.Errorf("create the replication slot: %w", err)} // another feeder may have been faster
-	}
-	r.holdsSlot = true
-	rows, err := r.read(ctx, sqldb.Query{SQL: r.query, Snapshot: created.SnapshotName})
-	if err != nil {
-		return 0, err
-	}
-	defer rows.close()
-	if err := r.watch(ctx); err != nil { // the query's lock now keeps the columns as they are
-		return 0, err
-	}
-	if err := r.copy(ctx, rows, why, setup, func() string { return created.ConsistentPoint }); err != nil {
-		return 0, err
-	}
-	return pglogrepl.ParseLSN(created.ConsistentPoint)
-}
-
-// watch measures the slot, and ends the session if the table or its publication has changed. The
-// next session decides whether the change needs a copy.
-func (r *replicator) watch(ctx context.Context) error {
-	slot, err := r.control.readSlot(ctx, r.o.Slot)
-	if err != nil {
-		return err
-	}
-	r.status.slotBytes.Store(slot.bytes)
-	catalog, err := r.control.readCatalog(ctx, r.source)
-	if err != nil {
-		return err
-	}
-	publication, _, err := r.control.readPublication(ctx, r.o.Slot, catalog.table())
-	if err == nil && (publication != r.publication || !reflect.DeepEqual(catalog, r.catalog)) {
-		return fmt.Errorf("%w: the definition of %s or of its publication has changed", errRestart, catalog.table().name)
+	publication, err := r.control.readPublication(ctx, r.slot)
+	if err == nil && !reflect.DeepEqual(publication, r.publication) {
+		return fmt.Errorf("%w: the publication has changed", errRestart)
 	}
 	return err
-}
-
-// fieldsIn returns, for each column of the plan, its position in a relation's tuples, or -1. ok is
-// false if the tuples lack a column that is used, or their old versions one of the identity.
-func (p *plan) fieldsIn(m *pglogrepl.RelationMessage) (fields []int, ok bool) {
-	const inIdentity = 1
-	ok = true
-	for i, c := range p.columns {
-		at := slices.IndexFunc(m.Columns, func(sent *pglogrepl.RelationMessageColumn) bool { return sent.Name == c.Name })
-		switch {
-		case !slices.Contains(p.used, i):
-			at = -1
-		case at < 0, slices.Contains(p.identity, i) && m.Columns[at].Flags&inIdentity == 0:
-			ok = false
-		}
-		fields = append(fields, at)
-	}
-	return fields, ok
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -52,14 +53,15 @@ func foreignSlot(name string) error {
 // slot is the state of a replication slot.
 type slot struct {
 	exists, lost bool
+	failover     bool // standbys keep it
 	confirmed    pglogrepl.LSN
 	bytes        int64 // of log that it retains
 }
 
 const slotQuery = `
 SELECT coalesce(database = current_database() AND plugin = 'pgoutput', false), wal_status = 'lost',
-  coalesce(confirmed_flush_lsn, '0/0'), coalesce(greatest(pg_current_wal_lsn() - restart_lsn, 0), 0)
-FROM pg_replication_slots WHERE slot_name = $1`
+  coalesce(confirmed_flush_lsn, '0/0'), coalesce(greatest(pg_current_wal_lsn() - restart_lsn, 0), 0), to_jsonb(s)->>'failover'
+FROM pg_replication_slots s WHERE slot_name = $1`
 
 func (c *control) readSlot(ctx context.Context, name string) (s slot, err error) {
 	rows, err := c.query(ctx, slotQuery, name)
@@ -70,7 +72,7 @@ func (c *control) readSlot(ctx context.Context, name string) (s slot, err error)
 	if row[0] != "t" {
 		return s, stopf("the replication slot %s belongs to another database or program; choose another -slot", name)
 	}
-	s.exists, s.lost = true, row[1] == "t"
+	s.exists, s.lost, s.failover = true, row[1] == "t", row[4] == "true"
 	if s.confirmed, err = pglogrepl.ParseLSN(row[2]); err == nil {
 		s.bytes, err = strconv.ParseInt(row[3], 10, 64)
 	}
@@ -110,53 +112,21 @@ func (c *control) dropSlot(ctx context.Context, name string) error {
 	}
 }
 
-// publicationQuery returns a publication's version, and whether it sends every change of exactly
-// one table. Row filters and column lists exist from PostgreSQL 15 on.
-const publicationQuery = `
-SELECT concat_ws(' ', p.oid, p.xmin, r.oid), coalesce(pubinsert AND pubupdate AND pubdelete AND pubtruncate AND pubviaroot
-  AND r.prrelid = $2 AND to_jsonb(r)->>'prqual' IS NULL AND to_jsonb(r)->>'prattrs' IS NULL, false)
-FROM pg_publication p LEFT JOIN pg_publication_rel r ON r.prpubid = p.oid WHERE pubname = $1`
-
-// readPublication returns the version of a publication that fits the table; "" if there is none.
-func (c *control) readPublication(ctx context.Context, name string, table *relation) (version string, exists bool, err error) {
-	rows, err := c.query(ctx, publicationQuery, name, table.oid)
-	if len(rows) == 1 && rows[0][1] == "t" {
-		version = rows[0][0]
-	}
-	return version, len(rows) > 0, err
+// SharingSlot returns the feeds of a configuration file that have the slot of a definition.
+func SharingSlot(feeds []protocol.Feed, d *Definition) []protocol.Feed {
+	return slices.DeleteFunc(slices.Clone(feeds), func(f protocol.Feed) bool {
+		other, err := ParseDefinition(f.Source)
+		return err != nil || !other.configured() || other.Source != d.Source || other.Slot != d.Slot
+	})
 }
 
-// publish creates the publication of a table unless it exists, and returns its version. A
-// publication that differs is replaced only if the feed has named it.
-func (c *control) publish(ctx context.Context, name string, table *relation, replace bool) (string, error) {
-	version, exists, err := c.readPublication(ctx, name, table)
-	if err != nil || version != "" {
-		return version, err
+// slotOwner returns the name from which that of a feed's slot is derived. No feed's name has a
+// comma.
+func (d *Definition) slotOwner(feed string) string {
+	if d.configured() {
+		return d.Source + ",all"
 	}
-	statements := []string{`CREATE PUBLICATION "` + name + `" FOR TABLE ` + table.name + " WITH (publish_via_partition_root)"}
-	if exists && !replace {
-		return "", stopf("the publication %s is not the result of %s; drop it, or choose another -slot", name, statements[0])
-	} else if exists {
-		statements = []string{`DROP PUBLICATION "` + name + `"`, statements[0]}
-	}
-	for _, statement := range statements {
-		if _, err := c.query(ctx, statement); hasState(err, insufficientPrivilege) {
-			return "", fmt.Errorf("%w; as the owner of the table, run: %s;", err, strings.Join(statements, "; ")) //nolint:revive,staticcheck // it ends with SQL
-		} else if err != nil {
-			return "", stopIfRefused(err)
-		}
-	}
-	version, _, err = c.readPublication(ctx, name, table)
-	return version, err
-}
-
-// stopIfRefused makes an error permanent if PostgreSQL cannot publish such a table.
-func stopIfRefused(err error) error {
-	const invalidParameter = "22023"
-	if hasState(err, invalidParameter) {
-		return stopf("%w; %s", err, usePolling)
-	}
-	return err
+	return feed
 }
 
 // ErrRunning means that a feed cannot be dropped because its feeder holds the slot.
@@ -186,7 +156,7 @@ func DropSource(ctx context.Context, stored *protocol.Feed, d *Definition, clust
 		if err != nil {
 			return done, err
 		}
-		name = slotName(stored.Name, rows[0][0], cluster) // the cluster may have had it before the restore
+		name = slotName(d.slotOwner(stored.Name), rows[0][0], cluster) // the cluster may have had it before the restore
 		done.Warnings = append(done.Warnings, foreignSlot(d.Slot))
 	}
 	if s, err := c.readSlot(ctx, name); err != nil {

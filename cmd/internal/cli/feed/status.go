@@ -59,30 +59,14 @@ func (s *status) count(w *protocol.FeedWrite) {
 	}
 }
 
-// Metrics returns the handler of the feeder's Prometheus metrics. Unlike those of the nodes, they
+// Metrics returns the handler of the feeders' Prometheus metrics. Unlike those of the nodes, they
 // are current while the cluster is unreachable.
-func (f *Feeder) Metrics() http.Handler {
-	s, registry := &f.status, prometheus.NewRegistry()
-	options := func(name, help string) prometheus.Opts {
-		return prometheus.Opts{Name: "kamaitachi_feeder_" + name, Help: help, ConstLabels: prometheus.Labels{"feed": f.o.Name}}
+func Metrics(feeders []*Feeder) http.Handler {
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	for _, f := range feeders {
+		f.register(registry)
 	}
-	counter := func(name, help string, n *atomic.Int64) prometheus.Collector {
-		return prometheus.NewCounterFunc(prometheus.CounterOpts(options(name, help)), func() float64 { return float64(n.Load()) })
-	}
-	gauge := func(name, help string, value func() float64) prometheus.Collector {
-		return prometheus.NewGaugeFunc(prometheus.GaugeOpts(options(name, help)), value)
-	}
-	registry.MustRegister(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-		counter("reports_written_total", "Reports written.", &s.puts),
-		counter("reports_removed_total", "Removals of reports.", &s.removals),
-		counter("subject_updates_total", "Updates of subjects.", &s.subjects),
-		counter("rows_rejected_total", "Invalid rows of the source.", &s.rejected),
-		counter("copies_total", "Completed copies and full comparisons.", &s.copies),
-		counter("errors_total", "Errors that interrupted the feed.", &s.failures),
-		gauge("lag_seconds", "How far the table is behind its source.", func() float64 { return float64(s.lagMillis()) / 1000 }),
-		gauge("slot_bytes", "Log that the source retains for the feed.", func() float64 { return float64(s.slotBytes.Load()) }),
-		gauge("last_success_timestamp_seconds", "Time of the last write without an error; 0 = never.",
-			func() float64 { return float64(s.lastSuccess.Load()) }))
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		families, err := registry.Gather()
 		if err != nil {
@@ -96,4 +80,28 @@ func (f *Feeder) Metrics() http.Handler {
 			}
 		}
 	})
+}
+
+func (f *Feeder) register(registry *prometheus.Registry) {
+	s := &f.status
+	options := func(name, help string) prometheus.Opts {
+		return prometheus.Opts{Name: "kamaitachi_feeder_" + name, Help: help, ConstLabels: prometheus.Labels{"feed": f.o.Name}}
+	}
+	counter := func(name, help string, n *atomic.Int64) prometheus.Collector {
+		return prometheus.NewCounterFunc(prometheus.CounterOpts(options(name, help)), func() float64 { return float64(n.Load()) })
+	}
+	gauge := func(name, help string, value func() float64) prometheus.Collector {
+		return prometheus.NewGaugeFunc(prometheus.GaugeOpts(options(name, help)), value)
+	}
+	registry.MustRegister(
+		counter("reports_written_total", "Reports written.", &s.puts),
+		counter("reports_removed_total", "Removals of reports.", &s.removals),
+		counter("subject_updates_total", "Updates of subjects.", &s.subjects),
+		counter("rows_rejected_total", "Invalid rows of the source.", &s.rejected),
+		counter("copies_total", "Completed copies and full comparisons.", &s.copies),
+		counter("errors_total", "Errors that interrupted the feed.", &s.failures),
+		gauge("lag_seconds", "How far the table is behind its source.", func() float64 { return float64(s.lagMillis()) / 1000 }),
+		gauge("slot_bytes", "Log that the source retains for the feed.", func() float64 { return float64(s.slotBytes.Load()) }),
+		gauge("last_success_timestamp_seconds", "Time of the last write without an error; 0 = never.",
+			func() float64 { return float64(s.lastSuccess.Load()) }))
 }

@@ -1,19 +1,18 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
-
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
 
 // linger is how long a committed transaction waits for others to share its write.
@@ -22,44 +21,64 @@ const linger = 2 * time.Millisecond
 // stream applies the messages of pgoutput.
 type stream struct {
 	*replicator
-	batch  *batch
-	fields []int // see fieldsIn
-	count  int64 // of changed rows, which errors show as their line
+	followers []*follower
+	byTable   map[uint32][]*follower // partitions have none: they send their rows as the table's
+	audit     *audit                 // nil = none is running
 
-	inTransaction bool
-	received      pglogrepl.LSN // up to which every transaction is in the batch or stored
-	flushAt       time.Time     // when committed changes are due; zero = there are none
-	reportAt      time.Time     // when the source is due a status update
-	heard         time.Time     // when the source last sent something
-
-	before, after tuple
+	current  commit        // zero = no transaction is open
+	received pglogrepl.LSN // up to which every transaction is committed in a follower, or stored
+	written  atomic.Uint64 // received at the last flush
+	flushAt  time.Time     // when committed changes are due; zero = there are none
+	reportAt time.Time     // when the source is due a status update
+	heard    time.Time     // when the source last sent something
 }
 
-// tuple is a version of a row, in the columns of the plan.
-type tuple struct {
-	values  [][]byte
-	decoder sqldb.Decoder
-	row     dataset.Row
+// add makes a member follow the stream, which starts at the slot's position.
+func (s *stream) add(m *member, slot *slot, timeline int32) error {
+	c := &m.session.cursor
+	position, err := pglogrepl.ParseLSN(c.Position)
+	if why := slot.gap(position); err != nil || why != "" {
+		return cmp.Or(err, fmt.Errorf("%w: %s", errRestart, why))
+	}
+	c.Timeline = cmp.Or(c.Timeline, timeline)
+	f := &follower{batch: m.session.newBatch(m.plan), member: m, unique: m.catalog.isUnique(m.plan, true), last: c.Last, stored: position,
+		history: history{position: position, last: c.Last, awaited: c.Last.LSN >= slot.confirmed}}
+	for i, r := range m.catalog.relations {
+		oid, err := strconv.ParseUint(r.oid, 10, 32)
+		if err != nil {
+			return err
+		}
+		readers := s.byTable[uint32(oid)]
+		if i == 0 {
+			readers = append(readers, f)
+		}
+		s.byTable[uint32(oid)] = readers
+	}
+	s.followers = append(s.followers, f)
+	f.status.resume()
+	return nil
 }
 
-// stream follows the slot from a position until an error.
-func (r *replicator) stream(ctx context.Context, position pglogrepl.LSN) error {
-	err := pglogrepl.StartReplication(ctx, r.conn, `"`+r.o.Slot+`"`, position, pglogrepl.StartReplicationOptions{
-		Mode: pglogrepl.LogicalReplication, PluginArgs: []string{"proto_version '1'", `publication_names '"` + r.o.Slot + `"'`}})
+// stream follows the slot until an error.
+func (r *replicator) stream(ctx context.Context, timeline int32) error {
+	err := pglogrepl.StartReplication(ctx, r.conn, `"`+r.slot+`"`, 0, pglogrepl.StartReplicationOptions{
+		Mode: pglogrepl.LogicalReplication, PluginArgs: []string{"proto_version '1'", `publication_names '"` + r.slot + `"'`}})
 	if err != nil {
 		return retryError{fmt.Errorf("start replication: %w", err)} // the next session checks the slot
 	}
 	// Only now can nobody else replace or advance the slot.
-	slot, err := r.control.readSlot(ctx, r.o.Slot)
+	slot, err := r.control.readSlot(ctx, r.slot)
 	if err != nil {
 		return err
-	} else if why := slot.gap(position); why != "" {
-		return fmt.Errorf("%w: %s", errRestart, why)
+	}
+	s := &stream{replicator: r, byTable: map[uint32][]*follower{}, received: slot.confirmed, heard: time.Now()}
+	for _, m := range r.members {
+		if err := s.add(m, &slot, timeline); err != nil {
+			return err
+		}
 	}
 	r.holdsSlot = true
-	r.status.resume()
-	r.o.Log.Info("streaming", "position", position)
-	s := &stream{replicator: r, batch: r.newBatch(r.plan), received: position, heard: time.Now()}
+	r.log.Info("streaming", "position", s.received)
 	defer context.AfterFunc(ctx, func() { _ = r.conn.Conn().SetReadDeadline(time.Now()) })()
 	for err == nil {
 		err = s.step(ctx)
@@ -70,8 +89,8 @@ func (r *replicator) stream(ctx context.Context, position pglogrepl.LSN) error {
 // step does what is due, and then handles one message or waits until something is due.
 func (s *stream) step(ctx context.Context) error {
 	now := time.Now()
-	if reports := !now.Before(s.reportAt); reports || !s.flushAt.IsZero() && !now.Before(s.flushAt) {
-		if err := s.flush(ctx, reports); err != nil {
+	if periodic := !now.Before(s.reportAt); periodic || !s.flushAt.IsZero() && !now.Before(s.flushAt) {
+		if err := s.report(ctx, periodic, periodic); err != nil {
 			return err
 		}
 	}
@@ -87,7 +106,7 @@ func (s *stream) step(ctx context.Context) error {
 	case err == nil:
 	case !pgconn.Timeout(err) && !errors.Is(err, os.ErrDeadlineExceeded):
 		return retryError{fmt.Errorf("replication: %w", err)}
-	case time.Since(s.heard) > controlTimeout+s.o.Heartbeat:
+	case time.Since(s.heard) > controlTimeout+s.lead.o.Heartbeat:
 		return fmt.Errorf("replication: the source has sent nothing for %s", time.Since(s.heard).Round(time.Second))
 	default:
 		return nil
@@ -104,27 +123,60 @@ func (s *stream) step(ctx context.Context) error {
 	return nil
 }
 
-// flush writes the committed changes and acknowledges the stored position. If periodic is set, it
-// also stores a position that only other tables' changes have moved, so the slot releases that log.
-func (s *stream) flush(ctx context.Context, periodic bool) error {
-	if position := s.received.String(); !s.inTransaction && position != s.cursor.Position {
-		s.batch.commit(position)
+// flush writes the committed changes. With all, it also stores positions that only other tables'
+// changes have moved, so that the slot releases that log.
+func (s *stream) flush(ctx context.Context, all bool) error {
+	for _, f := range s.followers {
+		if s.received > f.stored && (all || len(f.committed) > 0 || f.last != f.cursor.Last) {
+			if err := f.store(ctx, f.committed, s.received.String(), f.last); err != nil {
+				return err
+			}
+			f.committed, f.bytes, f.stored = nil, 0, s.received
+		}
 	}
-	if err := s.batch.flush(ctx); err != nil {
+	s.flushAt = time.Time{}
+	s.written.Store(uint64(s.received))
+	return nil
+}
+
+// report flushes, and acknowledges the position that all feeds have stored.
+func (s *stream) report(ctx context.Context, all, periodic bool) error {
+	if err := s.flush(ctx, all); err != nil {
 		return err
 	}
-	if !s.inTransaction {
-		s.status.behindSince.Store(nil)
+	stored := s.received
+	for _, f := range s.followers {
+		if stored = min(stored, f.stored); s.current.LSN == 0 {
+			f.status.behindSince.Store(nil)
+		}
 	}
-	if s.flushAt = (time.Time{}); periodic {
-		s.reportAt = time.Now().Add(min(s.o.Heartbeat, maxBackoff))
-	}
-	stored, err := pglogrepl.ParseLSN(s.cursor.Position)
-	if err != nil {
-		return err
+	if periodic {
+		if err := s.tendAudit(ctx); err != nil {
+			return err
+		}
+		s.reportAt = time.Now().Add(min(s.lead.o.Heartbeat, maxBackoff))
 	}
 	// The reply proves that the source is alive, and tells how far it has read.
 	return pglogrepl.SendStandbyStatusUpdate(ctx, s.conn, pglogrepl.StandbyStatusUpdate{WALWritePosition: stored, ReplyRequested: periodic})
+}
+
+// reach notes that the source has sent everything before a position.
+func (s *stream) reach(ctx context.Context, position pglogrepl.LSN) error {
+	for _, f := range s.followers {
+		if err := f.history.reach(position); err != nil {
+			return f.requireCopy(ctx, err)
+		}
+	}
+	s.received = max(s.received, position)
+	return nil
+}
+
+// abandon writes the complete transactions, requires a new copy, and returns the reason.
+func (s *stream) abandon(ctx context.Context, f *follower, reason error) error {
+	if err := s.flush(ctx, false); err != nil {
+		return err
+	}
+	return f.named(f.requireCopy(ctx, reason))
 }
 
 func (s *stream) handleData(ctx context.Context, data []byte) error {
@@ -135,12 +187,13 @@ func (s *stream) handleData(ctx context.Context, data []byte) error {
 		if err != nil {
 			return err
 		}
-		if !s.inTransaction {
-			s.received = max(s.received, keepalive.ServerWALEnd)
+		if s.current.LSN == 0 {
+			err = s.reach(ctx, keepalive.ServerWALEnd)
 		}
-		if keepalive.ReplyRequested {
-			return s.flush(ctx, false)
+		if err != nil || !keepalive.ReplyRequested {
+			return err
 		}
+		return s.report(ctx, true, false)
 	case data[0] == pglogrepl.XLogDataByteID:
 		log, err := pglogrepl.ParseXLogData(data[1:])
 		if err != nil {
@@ -153,121 +206,4 @@ func (s *stream) handleData(ctx context.Context, data []byte) error {
 		return s.handle(ctx, message)
 	}
 	return nil
-}
-
-func (s *stream) handle(ctx context.Context, message pglogrepl.Message) error {
-	switch m := message.(type) {
-	case *pglogrepl.BeginMessage:
-		if s.inTransaction = true; s.flushAt.IsZero() {
-			s.status.behindSince.Store(&m.CommitTime)
-		}
-	case *pglogrepl.CommitMessage:
-		s.inTransaction, s.received = false, m.TransactionEndLSN
-		if s.batch.commit(s.received.String()); s.flushAt.IsZero() {
-			s.flushAt = time.Now().Add(linger)
-		}
-	case *pglogrepl.RelationMessage:
-		return s.handleRelation(ctx, m)
-	case *pglogrepl.InsertMessage:
-		return s.handleRow(ctx, m.RelationID, nil, m.Tuple)
-	case *pglogrepl.UpdateMessage:
-		if m.OldTuple == nil { // the identity is unchanged
-			return s.handleRow(ctx, m.RelationID, m.NewTuple, m.NewTuple)
-		}
-		return s.handleRow(ctx, m.RelationID, m.OldTuple, m.NewTuple)
-	case *pglogrepl.DeleteMessage:
-		return s.handleRow(ctx, m.RelationID, m.OldTuple, nil)
-	case *pglogrepl.TruncateMessage:
-		name := s.catalog.table().name
-		if s.o.CopyOnTruncate {
-			return s.batch.abandon(ctx, fmt.Errorf("%w: %s was truncated", errRestart, name))
-		}
-		return s.batch.abandon(ctx, stopf("%s was truncated, and the table is kept as it was; start the feed again to copy the source, "+
-			"or use -on-truncate copy", name))
-	}
-	return nil
-}
-
-func (s *stream) isTable(id uint32) bool {
-	return strconv.FormatUint(uint64(id), 10) == s.catalog.table().oid
-}
-
-// handleRelation notes the layout of the tuples that follow. It is sent after every ALTER TABLE.
-func (s *stream) handleRelation(ctx context.Context, m *pglogrepl.RelationMessage) error {
-	if err := s.watch(ctx); err != nil || !s.isTable(m.RelationID) { // partitions send their rows as the table's
-		return err
-	}
-	var ok bool
-	if s.fields, ok = s.plan.fieldsIn(m); !ok {
-		return s.batch.abandon(ctx, fmt.Errorf("%w: the log has changes that lack a mapped column or the replica identity", errRestart))
-	}
-	return nil
-}
-
-func (s *stream) handleRow(ctx context.Context, relation uint32, before, after *pglogrepl.TupleData) error {
-	if !s.isTable(relation) || s.fields == nil {
-		return s.batch.abandon(ctx, fmt.Errorf("%w: the log has changes of another table", errRestart))
-	}
-	s.count++
-	var oldRow, newRow *dataset.Row
-	if before != nil {
-		s.before.load(s.fields, before)
-		oldRow = s.before.decode(s.plan.columns, s.count)
-	}
-	if after != nil {
-		if err := s.fillUnchanged(ctx, s.after.load(s.fields, after), before != nil); err != nil {
-			return err
-		}
-		newRow = s.after.decode(s.plan.columns, s.count)
-	}
-	return s.batch.apply(ctx, oldRow, newRow)
-}
-
-// load takes the values of a message, and returns the columns that it omits because they are large
-// (TOAST) and unchanged.
-func (t *tuple) load(fields []int, data *pglogrepl.TupleData) (omitted []int) {
-	t.values = append(t.values[:0], make([][]byte, len(fields))...)
-	for i, at := range fields {
-		switch {
-		case at < 0 || at >= len(data.Columns):
-		case data.Columns[at].DataType == pglogrepl.TupleDataTypeToast:
-			omitted = append(omitted, i)
-		case data.Columns[at].DataType == pglogrepl.TupleDataTypeText:
-			t.values[i] = data.Columns[at].Data
-		}
-	}
-	return omitted
-}
-
-func (t *tuple) decode(columns []sqldb.Column, line int64) *dataset.Row {
-	t.decoder.Decode(columns, t.values, &t.row)
-	t.row.Line = line
-	return &t.row
-}
-
-// fillUnchanged completes the new version of a row from the old one, which has every column under
-// REPLICA IDENTITY FULL. Otherwise it reads the row as it is now: if that has changed again, the
-// change follows in the stream.
-func (s *stream) fillUnchanged(ctx context.Context, omitted []int, hasOld bool) error {
-	var missing []int
-	var names, keys []string
-	for _, i := range omitted {
-		if hasOld && s.before.values[i] != nil {
-			s.after.values[i] = s.before.values[i]
-		} else {
-			missing, names = append(missing, i), append(names, s.plan.columns[i].Name)
-		}
-	}
-	if len(missing) == 0 {
-		return nil
-	}
-	var values [][]byte
-	for _, i := range s.plan.identity {
-		keys, values = append(keys, s.plan.columns[i].Name), append(values, s.after.values[i])
-	}
-	current, err := s.control.currentValues(ctx, s.o.Database, s.source, names, keys, values)
-	for n, value := range current {
-		s.after.values[missing[n]] = []byte(value)
-	}
-	return err
 }

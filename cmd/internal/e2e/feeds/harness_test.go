@@ -49,6 +49,7 @@ type world struct {
 	addr    string
 	program string   // of commands; "" = this version
 	url     string   // that feeders read
+	table   string   // that is compared
 	ids     []string // the indicators that are compared
 	rows    string   // the query of what the table should have: subject, the two dates, the values
 }
@@ -60,7 +61,7 @@ func newWorld(t *testing.T, db *dbtest.Database, o clustertest.Options) *world {
 
 func worldOf(t *testing.T, db *dbtest.Database, c *clustertest.Cluster) *world {
 	t.Helper()
-	w := &world{T: t, db: db, url: db.URL, cluster: c, ids: []string{"v"}, rows: "SELECT subject, report_date, declare_date, v FROM reports"}
+	w := &world{T: t, db: db, url: db.URL, cluster: c, table: "fin", ids: []string{"v"}, rows: "SELECT subject, report_date, declare_date, v FROM reports"}
 	var addresses []string
 	for _, n := range w.cluster.Nodes {
 		addresses = append(addresses, n.Native)
@@ -122,7 +123,9 @@ func (w *world) feed(more ...string) *feeder {
 	return w.start(append(words("-from reports -table fin -create -ignore id"), more...)...)
 }
 
-func (w *world) start(args ...string) *feeder {
+func (w *world) start(args ...string) *feeder { return w.launch(append([]string{w.url}, args...)...) }
+
+func (w *world) launch(args ...string) *feeder {
 	w.Helper()
 	f := &feeder{w: w, path: filepath.Join(w.TempDir(), "log"), exited: make(chan struct{})}
 	log, err := os.Create(f.path)
@@ -130,7 +133,7 @@ func (w *world) start(args ...string) *feeder {
 		w.Fatal(err)
 	}
 	defer log.Close()
-	f.cmd = w.command(append([]string{"feed", w.url, "-heartbeat", "250ms"}, args...)...)
+	f.cmd = w.command(append([]string{"feed", "-heartbeat", "250ms"}, args...)...)
 	f.cmd.Stdout, f.cmd.Stderr = log, log
 	if err := f.cmd.Start(); err != nil {
 		w.Fatal(err)
@@ -205,12 +208,12 @@ func (f *feeder) stop() {
 // subjects are all that the tests use.
 var subjects = strings.Split("abcdefghijklmnopqrstuvwxyz", "")
 
-// stored returns the reports of the table fin at one moment.
+// stored returns the reports of the table at one moment.
 func (w *world) stored() (*protocol.Result, error) {
 	ctx, cancel := context.WithTimeout(w.Context(), 5*time.Second)
 	defer cancel()
 	var r protocol.Result
-	q := &protocol.Period{View: protocol.View{Table: "fin", IDs: w.ids, With: protocol.WithReports | protocol.WithSuperseded}, Subjects: subjects}
+	q := &protocol.Period{View: protocol.View{Table: w.table, IDs: w.ids, With: protocol.WithReports | protocol.WithSuperseded}, Subjects: subjects}
 	return &r, w.sdk.Period(ctx, q, &r)
 }
 

@@ -96,7 +96,7 @@ func (c *comparison) ask(a area) error {
 	}
 	widen(&q.Range)
 	for q.Subjects = range slices.Chunk(a.subjects, compareSubjects) {
-		if err := eachStored(c.im.ctx, c.query, q, func(r *protocol.Result) { c.stored = append(c.stored, r) }); err != nil {
+		if err := EachStored(c.im.ctx, c.query, q, func(r *protocol.Result) { c.stored = append(c.stored, r) }); err != nil {
 			return err
 		}
 	}

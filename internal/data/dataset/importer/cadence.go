@@ -60,6 +60,15 @@ func (d *dateSample) cadence() protocol.Cadence {
 	return protocol.CadenceQuarter
 }
 
+// CadenceOf returns the cadence that an import infers from the subjects and dates of some reports.
+func CadenceOf(reports []protocol.Report) protocol.Cadence {
+	var d dateSample
+	for i := range reports {
+		d.add(&reports[i])
+	}
+	return d.cadence()
+}
+
 // judgeDates brings what the summary says of the dates up to date.
 func (i *importer) judgeDates() {
 	if i.dates.judged < i.dates.size {

@@ -135,7 +135,7 @@ func (c *comparison) findHiding(changes *Changes) error {
 	slices.Sort(q.Subjects)
 	stored := map[uint64][]declaration{}
 	for q.Subjects = range slices.Chunk(slices.Compact(q.Subjects), compareSubjects) {
-		if err := eachStored(c.im.ctx, c.im.o.Stored, q, func(res *protocol.Result) { c.collect(res, amended, stored) }); err != nil {
+		if err := EachStored(c.im.ctx, c.im.o.Stored, q, func(res *protocol.Result) { c.collect(res, amended, stored) }); err != nil {
 			return err
 		}
 	}

@@ -154,7 +154,7 @@ func (l *Limits) checkReports(ctx context.Context, table *protocol.Table) error 
 	for some := range slices.Chunk(long, compareSubjects) {
 		q := protocol.Period{Subjects: some, Range: protocol.Range{From: protocol.At(protocol.MinTime), To: protocol.At(protocol.MaxTime)},
 			View: protocol.View{Table: table.Name, IDs: []string{protocol.ReportDateField}, With: protocol.WithReports | protocol.WithSuperseded}}
-		err := eachStored(ctx, l.Stored, q, func(r *protocol.Result) {
+		err := EachStored(ctx, l.Stored, q, func(r *protocol.Result) {
 			for i, s := range r.Subjects {
 				h, hash := &r.Heads[i], subject.of(&l.ids, s.Key)
 				if stored[hash]++; !l.has(l.ids.hash(hash, typ.of(&l.ids, h.Type), h.ReportDate, h.DeclareDate)) {

@@ -213,7 +213,7 @@ func (d *differ) compare() error {
 	}
 	err := d.ctx.Err()
 	if err == nil && len(q.Subjects) > 0 {
-		err = eachStored(d.ctx, d.o.Stored, q, func(res *protocol.Result) {
+		err = EachStored(d.ctx, d.o.Stored, q, func(res *protocol.Result) {
 			for i := range res.Subjects {
 				d.match(bySubject[res.Subjects[i].Key], res, i)
 			}

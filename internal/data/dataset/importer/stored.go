@@ -7,9 +7,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// eachStored runs a query whose range has both ends, and calls fn with each result that has rows;
+// EachStored runs a query whose range has both ends, and calls fn with each result that has rows;
 // fn may keep it. While a request or result is too large, it halves the subjects, then the range.
-func eachStored(ctx context.Context, stored func(context.Context, *protocol.Period, *protocol.Result) error, q protocol.Period,
+func EachStored(ctx context.Context, stored func(context.Context, *protocol.Period, *protocol.Result) error, q protocol.Period,
 	fn func(*protocol.Result)) error {
 	var r protocol.Result
 	err := stored(ctx, &q, &r)
@@ -28,8 +28,8 @@ func eachStored(ctx context.Context, stored func(context.Context, *protocol.Peri
 	default:
 		return err
 	}
-	if err := eachStored(ctx, stored, first, fn); err != nil {
+	if err := EachStored(ctx, stored, first, fn); err != nil {
 		return err
 	}
-	return eachStored(ctx, stored, second, fn)
+	return EachStored(ctx, stored, second, fn)
 }

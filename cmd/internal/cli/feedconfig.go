@@ -1,0 +1,151 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/feed"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/feedconfig"
+	"github.com/kamaitachi/kamaitachi/conf/maps"
+	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
+	"github.com/kamaitachi/kamaitachi/internal/term/command"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+var feedInitText = command.Text{
+	Name: "init", Args: "URL", Short: "print a configuration for all tables of a database",
+	Long: "Reads keys, foreign keys and types, and prints a file for feed -config, with the SQL that the source still needs.\n" +
+		"Comments with CHECK mark what it cannot decide. It changes nothing. See docs/feed-config.md.",
+	Examples: `
+  kamaitachi feed init postgres://app@db/market > feeds.ini
+`}
+
+func feedInitCommand(s Streams) *cobra.Command {
+	return command.New(feedInitText, command.Any, func(set *pflag.FlagSet) command.Run {
+		addrFlag(set, s, new(string)) // scripts pass it to all commands of feed
+		set.Lookup("addr").Hidden = true
+		return func(ctx context.Context, args []string) error {
+			if len(args) != 1 {
+				return usageError("specify one postgres:// or mysql:// URL")
+			}
+			db, err := sqldb.Parse(args[0])
+			if err != nil {
+				return usageError("%v", err)
+			}
+			return feedconfig.Propose(ctx, db, s.Out, s.Err)
+		}
+	})
+}
+
+// noTable is a table that does not exist, which stands in for that of a feed of attributes.
+const noTable = "attributes of subjects"
+
+// readConfig returns the feeds of -config.
+func (f *feedFlags) readConfig(set *pflag.FlagSet, args []string) (all []*feedFlags, err error) {
+	if len(args) > 0 {
+		return nil, usageError("-config takes no URL: the file has it")
+	}
+	keys := pflag.NewFlagSet("keys", pflag.ContinueOnError)
+	new(feedFlags).defineKeys(keys)
+	keys.VisitAll(func(flag *pflag.Flag) {
+		if set.Changed(flag.Name) && flag.Name != "yes" && flag.Name != "heartbeat" {
+			err = usageError("-%s does not go with -config; set it in the file", flag.Name)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	sections, err := feedconfig.Read(f.config)
+	if err != nil {
+		return nil, err
+	}
+	for _, section := range sections {
+		one, err := f.configure(section)
+		if err != nil {
+			return nil, fmt.Errorf("%s: [feed %s]: %w", f.config, section.Name, err)
+		}
+		if all = append(all, one); set.Changed("heartbeat") {
+			one.options.Heartbeat = f.options.Heartbeat
+		}
+	}
+	for _, one := range all {
+		if err := one.checkAmong(all); err != nil {
+			return nil, usageError("%s: [feed %s]: %v", f.config, one.options.Name, err)
+		}
+	}
+	return all, nil
+}
+
+// configure returns the feed of a section, whose keys are the flags of the command and a few more.
+func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
+	one, set := &feedFlags{}, pflag.NewFlagSet(section.Name, pflag.ContinueOnError)
+	o := &one.options
+	one.defineKeys(set)
+	for name, value := range map[string]*string{"id": &o.ID, "references": &o.References, "tags": &o.Tags, "dated-by": &o.DatedBy, "series": &one.series} {
+		set.StringVar(value, name, "", "")
+	}
+	var keys []string
+	set.VisitAll(func(flag *pflag.Flag) {
+		if flag.Name != "name" && !slices.Contains(fileWords, flag.Name) {
+			keys = append(keys, flag.Name)
+		}
+	})
+	o.Name, o.Source, o.Create, o.MaxErrors, o.Heartbeat = section.Name, section.Source, true, -1, f.options.Heartbeat
+	one.table, one.onTruncate = section.Name, "copy"
+	for _, k := range section.Keys {
+		if !slices.Contains(keys, k.Name) {
+			return nil, usageError("unknown key %q%s", k.Name, suggest.Hint(k.Name, slices.Values(keys)))
+		} else if err := set.Set(k.Name, k.Value); err != nil {
+			return nil, usageError("%s = %s: expected a value of the type %s", k.Name, k.Value, set.Lookup(k.Name).Value.Type())
+		}
+		if k.Inherited && (k.Name == "slot" || k.Name == "on-truncate") {
+			set.Lookup(k.Name).Changed = false // they are for the source's replicated feeds
+		}
+	}
+	if one.mapping != "" && !filepath.IsAbs(one.mapping) && !slices.Contains(maps.Names(), one.mapping) {
+		one.mapping = filepath.Join(filepath.Dir(f.config), one.mapping)
+	}
+	if o.Yes = o.Yes || f.options.Yes; o.ID != "" {
+		one.table, o.Create = noTable, true
+	}
+	if o.DatedBy != "" {
+		one.cadence = cmp.Or(one.cadence, "day")
+	}
+	series, err := protocol.ParseSeries(one.series)
+	if err != nil {
+		return nil, usageError("series = %s: %v", one.series, err)
+	}
+	one.series = series.String()
+	if err = one.complete(set, []string{section.URL}); o.Poll > 0 {
+		o.Slot = ""
+	}
+	return one, err
+}
+
+// checkAmong checks the keys that only a configuration file has, and how its feeds fit together.
+func (f *feedFlags) checkAmong(all []*feedFlags) error {
+	o := &f.options
+	at := slices.IndexFunc(all, func(other *feedFlags) bool { return other.options.Name == o.References && other.options.ID != "" })
+	switch {
+	case f.table != noTable && slices.ContainsFunc(all, func(other *feedFlags) bool { return other != f && other.table == f.table }):
+		return fmt.Errorf("another feed also fills the table %s, and each would remove the other's reports", f.table)
+	case o.DatedBy != "" && (o.DatedBy != feed.ByCommit || o.Words["date"] != ""):
+		return fmt.Errorf("dated-by = %s: expected %s, and no key date", o.DatedBy, feed.ByCommit)
+	case o.References == "":
+	case o.ID != "":
+		return errors.New("id and references exclude each other")
+	case at < 0:
+		return fmt.Errorf("references = %s: expected the name of a feed that has the key id", o.References)
+	case all[at].options.Source != o.Source || (all[at].options.Poll > 0) != (o.Poll > 0):
+		return fmt.Errorf("references = %s: both feeds must have the same source, and both be replicated or both polled", o.References)
+	}
+	return nil
+}
