@@ -56,7 +56,7 @@ func (f *feedFlags) readConfig(set *pflag.FlagSet, args []string) (all []*feedFl
 	keys := pflag.NewFlagSet("keys", pflag.ContinueOnError)
 	new(feedFlags).defineKeys(keys)
 	keys.VisitAll(func(flag *pflag.Flag) {
-		if set.Changed(flag.Name) && flag.Name != "yes" && flag.Name != "heartbeat" {
+		if set.Changed(flag.Name) && !slices.Contains([]string{"name", "yes", "heartbeat"}, flag.Name) {
 			err = usageError("-%s does not go with -config; set it in the file", flag.Name)
 		}
 	})

@@ -35,6 +35,9 @@ func (f *feedFlags) run(ctx context.Context, set *pflag.FlagSet, args []string, 
 	defer c.Close()
 	s.Err = &lockedWriter{w: s.Err}
 	log, feeders := slog.New(slog.NewTextHandler(s.Err, nil)), make([]*feed.Feeder, len(all))
+	if f.config != "" && f.options.Name != "" {
+		log = log.With("process", f.options.Name)
+	}
 	for i, one := range all {
 		if feeders[i], err = one.open(s, c, log); err != nil && f.config != "" {
 			return fmt.Errorf("%s: [feed %s]: %w", f.config, one.options.Name, err)

@@ -2,6 +2,8 @@ package e2e_test
 
 import (
 	"errors"
+	"fmt"
+	"math"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -69,7 +71,10 @@ func TestStoredFeedsOpen(t *testing.T) {
 		if _, got := get(t, "http://"+node.addrs["http"]+"/api/v1/feeds"); got != string(read(t, filepath.Join(formats, "feeds.json"))) {
 			t.Errorf("the feeds are %s", got)
 		}
-		if _, got := get(t, "http://"+node.addrs["http"]+"/metrics"); !strings.Contains(got, `kamaitachi_feed_lag_seconds{feed="pg"} 1.5`) {
+		_, got := get(t, "http://"+node.addrs["http"]+"/metrics")
+		_, text, _ := strings.Cut(got, `kamaitachi_feed_lag_seconds{feed="pg"} `)
+		var lag float64
+		if fmt.Sscan(text, &lag); lag < 1.5 || math.Mod(lag, 1) != 0.5 { // the stored 1.5 s, and the whole seconds since
 			t.Errorf("the metrics lack the feed:\n%s", got)
 		}
 	}

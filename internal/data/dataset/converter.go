@@ -50,13 +50,19 @@ func NewConverter(names []string, spare string, o SourceOptions) (*Converter, er
 	c := &Converter{Assembler: a}
 	if o.Mapping.IsLong() {
 		c.long = newPivot(&tableSource{Assembler: a})
-		for _, id := range o.Table.IDs() {
-			if _, _, err := a.columns.resolve(id); err != nil {
-				return nil, err
-			}
+		err = c.Cover(&o.Table)
+	}
+	return c, cmp.Or(err, a.learn(nil))
+}
+
+// Cover appends the indicators of the converter's table to Columns, unless they are there.
+func (c *Converter) Cover(t *protocol.Table) error {
+	for _, id := range t.IDs() {
+		if _, _, err := c.columns.resolve(id); err != nil {
+			return err
 		}
 	}
-	return c, a.learn(nil)
+	return nil
 }
 
 // IsLong reports whether each row has one value, and names its indicator.

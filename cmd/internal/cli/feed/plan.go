@@ -109,6 +109,9 @@ func (f *Feeder) planWithout(table protocol.Table, columns []sqldb.Column, ignor
 	}
 	c, err := dataset.NewConverter(names, f.o.Watermark, dataset.SourceOptions{Name: f.o.Database.String(), Table: table,
 		Create: f.o.Create, Mapping: f.o.Mapping, Names: files.OpenNames})
+	if err == nil && f.o.DatedBy != "" {
+		err = c.Cover(&table) // a column that is renamed or dropped keeps its history
+	}
 	if err != nil {
 		return nil, stopError{err}
 	}

@@ -62,7 +62,7 @@ func parse(text []byte) (feeds []Feed, err error) {
 	}
 	text = textfile.Normalize(text)
 	file, err := ini.LoadSources(ini.LoadOptions{KeyValueDelimiters: "=", IgnoreContinuation: true, SpaceBeforeInlineComment: true,
-		AllowShadows: true, AllowDuplicateShadowValues: true, AllowNonUniqueSections: true}, tabbedComment.ReplaceAll(text, []byte(" $1")))
+		AllowShadows: true, AllowDuplicateShadowValues: true, AllowNonUniqueSections: true}, spacedComment.ReplaceAll(text, []byte(" $1")))
 	if err != nil {
 		return nil, errors.New(withoutURL(strings.TrimSpace(err.Error())))
 	}
@@ -96,8 +96,8 @@ func parse(text []byte) (feeds []Feed, err error) {
 	return feeds, checkURLs(sources)
 }
 
-// tabbedComment matches the start of a comment after a tab. The parser knows it only after a space.
-var tabbedComment = regexp.MustCompile(`\t([;#])`)
+// spacedComment matches the start of a comment after any blank. The parser knows only the space.
+var spacedComment = regexp.MustCompile(`[\t\p{Zs}]([;#])`)
 
 // withoutURL cuts a text where a URL, and so a password, may begin.
 func withoutURL(text string) string {

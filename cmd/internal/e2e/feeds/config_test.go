@@ -14,6 +14,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
 	"github.com/kamaitachi/kamaitachi/internal/test/natstest"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // marketSchema is valid in PostgreSQL and MySQL.
@@ -100,6 +101,13 @@ func checkMarket(w *world, keys string) *feeder {
 		w.Error(out)
 	}
 
+	formula := protocol.Table{Name: "prices", Formulas: []protocol.Formula{{ID: "size", Expression: "close * companies.shares_outstanding"}}}
+	if _, err := w.sdk.PutTables(w.Context(), &protocol.PutTables{Tables: []protocol.Table{formula}}); err != nil {
+		w.Fatal(err)
+	}
+	w.eventually(func() error { return w.command(words("screen -table prices -columns size")...).Run() })
+	w.run(0, words("screen -table prices -columns size -at 2024-05-03 -o csv"), "a,Alpha,200", "look_ahead")
+
 	w.changeMarket("UPDATE companies SET ticker = CASE id WHEN 1 THEN 'b' ELSE 'a' END WHERE id < 3; UPDATE prices SET close = close + 1")
 	own("a,Beta,2", "b,Alpha,1")
 	f.stop()
@@ -149,7 +157,7 @@ func TestLongMarketOnShardsBehindAGateway(t *testing.T) {
 func TestConfiguredFeedsRunUnattended(t *testing.T) {
 	w := postgres(t, marketSchema)
 	config := w.configure("")
-	start := func() *feeder { return w.launch("-config", config, "-heartbeat", "1s") }
+	start := func() *feeder { return w.launch("-config", config, "-heartbeat", "1s", "-name", "market") }
 	first := start().says("streaming")
 	second := start().says("standing by")
 	w.holds("SELECT count(*) = 1 " + ownSlots)
@@ -167,7 +175,9 @@ func TestConfiguredFeedsRunUnattended(t *testing.T) {
 	if w.changeMarket("UPDATE prices SET close = 8"); second.copies()+third.copies() != 0 {
 		t.Error("a standby copied again")
 	}
-	third.stop()
+	w.db.Exec("ALTER TABLE companies RENAME shares_outstanding TO shares")
+	third.says(`equals the source" process=market feed=reports`).stop()
+	w.run(0, words("screen -table companies -columns shares_outstanding -at 2024-01-01 -o csv"), "a,Alpha,100")
 	for _, name := range marketFeeds[1:] {
 		w.run(0, words("feed drop "+name), "stays for")
 	}
