@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"hash/maphash"
 	"log/slog"
@@ -127,7 +128,7 @@ func (f *Feeder) warnOnce(text string) {
 
 // Compare compares the whole source with the table, and writes nothing.
 func (f *Feeder) Compare(ctx context.Context) (*importer.MirrorSummary, error) {
-	if _, err := f.load(ctx); err != nil {
+	if _, err := f.load(ctx); err != nil && !errors.Is(err, errFenced) { // any program may own the feed
 		return nil, err
 	}
 	if err := f.previewSubjects(ctx); err != nil {

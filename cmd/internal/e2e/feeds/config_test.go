@@ -176,7 +176,8 @@ func TestConfiguredFeedsRunUnattended(t *testing.T) {
 		t.Error("a standby copied again")
 	}
 	w.db.Exec("ALTER TABLE companies RENAME shares_outstanding TO shares")
-	third.says(`equals the source" process=market feed=reports`).stop()
+	w.cluster.Within("the copy", func() bool { return regexp.MustCompile(`(?s)copying the source.*streaming`).MatchString(third.log()) })
+	third.stop()
 	w.run(0, words("screen -table companies -columns shares_outstanding -at 2024-01-01 -o csv"), "a,Alpha,100")
 	for _, name := range marketFeeds[1:] {
 		w.run(0, words("feed drop "+name), "stays for")
