@@ -147,12 +147,29 @@ func queryMySQL(ctx context.Context, conn driver.Conn, sql string) (driver.Rows,
 		}
 	}
 	statement, err := conn.(driver.ConnPrepareContext).PrepareContext(ctx, sql)
-	if err != nil {
+	if _, declined := errors.AsType[*mysql.MySQLError](err); declined {
+		return queryAsText(ctx, conn, sql, err)
+	} else if err != nil {
 		return nil, err
 	} else if statement.NumInput() > 0 {
 		return nil, fmt.Errorf("%w: the query has a parameter (?); write its value", dataset.ErrHeader)
 	}
 	return statement.(driver.StmtQueryContext).QueryContext(ctx, nil)
+}
+
+// queryAsText runs a query that a server or proxy has declined to prepare. The result is as exact,
+// unless it has a FLOAT.
+func queryAsText(ctx context.Context, conn driver.Conn, sql string, unprepared error) (driver.Rows, error) {
+	rows, err := conn.(driver.QueryerContext).QueryContext(ctx, sql, nil)
+	if err != nil {
+		return nil, err
+	}
+	for i, name := range rows.Columns() {
+		if rows.(driver.RowsColumnTypeDatabaseTypeName).ColumnTypeDatabaseTypeName(i) == "FLOAT" {
+			return nil, fmt.Errorf("the FLOAT column %q loses digits without a prepared statement; cast it to DOUBLE: %w", name, unprepared)
+		}
+	}
+	return rows, nil
 }
 
 func mysqlRejects(err error) bool {

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -219,5 +220,20 @@ func TestMariaDBServerSettings(t *testing.T) {
 		if _, err := firstRow(t, db.URL+parameters, "SELECT 1"); err == nil {
 			t.Errorf("%s was accepted", parameters)
 		}
+	}
+}
+
+func TestMariaDBReadingWithoutPreparedStatements(t *testing.T) {
+	db := dbtest.StartMariaDB(t).MariaDBDatabase(t)
+	db.Exec("CREATE TABLE t (code int(6) zerofill, day date, at datetime(3), x double, n decimal(9, 2), s text, f float)")
+	db.Exec("INSERT INTO t VALUES (1, '2024-01-02', '2024-01-02 03:04:05.678', 0.1234567890123, 1.25, 'a', 1234567)")
+	const exact = "SELECT code, day, at, x, n, s FROM t"
+	want, prepared := firstRow(t, db.URL, exact)
+	db.Exec("SET GLOBAL max_prepared_stmt_count = 0")
+	if got, err := firstRow(t, db.URL, exact); errors.Join(prepared, err) != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q, %v", got, err, want, prepared)
+	}
+	if _, err := firstRow(t, db.URL, "SELECT f FROM t"); !strings.Contains(fmt.Sprint(err), "cast it to DOUBLE") {
+		t.Errorf("a FLOAT as text: %v", err)
 	}
 }
