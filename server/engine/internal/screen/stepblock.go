@@ -13,8 +13,9 @@ type stepBlock struct {
 	len     int
 	members expr.Bits
 	pieces  []stepPiece
-	first   bool // it is the first block of the steps
-	gaps    bool // some rows are in no piece
+	spanned []float64 // of readScattered
+	first   bool      // it is the first block of the steps
+	gaps    bool      // some rows are in no piece
 	// Where the next block begins.
 	run    int
 	offset int32
@@ -79,6 +80,9 @@ func (s *stepBlock) Numbers(at expr.Place, column int, dst []float64) []float64 
 	if stored {
 		_, adjusted = u.splitsOf(s.table.slot, column)
 		stored = !s.hindsight || !adjusted
+	}
+	if stored && !adjusted && !at.SameSpan && at.Within.N == 0 && s.readScattered(column, dst) {
+		return dst
 	}
 	if stored && s.first {
 		s.prefetchColumn(column)

@@ -80,7 +80,7 @@ func (s *steps) end() {
 		if k == nil {
 			return
 		}
-		if k.end(); max(cap(k.out.runs), cap(k.out.windows), cap(k.starts)) > maxKeptRuns {
+		if k.end(); max(cap(k.out.runs), cap(k.out.windows), cap(k.starts), cap(k.index.positions)) > maxKeptRuns {
 			s.walker = nil
 		}
 		s = &k.out

@@ -40,6 +40,7 @@ type walker struct {
 	slots  []int32 // the positions in the slots of the current track
 	axis   []int32 // the positions of consecutive daily steps
 	dates  [2][]int64
+	index  dayIndex
 	entry  entry
 	spare  datedTable
 }
@@ -86,7 +87,7 @@ func (w *walker) walk(runs []stepRun, row int32) {
 	if w.of = w.openSeries(w.out.table, w.subject); !w.of.Exists() {
 		return
 	}
-	w.searches, w.regular = 0, false
+	w.searches, w.regular, w.index.positions = 0, false, w.index.positions[:0]
 	w.findStarts(runs, row)
 	switch {
 	case len(w.spans) == 0:
@@ -293,7 +294,11 @@ func (w *walker) find(d *datedTable, s *start, step int) int {
 			return pastHistory
 		}
 		month := s.track.phase - s.slot*int64(w.spec.Months) // of step 0; see addStart
-		return w.onOrBefore(d, s.report, expr.DayInMonth(month-int64(months), s.track.variant))
+		day := expr.DayInMonth(month-int64(months), s.track.variant)
+		if w.regular && len(w.starts) >= minIndexedStarts && w.spec.Months <= quarterMonths && d.From == series.Earliest {
+			return w.indexed(day)
+		}
+		return w.onOrBefore(d, s.report, day)
 	}
 	if position := w.earlier(d, w.of, w.subject, s.report, months); position != noReport {
 		return position

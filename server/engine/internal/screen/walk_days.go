@@ -29,6 +29,45 @@ func (w *walker) onOrBefore(d *datedTable, r series.Report, day int64) int {
 	return w.near // it was known before r, which is visible, or it is read in hindsight
 }
 
+// dayIndex has the result of onOrBefore for each day of a regular series, from the newest step 0
+// back.
+type dayIndex struct {
+	newest    int64 // the day of positions[0]
+	positions []int32
+	next      int // the first report that is not in it
+}
+
+// minIndexedStarts is the number of rows from which their steps of months hit most days.
+const minIndexedStarts = 20
+
+// indexed is onOrBefore for a day before a step 0 in a regular series.
+func (w *walker) indexed(day int64) int {
+	x := &w.index
+	if len(x.positions) == 0 {
+		x.next = w.of.Len()
+		for _, s := range w.spans {
+			x.next = min(x.next, int(s.position))
+		}
+		x.newest = dayOf(w.of.Date(x.next))
+	}
+	for x.newest-day >= int64(len(x.positions)) {
+		if x.next == w.of.Len() {
+			return pastHistory
+		}
+		w.dates[0] = sized(w.dates[0], min(regularStretch, w.of.Len()-x.next))
+		w.of.Dates(w.dates[0], x.next)
+		for _, date := range w.dates[0] {
+			for age := x.newest - int64(len(x.positions)) - dayOf(date); age >= 0; age-- {
+				if x.positions = append(x.positions, int32(x.next)); age > maxDaysEarlier {
+					x.positions[len(x.positions)-1] = noReport
+				}
+			}
+			x.next++
+		}
+	}
+	return int(x.positions[max(x.newest-day, 0)]) // it is negative only after a failed load
+}
+
 // nextInSeries returns the first position from one on whose report is visible, in the series of r
 // and dated in [from, to], or noReport.
 func (w *walker) nextInSeries(d *datedTable, r series.Report, position int, from, to int64) int {

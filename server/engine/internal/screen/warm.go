@@ -32,10 +32,6 @@ func (s *stepBlock) readColumn(p *stepPiece, of series.Cursor, column int, dst [
 		of.Column(dst, column, int(p.position))
 		return
 	}
-	if len(dst) == 1 && len(s.runs) > 2*expr.BlockSize { // many steps of each subject, none adjacent
-		dst[0] = of.ScatteredValue(int(p.position), column)
-		return
-	}
 	s.universe.decodedRanges().Column(of, s.table.slot, p.subject, dst, column, int(p.position))
 }
 
@@ -77,4 +73,38 @@ func (s *subjectBlock) prefetchSearch(d *datedTable, first int) {
 		}
 	}
 	series.PrefetchSearch(all, d.To, s.near)
+}
+
+// readScattered fills dst with a stored column if the block has many short pieces, as steps of
+// months have. It decodes the range that spans those of each subject, instead of each by itself.
+func (s *stepBlock) readScattered(column int, dst []float64) bool {
+	const minPieces, maxSpread = 16, 32
+	if len(s.pieces) < minPieces || s.pieces[0].subject != s.pieces[minPieces-1].subject {
+		return false
+	}
+	allMissing(dst)
+	for rest := s.pieces; len(rest) > 0; {
+		n, from, end := 0, rest[0].position, int32(0)
+		for ; n < len(rest) && rest[n].subject == rest[0].subject; n++ {
+			from, end = min(from, rest[n].position), max(end, rest[n].position+rest[n].length)
+		}
+		of, near := s.universe.openSeries(s.table, rest[0].subject), int(end-from) <= n*maxSpread
+		if near = near && of.Exists(); near {
+			s.spanned = sized(s.spanned, int(end-from))
+			of.Column(s.spanned, column, int(from))
+		}
+		for i := 0; i < n && of.Exists(); i++ {
+			switch p := &rest[i]; {
+			case !near:
+				s.readColumn(p, of, column, dst[p.row:][:p.length])
+			case p.length == 1:
+				dst[p.row] = s.spanned[p.position-from]
+			default:
+				copy(dst[p.row:][:p.length], s.spanned[p.position-from:])
+			}
+		}
+		of.Release()
+		rest = rest[n:]
+	}
+	return true
 }

@@ -163,7 +163,7 @@ func (r *Reader) EndWrite() {
 	r.hits, r.misses, r.readStore = 0, 0, false
 	r.Reset()
 	r.memo.reset()
-	if cap(r.buffer)+cap(r.words)*8+cap(r.allocated)*overheadBytes+cap(r.unpacked.reports.all)*8*(headWords+unpackedColumns) > maxRetained {
+	if cap(r.buffer)+cap(r.words)*8+cap(r.allocated)*overheadBytes+cap(r.unpacked.reports.all)*8*headWords > maxRetained {
 		r.buffer, r.arena, r.unpacked = nil, arena{}, unpacked{}
 	}
 }

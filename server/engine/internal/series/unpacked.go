@@ -10,32 +10,26 @@ import (
 // made many single reads of one series, as a window with steps of months does, its reader decodes
 // each block that it touches, and reads arrays until it turns to another series.
 
-const (
-	unpackAfter     = 12 // single reads
-	unpackedColumns = 4
-)
+const unpackAfter = 12 // single reads
 
 // unpacked is the decoded blocks of the series that a reader used last.
 type unpacked struct {
 	of      *directory
 	length  int32
 	reads   int
-	reports byPosition[Report]
-	columns [unpackedColumns]int
-	values  [unpackedColumns]byPosition[float64]
-	used    int // of columns and values
+	reports byPosition
 }
 
-// byPosition has elements for some positions of a series.
-type byPosition[T any] struct {
+// byPosition has the reports at some positions of a series.
+type byPosition struct {
 	known []bool // empty = none
-	all   []T
+	all   []Report
 }
 
-func (b *byPosition[T]) has(i int) bool { return i < len(b.known) && b.known[i] }
+func (b *byPosition) has(i int) bool { return i < len(b.known) && b.known[i] }
 
 // claim returns the memory of the block with position i, and its first position.
-func (b *byPosition[T]) claim(c Cursor, i int) (dst []T, from int) {
+func (b *byPosition) claim(c Cursor, i int) (dst []Report, from int) {
 	if n := c.Len(); len(b.known) != n {
 		b.known, b.all = slices.Grow(b.known[:0], n)[:n], slices.Grow(b.all[:0], n)[:n]
 		clear(b.known)
@@ -52,7 +46,7 @@ func (b *byPosition[T]) claim(c Cursor, i int) (dst []T, from int) {
 func (c Cursor) frequent() bool {
 	u := &c.r.unpacked
 	if !u.is(c) {
-		u.of, u.length, u.reads, u.used, u.reports.known = c.s.sealed, c.s.count, 0, 0, u.reports.known[:0]
+		u.of, u.length, u.reads, u.reports.known = c.s.sealed, c.s.count, 0, u.reports.known[:0]
 	}
 	u.reads++
 	return u.reads > unpackAfter
@@ -78,26 +72,6 @@ func (c Cursor) unpackReports(i int) Report {
 
 // A Report is the first words of a row.
 var _ = [1]int{}[unsafe.Sizeof(Report{})-8*headWords]
-
-// ScatteredValue is Value for a caller that reads a few columns at many positions.
-func (c Cursor) ScatteredValue(i, column int) float64 {
-	if c.inHead(i) || !c.frequent() {
-		return c.Value(i, column)
-	}
-	u := &c.r.unpacked
-	k := slices.Index(u.columns[:u.used], column)
-	if k < 0 {
-		if k = u.used; k == unpackedColumns {
-			return c.Value(i, column)
-		}
-		u.columns[k], u.values[k].known, u.used = column, u.values[k].known[:0], k+1
-	}
-	if !u.values[k].has(i) {
-		dst, from := u.values[k].claim(c, i)
-		c.Column(dst, column, from)
-	}
-	return u.values[k].all[i]
-}
 
 // searchReports returns the index of the first report with date <= to, which the last one has.
 // Daily reports are evenly spaced, so it interpolates, and searches only if that misses by much.
