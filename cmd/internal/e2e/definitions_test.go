@@ -107,12 +107,15 @@ func TestDefinitionsWaitForTheUpgrade(t *testing.T) {
 	c.StartEtcd()
 	c.StartAll()
 	c.AwaitReady()
-	if c.Master() == old { // it hands over when it stops
-		old.Stop()
-		old.Start()
-		c.AwaitReady()
+	newMaster := func() string {
+		for c.Master() == old { // it hands over when it stops
+			old.Stop()
+			old.Start()
+			c.AwaitReady()
+		}
+		return c.Master().Native
 	}
-	addr, file := c.Master().Native, market(t, 5)
+	addr, file := newMaster(), market(t, 5)
 	for _, to := range []string{addr, old.Native} {
 		if out := must(t, "import", "-addr", to, file); !strings.Contains(out, "its formulas are not defined") {
 			t.Errorf("an import through %s: %s", to, out)
@@ -120,7 +123,13 @@ func TestDefinitionsWaitForTheUpgrade(t *testing.T) {
 	}
 	changes := [][]string{{"define", "twice = 2 * net_profit"}, {"save", "all"}, {"set", "net_profit", "-title", "Earnings", "-format", "0"}}
 	for _, args := range changes {
-		if status, _, errs := run(t, append([]string{"catalog"}, append(args, "-addr", addr)...)...); status != 1 || !strings.Contains(errs, "too old") {
+		var status int
+		var errs string
+		c.Within("an upgraded master responds", func() bool { // the old node may win an election
+			status, _, errs = run(t, append([]string{"catalog"}, append(args, "-addr", newMaster())...)...)
+			return !strings.Contains(errs, "PUT_TABLES at "+old.Native)
+		})
+		if status != 1 || !strings.Contains(errs, "too old") {
 			t.Errorf("%s: status %d: %s", args[0], status, errs)
 		}
 	}
