@@ -113,7 +113,7 @@ func (w *watermark) readClock(ctx context.Context, db *sqldb.Database) (uptime t
 	var seconds []int64
 	for _, sql := range queries {
 		rows, err := db.Texts(ctx, sql)
-		if err != nil {
+		if err != nil && !sqldb.IsRejection(err) {
 			return 0, err
 		}
 		for _, text := range slices.Concat(rows...) {
@@ -123,7 +123,9 @@ func (w *watermark) readClock(ctx context.Context, db *sqldb.Database) (uptime t
 		}
 	}
 	if len(seconds) != 3 {
-		return 0, stopf("%s does not report its time and uptime; poll without -watermark", db)
+		w.warn("the source does not report its time and uptime, so only -compare finds a restore, or changes behind a watermark in the future")
+		w.now = math.MaxInt64
+		return math.MaxInt64, nil
 	}
 	switch now := seconds[0]; {
 	case w.kind == sqldb.Instant:
@@ -178,7 +180,7 @@ func (w *watermark) settled(quiet time.Duration) bool {
 		day, err := time.Parse("20060102", w.position())
 		return quiet > resolution && (err != nil || time.Since(day).Abs() > days*24*time.Hour)
 	}
-	if w.value%protocol.SecondsPerDay == 0 && w.now-w.value < days*protocol.SecondsPerDay {
+	if w.value%protocol.SecondsPerDay == 0 && min(w.now, time.Now().Unix())-w.value < days*protocol.SecondsPerDay {
 		return false
 	}
 	return quiet > max(resolution, time.Duration(w.overlap)*time.Second)

@@ -204,3 +204,13 @@ func TestIdlePollsDoNotReadABulkLoad(t *testing.T) {
 	polls(2)
 	w.change("DELETE FROM idle; INSERT INTO reports VALUES ('e', '2024-01-01', NULL, 5, NULL, 1)")
 }
+
+func TestWatermarksOfASourceWithoutUptime(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, dbtest.StartPostgres(t).PostgresDatabase(t), oneNode)
+	w.db.Exec(polledTable + `; REVOKE ALL ON FUNCTION pg_postmaster_start_time FROM public;
+		CREATE ROLE clockless LOGIN PASSWORD '` + dbtest.Password + `'; GRANT SELECT ON reports TO clockless`)
+	w.url = strings.Replace(w.url, "admin", "clockless", 1)
+	w.start(words("-from reports -table fin -create -poll 100ms -watermark version -ignore changed")...).says("does not report its time")
+	w.change("UPDATE reports SET v = 9, version = 4 WHERE subject = 'a'")
+}
