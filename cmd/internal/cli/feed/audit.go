@@ -136,13 +136,17 @@ const endQuery = `
 SELECT n - CASE WHEN n % page <= 40 THEN n % page ELSE 0 END
 FROM (SELECT pg_current_wal_insert_lsn() - '0/0', current_setting('wal_block_size')::int) t(n, page)`
 
+func (c *control) logEnd(ctx context.Context) (uint64, error) {
+	rows, err := c.query(ctx, endQuery)
+	if err != nil {
+		return 0, err
+	}
+	return strconv.ParseUint(rows[0][0], 10, 64)
+}
+
 // catchUp waits until the stream has written all that the source has committed.
 func (s *stream) catchUp(ctx context.Context) error {
-	rows, err := s.control.query(ctx, endQuery)
-	if err != nil {
-		return err
-	}
-	end, err := strconv.ParseUint(rows[0][0], 10, 64)
+	end, err := s.control.logEnd(ctx)
 	for err == nil && s.written.Load() < end {
 		err = pause.For(ctx, 20*time.Millisecond)
 	}
@@ -182,8 +186,11 @@ func (s *stream) tendAudit(ctx context.Context) error {
 	a := &audit{follower: f, touched: &touched{seed: maphash.MakeSeed()}, caughtUp: sync.OnceValue(func() error { return s.catchUp(ctx) })}
 	f.track(a.touched)
 	s.audit = a
+	streamed := f.xid
 	s.background.Go(func() {
-		a.err = a.run(ctx, f.Feeder)
+		if a.err = s.control.awaitVisible(ctx, streamed); a.err == nil {
+			a.err = a.run(ctx, f.Feeder)
+		}
 		a.done.Store(true)
 	})
 	return nil

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -21,6 +22,8 @@ const controlTimeout = time.Minute
 type control struct {
 	mutex sync.Mutex
 	conn  *pgconn.PgConn
+
+	visible atomic.Uint32 // the last transaction that awaitVisible has found visible
 }
 
 func connectControl(ctx context.Context, db *sqldb.Database) (*control, error) {

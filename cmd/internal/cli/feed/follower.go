@@ -24,6 +24,7 @@ type follower struct {
 	count         int64 // of changed rows, which errors show as their line
 	before, after tuple
 
+	xid       uint32        // of the last transaction that changed the table
 	changed   bool          // by the open transaction
 	committed []change      // and not written yet
 	bytes     int           // of those
@@ -146,6 +147,9 @@ func (f *follower) fillUnchanged(ctx context.Context, c *control, omitted []int,
 	}
 	if len(missing) == 0 {
 		return nil
+	}
+	if err := c.awaitVisible(ctx, f.xid); err != nil {
+		return err
 	}
 	var values [][]byte
 	for _, i := range f.plan.identity {

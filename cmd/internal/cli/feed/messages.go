@@ -17,7 +17,7 @@ import (
 func (s *stream) handle(ctx context.Context, message pglogrepl.Message) error {
 	switch m := message.(type) {
 	case *pglogrepl.BeginMessage:
-		s.current = commit{m.FinalLSN, m.CommitTime.UnixMicro()}
+		s.current, s.xid = commit{m.FinalLSN, m.CommitTime.UnixMicro()}, m.Xid
 		for _, f := range s.followers {
 			if f.day = protocol.DayStart(m.CommitTime.Unix()); s.flushAt.IsZero() {
 				f.status.behindSince.Store(&m.CommitTime)
@@ -98,8 +98,11 @@ func (s *stream) handleRow(ctx context.Context, relation uint32, before, after *
 	}
 	for _, f := range followers {
 		isNew, err := f.history.admit(s.current)
-		if isNew {
+		if f.xid = s.xid; isNew {
 			err = f.apply(ctx, s.control, before, after)
+		}
+		if errors.Is(err, errInvisible) {
+			return s.skipInvisible(ctx, f)
 		}
 		if _, bad := errors.AsType[stopError](err); bad || errors.Is(err, errRewound) {
 			return s.abandon(ctx, f, err)

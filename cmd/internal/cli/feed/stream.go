@@ -26,6 +26,7 @@ type stream struct {
 	audit     *audit                 // nil = none is running
 
 	current  commit        // zero = no transaction is open
+	xid      uint32        // of current
 	received pglogrepl.LSN // up to which every transaction is committed in a follower, or stored
 	written  atomic.Uint64 // received at the last flush
 	flushAt  time.Time     // when committed changes are due; zero = there are none
