@@ -25,7 +25,7 @@ const (
 // is counted, deleted and purged by the longest wait during the import of its reports. The ratio is
 // the median of the rounds; run it with -benchtime 3x.
 func BenchmarkIsolationDelete(b *testing.B) {
-	ratio := removalRatio(b, protocol.Remove{Kind: protocol.RemoveIndicator, Table: "px", Indicator: "open"})
+	ratio := removalRatio(b, protocol.Remove{Kind: protocol.RemoveIndicator, Table: "px", Indicator: "open"}, 0)
 	if ratio > deleteFloor {
 		b.Fatalf("the ratio is %.2f, above the floor of %d", ratio, deleteFloor)
 	}
@@ -34,15 +34,20 @@ func BenchmarkIsolationDelete(b *testing.B) {
 // BenchmarkOtherRemovals is BenchmarkIsolationDelete for other writes that span a table.
 func BenchmarkOtherRemovals(b *testing.B) {
 	for name, r := range map[string]protocol.Remove{
-		"table": {Kind: protocol.RemoveTable, Table: "px"},
-		"undo":  {Kind: protocol.RemoveImport, Import: protocol.ImportID{1}, Undo: true},
-		"dates": {Kind: protocol.RemoveReports, Table: "px", Range: protocol.Range{To: protocol.At(day(2022))}},
+		"table":         {Kind: protocol.RemoveTable, Table: "px"},
+		"undo":          {Kind: protocol.RemoveImport, Import: protocol.ImportID{1}, Undo: true},
+		"declare dates": {Kind: protocol.RemoveReports, Table: "px", Undeclared: true},
+		"dates":         {Kind: protocol.RemoveReports, Table: "px", Range: protocol.Range{To: protocol.At(day(2022))}},
 	} {
-		b.Run(name, func(b *testing.B) { removalRatio(b, r) })
+		b.Run(name, func(b *testing.B) { removalRatio(b, r, 0) })
 	}
+	b.Run("undo of corrections", func(b *testing.B) {
+		removalRatio(b, protocol.Remove{Kind: protocol.RemoveImport, Import: protocol.ImportID{2}, Undo: true}, *deleteSubjects*deleteDays/5)
+	})
 }
 
-func removalRatio(b *testing.B, r protocol.Remove) float64 {
+// removalRatio first has a second import correct so many reports.
+func removalRatio(b *testing.B, r protocol.Remove, corrected int) float64 {
 	var ratios []float64
 	for b.Loop() {
 		n, err := Open(Options{Dir: b.TempDir(), Catalog: finance(), Logger: quiet()})
@@ -50,6 +55,16 @@ func removalRatio(b *testing.B, r protocol.Remove) float64 {
 			b.Fatal(err)
 		}
 		importing := longestWriteWait(b, n, func() error { return importPrices(b, n) })
+		for first := 0; first < corrected; first += importer.DefaultBatchRows {
+			p := priceBatch(first, min(first+importer.DefaultBatchRows, corrected))
+			p.Import = protocol.ImportID{2}
+			for i := range p.Reports {
+				p.Reports[i].Values[0]++
+			}
+			if _, err := n.Put(b.Context(), p); err != nil {
+				b.Fatal(err)
+			}
+		}
 		began := time.Now()
 		removing := longestWriteWait(b, n, func() error { return removeAndPurge(b, n, r) })
 		b.Logf("longest wait: %v during the import, %v during the %v of the removal", importing, removing, time.Since(began))
@@ -133,7 +148,7 @@ func removeAndPurge(b *testing.B, n *Node, r protocol.Remove) (err error) {
 	for n.engine.Unpurged() > 0 {
 		time.Sleep(10 * time.Millisecond)
 	}
-	if removed.Values == 0 || n.engine.Stats().Values != before-removed.Values {
+	if removed.Values+removed.Restored == 0 || n.engine.Stats().Values != before-removed.Values {
 		return errors.New("the values that were counted were not removed")
 	}
 	return nil
