@@ -4,25 +4,81 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"reflect"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
+// Page fills r with one page of a result, and returns the cursor of the next page, or "" after the
+// last. cursor is "" for the first page, and q is the same for all. All pages show the applied
+// index of the first (docs/pages.md). A cursor that is gone is protocol.ErrExpired.
+//
+// q is a screen, groups, a ranking, or a list of subjects or values, and r is its usual response.
+func (c *Client) Page(ctx context.Context, q protocol.Message, cursor string, r protocol.Message, opts ...CallOption) (next string, err error) {
+	op := protocol.PreparedOp(q)
+	switch q.(type) {
+	case *protocol.Groups:
+		op = protocol.OpGroups
+	case *protocol.ListSubjects:
+		op = protocol.OpSubjects
+	case *protocol.ListValues:
+		op = protocol.OpValues
+	}
+	if op == 0 || reflect.TypeOf(r) != reflect.TypeOf(op.Operation().Reply()) {
+		return "", protocol.Errorf(protocol.CodeBadRequest, "a %T has no pages of the type %T", q, r)
+	}
+	return c.handler(opts).ReadPage(ctx, op, q, cursor, r)
+}
+
+// ScreenPages returns the pages of a screen from its Offset on, each as long as its Limit, and all
+// of one applied index. The result is used again for the next page. An error ends the pages.
+func (c *Client) ScreenPages(ctx context.Context, q *protocol.Screen, opts ...CallOption) iter.Seq2[*protocol.ScreenResult, error] {
+	return func(yield func(*protocol.ScreenResult, error) bool) {
+		var r protocol.ScreenResult
+		next, err := c.Page(ctx, q, "", &r, opts...)
+		for yield(&r, err) && next != "" {
+			next, err = c.Page(ctx, q, next, &r, opts...)
+		}
+	}
+}
+
 // Pages asks a ranking or a search page after page, from its Offset on, each as long as its Limit.
 // A query of another kind has one page. The result is used again for the next page. An error ends
-// the pages. Each page shows one moment; what is written meanwhile may move rows from one to
-// another.
+// the pages.
+//
+// The pages of a ranking come from a cursor, and have one Applied. If the nodes are too old for
+// that, the result is too large or the cursor expires, they continue by offset, as those of a
+// search do: writes may then move rows between pages whose Applied differs. Page reports an error
+// instead.
 func (c *Client) Pages(ctx context.Context, q protocol.Query, opts ...CallOption) iter.Seq2[*protocol.Result, error] {
 	return func(yield func(*protocol.Result, error) bool) {
-		q, next := paged(q)
+		byOffset, advance := paged(q)
+		first, _ := paged(q)
+		stable, cursor := ranks(q) && q.Asked().With&protocol.WithNumbers == 0, ""
 		var r protocol.Result
-		for more := true; more; more = next(&r) {
-			err := c.Query(ctx, q, &r, opts...)
+		for more := true; more; more = advance(&r) {
+			var err error
+			if stable {
+				cursor, err = c.Page(ctx, first, cursor, &r, opts...)
+				stable = !operation.LacksCursor(err)
+			}
+			if !stable {
+				err = c.Query(ctx, byOffset, &r, opts...)
+			}
 			if !yield(&r, err) || err != nil {
 				return
 			}
 		}
 	}
+}
+
+func ranks(q protocol.Query) bool {
+	switch q.(type) {
+	case *protocol.Snapshot, *protocol.SelectSnapshot, *protocol.SelectPeriod:
+		return true
+	}
+	return false
 }
 
 // paged returns a copy of a query that can be turned to its next page. next does that, and reports

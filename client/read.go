@@ -106,9 +106,13 @@ func (c *Client) Catalog(ctx context.Context, t *protocol.Catalog, opts ...CallO
 }
 
 // ResolveSaved replaces the saved screen that a request names by its fields, as a node would run
-// it. A user who is limited to some tables must do so first. Without Saved it does nothing.
+// it. Without Saved it does nothing.
 func (c *Client) ResolveSaved(ctx context.Context, q protocol.Screening, opts ...CallOption) error {
-	return operation.Handler(func(ctx context.Context, o operation.Call) (uint64, error) {
+	return c.handler(opts).ResolveSaved(ctx, q)
+}
+
+func (c *Client) handler(opts []CallOption) operation.Handler {
+	return func(ctx context.Context, o operation.Call) (uint64, error) {
 		return c.call(ctx, o.Op, o.Request, o.Response, opts)
-	}).ResolveSaved(ctx, q)
+	}
 }

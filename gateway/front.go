@@ -3,9 +3,11 @@ package gateway
 import (
 	"net"
 	"sync"
+	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
 	"github.com/kamaitachi/kamaitachi/internal/net/netloop"
+	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/wire"
 )
@@ -26,6 +28,7 @@ type front struct {
 	g       *Gateway
 	handles *wire.Handles
 	id      string
+	catalog atomic.Pointer[protocol.Catalog]
 	calls   sync.Pool      // *call: lists of those that have ended together
 	senders sync.Pool      // *transport.Forwarder of workers
 	slow    sync.WaitGroup // goroutines of slow calls
@@ -179,7 +182,7 @@ func (f *front) appendRefusal(c *wire.Conn, out []byte, h *protocol.RequestHeade
 // on the slow path.
 func (f *front) sendOne(to *transport.Forwarder, c *wire.Conn, h *protocol.RequestHeader, payload []byte, size int) error {
 	answer := slowAnswers[h.Op]
-	slow := answer != nil || h.Op.Operation().Many || h.Op == protocol.OpFeeds // see hideFeeds
+	slow := answer != nil || h.Op.Operation().Many || f.g.o.Guard != nil && auth.Hides(h.Op)
 	if !slow && size > maxLoopFrame {
 		return f.checkLater(c, h, payload, size)
 	}

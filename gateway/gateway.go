@@ -71,6 +71,9 @@ func Open(o Options) (*Gateway, error) {
 		g.link.connect(ctx, g.log)
 	})
 	g.wg.Go(func() { g.probe(ctx, connected) })
+	if g.front != nil && o.Guard != nil {
+		g.wg.Go(func() { g.front.followCatalog(ctx, connected) })
+	}
 	return g, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/net/bufpool"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
+	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/wire"
 )
@@ -101,8 +102,8 @@ func (f *front) forward(ctx context.Context, c *slowCall) {
 	}
 	defer bufpool.Put(r.Payload)
 	payload := r.Payload
-	if c.h.Op == protocol.OpFeeds && r.Code == protocol.CodeOK {
-		payload, err = f.hideFeeds(ctx, c.conn, payload)
+	if auth.Hides(c.h.Op) && r.Code == protocol.CodeOK {
+		payload, err = f.hide(ctx, c.conn, c.h.Op, payload)
 	}
 	if err == nil {
 		payload, err = downgrade(c.conn, c.h.Op, r.Code, payload)

@@ -32,6 +32,7 @@ const (
 	CodeDiskFull         Code = 17 // of a write: there is too little disk space; nothing was written, and reads go on
 	CodeUnknownNumber    Code = 18 // of View.Numbers: another epoch, or a number without a subject; name the subjects
 	CodeCursorMismatch   Code = 19 // of a FeedWrite: the stored cursor, which is the Detail, is not the expected one
+	CodeExpired          Code = 20 // of a Page: the cursor is gone; request the first page again
 )
 
 // MaxCode is the greatest code of this version.
@@ -40,7 +41,7 @@ const MaxCode = Code(len(codeNames) - 1)
 var codeNames = [...]string{
 	"ok", "bad request", "unknown indicator", "not found", "unauthenticated", "forbidden", "too large", "overloaded",
 	"deadline exceeded", "not master", "unavailable", "internal error", "unsupported", "protocol error", "wrong cluster",
-	"unknown outcome", "unknown handle", "disk full", "unknown number", "cursor mismatch",
+	"unknown outcome", "unknown handle", "disk full", "unknown number", "cursor mismatch", "expired",
 }
 
 // String returns the code's name for people.
@@ -98,6 +99,7 @@ var (
 	ErrDiskFull         = &Error{Code: CodeDiskFull}
 	ErrUnknownNumber    = &Error{Code: CodeUnknownNumber}
 	ErrCursorMismatch   = &Error{Code: CodeCursorMismatch}
+	ErrExpired          = &Error{Code: CodeExpired}
 )
 
 // ShardUnavailable is the Detail of a request that failed because it needs a shard of which no node

@@ -21,7 +21,7 @@ import (
 // features are all features of this version. A feature's position is its bit in a FeatureSet.
 var features = []string{FeatureRepeats, FeatureCredentials, FeatureNumbers, FeatureJSON, FeatureBundles, FeatureJoin, FeatureCounts,
 	FeatureOptions, FeatureNotices, FeatureSettings, FeatureFormulas, FeatureUndo, FeatureWatch, FeatureSearch,
-	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel, FeatureTableImports}
+	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel, FeatureTableImports, FeatureParams, FeatureCursors}
 
 // FeatureSet is a set of the features that this version knows. Its value is not part of the
 // protocol.
@@ -89,7 +89,7 @@ func (o Op) NeedsDowngrade(have FeatureSet) bool {
 // features does not know: m itself if it sets none, else a copy. It does not change m, which may
 // share memory with stored data.
 func (o Op) Downgrade(m Message, have FeatureSet) (Message, error) {
-	if !o.NeedsDowngrade(have) || responseGates[o].used(m)&^have == 0 && !hasLogOrLast(m) && !hasManyImports(m) {
+	if !o.NeedsDowngrade(have) || responseGates[o].used(m)&^have == 0 && !hasExtendedFormula(m) && !hasManyImports(m) {
 		return m, nil
 	}
 	return o.decodeFor(m.AppendTo(nil), have)
@@ -114,7 +114,7 @@ func (o Op) decodeFor(payload []byte, have FeatureSet) (Message, error) {
 		return nil, err
 	}
 	if c, ok := m.(*Catalog); ok && have&FeatureSetOf(FeatureLogLast) == 0 {
-		c.dropLogAndLast()
+		c.dropExtendedFormulas()
 	}
 	if l, ok := m.(*ImportList); ok && have&FeatureSetOf(FeatureTableImports) == 0 {
 		l.Imports = l.Imports[max(len(l.Imports)-MaxImports, 0):]

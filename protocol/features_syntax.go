@@ -3,38 +3,31 @@ package protocol
 import (
 	"regexp"
 	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 )
 
-// FeatureLogLast is the feature of HELLO for formulas that use log, or a window with last. Commands
-// compile the catalog's formulas before they change it, so a client without it does not get those.
+// FeatureLogLast is the feature of HELLO for formulas with the syntax of release 0.3.0, such as
+// log, last and AND. Commands compile the catalog's formulas before they change it, so a client
+// without it does not get those.
 const FeatureLogLast = "log_last"
 
-var (
-	quotedText = regexp.MustCompile("\"[^\"]*\"|`[^`]*`")
-	logOrLast  = regexp.MustCompile(`\blog\s*\(|\blast\s+\d`)
-)
-
-// UsesLogOrLast reports whether a valid formula needs FeatureLogLast.
-func (f *Formula) UsesLogOrLast() bool {
-	return logOrLast.MatchString(quotedText.ReplaceAllString(f.Expression, "_"))
-}
-
-// hasLogOrLast reports whether a message is a catalog with such a formula.
-func hasLogOrLast(m Message) bool {
+// hasExtendedFormula reports whether a message is a catalog with such a formula.
+func hasExtendedFormula(m Message) bool {
 	c, ok := m.(*Catalog)
 	return ok && slices.ContainsFunc(c.Tables, func(t *Table) bool {
-		return slices.ContainsFunc(t.Formulas, func(f Formula) bool { return f.UsesLogOrLast() })
+		return slices.ContainsFunc(t.Formulas, func(f Formula) bool { return lex.Extended(f.Expression) })
 	})
 }
 
-// dropLogAndLast removes those formulas, and all that name a removed one.
-func (c *Catalog) dropLogAndLast() {
+// dropExtendedFormulas removes those formulas, and all that name a removed one.
+func (c *Catalog) dropExtendedFormulas() {
 	var removed []*regexp.Regexp
 	for before := -1; len(removed) > before; {
 		before = len(removed)
 		for _, t := range c.Tables {
 			t.Formulas = slices.DeleteFunc(t.Formulas, func(f Formula) bool {
-				if !f.UsesLogOrLast() && !slices.ContainsFunc(removed, func(name *regexp.Regexp) bool { return name.MatchString(f.Expression) }) {
+				if !lex.Extended(f.Expression) && !slices.ContainsFunc(removed, func(name *regexp.Regexp) bool { return name.MatchString(f.Expression) }) {
 					return false
 				}
 				if name, err := regexp.Compile(`(^|\W)` + regexp.QuoteMeta(f.ID) + `(\W|$)`); err == nil { // no expression names invalid UTF-8

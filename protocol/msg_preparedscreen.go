@@ -30,6 +30,7 @@ type ScreenChange struct {
 	Dates   []int64       `wire:"dates,max=MaxBacktestDates"` // of a back-test, in place of At
 	Known   Knowledge     `wire:"known"`                      // with Dates, as in Backtest
 	Lag     int           `wire:"lag"`
+	Params  Params        `wire:"params,feature=params"` // the others stay as prepared
 }
 
 // Universe says whose attributes of subjects, topics and tags count in an execution.
@@ -55,6 +56,9 @@ func (s *ScreenChange) Screen(q Screen) Screen {
 	}
 	if s.Whose != UniverseAsPrepared {
 		q.Today = s.Whose == UniverseOfToday
+	}
+	if s.Params != "" {
+		q.withDefaults(s.Params)
 	}
 	q.Offset, q.Limit = s.Offset.Or(q.Offset), s.Limit.Or(q.Limit)
 	return q

@@ -3,6 +3,7 @@ package protocol
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"slices"
 	"strconv"
 
@@ -55,8 +56,10 @@ func (s *SavedScreen) Check() error {
 		return Errorf(CodeBadRequest, "only the name may be set when deleting")
 	case size > MaxSavedScreenBytes:
 		return Errorf(CodeBadRequest, "it has %d bytes, at most %d are allowed; use a topic instead of a long list of subjects", size, MaxSavedScreenBytes)
-	case q.Table != "" || q.Saved != "" || q.Notices:
+	case q.Table != "" || q.Saved != "" || q.Notices || len(q.Permitted) > 0:
 		return Errorf(CodeBadRequest, "table, saved and notices cannot be part of a saved screen")
+	case q.Params != "" && !json.Valid([]byte(q.Params)):
+		return Errorf(CodeBadRequest, "params: expected a JSON object")
 	case s.Known > KnownLatest || s.Lag < -MaxLag || s.Lag > MaxLag || s.Lag != 0 && s.Known != KnownAtDate,
 		s.Known == KnownByDay && !q.KnownAt.Given, s.Known > KnownByDay && q.KnownAt.Given:
 		return Errorf(CodeBadRequest, `known_at: expected one of a date, "at", "at+30d", "at-1d" or "latest"`)
@@ -91,18 +94,17 @@ func (b *Backtest) ResolveSaved(tables []*Table) error {
 	if b.Saved == "" {
 		return nil
 	}
-	t, saved, err := FindSaved(tables, b.Saved)
+	t, saved, err := findPermitted(tables, b.Saved, b.Permitted)
 	if err != nil {
 		return err
 	}
 	if b.Table != "" && b.Table != t.Name && b.Table != strconv.FormatUint(uint64(t.Number), 10) {
 		return Errorf(CodeBadRequest, "saved screen %q is about table %q, not %.80q", b.Saved, t.Name, b.Table)
 	}
-	allowed := Screen{Table: b.Table, Saved: b.Saved, At: b.At, KnownAt: b.KnownAt, Offset: b.Offset, Limit: b.Limit, Notices: b.Notices}
-	if !bytes.Equal(allowed.AppendTo(nil), b.Screen.AppendTo(nil)) {
-		return Errorf(CodeBadRequest, "saved screen %q: only at, known_at, offset and limit can be overridden", b.Saved)
-	}
 	q := saved.Screen
+	if err := q.override(&b.Screen); err != nil {
+		return err
+	}
 	q.Table, q.Offset, q.Limit, q.Notices = cmp.Or(b.Table, t.Name), cmp.Or(b.Offset, q.Offset), cmp.Or(b.Limit, q.Limit), b.Notices
 	if b.At.Given || len(b.Dates) > 0 {
 		q.At = b.At
@@ -122,6 +124,23 @@ func (b *Backtest) ResolveSaved(tables []*Table) error {
 		return nil
 	}
 	return b.SetKnowledge(b.Known, b.Lag)
+}
+
+// override gives a saved screen the sort, the universe and the parameters of a request.
+func (s *Screen) override(by *Screen) error {
+	allowed := Screen{Table: by.Table, Saved: by.Saved, At: by.At, KnownAt: by.KnownAt, Offset: by.Offset, Limit: by.Limit, Notices: by.Notices,
+		Sort: by.Sort, Topic: by.Topic, Subjects: by.Subjects, Selection: by.Selection, Params: by.Params, Permitted: by.Permitted}
+	if !bytes.Equal(allowed.AppendTo(nil), by.AppendTo(nil)) {
+		return Errorf(CodeBadRequest, "saved screen %q: only at, known_at, offset, limit, sort, universe and params can be overridden", by.Saved)
+	}
+	if len(by.Sort) > 0 {
+		s.Sort = by.Sort
+	}
+	if by.Topic != "" || len(by.Subjects) > 0 || by.Selection != (Selection{}) {
+		s.Topic, s.Subjects, s.Selection = by.Topic, by.Subjects, by.Selection
+	}
+	s.withDefaults(by.Params)
+	return nil
 }
 
 // ResolveSaved is Backtest.ResolveSaved for a request about one date.

@@ -1,5 +1,7 @@
 package protocol
 
+import "slices"
+
 // MaxScreenKeys is the greatest number of sort keys of a screen.
 const MaxScreenKeys = 16
 
@@ -34,9 +36,16 @@ type Screen struct {
 	ReportTypes []string `wire:"report_types,max=maxList,feature=options"`
 	// Notices requests the notices of the result. Explain ignores it.
 	Notices bool `wire:"notices,feature=notices"`
-	// Saved names a SavedScreen to run. The request may then override At, KnownAt, Offset and Limit
-	// (0 = as saved; the offset All is the first row), and set Notices and nothing else.
+	// Saved names a SavedScreen to run. The request may then override At, KnownAt, Sort, the
+	// universe, some of Params, Offset and Limit (0 = as saved; the offset All is the first row),
+	// and set Notices.
 	Saved string `wire:"saved,feature=formulas"`
+	// Params has a value for each parameter of the expressions, and no other. In a SavedScreen they
+	// are the defaults.
+	Params Params `wire:"params,feature=params"`
+	// Permitted are the tables that the screen of Saved may name; none = all. Nodes and gateways
+	// set it for a restricted user, so that it is checked against the definition that runs.
+	Permitted []string `wire:"permitted,max=maxList,feature=params"`
 }
 
 // FeatureOptions is the feature of HELLO of nodes that accept Among, Fresh and ReportTypes of a
@@ -73,14 +82,7 @@ type TopPer struct {
 // NamesTables reports whether an expression of the screen may name another table than Table. It may
 // say so of one that is malformed.
 func (s *Screen) NamesTables() bool {
-	named := namesTable(s.Where) || namesTable(s.Among) || namesTable(s.TopPer.By)
-	for i := range s.Columns {
-		named = named || namesTable(s.Columns[i].Of)
-	}
-	for i := range s.Sort {
-		named = named || namesTable(s.Sort[i].Of)
-	}
-	return named
+	return slices.ContainsFunc(Expressions(s), namesTable)
 }
 
 // namesTable reports whether an expression has a dot outside of texts and quoted names which does

@@ -250,14 +250,19 @@ func samePage(a, b *ScreenResult) bool {
 func sameRow(a *ScreenResult, i int, b *ScreenResult, j int) bool {
 	same := a.Rows[i] == b.Rows[j]
 	for c := 0; same && c < len(a.Columns); c++ {
-		switch x, y := &a.Columns[c], &b.Columns[c]; x.Type {
-		case ValueText:
-			same = x.Texts[i] == y.Texts[j]
-		case ValueSet:
-			same = slices.Equal(x.Sets[i].Texts, y.Sets[j].Texts)
-		default:
-			same = math.Float64bits(x.Numbers[i]) == math.Float64bits(y.Numbers[j])
-		}
+		same = a.Columns[c].Same(i, &b.Columns[c], j)
 	}
 	return same
+}
+
+// Same reports whether value i equals value j of a column of the same type. Missing values are
+// equal.
+func (s *ScreenValues) Same(i int, other *ScreenValues, j int) bool {
+	switch s.Type {
+	case ValueText:
+		return s.Texts[i] == other.Texts[j]
+	case ValueSet:
+		return slices.Equal(s.Sets[i].Texts, other.Sets[j].Texts)
+	}
+	return math.Float64bits(s.Numbers[i]) == math.Float64bits(other.Numbers[j])
 }

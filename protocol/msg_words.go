@@ -20,6 +20,7 @@ const (
 // credentials.
 func Words(m Message) string {
 	w := &words{}
+	m = unpaged(m)
 	if v := reflect.Indirect(reflect.ValueOf(m)); v.Kind() == reflect.Struct {
 		w.fields(v, "")
 	}
@@ -29,7 +30,7 @@ func Words(m Message) string {
 // TableNamed returns the table that a request names; "" = it names none, which is table 1 where
 // there is one.
 func TableNamed(m Message) string {
-	v := reflect.Indirect(reflect.ValueOf(m))
+	v := reflect.Indirect(reflect.ValueOf(unpaged(m)))
 	if v.Kind() != reflect.Struct {
 		return ""
 	}

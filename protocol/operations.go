@@ -60,6 +60,7 @@ const (
 
 	OpUnwatch Op = 44
 	OpAbort   Op = 45
+	OpPage    Op = 46
 
 	OpShard Op = 48
 
@@ -235,6 +236,8 @@ var operations = [MaxOp + 1]Operation{
 	OpGroups: {Name: "GROUPS", Kind: KindListing, Roles: RoleRead,
 		Request: message[Groups], Reply: message[GroupList],
 		Cost: CostWorker, Method: "Groups", HTTP: []string{"POST /api/v1/groups"}, Commands: []string{"groups"}},
+	OpPage: {Name: "PAGE", Kind: KindListing, Roles: RoleRead,
+		Request: message[Page], Reply: message[PageResult], Cost: CostWorker, Method: "Page"},
 	OpResolve: {Name: "RESOLVE", Kind: KindListing, Roles: RoleRead,
 		Request: message[Resolve], Reply: message[Resolution], Cost: CostWorker, Method: "ResolveSaved"},
 	OpReturns: {Name: "RETURNS", Kind: KindListing, Roles: RoleRead,

@@ -145,6 +145,8 @@ func requestSamples() []sample {
 		{name: "cancel", op: OpCancel, empty: fresh[Cancel], message: &Cancel{ID: "k3x7qa2m5d"}},
 		{name: "unwatch", op: OpUnwatch, empty: fresh[Unwatch], message: &Unwatch{ID: 6}},
 		{name: "resolve", op: OpResolve, empty: fresh[Resolve], message: &Resolve{Request: Backtest{Screen: Screen{Saved: "cheap"}}}},
+		{name: "page", op: OpPage, empty: fresh[Page], message: &Page{Op: OpScreen, Cursor: "A-1.n",
+			Query: (&Screen{Where: "pe < $max", Params: `{"max":9}`}).AppendTo(nil)}},
 		{name: "returns", op: OpReturns, empty: fresh[Returns], message: &Returns{Backtest: Backtest{Screen: Screen{Where: "pe < 30"},
 			Dates: []int64{1580515199, 1583020799}, Known: KnownAtDate}, Price: "px.close", Benchmark: "us:QQQ", Quantiles: 3, Cost: 0.001,
 			Delay: Some(2), AllHoldings: true}},
@@ -299,6 +301,7 @@ func replySamples() []sample {
 		{name: "watch_heartbeat", op: OpWatch, isReply: true, empty: fresh[WatchEvent], message: &WatchEvent{}},
 		{name: "watch_end", op: OpWatch, isReply: true, empty: fresh[WatchEvent], message: &WatchEvent{Kind: WatchEnd}},
 		{name: "resolve_reply", op: OpResolve, isReply: true, empty: fresh[Resolution], message: &Resolution{Request: Backtest{Screen: Screen{Where: "pe < 9"}}}},
+		{name: "page_reply", op: OpPage, isReply: true, empty: fresh[PageResult], message: &PageResult{Result: (&ScreenResult{Total: 1}).AppendTo(nil), Next: "A-2.n"}},
 		{name: "returns_reply", op: OpReturns, isReply: true, empty: fresh[Performance], message: &Performance{
 			Summary: Figures{{Name: "series", Type: ValueText, Texts: []string{"portfolio"}}, {Name: "total_return", Numbers: []float64{0.25}}},
 			Periods: Figures{{Name: "from", Type: ValueDate, Numbers: []float64{18292}}}}},

@@ -35,6 +35,7 @@ var rolesOf = map[protocol.Op]string{
 	protocol.OpExplain:        "read peer",
 	protocol.OpGroups:         "read peer",
 	protocol.OpResolve:        "read peer",
+	protocol.OpPage:           "read peer",
 	protocol.OpReturns:        "read peer",
 	protocol.OpBacktest:       "read peer",
 	protocol.OpImports:        "read write peer",
@@ -145,7 +146,8 @@ func TestEveryOperationAsksForItsRoles(t *testing.T) {
 func TestWhatARequestSaysCounts(t *testing.T) {
 	o := memory()
 	var tokens map[string]string
-	o.Guard, _, tokens = users(t, "writer write", "admin admin", "narrow read,write finance", "first read,write 1", "peer peer")
+	o.Guard, _, tokens = users(t, "writer write", "admin admin", "narrow read,write finance", "first read,write 1",
+		"other read,write prices", "peer peer")
 	n, _ := startNode(t, o)
 	ids := protocol.View{IDs: []string{"operating_income"}}
 	named := protocol.View{Table: "finance", IDs: ids.IDs}
@@ -161,25 +163,25 @@ func TestWhatARequestSaysCounts(t *testing.T) {
 		m       protocol.Message
 		allowed string
 	}{
-		{protocol.OpSnapshot, snapshot(ids), "first peer"},
-		{protocol.OpSnapshot, snapshot(named), "narrow peer"},
-		{protocol.OpPrepare, prepare(snapshot(ids)), "first peer"},
-		{protocol.OpPrepare, prepare(snapshot(named)), "narrow peer"},
-		{protocol.OpPeriod, &protocol.Period{View: named, Subjects: []string{subject(0)}}, "narrow peer"},
-		{protocol.OpGet, &protocol.Get{Subject: subject(0)}, "first peer"},
-		{protocol.OpSearch, &protocol.Search{Table: "finance"}, "narrow peer"},
-		{protocol.OpPut, &protocol.Put{Table: "finance"}, "writer narrow peer"},
-		{protocol.OpPut, &protocol.Put{}, "writer first peer"},
-		{protocol.OpDelete, &protocol.Delete{Table: "finance"}, "writer narrow peer"},
+		{protocol.OpSnapshot, snapshot(ids), "narrow first peer"},
+		{protocol.OpSnapshot, snapshot(named), "narrow first peer"},
+		{protocol.OpPrepare, prepare(snapshot(ids)), "narrow first peer"},
+		{protocol.OpPrepare, prepare(snapshot(named)), "narrow first peer"},
+		{protocol.OpPeriod, &protocol.Period{View: named, Subjects: []string{subject(0)}}, "narrow first peer"},
+		{protocol.OpGet, &protocol.Get{Subject: subject(0)}, "narrow first peer"},
+		{protocol.OpSearch, &protocol.Search{Table: "finance"}, "narrow first peer"},
+		{protocol.OpPut, &protocol.Put{Table: "finance"}, "writer narrow first peer"},
+		{protocol.OpPut, &protocol.Put{}, "writer narrow first peer"},
+		{protocol.OpDelete, &protocol.Delete{Table: "finance"}, "writer narrow first peer"},
 		{protocol.OpPutSubjects, &protocol.PutSubjects{}, "writer peer"},
 		{protocol.OpRename, &protocol.Rename{Dry: true}, "writer peer"},
-		{protocol.OpFeed, &protocol.FeedWrite{Put: protocol.Put{Table: "finance"}}, "writer narrow peer"},
+		{protocol.OpFeed, &protocol.FeedWrite{Put: protocol.Put{Table: "finance"}}, "writer narrow first peer"},
 		{protocol.OpFeed, &protocol.FeedWrite{}, "writer peer"},
 		{protocol.OpFeed, &protocol.FeedWrite{Put: protocol.Put{Table: "finance"}, Subjects: make([]protocol.SubjectUpdate, 1)}, "writer peer"},
-		{protocol.OpFeeds, protocol.Empty{}, "writer admin narrow first peer"},
+		{protocol.OpFeeds, protocol.Empty{}, "writer admin narrow first other peer"},
 		{protocol.OpImports, protocol.Empty{}, "writer peer"},
-		{protocol.OpTables, protocol.Empty{}, "writer admin narrow first peer"},
-		{protocol.OpRemove, remove(protocol.RemoveReports, "finance"), "writer narrow peer"},
+		{protocol.OpTables, protocol.Empty{}, "writer admin narrow first other peer"},
+		{protocol.OpRemove, remove(protocol.RemoveReports, "finance"), "writer narrow first peer"},
 		{protocol.OpRemove, remove(protocol.RemoveSubjects, ""), "writer peer"},
 		{protocol.OpRemove, remove(protocol.RemoveImport, ""), "writer peer"},
 		{protocol.OpRemove, &protocol.Remove{Kind: protocol.RemoveImport, Undo: true}, "writer peer"},

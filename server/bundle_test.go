@@ -99,11 +99,11 @@ func TestABundleCarriesOutNothingButPlainQueriesOfItsOperation(t *testing.T) {
 func TestABundleShowsNoMoreThanItsUserMayRead(t *testing.T) {
 	o := memory()
 	var tokens map[string]string
-	o.Guard, _, tokens = users(t, "writer write", "narrow read finance", "peer peer")
+	o.Guard, _, tokens = users(t, "writer write", "narrow read finance", "other read prices", "peer peer")
 	n, _ := startNode(t, o)
 	named := top(3)
 	named.Table = "finance"
-	for name, want := range map[string]int{"writer": 0, "narrow": 1, "peer": 2} {
+	for name, want := range map[string]int{"writer": 0, "other": 0, "narrow": 2, "peer": 2} {
 		p, _ := as(t, n, tokens[name])
 		if replies := p.askBundle(t, p.frame(protocol.OpSnapshot, top(3)), p.frame(protocol.OpSnapshot, named)); len(replies) != want {
 			t.Errorf("%s gets %d answers, want %d", name, len(replies), want)

@@ -55,6 +55,9 @@ func (n *Node) Call(ctx context.Context, c operation.Call) (applied uint64, err 
 		defer q.End()
 		ctx = q
 	}
+	if c.Op == protocol.OpPage {
+		return n.page(ctx, n.engine, c)
+	}
 	return n.engine.Call(ctx, c)
 }
 

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"net"
 	"path/filepath"
 	"strings"
 	"time"
@@ -30,6 +31,12 @@ type Cluster struct {
 	// by it would have and its own, which cluster it is of and whether it is to form that. It may
 	// wait for what it needs to know. Default: ClusterID and Bootstrap of RaftOptions say it.
 	Admit func(cluster, node string) (id string, bootstrap bool, err error)
+
+	// Token is that of a user with the role peer, if the nodes have users. With it a node gets the
+	// pages of another member's cursors.
+	Token string
+	// NativeDial connects to the native ports of other members; nil = a net.Dialer.
+	NativeDial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // LogDir is where in the node's directory the log of a node of a cluster lies.

@@ -163,7 +163,7 @@ func costOfScreen(e Engine, q *protocol.Screen, limit int) int {
 		length += len(q.Sort[i].Of)
 	}
 	rows := min(protocol.PageLimit(limit, protocol.DefaultLimit, protocol.MaxLimit), members)
-	return baseCost + scanCost + members*length/bytesPerCost + rows*(4+len(q.Columns))/valuesPerCost
+	return baseCost + scanCost + len(q.Params) + members*length/bytesPerCost + rows*(4+len(q.Columns))/valuesPerCost
 }
 
 func costSubjects(_ Engine, _ *scratch, m protocol.Message) int {

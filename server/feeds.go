@@ -5,7 +5,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
-	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -17,16 +16,6 @@ func (n *Node) Feed(ctx context.Context, w *protocol.FeedWrite) (uint64, error) 
 // Feeds lists the feeds.
 func (n *Node) Feeds(ctx context.Context, l *protocol.FeedList) error {
 	return n.calls().Read(ctx, protocol.OpFeeds, protocol.Empty{}, l)
-}
-
-func answerFeeds(ctx context.Context, n *Node, sc *scratch, _ protocol.Message) (protocol.Message, uint64, error) {
-	l := &protocol.FeedList{}
-	err := n.Feeds(ctx, l)
-	if err == nil {
-		u, _ := sc.conn.Identity().(*auth.User)
-		err = u.HideFeeds(ctx, l, n.Catalog)
-	}
-	return l, l.Applied, err
 }
 
 // appendFeeds appends the statistics of each feed. The node computes them, so they also show a

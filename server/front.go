@@ -89,3 +89,6 @@ func (f *front) Ready() error {
 
 // Flush implements wire.Service.
 func (f *front) Flush(lo *wire.Loop) { lo.State().(*scratch).trim() }
+
+// KnownTables returns the catalog for the listener's access checks.
+func (f *front) KnownTables() *protocol.Catalog { return f.node.engine.Catalog() }

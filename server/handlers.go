@@ -5,6 +5,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/net/bufpool"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
 	"github.com/kamaitachi/kamaitachi/server/wire"
@@ -124,7 +125,7 @@ type handler struct {
 var handlers = [protocol.MaxOp + 1]handler{
 	protocol.OpPing:     {answer: answerPing},
 	protocol.OpSubjects: {cost: costSubjects},
-	protocol.OpFeeds:    {answer: answerFeeds},
+	protocol.OpPage:     {answer: answerPage},
 	protocol.OpScreen:   {cost: costScreen},
 	protocol.OpBacktest: {answer: answerBacktest},
 
@@ -166,6 +167,10 @@ func (s *scratch) answer(ctx context.Context, n *Node, op protocol.Op, m protoco
 		to = n
 	}
 	applied, err := to.Call(ctx, c)
+	if err == nil && auth.Hides(op) && s.conn != nil {
+		u, _ := s.conn.Identity().(*auth.User)
+		err = u.Hide(ctx, c.Response, n.Catalog)
+	}
 	return c.Response, applied, err
 }
 

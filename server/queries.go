@@ -45,6 +45,9 @@ func (f *front) begin(ctx context.Context, sc *scratch, j *job, m protocol.Messa
 // origin says who waits for a read. Only a peer can speak for another user.
 func (j *job) origin() running.Origin {
 	from := running.Origin{Client: j.c.Remote(), Worker: j.worker, Peer: j}
+	if j.h.Op == protocol.OpPage { // only the gateway may have users
+		from.User = string(j.h.User)
+	}
 	if u, ok := j.c.Identity().(*auth.User); ok {
 		if from.User = u.Name; u.Roles&protocol.RolePeer != 0 && len(j.h.User) > 0 {
 			from.User = string(j.h.User)

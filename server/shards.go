@@ -17,6 +17,10 @@ func (o *Options) sharded() bool { return o.Stream != nil && o.Stream.Shards > 1
 
 // connectShards connects a state on a stream to the other nodes. The result disconnects it.
 func (o *Options) connectShards(st *state.State) (disconnect func() error) {
+	if c := o.Cluster; c != nil { // for the pages of other members' cursors
+		o.peers = shards.New(shards.Options{Identity: st.Identity, Token: c.Token, TLS: o.TLS, Dial: c.NativeDial})
+		return o.peers.Close
+	}
 	if o.Stream == nil {
 		return func() error { return nil }
 	}

@@ -57,6 +57,8 @@ func (n *Node) appendStats(s protocol.StatList) protocol.StatList {
 		stat("orders_bytes", e.OrderBytes),
 		stat("orders_max_bytes", e.OrderMax),
 		stat("screen_columns_bytes", e.ScreenBytes),
+		stat("cursors", e.Cursors),
+		stat("cursors_bytes", e.CursorBytes),
 		stat("long_queries", e.LongQueries),
 		stat("query_bytes", e.QueryBytes),
 		stat("queries_rejected", e.QueriesRejected),

@@ -211,7 +211,7 @@ func TestSharedWatchesRespectTablesAndEndWithTheirUser(t *testing.T) {
 	login := func(name string) *peer { p, _ := as(t, n, tokens[name]); return p }
 	all, narrow := login("all").watch(leaders(1)), login("narrow").watch(leaders(1))
 	login("other").ask(protocol.OpWatch, protocol.NewWatch(leaders(1))).wantCode(t, protocol.CodeForbidden)
-	narrow.ask(protocol.OpWatch, protocol.NewWatch(&protocol.Screen{Table: "finance", Saved: "s"})).wantCode(t, protocol.CodeForbidden)
+	narrow.ask(protocol.OpWatch, protocol.NewWatch(&protocol.Screen{Table: "finance", Saved: "s"})).wantCode(t, protocol.CodeNotFound)
 	narrow.ask(protocol.OpUnwatch, &protocol.Unwatch{ID: 99}).wantCode(t, protocol.CodeOK)
 	if err := auth.Remove(file, "narrow"); err != nil {
 		t.Fatal(err)

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/invariants"
+	"github.com/kamaitachi/kamaitachi/internal/query/cursor"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
@@ -115,6 +116,7 @@ type Engine struct {
 	Reader
 	root        atomic.Pointer[derived.Root]
 	kept        keptRoots
+	cursors     cursor.Store
 	scratch     sync.Pool
 	versions    *versions.Table
 	derived     *derived.Manager
@@ -147,6 +149,7 @@ func Open(st *store.Store, o Options) (*Engine, error) {
 	e := &Engine{maxValues: cmp.Or(o.MaxValues, DefaultMaxValues), versions: new(versions.Table), historyBytes: o.HistoryBytes, heapBytes: o.HeapBytes}
 	e.Reader, e.store = Reader{e: e}, st
 	e.kept.option, e.kept.maxBytes = o.KeepRoots, o.idleBytes()
+	e.cursors.MaxBytes = o.cursorBytes()
 	if o.Clock != nil {
 		e.clock = o.Clock.Now
 	}
@@ -272,4 +275,13 @@ func (o *Options) viewLimits() derived.Limits {
 		l.MaxBytes = min(l.MaxBytes, int(o.HeapBytes/heapShare))
 	}
 	return l
+}
+
+// cursorBytes returns the memory limit of all cursors.
+func (o *Options) cursorBytes() int {
+	const least, most = 1 << 20, 256 << 20
+	if o.HeapBytes > 0 {
+		return int(min(max(o.HeapBytes/heapShare, least), most))
+	}
+	return most
 }

@@ -165,6 +165,8 @@ type Stats struct {
 	OrderMax    int    // limit of OrderBytes
 	ScreenBytes int    // heap of columns that are kept for screens
 
+	Cursors, CursorBytes int // that keep the pages of results
+
 	KeptRoots int // earlier indexes that At can read
 	KeptBytes int // estimated heap of those that no reader holds
 
@@ -193,6 +195,7 @@ func (e *Engine) Stats() Stats {
 	s.OrderBytes = rt.ViewBytes()
 	s.ScreenBytes = e.screens.CachedBytes()
 	s.LongQueries, s.QueryBytes, s.QueriesRejected, s.QueriesCanceled = e.queries.Counts()
+	s.Cursors, s.CursorBytes = e.cursors.Counts()
 	s.KeptRoots, s.KeptBytes = e.kept.counts(rt.Applied())
 	return s
 }

@@ -35,6 +35,8 @@ func (r Reader) Call(ctx context.Context, c operation.Call) (applied uint64, err
 	switch p, _ := c.Prepared.(*Prepared); c.Op {
 	case protocol.OpPrepare:
 		err = r.prepare(ctx, p, c.Request.(protocol.Query), c.Response.(*protocol.Result))
+	case protocol.OpPage:
+		*c.Response.(*protocol.PageResult), err = r.page(ctx, c.Request.(*protocol.Page))
 	case protocol.OpExecute:
 		err = r.run(ctx, &request{op: p.op, message: p.query, response: c.Response, prepared: p, change: c.Request.(*protocol.Execute).Change})
 	default:
@@ -44,6 +46,26 @@ func (r Reader) Call(ctx context.Context, c operation.Call) (applied uint64, err
 		return 0, err
 	}
 	return *operation.Applied(c.Response), nil
+}
+
+// page opens a cursor on the newest root, or continues one.
+func (r Reader) page(ctx context.Context, q *protocol.Page) (protocol.PageResult, error) {
+	user := running.From(ctx).User()
+	if q.Cursor != "" {
+		return r.e.cursors.Page(user, q)
+	}
+	if r.root == nil {
+		rt, release := r.e.holdNewest()
+		defer release()
+		r.root = rt
+	}
+	first, err := r.e.cursors.Open(ctx, r.Call, user, q)
+	if _, mixed := errors.AsType[*exchange.VersionError](err); mixed {
+		err = protocol.Errorf(protocol.CodeUnsupported, "cursor: it needs an upgraded node of each shard: %v", err)
+	} else if errors.Is(err, ErrNotKept) {
+		err = protocol.Errorf(protocol.CodeUnavailable, "the data of this node was replaced during the query; try again")
+	}
+	return first, err
 }
 
 // errSplit means that a request reads a table of which this engine has only a share. It never
@@ -83,7 +105,7 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 		}
 		return e.subjects(rt, r.message.(*protocol.ListSubjects), nil, response)
 	case *protocol.ValueList:
-		return e.Values(r.message.(*protocol.ListValues), response)
+		return listValues(rt, r.message.(*protocol.ListValues), response)
 	case *protocol.Resolution:
 		*response = protocol.Resolution{Applied: rt.Applied(), Request: r.message.(*protocol.Resolve).Request}
 		return response.Request.ResolveSaved(rt.Catalog().CopyTables())
@@ -114,6 +136,9 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 	}
 	if err != nil {
 		return err
+	}
+	if r.screen != nil && r.screenChange.Params != "" { // they may name other subjects
+		asked = new(r.screenChange.Screen(r.screen.Query))
 	}
 	p := screen.Plan{Session: sc.beginScreen(rt)}
 	defer p.End()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/query/backtest"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -48,7 +49,9 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 type backtestSource func(*request) error
 
 func (b backtestSource) Backtest(q *protocol.Backtest, result *protocol.ScreenResult, each func() error) error {
-	return b(&request{op: protocol.OpBacktest, message: q, response: result, each: each})
+	part := *q
+	part.Params = protocol.Params(lex.MergeParams(string(q.Params), "", protocol.Expressions(q))) // it has only some of the expressions
+	return b(&request{op: protocol.OpBacktest, message: &part, response: result, each: each})
 }
 
 func (b backtestSource) Period(q *protocol.Period, result *protocol.Result) error {

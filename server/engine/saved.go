@@ -14,10 +14,10 @@ import (
 )
 
 // resolveSaved returns a request, or a copy in which the saved screen that it names is filled in.
-// The screen and the data are thus of one root.
+// The screen and the data are thus of one root. It also checks the parameters.
 func resolveSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, error) {
 	if q.Question().Saved == "" {
-		return q, nil
+		return q, screen.CheckParams(q)
 	}
 	switch q := q.(type) {
 	case *protocol.Groups:
@@ -28,7 +28,10 @@ func resolveSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, e
 		}
 	}
 	own := operation.Copy(q)
-	return own, own.(interface{ ResolveSaved([]*protocol.Table) error }).ResolveSaved(rt.Catalog().CopyTables())
+	if err := own.(interface{ ResolveSaved([]*protocol.Table) error }).ResolveSaved(rt.Catalog().CopyTables()); err != nil {
+		return nil, err
+	}
+	return own, screen.CheckParams(own)
 }
 
 // notSaved rejects a saved screen in a kind of request that cannot run one.

@@ -5,12 +5,16 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
 // Values lists topics, or the texts of a kind of tag, in order, with how many subjects carry each.
 func (e *Engine) Values(q *protocol.ListValues, l *protocol.ValueList) error {
-	rt := e.current()
+	return listValues(e.current(), q, l)
+}
+
+func listValues(rt *derived.Root, q *protocol.ListValues, l *protocol.ValueList) error {
 	l.Applied, l.Values = rt.Applied(), l.Values[:0]
 	_, limit, err := validate.Page(0, q.Limit, protocol.DefaultSearchLimit, protocol.MaxLimit)
 	if err != nil {

@@ -3,6 +3,7 @@ package replica
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -25,8 +26,9 @@ var writeKinds = []writeKind{
 	{"an import that can be undone", undoable},
 	{"the placement of a table", places},
 	{"the indicator flag shares", setsShares},
-	{"a formula with log or last", definesLogOrLast},
+	{"a formula with log or last, or other syntax of release 0.3.0", definesExtended},
 	{"deleting in steps, or keeping imports for each table", logstep.Is},
+	{"a saved screen with parameters", savesParams},
 }
 
 // extendedLevel is a level that only programs support which can open a store of the extended
@@ -43,10 +45,16 @@ func catalogLevel(tables []protocol.Table) uint64 {
 	return 0
 }
 
-// definesLogOrLast finds a formula that an older node would reject, and so diverge.
-func definesLogOrLast(w *protocol.Write) bool {
+// definesExtended finds a formula that an older node would reject, and so diverge.
+func definesExtended(w *protocol.Write) bool {
 	return w.Tables != nil && slices.ContainsFunc(w.Tables.Tables, func(t protocol.Table) bool {
-		return slices.ContainsFunc(t.Formulas, func(f protocol.Formula) bool { return f.UsesLogOrLast() })
+		return slices.ContainsFunc(t.Formulas, func(f protocol.Formula) bool { return lex.Extended(f.Expression) })
+	})
+}
+
+func savesParams(w *protocol.Write) bool {
+	return w.Tables != nil && slices.ContainsFunc(w.Tables.Tables, func(t protocol.Table) bool {
+		return slices.ContainsFunc(t.Screens, func(s protocol.SavedScreen) bool { return s.Screen.Params != "" })
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/cespare/xxhash/v2"
 	"github.com/cockroachdb/pebble/v2"
@@ -55,6 +56,9 @@ func (b *Batch) PutTable(t *protocol.Table) {
 	b.set()
 	if b.value[0] == partsVersion {
 		b.extend()
+	}
+	if slices.ContainsFunc(t.Screens, func(s protocol.SavedScreen) bool { return s.Screen.Params != "" }) {
+		b.RequireSteps() // release 0.2.0 would take the record for a damaged one
 	}
 }
 

@@ -21,8 +21,9 @@ const FormatVersion = 1
 const (
 	// extendedFormat has, or had, a record which release 0.1.0 would report as damage.
 	extendedFormat = 2
-	// stepsFormat may have values of deleted indicators, which release 0.2.0 would return, or more
-	// imports than it can list. It is the newest one that this program reads.
+	// stepsFormat may have saved screens with parameters, values of deleted indicators, which
+	// release 0.2.0 would return, or more imports than it can list. It is the newest one that this
+	// program reads.
 	stepsFormat = 3
 )
 

@@ -19,7 +19,15 @@ func TestARestoreRequiresOnlyTheLevelOfItsData(t *testing.T) {
 			t.Fatal(err)
 		}
 		b := st.NewBatch()
-		b.PutTable(&protocol.Table{Number: 1, Name: "px", Indicators: []protocol.Indicator{{ID: "volume", Shares: want == 8}},
+		var screens []protocol.SavedScreen
+		if want == 11 {
+			params, err := protocol.NewParams(map[string]any{"min": 1})
+			if err != nil {
+				t.Fatal(err)
+			}
+			screens = []protocol.SavedScreen{{Name: "big", Screen: protocol.Screen{Where: "volume > $min", Params: params}}}
+		}
+		b.PutTable(&protocol.Table{Number: 1, Name: "px", Screens: screens, Indicators: []protocol.Indicator{{ID: "volume", Shares: want == 8}},
 			Formulas: []protocol.Formula{{ID: "size", Expression: map[bool]string{false: "ln(volume)", true: "log(volume)"}[want == 9]}}})
 		if want == replica.WriteLevel(logstep.Sample()) {
 			b.RequireSteps()

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"errors"
 
 	"github.com/kamaitachi/kamaitachi/internal/net/netloop"
@@ -126,8 +127,14 @@ func (l *Loop) dispatch(c *Conn, out []byte, h *protocol.RequestHeader, payload,
 		return on.AppendError(out, &l.counters, h.ID, errJSON), false
 	}
 	if on.guard != nil && !c.May(uint8(h.Op)) {
-		if err := l.permit(c, h, payload); err != nil {
+		changed, err := l.permit(c, h, payload)
+		if err != nil {
 			return on.AppendError(out, &l.counters, h.ID, err), endsConnection(err)
+		}
+		if changed != nil {
+			header := len(body) - len(payload)
+			body = changed.AppendTo(bytes.Clone(body[:header]))
+			payload = body[header:]
 		}
 	}
 	if err := l.refusal(c); err != nil {

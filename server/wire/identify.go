@@ -93,18 +93,18 @@ const maxLooked = 64 << 10
 
 // permit returns why the user of a connection may not make a request, or nil. It is asked where
 // that depends on what the request says, or the audit log has a line of it; all else is a bit of
-// the connection.
-func (l *Loop) permit(c *Conn, h *protocol.RequestHeader, payload []byte) error {
+// the connection. If it returns a request, that replaces the payload.
+func (l *Loop) permit(c *Conn, h *protocol.RequestHeader, payload []byte) (changed protocol.Message, _ error) {
 	u := c.Identity().(*auth.User)
 	if u.Revoked() {
-		return auth.ErrRevoked
+		return nil, auth.ErrRevoked
 	}
 	from := clientOf(c)
 	if u.Roles&protocol.RolePeer != 0 {
 		from.User = string(h.User)
 	}
 	if !h.Op.Operation().Takes(u.Roles) {
-		return l.listener.guard.Permit(u, h.Op, nil, from)
+		return nil, l.listener.guard.Permit(u, h.Op, nil, from)
 	}
 	m := l.looked[h.Op]
 	if m == nil {
@@ -114,7 +114,19 @@ func (l *Loop) permit(c *Conn, h *protocol.RequestHeader, payload []byte) error 
 		l.looked[h.Op] = nil
 	}
 	if err := m.Decode(payload); err != nil {
-		return err
+		return nil, err
 	}
-	return l.listener.guard.Permit(u, h.Op, m, from)
+	check := auth.Check{Catalog: l.listener.knownTables}
+	if err := check.Permit(l.listener.guard, u, h.Op, m, from); err != nil || !check.Changed {
+		return nil, err
+	}
+	return m, nil
+}
+
+// knownTables returns the catalog of a service that has one at hand.
+func (l *Listener) knownTables() (*protocol.Catalog, error) {
+	if s, ok := l.service.(interface{ KnownTables() *protocol.Catalog }); ok {
+		return s.KnownTables(), nil
+	}
+	return new(protocol.Catalog), nil
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"slices"
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
@@ -19,26 +20,21 @@ func (d *dateFlags) resolveGroups(q *protocol.Groups) error {
 
 // fetchGroupDates returns all requested groups of each date.
 func fetchGroupDates(ctx context.Context, c *client.Client, q protocol.Groups) (*protocol.GroupList, error) {
-	offset, limit := q.Offset, q.Limit
-	return atOneIndex(func(p *pager) (all *protocol.GroupList, err error) {
-		err = p.pages(0, limit, func(done, size int) (_ uint64, more bool, _ error) {
-			l := &protocol.GroupList{}
-			q.Offset, q.Limit = offsetAfter(offset, done), size
-			err := c.Groups(ctx, &q, l, p.atLeast())
-			for i, d := range l.Dates {
-				if more = more || d.Groups-max(q.Offset, 0) > protocol.MaxLimit; all != nil {
-					all.Dates[i].Names = append(all.Dates[i].Names, d.Names...)
-				}
-			}
-			if all == nil {
-				all = l
-			} else {
-				all.DateColumns = appendColumns(all.DateColumns, l.DateColumns)
-			}
-			return l.Applied, more, err
-		})
-		return all, err
-	})
+	of := paging[protocol.GroupList]{&q, q.Limit, seekOffset[protocol.GroupList](&q.Offset, &q.Limit), func(l *protocol.GroupList) bool {
+		return slices.ContainsFunc(l.Dates, func(d protocol.GroupDate) bool { return d.Groups-max(q.Offset, 0) > protocol.MaxLimit })
+	}}
+	pages, err := fetchPages(ctx, c, of, func(l *protocol.GroupList, o client.CallOption) error { return c.Groups(ctx, &q, l, o) })
+	if err != nil {
+		return nil, err
+	}
+	all := pages[0]
+	for _, l := range pages[1:] {
+		for i, d := range l.Dates {
+			all.Dates[i].Names = append(all.Dates[i].Names, d.Names...)
+		}
+		all.DateColumns = appendColumns(all.DateColumns, l.DateColumns)
+	}
+	return all, nil
 }
 
 // groupDatesGrid returns the groups of all dates as one grid.

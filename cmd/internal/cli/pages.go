@@ -6,12 +6,13 @@ import (
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// A response has at most protocol.MaxLimit rows, so a longer result takes several requests. A write
-// between two of them could move rows from one page to another, and lose or repeat them. All pages
-// must therefore have the same applied index; otherwise the fetch starts over.
+// A response has at most protocol.MaxLimit rows, so a longer result takes several requests, which a
+// cursor keeps at one applied index. If the nodes give none, pages are fetched by offset, and the
+// fetch starts over when their indexes differ: a write could have moved rows between them.
 
 // maxRestarts is how often a fetch starts over before it fails.
 const maxRestarts = 3
@@ -34,7 +35,7 @@ func atOneIndex[T any](fetch func(*pager) (T, error)) (T, error) {
 			return result, err
 		}
 		if restarts == maxRestarts {
-			return result, fmt.Errorf("%w, in each of %d attempts; retry when writes pause, or request at most %d rows with -limit",
+			return result, fmt.Errorf("%w, in each of %d attempts without a cursor; retry when writes pause, or request at most %d rows with -limit",
 				err, maxRestarts+1, protocol.MaxLimit)
 		}
 	}
@@ -58,24 +59,47 @@ func (p *pager) check(applied uint64) error {
 	return nil
 }
 
-// pageFunc fetches up to limit rows after the first done ones. It returns their applied index, and
-// whether more rows may follow.
-type pageFunc func(done, limit int) (applied uint64, more bool, err error)
+// paging says how a query q with responses of the type R is paged.
+type paging[R any] struct {
+	q     protocol.Message
+	limit int
+	seek  func(done, size int, previous *R) // makes q request size rows after the first done ones
+	more  func(page *R) bool                // reports whether rows may follow
+}
 
-// pages calls fetch for the rows from done up to limit. A limit that fits into one response, or is
-// invalid, is passed to the server unchanged.
-func (p *pager) pages(done, limit int, fetch pageFunc) error {
-	for ; ; done += protocol.MaxLimit {
+// fetchPages returns the pages of all requested rows. read runs the query without a cursor.
+func fetchPages[R any](ctx context.Context, c *client.Client, of paging[R], read func(*R, client.CallOption) error) (pages []*R, err error) {
+	if of.limit == protocol.All {
+		if pages, err = of.byCursor(ctx, c); !operation.LacksCursor(err) {
+			return pages, err
+		}
+	}
+	return atOneIndex(func(p *pager) ([]*R, error) { return of.byOffset(p, read) })
+}
+
+func (p paging[R]) byCursor(ctx context.Context, c *client.Client) (pages []*R, err error) {
+	p.seek(0, protocol.MaxLimit, nil)
+	for next := ""; next != "" || len(pages) == 0; {
+		pages = append(pages, new(R))
+		next, err = c.Page(ctx, p.q, next, any(pages[len(pages)-1]).(protocol.Message))
+	}
+	return pages, err
+}
+
+// byOffset passes a limit that fits into one response, or is invalid, to the server unchanged.
+func (p paging[R]) byOffset(at *pager, read func(*R, client.CallOption) error) (pages []*R, err error) {
+	for done, r := 0, new(R); ; done += protocol.MaxLimit {
 		size, last := protocol.MaxLimit, false
-		if limit != protocol.All && limit-done <= protocol.MaxLimit {
-			size, last = limit-done, true
+		if p.limit != protocol.All && p.limit-done <= protocol.MaxLimit {
+			size, last = p.limit-done, true
 		}
-		applied, more, err := fetch(done, size)
-		if err == nil {
-			err = p.check(applied)
+		p.seek(done, size, r)
+		r = new(R)
+		if err = read(r, at.atLeast()); err == nil {
+			err = at.check(*operation.Applied(any(r).(protocol.Message)))
 		}
-		if err != nil || last || !more {
-			return err
+		if pages = append(pages, r); err != nil || last || !p.more(r) {
+			return pages, err
 		}
 	}
 }
@@ -89,20 +113,28 @@ func offsetAfter(offset, done int) int {
 	return max(offset, 0) + done
 }
 
+// seekOffset returns the seek of a query that has an offset.
+func seekOffset[R any](offset, limit *int) func(int, int, *R) {
+	first := *offset
+	return func(done, size int, _ *R) { *offset, *limit = offsetAfter(first, done), size }
+}
+
+// seekAfter returns the seek of a list. last returns the last key of a full page.
+func seekAfter[R any](after *string, limit *int, last func(*R) string) func(int, int, *R) {
+	first := *after
+	return func(done, size int, previous *R) {
+		if *after, *limit = first, size; done > 0 {
+			*after = last(previous)
+		}
+	}
+}
+
 // fetchRanking returns all requested rows of a ranking. ranking points into q, which is modified.
 func fetchRanking(ctx context.Context, c *client.Client, q protocol.Query, ranking *protocol.Ranking) (*protocol.Result, error) {
-	offset, limit := ranking.Offset, ranking.Limit
 	q.Asked().With |= protocol.WithMore
-	pages, err := atOneIndex(func(p *pager) (pages []*protocol.Result, err error) {
-		err = p.pages(0, limit, func(done, size int) (uint64, bool, error) {
-			r := &protocol.Result{}
-			ranking.Offset, ranking.Limit = offsetAfter(offset, done), size
-			err := c.Query(ctx, q, r, p.atLeast())
-			pages = append(pages, r)
-			return r.Applied, r.With&protocol.WithMore != 0, err
-		})
-		return pages, err
-	})
+	pages, err := fetchPages(ctx, c, paging[protocol.Result]{q, ranking.Limit, seekOffset[protocol.Result](&ranking.Offset, &ranking.Limit),
+		func(r *protocol.Result) bool { return r.With&protocol.WithMore != 0 },
+	}, func(r *protocol.Result, o client.CallOption) error { return c.Query(ctx, q, r, o) })
 	if err != nil {
 		return nil, err
 	}
@@ -120,78 +152,58 @@ func uncapped(q *protocol.Recent) protocol.Query {
 
 // fetchScreen returns all requested rows of a screen.
 func fetchScreen(ctx context.Context, c *client.Client, q protocol.Screen) (*protocol.ScreenResult, error) {
-	return atOneIndex(func(p *pager) (*protocol.ScreenResult, error) {
-		all := &protocol.ScreenResult{}
-		return all, p.completeScreen(ctx, c, q, all)
-	})
-}
-
-// completeScreen appends the rows of a screen that follow those in all.
-func (p *pager) completeScreen(ctx context.Context, c *client.Client, q protocol.Screen, all *protocol.ScreenResult) error {
-	offset := q.Offset
-	return p.pages(len(all.Rows), q.Limit, func(done, size int) (uint64, bool, error) {
-		var r protocol.ScreenResult
-		q.Offset, q.Limit = offsetAfter(offset, done), size
-		err := c.Screen(ctx, &q, &r, p.atLeast())
-		appendScreen(all, &r)
-		return r.Applied, r.Kept-max(q.Offset, 0) > protocol.MaxLimit, err
-	})
+	pages, err := fetchPages(ctx, c, paging[protocol.ScreenResult]{&q, q.Limit, seekOffset[protocol.ScreenResult](&q.Offset, &q.Limit),
+		func(r *protocol.ScreenResult) bool { return r.Kept-max(q.Offset, 0) > protocol.MaxLimit },
+	}, func(r *protocol.ScreenResult, o client.CallOption) error { return c.Screen(ctx, &q, r, o) })
+	all := &protocol.ScreenResult{}
+	for _, page := range pages {
+		appendScreen(all, page)
+	}
+	return all, err
 }
 
 // fetchBacktest returns all requested rows of each date. One request fetches the first page of
-// every date; a date with more rows continues as a single screen.
+// every date; a date with more rows is fetched again as a single screen.
 func fetchBacktest(ctx context.Context, c *client.Client, q protocol.Backtest) ([]*protocol.ScreenResult, error) {
 	first := q
 	paged := q.Limit == protocol.All || q.Limit > protocol.MaxLimit
 	if paged {
 		first.Limit = protocol.MaxLimit
 	}
-	return atOneIndex(func(p *pager) (dates []*protocol.ScreenResult, err error) {
-		var cut []int
-		for r, err := range c.Backtest(ctx, &first, p.atLeast()) {
-			if err != nil {
-				return nil, err
-			}
-			if paged && r.Kept-max(q.Offset, 0) > protocol.MaxLimit {
-				cut = append(cut, len(dates))
-			}
-			own := &protocol.ScreenResult{}
-			appendScreen(own, r)
-			dates = append(dates, own)
+	var dates []*protocol.ScreenResult
+	for r, err := range c.Backtest(ctx, &first) {
+		if err != nil {
+			return nil, err
 		}
-		if len(cut) == 0 {
-			return dates, nil
+		dates = append(dates, &protocol.ScreenResult{})
+		appendScreen(dates[len(dates)-1], r)
+	}
+	for i, r := range dates {
+		if !paged || r.Kept-max(q.Offset, 0) <= protocol.MaxLimit {
+			continue
 		}
-		for _, r := range dates {
-			if err := p.check(r.Applied); err != nil {
-				return nil, err
-			}
+		single := q.Single(i)
+		single.Notices = q.Notices && q.Known != protocol.KnownLatest // it would report the look-ahead that was requested
+		whole, err := fetchScreen(ctx, c, single)
+		if err != nil {
+			return nil, err
 		}
-		for _, date := range cut {
-			single := q.Single(date)
-			single.Notices = q.Notices && q.Known != protocol.KnownLatest // it would report the look-ahead that was requested
-			if err := p.completeScreen(ctx, c, single, dates[date]); err != nil {
-				return nil, err
-			}
-		}
-		return dates, nil
-	})
+		dates[i], whole.Notices = whole, addNotices(r.Notices, whole.Notices)
+	}
+	return dates, nil
 }
 
 // fetchGroups returns all requested groups.
 func fetchGroups(ctx context.Context, c *client.Client, q protocol.Groups) (*protocol.GroupList, error) {
-	offset, limit := q.Offset, q.Limit
-	return atOneIndex(func(p *pager) (*protocol.GroupList, error) {
-		all := &protocol.GroupList{}
-		return all, p.pages(0, limit, func(done, size int) (uint64, bool, error) {
-			var l protocol.GroupList
-			q.Offset, q.Limit = offsetAfter(offset, done), size
-			err := c.Groups(ctx, &q, &l, p.atLeast())
-			l.Names, l.Columns = append(all.Names, l.Names...), appendColumns(all.Columns, l.Columns)
-			*all = l
-			return l.Applied, l.Groups-max(q.Offset, 0) > protocol.MaxLimit, err
-		})
-	})
+	pages, err := fetchPages(ctx, c, paging[protocol.GroupList]{&q, q.Limit, seekOffset[protocol.GroupList](&q.Offset, &q.Limit),
+		func(l *protocol.GroupList) bool { return l.Groups-max(q.Offset, 0) > protocol.MaxLimit },
+	}, func(l *protocol.GroupList, o client.CallOption) error { return c.Groups(ctx, &q, l, o) })
+	all := &protocol.GroupList{}
+	for _, l := range pages {
+		l.Names, l.Columns = append(all.Names, l.Names...), appendColumns(all.Columns, l.Columns)
+		all = l
+	}
+	return all, err
 }
 
 // fetchSubjects returns all requested subjects.
@@ -201,34 +213,26 @@ func fetchSubjects(ctx context.Context, c *client.Client, q protocol.ListSubject
 		err := c.Subjects(ctx, &q, &l)
 		return l.Subjects, err
 	}
-	return atOneIndex(func(p *pager) (all []*protocol.Subject, err error) {
-		page := q
-		err = p.pages(0, q.Limit, func(done, size int) (uint64, bool, error) {
-			var l protocol.SubjectList
-			if page.Limit = size; done > 0 {
-				page.After = all[done-1].Key
-			}
-			err := c.Subjects(ctx, &page, &l, p.atLeast())
-			all = append(all, l.Subjects...)
-			return l.Applied, len(l.Subjects) == size, err
-		})
-		return all, err
-	})
+	pages, err := fetchPages(ctx, c, paging[protocol.SubjectList]{&q, q.Limit,
+		seekAfter(&q.After, &q.Limit, func(l *protocol.SubjectList) string { return l.Subjects[len(l.Subjects)-1].Key }),
+		func(l *protocol.SubjectList) bool { return len(l.Subjects) == q.Limit },
+	}, func(l *protocol.SubjectList, o client.CallOption) error { return c.Subjects(ctx, &q, l, o) })
+	var all []*protocol.Subject
+	for _, l := range pages {
+		all = append(all, l.Subjects...)
+	}
+	return all, err
 }
 
 // fetchValues returns all requested topics or tags.
 func fetchValues(ctx context.Context, c *client.Client, q protocol.ListValues) ([]protocol.ValueCount, error) {
-	return atOneIndex(func(p *pager) (all []protocol.ValueCount, err error) {
-		page := q
-		err = p.pages(0, q.Limit, func(done, size int) (uint64, bool, error) {
-			var l protocol.ValueList
-			if page.Limit = size; done > 0 {
-				page.After = all[done-1].Value
-			}
-			err := c.Values(ctx, &page, &l, p.atLeast())
-			all = append(all, l.Values...)
-			return l.Applied, len(l.Values) == size, err
-		})
-		return all, err
-	})
+	pages, err := fetchPages(ctx, c, paging[protocol.ValueList]{&q, q.Limit,
+		seekAfter(&q.After, &q.Limit, func(l *protocol.ValueList) string { return l.Values[len(l.Values)-1].Value }),
+		func(l *protocol.ValueList) bool { return len(l.Values) == q.Limit },
+	}, func(l *protocol.ValueList, o client.CallOption) error { return c.Values(ctx, &q, l, o) })
+	var all []protocol.ValueCount
+	for _, l := range pages {
+		all = append(all, l.Values...)
+	}
+	return all, err
 }

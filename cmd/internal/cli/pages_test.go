@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -84,12 +87,41 @@ func TestCommandsFetchAllPages(t *testing.T) {
 	}
 }
 
+func TestAllRowsAreFetchedUnderSteadyWrites(t *testing.T) {
+	env := openCrowd(t)
+	// Each write moves one subject from one end of the ranking to the other.
+	files := []string{tempFile(t, "up.csv", "subject,report_date,profit\nc:00000,2023-12-31,1e9\n"),
+		tempFile(t, "down.csv", "subject,report_date,profit\nc:00000,2023-12-31,-1\n")}
+	var stop atomic.Bool
+	var writer sync.WaitGroup
+	defer writer.Wait()
+	defer stop.Store(true)
+	writer.Go(func() {
+		for i := 0; !stop.Load(); i++ {
+			var out bytes.Buffer
+			if Main([]string{"import", files[i%2]}, Streams{Out: &out, Err: &out, Env: env}) != 0 {
+				t.Errorf("import: %s", &out)
+				return
+			}
+		}
+	})
+	for range 5 {
+		rows := strings.Fields(outputOf(t, env, strings.Fields("screen -topic crowd -columns topic -sort profit -limit -1 -o csv")...))[1:]
+		if slices.Sort(rows); !slices.Equal(rows, numbered("c:%05[1]d,c:%05[1]d,crowd", 0, crowd)) {
+			t.Fatalf("%d rows, want each of %d subjects once", len(rows), crowd)
+		}
+	}
+}
+
 func TestFetchStartsOverThreeTimes(t *testing.T) {
 	for writes := range maxRestarts + 2 {
 		index, attempts := uint64(7), 0
 		got, err := atOneIndex(func(p *pager) (indexes []uint64, err error) {
 			attempts++
-			err = p.pages(0, protocol.All, func(done, _ int) (uint64, bool, error) {
+			done := 0
+			_, err = paging[protocol.Result]{limit: protocol.All, seek: func(n, _ int, _ *protocol.Result) { done = n },
+				more: func(*protocol.Result) bool { return done == 0 },
+			}.byOffset(p, func(r *protocol.Result, _ client.CallOption) error {
 				if done > 0 && p.index != index {
 					t.Errorf("a later page requests index %d, want %d", p.index, index)
 				}
@@ -97,7 +129,8 @@ func TestFetchStartsOverThreeTimes(t *testing.T) {
 					index++
 				}
 				indexes = append(indexes, index)
-				return index, done == 0, nil
+				r.Applied = index
+				return nil
 			})
 			return indexes, err
 		})

@@ -20,7 +20,7 @@ import (
 var catalogSaveText = command.Text{
 	Name: "save", Args: "NAME [CONDITION] [flags]", Short: "save a screen under a name",
 	Long: "Stores a screen in the catalog, or replaces the one of that name whole. It takes the flags of screen. Run it with -saved NAME,\n" +
-		"which may be combined with -at, -every, -known-at, -offset and -limit.",
+		"which may be combined with -at, -every, -known-at, -offset, -limit, -sort, -topic, -subjects and -params.",
 	Examples: `
   kamaitachi catalog save growing 'yoy(net_profit) > 20%' -columns net_profit -sort net_profit -known-at at -limit 50
   kamaitachi screen -saved growing -at 2022-09-30 -limit 5
@@ -34,7 +34,7 @@ var catalogShowText = command.Text{
 
 // savedFlag defines -saved.
 func savedFlag(f *pflag.FlagSet, q *protocol.Screen) {
-	f.StringVar(&q.Saved, "saved", "", "run the saved screen of this `name`; flags may override only its dates and page")
+	f.StringVar(&q.Saved, "saved", "", "run the saved screen of this `name`; flags may override its dates, page, sort, universe and parameters")
 }
 
 // overrideSavedPage lets only the flags that were given override the page of a saved screen.

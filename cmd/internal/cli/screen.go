@@ -92,13 +92,7 @@ func universeFlags(f *pflag.FlagSet, q *protocol.Screen) {
 	})
 	f.Func("sort", "sort by these `expressions`, comma separated; each may be followed by desc (default) or asc", func(v string) error {
 		for _, item := range splitExpressions(v) {
-			key := protocol.ScreenKey{Of: item}
-			if of, ok := strings.CutSuffix(item, " asc"); ok {
-				key = protocol.ScreenKey{Of: of, Order: protocol.Ascending}
-			} else if of, ok := strings.CutSuffix(item, " desc"); ok {
-				key.Of = of
-			}
-			q.Sort = append(q.Sort, key)
+			q.Sort = append(q.Sort, screenoption.SortKey(item))
 		}
 		return nil
 	})
@@ -114,6 +108,8 @@ func optionFlags(f *pflag.FlagSet, q *protocol.Screen) {
 			listVar(f, field, o.Flag(), o.Help+", comma separated")
 		case *bool:
 			f.BoolVar(field, o.Flag(), false, o.Help)
+		case *protocol.Params:
+			f.Func(o.Flag(), o.Help, func(text string) error { return field.UnmarshalJSON([]byte(text)) })
 		case *int:
 			f.IntVar(field, o.Flag(), 0, o.Help)
 		}
@@ -159,7 +155,7 @@ func splitExpressions(text string) []string {
 			if c == quote {
 				quote = 0
 			}
-		case c == '"' || c == '`':
+		case c == '"' || c == '`' || c == '\'' && opensText(text[from:i]):
 			quote = c
 		case c == '(':
 			depth++
@@ -174,6 +170,10 @@ func splitExpressions(text string) []string {
 	}
 	return items
 }
+
+// opensText reports whether a single quote after the start of an item begins a text. In a column
+// that is only a name, such as owners' equity, it does not.
+func opensText(before string) bool { return strings.ContainsAny(before, "=(") }
 
 // columnOf reads a column: a name, or NAME = EXPRESSION.
 func columnOf(item string) protocol.ScreenColumn {

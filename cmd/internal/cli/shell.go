@@ -3,8 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"regexp"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -39,40 +37,31 @@ func shellCommands(s Streams, c *client.Client, format string) []*cobra.Command 
 	return append(queryCommands(l), screenCommand(l), explainCommand(l), groupsCommand(l), backtestCommand(l), catalogCommand(l))
 }
 
-// wrongPlace matches what the engine says of an expression: which one it is, and the column.
-var wrongPlace = regexp.MustCompile(`(?:^|: )(?:([a-z_.]+)|column ("(?:[^"\\]|\\.)*")|sort key (\d+)): column (\d+): `)
-
 // atExpression returns the error of a query with the text of the expression that it is about, if it
 // is about one.
 func atExpression(err error, q *protocol.Screen) error {
 	if !errors.Is(err, protocol.ErrBadRequest) {
 		return err
 	}
-	m := wrongPlace.FindStringSubmatch(err.Error())
-	if m == nil {
-		return err
-	}
-	text := ""
-	switch key, _ := strconv.Atoi(m[3]); { // no number is 0
-	case m[1] == "where":
+	at, text := screenoption.PlaceOf(err.Error()), ""
+	switch key, name := at.Key, at.Name; {
+	case at.Field == "where":
 		text = q.Where
-	case screenoption.Expression(m[1]) != nil:
-		text = screenoption.Expression(m[1]).Text(q)
-	case m[1] == "by" || m[1] == "top_per.by":
+	case screenoption.Expression(at.Field) != nil:
+		text = screenoption.Expression(at.Field).Text(q)
+	case at.Field == "by" || at.Field == "top_per.by":
 		text = q.TopPer.By
 	case key > 0 && key <= len(q.Sort):
 		text = q.Sort[key-1].Of
-	case m[2] != "":
-		name, _ := strconv.Unquote(m[2])
+	case name != "":
 		for _, c := range q.Columns {
 			if c.As == name || c.As == "" && strings.HasPrefix(c.Of, name) {
 				text = c.Of
 			}
 		}
 	}
-	column, _ := strconv.Atoi(m[4])
 	if text == "" {
 		return err
 	}
-	return &shell.Misplaced{Err: err, Text: text, Column: column}
+	return &shell.Misplaced{Err: err, Text: text, Column: at.Column}
 }

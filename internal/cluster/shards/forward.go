@@ -39,6 +39,21 @@ func (c *Client) Forward(ctx context.Context, address string, index uint64, read
 	return failure
 }
 
+// Page continues a user's cursor at the node that has it. The cursor is lost with that node.
+func (c *Client) Page(ctx context.Context, address, user string, page operation.Call) (applied uint64, err error) {
+	n, err := c.connected(ctx, address)
+	if err == nil {
+		applied, err = n.Do(ctx, page, transport.CallOptions{User: user})
+	}
+	if failed, ok := errors.AsType[*transport.Error](err); ok && failed.Stage == transport.StageNode && !errors.Is(err, protocol.ErrUnavailable) {
+		return 0, failed.Err
+	}
+	if err != nil && ctx.Err() == nil {
+		return 0, protocol.Errorf(protocol.CodeExpired, "cursor: its node does not respond (%v); request the first page again", err)
+	}
+	return applied, err
+}
+
 // Stats returns the statistics of a node.
 func (c *Client) Stats(ctx context.Context, address string) (list protocol.StatList, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)

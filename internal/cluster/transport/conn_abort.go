@@ -40,7 +40,8 @@ func (c *conn) abortAbandoned(now time.Time) {
 // count against the node: slow screens would open the breaker for small ones.
 func mayTakeLong(op protocol.Op) bool {
 	switch op {
-	case protocol.OpPrepare, protocol.OpScreen, protocol.OpExecuteScreen, protocol.OpExplain, protocol.OpGroups, protocol.OpBacktest, protocol.OpReturns:
+	case protocol.OpPrepare, protocol.OpScreen, protocol.OpExecuteScreen, protocol.OpExplain, protocol.OpGroups, protocol.OpBacktest, protocol.OpReturns,
+		protocol.OpPage:
 		return true
 	}
 	return false

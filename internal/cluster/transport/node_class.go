@@ -113,7 +113,7 @@ func routeOf(op protocol.Op, m protocol.Message) (class connClass, key string) {
 	case protocol.Screening:
 		q := m.Question()
 		return classOf(protocol.PageLimit(q.Limit, protocol.DefaultLimit, protocol.MaxLimit), len(q.Columns)), ""
-	case *protocol.Backup:
+	case *protocol.Backup, *protocol.Page:
 		return classBulk, ""
 	}
 	if route == protocol.RouteMaster {

@@ -19,7 +19,8 @@ type Option struct {
 	Alias string // another flag, if there is one
 	// Expression says that the value is one, so that it is completed, and an error points into it.
 	Expression bool
-	// Field returns a *string, *[]string, *bool or *int, whose zero value leaves the option out.
+	// Field returns a *string, *[]string, *bool, *int or *protocol.Params, whose zero value leaves
+	// the option out.
 	Field func(q *protocol.Screen) any
 }
 
@@ -31,6 +32,8 @@ var All = []Option{
 		Help: "leave out subjects whose current report is older than this `span`, such as 200d or 6m"},
 	{Name: "report_types", Alias: "report-type", Field: func(q *protocol.Screen) any { return &q.ReportTypes },
 		Help: "only these report `types`"},
+	{Name: "params", Field: func(q *protocol.Screen) any { return &q.Params },
+		Help: "the values of the parameters ($name) in the expressions, as a JSON `object`"},
 }
 
 // Flag returns the name of the option's flag.
@@ -70,4 +73,18 @@ func Expressions(q *protocol.Screen) iter.Seq[string] {
 			}
 		}
 	}
+}
+
+// SortKey reads an expression that may be followed by asc or desc.
+func SortKey(text string) protocol.ScreenKey {
+	at := max(strings.LastIndexByte(text, ' '), 0)
+	// After an operator, ASC and DESC are names.
+	switch of, word := text[:at], text[at:]; {
+	case strings.TrimRight(of, "+-*/^. ") != strings.TrimRight(of, " "):
+	case strings.EqualFold(word, " asc"):
+		return protocol.ScreenKey{Of: of, Order: protocol.Ascending}
+	case strings.EqualFold(word, " desc"):
+		return protocol.ScreenKey{Of: of}
+	}
+	return protocol.ScreenKey{Of: text}
 }

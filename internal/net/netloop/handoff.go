@@ -124,6 +124,7 @@ type handed struct {
 	held   atomic.Int64 // bytes read since the latest reply, which count for Limits.MaxInputBytes
 	given  atomic.Bool  // the fallback has begun to read it, and so knows of it when it shuts down
 	closed atomic.Bool
+	resets atomic.Bool
 	unread atomic.Int64 // bytes of owed and of answers that the peer may not have received
 	owes   atomic.Int64 // since when, in nanoseconds since the server began
 	once   sync.Once
@@ -225,6 +226,9 @@ func (h *handed) CloseWrite() error {
 
 // Close closes the connection.
 func (h *handed) Close() error {
+	if h.resets.Load() {
+		_ = h.below.Close() // before TLS announces an orderly end
+	}
 	err := h.Conn.Close()
 	h.received()
 	h.once.Do(func() {
@@ -286,3 +290,14 @@ func (f *Fallback) Close() error {
 
 // Addr returns the address that is listened on.
 func (f *Fallback) Addr() net.Addr { return f.s.Addr() }
+
+// ResetOnClose makes the end of the connection an error for the peer, or an orderly one again.
+func (h *handed) ResetOnClose(reset bool) {
+	seconds := -1
+	if h.resets.Store(reset); reset {
+		seconds = 0
+	}
+	if tcp, ok := h.below.(interface{ SetLinger(int) error }); ok {
+		_ = tcp.SetLinger(seconds) // it fails only if the connection has ended
+	}
+}

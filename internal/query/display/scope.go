@@ -45,7 +45,7 @@ func (s *Scope) Expression(text string) expr.Display { return s.parsed(text, s.q
 
 // parsed returns the display of an expression. unqualified resolves its names without a table.
 func (s *Scope) parsed(text string, unqualified func(name string) (expr.Display, bool)) expr.Display {
-	tree, err := expr.Parse(text)
+	tree, err := expr.Bind(text, expr.Placeholders(text))
 	if err != nil {
 		return expr.Display{}
 	}

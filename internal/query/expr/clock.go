@@ -144,7 +144,7 @@ const emaSpans = 10
 // returns the window without arguments, and the context in which to compile them.
 func (c *compiler) plan(n *node, at context) (*window, context, error) {
 	clock, uses, step := c.clockOf(n), c.uses(n), n.step()
-	w := &window{fn: fnAgo, param: n.param, walk: Walk{Table: clock.Slot, Months: step.Months(), Count: 1}}
+	w := &window{fn: fnAgo, param: n.param, walk: Walk{Table: clock.Slot, Days: step.weekDays(), Months: step.Months(), Count: 1}}
 	inner := context{pass: at.pass, steps: stepping{active: true, table: clock.Slot, clock: clock.Slot}}
 	switch n.fn.id {
 	case fnOf:
@@ -199,7 +199,11 @@ func (c *compiler) checkStep(n *node, clock Table) error {
 		return c.fail(n, ErrType, "found %s, expected a span in months, quarters or years: d counts the reports of a daily table, and "+
 			`this one has one report per %s; "kamaitachi catalog set -cadence day" marks a table as daily`, n.span,
 			[]string{"quarter", "month"}[clock.fineness()])
-	case n.span.Unit == 'd' && n.fn.id == fnCAGR:
+	case n.span.Unit == 'w' && !clock.Daily:
+		return c.fail(n, ErrType, "found %s, expected a span in months, quarters or years: only a daily table has weeks", n.span)
+	case n.every.N > 0 && (n.every.Unit == 'w') != (n.span.Unit == 'w'):
+		return c.fail(n, ErrType, "found every = %s for a span of %s, expected both in w, or neither", n.every, n.span)
+	case n.span.Months() == 0 && n.fn.id == fnCAGR:
 		return c.fail(n, ErrType, "found %s, expected a span in months, quarters or years: cagr is a rate per year", n.span)
 	case n.every.N > 0 && (n.every.Unit == 'd') != (n.span.Unit == 'd'):
 		return c.fail(n, ErrType, "found every = %s for a span of %s, expected both in d, or both in m, q or y", n.every, n.span)
@@ -222,12 +226,12 @@ func (c *compiler) planWindow(n *node, w *window) error {
 				"fixed number of values", n.span, n.fn.name)
 		}
 		w.walk.Kind, w.walk.Months, w.walk.Whole, w.need = Dated, n.span.Months(), n.count == 0, max(n.count, 1)
-		if n.last {
+		if w.walk.Days = n.span.weekDays(); n.last {
 			w.walk.Last, w.walk.Whole = n.span, false
 		}
 		return nil
 	}
-	length, step := n.span.Months(), w.walk.Months
+	length, step := n.span.Months()+n.span.weekDays(), w.walk.Months+w.walk.Days
 	if n.span.Unit == 'd' {
 		length, step = n.span.N, w.walk.Reports
 	}

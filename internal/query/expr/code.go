@@ -44,6 +44,7 @@ const (
 	codeEndsWith
 	codeHas
 	codeSetContains
+	codeInList // operand: the type of args[0]
 	codeAnd
 	codeOr
 	codeNot
@@ -58,7 +59,8 @@ const (
 	codeSelectTruth
 
 	codeLower
-	codePack // a text or set as a number; operand: the type
+	codeLeast // text of a set
+	codePack  // a text or set as a number; operand: the type
 	codeUnpack
 )
 
@@ -208,7 +210,7 @@ func (c *code) slow() (n int) {
 		case codeWindow:
 			n += 1 + int(in.window.walk.Cost)/stepsPerSlow
 		case codeText, codeSet, codePosition, codePower, codeAtLeastText, codeEqualText,
-			codeContains, codeStartsWith, codeEndsWith, codeHas, codeSetContains, codeLower:
+			codeContains, codeStartsWith, codeEndsWith, codeHas, codeSetContains, codeLower, codeInList, codeLeast:
 			n++
 		}
 	}

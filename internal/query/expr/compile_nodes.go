@@ -7,6 +7,10 @@ func (c *compiler) node(n *node, at context) (value, error) {
 	switch n.op {
 	case opNumber, opDate, opText:
 		return c.literal(n, at), nil
+	case opTruth:
+		return value{typ: Condition, id: c.emit(at, codeEqual, Condition, c.literal(n, at).id, c.immediate(1, at))}, nil
+	case opList:
+		return value{}, c.fail(n, ErrType, "found a list, expected a single value; a list is allowed in x in $%s", n.bound.name)
 	case opMissing:
 		return c.nothing(Number, at), nil
 	case opName:
@@ -26,7 +30,14 @@ func (c *compiler) node(n *node, at context) (value, error) {
 		return c.logic(n, at)
 	case opHas, opContains, opStartsWith, opEndsWith:
 		return c.search(n, at)
+	case opIn:
+		if len(n.args) == 2 && n.args[1].op == opList {
+			return c.inList(n, at)
+		}
 	case opIsMissing:
+		if n.args[0].op == opList {
+			return value{typ: Condition, id: c.missing(c.literal(n.args[0], at), at)}, nil
+		}
 		v, err := c.node(n.args[0], at)
 		if err != nil {
 			return v, err
@@ -43,7 +54,7 @@ func (c *compiler) literal(n *node, at context) value {
 	in := instruction{code: codeConstant, operand: c.offsets[c.item] + n.constant}
 	typ := Number
 	switch n.op {
-	case opText:
+	case opText, opList:
 		in.code, in.bank, typ = codeConstantText, bankTexts, Text
 	case opDate:
 		typ = Date
@@ -185,7 +196,9 @@ func (c *compiler) comparison(n *node, at context) (value, error) {
 	if err != nil {
 		return left, err
 	}
-	if left.typ == Set || left.typ == Condition {
+	// Only a set that is named, so that lex.Extended finds every such comparison.
+	members := (n.op == opEqual || n.op == opUnequal || n.op == opIn) && (n.args[0].op == opTag || n.args[0].op == opName)
+	if left.typ == Set && !members || left.typ == Condition {
 		hint := `"has" or "contains" after it`
 		if left.typ == Condition {
 			hint = "a number, a text or a date: conditions are joined by and, or and not"
@@ -194,7 +207,7 @@ func (c *compiler) comparison(n *node, at context) (value, error) {
 	}
 	v := value{typ: Condition, id: -1, varies: left.varies}
 	for i, arg := range n.args[1:] {
-		right, err := c.operand(arg, at, left.typ)
+		right, err := c.operand(arg, at, left.typ.item())
 		if err != nil {
 			return v, err
 		}
@@ -215,7 +228,7 @@ func (c *compiler) comparison(n *node, at context) (value, error) {
 // dateHint says how a date is written where a text was found in its place.
 func dateHint(want, found Type, n *node) string {
 	if want == Date && found == Text && n.op == opText {
-		return `: date("` + strings.ReplaceAll(n.name, `"`, `""`) + `")`
+		return ": date(" + spelled(n) + ")"
 	}
 	return ""
 }
@@ -223,8 +236,11 @@ func dateHint(want, found Type, n *node) string {
 // compare emits one comparison of two values; of between, i is which bound the right one is.
 func (c *compiler) compare(op op, i int, left, right value, at context) int32 {
 	equal, atLeast := codeEqual, codeAtLeast
-	if left.typ == Text {
+	switch left.typ {
+	case Text:
 		equal, atLeast = codeEqualText, codeAtLeastText
+	case Set:
+		equal = codeHas
 	}
 	if op == opBetween {
 		op = opAtLeast

@@ -37,7 +37,7 @@ func TestCompileErrorsSayWhatIsWrong(t *testing.T) {
 		{"a + name", "column 5: found a text, expected a number", expr.ErrType},
 		{"a and b > 1", "column 1: found a number, expected a condition", expr.ErrType},
 		{`report_date > "2023-12-31"`, `column 15: found a text, expected a date: date("2023-12-31")`, expr.ErrType},
-		{`topic = "x"`, `column 1: found a set of texts, expected "has" or "contains" after it`, expr.ErrType},
+		{`topic < "x"`, `column 1: found a set of texts, expected "has" or "contains" after it`, expr.ErrType},
 		{`name has "x"`, `column 6: found "has" after a text, expected "=" or "contains"`, expr.ErrType},
 		{"(a > 1) = (b > 1)", "column 4: found a condition, expected a number, a text or a date: conditions are joined by and, or and not", expr.ErrType},
 		{"ttm(s)", `column 5: found "s", a stock (a balance at the report date), expected one of kind ytd or flow; POST /api/v1/tables or "kamaitachi catalog set" sets the kind`, expr.ErrType},

@@ -26,10 +26,10 @@ const monthDays = 30
 
 // through returns the rows for which the arguments of a window are evaluated.
 func (g grid) through(w *window, clock Table, from stepping) grid {
-	step, count := w.walk.Reports+w.walk.Months*reportsPerMonth, w.walk.Count
+	step, count := w.walk.Reports+w.walk.Days*5/7+w.walk.Months*reportsPerMonth, w.walk.Count
 	switch {
 	case w.walk.Last.N > 0 && !clock.Daily: // about one report a month
-		step, count = reportsPerMonth, max(w.walk.Months, w.walk.Last.N/monthDays, 1)
+		step, count = reportsPerMonth, max(w.walk.Months, w.walk.Days/monthDays, w.walk.Last.N/monthDays, 1)
 	case w.walk.Last.Unit == 'd':
 		step, count = 1, w.walk.Last.N
 	case w.walk.Kind == Dated:

@@ -142,7 +142,7 @@ func (m *Machine) identifyDerived() {
 		m.scratch = append(m.scratch[:0], d.id...)
 		for _, i := range d.constants {
 			m.scratch = binary.LittleEndian.AppendUint64(m.scratch, math.Float64bits(m.constants[i].Number))
-			m.scratch = append(binary.AppendUvarint(m.scratch, uint64(len(m.constants[i].Text))), m.constants[i].Text...)
+			m.scratch = appendTextKey(m.scratch, m.constants[i].Text)
 		}
 		if state := &m.ofDerived[k]; state.id != string(m.scratch) {
 			state.id = string(m.scratch)
@@ -183,4 +183,13 @@ func (p *Program) Inputs() Inputs {
 		all.addInputs(p.derived[i].code)
 	}
 	return all.inputs
+}
+
+// appendTextKey appends what tells a constant from others. A long list is hashed.
+func appendTextKey(dst []byte, text string) []byte {
+	if dst = binary.AppendUvarint(dst, uint64(len(text))); len(text) <= MaxBytes {
+		return append(dst, text...)
+	}
+	sum := sha256.Sum256([]byte(text))
+	return append(dst, sum[:]...)
 }

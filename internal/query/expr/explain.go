@@ -64,7 +64,7 @@ type explainer struct {
 
 // add adds a node as it is seen from a report, and what is inside it.
 func (e *explainer) add(n *node, r route, depth int) error {
-	if n.op <= opDate || len(e.parts) == e.most {
+	if n.op <= opList || len(e.parts) == e.most {
 		return nil
 	}
 	v, err := e.along(r, func(at context) (value, error) { return e.node(n, at) })

@@ -1,16 +1,20 @@
 package expr
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
+)
 
 // ParseGroup reads what groups a universe, in the form that stands behind "by =": a kind of tag,
 // category or status. Its errors are of type *Error.
-func ParseGroup(catalog Catalog, text string) (GroupKey, error) {
-	p := parser{lexer: lexer{text: text}}
+func ParseGroup(catalog Catalog, text string, params Params) (GroupKey, error) {
+	p := parser{lexer: newLexer(text, params)}
 	if err := p.advance(); err != nil {
 		return GroupKey{}, err
 	}
 	key, err := p.group("")
-	if err == nil && p.tok.kind != tokenEnd {
+	if err == nil && p.tok.Kind != lex.End {
 		err = p.unexpected("the end")
 	}
 	if err != nil {
@@ -22,8 +26,8 @@ func ParseGroup(catalog Catalog, text string) (GroupKey, error) {
 
 // group reads what groups the universe; behind says where it stands.
 func (p *parser) group(behind string) (*node, error) {
-	pos := p.tok.pos
-	if p.tok.kind == tokenName {
+	pos := p.tok.Pos
+	if p.tok.Kind == lex.Name {
 		key, err := p.name()
 		if err != nil {
 			return nil, err

@@ -13,6 +13,10 @@ func (f *frame) search(in *instruction, dst *Truth, n int) {
 		f.searchSets(in, b, dst)
 		return
 	}
+	if in.code == codeInList {
+		f.inList(in, dst, n)
+		return
+	}
 	for i, x := range f.texts[in.args[0]][:n] {
 		y := b[i]
 		if x == "" || y == "" {
@@ -58,6 +62,18 @@ func (f *frame) lower(in *instruction, n int) {
 			dst[i] = dst[i-1]
 		} else {
 			dst[i] = strings.ToLower(from[i])
+		}
+	}
+	f.texts[in.dst] = dst
+}
+
+// least takes the first text of each set, in byte order.
+func (f *frame) least(in *instruction, n int) {
+	dst := f.own.texts[in.dst][:n]
+	clear(dst)
+	for i := range dst {
+		if set := f.sets[in.args[0]].Of(i); len(set) > 0 {
+			dst[i] = slices.Min(set)
 		}
 	}
 	f.texts[in.dst] = dst

@@ -124,6 +124,8 @@ func (m *Machine) step(f *frame, in *instruction, number int, b *Block, n int) {
 		f.condition(in, &f.truths[in.dst], n)
 	case in.code == codeLower:
 		f.lower(in, n)
+	case in.code == codeLeast:
+		f.least(in, n)
 	case in.code == codePack:
 		m.packed.pack(f, in, n)
 	case in.code == codeUnpack:

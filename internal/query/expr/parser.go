@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 )
 
@@ -95,7 +96,10 @@ type parser struct {
 }
 
 // Parse reads an expression. Its errors are of type *Error.
-func Parse(text string) (*Tree, error) {
+func Parse(text string) (*Tree, error) { return Bind(text, nil) }
+
+// Bind is Parse for an expression that may have parameters.
+func Bind(text string, params Params) (*Tree, error) {
 	if len(text) > MaxBytes {
 		return nil, errorAt(text, 0, ErrLimit, "found %d bytes, expected at most %d", len(text), MaxBytes)
 	}
@@ -104,12 +108,12 @@ func Parse(text string) (*Tree, error) {
 			return nil, errorAt(text, i, ErrSyntax, "found invalid UTF-8")
 		}
 	}
-	p := parser{lexer: lexer{text: text}}
+	p := parser{lexer: newLexer(text, params)}
 	if err := p.advance(); err != nil {
 		return nil, err
 	}
 	root, err := p.expression(levelOr)
-	if err == nil && p.tok.kind != tokenEnd {
+	if err == nil && p.tok.Kind != lex.End {
 		err = p.unexpected("an operator or the end")
 	}
 	if err != nil {
@@ -123,9 +127,9 @@ func Parse(text string) (*Tree, error) {
 // collect gathers the constants below a node.
 func (t *Tree) collect(n *node) {
 	switch n.op {
-	case opNumber, opDate, opText:
+	case opNumber, opDate, opText, opTruth, opList:
 		n.constant = len(t.constants)
-		t.constants = append(t.constants, Constant{Number: n.value, Text: n.name})
+		t.constants = append(t.constants, Constant{Number: n.value, Text: n.name, Bound: n.bound != nil})
 	}
 	for _, arg := range n.args {
 		t.collect(arg)
@@ -139,24 +143,24 @@ func (p *parser) advance() (err error) {
 
 // found describes the current token.
 func (p *parser) found() string {
-	if p.tok.kind == tokenEnd {
+	if p.tok.Kind == lex.End {
 		return "the end"
 	}
-	return strconv.Quote(p.text[p.tok.pos:p.tok.end])
+	return strconv.Quote(p.text[p.tok.Pos:p.tok.End])
 }
 
 // unexpected returns an error about the current token.
 func (p *parser) unexpected(expected string) error {
 	hint := ""
-	if p.tok.kind == tokenName {
-		hint = suggest.Hint(p.tok.text, slices.Values(reserved))
+	if p.tok.Kind == lex.Name {
+		hint = suggest.Hint(p.tok.Text, slices.Values(lex.Reserved))
 	}
-	return errorAt(p.text, p.tok.pos, ErrSyntax, "found %s, expected %s%s", p.found(), expected, hint)
+	return errorAt(p.text, p.tok.Pos, ErrSyntax, "found %s, expected %s%s", p.found(), expected, hint)
 }
 
 // expect passes over a symbol.
 func (p *parser) expect(symbol string) error {
-	if !p.tok.is(symbol) {
+	if !p.tok.Is(symbol) {
 		return p.unexpected(strconv.Quote(symbol))
 	}
 	return p.advance()
@@ -164,7 +168,7 @@ func (p *parser) expect(symbol string) error {
 
 // accept passes over a symbol if it is the current token.
 func (p *parser) accept(symbol string) (bool, error) {
-	if !p.tok.is(symbol) {
+	if !p.tok.Is(symbol) {
 		return false, nil
 	}
 	return true, p.advance()
@@ -185,7 +189,7 @@ func (p *parser) add(op op, pos int, args ...*node) (*node, error) {
 // nested is expression one level further in.
 func (p *parser) nested(level int) (*node, error) {
 	if p.depth++; p.depth > maxDepth {
-		return nil, errorAt(p.text, p.tok.pos, ErrLimit, "found more than %d nested brackets, calls, signs, powers and nots", maxDepth)
+		return nil, errorAt(p.text, p.tok.Pos, ErrLimit, "found more than %d nested brackets, calls, signs, powers and nots", maxDepth)
 	}
 	defer func() { p.depth-- }()
 	return p.expression(level)
@@ -194,9 +198,9 @@ func (p *parser) nested(level int) (*node, error) {
 // expression reads operators that bind at least as tightly as level, with their operands.
 func (p *parser) expression(level int) (*node, error) {
 	left, err := p.prefix(level)
-	for compared := false; err == nil && p.tok.kind == tokenSymbol; {
-		at := slices.IndexFunc(operators, func(b operator) bool { return b.text == p.tok.text })
-		special := p.tok.is("in") || p.tok.is("not") || p.tok.is("between") || p.tok.is("is")
+	for compared := false; err == nil && p.tok.Kind == lex.Symbol; {
+		at := slices.IndexFunc(operators, func(b operator) bool { return b.text == p.tok.Text })
+		special := p.tok.Is("in") || p.tok.Is("not") || p.tok.Is("between") || p.tok.Is("is")
 		if at < 0 && !special || special && level > levelCompare || at >= 0 && operators[at].level < level {
 			return left, nil
 		}
@@ -217,7 +221,7 @@ func (p *parser) expression(level int) (*node, error) {
 
 // infix reads an operator and its right operand.
 func (p *parser) infix(left *node, b *operator) (*node, error) {
-	pos := p.tok.pos
+	pos := p.tok.Pos
 	if err := p.advance(); err != nil {
 		return nil, err
 	}
@@ -234,7 +238,7 @@ func (p *parser) infix(left *node, b *operator) (*node, error) {
 
 // special reads the comparisons that have a form of their own, behind their left operand.
 func (p *parser) special(left *node) (*node, error) {
-	pos := p.tok.pos
+	pos := p.tok.Pos
 	is, err := p.accept("is")
 	if err != nil {
 		return nil, err
@@ -249,9 +253,9 @@ func (p *parser) special(left *node) (*node, error) {
 		if err = p.expect("missing"); err == nil {
 			n, err = p.add(opIsMissing, pos, left)
 		}
-	case p.tok.is("in"):
+	case p.tok.Is("in"):
 		n, err = p.in(left, pos)
-	case p.tok.is("between"):
+	case p.tok.Is("between"):
 		n, err = p.between(left, pos)
 	default:
 		err = p.unexpected(`"in" or "between"`)
@@ -265,6 +269,13 @@ func (p *parser) special(left *node) (*node, error) {
 func (p *parser) in(left *node, pos int) (*node, error) {
 	if err := p.advance(); err != nil {
 		return nil, err
+	}
+	if p.tok.param != nil {
+		list, err := p.literal()
+		if err != nil {
+			return nil, err
+		}
+		return p.add(opIn, pos, left, list)
 	}
 	if err := p.expect("("); err != nil {
 		return nil, err
@@ -310,13 +321,13 @@ func (p *parser) between(left *node, pos int) (*node, error) {
 func (p *parser) prefix(level int) (*node, error) {
 	op, inner := opNegate, levelNegate
 	switch {
-	case p.tok.is("-"):
-	case p.tok.is("not") && level <= levelNot:
+	case p.tok.Is("-"):
+	case p.tok.Is("not") && level <= levelNot:
 		op, inner = opNot, levelNot
 	default:
 		return p.value()
 	}
-	pos := p.tok.pos
+	pos := p.tok.Pos
 	if err := p.advance(); err != nil {
 		return nil, err
 	}

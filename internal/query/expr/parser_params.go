@@ -3,6 +3,8 @@ package expr
 import (
 	"math"
 	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 )
 
 // param describes a number literal that follows the first argument of a function. It is part of the
@@ -29,8 +31,8 @@ func paramOf(name string) *param {
 
 // param reads the param of a function.
 func (p *parser) param(of *param, args *arguments) error {
-	x := p.tok.number
-	if p.tok.kind != tokenNumber || x < of.min || x > of.max || of.whole && x != math.Floor(x) {
+	x := p.tok.Number
+	if p.tok.Kind != lex.Number || x < of.min || x > of.max || of.whole && x != math.Floor(x) {
 		return p.unexpected(of.expected)
 	}
 	args.param, args.hasParam = x, true
@@ -40,13 +42,13 @@ func (p *parser) param(of *param, args *arguments) error {
 // atWeight reports whether the next argument of a function begins with "weight =". Anywhere else
 // weight is an ordinary name.
 func (p *parser) atWeight(name string, args *arguments) bool {
-	if p.tok.kind != tokenName || p.tok.text != "weight" || len(args.list) != 1 ||
+	if p.tok.Kind != lex.Name || p.tok.Text != "weight" || len(args.list) != 1 ||
 		!slices.ContainsFunc(functions[name], func(f *function) bool { return f.weighted }) {
 		return false
 	}
 	ahead := p.lexer
 	next, err := ahead.next()
-	return err == nil && next.is("=")
+	return err == nil && next.Is("=")
 }
 
 // weight reads "weight = w". The weight is the function's second argument.
@@ -65,12 +67,12 @@ func (p *parser) weight(args *arguments) error {
 // atLast reports whether the next argument is "last" and a span. Anywhere else last is an ordinary
 // name.
 func (p *parser) atLast() bool {
-	if p.tok.kind != tokenName || p.tok.text != "last" {
+	if p.tok.Kind != lex.Name || p.tok.Text != "last" {
 		return false
 	}
 	ahead := p.lexer
 	next, err := ahead.next()
-	return err == nil && next.kind == tokenSpan
+	return err == nil && next.Kind == lex.Span
 }
 
 // lastSpan reads "last 1y".
@@ -78,6 +80,6 @@ func (p *parser) lastSpan(args *arguments) error {
 	if err := p.advance(); err != nil {
 		return err
 	}
-	args.span, args.last = p.tok.span, true
+	args.span, args.last = p.tok.span(), true
 	return p.advance()
 }

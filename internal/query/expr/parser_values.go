@@ -3,6 +3,7 @@ package expr
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 )
@@ -11,27 +12,16 @@ import (
 func (p *parser) value() (*node, error) {
 	t := p.tok
 	switch {
-	case t.kind == tokenName, t.kind == tokenQuoted:
+	case t.Kind == lex.Name, t.Kind == lex.Quoted:
 		return p.name()
-	case t.kind == tokenNumber, t.kind == tokenText:
+	case t.Kind == lex.Number, t.Kind == lex.Text, t.Kind == lex.Param:
+		return p.literal()
+	case t.Is("missing"):
 		if err := p.advance(); err != nil {
 			return nil, err
 		}
-		n, err := p.add(opNumber, t.pos)
-		if err != nil {
-			return nil, err
-		}
-		if t.kind == tokenText {
-			n.op = opText
-		}
-		n.value, n.name = t.number, t.text
-		return n, nil
-	case t.is("missing"):
-		if err := p.advance(); err != nil {
-			return nil, err
-		}
-		return p.add(opMissing, t.pos)
-	case t.is("("):
+		return p.add(opMissing, t.Pos)
+	case t.Is("("):
 		if err := p.advance(); err != nil {
 			return nil, err
 		}
@@ -40,12 +30,30 @@ func (p *parser) value() (*node, error) {
 			return nil, err
 		}
 		return n, p.expect(")")
-	case t.kind == tokenSpan:
+	case t.Kind == lex.Span:
 		return nil, p.unexpected("a value: a span is allowed only after the first argument of a function over periods")
-	case t.kind == tokenSymbol && isReserved(t.text) && p.text[t.pos:t.end] == t.text:
+	case t.Kind == lex.Symbol && lex.IsReserved(t.Text) && p.text[t.Pos:t.End] == t.Text:
 		return nil, p.unexpected("a value; put an indicator of this name in backquotes")
 	}
 	return nil, p.unexpected("a value")
+}
+
+// literal reads a number, a text or a parameter.
+func (p *parser) literal() (*node, error) {
+	t := p.tok
+	if err := p.advance(); err != nil {
+		return nil, err
+	}
+	n, err := p.add(opNumber, t.Pos)
+	if err != nil {
+		return nil, err
+	}
+	if n.value, n.name, n.bound = t.Number, t.Text, t.param; t.param != nil {
+		n.op = t.param.op
+	} else if t.Kind == lex.Text {
+		n.op = opText
+	}
+	return n, nil
 }
 
 // name reads a name, with its table and the age of its report, or a call.
@@ -54,59 +62,59 @@ func (p *parser) name() (*node, error) {
 	if err := p.advance(); err != nil {
 		return nil, err
 	}
-	if first.kind == tokenName && p.tok.is("(") {
+	if first.Kind == lex.Name && p.tok.Is("(") {
 		return p.call(&first)
 	}
-	n, err := p.add(opName, first.pos)
+	n, err := p.add(opName, first.Pos)
 	if err != nil {
 		return nil, err
 	}
-	n.name, n.quoted = first.text, first.kind == tokenQuoted
+	n.name, n.quoted = first.Text, first.Kind == lex.Quoted
 	if dot, err := p.accept("."); err != nil || !dot {
 		return n, err
 	}
-	if p.tok.kind != tokenName && p.tok.kind != tokenQuoted {
+	if p.tok.Kind != lex.Name && p.tok.Kind != lex.Quoted {
 		return nil, p.unexpected("an indicator of the table")
 	}
-	n.table, n.name, n.quoted = first.text, p.tok.text, false
+	n.table, n.name, n.quoted = first.Text, p.tok.Text, false
 	if err := p.advance(); err != nil {
 		return nil, err
 	}
 	if within, err := p.accept("within"); err != nil || !within {
 		return n, err
 	}
-	if p.tok.kind != tokenSpan {
+	if p.tok.Kind != lex.Span {
 		return nil, p.unexpected("an age such as 100d")
 	}
-	n.span = p.tok.span
+	n.span = p.tok.span()
 	return n, p.advance()
 }
 
 // call reads the arguments of a function, whose bracket is the current token.
 func (p *parser) call(name *token) (*node, error) {
 	switch {
-	case name.text == "date":
+	case name.Text == "date":
 		return p.date(name)
-	case name.text == "tag":
+	case name.Text == "tag":
 		n, err := p.textCall(name, `a tag kind: tag("industry")`)
 		if err == nil {
 			n.op = opTag
 		}
 		return n, err
-	case functions[name.text] == nil:
-		return nil, errorAt(p.text, name.pos, ErrName, "found %q, expected a function%s", name.text, suggest.Hint(name.text, slices.Values(callNames)))
+	case functions[name.Text] == nil:
+		return nil, errorAt(p.text, name.Pos, ErrName, "found %q, expected a function%s", name.Text, suggest.Hint(name.Text, slices.Values(callNames)))
 	}
 	if err := p.advance(); err != nil {
 		return nil, err
 	}
 	var args arguments
-	if name.text == ofName {
+	if name.Text == ofName {
 		if err := p.subject(&args); err != nil {
 			return nil, err
 		}
 	}
-	for !p.tok.is(")") {
-		if err := p.argument(name.text, &args); err != nil {
+	for !p.tok.Is(")") {
+		if err := p.argument(name.Text, &args); err != nil {
 			return nil, err
 		}
 		more, err := p.accept(",")
@@ -116,7 +124,7 @@ func (p *parser) call(name *token) (*node, error) {
 		if !more {
 			break
 		}
-		if p.tok.is(")") {
+		if p.tok.Is(")") {
 			return nil, p.unexpected("an argument")
 		}
 	}
@@ -128,15 +136,15 @@ func (p *parser) call(name *token) (*node, error) {
 
 // called returns the node of a call whose arguments were read.
 func (p *parser) called(name *token, args *arguments) (*node, error) {
-	f := pick(name.text, args)
+	f := pick(name.Text, args)
 	if f == nil {
-		return nil, errorAt(p.text, name.pos, ErrSyntax, "found invalid arguments for "+
-			"%s, expected %s", name.text, functions[name.text][0].usage)
+		return nil, errorAt(p.text, name.Pos, ErrSyntax, "found invalid arguments for "+
+			"%s, expected %s", name.Text, functions[name.Text][0].usage)
 	}
 	if f.span && args.counted && args.count < 1 {
-		return nil, errorAt(p.text, name.pos, ErrSyntax, "found %d values of %s, expected at least 1", args.count, args.span)
+		return nil, errorAt(p.text, name.Pos, ErrSyntax, "found %d values of %s, expected at least 1", args.count, args.span)
 	}
-	n, err := p.add(opCall, name.pos, args.list...)
+	n, err := p.add(opCall, name.Pos, args.list...)
 	if err != nil {
 		return nil, err
 	}
@@ -151,7 +159,7 @@ func (p *parser) argument(function string, args *arguments) error {
 	t := p.tok
 	last := args.counted || args.by != nil
 	switch {
-	case args.span.N > 0 && args.every.N == 0 && !args.last && t.kind == tokenName && t.text == "every":
+	case args.span.N > 0 && args.every.N == 0 && !args.last && t.Kind == lex.Name && t.Text == "every":
 		return p.every(args)
 	case last, args.every.N > 0:
 		return p.unexpected(`")"`)
@@ -159,19 +167,19 @@ func (p *parser) argument(function string, args *arguments) error {
 		return p.param(paramOf(function), args)
 	case p.atWeight(function, args):
 		return p.weight(args)
-	case t.is("by"):
+	case t.Is("by"):
 		return p.by(args)
 	case args.order != "":
 		return p.unexpected(`"by"`)
-	case t.is("asc"), t.is("desc"):
-		args.order = t.text
+	case t.Is("asc"), t.Is("desc"):
+		args.order = t.Text
 		return p.advance()
 	case args.span.N > 0, function == "round" && len(args.list) == 1:
 		return p.wholeNumber(args)
 	case p.atLast():
 		return p.lastSpan(args)
-	case t.kind == tokenSpan:
-		args.span = t.span
+	case t.Kind == lex.Span:
+		args.span = t.span()
 		return p.advance()
 	}
 	arg, err := p.nested(levelOr)
@@ -188,8 +196,8 @@ func (p *parser) wholeNumber(args *arguments) error {
 	if err != nil {
 		return err
 	}
-	n := int(min(p.tok.number, maxDays))
-	if p.tok.kind != tokenNumber || float64(n) != p.tok.number || args.span.N == 0 && n > maxDecimals || negative && args.span.N > 0 {
+	n := int(max(min(p.tok.Number, maxDays), 0))
+	if p.tok.Kind != lex.Number || float64(n) != p.tok.Number || args.span.N == 0 && n > maxDecimals || negative && args.span.N > 0 {
 		return p.unexpected("a whole number")
 	}
 	if negative {
@@ -207,19 +215,19 @@ func (p *parser) every(args *arguments) error {
 	if err := p.expect("="); err != nil {
 		return err
 	}
-	if p.tok.kind != tokenSpan {
+	if p.tok.Kind != lex.Span {
 		return p.unexpected("a step such as 1m")
 	}
-	args.every = p.tok.span
+	args.every = p.tok.span()
 	return p.advance()
 }
 
 // subject reads the first argument of of, and the comma after it.
 func (p *parser) subject(args *arguments) error {
-	if p.tok.kind != tokenText {
+	if p.tok.Kind != lex.Text {
 		return p.unexpected(`the key of a subject: of("us:QQQ", x)`)
 	}
-	args.subject = p.tok.text
+	args.subject = p.tok.Text
 	if err := p.advance(); err != nil {
 		return err
 	}
@@ -245,7 +253,7 @@ func (p *parser) date(name *token) (*node, error) {
 	if err != nil {
 		return nil, err
 	}
-	day, err := dayOf(p.text, name.pos, n.name)
+	day, err := dayOf(p.text, name.Pos, n.name)
 	n.op, n.name, n.value = opDate, "", day
 	return n, err
 }
@@ -267,8 +275,8 @@ func (p *parser) textCall(name *token, expected string) (*node, error) {
 	if err := p.advance(); err != nil {
 		return nil, err
 	}
-	text := p.tok.text
-	if p.tok.kind != tokenText {
+	text := p.tok.Text
+	if p.tok.Kind != lex.Text {
 		return nil, p.unexpected(expected)
 	}
 	if err := p.advance(); err != nil {
@@ -277,7 +285,7 @@ func (p *parser) textCall(name *token, expected string) (*node, error) {
 	if err := p.expect(")"); err != nil {
 		return nil, err
 	}
-	n, err := p.add(opName, name.pos)
+	n, err := p.add(opName, name.Pos)
 	if err == nil {
 		n.name = text
 	}

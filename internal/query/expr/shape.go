@@ -2,8 +2,11 @@ package expr
 
 import (
 	"encoding/binary"
+	"math"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 )
 
 // Shape is what a question's expressions have in common with those that one program serves: all but
@@ -14,6 +17,8 @@ type Shape struct {
 	Key []byte
 	// Constants are the values of the literals, in the order of the texts. They borrow from these.
 	Constants []Constant
+	// Params are those of the expressions that are added.
+	Params Params
 }
 
 // keyMark and the kind of a token stand in front of its text in a key. No text in UTF-8 has such a
@@ -23,7 +28,7 @@ const keyMark = 0xf8
 // Reset begins the shape of another question.
 func (s *Shape) Reset() {
 	clear(s.Constants)
-	s.Key, s.Constants = s.Key[:0], s.Constants[:0]
+	s.Key, s.Constants, s.Params = s.Key[:0], s.Constants[:0], nil
 }
 
 // AddNumber adds what else tells questions apart.
@@ -43,30 +48,37 @@ func (s *Shape) Add(text string) error {
 	if i := strings.IndexRune(text, utf8.RuneError); i >= 0 {
 		return errorAt(text, i, ErrSyntax, "found invalid UTF-8")
 	}
-	p := surroundings{lexer: lexer{text: text}}
+	p := surroundings{lexer: newLexer(text, s.Params)}
 	for {
 		t, err := p.next()
 		if err != nil {
 			return err
 		}
-		s.Key = append(s.Key, keyMark+byte(t.kind))
-		switch {
-		case t.kind == tokenEnd:
+		s.Key = append(s.Key, keyMark+byte(t.Kind))
+		switch bound := t.param != nil; {
+		case t.Kind == lex.End:
 			return nil
-		case t.kind == tokenText && p.called == "date":
-			day, err := dayOf(text, t.pos, t.text)
+		case t.Kind == lex.Text && p.called == "date":
+			day, err := dayOf(text, t.Pos, t.Text)
 			if err != nil {
 				return err
 			}
-			s.Constants = append(s.Constants, Constant{Number: day})
-		case t.kind == tokenText && p.called != "tag" && p.called != ofName:
-			s.Constants = append(s.Constants, Constant{Text: t.text})
-		case t.kind == tokenNumber && !p.fixed:
-			s.Constants = append(s.Constants, Constant{Number: t.number})
-		case t.kind == tokenNumber, t.kind == tokenSpan:
-			s.Key = append(s.Key, text[t.pos:t.end]...)
+			s.Constants = append(s.Constants, Constant{Number: day, Bound: bound})
+		case t.Kind == lex.Text && p.called != "tag" && p.called != ofName:
+			s.Constants = append(s.Constants, Constant{Text: t.Text, Bound: bound})
+		case t.Kind == lex.Number && !p.fixed:
+			s.Constants = append(s.Constants, Constant{Number: t.Number, Bound: bound})
+		case t.Kind == lex.Number, t.Kind == lex.Span:
+			s.Key = append(binary.LittleEndian.AppendUint64(s.Key, math.Float64bits(t.Number)), t.Unit)
+		case t.Kind == lex.Param:
+			if s.Key = append(s.Key, byte(t.param.op), byte(t.param.typ), byte(bit(t.Text == ""))); t.param.op != opMissing {
+				s.Constants = append(s.Constants, t.param.Constant)
+			}
 		default:
-			s.Key = append(s.Key, t.text...)
+			s.Key = append(s.Key, t.Text...)
+		}
+		if t.param != nil && p.last.Is("in") { // a literal there is an error
+			s.Key = append(s.Key, keyMark+byte(lex.Param), '$')
 		}
 		if err := p.pass(&t); err != nil {
 			return err
@@ -90,22 +102,22 @@ type surroundings struct {
 func (s *surroundings) pass(t *token) error {
 	fixed, window, called := false, false, ""
 	switch {
-	case t.is("("):
+	case t.Is("("):
 		if s.depth++; s.depth > maxDepth+1 {
-			return errorAt(s.text, t.pos, ErrLimit, "found more than %d nested brackets", maxDepth)
+			return errorAt(s.text, t.Pos, ErrLimit, "found more than %d nested brackets", maxDepth)
 		}
-		if s.last.kind == tokenName {
-			called = s.last.text
+		if s.last.Kind == lex.Name {
+			called = s.last.Text
 		}
 		s.rounds = s.rounds<<1 | bit(called == "round" || paramOf(called) != nil)
-	case t.is(")"):
+	case t.Is(")"):
 		s.depth, s.rounds = s.depth-1, s.rounds>>1
-	case t.is(","):
+	case t.Is(","):
 		fixed = s.window || s.rounds&1 != 0
-	case t.is("-"):
+	case t.Is("-"):
 		fixed = s.fixed
-	case t.kind == tokenSpan:
-		window = !s.last.is("within")
+	case t.Kind == lex.Span:
+		window = !s.last.Is("within")
 	}
 	s.last, s.fixed, s.window, s.called = *t, fixed, window, called
 	return nil

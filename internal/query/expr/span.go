@@ -11,7 +11,7 @@ const (
 // Span is a length of time: "1q", "3y". The zero value is none.
 type Span struct {
 	N    int
-	Unit byte // 'm', 'q', 'y' or 'd': reports of a daily table, but calendar days after within
+	Unit byte // 'w', 'm', 'q', 'y' or 'd': reports of a daily table, but calendar days after within
 }
 
 // String returns the span as it is written.
@@ -30,7 +30,7 @@ func (s Span) step() int {
 	return 0
 }
 
-// Months returns the length in months, 0 where it is in days.
+// Months returns the length in months, 0 where it is in days or weeks.
 func (s Span) Months() int {
 	if s.N > maxMonths {
 		return s.N * min(s.step(), 1) // far over the bound, and no overflow
@@ -38,11 +38,17 @@ func (s Span) Months() int {
 	return s.N * s.step()
 }
 
+// weekDays returns the calendar days of a span in weeks, and 0 for any other.
+func (s Span) weekDays() int { return 7 * s.N * int(bit(s.Unit == 'w')) }
+
 // Start returns the first day of the span that ends with a day, both in days since 1970-01-01.
 // Where the month that is counted back to has no such day it is the month's last.
 func (s Span) Start(day int64) int64 {
 	if s.Unit == 'd' {
 		return day - int64(s.N)
+	}
+	if s.Unit == 'w' {
+		return day - int64(s.weekDays())
 	}
 	month, dayOfMonth := MonthAndDay(day)
 	return DayInMonth(month-int64(s.Months()), dayOfMonth)

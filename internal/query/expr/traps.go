@@ -29,7 +29,7 @@ func (w *walkForUsage) noteTraps(n *node) {
 	}
 	u := &w.tables[at]
 	byCalendar := clock.Daily && n.span.Unit != 'd' && n.every.N == 0
-	switch single := n.span == step || step.Unit != 'd' && n.span.Months() == step.Months(); {
+	switch single := n.span == step || step.Months() > 0 && n.span.Months() == step.Months(); {
 	case flow && u.Quarters == "":
 		u.Quarters = spelled(n)
 	case flow:
@@ -48,6 +48,8 @@ func (w *walkForUsage) withMoreSteps(n node, clock Table) string {
 	switch n.every = (Span{}); {
 	case n.span.Unit == 'd':
 		n.span.N = max(n.span.N, 2)
+	case n.span.Unit == 'w' && withLast(n) == "":
+		n.span = Span{n.span.N * 5, 'd'}
 	case clock.Daily && withLast(n) == "":
 		n.span = Span{n.span.Months() * reportsPerMonth, 'd'}
 	case clock.Daily:

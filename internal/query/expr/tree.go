@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 )
 
@@ -15,6 +16,8 @@ const (
 	opText
 	opMissing // a literal too, but not a constant
 	opDate
+	opTruth // only parameters are these two
+	opList
 	opName // an indicator, an attribute or a column of the request
 	opTag  // the texts of a kind of tag
 	opCall
@@ -54,7 +57,8 @@ type node struct {
 	table string // of an indicator of another table
 	value float64
 
-	constant int // the number of a literal among those of the tree
+	bound    *parameter // of a literal that is one
+	constant int        // the number of a literal among those of the tree
 
 	fn    *function
 	span  Span    // of a period function, or the age of another table's report
@@ -73,6 +77,7 @@ type node struct {
 type Constant struct {
 	Number float64 // of a date: days since 1970-01-01
 	Text   string
+	Bound  bool // it is the value of a parameter
 }
 
 // Tree is a parsed expression. It is immutable.
@@ -117,7 +122,7 @@ func (w *writer) quote(s, mark string) {
 
 // name adds a name, in backquotes where it needs them.
 func (w *writer) name(s string, quoted bool) {
-	if quoted || nameLength(s) < len(s) || isReserved(s) {
+	if quoted || lex.NameLength(s) < len(s) || lex.IsReserved(s) {
 		w.quote(s, "`")
 		return
 	}
@@ -129,6 +134,10 @@ func (w *writer) node(n *node, level int) {
 	if levelOf(n) < level {
 		w.add("(")
 		defer w.add(")")
+	}
+	if n.bound != nil {
+		w.add("$" + n.bound.name)
+		return
 	}
 	switch n.op {
 	case opNumber, opText, opDate:
@@ -203,6 +212,10 @@ func (w *writer) condition(n *node, not bool) {
 		w.add(" and ")
 		w.node(n.args[2], levelAdd)
 	default:
+		if n.args[1].op == opList {
+			w.add("in $" + n.args[1].bound.name)
+			return
+		}
 		w.add("in (")
 		for i, arg := range n.args[1:] {
 			if i > 0 {

@@ -262,7 +262,7 @@ func (w *walkForUsage) walkCall(n *node, at usageContext) dimension {
 // lookBack returns about how many months a function over time looks back, at least 1.
 func lookBack(n *node) int {
 	if n.last {
-		return max(n.span.Months(), n.span.N/monthDays, 1)
+		return max(n.span.Months(), max(n.span.N, n.span.weekDays())/monthDays, 1)
 	}
 	switch n.fn.name {
 	case "qoq", "sq":

@@ -31,9 +31,9 @@ const NoTable = -1
 type Walk struct {
 	Kind  WalkKind
 	Table int // the clock
-	// A step is so many reports of a daily table, or else so many months.
-	Reports, Months int
-	Skip, Count     int
+	// A step is so many reports or calendar days of a daily table, or else so many months.
+	Reports, Days, Months int
+	Skip, Count           int
 	// Whole requires of a Dated walk a report on or before the day that precedes the window.
 	Whole bool
 	// Last is the span of a Dated walk that ends on the row's own day instead of at step 0.
@@ -103,4 +103,12 @@ func LastYearEnd(day int64, month int) int64 {
 func MonthAndDay(day int64) (month, dayOfMonth int64) {
 	year, inYear, dayOfMonth := civil(day)
 	return year*yearMonths + inYear - 1, dayOfMonth
+}
+
+// Back returns the day that is so many steps of days or months before another.
+func (w *Walk) Back(day int64, steps int) int64 {
+	if w.Days > 0 {
+		return day - int64(steps*w.Days)
+	}
+	return Span{N: steps * w.Months, Unit: 'm'}.Start(day)
 }

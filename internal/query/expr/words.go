@@ -3,6 +3,8 @@ package expr
 import (
 	"maps"
 	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 )
 
 // Words returns what an expression may have besides names of the catalog: functions, attributes
@@ -13,5 +15,5 @@ func Words() (functionNames, attributeNames, reservedWords []string) {
 	}
 	attributeNames = append(attributeNames, atName)
 	slices.Sort(attributeNames)
-	return slices.Sorted(maps.Keys(functions)), attributeNames, slices.Sorted(slices.Values(reserved))
+	return slices.Sorted(maps.Keys(functions)), attributeNames, slices.Sorted(slices.Values(lex.Reserved))
 }

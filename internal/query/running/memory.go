@@ -22,6 +22,7 @@ const (
 	Formulas
 	Positions
 	Shards
+	Pages
 	useCount
 )
 
@@ -34,6 +35,7 @@ var useTexts = [useCount]string{
 	Windows:     "the steps of its functions over time; use shorter or fewer nested windows",
 	Formulas:    "the values of its formulas; request fewer formulas, subjects or dates",
 	Positions:   "its holdings and matches; use fewer dates, a lower limit or a narrower condition",
+	Pages:       "the pages of its cursor; request fewer subjects or columns",
 	Shards:      "the parts of other shards; request fewer subjects, columns or dates",
 }
 

@@ -136,6 +136,14 @@ func From(ctx context.Context) *Query {
 	return q
 }
 
+// User returns who asks; "" = there are no users.
+func (q *Query) User() string {
+	if q == nil {
+		return ""
+	}
+	return q.origin.User
+}
+
 // Bind subjects the query to a scheduler, and says which request it computes now.
 func (q *Query) Bind(s *Scheduler, op protocol.Op, request protocol.Message) {
 	if q == nil || q.op == protocol.OpReturns { // its parts are requests too

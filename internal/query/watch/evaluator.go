@@ -151,5 +151,5 @@ func (e *Evaluator) checkSaved(ctx context.Context, name string) error {
 	if err == nil && (len(saved.Dates) > 0 || saved.Screen.At.Given || saved.Screen.KnownAt.Given) {
 		return protocol.Errorf(protocol.CodeBadRequest, "a watch follows the newest data, but saved screen %q has a date", name)
 	}
-	return err
+	return nil // running it reports an unknown name, and suggests only those that the user may see
 }

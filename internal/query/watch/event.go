@@ -14,6 +14,7 @@ type Format uint8
 const (
 	Native Format = iota
 	JSON
+	Delta // JSON with only the changed values
 
 	formats = iota
 )
@@ -46,6 +47,9 @@ type Update struct {
 	*Event        // nil = there is none
 	Index  uint64 // at which the page that results from the event is the query's result
 	page   *page
+	// Old is the page to which a change applies. It is the same for all updates that share the
+	// event.
+	Old *protocol.ScreenResult
 }
 
 // Digest returns a hash of the page that results from the event. It is the same on all nodes.

@@ -76,6 +76,9 @@ func NewHub(s Source, o Options) *Hub {
 	return h
 }
 
+// Heartbeat returns the longest time between two events of a watch.
+func (h *Hub) Heartbeat() time.Duration { return h.o.Heartbeat }
+
 // Open begins a watch and returns it with its first event, the whole page. ctx bounds only this
 // call. The caller must close the watcher.
 func (h *Hub) Open(ctx context.Context, r Request) (_ *Watcher, _ Update, err error) {

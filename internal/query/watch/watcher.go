@@ -86,6 +86,9 @@ func (w *Watcher) advance() (u Update, old *page, err error) {
 	default:
 		u.Event, old = f.whole, w.page
 	}
+	if w.page != nil {
+		u.Old = w.page.result
+	}
 	f.retain(f.page)
 	f.release(w.page)
 	w.page, w.beats, w.started = f.page, f.beats, true

@@ -61,7 +61,12 @@ func shorten(text string) string {
 // and who changes tables, members and counters, deletes, backs up or restores. The line says what
 // is begun, not how it ends.
 func (g *Guard) Permit(u *User, op protocol.Op, m protocol.Message, from Client) error {
-	if err := u.Permit(op, m); err != nil {
+	return new(Check).Permit(g, u, op, m, from)
+}
+
+// Permit is Guard.Permit with the catalog of the check.
+func (c *Check) Permit(g *Guard, u *User, op protocol.Op, m protocol.Message, from Client) error {
+	if err := u.permit(op, m, c); err != nil {
 		g.Refused(u, op.String(), from, err)
 		return err
 	}

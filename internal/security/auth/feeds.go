@@ -3,7 +3,6 @@ package auth
 import (
 	"context"
 	"slices"
-	"strconv"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -34,7 +33,7 @@ func (u *User) HideFeeds(ctx context.Context, l *protocol.FeedList, catalog func
 	for i := range l.Feeds {
 		f := &l.Feeds[i]
 		roles := u.Roles
-		if !u.hasTable(f.Table, c.Tables) {
+		if len(u.Tables) > 0 && (f.Table == "" || !c.HasTable(u.Tables, f.Table)) {
 			roles = 0
 		}
 		if roles&(protocol.RoleRead|protocol.RolePeer) == 0 {
@@ -46,11 +45,4 @@ func (u *User) HideFeeds(ctx context.Context, l *protocol.FeedList, catalog func
 		}
 	}
 	return nil
-}
-
-// hasTable reports whether the user's tables include the one with this name.
-func (u *User) hasTable(name string, tables []*protocol.Table) bool {
-	return len(u.Tables) == 0 || slices.Contains(u.Tables, name) || slices.ContainsFunc(tables, func(t *protocol.Table) bool {
-		return t.Name == name && slices.Contains(u.Tables, strconv.FormatUint(uint64(t.Number), 10))
-	})
 }

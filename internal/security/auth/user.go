@@ -12,7 +12,7 @@ import (
 type User struct {
 	Name  string
 	Roles protocol.Role
-	// Tables are those that read and write are for, as requests name them; none = all.
+	// Tables are those that read and write are for, by name or number; none = all.
 	Tables []string
 
 	secret  secret
@@ -68,14 +68,16 @@ func audited(op protocol.Op) bool {
 func ofTables(op protocol.Op) bool {
 	switch op {
 	case protocol.OpHello, protocol.OpPing, protocol.OpExecute, protocol.OpExecuteScreen, protocol.OpForget, protocol.OpSubjects, protocol.OpValues,
-		protocol.OpTables, protocol.OpResolve, protocol.OpUnwatch, protocol.OpAbort, protocol.OpStats, protocol.OpCluster, protocol.OpFeeds:
+		protocol.OpTables, protocol.OpUnwatch, protocol.OpAbort, protocol.OpStats, protocol.OpCluster, protocol.OpFeeds:
 		return false
 	}
 	return true
 }
 
 // Permit returns why a user may not ask this, or nil.
-func (u *User) Permit(op protocol.Op, m protocol.Message) error {
+func (u *User) Permit(op protocol.Op, m protocol.Message) error { return u.permit(op, m, &Check{}) }
+
+func (u *User) permit(op protocol.Op, m protocol.Message, c *Check) error {
 	o := op.Operation()
 	need := o.Roles
 	if r, ok := m.(*protocol.Remove); ok {
@@ -96,80 +98,5 @@ func (u *User) Permit(op protocol.Op, m protocol.Message) error {
 	case len(u.Tables) == 0 || !ofTables(op) || need&^(protocol.RoleRead|protocol.RoleWrite) != 0:
 		return nil
 	}
-	table, one, err := tableOf(m)
-	switch {
-	case err != nil:
-		return err
-	case !one:
-		return protocol.Errorf(protocol.CodeForbidden, "%s requires access to all tables; user %s may use only %s",
-			op, u.Name, strings.Join(u.Tables, ", "))
-	case !slices.Contains(u.Tables, table):
-		return protocol.Errorf(protocol.CodeForbidden, "user %s may not use table %.80q, only %s; refer to the table as the "+
-			"users file does",
-			u.Name, table, strings.Join(u.Tables, ", "))
-	}
-	return nil
-}
-
-var errOtherTable = protocol.Errorf(protocol.CodeForbidden, "expressions that refer to another table require access to all tables")
-
-var errSaved = protocol.Errorf(protocol.CodeForbidden, "a saved screen may refer to any table, so sending its name requires access to all "+
-	"tables; read the screen from the catalog and send its fields")
-
-// firstTable is the table of requests that name none.
-const firstTable = "1"
-
-// tableOf returns the one table that a message is about, as it names it; one is false where it may
-// be about others too.
-func tableOf(m protocol.Message) (table string, one bool, err error) {
-	switch m := m.(type) {
-	case interface {
-		Open() (protocol.Message, error)
-	}: // PREPARE and WATCH
-		q, err := m.Open()
-		if err != nil {
-			return "", false, err
-		}
-		return tableOf(q)
-	case *protocol.Get:
-		table = m.Table
-	case *protocol.Search:
-		table = m.Table
-	case protocol.Screening:
-		q := m.Question()
-		// The message's own method also covers its fields outside the screen, such as a grouping.
-		if named, ok := m.(interface{ NamesTables() bool }); !ok || named.NamesTables() {
-			return "", false, errOtherTable
-		}
-		if q.Saved != "" {
-			return "", false, errSaved
-		}
-		table = q.Table
-	case protocol.Query:
-		v := m.Asked()
-		if v == nil {
-			return "", false, nil
-		}
-		if protocol.NamesTables(m) {
-			return "", false, errOtherTable
-		}
-		table = v.Table
-	case *protocol.Put:
-		table = m.Table
-	case *protocol.FeedWrite:
-		return m.Put.Table, m.Put.Table != "" && len(m.Subjects) == 0, nil // attributes belong to all tables
-	case *protocol.Delete:
-		table = m.Table
-	case *protocol.Remove:
-		if m.Kind != protocol.RemoveReports && m.Kind != protocol.RemoveExpired {
-			return "", false, nil
-		}
-		table = m.Table
-	default:
-		return "", false, nil
-	}
-	if table == "" {
-		table = firstTable
-	}
-	return table, true, nil
+	return c.request(u, op, m)
 }

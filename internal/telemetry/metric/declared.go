@@ -24,6 +24,8 @@ var declared = []Metric{
 	{Stat: "rank_columns", Help: "Columns whose order over all subjects is cached for ranking lists."},
 	{Stat: "row_caches", Help: "Wide or large tables whose newest values are also cached in one array for reading pages."},
 	{Stat: "screen_columns_bytes", Help: "Memory used by columns cached for screens."},
+	{Stat: "cursors", Help: "Cursors that keep the pages of a result."},
+	{Stat: "cursors_bytes", Help: "Memory of those pages."},
 	{Stat: "long_queries", Help: "Long queries that compute or wait for their turn."},
 	{Stat: "query_bytes", Help: "Working memory that queries have reserved; 0 without a memory limit."},
 	{Stat: "queries_rejected", Name: "queries_rejected_total", Kind: Counter, Help: "Queries rejected by max_long_queries or the memory limit."},

@@ -46,7 +46,7 @@ var limits = []limit{
 	{"server/replica/...", []string{"protocol", "server/archive", "server/disk", "internal/..."}, "the log orders writes for any state machine"},
 	{"server/state/...", []string{"protocol", "server/engine", "server/store"}, "the state machine works with any log"},
 	{"server/backup", []string{"protocol", "server/archive", "server/store"}, "a backup consists of a store's files"},
-	{"internal/query/expr/...", []string{"internal/data/times"}, "expressions know values, not tables or reports"},
+	{"internal/query/expr/...", []string{"internal/data/times", "internal/data/jsonscan"}, "expressions know values, not tables or reports"},
 	{"cmd/internal/daemon/...", []string{"conf", "gateway", "httpcompat", "protocol", "server/...", "internal/..."}, "nodes and gateways link no commands"},
 	{"internal/test/oracle/...", []string{"protocol"}, "the oracle is written from the docs alone, so that it can check the engine"},
 }

@@ -191,6 +191,15 @@ type running struct {
 
 // open opens a node and its ports, and registers it if it belongs to a cluster.
 func open(o server.Options, c *conf.Config, m *membership.Membership, p *ports) (_ *running, err error) {
+	token := ""
+	if m != nil {
+		if token, err = daemon.Token(c); err != nil {
+			return nil, err
+		}
+		if o.Cluster != nil {
+			o.Cluster.Token, o.Cluster.NativeDial = token, p.dialer.DialContext
+		}
+	}
 	node, err := server.Open(o)
 	if err != nil {
 		return nil, err
@@ -203,10 +212,6 @@ func open(o server.Options, c *conf.Config, m *membership.Membership, p *ports) 
 		}
 	}()
 	if m != nil {
-		token, err := daemon.Token(c)
-		if err != nil {
-			return nil, err
-		}
 		if r.forwarder, err = nodehttp.OpenForwarder(node, token, p.dialer.DialContext, o.TLS, o.Logger); err != nil {
 			return nil, err
 		}

@@ -16,7 +16,11 @@ func (r row) ahead(s span) row {
 // after returns the report a span after the current one, or nil.
 func (r row) after(s span) *Report {
 	if s.unit != "d" {
-		return r.before(s.times(-1))
+		later := r.before(s.times(-1))
+		if s.unit == "w" && later != nil && later.Day == r.report.Day {
+			return nil
+		}
+		return later
 	}
 	var days []int
 	for _, report := range slices.Backward(r.history) {

@@ -188,8 +188,10 @@ func (w *World) misfit(t *term) string {
 		if kind := w.Tables[clock][x.text]; x.what != "name" || cadence != Quarterly || kind != "ytd" && kind != "flow" {
 			return "expected a flow or ytd indicator of a quarterly table"
 		}
-	case t.span.unit == "d" && !t.last && (cadence != Daily || t.what == "cagr"):
-		return "a span in days"
+	case (t.span.unit == "d" || t.span.unit == "w") && !t.last && (cadence != Daily || t.what == "cagr"):
+		return "a span in days or weeks"
+	case t.every.n > 0 && (t.span.unit == "w") != (t.every.unit == "w"):
+		return "weeks are mixed with another unit"
 	case t.every.n > 0 && ((t.span.unit == "d") != (t.every.unit == "d") || t.span.length()%t.every.length() != 0):
 		return "every does not divide the span"
 	case cadence == Quarterly && step.months()%3 != 0:

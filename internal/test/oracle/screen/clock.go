@@ -251,7 +251,7 @@ func (s span) months() int { return s.n * map[string]int{"m": 1, "q": 3, "y": 12
 
 // length returns a number by which spans of like units compare.
 func (s span) length() int {
-	if s.unit == "d" {
+	if s.unit == "d" || s.unit == "w" {
 		return s.n
 	}
 	return s.months()
@@ -263,6 +263,9 @@ func (s span) times(k int) span { return span{s.n * k, s.unit} }
 func (s span) before(day int) int {
 	if s.unit == "d" {
 		return day - s.n
+	}
+	if s.unit == "w" {
+		return day - 7*s.n
 	}
 	date := dateOf(day)
 	first := time.Date(date.Year(), date.Month()-time.Month(s.months()), 1, 0, 0, 0, 0, time.UTC)

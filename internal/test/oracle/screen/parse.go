@@ -30,7 +30,7 @@ var words = regexp.MustCompile(`^(?:[ \t\r\n]+|[0-9]+(?:\.[0-9]+)?(?:[eE][+-]?[0
 	`|[\pL_][\pL\p{Nd}_]*|\|\||&&|==|!=|<>|<=|>=|[-!=<>+*/^(),.])`)
 
 var (
-	spanForm   = regexp.MustCompile(`^([0-9]+)([dmqy])$`)
+	spanForm   = regexp.MustCompile(`^([0-9]+)([dwmqy])$`)
 	numberForm = regexp.MustCompile(`^[0-9]+(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?%?$`)
 	nameForm   = regexp.MustCompile(`^[\pL_]`)
 	keywords   = strings.Fields("or and not in between is missing has contains starts_with ends_with within by asc desc")
@@ -286,5 +286,5 @@ func parseSpan(word string) (s span, ok bool) {
 	}
 	n, err := strconv.Atoi(parts[1])
 	s = span{n, parts[2]}
-	return s, err == nil && n <= 36525 && s.months() <= 1200
+	return s, err == nil && n <= 36525 && s.months() <= 1200 && (s.unit != "w" || 7*n <= 36525)
 }

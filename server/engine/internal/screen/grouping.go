@@ -20,11 +20,15 @@ type grouping struct {
 }
 
 // compileGrouping compiles the expression whose values are the groups.
-func compileGrouping(by string, names screenCatalog) (*grouping, error) {
-	if by == "" {
+func compileGrouping(q *protocol.Groups, names screenCatalog) (*grouping, error) {
+	if q.By == "" {
 		return nil, validate.BadRequest(`by: an expression is required, such as tag("industry"), category or ntile(pe, 5)`)
 	}
-	tree, err := expr.Parse(by)
+	params, err := paramsOf(&q.Screen)
+	if err != nil {
+		return nil, err
+	}
+	tree, err := expr.Bind(q.By, params)
 	if err != nil {
 		return nil, atExpression("by", err)
 	}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -64,7 +65,7 @@ var freshCondition = datedFrom(0)
 func parseAge(text string) (expr.Span, error) {
 	const maxYears = 100
 	last := len(text) - 1
-	limit := map[byte]uint64{'d': 36_525, 'm': 12 * maxYears, 'q': 4 * maxYears, 'y': maxYears}[text[last]]
+	limit := uint64(lex.MaxSpan(text[last]))
 	n, err := strconv.ParseUint(text[:last], 10, 32)
 	if err != nil || limit == 0 || n > limit {
 		return expr.Span{}, validate.BadRequest("fresh: found %.40q, expected a span of at most %d years, such as 200d, 6m, 2q or 1y", text, maxYears)
@@ -87,7 +88,7 @@ func (s *Session) compileOptions(q *protocol.Screen, names screenCatalog) (err e
 	}
 	var own, ofColumns []expr.Constant
 	if q.Among != "" {
-		condition := protocol.Screen{Where: q.Among}
+		condition := protocol.Screen{Where: q.Among, Params: q.Params}
 		if !s.grouped {
 			condition.Columns = q.Columns
 		}

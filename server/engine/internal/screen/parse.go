@@ -56,7 +56,7 @@ func (e *expressions) shown() []expr.Constant {
 
 // scan finds the shape of a screen's expressions. Where it returns an error parse or compile mostly
 // has a better one.
-func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool) error {
+func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool) (err error) {
 	e.where, e.grouped, e.sorts = q.Where != "", grouped, e.sorts[:0]
 	for i := range q.Sort {
 		order := q.Sort[i].Order
@@ -73,6 +73,9 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool
 		flags |= 2
 	}
 	s.Reset()
+	if s.Params, err = paramsOf(q); err != nil {
+		return err
+	}
 	s.AddNumber(names.own)
 	s.AddNumber(flags)
 	if e.where {
@@ -92,7 +95,9 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool
 		c := &q.Columns[i]
 		s.AddName(c.As)
 		if c.As == "" { // a name, and so without constants
-			s.AddName(c.Of)
+			if s.AddName(c.Of); strings.Contains(c.Of, "$") { // as in tag($kind)
+				s.AddName(string(q.Params))
+			}
 		} else if err := s.Add(c.Of); err != nil {
 			return atExpression(nameOfColumn(c), err)
 		}
@@ -103,22 +108,26 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool
 // parse parses all expressions of a screen that was scanned.
 func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
 	e.picks, e.shows = e.picks[:0], e.shows[:0]
+	params, err := paramsOf(q)
+	if err != nil {
+		return err
+	}
 	if e.where {
-		tree, err := expr.Parse(q.Where)
+		tree, err := expr.Bind(q.Where, params)
 		if err != nil {
 			return atExpression("where", err)
 		}
 		e.picks = append(e.picks, expr.Item{Tree: tree, Where: true})
 	}
 	for i := range q.Sort {
-		tree, err := expr.Parse(q.Sort[i].Of)
+		tree, err := expr.Bind(q.Sort[i].Of, params)
 		if err != nil {
 			return atExpression(nameOfKey(i), err)
 		}
-		e.picks = append(e.picks, expr.Item{Tree: tree})
+		e.picks = append(e.picks, expr.Item{Tree: tree, Key: true})
 	}
 	for i := range q.Columns {
-		item, err := parseColumn(&q.Columns[i], names)
+		item, err := parseColumn(&q.Columns[i], names, params)
 		if err != nil {
 			return atExpression(nameOfColumn(&q.Columns[i]), err)
 		}
@@ -138,13 +147,13 @@ func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
 }
 
 // parseColumn parses a column. One that has no name of its own is a name, mostly of an indicator.
-func parseColumn(c *protocol.ScreenColumn, names screenCatalog) (expr.Item, error) {
+func parseColumn(c *protocol.ScreenColumn, names screenCatalog, params expr.Params) (expr.Item, error) {
 	if c.As == "" {
 		if _, ok := names.Indicator(names.own, c.Of); ok {
 			return expr.Item{Tree: expr.IndicatorTree(c.Of)}, nil
 		}
 	}
-	tree, err := expr.Parse(c.Of)
+	tree, err := expr.Bind(c.Of, params)
 	if err == nil && c.As == "" && !tree.IsName() {
 		err = errors.New(`found an expression, expected a name; give the expression a name: {"as": "margin", "of": "net_profit / revenue"}`)
 	}
@@ -198,7 +207,7 @@ func (e *expressions) groupOf(top *protocol.TopPer, names screenCatalog) (*expr.
 	case top.Limit < 1 || top.Limit > protocol.MaxLimit:
 		return nil, validate.BadRequest("top_per.limit: found %d, expected 1 to %d", top.Limit, protocol.MaxLimit)
 	}
-	key, err := expr.ParseGroup(names, top.By)
+	key, err := expr.ParseGroup(names, top.By, e.shape.Params)
 	if err != nil {
 		return nil, atExpression("top_per.by", err)
 	}
@@ -314,7 +323,7 @@ func (e *expressions) compile(names screenCatalog) (*screenProgram, error) {
 	p.bytes = p.picks.Bytes() + p.shows.Bytes()
 	for i := range e.sorts {
 		typ := p.typeOfKey(e, i)
-		if typ == expr.Set || typ == expr.Condition {
+		if typ == expr.Condition {
 			return nil, validate.BadRequest("%s: found %s, expected a number, a text or a date", nameOfKey(i), typ)
 		}
 	}

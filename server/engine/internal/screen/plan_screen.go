@@ -94,6 +94,11 @@ func (p Plan) Execute(prepared *Prepared, c *protocol.ScreenChange, done *int, r
 	if c.Whose > protocol.UniverseOfToday {
 		return validate.BadRequest("universe_at: found %d, expected 0 to %d", c.Whose, protocol.UniverseOfToday)
 	}
+	if c.Params != "" {
+		if err := CheckParams(new(c.Screen(prepared.Query))); err != nil {
+			return err
+		}
+	}
 	if len(c.Dates) > 0 {
 		q := c.Backtest(prepared.Query)
 		return p.Backtest(&q, done, r, each)

@@ -36,7 +36,7 @@ type execution struct {
 
 // program returns the program of a screen, and leaves its constants in s.expressions.
 func (s *Session) program(q *protocol.Screen, names screenCatalog) (*screenProgram, error) {
-	if s.executed.Prepared == nil {
+	if s.executed.Prepared == nil || q.Params != "" { // the types of parameters may differ each time
 		return s.service.programs.of(q, names, &s.expressions, false)
 	}
 	p, e := s.executed.Prepared, &s.expressions
@@ -68,6 +68,7 @@ func replaceConstants(c *protocol.ScreenChange, first, rest []expr.Constant) err
 			one = &rest[i-len(first)]
 		}
 		switch {
+		case one.Bound:
 		case one.Text != "": // no literal is empty
 			if texts < len(c.Texts) && c.Texts[texts] != "" {
 				one.Text = c.Texts[texts]

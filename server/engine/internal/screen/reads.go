@@ -26,14 +26,14 @@ func (s *Session) Reads(asked protocol.Screening) (reads model.Reads, err error)
 		}
 	}
 	if add(q, grouped); q.Among != "" && grouped {
-		add(&protocol.Screen{Where: q.Among}, false)
+		add(&protocol.Screen{Where: q.Among, Params: q.Params}, false)
 	} else if q.Among != "" {
-		add(&protocol.Screen{Where: q.Among, Columns: q.Columns}, false)
+		add(&protocol.Screen{Where: q.Among, Columns: q.Columns, Params: q.Params}, false)
 	}
 	if err != nil || !grouped {
 		return reads, err
 	}
-	g, err := compileGrouping(groups.By, names)
+	g, err := compileGrouping(groups, names)
 	if err == nil {
 		reads.Add(&g.reads)
 	}

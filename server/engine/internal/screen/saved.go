@@ -15,7 +15,7 @@ func CheckSaved(rt *model.Root, slot int, q *protocol.Screen) error {
 	s.Root = rt
 	names := screenCatalog{rt, slot}
 	_, _, err := validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit)
-	if err = cmp.Or(err, validate.Instant("at", q.At), validate.Instant("known_at", q.KnownAt)); err != nil {
+	if err = cmp.Or(err, validate.Instant("at", q.At), validate.Instant("known_at", q.KnownAt), CheckParams(q)); err != nil {
 		return err
 	}
 	if _, err := s.resolve(q); err != nil {

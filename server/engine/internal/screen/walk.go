@@ -195,6 +195,9 @@ func (w *walker) addStart(s start) {
 	step, day := int64(w.spec.Months), dayOf(s.report.Date)
 	switch {
 	case w.spec.Reports > 0 || w.spec.Kind == expr.Dated:
+	case w.spec.Days > 0:
+		days, since := int64(w.spec.Days), day-dayOf(protocol.MinTime)
+		s.track.phase, s.slot = since%days, -since/days
 	case rules.daily:
 		month, dayOfMonth := expr.MonthAndDay(day)
 		s.track.variant, s.track.phase, s.slot = dayOfMonth, month%step, -month/step
@@ -287,6 +290,9 @@ func (w *walker) find(d *datedTable, s *start, step int) int {
 			return int(w.axis[index])
 		}
 		return pastHistory
+	}
+	if w.spec.Days > 0 {
+		return w.onOrBefore(d, s.report, w.spec.Back(dayOf(s.report.Date), step))
 	}
 	months := step * w.spec.Months
 	if w.rules(d).daily {

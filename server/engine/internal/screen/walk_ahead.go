@@ -58,7 +58,11 @@ func (w *walker) later(whole *datedTable, view int32, position int) int {
 	case w.spec.Reports > 0:
 		return w.reportsLater(whole, zero, position)
 	case w.rules(whole).daily:
-		return w.onOrBefore(whole, zero, expr.Span{N: -w.spec.Months, Unit: 'm'}.Start(dayOf(zero.Date)))
+		found := w.onOrBefore(whole, zero, w.spec.Back(dayOf(zero.Date), -1))
+		if found >= 0 && dayOf(w.of.Date(found)) == dayOf(zero.Date) { // a week is shorter than maxDaysEarlier
+			return noReport
+		}
+		return found
 	}
 	return w.inPeriod(whole, w.of, w.subject, zero, w.calendarOf(w.seen(view), w.of, w.subject, zero.Date), -w.spec.Months)
 }

@@ -85,7 +85,7 @@ func (w *walker) nextInSeries(d *datedTable, r series.Report, position int, from
 
 // beforeWindow returns the last second before the Dated window of a report.
 func (w *walker) beforeWindow(date int64) int64 {
-	return endOfDay(expr.Span{N: w.spec.Months, Unit: 'm'}.Start(dayOf(date)))
+	return endOfDay(w.spec.Back(dayOf(date), 1))
 }
 
 // walkRegular adds the steps of all rows as one run, if the reports that they need are regular:

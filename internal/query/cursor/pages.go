@@ -1,0 +1,161 @@
+package cursor
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// pager runs a query for all its pages.
+type pager struct {
+	read func(response protocol.Message) error // the query as it is now
+	emit func(page protocol.Message) error
+}
+
+// eachPage calls emit with each page of a query, and so at least once.
+func eachPage(ctx context.Context, read operation.Handler, request *protocol.Page, emit func(protocol.Message) error) error {
+	query, err := request.Open()
+	if err != nil {
+		return err
+	}
+	p := pager{emit: emit, read: func(response protocol.Message) error {
+		if err := running.From(ctx).Check(); err != nil {
+			return err
+		}
+		return read.Read(ctx, request.Op, query, response)
+	}}
+	switch q := query.(type) {
+	case *protocol.Screen:
+		if err := read.ResolveSaved(ctx, q); err != nil {
+			return err
+		}
+		return inChunks(p, &q.Offset, &q.Limit, screenPage, func(r *protocol.ScreenResult) (int, bool) { return len(r.Rows), r.Kept-max(q.Offset, 0) > len(r.Rows) })
+	case *protocol.Groups:
+		if len(q.Dates) > 0 {
+			return oneByOne(p, func(r *protocol.GroupList) bool {
+				q.Offset = offsetAfter(q.Offset, q.Limit)
+				return slices.ContainsFunc(r.Dates, func(d protocol.GroupDate) bool { return d.Groups > q.Offset })
+			})
+		}
+		return inChunks(p, &q.Offset, &q.Limit, groupPage, func(r *protocol.GroupList) (int, bool) { return len(r.Names), r.Groups-max(q.Offset, 0) > len(r.Names) })
+	case *protocol.Snapshot:
+		return p.ranking(&q.View, &q.Ranking)
+	case *protocol.SelectSnapshot:
+		return p.ranking(&q.View, &q.Ranking)
+	case *protocol.SelectPeriod:
+		q.With |= protocol.WithMore
+		return oneByOne(p, func(r *protocol.Result) bool {
+			q.Offset, r.With = offsetAfter(q.Offset, q.Limit), r.With|protocol.WithIDs
+			return r.With&protocol.WithMore != 0
+		})
+	case *protocol.ListSubjects:
+		return oneByOne(p, func(r *protocol.SubjectList) bool {
+			return q.Query == "" && continueAfter(&q.After, q.Limit, r.Subjects, func(s *protocol.Subject) string { return s.Key })
+		})
+	case *protocol.ListValues:
+		return oneByOne(p, func(r *protocol.ValueList) bool {
+			return continueAfter(&q.After, q.Limit, r.Values, func(v protocol.ValueCount) string { return v.Value })
+		})
+	}
+	return operation.Unsupported(request.Op)
+}
+
+// offsetAfter returns the offset of the next page, without an overflow.
+func offsetAfter(offset, limit int) int {
+	return max(offset, max(offset, 0)+protocol.PageLimit(limit, protocol.DefaultLimit, protocol.MaxLimit))
+}
+
+// continueAfter moves a list behind a page, and reports whether that was full.
+func continueAfter[T any](after *string, limit int, page []T, key func(T) string) bool {
+	if len(page) < protocol.PageLimit(limit, protocol.DefaultSearchLimit, protocol.MaxLimit) {
+		return false
+	}
+	*after = key(page[len(page)-1])
+	return true
+}
+
+type response[T any] interface {
+	*T
+	protocol.Message
+}
+
+// oneByOne runs the query for each page. advance moves it on, and reports whether a page follows.
+func oneByOne[T any, R response[T]](p pager, advance func(R) bool) (err error) {
+	for more := true; more && err == nil; {
+		r := R(new(T))
+		if err = p.read(r); err == nil {
+			more = advance(r)
+			err = p.emit(r)
+		}
+	}
+	return err
+}
+
+// inChunks runs the query for as many pages at a time as a response may have, and cuts them apart.
+// offset and limit point into the query.
+func inChunks[T any, R response[T]](p pager, offset, limit *int, cut func(r R, from, to int) R, count func(R) (rows int, more bool)) error {
+	size := protocol.PageLimit(*limit, protocol.DefaultLimit, protocol.MaxLimit)
+	for pages := max(protocol.MaxLimit/size, 1); ; {
+		r := R(new(T))
+		*limit = pages * size
+		err := p.read(r)
+		if errors.Is(err, protocol.ErrTooLarge) && pages > 1 {
+			pages /= 2
+			continue
+		}
+		rows, more := count(r)
+		for from := 0; err == nil && from < max(rows, 1); from += size {
+			err = p.emit(cut(r, from, min(from+size, rows)))
+		}
+		if err != nil || !more {
+			return err
+		}
+		*offset = max(*offset, 0) + rows
+	}
+}
+
+func (p pager) ranking(v *protocol.View, k *protocol.Ranking) error {
+	v.With = v.With&^protocol.WithNumbers | protocol.WithMore
+	return inChunks(p, &k.Offset, &k.Limit, rankingPage, func(r *protocol.Result) (int, bool) { return r.Rows(), r.With&protocol.WithMore != 0 })
+}
+
+// part returns some rows of a column, which is empty if the result does not use it.
+func part[T any](column []T, from, to int) []T {
+	return column[min(from, len(column)):min(to, len(column))]
+}
+
+func columnsPart(all []protocol.ScreenValues, from, to int) (columns []protocol.ScreenValues) {
+	for _, c := range all {
+		c.Numbers, c.Texts, c.Sets = part(c.Numbers, from, to), part(c.Texts, from, to), part(c.Sets, from, to)
+		columns = append(columns, c)
+	}
+	return columns
+}
+
+func screenPage(r *protocol.ScreenResult, from, to int) *protocol.ScreenResult {
+	page := *r
+	page.Rows, page.Columns = r.Rows[from:to], columnsPart(r.Columns, from, to)
+	return &page
+}
+
+func groupPage(r *protocol.GroupList, from, to int) *protocol.GroupList {
+	page := *r
+	page.Names, page.Columns = r.Names[from:to], columnsPart(r.Columns, from, to)
+	return &page
+}
+
+func rankingPage(r *protocol.Result, from, to int) *protocol.Result {
+	page := &protocol.Result{Applied: r.Applied, With: r.With | protocol.WithIDs, IDs: r.IDs, Subjects: r.Subjects[from:to],
+		Heads: part(r.Heads, from, to), Notices: r.Notices}
+	if to < r.Rows() {
+		page.With |= protocol.WithMore
+	}
+	for c := range r.IDs {
+		page.Values = append(page.Values, r.Column(c)[from:to]...)
+	}
+	return page
+}
