@@ -115,7 +115,13 @@ func (p *permitted) permit(op protocol.Op, m protocol.Message) error {
 	if u.Free()>>op&1 != 0 {
 		return nil
 	}
-	return p.x.h.options.Guard.Permit(u, op, m, p.x.client())
+	check := auth.Check{Catalog: func() (*protocol.Catalog, error) {
+		ctx, cancel := p.x.querying()
+		defer cancel()
+		c := new(protocol.Catalog)
+		return c, p.x.h.backend.Catalog(ctx, c)
+	}}
+	return check.Permit(p.x.h.options.Guard, u, op, m, p.x.client())
 }
 
 // forUser returns the context of a call that a node which is asked for it notes in its audit log.
@@ -135,8 +141,8 @@ func (e *exchange) call(ctx context.Context, c operation.Call) (uint64, error) {
 		}
 	}
 	applied, err := callBackend(ctx, e.h.backend, c)
-	if l, ok := c.Response.(*protocol.FeedList); ok && err == nil {
-		err = u.HideFeeds(ctx, l, e.h.backend.Catalog)
+	if err == nil && auth.Hides(c.Op) {
+		err = u.Hide(ctx, c.Response, e.h.backend.Catalog)
 	}
 	return applied, err
 }

@@ -1,6 +1,9 @@
 package httpcompat
 
-import "github.com/kamaitachi/kamaitachi/protocol"
+import (
+	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
 
 // Answers answers what gateways pass on (Forwarder.Pass): the body of a query's JSON endpoint,
 // with the data that the endpoint shows. It answers what event loops can, and leaves everything
@@ -27,6 +30,7 @@ const maxPassedRows = 200
 func (h *Handler) NewAnswers(q Querier, c ReplyCache) *Answers {
 	a := &Answers{x: h.exchanges.New().(*exchange), querier: q}
 	a.x.replies = c
+	a.x.decoder.SetMode(decode.Mode{})
 	for _, e := range h.endpoints {
 		if e.query != nil {
 			a.endpoints[e.op] = e

@@ -166,8 +166,8 @@ type Check struct {
 	Minor bool
 }
 
-// StatNames are the figures that Stats must have (http-api.md; docs/semantics.md, rule 24). It may
-// have others. /kamaitachi/api/data/v1/stats shows the first ones under other names too.
+// StatNames are the figures that Stats must have (http-monitoring.md; docs/semantics.md, rule 24).
+// It may have others. /kamaitachi/api/data/v1/stats shows the first ones under other names too.
 var StatNames = []string{
 	statSubjects, statReports, statHitRate, statHits, statMisses, statEntries, statMaxBytes,
 	"cache_bytes", "total_requests", "uptime_seconds", "role", "applied_index",

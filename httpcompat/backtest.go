@@ -53,9 +53,9 @@ func (e *exchange) backtest(q *protocol.Backtest) error {
 	}
 	ctx, cancel := e.querying()
 	defer cancel()
-	m := &moreDates{h: e.h, backend: e.backend(), q: *q}
+	m := &moreDates{h: e.h, backend: e.backend(), q: *q, v2: e.isV2()}
 	e.out = append(e.out, `"data":[`...)
-	pieces := connOf(e.http) != nil && e.http.Request.Header.IsHTTP11() // older clients know no chunks
+	pieces := connOf(e.http) != nil
 	for len(m.q.Dates) > 0 {
 		var err error
 		if e.out, err = m.appendPiece(ctx, e.out); err != nil {
@@ -120,6 +120,7 @@ type moreDates struct {
 	// query there. It is nil if a worker computes them, which must not wait for the client.
 	pass func(text []byte) error
 
+	v2        bool
 	truncated bool // the limit -1 cuts a date
 }
 
@@ -233,16 +234,21 @@ func (m *moreDates) advance() bool {
 	if full := m.h.room(len(text)); full != nil {
 		text, err = nil, full
 	}
-	if err != nil {
-		text = append(render.AppendField(append(text, ','), `{"error":`, m.errorText(err)), '}')
-	}
-	if m.over = err != nil || len(m.q.Dates) == 0; m.over {
+	switch m.over = err != nil || len(m.q.Dates) == 0; {
+	case err != nil && m.v2:
+		text = append(render.AppendProblem(append(text, `],"error":{`...), statusOf(protocol.AsError(err).Code), m.errorText(err)), "}}"...)
+	case err != nil:
+		text = append(render.AppendField(append(text, ','), `{"error":`, m.errorText(err)), "}]}"...)
+	case m.over:
 		text = append(text, "]}"...)
 	}
 	m.text = text
 	m.conn.holdPiece(len(text))
 	return true
 }
+
+// Close implements bodyStream.
+func (*moreDates) Close() error { return nil }
 
 // errorText returns what a client is told of an error.
 func (m *moreDates) errorText(err error) string {

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/valyala/fasthttp"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Browsers says what pages in browsers may do. A page of another site can send requests from the
@@ -47,7 +49,10 @@ func (e *exchange) anotherSite() (code int, why string) {
 }
 
 // changes reports whether the endpoint may change anything.
-func (r *route) changes() bool { return r.method != fasthttp.MethodGet && r.query == nil }
+func (r *route) changes() bool {
+	reads := r.query != nil || r.mode.V2 && (r.showsData() || r.op == protocol.OpWatch)
+	return r.method != fasthttp.MethodGet && !reads
+}
 
 // knows reports whether a host is one by which the server is known. A request without one comes
 // from no browser.
@@ -106,9 +111,9 @@ func sameSite(origin, host []byte) bool {
 // The request headers that the server reads, and the response headers that it sets, beyond those
 // that browsers always permit. Tracing libraries send tracestate together with traceparent.
 const (
-	allowedHeaders = "Accept, Authorization, Content-Type, Last-Event-ID, X-Request-Id, X-Kamaitachi-Log, traceparent, tracestate"
+	allowedHeaders = "Accept, Authorization, Content-Type, If-None-Match, Last-Event-ID, X-Request-Id, X-Kamaitachi-Log, traceparent, tracestate"
 	exposedHeaders = "X-Request-Id, X-Kamaitachi-Applied, Kamaitachi-Ignored, Kamaitachi-Did-You-Mean, Kamaitachi-Truncated, " +
-		"Kamaitachi-Notices, Retry-After, Content-Disposition, WWW-Authenticate, Allow"
+		"Kamaitachi-Notices, Kamaitachi-Next, ETag, Retry-After, Content-Disposition, WWW-Authenticate, Allow"
 )
 
 // allowOrigin lets pages of an origin read the answer.

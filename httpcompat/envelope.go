@@ -18,6 +18,8 @@ const (
 	statusA                    // dataA without data
 	screenA                    // dataA with counts beside data, which the endpoint appends too
 	dataB                      // {"code":200,"message":"success","data":...}
+	dataV2                     // {"data":...}; errors by RFC 9457
+	fieldsV2                   // dataV2, whose fields the endpoint appends
 )
 
 // opening has the bytes before a successful answer.
@@ -28,13 +30,20 @@ var opening = [...]string{
 	statusA:    `{"status_code":0,"status_msg":"success"`,
 	screenA:    `{"status_code":0,"status_msg":"success",`,
 	dataB:      `{"code":200,"message":"success","data":`,
+	dataV2:     `{"data":`,
+	fieldsV2:   `{`,
 }
 
 // isA reports whether the envelope is a form of A.
 func (e envelope) isA() bool { return e == dataA || e == selectionA || e == statusA || e == screenA }
 
+func (e envelope) isV2() bool { return e >= dataV2 }
+
 // appendError appends an answer without data.
 func (e envelope) appendError(dst []byte, code int, message string) []byte {
+	if e.isV2() {
+		return append(render.AppendProblem(append(dst, '{'), code, message), '}')
+	}
 	if !e.isA() {
 		dst = strconv.AppendInt(append(dst, `{"code":`...), int64(code), 10)
 		return append(render.AppendText(append(dst, `,"message":`...), message), `,"data":null}`...)
@@ -74,6 +83,8 @@ func statusOf(code protocol.Code) int {
 		return 403
 	case protocol.CodeNotFound:
 		return 404
+	case protocol.CodeExpired:
+		return 410
 	case protocol.CodeTooLarge:
 		return 413
 	case protocol.CodeOverloaded, protocol.CodeDeadline, protocol.CodeNotMaster, protocol.CodeUnavailable:

@@ -2,18 +2,13 @@ package httpcompat
 
 import (
 	"context"
-	"errors"
 	"io"
-	"strconv"
+	"slices"
 	"sync"
 	"time"
 
-	"github.com/valyala/fasthttp"
-
-	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 const (
@@ -25,20 +20,45 @@ const (
 	maxKeptEvent = 4 << 10
 )
 
-// eventStream is the body of a watch. It takes the next event only when the client has taken the
-// last one, so events coalesce while a write blocks.
+// eventStream is the body of one or more watches. It takes the next event only when the client has
+// taken the last one, so events coalesce while a write blocks.
 type eventStream struct {
-	h       *Handler
-	conn    *conn          // nil = deadlines are not ours
-	user    *auth.User     // nil = the server has no users
-	watcher *watch.Watcher // nil = the watch did not begin
-	text    []byte         // that was not taken yet
-	over    bool           // text ends the stream
+	h         *Handler
+	conn      *conn          // nil = deadlines are not ours
+	user      *auth.User     // nil = the server has no users
+	watches   []*streamWatch // that are open
+	turn      int
+	ready     chan struct{} // one of them may have an event
+	v2        bool
+	heartbeat time.Duration
+	index     uint64 // the highest of all events
+	text      []byte // that was not taken yet
+	over      bool   // text ends the stream
 
 	deadline sync.Mutex // a write must not extend the deadline that a drain has set
 }
 
-var _ fasthttp.BodyWriterTo = (*eventStream)(nil)
+// streamWatch is one watch of a stream.
+type streamWatch struct {
+	id      string
+	request watch.Request
+	watcher *watch.Watcher
+	first   watch.Update // until it is sent
+	err     error        // why it did not open
+}
+
+func (s *streamWatch) next() (u watch.Update, err error) {
+	if u, s.first = s.first, u; u.Event != nil || s.err != nil {
+		return u, s.err
+	}
+	return s.watcher.Next()
+}
+
+func (s *streamWatch) close() {
+	if s.watcher != nil {
+		s.watcher.Close()
+	}
+}
 
 // prepareStreams sets up what ends the streams of a new handler: a drain, and a revoked user.
 func (h *Handler) prepareStreams() {
@@ -48,34 +68,6 @@ func (h *Handler) prepareStreams() {
 	}
 }
 
-func digestText(u watch.Update) string { return strconv.FormatUint(u.Digest(), 16) }
-
-// append appends an event. Its id has the index and the digest of the resulting page.
-func (e *eventStream) append(u watch.Update) {
-	t := append(append(e.text, "event: "...), u.Kind().String()...)
-	t = strconv.AppendUint(append(t, "\nid: "...), u.Index, 10)
-	t = append(append(t, '-'), digestText(u)...)
-	t = strconv.AppendUint(append(t, "\ndata: {\"applied_index\":"...), u.Index, 10)
-	e.text = append(append(t, u.Encoded(watch.JSON, render.AppendWatchEvent)...), "}\n\n"...)
-}
-
-// end appends the last event, which says why the watch ends and whether to reconnect.
-func (e *eventStream) end(err error) {
-	known := protocol.AsError(err)
-	status, message := statusOf(known.Code), known.Error()
-	if known.Code == protocol.CodeInternal {
-		e.h.lines.Warn("watch", "a watch failed", "error", err)
-		message = "internal error; see the server log"
-	}
-	retry := status == fasthttp.StatusServiceUnavailable || errors.Is(err, protocol.ErrUnauthenticated)
-	t := append(e.text, "event: end\n"...)
-	if !retry {
-		t = append(t, "id: "+endedID+"\n"...)
-	}
-	t = render.AppendField(render.AppendInteger(t, `data: {"status_code":`, int64(status)), `,"status_msg":`, message)
-	e.text, e.over = append(strconv.AppendBool(append(t, `,"retry":`...), retry), "}\n\n"...), true
-}
-
 // advance waits for the next event and appends it.
 func (e *eventStream) advance() {
 	for len(e.text) == 0 {
@@ -83,24 +75,42 @@ func (e *eventStream) advance() {
 		if e.user != nil {
 			usersChanged = e.h.usersChanged.Changed()
 		}
-		u, err := e.watcher.Next()
 		switch {
 		case e.user != nil && e.user.Revoked():
 			e.end(auth.ErrRevoked)
 		case e.h.streams.Err() != nil:
 			e.end(watch.ErrClosed)
-		case err != nil:
-			e.end(err)
-		case u.Event != nil:
-			e.append(u)
-		default:
+		case !e.collect():
 			select {
-			case <-e.watcher.Ready():
+			case <-e.ready:
 			case <-usersChanged:
 			case <-e.h.streams.Done():
 			}
 		}
 	}
+}
+
+// collect appends the events that are due, up to a piece, and reports whether there were any. The
+// watches take turns.
+func (e *eventStream) collect() bool {
+	for left := len(e.watches); left > 0 && len(e.text) < pieceBytes && !e.over; left-- {
+		w := e.watches[e.turn%len(e.watches)]
+		switch u, err := w.next(); {
+		case err != nil:
+			w.close()
+			e.turn %= len(e.watches)
+			e.watches = slices.Delete(e.watches, e.turn, e.turn+1)
+			e.fail(w, err)
+			continue
+		case u.Event == nil:
+		case e.v2:
+			e.appendV2(w, u)
+		default:
+			e.appendV1(u)
+		}
+		e.turn++
+	}
+	return len(e.text) > 0
 }
 
 // SupportsBodyWriteTo implements fasthttp.BodyWriterTo.
@@ -158,10 +168,10 @@ func (e *eventStream) Read(b []byte) (n int, err error) {
 	return n, nil
 }
 
-// Close ends the watch.
+// Close ends the watches.
 func (e *eventStream) Close() error {
-	if e.watcher != nil {
-		e.watcher.Close()
+	for _, w := range e.watches {
+		w.close()
 	}
 	return nil
 }

@@ -32,8 +32,12 @@ func (e *exchange) groups() error {
 	if err := e.decoder.Groups(e.http.PostBody(), &q); err != nil {
 		return err
 	}
+	if err := e.checkDates(len(q.Dates) > 0); err != nil {
+		return err
+	}
 	var r protocol.GroupList
-	if err := e.fetch(protocol.OpGroups, &q, &r); err != nil {
+	next, err := e.fetchPage(protocol.OpGroups, &q, &r)
+	if err != nil {
 		return err
 	}
 	if len(q.Dates) > 0 {
@@ -45,5 +49,6 @@ func (e *exchange) groups() error {
 		e.out = render.AppendGroups(e.out, &r)
 	}
 	e.showNotices(q.Notices, r.Notices)
+	e.showNext(next)
 	return nil
 }

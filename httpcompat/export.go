@@ -23,8 +23,6 @@ import (
 
 const exportPath = "/api/v1/export"
 
-var exportTarget = []byte(exportPath)
-
 const (
 	// maxExports is the number of exports that may be under way: each holds a page in memory.
 	maxExports = 4
@@ -40,9 +38,6 @@ var exportFormats = map[string]form{"csv": formCSV, "ndjson": formNDJSON, "arrow
 // export is GET /api/v1/export: the reports of a table as a stream. Its first page is read before
 // anything is answered, so that most errors are told as those of other requests.
 func (e *exchange) export() error {
-	if !e.http.Request.Header.IsHTTP11() {
-		return protocol.Errorf(protocol.CodeBadRequest, "an export is streamed and requires HTTP/1.1")
-	}
 	form, err := e.exportForm()
 	if err != nil {
 		return err
@@ -107,6 +102,9 @@ func (e *exchange) exportOptions(described bool) (o export.Options, err error) {
 	}
 	o = export.Options{IDs: list("ids"), Subjects: list("subjects"), Topic: string(args.Peek("topic")), ReportTypes: list("report_type"),
 		Described: described}
+	if e.isV2() && args.Has("subjects") && len(o.Subjects) == 0 {
+		return o, decode.FieldError("subjects", "the list is empty, and so selects no subject")
+	}
 	for _, at := range []struct {
 		name string
 		into *protocol.Instant

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -173,21 +174,34 @@ func TestExportThatNobodyReadsIsCut(t *testing.T) {
 	}
 }
 
-func TestExportOfAnOldClientIsRefused(t *testing.T) {
-	s, _ := start(t, newModelBackend().load(t), quiet())
-	c, err := net.Dial("tcp", s.Addr().String())
-	if err != nil {
-		t.Fatal(err)
+// Without chunks, only a reset tells a part from the whole.
+func TestExportOverHTTP10(t *testing.T) {
+	b := &failingPages{modelBackend: newModelBackend().load(t)}
+	many(t, b.modelBackend, 3_000)
+	s, url := start(t, b, quiet())
+	want := send(t, "GET", url+exportPath, "").body
+	for i := range 2 * maxExports {
+		b.fails.Store(i%2 == 1)
+		c, err := net.Dial("tcp", s.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		fmt.Fprintf(c, "GET %s HTTP/1.0\r\nHost: localhost\r\n\r\n", exportPath)
+		text, err := io.ReadAll(c)
+		if c.Close(); (err != nil) != b.fails.Load() || err == nil && !strings.HasSuffix(string(text), "\r\n\r\n"+want) {
+			t.Fatalf("export %d: %.300s (%v)", i, text, err)
+		}
 	}
-	defer c.Close()
-	fmt.Fprintf(c, "GET %s HTTP/1.0\r\nHost: localhost\r\n\r\n", exportPath)
-	r, err := http.ReadResponse(bufio.NewReader(c), nil)
-	if err != nil {
-		t.Fatal(err)
+}
+
+type failingPages struct {
+	*modelBackend
+	fails atomic.Bool
+}
+
+func (f *failingPages) Subjects(ctx context.Context, q *protocol.ListSubjects, l *protocol.SubjectList) error {
+	if q.After != "" && f.fails.Load() {
+		return errNoQuorum
 	}
-	defer r.Body.Close()
-	text, err := bufio.NewReader(r.Body).ReadString('}')
-	if err != nil || !strings.Contains(text, "requires HTTP/1.1") {
-		t.Errorf("%s (%v)", text, err)
-	}
+	return f.modelBackend.Subjects(ctx, q, l)
 }

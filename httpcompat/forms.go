@@ -71,11 +71,15 @@ var (
 )
 
 // negotiate finds the form that the client wants.
-func (e *exchange) negotiate() error {
+func (e *exchange) negotiate() (err error) {
 	if !e.endpoint.showsData() {
 		return nil
 	}
 	e.vary()
+	if len(e.parameter) > 0 && e.isV2() && e.http.QueryArgs().Has("format") {
+		e.form, err = namedForm(string(e.http.QueryArgs().Peek("format")))
+		return err
+	}
 	accept := e.http.Request.Header.PeekCanonical(headerAccept)
 	if len(accept) == 0 || bytes.Equal(accept, anyType) || string(accept) == jsonType {
 		return nil

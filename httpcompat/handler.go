@@ -1,10 +1,9 @@
 package httpcompat
 
 import (
+	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -80,7 +79,7 @@ func NewHandler(b Backend, o Options) (*Handler, error) {
 		h.endpoints = append(h.endpoints, &endpoint{route: r, limiter: h.limiters[r.group], breaker: h.breakers.of(r),
 			timings: &metric.Timings{}, kind: byte(i)})
 	}
-	h.sites = newSiteMap(h.endpoints, o.Prefix)
+	h.sites = newSiteMap(withV2(h.endpoints), o.Prefix)
 	h.addPages()
 	return h, nil
 }
@@ -118,7 +117,7 @@ type exchange struct {
 	out       []byte            // the body of the answer
 	form      form              // of the answer
 	shown     bool              // the answer has rows in that form
-	stream    io.Reader         // the body of the answer instead of out; nil = it is out
+	stream    bodyStream        // the body of the answer instead of out; nil = it is out
 	catalog   *protocol.Catalog // for a form that describes indicators; nil = for none
 
 	decoder decode.Decoder
@@ -173,8 +172,11 @@ func (e *exchange) find() bool {
 		if e.page(path) {
 			return false
 		}
-		e.tell(e.h.sites.envelopeOf(path), fasthttp.StatusNotFound, fmt.Sprintf("path %.200q not found; /openapi.json lists the "+
-			"available paths", path))
+		form, prefix := e.h.sites.envelopeOf(path), "/"
+		if form.isV2() {
+			prefix = v2Prefix
+		}
+		e.tell(form, fasthttp.StatusNotFound, fmt.Sprintf("path %.200q not found; %sopenapi.json lists the available paths", path, prefix))
 		return false
 	}
 	if e.preflight(site) {
@@ -187,7 +189,11 @@ func (e *exchange) find() bool {
 			fmt.Sprintf("%.20q is not allowed here; allowed: %s", e.http.Method(), site.allow))
 		return false
 	}
+	if found.paged != nil && bytes.Contains(e.http.PostBody(), cursorKey) {
+		found = found.paged
+	}
 	e.endpoint, e.parameter = found, parameter
+	e.decoder.SetMode(found.mode)
 	if code, why := e.anotherSite(); code != 0 {
 		e.tell(found.envelope, code, why)
 		return false
@@ -269,65 +275,9 @@ func (e *exchange) settle(err error) {
 	}
 	if err != nil {
 		e.fail(err)
+	} else {
+		e.compress()
 	}
-}
-
-// fail replaces the answer by an error.
-func (e *exchange) fail(err error) {
-	e.header().SetContentType(jsonType)
-	if errors.Is(err, ErrCircuitOpen) {
-		e.header().Set("Retry-After", "1")
-		e.tell(dataB, fasthttp.StatusServiceUnavailable, "Service Unavailable - Circuit breaker is open")
-		return
-	}
-	if _, ok := errors.AsType[notAcceptable](err); ok {
-		e.tell(e.endpoint.envelope, fasthttp.StatusNotAcceptable, err.Error())
-		return
-	}
-	if errors.Is(err, context.DeadlineExceeded) && e.endpoint.showsData() {
-		err = protocol.Errorf(protocol.CodeDeadline, "%v", err)
-	}
-	var known *protocol.Error
-	if !errors.As(err, &known) {
-		e.fault(slog.String("error", err.Error()))
-		return
-	}
-	code := statusOf(known.Code)
-	e.excused = known.Code == protocol.CodeOverloaded || known.Code == protocol.CodeDeadline || known.Detail == protocol.ShardUnavailable
-	if code == fasthttp.StatusInternalServerError {
-		e.h.options.Logger.Error("request failed", e.attributes(slog.String("error", err.Error()))...)
-	}
-	if code == fasthttp.StatusServiceUnavailable {
-		e.header().Set("Retry-After", "1")
-	}
-	e.tell(e.endpoint.envelope, code, protocol.AsError(err).Error())
-	e.http.SetStatusCode(e.endpoint.envelope.httpStatus(code))
-}
-
-// fault logs an internal error and answers with 500, without its text.
-func (e *exchange) fault(what ...any) {
-	e.h.options.Logger.Error("request failed", e.attributes(what...)...)
-	e.internal(underID + string(e.id))
-}
-
-// underID begins the message of an answer whose error is only in the log.
-const underID = "see the server log for request id "
-
-// internal answers with 500.
-func (e *exchange) internal(more string) {
-	form := dataB
-	if e.endpoint != nil {
-		form = e.endpoint.envelope
-	}
-	e.tell(form, fasthttp.StatusInternalServerError, "internal error; "+more)
-	e.http.SetStatusCode(form.httpStatus(e.code))
-}
-
-// tell replaces the answer by one without data. The code is also the HTTP status.
-func (e *exchange) tell(form envelope, code int, message string) {
-	e.code, e.loop.data = code, nil
-	e.out = form.appendError(e.out[:0], code, message)
-	e.http.SetStatusCode(code)
 }
 
 // attributes returns the log attributes of the request.
@@ -361,7 +311,7 @@ func (e *exchange) panicked(p any) {
 func (e *exchange) complete() {
 	e.header()
 	if e.stream != nil {
-		e.http.Response.SetBodyStream(e.stream, -1)
+		e.sendStream()
 	} else {
 		e.pass()
 	}

@@ -66,12 +66,17 @@ func rankings(b testing.TB) (*Handler, [][]byte) {
 	return h, bodies
 }
 
-// BenchmarkHandlerSnapshot answers rankings through Handler.Serve.
+// BenchmarkHandlerSnapshot answers rankings through Handler.Serve, on both routes.
 func BenchmarkHandlerSnapshot(b *testing.B) {
+	b.Run("v1", func(b *testing.B) { serveRankings(b, "/kamaitachi/api/data/v1/snapshot", `{"status_code":0`) })
+	b.Run("v2", func(b *testing.B) { serveRankings(b, "/api/v2/snapshot", `{"data":[{`) })
+}
+
+func serveRankings(b *testing.B, path, prefix string) {
 	h, bodies := rankings(b)
 	var c fasthttp.RequestCtx
 	c.Request.Header.SetMethod("POST")
-	c.Request.SetRequestURI("/kamaitachi/api/data/v1/snapshot")
+	c.Request.SetRequestURI(path)
 	serve := func(i int) {
 		c.Request.SetBodyRaw(bodies[i%len(bodies)])
 		h.Serve(&c)
@@ -79,7 +84,7 @@ func BenchmarkHandlerSnapshot(b *testing.B) {
 	for i := range 3 * len(bodies) {
 		serve(i)
 	}
-	if !bytes.HasPrefix(c.Response.Body(), []byte(`{"status_code":0`)) {
+	if !bytes.HasPrefix(c.Response.Body(), []byte(prefix)) {
 		b.Fatalf("%s", c.Response.Body())
 	}
 	b.ReportAllocs()

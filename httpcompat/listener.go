@@ -80,6 +80,7 @@ type conn struct {
 	answer    []byte // a long answer that is being written, whose memory is used again
 	piece     int    // bytes of a stream that are in memory until the client has taken them
 	peek      requestLinePeek
+	stream    io.Closer // of a response in HTTP/1.0
 }
 
 // RemoteAddr returns the client's address; it is never nil.
@@ -157,6 +158,9 @@ func (c *conn) holdPiece(bytes int) {
 // input: closing with unread bytes would reset the connection, and a client that has not read the
 // answer yet would lose it.
 func (c *conn) Close() error {
+	if c.stream != nil {
+		defer c.stream.Close()
+	}
 	if w, ok := c.Conn.(interface{ CloseWrite() error }); c.listener.forget(c) && ok && w.CloseWrite() == nil {
 		if c.Conn.SetReadDeadline(time.Now().Add(lingerTime)) == nil {
 			_, _ = io.CopyN(io.Discard, c.Conn, lingerBytes) // its error is that of a connection that is over

@@ -15,12 +15,17 @@ func TestWarmRankingOnALoopDoesNotAllocate(t *testing.T) {
 	h, bodies := rankings(t)
 	request, o := requestsOf(bodies[:1])[0], quick()
 	loop := newLoopServer(h, &o).Detach(t.Context())
-	var out []byte
-	serve := func() { out, _, _ = loop.Feed(request) }
-	for range 4 {
-		serve()
-	}
-	if n := allocs.PerRun(100, serve); n != 0 || !bytes.Contains(out, []byte(`{"status_code":0`)) {
-		t.Errorf("%v allocations for %.200q", n, out)
+	for want, request := range map[string][]byte{
+		`{"status_code":0`: request,
+		`{"data":[{`:       bytes.Replace(request, []byte("/kamaitachi/api/data/v1"), []byte("/api/v2"), 1),
+	} {
+		var out []byte
+		serve := func() { out, _, _ = loop.Feed(request) }
+		for range 4 {
+			serve()
+		}
+		if n := allocs.PerRun(100, serve); n != 0 || !bytes.Contains(out, []byte(want)) {
+			t.Errorf("%v allocations for %.200q", n, out)
+		}
 	}
 }

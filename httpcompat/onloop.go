@@ -161,7 +161,7 @@ func (o *onLoop) putOff(err error) error {
 // at what the query says.
 func (e *exchange) passOn(request []byte) (passed bool) {
 	lo := &e.loop
-	if lo.forwarder == nil || lo.unread || e.form != formJSON || !e.free() || len(request) > maxLoopBody {
+	if lo.forwarder == nil || lo.unread || e.form != formJSON || !e.free() || len(request) > maxLoopBody || !e.endpoint.sharesData(request) {
 		return false
 	}
 	r, away := lo.request, lo.away
@@ -207,7 +207,7 @@ func columnsOf(q protocol.Query) []string {
 
 // Printed implements Receiver. Data behind an ordinary head are copied once, to the connection.
 func (e *exchange) Printed(data []byte, applied uint64) Waker {
-	if e.loop.answered != nil || e.head.given || len(data) >= bufpool.Least {
+	if e.loop.answered != nil || e.head.given || len(data) >= bufpool.Least || e.compressible(len(data)) {
 		return e.conclude(nil, applied, data)
 	}
 	r := e.loop.request

@@ -14,7 +14,8 @@ import (
 
 // The lines of the options in each schema of a screen are generated: -update writes them.
 func TestOpenAPIHasTheScreenOptions(t *testing.T) {
-	types := map[string]string{"*string": `"type": "string"`, "*bool": `"type": "boolean"`, "*int": `"type": "integer", "format": "int64"`,
+	types := map[string]string{"*protocol.Params": `"$ref": "#/components/schemas/Params"`,
+		"*string": `"type": "string"`, "*bool": `"type": "boolean"`, "*int": `"type": "integer", "format": "int64"`,
 		"*[]string": `"oneOf": [{"type": "string"}, {"type": "array", "items": {"type": "string"}}]`}
 	var names, lines []string
 	for _, o := range screenoption.All {

@@ -27,7 +27,7 @@ var queryParameters = map[string][]string{
 
 // strictPrefixes begin the paths on which an unknown query parameter is an error
 // (docs/semantics.md, rule 10).
-var strictPrefixes = []string{"/data/v1/", "/api/v1/", "/kamaitachi/"}
+var strictPrefixes = []string{"/data/v1/", "/api/v1/", "/kamaitachi/", v2Prefix}
 
 // strict reports whether the route refuses query parameters that it does not know.
 func (r *route) strict() bool {
@@ -36,10 +36,10 @@ func (r *route) strict() bool {
 
 // checkParameters refuses unknown query parameters.
 func (e *exchange) checkParameters() error {
-	if len(e.http.URI().QueryString()) == 0 || !e.endpoint.strict() {
+	if len(e.http.URI().QueryString()) == 0 || !e.endpoint.strict() || strings.HasSuffix(e.endpoint.path, nameParameter) {
 		return nil
 	}
-	known := queryParameters[e.endpoint.operation]
+	known := e.endpoint.parameters
 	for name := range e.http.QueryArgs().All() {
 		if !slices.ContainsFunc(known, func(k string) bool { return isParameter(k, string(name)) }) {
 			return unknownParameter(string(name), known)

@@ -9,9 +9,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// The answers that clients of the reference decode, as the table "Parity" of http-api.md has them.
-// These tests hold the types and texts of that table; they are never written anew from what is
-// answered.
+// The answers that clients of the reference decode, as the table "Parity" of http-compatibility.md
+// has them. These tests hold the types and texts of that table; they are never written anew from
+// what is answered.
 
 // strictly decodes JSON into v, which must have every field.
 func strictly(t *testing.T, text string, v any) {

@@ -26,7 +26,14 @@ var queryEndpoints = []queryEndpoint{
 
 func (e *exchange) showPeriod() { e.out = render.AppendSeries(e.out, &e.result, &e.labels, false) }
 func (e *exchange) showRecent() { e.out = render.AppendSeries(e.out, &e.result, &e.labels, true) }
-func (e *exchange) showDays()   { e.out = render.AppendDays(e.out, &e.result, &e.labels) }
 func (e *exchange) showRows()   { e.out = render.AppendRows(e.out, &e.result) }
 
 func (e *exchange) showSnapshot() { e.out = render.AppendSnapshot(e.out, &e.result, &e.labels) }
+
+func (e *exchange) showDays() {
+	if e.isV2() {
+		e.out = render.AppendDayList(e.out, &e.result, &e.labels)
+	} else {
+		e.out = render.AppendDays(e.out, &e.result, &e.labels)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/breaker"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -15,16 +16,18 @@ import (
 type route struct {
 	// op is the operation of the endpoint; the table of operations has its method and path. 0 =
 	// none: the endpoint is about the process, and the route has them.
-	op        protocol.Op
-	operation string // its name in metrics and logs
-	group     group
-	envelope  envelope
-	handle    func(*exchange) error // appends the value of "data", or all of a bare answer
-	method    string
-	path      string         // at its end /{subject} stands for the key of a subject, slashes included
-	query     *queryEndpoint // what its body asks; an event loop may answer it. nil = another endpoint
-	roles     protocol.Role  // one of them is needed where op is 0; 0 = everybody may ask
-	probe     bool           // load balancers ask it under any name of a host
+	op         protocol.Op
+	operation  string // its name in metrics and logs
+	group      group
+	envelope   envelope
+	handle     func(*exchange) error // appends the value of "data", or all of a bare answer
+	method     string
+	path       string         // at its end /{subject} stands for the key of a subject, slashes included
+	query      *queryEndpoint // what its body asks; an event loop may answer it. nil = another endpoint
+	roles      protocol.Role  // one of them is needed where op is 0; 0 = everybody may ask
+	probe      bool           // load balancers ask it under any name of a host
+	mode       decode.Mode
+	parameters []string // see queryParameters
 }
 
 // routes has all endpoints: those of queryEndpoints, and these. HEAD is GET without the body.
@@ -90,7 +93,7 @@ func withPaths(routes []route) []route {
 	served := map[protocol.Op]int{}
 	for i := range routes {
 		r := &routes[i]
-		if r.op == 0 {
+		if r.parameters = queryParameters[r.operation]; r.op == 0 {
 			continue
 		}
 		o := r.op.Operation()
@@ -100,7 +103,7 @@ func withPaths(routes []route) []route {
 	return routes
 }
 
-const subjectParameter = "{subject}"
+const subjectParameter, nameParameter = "{subject}", "{name}"
 
 // endpoint is a route with its limiter, breaker and timings.
 type endpoint struct {
@@ -108,6 +111,7 @@ type endpoint struct {
 	limiter *limiter
 	breaker *breaker.Breaker // nil = none
 	timings *metric.Timings
+	paged   *endpoint    // serves the bodies that have cursorKey; nil = this one does
 	kind    byte         // a unique number
 	long    atomic.Int64 // room for a long answer in bytes, by the last ones; 0 = there was none
 }
@@ -142,7 +146,7 @@ type siteMap struct {
 func newSiteMap(endpoints []*endpoint, prefix string) *siteMap {
 	m := &siteMap{fixed: map[string]*site{}, prefix: []byte(prefix)}
 	for _, e := range endpoints {
-		path, parameter := strings.CutSuffix(e.path, subjectParameter)
+		path, _, parameter := strings.Cut(e.path, "{")
 		s := m.fixed[path]
 		if s == nil {
 			s = &site{path: path}
@@ -203,6 +207,9 @@ func (sm *siteMap) envelopeOf(path []byte) envelope {
 	path = bytes.TrimPrefix(path, sm.prefix)
 	if bytes.HasPrefix(path, []byte("/kamaitachi/")) || bytes.HasPrefix(path, []byte("/api/v1/")) {
 		return dataA
+	}
+	if bytes.HasPrefix(path, []byte(v2Prefix)) {
+		return dataV2
 	}
 	return dataB
 }

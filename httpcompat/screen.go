@@ -16,18 +16,26 @@ func (e *exchange) screen() error {
 	if err := e.resolveSaved(&q); err != nil {
 		return err
 	}
+	if err := e.checkDates(len(q.Dates) > 0); err != nil {
+		return err
+	}
 	if len(q.Dates) > 0 {
 		return e.backtest(&q)
 	}
 	var r protocol.ScreenResult
-	if err := e.fetch(protocol.OpScreen, &q.Screen, &r); err != nil {
-		return err
+	next, err := e.fetchPage(protocol.OpScreen, &q.Screen, &r)
+	if err == nil {
+		e.showScreen(&q.Screen, &r)
+		e.showNext(next)
 	}
-	e.showTruncatedPage(&q.Screen, r.Kept)
+	return err
+}
+
+func (e *exchange) showScreen(q *protocol.Screen, r *protocol.ScreenResult) {
+	e.showTruncatedPage(q, r.Kept)
 	grouped := q.TopPer.By != ""
-	if !e.rows(func() *dataframe.Frame { return dataframe.OfScreen(&r, grouped) }) {
-		e.out = render.AppendScreen(e.out, &r, grouped)
+	if !e.rows(func() *dataframe.Frame { return dataframe.OfScreen(r, grouped) }) {
+		e.out = render.AppendScreen(e.out, r, grouped)
 	}
 	e.showNotices(q.Notices, r.Notices)
-	return nil
 }

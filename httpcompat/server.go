@@ -1,7 +1,6 @@
 package httpcompat
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -74,12 +73,6 @@ func newLoopServer(s loopService, o *Options) *http1.Server {
 			FrameTimeout: o.ReadTimeout, IdleTimeout: o.IdleTimeout, WriteTimeout: o.WriteTimeout,
 		},
 	}})
-}
-
-// streamed reports whether a request is an export, a watch or a backtest, which are sent in chunks.
-func streamed(r *fasthttp.Request) bool {
-	target := r.Header.RequestURI()
-	return r.Header.IsGet() && (bytes.Contains(target, exportTarget) || bytes.Contains(target, watchTarget)) || asksManyDates(r)
 }
 
 // checkAddress returns the address to listen on, or ErrInsecure.

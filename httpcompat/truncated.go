@@ -64,7 +64,7 @@ func (e *exchange) setTruncated(limit int) {
 
 // showTruncatedPage sets the header if a request for all of total rows gets only some of them.
 func (e *exchange) showTruncatedPage(q *protocol.Screen, total int) {
-	if exceedsPage(q.Offset, q.Limit, total) {
+	if exceedsPage(q.Offset, q.Limit, total) && !e.decoder.Cursor().Given {
 		e.setTruncated(protocol.MaxLimit)
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // save writes reports. If they have more values than the table has columns, and saves named all
-// columns of the table, it adds columns first (http-api.md, Parity).
+// columns of the table, it adds columns first (http-compatibility.md, Parity).
 func (e *exchange) save(ctx context.Context, w *protocol.Put) (applied uint64, err error) {
 	applied, err = e.backend().Put(ctx, w)
 	if !errors.Is(err, protocol.ErrBadRequest) {

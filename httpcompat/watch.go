@@ -7,6 +7,7 @@ import (
 	"errors"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -31,24 +32,19 @@ const (
 	endedID = "ended"
 )
 
-var watchTarget = []byte("/api/v1/watch")
-
 // watchQueries are the parameters that give the query of a watch.
 var watchQueries = []string{"screen", "saved", "snapshot", "select_snapshot"}
 
 // watch is GET /api/v1/watch: the events of a watch as Server-Sent Events.
 func (e *exchange) watch() error {
 	header := &e.http.Request.Header
-	if !header.IsHTTP11() {
-		return protocol.Errorf(protocol.CodeBadRequest, "a watch is streamed and requires HTTP/1.1")
-	}
 	last := string(header.Peek("Last-Event-ID"))
 	if last == endedID {
 		e.code, e.out = fasthttp.StatusNoContent, e.out[:0]
 		e.http.SetStatusCode(e.code)
 		return nil
 	}
-	s := &eventStream{h: e.h, conn: connOf(e.http), user: e.access.user, text: []byte(retryField)}
+	s := e.newEventStream()
 	if err := e.openWatch(s, last); err != nil {
 		// An EventSource hides the body of any other response, and gives up after a 503.
 		if !bytes.Contains(header.PeekCanonical(headerAccept), []byte(eventStreamType)) || errors.Is(err, protocol.ErrForbidden) {
@@ -56,6 +52,39 @@ func (e *exchange) watch() error {
 		}
 		s.end(err)
 	}
+	e.sendEvents(s)
+	return nil
+}
+
+// watchMany is POST /api/v2/watch. A watch that is rejected gets an event, unless all are.
+func (e *exchange) watchMany() error {
+	body, err := e.decoder.Watches(e.http.PostBody())
+	if err != nil {
+		return err
+	}
+	s := e.newEventStream()
+	for _, item := range body.List {
+		e.decoder.Reset()
+		w := &streamWatch{id: item.ID}
+		query, err := e.decodeWatched(item.Kind, item.Query)
+		if w.err = err; err == nil {
+			w.request.Watch, w.err = e.permittedWatch(query)
+		}
+		s.watches = append(s.watches, w)
+	}
+	if _, err := e.openAll(s, body.MinIndex); err != nil {
+		return err
+	}
+	s.collect()
+	e.sendEvents(s)
+	return nil
+}
+
+func (e *exchange) newEventStream() *eventStream {
+	return &eventStream{h: e.h, conn: connOf(e.http), user: e.access.user, text: []byte(retryField), v2: e.isV2(), ready: make(chan struct{}, 1)}
+}
+
+func (e *exchange) sendEvents(s *eventStream) {
 	if e.http.IsHead() {
 		_ = s.Close() // returns nil
 	}
@@ -64,68 +93,118 @@ func (e *exchange) watch() error {
 	h.Set(fasthttp.HeaderCacheControl, "no-store")
 	h.Set("X-Accel-Buffering", "no") // nginx would hold events back
 	e.out, e.stream = e.out[:0], s
-	return nil
 }
 
-// openWatch begins the watch of a request, and gives s its first event. last is the id of the last
+func (e *exchange) permittedWatch(query protocol.Message) (*protocol.Watch, error) {
+	w := protocol.NewWatch(query)
+	if e.access.user == nil {
+		return w, nil
+	}
+	return w, e.access.backend.permit(protocol.OpWatch, w)
+}
+
+// openWatch begins the watch of a GET, and gives s its first event. last is the id of the last
 // event that the client has, or "".
 func (e *exchange) openWatch(s *eventStream, last string) error {
-	r, digest, err := e.watchRequest(last)
+	query, err := e.watchedQuery()
 	if err != nil {
 		return err
 	}
-	if e.access.user != nil {
-		if err := e.access.backend.permit(protocol.OpWatch, r.Watch); err != nil {
-			return err
-		}
+	w := new(streamWatch)
+	e.asked, s.watches = query, []*streamWatch{w}
+	minIndex, err := parseIndex("min_index", string(e.http.QueryArgs().Peek("min_index")))
+	if err == nil {
+		w.request.Watch, err = e.permittedWatch(query)
+	}
+	if err != nil {
+		return err
+	}
+	resumed, err := e.openAll(s, minIndex)
+	if err != nil {
+		return e.unusual(err)
+	}
+	if _, digest, _ := strings.Cut(last, "-"); digest == digestText(w.first) && w.first.Index >= resumed { // the client has this page
+		w.first.Event = watch.Heartbeat
+	}
+	e.showApplied(w.first.Index)
+	s.collect()
+	return nil
+}
+
+func parseIndex(field, text string) (uint64, error) {
+	n, err := strconv.ParseUint(cmp.Or(text, "0"), 10, 64)
+	if err != nil {
+		return 0, decode.FieldError(field, "%.40q is not an applied index", text)
+	}
+	return n, nil
+}
+
+// openAll opens the watches of a stream, and returns the index of Last-Event-ID.
+func (e *exchange) openAll(s *eventStream, minIndex uint64) (resumed uint64, err error) {
+	last, _, _ := strings.Cut(string(e.http.Request.Header.Peek("Last-Event-ID")), "-")
+	if resumed, err = parseIndex("Last-Event-ID", last); err != nil {
+		return 0, err
 	}
 	limit := cmp.Or(e.h.options.QueryTimeout, watchOpenTimeout)
 	ctx, cancel := context.WithTimeout(e.h.streams, limit)
 	defer cancel()
-	backend, ok := e.h.backend.(WatchBackend)
-	if !ok {
-		if err := e.h.backend.Catalog(ctx, &protocol.Catalog{}); err != nil {
-			return err // a node that is starting: the client is to try again
-		}
-		return protocol.Errorf(protocol.CodeUnsupported, "this server has no watches")
-	}
-	w, first, err := backend.Watches().Open(ctx, r)
-	switch {
+	switch err = s.open(ctx, minIndex, resumed); {
+	case err == nil:
+		return resumed, nil
 	case errors.Is(err, context.DeadlineExceeded):
-		return protocol.Errorf(protocol.CodeDeadline, "no page within %v: %v", limit, err)
-	case err != nil && e.h.streams.Err() != nil:
-		return watch.ErrClosed
-	case err != nil:
-		return e.unusual(err)
+		err = protocol.Errorf(protocol.CodeDeadline, "no page within %v: %v", limit, err)
+	case e.h.streams.Err() != nil:
+		err = watch.ErrClosed
 	}
-	if digest != "" && digest == digestText(first) { // the client has this page
-		first.Event = watch.Heartbeat
-	}
-	e.showApplied(first.Index)
-	s.watcher = w
-	s.append(first)
-	return nil
+	_ = s.Close() // returns nil
+	return 0, err
 }
 
-// watchRequest reads the request. digest is that of the page which the client has, or "".
-func (e *exchange) watchRequest(last string) (r watch.Request, digest string, err error) {
-	query, err := e.watchedQuery()
-	if err != nil {
-		return r, "", err
-	}
-	e.asked, r.Watch = query, protocol.NewWatch(query)
-	resumed, digest, _ := strings.Cut(last, "-")
-	for _, index := range [...]struct{ name, text string }{{"min_index", string(e.http.QueryArgs().Peek("min_index"))}, {"Last-Event-ID", resumed}} {
-		if index.text == "" {
-			continue
+// open waits for the first page of each watch. It fails if all watches do, or if one should be
+// tried again.
+func (e *eventStream) open(ctx context.Context, minIndex, resumed uint64) error {
+	backend, ok := e.h.backend.(WatchBackend)
+	var now protocol.Catalog
+	if !ok || resumed > 0 {
+		if err := e.h.backend.Catalog(ctx, &now); err != nil {
+			return err // a node that is starting: the client is to try again
 		}
-		n, err := strconv.ParseUint(index.text, 10, 64)
-		if err != nil {
-			return r, "", decode.FieldError(index.name, "%.40q is not an applied index", index.text)
-		}
-		r.Flags, r.MinIndex = protocol.FlagAtLeast, max(r.MinIndex, n)
 	}
-	return r, digest, nil
+	if !ok {
+		return protocol.Errorf(protocol.CodeUnsupported, "this server has no watches")
+	}
+	var flags protocol.Flags
+	if resumed > now.Applied { // the node lags, or the cluster was rebuilt and may never reach that index
+		flags, resumed = protocol.FlagLinearizable, 0
+	}
+	if minIndex = max(minIndex, resumed); minIndex > 0 {
+		flags |= protocol.FlagAtLeast
+	}
+	hub := backend.Watches()
+	var opening sync.WaitGroup
+	for _, w := range e.watches {
+		if w.request.Flags, w.request.MinIndex, w.request.Notify = flags, minIndex, e.signal; w.err == nil {
+			opening.Go(func() { w.watcher, w.first, w.err = hub.Open(ctx, w.request) })
+		}
+	}
+	opening.Wait()
+	err := e.watches[0].err
+	for _, w := range e.watches {
+		if w.request = (watch.Request{}); w.err == nil {
+			err = nil
+		} else if ctx.Err() != nil && errors.Is(w.err, ctx.Err()) || resumable(w.err) {
+			return w.err
+		}
+	}
+	e.heartbeat = hub.Heartbeat()
+	return err
+}
+
+func (e *eventStream) signal() {
+	select {
+	case e.ready <- struct{}{}:
+	default:
+	}
 }
 
 // watchedQuery decodes the one parameter that has the query.
@@ -139,6 +218,11 @@ func (e *exchange) watchedQuery() (protocol.Message, error) {
 	if given != 1 || len(value) == 0 {
 		return nil, protocol.Errorf(protocol.CodeBadRequest, "exactly one of the parameters %s is required", strings.Join(watchQueries, ", "))
 	}
+	return e.decodeWatched(name, value)
+}
+
+// decodeWatched decodes a query of a kind in watchQueries.
+func (e *exchange) decodeWatched(name string, value []byte) (protocol.Message, error) {
 	switch name {
 	case "saved":
 		return &protocol.Screen{Saved: string(value)}, nil
@@ -147,6 +231,8 @@ func (e *exchange) watchedQuery() (protocol.Message, error) {
 		err := e.decoder.Screen(value, &q)
 		if err == nil && len(q.Dates) > 0 {
 			err = decode.FieldError("at", "a watch follows the newest data; omit it")
+		} else if err == nil && e.decoder.Cursor().Given {
+			err = decode.FieldError("cursor", "a watch follows one page; omit it")
 		}
 		return &q.Screen, err
 	}

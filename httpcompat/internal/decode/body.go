@@ -86,8 +86,8 @@ var viewFields = fieldSet{
 
 // subjectFields are the fields with lists of subjects.
 var subjectFields = fieldSet{
-	"subjects":     func(b *body, r *reader) { b.subjects = r.List(b.subjects) },
-	"subject_keys": func(b *body, r *reader) { b.keys = r.List(b.keys) },
+	"subjects":     func(b *body, r *reader) { b.subjects = r.subjects(b.subjects) },
+	"subject_keys": func(b *body, r *reader) { b.keys = r.subjects(b.keys) },
 }
 
 // rankingFields are the fields of sorted and paged answers.
@@ -139,6 +139,8 @@ func (b *body) read(r *reader, fields fieldSet) error {
 			r.Field = key
 			if read := fields.find(key); read != nil {
 				read(b, r)
+			} else if r.Paged && key == "cursor" {
+				r.readCursor()
 			} else {
 				r.ignore("", key, maps.Keys(fields))
 			}
@@ -258,8 +260,8 @@ func (b *body) fillRanking(v *protocol.View, q *protocol.Ranking) error {
 	return nil
 }
 
-// subjectKeyField is the name by which clients of the reference sort by subject (http-api.md,
-// Parity).
+// subjectKeyField is the name by which clients of the reference sort by subject
+// (http-compatibility.md, Parity).
 const subjectKeyField = "subject_key"
 
 // askedSubjects returns the subjects from either spelling.

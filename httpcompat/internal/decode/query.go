@@ -85,8 +85,8 @@ const (
 	withReport  = protocol.WithSubjects | protocol.WithReports
 )
 
-// usualIDs are the indicators of a snapshot or period query that names none (http-api.md, Parity).
-// If the table lacks one of them, the query must name its indicators.
+// usualIDs are the indicators of a snapshot or period query that names none (http-compatibility.md,
+// Parity). If the table lacks one of them, the query must name its indicators.
 var usualIDs = []string{protocol.OperatingIncome, "parent_holder_net_profit"}
 
 func (b *body) snapshot(q *protocol.Snapshot) (err error) {

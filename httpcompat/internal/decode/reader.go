@@ -17,6 +17,8 @@ const maxIgnored = 32
 // errors.
 type reader struct {
 	jsonscan.Scanner
+	Mode
+	cursor  protocol.Optional[string]
 	ignored []string // unknown fields of the body
 	meant   []string // the known field that is most like each of them; "" = none
 }
@@ -25,6 +27,7 @@ type reader struct {
 func (r *reader) reset(data []byte) {
 	clear(r.ignored) // they point into the previous request
 	r.Name, r.ignored, r.meant = "body", r.ignored[:0], r.meant[:0]
+	r.cursor = protocol.Optional[string]{}
 	r.Reset(data)
 }
 
@@ -46,6 +49,11 @@ func (r *reader) end() error {
 // ignore skips the value of an unknown field. It records the field and the known field that is most
 // like it, both prefixed by within.
 func (r *reader) ignore(within, field string, fields iter.Seq[string]) {
+	if r.V2 {
+		r.Field = within + field
+		r.Fail("this field is not known here%s", suggest.Hint(field, fields))
+		return
+	}
 	if len(r.ignored) < maxIgnored {
 		meant := suggest.Like(field, fields)
 		if meant != "" {

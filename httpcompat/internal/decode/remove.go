@@ -22,7 +22,7 @@ type removeBody struct {
 var removeFields = map[string]func(*removeBody, *reader){
 	"what":          func(w *removeBody, r *reader) { w.Kind = readRemoveKind(r) },
 	"table":         func(w *removeBody, r *reader) { w.Table = r.name() },
-	"subjects":      func(w *removeBody, r *reader) { w.Subjects = r.List(nil) },
+	"subjects":      func(w *removeBody, r *reader) { w.Subjects = r.someSubjects() },
 	"from":          func(w *removeBody, r *reader) { w.Range.From = r.time(times.Span.Lower) },
 	"to":            func(w *removeBody, r *reader) { w.Range.To = r.time(times.Span.Upper) },
 	"report_types":  func(w *removeBody, r *reader) { w.Types = r.List(nil) },

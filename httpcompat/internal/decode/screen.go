@@ -21,10 +21,14 @@ var (
 				q.Today = at != ""
 			}
 		},
-		"table":   func(q *protocol.Screen, r *reader) { q.Table = r.name() },
-		"where":   func(q *protocol.Screen, r *reader) { q.Where = r.OptionalText() },
-		"saved":   func(q *protocol.Screen, r *reader) { q.Saved = r.OptionalText() },
-		"notices": func(q *protocol.Screen, r *reader) { q.Notices = r.OptionalBool() },
+		"table": func(q *protocol.Screen, r *reader) { q.Table = r.name() },
+		"where": func(q *protocol.Screen, r *reader) { q.Where = r.OptionalText() },
+		"saved": func(q *protocol.Screen, r *reader) { q.Saved = r.OptionalText() },
+		"notices": func(q *protocol.Screen, r *reader) {
+			if q.Notices = r.Notices; !r.Null() {
+				q.Notices = r.OptionalBool()
+			}
+		},
 		"columns": func(q *protocol.Screen, r *reader) {
 			readItems(r, protocol.MaxIndicators, func() { q.Columns = append(q.Columns, readColumn(r)) })
 		},
@@ -38,7 +42,7 @@ var (
 	universeFields = map[string]func(*protocol.Screen, *reader){
 		"topic": func(q *protocol.Screen, r *reader) { q.Topic = r.Text() },
 		"subjects": func(q *protocol.Screen, r *reader) {
-			if q.Subjects = r.List(nil); len(q.Subjects) == 0 {
+			if q.Subjects = r.subjects(nil); len(q.Subjects) == 0 {
 				r.Fail("at least one subject is required; omit the universe to screen all subjects")
 			}
 		},
@@ -113,16 +117,18 @@ type bodyOfScreen struct {
 // The fields of the endpoints: those of a screen, and their own.
 var (
 	backtestFields = withScreen(map[string]func(*bodyOfScreen, *reader){
-		"at":    (*bodyOfScreen).readDates,
-		"every": (*bodyOfScreen).readEvery,
+		"at":     (*bodyOfScreen).readDates,
+		"every":  (*bodyOfScreen).readEvery,
+		"cursor": (*bodyOfScreen).readCursor,
 	})
 	explainFields = withScreen(map[string]func(*bodyOfScreen, *reader){
 		"subject": func(b *bodyOfScreen, r *reader) { b.subject = r.Text() },
 	}, "notices")
 	groupsFields = withScreen(map[string]func(*bodyOfScreen, *reader){
-		"at":    (*bodyOfScreen).readDates,
-		"every": (*bodyOfScreen).readEvery,
-		"by":    func(b *bodyOfScreen, r *reader) { b.by = r.Text() },
+		"at":     (*bodyOfScreen).readDates,
+		"every":  (*bodyOfScreen).readEvery,
+		"cursor": (*bodyOfScreen).readCursor,
+		"by":     func(b *bodyOfScreen, r *reader) { b.by = r.Text() },
 	}, "top_per", "saved")
 )
 
@@ -149,6 +155,8 @@ func readOption(r *reader, field any) {
 		*field = r.OptionalText()
 	case *[]string:
 		*field = r.List(nil)
+	case *protocol.Params:
+		*field = r.params()
 	case *bool:
 		*field = r.OptionalBool()
 	case *int:
@@ -182,6 +190,8 @@ func (b *bodyOfScreen) readDates(r *reader) {
 	}
 }
 
+func (*bodyOfScreen) readCursor(r *reader) { r.readCursor() }
+
 func (b *bodyOfScreen) readEvery(r *reader) {
 	b.every = 0
 	if text := r.OptionalText(); text != "" {
@@ -206,6 +216,7 @@ func (b *bodyOfScreen) readKnownAt(r *reader) {
 
 // read reads a whole body. Unless it is a back-test, its Screen is then complete.
 func (b *bodyOfScreen) read(r *reader, fields map[string]func(*bodyOfScreen, *reader)) error {
+	b.Notices = r.Notices && fields["notices"] != nil
 	if err := readFields(r, b, fields); err != nil {
 		return err
 	}

@@ -85,15 +85,24 @@ func appendCombine(dst []byte, key string, h *protocol.Head) []byte {
 // AppendDays appends an object from the day of each group to its entries: the subject and its
 // report.
 func AppendDays(dst []byte, r *protocol.Result, l *Labels) []byte {
+	return append(appendDays(append(dst, '{'), r, l, "", ":[", "]"), '}')
+}
+
+// AppendDayList is AppendDays as a list.
+func AppendDayList(dst []byte, r *protocol.Result, l *Labels) []byte {
+	return append(appendDays(append(dst, '['), r, l, `{"at":`, `,"data":[`, "]}"), ']')
+}
+
+// appendDays appends each day and its entries, between three texts.
+func appendDays(dst []byte, r *protocol.Result, l *Labels, before, between, after string) []byte {
 	l.label(r.IDs, reportFields...)
-	dst = append(dst, '{')
 	for g := range r.Groups {
 		from, to := r.Group(g)
 		if g > 0 {
 			dst = append(dst, ',')
 		}
-		dst = AppendDay(dst, protocol.At(r.Heads[from].ReportDate))
-		dst = append(dst, ":["...)
+		dst = AppendDay(append(dst, before...), protocol.At(r.Heads[from].ReportDate))
+		dst = append(dst, between...)
 		for row := from; row < to; row++ {
 			if row > from {
 				dst = append(dst, ',')
@@ -102,9 +111,9 @@ func AppendDays(dst []byte, r *protocol.Result, l *Labels) []byte {
 			dst = appendReport(append(dst, `,"data":`...), r, row, l, false)
 			dst = append(dst, '}')
 		}
-		dst = append(dst, ']')
+		dst = append(dst, after...)
 	}
-	return append(dst, '}')
+	return dst
 }
 
 // AppendRow appends the reports of group g, with values in the order of the table and null for

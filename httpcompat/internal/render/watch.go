@@ -1,6 +1,10 @@
 package render
 
-import "github.com/kamaitachi/kamaitachi/protocol"
+import (
+	"bytes"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
 
 // AppendWatchEvent appends the fields of an event of a watch that follow its index, each after a
 // comma. Rows have the form of those of a screen.
@@ -9,9 +13,7 @@ func AppendWatchEvent(e *protocol.WatchEvent, dst []byte) []byte {
 		return dst
 	}
 	r := &e.Data
-	dst = AppendInteger(dst, `,"total":`, int64(r.Total))
-	dst = AppendInteger(dst, `,"kept":`, int64(r.Kept))
-	dst = AppendInteger(dst, `,"universe":`, int64(r.Universe))
+	dst = appendCounts(dst, r)
 	row := 0
 	appendRow := func(dst []byte, s *protocol.ScreenRow) []byte {
 		row++
@@ -43,6 +45,10 @@ func appendRowChange(dst []byte, c *protocol.RowChange) []byte {
 			dst = append(dst, flag.text...)
 		}
 	}
+	return appendPositions(dst, c)
+}
+
+func appendPositions(dst []byte, c *protocol.RowChange) []byte {
 	if !c.Entered {
 		dst = AppendInteger(dst, `,"from":`, int64(c.From))
 	}
@@ -50,4 +56,31 @@ func appendRowChange(dst []byte, c *protocol.RowChange) []byte {
 		dst = AppendInteger(dst, `,"to":`, int64(c.To))
 	}
 	return dst
+}
+
+func appendCounts(dst []byte, r *protocol.ScreenResult) []byte {
+	dst = AppendInteger(dst, `,"total":`, int64(r.Total))
+	dst = AppendInteger(dst, `,"kept":`, int64(r.Kept))
+	return AppendInteger(dst, `,"universe":`, int64(r.Universe))
+}
+
+// AppendWatchDelta is AppendWatchEvent for a change, with only the values that differ from the old
+// page. A row is whole if it has entered, or its attributes have changed.
+func AppendWatchDelta(e *protocol.WatchEvent, old *protocol.ScreenResult, dst []byte) []byte {
+	r, row := &e.Data, -1
+	return appendArray(append(appendCounts(dst, r), `,"changes":`...), e.Changes, func(dst []byte, c *protocol.RowChange) []byte {
+		if dst = appendPositions(AppendField(dst, `{"subject":`, c.Subject), c); !c.Entered && !c.Changed {
+			return append(dst, '}')
+		}
+		if row++; c.Entered || r.Rows[row] != old.Rows[c.From] {
+			return append(appendScreenRow(append(dst, `,"row":`...), r, row, r.Rows[row].Group != ""), '}')
+		}
+		dst = append(dst, `,"data":{`...)
+		for i := range r.Columns {
+			if column := &r.Columns[i]; !column.Same(row, &old.Columns[i], c.From) {
+				dst = append(appendScreenValue(append(AppendText(dst, column.Name), ':'), column, row), ',')
+			}
+		}
+		return append(bytes.TrimSuffix(dst, []byte(",")), "}}"...)
+	})
 }

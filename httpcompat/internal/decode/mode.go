@@ -1,0 +1,60 @@
+package decode
+
+import (
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// Mode has the rules in which routes that share a body differ.
+type Mode struct {
+	V2      bool // unknown fields are errors, and an empty list of subjects selects none
+	Notices bool // the default of that field in a screen
+	Paged   bool // a ranking may have a cursor
+}
+
+// SetMode sets the rules for the following bodies.
+func (d *Decoder) SetMode(m Mode) { d.reader.Mode = m }
+
+// Cursor returns the cursor of the last body; "" requests the first page.
+func (d *Decoder) Cursor() protocol.Optional[string] { return d.reader.cursor }
+
+func (r *reader) readCursor() {
+	if r.Peek() != '"' {
+		r.cursor = protocol.Optional[string]{Given: r.OptionalBool()}
+	} else if r.cursor = protocol.Some(r.Text()); r.cursor.Value == "" {
+		r.Fail("expected true, or the value of next in a response")
+	}
+}
+
+// subjects reads a list of keys. null is the same as no field.
+func (r *reader) subjects(dst []string) []string {
+	if !r.V2 || r.Peek() == 'n' {
+		return r.List(dst)
+	}
+	return protocol.Only(r.List(dst))
+}
+
+// someSubjects is subjects where a request for none can only be a mistake.
+func (r *reader) someSubjects() []string {
+	keys := r.subjects(nil)
+	if slices.Equal(keys, protocol.Only(nil)) {
+		r.Fail("the list is empty, and so selects no subject")
+	}
+	return keys
+}
+
+// params reads the parameters of a screen. A node checks their values.
+func (r *reader) params() (p protocol.Params) {
+	if c := r.Peek(); c != '{' && c != 'n' {
+		r.Expected("an object")
+	}
+	start := r.Offset()
+	if r.Skip(); r.Failed() {
+		return ""
+	}
+	if err := p.UnmarshalJSON([]byte(r.Since(start))); err != nil {
+		r.Fail("%v", err)
+	}
+	return p
+}
