@@ -69,7 +69,8 @@ def expressions(text: Expressions) -> Iterable[str]:
                 raise TypeError(f"{expression!r} is not an expression: want a string")
         return found
     parts, depth = [""], 0
-    for piece in re.findall(r'"[^"]*"?|`[^`]*`?|.', text, re.S):
+    # A single quote after a letter is part of a name, as in owners' equity.
+    for piece in re.findall(r'"[^"]*"?|`[^`]*`?|' r"(?<!\w)'(?:[^']|'')*'|.", text, re.S):
         depth += (piece == "(") - (piece == ")")
         if piece == "," and depth == 0:
             parts.append("")

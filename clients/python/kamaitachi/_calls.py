@@ -14,6 +14,7 @@ import time
 from dataclasses import dataclass, field
 from typing import Any, Callable, Dict, Generator, Generic, List, NamedTuple, Optional, Tuple, TypeVar, Union
 
+from . import _params
 from ._cluster import Cluster, Node
 from ._messages import OPERATIONS
 from ._msgpack import pack
@@ -134,8 +135,9 @@ class Call(Generic[T]):
 
     def require(self, features: List[str]) -> None:
         """Rejects a node that cannot decode the request: it would close the connection, which other calls share."""
-        if self.request.needs and self.request.needs not in features:
-            raise UnsupportedError(f"the node or gateway runs a version without the feature {self.request.needs}: upgrade it")
+        needs = _params.FEATURE if _params.are_in(self.request.fields) else self.request.needs
+        if needs and needs not in features:
+            raise UnsupportedError(f"the node or gateway runs a version without the feature {needs}: upgrade it")
         self._notices = "notices" in features
 
     def payload(self, repeats: bool) -> bytes:

@@ -8,12 +8,13 @@ from dataclasses import replace
 from typing import Any, Dict, Generator, Iterable, List, Mapping, Optional, Sequence, Tuple, TypeVar, Union
 
 from . import _answers as answers
-from ._asked import Names, names
+from ._asked import Expressions, Names, expressions, names, sort_key
 from ._calls import Request
 from ._columns import texts
 from ._messages import SCREEN
 from ._notices import warn
 from ._pages import joined_by_date, paged
+from ._params import Params, encoded
 from ._returns import Performance, returns_request
 from ._screens import _FORMULAS, _knowledge, _page, screen
 from .errors import NotFoundError, UnsupportedError
@@ -124,12 +125,16 @@ def run_saved(
     known_at: Optional[Time] = None,
     offset: Optional[int] = None,
     limit: Optional[int] = None,
+    params: Params = None,
+    sort: Expressions = (),
+    topic: str = "",
+    subjects: Optional[Names] = None,
 ) -> Generator[Request[Any], Any, Table]:
     """Runs a saved screen. The arguments that are given override its own; ``limit=-1`` is all rows.
 
     With ``dates``, given or saved, the result is that of backtest, and otherwise that of screen.
     """
-    fields, many = yield from _resolve(name, at, _dates(dates, every), known_at)
+    fields, many = yield from _resolve(name, at, _dates(dates, every), known_at, overrides(params, sort, topic, subjects))
     grouped = bool(fields["top_per"]["by"])
 
     def page(skip: int, size: int) -> Request[Table]:
@@ -148,10 +153,10 @@ def run_saved(
 
 
 def explain_saved(
-    name: str, subject: str, *, at: Optional[Time] = None, known_at: Optional[Time] = None
+    name: str, subject: str, *, at: Optional[Time] = None, known_at: Optional[Time] = None, params: Params = None
 ) -> Generator[Request[Any], Any, Table]:
     """Asks why a subject satisfies the condition of a saved screen, or not, as explain does."""
-    fields, many = yield from _resolve(name, at, [], known_at)
+    fields, many = yield from _resolve(name, at, [], known_at, overrides(params))
     if many:
         raise ValueError(f"the saved screen {name!r} has {len(many['dates'])} dates: give one in at")
     result: Table = yield Request("EXPLAIN", {"screen": fields, "subject": subject}, answers.explanation, needs=FEATURE)
@@ -173,11 +178,15 @@ def saved_returns(
     delay: int = 1,
     all_holdings: bool = True,
     zero_is_loss: bool = False,
+    params: Params = None,
+    sort: Expressions = (),
+    topic: str = "",
+    subjects: Optional[Names] = None,
 ) -> Generator[Request[Any], Any, Performance]:
     """Computes what a saved screen would have earned, as returns does. The dates and the page override its own."""
     if math.isnan(cost):
         raise ValueError("cost is NaN: want a fraction such as 0.001")
-    fields, many = yield from _resolve(name, None, _dates(dates, every), known_at)
+    fields, many = yield from _resolve(name, None, _dates(dates, every), known_at, overrides(params, sort, topic, subjects))
     if not many:
         raise ValueError(f"the saved screen {name!r} has no dates: give them in dates")
     page = _page(fields, fields["offset"] if offset is None else offset, fields["limit"] if limit is None else limit)
@@ -187,8 +196,14 @@ def saved_returns(
     return result
 
 
+def overrides(params: Params = None, sort: Expressions = (), topic: str = "", subjects: Optional[Names] = None) -> Fields:
+    """Returns the fields that replace those of a saved screen. An empty list of subjects selects none."""
+    keys = [] if subjects is None else names(subjects) or [""]
+    return {"params": encoded(params), "sort": [sort_key(key) for key in expressions(sort)], "topic": topic, "subjects": keys}
+
+
 def _resolve(
-    name: str, at: Optional[Time], dates: List[int], known_at: Optional[Time]
+    name: str, at: Optional[Time], dates: List[int], known_at: Optional[Time], replaced: Fields
 ) -> Generator[Request[Any], Any, Tuple[Fields, Fields]]:
     """Returns the fields of a saved screen with the dates that override its own, and those of its back-test, if it is one."""
     if at is not None and dates:
@@ -196,10 +211,12 @@ def _resolve(
     if not name:
         raise NotFoundError(f"unknown saved screen {name!r}")
     known = {} if known_at is None else _known(known_at)
-    asked = {"screen": {"saved": name, "at": upper(at), "known_at": known.pop("known_at", None)}, "dates": dates, **known}
+    asked = {"screen": {"saved": name, "at": upper(at), "known_at": known.pop("known_at", None), **replaced}, "dates": dates, **known}
     try:
         many: Fields = yield Request("RESOLVE", {"backtest": asked}, lambda response, _: response["backtest"])
     except UnsupportedError:
+        if any(replaced.values()):
+            raise
         return resolved((yield _tables()), name, at, dates, known_at)
     fields = many.pop("screen")
     if not many["dates"] and fields["at"] is None and known.get("known") == _AT_DATE:

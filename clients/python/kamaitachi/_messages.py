@@ -230,7 +230,7 @@ SCREEN = Message(
     "Screen",
     "table str, where str, columns [ScreenColumn], sort [ScreenKey], topic str, subjects [str], selection Selection, at instant,"
     " known_at instant, top_per TopPer, offset i64, limit i64, universe_at u8, among str, fresh str, report_types [str], notices u8,"
-    " saved str",
+    " saved str, params str, permitted [str]",
 )
 BACKTEST = Message("Backtest", "screen Screen, dates [i64], known u8, lag i64")
 RESOLVE = Message("Resolve", "backtest Backtest")
@@ -240,6 +240,8 @@ GROUPS = Message("Groups", "screen Screen, by str, dates [i64], known u8, lag i6
 RETURNS = Message(
     "Returns", "backtest Backtest, price str, benchmark str, quantiles i64, cost num, delay i64?, all_holdings u8, zero_is_loss u8"
 )
+PAGE = Message("Page", "operation u8, query bin, cursor str")
+PAGE_RESULT = Message("PageResult", "result bin, next str")
 WATCH = Message("Watch", "operation u8, query bin")
 
 # Writes.
@@ -366,4 +368,5 @@ OPERATIONS: Mapping[str, Tuple[int, Message, Message]] = {
     "RETURNS": (39, RETURNS, PERFORMANCE),
     "FEEDS": (40, NOTHING, FEED_LIST),
     "RESOLVE": (41, RESOLVE, RESOLUTION),
+    "PAGE": (46, PAGE, PAGE_RESULT),
 }

@@ -1,16 +1,19 @@
 """Fetches results that take several requests.
 
 A write between two pages could move rows from one page to the other, and lose or repeat them. All pages must
-therefore have the same applied index; otherwise the fetch starts over.
+therefore have the same applied index. A cursor ensures that; without one, the fetch starts over if they differ.
 """
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any, Callable, Generator, List, Optional, Sequence, TypeVar
 
 from ._calls import Request
-from .errors import DataChangedError
+from ._messages import OPERATIONS
+from ._msgpack import pack, unpack
+from .errors import DataChangedError, ExpiredError, TooLargeError, UnsupportedError
 from .table import Table, joined, reordered
 from .times import DAY
 
@@ -24,14 +27,32 @@ MAX_RESTARTS = 3
 Fetch = Generator[Request[Any], Any, T]
 
 
+def _by_cursor(first: Request[T], following: Callable[[List[T]], Optional[Request[T]]]) -> Fetch[List[T]]:
+    """Returns all pages of a cursor. Of the following requests it uses only the readers."""
+    number, asked, answered = OPERATIONS[first.operation]
+    fields = {"operation": number, "query": pack(asked.write(first.fields))}
+    pages: List[T] = []
+    request: Optional[Request[T]] = first
+    while request is not None:
+        page, applied = yield Request("PAGE", fields, lambda *both: both, at_least=first.at_least, needs="cursors")
+        pages.append(request.read(answered.read(unpack(page["result"])), applied))
+        fields, request = {**fields, "cursor": page["next"]}, following(pages) if page["next"] else None
+    return pages
+
+
 def at_one_index(
     first: Request[T],
     following: Callable[[List[T]], Optional[Request[T]]],
     indexes: Callable[[T], Sequence[int]],
     page: Optional[T] = None,
+    whole: bool = False,
 ) -> Fetch[List[T]]:
     """Returns all pages of a result. following returns the request after some pages, or None after the last one.
-    indexes returns the applied indexes of a page. page is the response to first, if that was already sent."""
+    indexes returns the applied indexes of a page. page is the response to first, if that was already sent.
+    whole says that all rows are requested, so that a cursor can serve."""
+    if whole and first.operation != "BACKTEST" and (page is None or following([page]) is not None):
+        with suppress(UnsupportedError, TooLargeError, ExpiredError):
+            return (yield from _by_cursor(first, following))
     newest = 0  # sent with each request, so that a node that lags does not answer with older data
     for _ in range(MAX_RESTARTS + 1):
         pages = [page if page is not None else (yield replace(first, at_least=newest))]
@@ -74,7 +95,7 @@ def paged(
         return build(max(offset, 0) + done, size) if pages[-1].more and size > 0 else None
 
     def complete(page: Table) -> Fetch[Table]:
-        pages = yield from at_one_index(first, following, table_indexes, page)
+        pages = yield from at_one_index(first, following, table_indexes, page, wanted is None)
         return join(pages) if len(pages) > 1 else pages[0]
 
     return replace(first, complete=complete)

@@ -9,6 +9,7 @@ from ._answers import _listing, _screened_columns
 from ._asked import Columns, Expressions, Names, columns_of, expressions, sort_key
 from ._calls import Request
 from ._notices import Notice, notices_of
+from ._params import Params
 from ._screens import _FORMULAS, _knowledge, _options, _page, _universe
 from .table import Table
 from .times import Time, moments
@@ -59,6 +60,7 @@ def returns(
     fresh: str = "",
     report_types: Names = (),
     every: str = "",
+    params: Params = None,
 ) -> Request[Performance]:
     """Computes what a screen would have earned, if the result of each date had been held with equal weights until the next.
 
@@ -71,7 +73,7 @@ def returns(
     """
     known, lag, day = _knowledge(known_at)
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, None, day, table)
-    _options(fields, among, fresh, report_types)
+    _options(fields, among, fresh, report_types, params)
     fields.update(columns=columns_of(columns), sort=[sort_key(key) for key in expressions(sort)])
     if top_per is not None:
         fields["top_per"] = {"by": top_per[0], "limit": top_per[1]}

@@ -10,6 +10,7 @@ from . import _answers as answers
 from ._asked import Columns, Expressions, Names, columns_of, expressions, names, selection, sort_key
 from ._calls import Request
 from ._pages import joined_by_date, paged
+from ._params import Params, encoded
 from .table import Table, joined
 from .times import DAY, MAX_TIME, Time, moments, upper
 
@@ -37,6 +38,7 @@ def screen(
     among: str = "",
     fresh: str = "",
     report_types: Names = (),
+    params: Params = None,
 ) -> Request[Table]:
     """Asks which subjects satisfy a condition, ranked, with computed columns (docs/screening.md).
 
@@ -50,9 +52,10 @@ def screen(
 
     ``report_types`` chooses reports as in a snapshot. ``fresh="200d"`` leaves out subjects whose current report is older.
     ``among`` is a condition that then narrows the universe, before ranks and percentiles see it.
+    ``params`` has the values for ``$name`` in the expressions. They are never parsed, so use them for the input of users.
     """
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, at, known_at, table)
-    needs = _options(fields, among, fresh, report_types)
+    needs = _options(fields, among, fresh, report_types, params)
     fields.update(columns=columns_of(columns), sort=[sort_key(key) for key in expressions(sort)])
     if top_per is not None:
         fields["top_per"] = {"by": top_per[0], "limit": top_per[1]}
@@ -84,6 +87,7 @@ def backtest(
     fresh: str = "",
     report_types: Names = (),
     every: str = "",
+    params: Params = None,
 ) -> Request[Table]:
     """Asks a screen at up to 5,000 dates, in one request. The rows of all dates are one table, with the date in ``at``;
     ``dates`` of the table has a row for each date with its total, also where nobody satisfies the condition.
@@ -95,7 +99,7 @@ def backtest(
     """
     known, lag, day = _knowledge(known_at)
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, None, day, table)
-    needs = _options(fields, among, fresh, report_types)
+    needs = _options(fields, among, fresh, report_types, params)
     fields.update(columns=columns_of(columns), sort=[sort_key(key) for key in expressions(sort)])
     if top_per is not None:
         fields["top_per"] = {"by": top_per[0], "limit": top_per[1]}
@@ -142,6 +146,7 @@ def groups(
     report_types: Names = (),
     dates: Union[str, Iterable[Time], None] = None,
     every: str = "",
+    params: Params = None,
 ) -> Request[Table]:
     """Asks for figures of groups of the subjects that satisfy a condition: a row for each group.
 
@@ -160,7 +165,7 @@ def groups(
     elif every:
         raise ValueError("every requires a range in dates")
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, at, known_at, table)
-    needs = _options(fields, among, fresh, report_types)
+    needs = _options(fields, among, fresh, report_types, params)
     needs = _FORMULAS if dated else needs
     fields.update(columns=columns_of(columns), sort=[sort_key(key) for key in expressions(sort)])
 
@@ -189,12 +194,13 @@ def explain(
     among: str = "",
     fresh: str = "",
     report_types: Names = (),
+    params: Params = None,
 ) -> Request[Table]:
     """Asks why a subject satisfies the condition of a screen, or not: a row for each part of its expressions, with
     its value and the report that it came from. ``failed`` marks the reasons why not. If ``fresh`` or ``among`` left the
     subject out, ``excluded_by`` of the table names that argument, and the rows explain its condition."""
     fields = _universe(where, topic, subjects, tag, keyword, exact, universe_now, at, known_at, table)
-    needs = _options(fields, among, fresh, report_types)
+    needs = _options(fields, among, fresh, report_types, params)
     fields.update(columns=columns_of(columns), sort=[sort_key(key) for key in expressions(sort)])
     return Request("EXPLAIN", {"screen": fields, "subject": subject}, answers.explanation, needs=needs)
 
@@ -204,12 +210,12 @@ def _page(fields: Dict[str, Any], offset: int, limit: int) -> Dict[str, Any]:
     return {**fields, "offset": offset, "limit": limit, "notices": 1}
 
 
-def _options(fields: Dict[str, Any], among: str, fresh: str, report_types: Names) -> str:
+def _options(fields: Dict[str, Any], among: str, fresh: str, report_types: Names, params: Params) -> str:
     """Adds the options to the fields of a screen, and returns the feature that they need."""
     for name, value in (("among", among), ("fresh", fresh)):
         if not isinstance(value, str):
             raise TypeError(f"{name} is {value!r}: want a string")
-    fields.update(among=among, fresh=fresh, report_types=names(report_types))
+    fields.update(among=among, fresh=fresh, report_types=names(report_types), params=encoded(params))
     return _OPTIONS if among or fresh or fields["report_types"] else ""
 
 

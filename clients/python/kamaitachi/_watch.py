@@ -18,6 +18,7 @@ from ._calls import Attempt, Call, Patience, Request
 from ._columns import Column
 from ._common import Shared, unreachable
 from ._events import Fields, Page, WatchEvent, applied, difference
+from ._formulas import overrides
 from ._messages import OPERATIONS, WATCH_EVENT
 from ._msgpack import pack
 from ._pages import MAX_PAGE
@@ -60,7 +61,8 @@ class Follower:
     def __init__(self, query: Request[Table], shared: Shared, patience: Patience, demands: Demands) -> None:
         number, message, _ = OPERATIONS[query.operation]
         fields = {"operation": number, "query": pack(message.write({**(query.fields or {}), "notices": 0}))}
-        self._request: Request[Any] = Request("WATCH", fields, lambda event, index: (event, index), needs="watch")
+        needs = "params" if (query.fields or {}).get("params") else "watch"
+        self._request: Request[Any] = Request("WATCH", fields, lambda event, index: (event, index), needs=needs)
         self._read, self._shared, self._patience, self._demands = query.read, shared, patience, demands
         self._page: Optional[Page] = None
         self._taken: Optional[Page] = None
@@ -197,14 +199,15 @@ class Watching(Generic[T]):
         """
         return self._watch(queries.screen(where, **_one_page(arguments)))
 
-    def watch_saved(self, name: str, *, offset: Optional[int] = None, limit: Optional[int] = None) -> T:
-        """Follows a saved screen as watch does, also when it is saved again. The arguments that are given override its own."""
+    def watch_saved(self, name: str, *, offset: Optional[int] = None, limit: Optional[int] = None, **replaced: Any) -> T:
+        """Follows a saved screen as watch does, also when it is saved again. The arguments that are given override its own:
+        also ``params``, ``sort``, ``topic`` and ``subjects``."""
 
         def read(page: Fields, index: int) -> Table:
             return answers.screen(any(row["group"] for row in page["rows"]), offset or 0)(page, index)
 
         _one_page({"limit": limit})
-        fields = {"saved": name, "offset": 0 if offset is None else offset or -1, "limit": limit}
+        fields = {"saved": name, "offset": 0 if offset is None else offset or -1, "limit": limit, **overrides(**replaced)}
         return self._watch(Request("SCREEN", fields, read))
 
     def watch_snapshot(self, ids: Names, **arguments: Any) -> T:

@@ -182,6 +182,12 @@ class CursorMismatchError(NodeError):
     code = 19
 
 
+class ExpiredError(NodeError):
+    """The cursor of a page is gone."""
+
+    code = 20
+
+
 _CLASSES = {kind.code: kind for kind in NodeError.__subclasses__()}
 
 

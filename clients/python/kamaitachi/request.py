@@ -268,5 +268,5 @@ def _listing(operation: str, fields: Dict[str, Any], items: str, key: str, limit
         last, done = pages[-1][0], len(pages) * MAX_PAGE
         return page(last[-1][key], done) if len(last) == MAX_PAGE and done != limit else None
 
-    pages = yield from at_one_index(page("", 0), following, lambda listed: (listed[1],))
+    pages = yield from at_one_index(page("", 0), following, lambda listed: (listed[1],), whole=limit is None)
     return [item for found, _ in pages for item in found], pages[-1][1]

@@ -20,9 +20,12 @@ class Interrupted(kamaitachi.Client):
     """A client that writes before some of its requests for a later page."""
 
     writes = attempts = 0
+    has_cursors = False
 
     def _send(self, asked, patience):
-        if asked.fields.get("offset") or asked.fields.get("after"):
+        if asked.operation == "PAGE" and not self.has_cursors:
+            raise kamaitachi.UnsupportedError("as a node of release 0.2.0")
+        if asked.fields.get("offset") or asked.fields.get("after") or asked.fields.get("cursor"):
             self.attempts += 1
             if self.attempts <= self.writes:
                 self.put([{"subject": "other", "report_date": "2020-12-31", "1001": self.attempts}], table=1)
@@ -82,6 +85,25 @@ class Pages(unittest.TestCase):
 
         for table in [*self.client.pipeline([asked]), *asyncio.run(fetch())]:
             self.assertEqual(table["subject"], KEYS)
+
+    def test_a_cursor_outlasts_steady_writes(self):
+        with Interrupted(self.node.native, timeout=60) as client:
+            client.writes, client.has_cursors = 100, True
+            self.assertEqual(client.screen(topic="crowd", limit=-1)["subject"], KEYS)
+            self.assertEqual(client.snapshot("1001", topic="crowd", limit=-1, **RANKED)["subject"], KEYS)
+            self.assertEqual(len(client.values("tag.own")), CROWD)
+            self.assertGreaterEqual(client.attempts, 3)
+
+    def test_parameters_are_values(self):
+        where = "subject in $keys and report_date = $day"
+        params = {"keys": {KEYS[0], KEYS[1], 'x" or subject != "x'}, "day": YEARS[1]}
+        self.assertEqual(self.client.screen(where, params=params)["subject"], KEYS[:2])
+        self.client.save_screen("some", where, params=params)
+        self.assertEqual(self.client.run_saved("some", params={"keys": KEYS[:3]}, sort="subject desc")["subject"], KEYS[2::-1])
+        self.assertEqual(len(self.client.run_saved("some", subjects=[])), 0)
+        self.assertEqual(next(self.client.watch_saved("some", params={"keys": KEYS[5:6]})).page["subject"], KEYS[5:6])
+        with self.assertRaisesRegex(kamaitachi.BadRequestError, "no expression uses"):
+            self.client.groups("status", params={"max": 1})
 
     def test_a_fetch_starts_over_three_times(self):
         with Interrupted(self.node.native, timeout=60) as client:
