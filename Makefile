@@ -87,6 +87,20 @@ python-frames: program ## test the Python client with pandas, Arrow, Polars and 
 	cd clients/python && PYTHONDONTWRITEBYTECODE=1 '$(FRAMES)/bin/python' -m unittest tests.test_table tests.test_frames tests.test_calendar \
 		tests.test_packaging
 
+TS_MODULES := clients/typescript/node_modules/.package-lock.json
+$(TS_MODULES): clients/typescript/package-lock.json
+	cd clients/typescript && npm ci --no-audit --no-fund --ignore-scripts
+
+.PHONY: typescript typescript-test lint-typescript
+typescript: $(TS_MODULES) ## generate the types of the TypeScript client from OpenAPI; they are committed
+	cd clients/typescript && npm run generate
+
+typescript-test: $(TS_MODULES) ## test the packed TypeScript client against a cluster; needs Node.js and nginx
+	scripts/leftovers.sh go test -count=1 -run TypeScript ./cmd/internal/e2e/api -typescript
+
+lint-typescript: $(TS_MODULES) ## ESLint and tsc on the TypeScript client
+	cd clients/typescript && npm run lint
+
 console: ## bundle console/src; the built files are committed
 	cd console && go run .
 

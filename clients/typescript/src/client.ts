@@ -1,0 +1,165 @@
+import { connected, errorOf, KamaitachiError } from "./errors.js"
+import { bind, type Bindable } from "./expression.js"
+import type { paths } from "./schema.js"
+import type { Groups, Schemas, Screen } from "./types.js"
+import { follow, type LivePage, type WatchFailure, type WatchOptions, type WatchQuery } from "./watch.js"
+
+export interface ClientOptions {
+  /** Of a node, a gateway or a proxy, without /api/v2. In a browser it may be relative. */
+  url: string | URL
+  token?: string
+  user?: string
+  password?: string
+  /** Replaces the global fetch. */
+  fetch?: (url: string, init: RequestInit) => Promise<Response>
+}
+
+export interface CallOptions {
+  signal?: AbortSignal
+}
+
+export interface RequestOptions extends CallOptions {
+  /** Is sent as JSON, and makes the request a POST. */
+  body?: unknown
+  headers?: Record<string, string>
+}
+
+type Json<T> = { content: { "application/json": T } }
+type ResponseOf<O> = O extends { responses: { 200: Json<infer T> } } ? T : never
+type BodyOf<O> = O extends { requestBody: Json<infer T> } ? T : object
+type PathOf<M extends "get" | "post"> = { [P in keyof paths]: [ResponseOf<paths[P][M]>] extends [never] ? never : P }[keyof paths]
+
+// JSON would turn these into null, which clears a stored value.
+function finite(name: string, value: unknown): unknown {
+  if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${name} is ${value}; use null for a missing value`)
+  return value
+}
+
+/** A client of /api/v2. It holds no connection of its own, and retries only watches. */
+export class Client {
+  readonly #url: string
+  readonly #headers: Record<string, string> = {}
+  readonly #fetch: ClientOptions["fetch"]
+
+  constructor({ url, token, user, password = "", fetch }: ClientOptions) {
+    this.#url = String(url).replace(/\/$/, "")
+    this.#fetch = fetch
+    if (token) this.#headers.Authorization = `Bearer ${token}`
+    else if (user) this.#headers.Authorization = `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)))}`
+  }
+
+  /** The subjects that satisfy a condition. */
+  async screen(request: Screen, options?: CallOptions): Promise<Schemas["ScreenResponse"]> {
+    return this.#json("/api/v2/screen", bind(request), options)
+  }
+
+  /** Aggregates of groups of subjects. */
+  async groups(request: Groups, options?: CallOptions): Promise<Schemas["GroupsResponse"]> {
+    return this.#json("/api/v2/groups", bind(request), options)
+  }
+
+  /** Groups at a list or range of dates. */
+  async groupsAtDates(request: Groups, options?: CallOptions): Promise<Schemas["GroupsDatesResponse"]> {
+    return this.#json("/api/v2/groups/dates", bind(request), options)
+  }
+
+  /** Why a subject satisfies a screen, or does not. */
+  async explain(request: Bindable<Schemas["ExplainQuery"]>, options?: CallOptions): Promise<Schemas["ExplainResponse"]> {
+    return this.#json("/api/v2/explain", bind(request), options)
+  }
+
+  /** What a screen would have earned. */
+  async backtest(request: Bindable<Schemas["ReturnsQuery"]>, options?: CallOptions): Promise<Schemas["BacktestResponse"]> {
+    return this.#json("/api/v2/backtest", bind(request), options)
+  }
+
+  /** Subjects ranked by their latest report, now or at a date. */
+  async snapshot(request: Schemas["SnapshotQuery"], options?: CallOptions): Promise<Schemas["SnapshotResponse"]> {
+    return this.#json("/api/v2/snapshot", request, options)
+  }
+
+  /** The reports of subjects in a range of dates. */
+  async period(request: Schemas["PeriodQuery"], options?: CallOptions): Promise<Schemas["PeriodResponse"]> {
+    return this.#json("/api/v2/period", request, options)
+  }
+
+  /** The latest reports of subjects. */
+  async recent(request: Schemas["RecentQuery"], options?: CallOptions): Promise<Schemas["RecentResponse"]> {
+    return this.#json("/api/v2/recent", request, options)
+  }
+
+  /** Writes a batch of reports atomically. */
+  async putRows(request: Schemas["RowsRequest"], options?: CallOptions): Promise<Schemas["PutRowsResponse"]> {
+    return this.#json("/api/v2/rows", request, options)
+  }
+
+  /** A screen at a list or range of dates. */
+  async screenAtDates(request: Screen, options?: CallOptions): Promise<Schemas["ScreenDatesResponse"]> {
+    return this.#json("/api/v2/screen/dates", bind(request), options)
+  }
+
+  /** The pages of a screen, each of `limit` rows, and all of one applied index. An expired cursor has the status 410. */
+  pages(request: Screen, options?: CallOptions): AsyncGenerator<Schemas["ScreenResponse"], void> {
+    return this.#pages("/api/v2/screen", bind(request), options)
+  }
+
+  /** As pages, for groups. */
+  groupPages(request: Groups, options?: CallOptions): AsyncGenerator<Schemas["GroupsResponse"], void> {
+    return this.#pages("/api/v2/groups", bind(request), options)
+  }
+
+  /** As pages, for a ranking. */
+  snapshotPages(request: Schemas["SnapshotQuery"], options?: CallOptions): AsyncGenerator<Schemas["SnapshotResponse"], void> {
+    return this.#pages("/api/v2/snapshot", request, options)
+  }
+
+  /** The page of a screen, and the page after each change. It resumes after a lost connection. */
+  async *watch(screen: Screen, options?: WatchOptions): AsyncGenerator<LivePage, void> {
+    for await (const event of this.watchAll({ screen: { screen } }, options)) {
+      if (event.error) throw event.error
+      yield event
+    }
+  }
+
+  /** Several watches by their IDs, on one connection. One that fails yields its error, and the others go on. */
+  watchAll<ID extends string>(watches: Record<ID, WatchQuery>, options: WatchOptions = {}): AsyncGenerator<LivePage<ID> | WatchFailure<ID>, void> {
+    return follow(how => this.request("/api/v2/watch", how), watches, options)
+  }
+
+  /** Any endpoint that takes a query string and returns JSON. */
+  get<P extends Exclude<PathOf<"get">, `${string}}`>>(
+    path: P, query: Record<string, string | number | boolean> = {}, options?: CallOptions,
+  ): Promise<ResponseOf<paths[P]["get"]>> {
+    return this.#json(`${path}?${new URLSearchParams(Object.entries(query).map(([name, value]) => [name, String(value)]))}`, undefined, options)
+  }
+
+  /** Any endpoint that takes and returns JSON. */
+  post<P extends PathOf<"post">>(path: P, body: BodyOf<paths[P]["post"]>, options?: CallOptions): Promise<ResponseOf<paths[P]["post"]>> {
+    return this.#json(path, body, options)
+  }
+
+  /** Sends any request, and returns its response unless that is an error. Use it for CSV, Arrow and exports. */
+  async request(path: string, { body, headers, signal }: RequestOptions = {}): Promise<Response> {
+    const init: RequestInit = body === undefined
+      ? { signal, headers: { ...this.#headers, ...headers } }
+      : { signal, headers: { "Content-Type": "application/json", ...this.#headers, ...headers }, method: "POST", body: JSON.stringify(body, finite) }
+    const response = await connected((this.#fetch ?? fetch)(this.#url + path, init), signal)
+    if (response.status >= 400) throw await errorOf(response)
+    return response
+  }
+
+  async #json<T>(path: string, body: unknown, { signal }: CallOptions = {}): Promise<T> {
+    const result = await connected((await this.request(path, { body, signal })).json(), signal)
+    if (result.error) throw new KamaitachiError(result.error) // of a stream that had begun
+    return result
+  }
+
+  async *#pages<T extends { next?: string }>(path: string, request: { cursor?: string | boolean }, options?: CallOptions): AsyncGenerator<T, void> {
+    const body = structuredClone(request) // all pages need the same request
+    for (body.cursor ||= true; body.cursor;) {
+      const page = await this.#json<T>(path, body, options)
+      body.cursor = page.next
+      yield page
+    }
+  }
+}

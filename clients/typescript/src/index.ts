@@ -1,0 +1,6 @@
+export { Client, type CallOptions, type ClientOptions, type RequestOptions } from "./client.js"
+export { KamaitachiError } from "./errors.js"
+export { expr, Expression, type Bindable, type Param } from "./expression.js"
+export type { paths } from "./schema.js"
+export type * from "./types.js"
+export type { LivePage, WatchFailure, WatchOptions, WatchQuery } from "./watch.js"
