@@ -251,6 +251,9 @@ func (p *page) hear(event any) {
 			text = fmt.Sprintf("%s: %s", e.Type, e.Args[0].Value)
 		}
 	case *log.EventEntryAdded:
+		if strings.Contains(e.Entry.URL, "/api/v2/") && strings.Contains(e.Entry.Text, "status of 400") {
+			return // the page has the server check what is being typed, and shows the result
+		}
 		if e.Entry.Level == log.LevelError || e.Entry.Level == log.LevelWarning {
 			text = fmt.Sprintf("%s %s", e.Entry.Text, e.Entry.URL)
 		}

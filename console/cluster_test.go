@@ -105,7 +105,7 @@ func (s *shownCluster) wrong() (all []string) {
 			all = append(all, fmt.Sprintf("%s is shown as %q, and is %v", what, text, want))
 		}
 	}
-	read("/api/v1/cluster", &cluster)
+	read("/api/v2/cluster", &cluster)
 	total := cluster.Data.Total
 	for name, stat := range map[string]string{"Subjects": "subjects", "Reports": "reports", "Values": "values", "Applied index": "applied_index"} {
 		same(name, s.Summary[name], total.of(stat))
@@ -155,7 +155,7 @@ func (s *shownCluster) wrong() (all []string) {
 		Reply                                float64 `json:"reply_bytes"`
 	}
 	var requests struct{ Data []request }
-	read("/api/v1/requests", &requests)
+	read("/api/v2/requests", &requests)
 	own := []string{"STATS", "REQUESTS", "IMPORTS", "CLUSTER"} // what the page asks is no news
 	requests.Data = slices.DeleteFunc(requests.Data, func(r request) bool {
 		return slices.Contains(own, r.Operation) || strings.HasPrefix(r.Operation, "GET /metrics") || strings.HasPrefix(r.Operation, "GET /console")
@@ -186,7 +186,7 @@ func (s *shownCluster) wrongImports() (all []string) {
 		Reports, Created, Changed float64
 	}
 	var now, before struct{ Data []imported }
-	const path = "/api/v1/imports"
+	const path = "/api/v2/imports"
 	first := len(s.Answers[path]) - 1
 	if err := errors.Join(s.read(path, 0, &now), s.read(path, first, &before)); err != nil {
 		return []string{fmt.Sprintf("imports: %v", err)}

@@ -71,7 +71,7 @@ func write() error {
 
 // build returns the built files by name. Equal sources give equal bytes.
 func build() (map[string][]byte, error) {
-	alias := map[string]string{}
+	alias := map[string]string{"kamaitachi": "../clients/typescript/src/index.ts"}
 	for _, l := range libraries {
 		alias[l.name] = "./lib/" + l.file + ".js"
 	}

@@ -109,10 +109,10 @@ func (s *shownCluster) wrongRates() (all []string) {
 			}
 		}
 	}
-	if err := s.read("/api/v1/cluster", 1, &before); err != nil || s.read("/api/v1/cluster", 0, &now) != nil || len(s.Answers["/metrics"]) < 2 {
+	if err := s.read("/api/v2/cluster", 1, &before); err != nil || s.read("/api/v2/cluster", 0, &now) != nil || len(s.Answers["/metrics"]) < 2 {
 		return []string{fmt.Sprintf("there are no two answers yet: %v", err)}
 	}
-	seconds := s.Answers["/api/v1/cluster"][0].At - s.Answers["/api/v1/cluster"][1].At
+	seconds := s.Answers["/api/v2/cluster"][0].At - s.Answers["/api/v2/cluster"][1].At
 	perSecond := func(what, text string, grew float64) {
 		shown, err := strconv.ParseFloat(strings.ReplaceAll(text, ",", ""), 64)
 		if want := grew / seconds; err != nil || math.Abs(shown-want) > 0.5+want/20 { // the page has its own clock

@@ -36,9 +36,9 @@ function pricesOf(catalog: Table[]): Price[] {
 // rangeOf returns the month ends within the last 1,000 prices of a subject that has the newest one.
 async function rangeOf({ table, id }: Price, signal: AbortSignal): Promise<Partial<Test>> {
   const body = { table: table.name, where: `${nameOf(id)} is not missing`, sort: [{ of: "report_date" }], limit: 1 }
-  const [newest] = (await get("api/v1/screen", { body, signal })).data
+  const [newest] = (await get("api/v2/screen", { body, signal })).data
   if (!newest) return {}
-  const reports = (await get("api/v1/snapshot/recent", { body: { table: table.name, ids: id, subjects: [newest.subject.subject], limit: 1000 }, signal })).data[0].data
+  const reports = (await get("api/v2/recent", { body: { table: table.name, ids: id, subjects: [newest.subject.subject], limit: 1000 }, signal })).data[0].data
   const monthEnd = (day: string, months: number) => new Date(Date.UTC(Number(day.slice(0, 4)), Number(day.slice(5, 7)) + months, 0)).toISOString().slice(0, 10)
   return { start: monthEnd(reports.at(-1).end_date, 0), end: monthEnd(reports[0].end_date, -1) } // a trade needs a price after its date
 }
@@ -46,7 +46,7 @@ async function rangeOf({ table, id }: Price, signal: AbortSignal): Promise<Parti
 function requestOf(q: Query, test: Test) {
   const screen = screenOf({ ...q, at: "", known: "", limit: test.hold })
   const body = { ...screen, at: `${test.start}..${test.end}`, every: test.every, known_at: "at", delay: Number(test.delay), price: test.price, cost: Number(test.cost) / 100, quantiles: Number(test.buckets) }
-  return { path: "api/v1/backtest", body: { ...body, ...test.benchmark && { benchmark: test.benchmark }, ...test.zero === "loss" && { zero_is_loss: true } } }
+  return { path: "api/v2/backtest", body: { ...body, ...test.benchmark && { benchmark: test.benchmark }, ...test.zero === "loss" && { zero_is_loss: true } } }
 }
 
 interface Props {

@@ -13,7 +13,7 @@ import type { Formula, Indicator, PageProps, Table } from "./types.ts"
 import { fill, t } from "./words.js"
 
 export function Catalog({ user }: PageProps) {
-  const { value: tables, error, reload } = useLoaded<Table[]>(async signal => (await get("api/v1/tables", { signal })).data, [])
+  const { value: tables, error, reload } = useLoaded<Table[]>(async signal => (await get("api/v2/tables", { signal })).data, [])
   const [name, setName] = useState("")
   if (!tables) return <Trouble error={error} />
   const table = tables.find(c => c.name === name) ?? tables[0]
@@ -30,7 +30,7 @@ export function Catalog({ user }: PageProps) {
 function Definitions({ table, admin, changed }: { table: Table; admin: boolean; changed: () => void }) {
   const [edited, edit] = useState<Formula | null>(null)
   const [doomed, setDoomed] = useState<{ name: string; change: object } | null>(null)
-  const write = (change: object) => get("api/v1/tables", { body: [{ name: table.name, ...change }] }).then(changed)
+  const write = (change: object) => get("api/v2/tables", { body: [{ name: table.name, ...change }] }).then(changed)
   const remove = (name: string, change: object) => <button type="button" class="link" aria-label={`${t("Delete")} ${name}`} onClick={() => setDoomed({ name, change })}>{t("Delete")}</button>
   const { formulas = [], screens = [] } = table
   return <>

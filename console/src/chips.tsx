@@ -50,7 +50,7 @@ export function Chips({ scope, tags, change }: { scope: Scope; tags: string[]; c
     {chipsOf("among")}
     {option(t("Maximum age"), q.fresh, { fresh: "" })}{option(t("Report type"), q.type, { type: "" })}
     {option(t("Subjects"), q.topic ? "" : q.subjects, { subjects: "" })}{option(t("Top per group"), q.top && `${q.top} / ${q.per}`, { top: "", per: "" })}
-    {chipsOf("where")}
+    {chipsOf("where")}{option(t("Parameters"), q.params, { params: "" })}
     <li><Popover label={`+ ${t("Add filter")}`} name={t("Add filter")} kind="add">{close =>
       <FilterEditor scope={scope} tags={tags} apply={(text, field) => { close(); add(text, field) }} />}
     </Popover></li>

@@ -10,10 +10,10 @@ export interface Filter {
   values: string[] // literals
 }
 
-const disjunction = new RegExp(`${keyword("or")}|\\|\\|`, "u")
-const conjunction = new RegExp(`${keyword("and|between")}|&&`, "gu")
+const disjunction = new RegExp(`${keyword("or")}|\\|\\|`, "iu")
+const conjunction = new RegExp(`${keyword("and|between")}|&&`, "giu")
 const comparison = new RegExp(`>=|<=|!=|<>|==|[<>=]|${keyword("between|has|contains|starts_with|is\\s+not\\s+missing|is\\s+missing")}`, "u")
-const negation = new RegExp(`${keyword("not")}|!`, "u")
+const negation = new RegExp(`${keyword("not")}|!`, "iu")
 const numberLiteral = /^-?\d+(\.\d+)?(e[+-]?\d+)?%?$/i
 const textLiteral = /^"((?:[^"]|"")*)"$/s
 const dateLiteral = /^date\("(\d{4}-\d\d-\d\d)"\)$/
@@ -24,11 +24,12 @@ function operands(condition: string): string[] {
   if (disjunction.test(mask)) return [condition.trim()]
   let start = 0, between = false
   for (const found of mask.matchAll(conjunction)) {
-    if (found[0] !== "between" && !between) {
+    const word = found[0].toLowerCase()
+    if (word !== "between" && !between) {
       parts.push(condition.slice(start, found.index))
       start = found.index + found[0].length
     }
-    between = found[0] === "between"
+    between = word === "between"
   }
   return [...parts, condition.slice(start)].map(part => part.trim()).filter(Boolean)
 }

@@ -1,4 +1,5 @@
 // Where the data comes from: imports, which can be undone, and feeds.
+import type { Schemas } from "kamaitachi"
 import { Fragment, h } from "preact"
 import { useState } from "preact/hooks"
 import { get } from "./api.js"
@@ -12,29 +13,9 @@ import { fill, t } from "./words.js"
 
 const interval = 3000 // ms
 
-interface Import {
-  id: string
-  source: string
-  last: number
-  reports: number
-  created: number
-  changed: number
-  removed: number
-  undo: string
-}
-
-type Undone = Record<"restored" | "removed" | "left" | "restored_subjects" | "removed_subjects" | "left_subjects", number>
-
-interface Feed {
-  name: string
-  table: string
-  source: string
-  state: string
-  lag_ms: number
-  slot_bytes: number
-  last_success: number
-  last_error: string
-}
+type Import = Schemas["Import"]
+type Undone = Schemas["Undone"]
+type Feed = Schemas["Feed"]
 
 export function Data({ user }: PageProps) {
   const may = (role: string) => user.roles.includes(role) && user.tables.length === 0
@@ -45,7 +26,7 @@ export function Data({ user }: PageProps) {
   </div>
 }
 
-const undo = async (id: string, dry_run: boolean): Promise<Undone> => (await get("api/v1/imports/undo", { body: { import: id, dry_run } })).data
+const undo = async (id: string, dry_run: boolean): Promise<Undone> => (await get("api/v2/imports/undo", { body: { import: id, dry_run } })).data
 
 const Counts = ({ of }: { of: Undone }) => <Sheet name={t("Undo")} text={1} columns={["", t("Reports"), t("Subjects")]} rows={[
   [t("Removed"), number(of.removed), number(of.removed_subjects)], [t("Restored"), number(of.restored), number(of.restored_subjects)],
@@ -53,7 +34,7 @@ const Counts = ({ of }: { of: Undone }) => <Sheet name={t("Undo")} text={1} colu
 ]} />
 
 function Imports({ writes }: { writes: boolean }) {
-  const { value: imports, error, reload } = usePolled<Import[]>(async signal => (await get("api/v1/imports", { signal })).data, interval)
+  const { value: imports, error, reload } = usePolled<Import[]>(async signal => (await get("api/v2/imports", { signal })).data, interval)
   const [asked, setAsked] = useState<{ of: Import; would: Undone } | null>(null)
   const [done, setDone] = useState<Undone | null>(null)
   const count = useAction()
@@ -73,7 +54,7 @@ function Imports({ writes }: { writes: boolean }) {
 }
 
 function Feeds() {
-  const { value: feeds, error } = usePolled<Feed[]>(async signal => (await get("api/v1/feeds", { signal })).data, interval)
+  const { value: feeds, error } = usePolled<Feed[]>(async signal => (await get("api/v2/feeds", { signal })).data, interval)
   const states = new Map([["ok", t("running")], ["failing", t("failing")], ["silent", t("silent")]])
   const state = (f: Feed) => <><span class={`state ${f.state}`}>{states.get(f.state) ?? f.state}</span>{f.state !== "ok" && f.last_error && <span class="long bad"> {f.last_error}</span>}</>
   return <section class="feeds">

@@ -80,7 +80,7 @@ export function Explorer({ hash, theme, user }) {
     const bare = { ...empty, kind: q.kind, order: q.order, limit: q.limit, table }
     setQ(start(bare, { ...known, topics: [] }))
     const found = await topicsOf(table, known).catch(() => known.topics) // the answer will say what is wrong
-    const rows = found.length ? [] : await get("api/v1/screen", { body: { ...(table && { table }), limit: 100 } }).then(some => some.data, () => [])
+    const rows = found.length ? [] : await get("api/v2/screen", { body: { ...(table && { table }), limit: 100 } }).then(some => some.data, () => [])
     const { topic } = start(bare, { ...known, topics: found }), subjects = rows.map(row => row.subject.subject).join(",")
     setQ(now => now.table === table && !now.topic && !now.subjects ? { ...now, topic, subjects } : now)
   }
@@ -126,7 +126,7 @@ function More({ q, rows, total, move }) {
     setAll(total)
     if (!cut || total !== undefined || q.type || q.from) return
     const abort = new AbortController()
-    get("api/v1/screen", { body: { ...screenOf(q), columns: undefined, sort: undefined, limit: 1 }, signal: abort.signal }).then(found => setAll(found.total), () => {})
+    get("api/v2/screen", { body: { ...screenOf(q), columns: undefined, sort: undefined, limit: 1 }, signal: abort.signal }).then(found => setAll(found.total), () => {})
     return () => abort.abort()
   }, [rows])
   if (!cut || all !== undefined && all <= rows.length) return null

@@ -1,7 +1,7 @@
 // A result for use elsewhere: as a file with exact values, as a link, or as the same query in another language.
 import { h } from "preact"
 import { useState } from "preact/hooks"
-import { ask, Refused } from "./api.js"
+import { ask } from "./api.js"
 import { useAction } from "./hooks.ts"
 import { CopyButton, Tabs, Trouble } from "./parts.jsx"
 import { languages, snippet } from "./snippets.js"
@@ -18,8 +18,6 @@ interface Request {
 // download saves the server's own response, so that no value is rounded.
 async function download({ path, body }: Request, file: string, type: string) {
   const blob = await (await ask(path, { body, accept: type })).blob()
-  const { status_code, status_msg } = blob.type.startsWith("application/json") ? JSON.parse(await blob.text()) : { status_code: 0, status_msg: "" }
-  if (status_code) throw new Refused(status_code, status_msg) // errors are JSON whatever was requested
   const link = document.createElement("a")
   link.href = URL.createObjectURL(blob)
   link.download = file

@@ -11,7 +11,7 @@ import { chineseTitles } from "./titles.ts"
 
 // know fetches the tables, the topics, and the kinds of the tags of some subjects.
 export async function know(signal?: AbortSignal): Promise<Known> {
-  const [catalog, topics, subjects] = await Promise.all(["tables", "values?of=topic", "subjects?limit=100"].map(path => get(`api/v1/${path}`, { signal })))
+  const [catalog, topics, subjects] = await Promise.all(["tables", "values?of=topic", "subjects?limit=100"].map(path => get(`api/v2/${path}`, { signal })))
   const tags = [...new Set<string>(subjects.data.flatMap((s: Subject) => Object.keys(s.tags ?? {})))].sort()
   return { catalog: catalog.data, topics: topics.data, tags, empty: subjects.data.length === 0 }
 }

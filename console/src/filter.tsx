@@ -59,7 +59,7 @@ function TextEditor({ text, apply }: { text: string; apply: (text: string) => vo
 function useSuggestions({ q }: Scope, field: Field): Topic[] {
   const of = field.type !== "set" ? "" : field.of === "topic" ? "topic" : field.of.startsWith("tag(") ? `tag.${field.title}` : ""
   const query = new URLSearchParams({ of, limit: "500", ...q.topic && { topic: q.topic } })
-  return useLoaded(async signal => of ? (await get(`api/v1/values?${query}`, { signal })).data : [], [of]).value ?? []
+  return useLoaded(async signal => of ? (await get(`api/v2/values?${query}`, { signal })).data : [], [of]).value ?? []
 }
 
 function Comparison({ scope, field, filter, back, apply }: { scope: Scope; field: Field; filter?: Filter; back: () => void; apply: (text: string) => void }) {

@@ -47,6 +47,7 @@ function Fields({ q, change, open, fault, catalog, topics, tags }) {
     {(q.kind === "ranking" || selects) && input("Sort by", "field", { list: "indicators" })}
     {(q.kind === "ranking" || selects) && <Field name="Order"><Choice value={q.order} change={order => change({ order })} options={[["desc", t("descending")], ["asc", t("ascending")]]} /></Field>}
     {byExpressions(q) && input("Only among", "among", { wide: true, spellcheck: false, placeholder: t("all subjects") })}
+    {byExpressions(q) && q.params && input("Parameters", "params", { wide: true, spellcheck: false })}
     {byExpressions(q) && input("Maximum age", "fresh", { placeholder: "200d" })}
     {input("Report type", "type", { placeholder: t("any") })}
     {selects && check("Date by date", "dated")}
@@ -72,7 +73,7 @@ function Keywords({ q }) {
   const [texts, setTexts] = useState([])
   useEffect(() => {
     const abort = new AbortController()
-    const from = `api/v1/values?of=tag.${encodeURIComponent(q.tag)}&topic=${encodeURIComponent(q.topic)}&limit=200`
+    const from = `api/v2/values?of=tag.${encodeURIComponent(q.tag)}&topic=${encodeURIComponent(q.topic)}&limit=200`
     const timer = setTimeout(() => get(from, { signal: abort.signal }).then(found => setTexts(found.data.map(v => v.value)), () => setTexts([])), 250) // the check says what is wrong
     return () => {
       clearTimeout(timer)

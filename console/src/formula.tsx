@@ -14,7 +14,7 @@ const formats = ["0.0%", "0.00%", "0.00", "#,##0", "#,##0.0M", "#,##0.00B"]
 async function previewOf(table: Table, { expression, topic }: Formula, signal: AbortSignal): Promise<{ total: number; data: Entry[] } | null> {
   if (!expression.trim()) return null
   const body = { table: table.name, ...topic && { universe: { topic } }, columns: [{ as: "previewed", of: expression }], where: "previewed is not missing", sort: [{ of: "previewed" }], limit: 3 }
-  return get("api/v1/screen", { body, signal }).catch(error => {
+  return get("api/v2/screen", { body, signal }).catch(error => {
     error.message = error.message.replace(/^column "previewed": /, "")
     throw error
   })

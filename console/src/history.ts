@@ -25,7 +25,7 @@ export const periodOf = (r: Report) => `${r.end_date} ${r.report_type}`
 
 export async function reportsOf(subject: string, table: string, ids: string[], more: object, signal: AbortSignal): Promise<Report[]> {
   if (ids.length === 0) return []
-  return (await get("api/v1/snapshot/recent", { body: { table, subjects: [subject], ids, limit: maxReports, ...more }, signal })).data[0]?.data ?? []
+  return (await get("api/v2/recent", { body: { table, subjects: [subject], ids, limit: maxReports, ...more }, signal })).data[0]?.data ?? []
 }
 
 // historyOf fetches a subject's reports. ref names the table as the user may.

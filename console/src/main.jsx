@@ -46,7 +46,7 @@ function App() {
     setAsked(true)
     setError(null)
     try {
-      setUser((await get("api/v1/whoami")).data)
+      setUser((await get("api/v2/whoami")).data)
     } catch (refused) {
       if (refused.status === 401) {
         signOut()

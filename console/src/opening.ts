@@ -17,7 +17,7 @@ export async function topicsOf(table: string | undefined, { catalog, topics }: K
 // aggregates evaluates functions across the universe of a screen. They may use the screen's own columns.
 export async function aggregates(screen: { table?: string; columns?: unknown[] }, expressions: string[], signal?: AbortSignal): Promise<(number | undefined)[]> {
   const columns = [...screen.columns ?? [], ...expressions.map((of, i) => ({ as: `aggregate_${i}`, of }))]
-  const [row] = (await get("api/v1/screen", { body: { ...screen, columns, limit: 1 }, signal })).data
+  const [row] = (await get("api/v2/screen", { body: { ...screen, columns, limit: 1 }, signal })).data
   return expressions.map((_, i) => row?.data[`aggregate_${i}`] ?? undefined)
 }
 
@@ -58,7 +58,7 @@ export async function openingOf(ref: string, known: Known, topic?: string): Prom
   if (columns.length === 0) return null
   const q = { ...bare, columns: columns.slice(0, maxColumns).map(c => c.name === c.of ? c.of : `${c.name} = ${c.of}`).join(", "), sort: `${columns[0].name} desc` }
   // Subjects that stopped reporting long ago are not comparable. The page shows the restriction, and it can be removed.
-  const { notices = [] } = await get("api/v1/screen", { body: { ...screenOf(q), notices: true } })
+  const { notices = [] } = await get("api/v2/screen", { body: { ...screenOf(q), notices: true } })
   const stale = notices.find((n: Notice) => n.code === "stale")
   return { ...q, ...stale && remediesOf(stale, q)[0]?.change }
 }

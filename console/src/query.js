@@ -1,9 +1,10 @@
 // A query as the form has it, as the link of the page says it, and as the server is asked.
+import { paramsOf, withUsedParams } from "./params.ts"
 
 // Every field is a text; "" = not given. Groups have columns and sort keys of their own: functions of a group.
 export const empty = {
   kind: "ranking", table: "", topic: "", subjects: "", tag: "", keyword: "", match: "", dated: "", ids: "", field: "", order: "desc", type: "", at: "", known: "",
-  from: "", to: "", superseded: "", where: "", columns: "", sort: "", by: "", figures: "", ranked: "", among: "", fresh: "", top: "", per: "", limit: "100",
+  from: "", to: "", superseded: "", where: "", columns: "", sort: "", by: "", figures: "", ranked: "", among: "", fresh: "", params: "", top: "", per: "", limit: "100",
 }
 
 export function fromHash(hash) {
@@ -40,7 +41,7 @@ export function split(text) {
   for (let i = 0; i < text.length; i++) {
     const c = text[i]
     if (quote) quote = c === quote ? "" : quote
-    else if (c === '"' || c === "`") quote = c
+    else if (c === '"' || c === "`" || c === "'" && /[=(]/.test(text.slice(start, i))) quote = c
     else if (c === "(") depth++
     else if (c === ")") depth--
     else if (c === "," && depth <= 0) {
@@ -68,8 +69,8 @@ export const keysOf = text => split(text).map(part => {
 })
 
 const paths = {
-  ranking: "kamaitachi/api/data/v1/snapshot", period: "kamaitachi/api/data/v1/period", recent: "api/v1/snapshot/recent",
-  selection: "kamaitachi/api/selection/v1/snapshot", screen: "api/v1/screen", groups: "api/v1/groups",
+  ranking: "api/v2/snapshot", period: "api/v2/period", recent: "api/v2/recent",
+  selection: "api/v2/selection/snapshot", screen: "api/v2/screen", groups: "api/v2/groups",
 }
 
 const given = body => Object.fromEntries(Object.entries(body).filter(([, v]) => v !== "" && v !== undefined && v.length !== 0))
@@ -88,9 +89,9 @@ export function requestOf(q) {
     recent: () => ({ ...view, subjects: q.subjects, limit, superseded }),
     selection: () => ({ selection: criterionOf(q), ...ranking, from: q.from, ...(q.dated ? { to: q.to } : { timestamp: q.at }) }),
     screen: () => screenOf(q),
-    groups: () => ({ ...screenOf(q), by: q.by }),
+    groups: () => withUsedParams({ ...screenOf(q), by: q.by, params: paramsOf(q.params) ?? "" }),
   }
-  return { path: q.kind === "selection" && q.dated ? "kamaitachi/api/selection/v1/period" : paths[q.kind], body: given(bodies[q.kind]()) }
+  return { path: q.kind === "selection" && q.dated ? "api/v2/selection/period" : paths[q.kind], body: given(bodies[q.kind]()) }
 }
 
 // plain returns an expression that is a quoted name without its quotes.
@@ -137,9 +138,9 @@ export function screenOf(q) {
   const [shown, keys] = expressionsOf(q)
   const columns = ranking ? valuesOf(q).map(id => spelled[id] || nameOf(id)) : columnsOf(shown).map(c => c.as ? { as: c.as, of: c.of } : c.of)
   const sort = ranking ? [{ of: nameOf(spelled[q.field] || q.field || "operating_income"), order: q.order }] : keysOf(keys).map(({ of, order }) => ({ of, order }))
-  const conditions = ranking ? {} : { where: q.where, among: q.among, fresh: q.fresh, report_types: q.type }
+  const conditions = ranking ? {} : { where: q.where, among: q.among, fresh: q.fresh, report_types: q.type, params: paramsOf(q.params) ?? "" }
   const top_per = q.kind === "screen" && q.top ? { by: q.per, limit: Number(q.top) } : undefined
-  return given({ universe, at: q.at, known_at: q.known, table: q.table, ...conditions, columns, sort, top_per, limit: Number(q.limit) || undefined })
+  return withUsedParams(given({ universe, at: q.at, known_at: q.known, table: q.table, ...conditions, columns, sort, top_per, limit: Number(q.limit) || undefined }))
 }
 
 // expressionsOf returns the columns and the sort keys of a screen or of groups.
@@ -165,7 +166,7 @@ export function rowsOf(q, answer) {
   const by = sortedBy(q), rank = (entry, i) => by && by !== "subject_key" && (entry.data[by] ?? null) === null ? null : i + 1 // a missing value has no rank
   if (q.kind === "groups") return answer.data.map(({ group, data }) => ({ group, data }))
   if (q.kind === "selection" && q.dated) {
-    return Object.entries(answer.data).flatMap(([date, entries]) => entries.map((entry, i) => rowOf(entry, { rank: rank(entry, i), report: { end_date: date } })))
+    return answer.data.flatMap(({ at: date, data: entries }) => entries.map((entry, i) => rowOf(entry, { rank: rank(entry, i), report: { end_date: date } })))
   }
   if (hasRanks(q)) return answer.data.map((entry, i) => rowOf(entry, { rank: rank(entry, i) }))
   return answer.data.flatMap(entry => entry.data.map(report => rowOf(entry, { report, data: report })))

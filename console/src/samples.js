@@ -10,8 +10,8 @@ export async function sample(user) {
   const monitors = user.roles.includes("monitor"), admin = user.roles.includes("admin"), imports = user.roles.some(role => role === "read" || role === "write") && !user.tables.length
   const list = path => get(path).then(answer => answer.data)
   const [cluster, text, breakers, requests, loads] = await Promise.all([
-    list("api/v1/cluster"), monitors ? ask("metrics").then(r => r.text()) : "", monitors ? get("metrics/circuit_breaker") : null,
-    admin ? list("api/v1/requests") : null, imports ? list("api/v1/imports") : null,
+    list("api/v2/cluster"), monitors ? ask("metrics").then(r => r.text()) : "", monitors ? get("metrics/circuit_breaker") : null,
+    admin ? list("api/v2/requests") : null, imports ? list("api/v2/imports") : null,
   ])
   const nodes = cluster.nodes.map(n => ({ address: n.node, ...n.figures }))
   const now = { time: Date.now() / 1000, total: cluster.total, nodes, operations: readTimings(text), breakers: breakers && Object.values(breakers), requests: requests && requests.filter(r => !isOwn(r)), imports: loads }
@@ -67,7 +67,7 @@ const own = ["metrics", "cluster", "requests", "imports", "breakers", "console"]
 const ownOperations = ["STATS", "REQUESTS", "IMPORTS", "CLUSTER"]
 
 // isOwn reports whether a slow request is one of those that the page itself makes.
-const isOwn = r => ownOperations.includes(r.operation) || /^GET \/(metrics|console|api\/v1\/whoami)/.test(r.operation)
+const isOwn = r => ownOperations.includes(r.operation) || /^GET \/(metrics|console|api\/v2\/whoami)/.test(r.operation)
 
 // between returns the buckets of all operations that were counted between two samples, without what the page itself asks.
 export function between(before, after) {

@@ -109,6 +109,7 @@ function TextForm({ scope: { q, catalog }, change }: { scope: Scope; change: Cha
     <Expressions {...shared} example={indicatorsOf(tableOf(q.table, catalog))[0]?.id} />
     <div class="settings">
       <Input {...shared} name="Only among" field="among" spellcheck={false} placeholder={t("all subjects")} />
+      {q.params && <Input {...shared} name="Parameters" field="params" spellcheck={false} />}
       <Input {...shared} name="Maximum age" field="fresh" placeholder="200d" />
       <Input {...shared} name="Report type" field="type" placeholder={t("any")} />
       <Input {...shared} name="Reports up to" field="at" type="date" />

@@ -11,7 +11,7 @@ const maxTyped = 60 // characters
 
 // findSubjects returns the best matches for a text.
 export async function findSubjects(text: string, signal: AbortSignal): Promise<Subject[]> {
-  return (await get(`api/v1/subjects?${new URLSearchParams({ q: Array.from(text).slice(0, maxTyped).join(""), limit: "8" })}`, { signal })).data
+  return (await get(`api/v2/subjects?${new URLSearchParams({ q: Array.from(text).slice(0, maxTyped).join(""), limit: "8" })}`, { signal })).data
 }
 
 export function Search() {

@@ -44,7 +44,7 @@ export function useLines(q, id, table) {
     for (const s of subjects) of.set(s, [])
     const body = { ids: id, subjects: subjects.join(","), limit: q.at ? 200 : 2 * points, ...(q.table && { table: q.table }), ...(q.known && { known_at: q.known }), ...(q.type && { report_type: q.type }) }
     try {
-      for (const entry of (await get("api/v1/snapshot/recent", { body })).data) {
+      for (const entry of (await get("api/v2/recent", { body })).data) {
         const all = entry.data.filter(r => !q.at || r.end_date <= q.at)
         const reports = overYears(id, table) ? all.filter((r, i) => r[id] !== undefined && r.end_date !== all[i - 1]?.end_date) : ofOneType(all).reports
         of.set(entry.subject.subject, reports.slice(0, points).map(r => r[id]).reverse())

@@ -16,7 +16,7 @@ const firstCharts = 4, periodsPerStep = 12
 
 // locate returns a subject, and the tables in which it has reports.
 async function locate(key: string, user: User, signal: AbortSignal) {
-  const [subject, { data: catalog }]: [Subject | undefined, { data: Table[] }] = await Promise.all([lookUp(key, signal), get("api/v1/tables", { signal })])
+  const [subject, { data: catalog }]: [Subject | undefined, { data: Table[] }] = await Promise.all([lookUp(key, signal), get("api/v2/tables", { signal })])
   const refs = user.tables.length ? user.tables : catalog.map(c => c.name)
   const found = await Promise.all(refs.map(ref => reportsOf(key, ref, indicatorsOf(tableOf(ref, catalog)).slice(0, 1).map(i => i.id), { limit: 1 }, signal)))
   return { subject, catalog, refs: refs.filter((_, i) => found[i].length > 0) }

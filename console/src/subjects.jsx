@@ -48,7 +48,7 @@ function before(key) {
 
 // lookUp returns the subject with a key, if there is one.
 export async function lookUp(key, signal) {
-  const [next] = (await get(`api/v1/subjects?limit=1&after=${encodeURIComponent(before(key))}`, { signal })).data
+  const [next] = (await get(`api/v2/subjects?limit=1&after=${encodeURIComponent(before(key))}`, { signal })).data
   return next?.subject === key ? next : undefined
 }
 

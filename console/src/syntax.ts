@@ -7,7 +7,7 @@ export function masked(text: string): string {
   for (const c of text.split("")) {
     const inside = depth > 0 || quote !== ""
     if (quote) quote = c === quote ? "" : quote
-    else if (c === '"' || c === "`") quote = c
+    else if (c === '"' || c === "`" || c === "'") quote = c
     else if (c === "(") depth++
     else if (c === ")") depth--
     out += inside && (depth > 0 || quote !== "") ? "_" : c
@@ -16,7 +16,7 @@ export function masked(text: string): string {
 }
 
 // keyword matches one of some words where it is not part of a name.
-export const keyword = (words: string) => `(?<![\\p{L}\\p{N}_.])(?:${words})(?![\\p{L}\\p{N}_])`
+export const keyword = (words: string) => `(?<![\\p{L}\\p{N}_.$])(?:${words})(?![\\p{L}\\p{N}_])`
 
 // callOf returns the function and the arguments of an expression that is one call.
 export function callOf(expression: string): { name: string; args: string[] } | null {

@@ -7,7 +7,7 @@ const moment = [["known-at", "known"], ["table", "table"]]
 const view = [["ids", "ids"], ["report-type", "type"], ...moment]
 const ranking = [["field", "field"], ["order", "order"], ["limit", "limit"]]
 const universe = [["topic", "topic"], ["subjects", "subjects"]]
-const options = [["among", "among"], ["fresh", "fresh"], ["report-types", "type"]]
+const options = [["among", "among"], ["fresh", "fresh"], ["params", "params"], ["report-types", "type"]]
 const kinds = {
   ranking: { command: "query snapshot", flags: [...universe, ...view, ...ranking, ["at", "at"], ["from", "from"]] },
   period: { command: "query period", flags: [["subjects", "subjects"], ...view, ["from", "from"], ["to", "to"], ["superseded", "superseded"]] },

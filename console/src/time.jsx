@@ -30,7 +30,7 @@ function useDates(q, rows) {
     const find = async () => {
       const subjects = rows.slice(0, 20).map(row => row.subject).join(",")
       const body = { ids: "report_date", subjects, superseded: true, limit: 1000, ...(q.table ? { table: q.table } : {}) }
-      const reports = (await get("api/v1/snapshot/recent", { body })).data.flatMap(entry => entry.data)
+      const reports = (await get("api/v2/recent", { body })).data.flatMap(entry => entry.data)
       const ends = reports.map(r => r.end_date).sort(), declared = reports.map(r => r.declare_date).filter(Boolean).sort()
       setDates({
         about, at: ends.length ? [...monthEnds(ends[0], ends[ends.length - 1], 3), ""] : [""],
@@ -88,7 +88,7 @@ export function Left({ answer, choose }) {
 
 // standing asks how a subject stands in a query.
 async function standing(q, subject) {
-  const found = await get("api/v1/explain", { body: { ...screenOf(q), subject } })
+  const found = await get("api/v2/explain", { body: { ...screenOf(q), subject } })
   if (q.kind === "screen" || !q.type) return found
   // A screen takes the newest report of any type, a ranking may want one type: its figures are asked for as such.
   const { path, body } = requestOf({ ...q, kind: "ranking", topic: "", subjects: subject, ids: `${q.ids},report_date,declare_date,report_type` })
@@ -178,7 +178,7 @@ export function Why({ answer, row, catalog, indicators, theme, close }) {
 // seriesOf returns the reports of a subject as a chart: what counts as a line, what was restated as points.
 async function seriesOf(q, subject, id, type) {
   const body = { ids: id, subjects: subject, ...(type ? { report_type: type } : {}), superseded: true, limit: 1000, ...(q.table ? { table: q.table } : {}), ...(q.known ? { known_at: q.known } : {}) }
-  const all = (await get("api/v1/snapshot/recent", { body })).data.flatMap(entry => entry.data)
+  const all = (await get("api/v2/recent", { body })).data.flatMap(entry => entry.data)
   const found = ofOneType(all), reports = found.reports.reverse() // oldest first, the newest declaration last
   const times = [...new Set(reports.map(r => r.end_date))].sort()
   const counts = times.map(end => reports.findLast(r => r.end_date === end))

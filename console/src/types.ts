@@ -1,15 +1,12 @@
 // The shapes of queries, and of the server's responses.
+import type { Schemas } from "kamaitachi"
 import type { empty } from "./query.js"
 
 export type Query = typeof empty
 export type Change = (part: Partial<Query>) => void
 export type Value = number | string | boolean | string[] | null | undefined
 
-export interface User {
-  name: string
-  roles: string[]
-  tables: string[] // empty = all
-}
+export type User = Schemas["WhoamiResponse"]["data"]
 
 // PageProps is what the frame passes to a page.
 export interface PageProps {
@@ -24,58 +21,15 @@ export interface Style {
   format?: string
 }
 
-export interface Indicator extends Style {
-  id: string
-  code?: string
-  title?: string
-  kind?: string
-  per_share?: boolean
-  shares?: boolean
-  retired?: boolean
-}
+export type Indicator = Partial<Schemas["Indicator"]> & { id: string } // also a formula
 
-export interface Formula extends Style {
-  id: string
-  expression: string
-  title?: string
-  topic?: string
-}
+export type Formula = Omit<Schemas["Formula"], "delete"> & { expression: string } // as it is stored
 
-export interface SavedScreen {
-  name: string
-  title?: string
-  where?: string
-  universe?: { topic?: string; subjects?: string[]; selection?: { id: string; topic: string; subject?: string; keyword?: string; match?: string } }
-  universe_at?: string
-  among?: string
-  fresh?: string
-  report_types?: string[]
-  columns?: (string | { as: string; of: string })[]
-  sort?: { of: string; order: string }[]
-  top_per?: { by: string; limit: number }
-  at?: string | string[]
-  known_at?: string
-  offset?: number
-  limit?: number
-}
+export type SavedScreen = Schemas["SavedScreen"]
 
-export interface Table {
-  number: number
-  name: string
-  series?: string
-  cadence?: string
-  keep?: string
-  splits?: string
-  report_types?: string[]
-  indicators: Indicator[]
-  formulas?: Formula[]
-  screens?: SavedScreen[]
-}
+export type Table = Omit<Schemas["Table"], "formulas"> & { formulas?: Formula[] }
 
-export interface Topic {
-  value: string
-  subjects: number
-}
+export type Topic = Schemas["ValueCount"]
 
 // Known is what the server has: its tables, its topics and the kinds of its tags.
 export interface Known {
@@ -85,20 +39,10 @@ export interface Known {
   empty: boolean // it has no subject
 }
 
-export interface Subject {
-  subject: string
-  name: string
-  category?: string
-  listing_date?: string
-  topics?: string[]
-  tags?: Record<string, string[]>
-}
+export type Subject = Schemas["FullSubject"]
 
 // Entry is a row of a ranking or a screen, as the server sends it.
-export interface Entry {
-  subject: Subject
-  data: Record<string, Value>
-}
+export type Entry = Schemas["ScreenRow"]
 
 // Row is a row of a result, as tables show it.
 export interface Row {
@@ -111,11 +55,7 @@ export interface Row {
   updated?: number // the index of the write that last changed it in a live result
 }
 
-export interface Notice {
-  code: string
-  count: number
-  message: string
-}
+export type Notice = Schemas["Notice"]
 
 export interface Answer {
   q: Query

@@ -11,7 +11,7 @@ export const Command = ({ text }: { text: string }) => <div class="command"><pre
 
 // useImported calls filled when writes from elsewhere have come and paused, so that an import is complete when it is shown.
 function useImported(filled: () => void, paused: boolean) {
-  const { value } = usePolled(async signal => (await get("api/v1/cluster", { signal })).data.total, 2000)
+  const { value } = usePolled(async signal => (await get("api/v2/cluster", { signal })).data.total, 2000)
   const seen = useRef<{ shown: number; last: number } | null>(null)
   useEffect(() => {
     if (!value || paused) return
@@ -24,7 +24,7 @@ function useImported(filled: () => void, paused: boolean) {
 
 export function Welcome({ user, filled }: { user: User; filled: () => void }) {
   const allowed = user.roles.includes("write") && user.roles.includes("admin") && user.tables.length === 0
-  const offer = useLoaded(async signal => allowed && get("api/v1/sample?dry_run=true", { body: {}, signal }), [])
+  const offer = useLoaded(async signal => allowed && get("api/v2/sample?dry_run=true", { body: {}, signal }), [])
   const { act, busy, error } = useAction()
   useImported(filled, busy)
   return <div class="welcome">
@@ -34,7 +34,7 @@ export function Welcome({ user, filled }: { user: User; filled: () => void }) {
       <section class="card guide">
         <h2>{t("Try the sample data")}</h2>
         <p>{t("Quarterly and annual filings of 4,500 US companies, 2015 to 2017, with formulas and saved screens. You can undo the import later.")}</p>
-        {offer.value && <button type="button" class="main" disabled={busy} onClick={() => act(() => get("api/v1/sample", { body: {} }).then(filled))}>{busy ? t("Loading…") : t("Load the sample data")}</button>}
+        {offer.value && <button type="button" class="main" disabled={busy} onClick={() => act(() => get("api/v2/sample", { body: {} }).then(filled))}>{busy ? t("Loading…") : t("Load the sample data")}</button>}
         {!allowed && <p class="warn">{t("Loading it here requires the roles write and admin.")}</p>}
         <Trouble error={error ?? offer.error} />
         {(!allowed || offer.error) && <Command text="kamaitachi node -sample" />}

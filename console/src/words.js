@@ -31,7 +31,7 @@ const chinese = {
   "Table": "表", "Topic": "池", "all subjects": "全部标的", "a list of subjects": "标的列表", "Subject keys": "标的代码", "Indicators": "指标", "add": "添加",
   "Sort by": "排序", "Order": "顺序", "descending": "降序", "ascending": "升序", "Rows": "行数", "Report type": "报告类型", "any": "不限",
   "Reports up to": "报告截至", "Known at": "当时已知", "From": "从", "To": "到", "Every declaration": "包含被取代的报告", "Reports of each": "每个标的的报告数",
-  "Only among": "限定范围", "Maximum age": "报告最长时效", "Notices": "提示",
+  "Parameters": "参数", "Only among": "限定范围", "Maximum age": "报告最长时效", "Notices": "提示",
   "Condition": "条件", "Columns": "列", "Run": "查询", "Save as": "另存为", "Copy link": "复制链接", "Copied": "已复制", "Copy": "复制",
   "The same query": "同一查询", "rows": "行", "of": "/", "satisfy the condition": "满足条件", "No rows.": "没有结果。",
   "Subject": "标的", "Name": "名称", "Period end": "报告期", "Declared": "公告日", "Type": "类型", "Fiscal": "财期",
