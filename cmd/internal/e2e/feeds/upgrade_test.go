@@ -69,13 +69,14 @@ func upgradeUnderLoad(t *testing.T, c *clustertest.Cluster, steps [][]*clusterte
 	defer w.repeat(func() { viaGateway.rank() })()
 	defer w.repeat(w.putAndRemove(slices.Contains(feedArgs, "split"), &writes))()
 	saved := protocol.SavedScreen{Name: "ranks", Screen: protocol.Screen{Where: "rank(v) < 3"}}
-	if _, err := w.sdk.PutTables(t.Context(), &protocol.PutTables{Tables: []protocol.Table{{Name: "scratch", Screens: []protocol.SavedScreen{saved}}}}); err != nil {
+	savedAt, err := w.sdk.PutTables(t.Context(), &protocol.PutTables{Tables: []protocol.Table{{Name: "scratch", Screens: []protocol.SavedScreen{saved}}}})
+	if err != nil {
 		t.Fatal(err)
 	}
 	progress := func() {
 		for _, sdk := range []*client.Client{w.sdk, viaGateway.sdk} {
 			q := protocol.Screen{Saved: saved.Name}
-			if err := sdk.ResolveSaved(t.Context(), &q); err != nil || q.Where != saved.Screen.Where {
+			if err := sdk.ResolveSaved(t.Context(), &q, client.AtLeast(savedAt)); err != nil || q.Where != saved.Screen.Where {
 				t.Errorf("the saved screen is %+v: %v", q, err)
 			}
 		}
