@@ -20,7 +20,7 @@ import (
 
 var update = flag.Bool("update", false, "write the answers of docs/http-api.md anew")
 
-const apiDocs = "../../../docs/http-api.md"
+var apiDocs = []string{"../../../docs/http-api.md", "../../../docs/http-compatibility.md", "../../../docs/http-monitoring.md"}
 
 // documented finds each request with the answer behind it: method and target, body, kind, status,
 // answer.
@@ -37,7 +37,13 @@ func TestDocumentedAnswersAreGiven(t *testing.T) {
 	if out, err := load.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	text, err := os.ReadFile(apiDocs)
+	for _, page := range apiDocs {
+		checkDocumented(t, node.addrs["http"], page)
+	}
+}
+
+func checkDocumented(t *testing.T, host, page string) {
+	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +52,7 @@ func TestDocumentedAnswersAreGiven(t *testing.T) {
 		found++
 		part := documented.FindStringSubmatch(block)
 		request, body, kind := part[1], strings.TrimSpace(part[2]), part[3]
-		status, answer := ask(t, node.addrs["http"], request, body)
+		status, answer := ask(t, host, request, body)
 		switch kind {
 		case "text starts":
 			answer, _, _ = strings.Cut(answer, "\n")
@@ -59,24 +65,27 @@ func TestDocumentedAnswersAreGiven(t *testing.T) {
 		}
 		return fmt.Sprintf("```http\n%s\n%s```\n\n```%s%s\n%s\n```\n", request, part[2], kind, status, answer)
 	})
-	if found < 25 {
-		t.Fatalf("%d requests found in %s", found, apiDocs)
+	if found == 0 || found != strings.Count(string(text), "```http\n") {
+		t.Fatalf("%d requests found in %s", found, page)
 	}
 	if *update {
-		if err := os.WriteFile(apiDocs, []byte(fresh), 0o644); err != nil {
+		if err := os.WriteFile(page, []byte(fresh), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
 // documentedRequests returns the parts of each request of docs/http-api.md.
-func documentedRequests(t *testing.T) [][]string {
+func documentedRequests(t *testing.T) (all [][]string) {
 	t.Helper()
-	text, err := os.ReadFile(apiDocs)
-	if err != nil {
-		t.Fatal(err)
+	for _, page := range apiDocs {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, documented.FindAllStringSubmatch(string(text), -1)...)
 	}
-	return documented.FindAllStringSubmatch(string(text), -1)
+	return all
 }
 
 // ask sends a request and returns its status, "" for 200, and the answer.

@@ -132,7 +132,7 @@ func loadMarket(t *testing.T, native string) {
 // them.
 var ofProcess = map[string]bool{"GET /health": true, "GET /stats": true, "GET /kamaitachi/api/data/v1/stats": true,
 	"GET /readyz?verbose": true, "GET /metrics/circuit_breaker": true, "GET /monitor/circuitbreaker": true,
-	"GET /monitor/status": true, "GET /api/v1/requests": true, "GET /api/v1/cluster": true}
+	"GET /monitor/status": true, "GET /api/v2/requests": true, "GET /api/v2/cluster": true}
 
 // givesDocumentedAnswers sends every request of the documentation, and again under another prefix
 // if that is not "".

@@ -16,11 +16,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// What clients of the reference decode: each row of the table "Parity" of http-api.md, asked of a
-// node, of a gateway, and of a gateway under /data. The answers that are wanted are written from
-// the table's texts, never from what is answered, and are read by decoders that know the table's
-// types and refuse a field that is missing, more, or of another type. The rows about listening are
-// held by TestNodesAndGatewaysListenAtBothLoopbackAddresses, those about files by
+// What clients of the reference decode: each row of the table "Parity" of http-compatibility.md,
+// asked of a node, of a gateway, and of a gateway under /data. The answers that are wanted are
+// written from the table's texts, never from what is answered, and are read by decoders that know
+// the table's types and refuse a field that is missing, more, or of another type. The rows about
+// listening are held by TestNodesAndGatewaysListenAtBothLoopbackAddresses, those about files by
 // parity_files_test.go.
 
 // parityFront is who is asked.
