@@ -88,6 +88,7 @@ func (e *exchange) savedRequest() (*protocol.Screen, error) {
 	if len(q.Dates) > 0 {
 		return nil, decode.FieldError("at", "found %d dates, expected one", len(q.Dates))
 	}
+	q.Limit = cmp.Or(q.Limit, protocol.All) // a spreadsheet cannot tell that it has only a first page
 	q.Params, err = queryParams(q.Params, query)
 	return &q.Screen, err
 }

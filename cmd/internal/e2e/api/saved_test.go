@@ -45,6 +45,10 @@ func TestTheURLOfASavedScreen(t *testing.T) {
 			t.Errorf("a change by %d does not give %d", price, status)
 		}
 	}
+	for i := range 20 {
+		w.tick(fmt.Sprint("s", i), 10)
+	}
+	w.want(200, csv, "\n'=1+1,") // the last of 22 rows
 }
 
 func TestWatches(t *testing.T) {
