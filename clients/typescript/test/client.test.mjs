@@ -12,7 +12,10 @@ const subjectsOf = rows => rows.map(row => row.subject.subject)
 const stats = async node => (await fetch(`${node.url}/stats`)).json()
 
 async function until(done) {
-  while (!(await done())) await new Promise(resolve => setTimeout(resolve, 10))
+  for (const deadline = Date.now() + 60_000; !(await done());) {
+    assert.ok(Date.now() < deadline, `timed out: ${done}`)
+    await new Promise(resolve => setTimeout(resolve, 10))
+  }
 }
 
 // Moves all prices, and returns the index once every node has it.
@@ -102,10 +105,10 @@ test("a silent connection is replaced, until retryFor has passed", async t => {
 })
 
 test("a watch survives its node, and a cursor expires with it", async () => {
-  await until(async () => await tick() && (await Promise.all(nodes.map(stats))).every(s => s.watches === 0))
+  await until(async () => await tick() && (await Promise.all(nodes.map(stats))).every(s => s.watchers === 0))
   let retries = 0
   const watch = client.watch(screen, { onRetry: () => retries++ }), { value: first } = await watch.next()
-  const [serving] = nodes.splice((await Promise.all(nodes.map(stats))).findIndex(s => s.watches === 1), 1)
+  const [serving] = nodes.splice((await Promise.all(nodes.map(stats))).findIndex(s => s.watchers === 1), 1)
   const { next } = await new Client({ url: serving.url }).screen({ ...screen, cursor: true })
   process.kill(serving.pid, "SIGKILL")
 
