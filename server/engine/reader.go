@@ -25,7 +25,7 @@ type Reader struct {
 func (e *Engine) Memory() Reader { return Reader{e: e, memory: true} }
 
 // Quick returns a Reader for event loops: one of Memory that answers screens from columns which are
-// cached. One that would compute many of them anew returns ErrExpensive, and a query with a large
+// cached. One that would recompute many of them returns ErrExpensive, and a query with a large
 // result ErrNotResident.
 func (e *Engine) Quick() Reader { return Reader{e: e, memory: true, quick: true} }
 

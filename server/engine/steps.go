@@ -37,7 +37,7 @@ func (e *Engine) Divide(ctx context.Context, w *protocol.Write, log StepLog) (in
 }
 
 // NextPurge returns a write that removes a bounded part of the values of deleted indicators, or nil
-// if this engine has none. Whoever orders writes appends it to the log, without Check.
+// if this engine has none. The master appends it to the log, without Check.
 func (e *Engine) NextPurge() (step *protocol.Write) {
 	if e.Unpurged() > 0 {
 		e.betweenWrites(func() { step = e.writer.NextPurge() })

@@ -2,7 +2,7 @@ package wire
 
 import "github.com/kamaitachi/kamaitachi/protocol"
 
-// abort serves ABORT. Whoever works on the request polls the connection.
+// abort serves ABORT. The request's worker polls the connection.
 func (l *Listener) abort(c *Conn, out []byte, h *protocol.RequestHeader, payload []byte) (_ []byte, hangup bool) {
 	var m protocol.Abort
 	if err := m.Decode(payload); err != nil {

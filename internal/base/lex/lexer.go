@@ -188,6 +188,8 @@ func (l *Lexer) symbol() (string, error) {
 	_, size := utf8.DecodeRuneInString(rest)
 	found, hint := rest[:size], "an operator or a value"
 	switch found {
+	case "[":
+		hint += "; a list is written in parentheses"
 	case "&", "|":
 		hint = strconv.Quote(found + found)
 	case "$":

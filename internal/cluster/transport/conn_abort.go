@@ -7,7 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Requester is whoever waits for a call that has no context. It is polled while the call is on a
+// Requester is the caller of a call that has no context. It is polled while the call is on a
 // connection, under the lock of that connection.
 type Requester interface {
 	// Gone reports that the response is no longer needed.

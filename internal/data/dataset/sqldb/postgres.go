@@ -105,7 +105,7 @@ func (d *Database) readPostgres(ctx context.Context, q Query) (*Rows, error) {
 
 // begin returns the statements that start the query's transaction. A table that was truncated or
 // rewritten looks empty to an older snapshot, and only READ COMMITTED takes the snapshot after the
-// query has its locks. Whoever passes a snapshot must check for that.
+// query has its locks. A caller that passes a snapshot must check for that.
 func (q *Query) begin() string {
 	sql := "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY"
 	if q.Snapshot != "" {
