@@ -88,7 +88,7 @@ func enter(fsys fs.FS, name string) error {
 		return nil
 	}
 	base := path.Base(name)
-	if base == "testdata" || base == "vendor" || base[0] == '.' || base[0] == '_' {
+	if base == "testdata" || base == "vendor" || base == "node_modules" || base[0] == '.' || base[0] == '_' {
 		return fs.SkipDir
 	}
 	if _, err := fs.Stat(fsys, path.Join(name, "go.mod")); err == nil {
