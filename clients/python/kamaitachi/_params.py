@@ -33,9 +33,9 @@ def _plain(value: object) -> object:
     raise TypeError(f"a parameter is {value!r}: want a number, a string, a bool, a date, None or a list")
 
 
-def are_in(fields: Optional[Mapping[str, Any]]) -> bool:
+def are_in(fields: object) -> bool:
     """Reports whether a request has a screen with parameters, and so needs the feature."""
-    if not fields:
+    if not isinstance(fields, dict):  # absent, or packed already
         return False
     inner = [fields.get("screen"), fields.get("backtest"), *(fields.get("tables") or ()), *(fields.get("screens") or ())]
     return bool(fields.get("params")) or any(map(are_in, inner))
