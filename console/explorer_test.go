@@ -114,7 +114,7 @@ func (n node) testSaved(t *testing.T) {
 		HTMLAnchorElement.prototype.click = function () { window.named = this.download }
 	})()`, nil))
 	for name, accept := range map[string]string{"csv": "text/csv", "json": "application/json", "arrow": "application/vnd.apache.arrow.stream"} {
-		request, err := http.NewRequest(http.MethodPost, n.http+"/kamaitachi/api/data/v1/snapshot", strings.NewReader(`{"topic":"us_listed","ids":"assets,report_date","field":"assets","limit":3}`))
+		request, err := http.NewRequest(http.MethodPost, n.http+"/api/v2/snapshot", strings.NewReader(`{"topic":"us_listed","ids":"assets,report_date","field":"assets","limit":3}`))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -54,7 +54,8 @@ func TestBacktestsAndShareCountsThroughAGatewayOnShardsForARestrictedReader(t *t
 		{backtest + "raw", "portfolio,-0.25,", "unadjusted_price", 0},
 		{backtest + "failed", "portfolio,-0.25,", "16 subjects", 0},
 		{backtest + "failed -zero-is-loss", "portfolio,-1,", "", 0},
-		{"backtest -at 2024-01..2024-02 -price px.raw", "", "require access to all tables", 1},
+		{backtest + "px.raw", "portfolio,-0.25,", "unadjusted_price", 0},
+		{backtest + "other.raw", "", `may not use table "other"`, 1},
 	} {
 		status, out, errs := run(t, append(strings.Fields(c.args), "-o", "csv", "-addr", gateway, "-token-file", token)...)
 		if status != c.status || !strings.Contains(out, c.out) || !strings.Contains(errs, c.errs) || c.errs == "" && strings.Contains(errs, "notice") {

@@ -59,11 +59,15 @@ func TestShareCountsWaitForTheUpgrade(t *testing.T) {
 			t.Errorf("%s: status %d: %s", args[0], status, errs)
 		}
 	}
-	formulas := []string{"size = log(assets)", "paid = 2 * sum(dividend, last 1y)"}
+	formulas := []string{"size = log(assets)", "paid = 2 * sum(dividend, last 1y)", "billions = assets / 1B"}
 	for _, formula := range formulas {
 		if status, _, errs := run(t, "catalog", "define", formula, "-addr", addr); status != 1 || !strings.Contains(errs, "log or last") {
 			t.Errorf("%s: status %d: %s", formula, status, errs)
 		}
+	}
+	save := []string{"catalog", "save", "large", "assets > $min", "-params", `{"min":1}`, "-addr", addr}
+	if status, _, errs := run(t, save...); status != 1 || !strings.Contains(errs, "with parameters") {
+		t.Errorf("a saved screen with parameters: status %d: %s", status, errs)
 	}
 
 	old.Stop()
@@ -71,6 +75,7 @@ func TestShareCountsWaitForTheUpgrade(t *testing.T) {
 	old.Start()
 	c.AwaitReady()
 	must(t, set...)
+	must(t, save...)
 	must(t, append([]string{"catalog", "define", "-addr", addr}, formulas...)...)
 	for _, args := range [][]string{{"catalog", "set", "assets=flow"}, {"query", "tables"}} {
 		if out, err := oldCommand(append(args, "-addr", addr)...); err != nil {

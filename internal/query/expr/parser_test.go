@@ -68,7 +68,7 @@ func TestParseErrorsNameTheColumn(t *testing.T) {
 		{"a < b < c", `column 7: found "<", expected and, or or the end: comparisons do not chain, write a < b and b < c`, ErrSyntax},
 		{"abz(x)", `column 1: found "abz", expected a function; did you mean "abs"?`, ErrName},
 		{"a betwen 1 and 2", `column 3: found "betwen", expected an operator or the end; did you mean "between"?`, ErrSyntax},
-		{"a andd b", `column 3: found "andd", expected an operator or the end; did you mean "and"?`, ErrSyntax},
+		{"a annd b", `column 3: found "annd", expected an operator or the end; did you mean "and"?`, ErrSyntax},
 		{`name = 'x"'`, `column 8: found a double quote or a backquote in single quotes, expected such a text in double quotes: "a ""b"" c"`, ErrSyntax},
 		{"1001x > 0", `column 1: found "1001x", expected a number such as 1.5B, or a span in d, w, m, q or y; put a name that begins with a digit in backquotes`, ErrSyntax},
 		{`name = ""`, `column 8: found an empty text, expected at least one character; an empty attribute counts as missing, so test it with "is missing"`, ErrSyntax},
