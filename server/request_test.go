@@ -73,7 +73,10 @@ func TestEveryReadAnswersOverTheWireWhatTheNodeAnswers(t *testing.T) {
 }
 
 func TestListsAnswerOverTheWireWhatTheNodeAnswers(t *testing.T) {
-	n, _ := startNode(t, memory())
+	o := memory()
+	// Under a high limit a loop counts requests in batches, so STATS may not count itself yet.
+	o.Limits.MaxInFlight, o.Limits.MaxInFlightTotal = 100, 100
+	n, _ := startNode(t, o)
 	p := connect(t, n)
 	var want, got protocol.SubjectList
 	q := &protocol.ListSubjects{Topic: "all", After: subject(4), Limit: 3}
