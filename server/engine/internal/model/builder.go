@@ -65,6 +65,7 @@ func (b *Builder) EditTable(slot int) *TableBuilder {
 	t := b.tables[slot]
 	if t == nil {
 		t = NewTableBuilder(b.next.tables[slot], &b.next.dictionaries.Shapes)
+		t.ratios = b.next.catalog.ratioColumns(slot)
 		b.tables[slot], b.next.tables[slot] = t, t.t
 	}
 	return t

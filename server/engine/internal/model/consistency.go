@@ -174,7 +174,11 @@ func (v *Validator) series(number uint32, c *Chunk, row int, of *series.Series) 
 	if err := (series.Editor{Shapes: &v.after.dictionaries.Shapes, Types: v.after.types}).Validate(s); err != nil {
 		v.Fail("the series of subject %d: %v", number, err)
 	}
-	if sum := *c.sums.of(row); sum != of.Summary(sum.Version) {
+	sum := *c.sums.of(row)
+	if sum.History > min(sum.Version, c.history) {
+		v.Fail("subject %d has the history version %d, its chunk %d", number, sum.History, c.history)
+	}
+	if sum.History = sum.Version; sum != of.Summary(sum.Version) {
 		v.Fail("the summary of subject %d is %+v, that of its series %+v", number, sum, of.Summary(sum.Version))
 	}
 	for _, column := range s.Shape().Columns() {

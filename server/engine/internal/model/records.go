@@ -14,13 +14,15 @@ import (
 type records struct {
 	series [ChunkRows]*series.Series // nil where the subject has no report, or its series is not on the heap
 	sums   summaries
+
+	history uint64 // see Chunk.HistoryVersion
 }
 
 // recordsBytes is the memory that records take.
 const recordsBytes = unsafe.Sizeof(records{}) + ChunkRows*unsafe.Sizeof(series.Summary{})
 
 // summaries has one for each row of a chunk: zero where the subject has no report. As with the
-// pieces of rows, a write copies the piece that it changes: 640 bytes instead of 10 KB.
+// pieces of rows, a write copies the piece that it changes: 768 bytes instead of 12 KB.
 type summaries struct {
 	pieces [ChunkRows / summaryRows]*[summaryRows]series.Summary
 	own    uint16 // bit set of those that no other chunk has: they may be changed

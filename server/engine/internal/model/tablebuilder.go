@@ -12,13 +12,14 @@ type TableBuilder struct {
 	t      *Table
 	own    map[int]bool // chunks that are copies
 	shapes *series.Shapes
+	ratios []int // the columns with split ratios
 }
 
 // NewTableBuilder starts from base.
 func NewTableBuilder(base *Table, shapes *series.Shapes) *TableBuilder {
 	t := *base
 	t.chunks = slices.Clone(t.chunks)
-	return &TableBuilder{&t, map[int]bool{}, shapes}
+	return &TableBuilder{t: &t, own: map[int]bool{}, shapes: shapes}
 }
 
 // Table returns the table under construction.
@@ -32,7 +33,9 @@ func (t *TableBuilder) row(number uint32) (*Chunk, int) {
 func (t *TableBuilder) Set(number uint32, s series.Cursor, version uint64) {
 	c, row := t.row(number)
 	t.t.count(c, row, -1)
+	old, history := c.series[row], c.sums.of(row).History
 	t.t.set(c, row, s, version, t.shapes)
+	t.setHistory(c, row, old, history)
 	t.t.count(c, row, 1)
 }
 

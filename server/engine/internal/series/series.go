@@ -142,6 +142,7 @@ func (s *Series) Depth() int {
 type Summary struct {
 	Newest  Report
 	Version uint64 // index of the log entry that changed it last, or the applied index at loading
+	History uint64 // the same, not counting ticks (model/ticks.go)
 	Reports uint32
 	Values  uint32 // that are not missing
 }
@@ -155,7 +156,26 @@ func (s *Series) Summary(version uint64) Summary {
 	if s.sealed != nil {
 		values += int(s.sealed.values)
 	}
-	return Summary{Newest: s.report(0), Version: version, Reports: uint32(s.count), Values: uint32(values)}
+	return Summary{Newest: s.report(0), Version: version, History: version, Reports: uint32(s.count), Values: uint32(values)}
+}
+
+// SharesHistory reports whether s differs from old only in values of the newest report, and in none
+// of the fixed columns. Either may be nil. Blocks count as equal only if both share them.
+func (s *Series) SharesHistory(old *Series, fixed []int) bool {
+	if s == nil || old == nil || s.count != old.count || s.shape != old.shape || s.sealed != old.sealed || s.report(0) != old.report(0) {
+		return false
+	}
+	for _, column := range fixed {
+		if i := s.shape.Index(column); i >= 0 && s.row(0)[i] != old.row(0)[i] {
+			return false
+		}
+	}
+	return textOf(s.words[s.stride:]) == textOf(old.words[s.stride:])
+}
+
+// textOf returns the memory of words as a string, which is compared with vector instructions.
+func textOf(words []uint64) string {
+	return unsafe.String((*byte)(unsafe.Pointer(unsafe.SliceData(words))), 8*len(words))
 }
 
 // The methods below take positions in the head.
