@@ -33,9 +33,13 @@ func (t *TableBuilder) row(number uint32) (*Chunk, int) {
 func (t *TableBuilder) Set(number uint32, s series.Cursor, version uint64) {
 	c, row := t.row(number)
 	t.t.count(c, row, -1)
-	old, history := c.series[row], c.sums.of(row).History
-	t.t.set(c, row, s, version, t.shapes)
-	t.setHistory(c, row, old, history)
+	if next := s.Detach(); next.SharesHistory(c.series[row], t.ratios) {
+		t.tick(c, row, next, version)
+		c.show(row, s, 0, t.shapes)
+	} else {
+		t.t.set(c, row, s, version, t.shapes)
+		c.history = version
+	}
 	t.t.count(c, row, 1)
 }
 

@@ -16,14 +16,14 @@ func (c *Catalog) ratioColumns(slot int) (columns []int) {
 	return columns
 }
 
-// setHistory sets the history version of a row whose series has just been replaced. old is the
-// previous series if it was on the heap, and history its history version.
-func (t *TableBuilder) setHistory(c *Chunk, row int, old *series.Series, history uint64) {
-	if c.series[row].SharesHistory(old, t.ratios) {
-		c.sums.of(row).History, t.t.ticking = history, true
-	} else {
-		c.history = c.changed
-	}
+// tick replaces the series of a row by one that shares its history. Its dates and columns are
+// those of the previous one, so the calendar and the shape of the chunk stay.
+func (t *TableBuilder) tick(c *Chunk, row int, next *series.Series, version uint64) {
+	sum := *c.sums.of(row)
+	sum.Version, sum.Values = version, uint32(int(sum.Values)+next.NewestValues()-c.series[row].NewestValues())
+	c.sums.set(row, sum)
+	c.series[row], c.changed, t.t.ticking = next, version, true
+	t.t.changes++
 }
 
 // HistoryVersion returns the index of the last log entry that changed a series of the chunk other

@@ -70,6 +70,9 @@ var empty = newSeries(EmptyShape, 0, protocol.Stamp{})
 // If one of them cannot be loaded, the reader of base has the error.
 func (e Editor) Apply(base Cursor, edit Edit) *Series {
 	base.s = cmp.Or(base.s, empty)
+	if base.s.replacesNewest(&edit) {
+		return base.s.withNewest(&edit.Puts[0], edit.Stamp)
+	}
 	size := base.Len() - len(edit.Removals) + len(edit.Puts)
 	if size == 0 {
 		return nil
@@ -99,8 +102,7 @@ func sortPuts(puts []Put, types []string) {
 
 // shapeWith returns base extended by the columns in which puts have values.
 func (e Editor) shapeWith(base *Shape, puts []Put) *Shape {
-	mask := make([]uint64, len(base.mask), len(base.mask)+4)
-	copy(mask, base.mask)
+	mask := append(make([]uint64, 0, 8), base.mask...) // a constant capacity stays on the stack
 	for i := range puts {
 		for need := maskWords(len(puts[i].Values)); len(mask) < need; {
 			mask = append(mask, 0)

@@ -2,7 +2,6 @@ package write
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/crashpoint"
@@ -214,6 +213,7 @@ func (d *draft) stage(p *protocol.Put, plan *putPlan, time int64) (err error) {
 	if d.next.Partial(plan.slot) {
 		p = d.ownPart(p, info, &notes)
 	}
+	edit.reserve(p.Reports)
 	named := plan.width()
 	slab := d.w.loads.values.take(len(p.Reports) * named)[:len(p.Reports)*named]
 	var number uint32
@@ -238,12 +238,12 @@ func (d *draft) stage(p *protocol.Put, plan *putPlan, time int64) (err error) {
 				d.fault = err
 				return err
 			}
-			if old.exists {
-				r.Values = widened(r.Values, width)
+			if old.exists && named < width {
+				r.Values = widened(append(d.w.loads.values.take(width), row...), width)
 			}
 			keep.complete(&r, &old)
 		}
-		if r.Year == series.YearOf(r.ReportDate) {
+		if r.Year != 0 && r.Year == series.YearOf(r.ReportDate) {
 			r.Year = 0 // the year of the report date is said by leaving it out, so that equal rows are stored equal
 		}
 		d.batch.PutRow(info.Number, &r)
@@ -304,6 +304,9 @@ func (w *Writer) reportOf(r *protocol.Report) series.Report {
 // checkRoom refuses a Put after which a subject could have more rows than allowed. Rows that its
 // log entry replaces count too.
 func (d *draft) checkRoom(edit *tableEdit, p *protocol.Put) error {
+	if len(edit.series) == 0 && d.w.lengths.loaded+len(p.Reports) <= protocol.MaxSubjectRows {
+		return nil
+	}
 	var incoming map[string]int // by subject; counted when one is near the limit
 	for i := range p.Reports {
 		key := p.Reports[i].Subject
@@ -362,7 +365,7 @@ func (d *draft) finish() (*derived.Root, error) {
 	if next.Root = *d.next; next.HasViews() {
 		d.change = derived.Change{Touched: slices.Collect(d.build.ChangedSubjects()), Written: map[int][]uint32{}, Stale: d.stale}
 		for slot, edit := range d.tables {
-			d.change.Written[slot] = slices.Collect(maps.Keys(edit.series))
+			d.change.Written[slot] = edit.numbers
 		}
 		d.w.Derived.Advance(d.views, &next, &d.change, d.reader) // while the changed series are on the heap
 	}

@@ -1,6 +1,8 @@
 package write
 
 import (
+	"slices"
+
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/versions"
 )
@@ -32,7 +34,8 @@ func (d *draft) changes() changes {
 		t.subject(d.base, n) // it may be removed
 	}
 	for _, edit := range d.tables {
-		for n := range edit.series {
+		t.list = slices.Grow(t.list, len(edit.numbers))
+		for _, n := range edit.numbers {
 			t.subject(d.next, n) // one that was removed is touched
 		}
 	}

@@ -1,6 +1,8 @@
 package write
 
 import (
+	"slices"
+
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -9,15 +11,17 @@ import (
 // tableEdit gathers what one log entry changes in one table, by subject, so that each touched
 // series and chunk is copied once however many rows the entry has.
 type tableEdit struct {
-	base   *model.Table
-	series map[uint32]*staged
+	base    *model.Table
+	series  map[uint32]*staged
+	numbers []uint32 // the keys of series; finish sorts them
+	pool    *pool[staged]
 }
 
 // table returns the edit of a table.
 func (d *draft) table(slot int) *tableEdit {
 	edit, ok := d.tables[slot]
 	if !ok {
-		edit = &tableEdit{base: d.next.Table(slot), series: map[uint32]*staged{}}
+		edit = &tableEdit{base: d.next.Table(slot), series: map[uint32]*staged{}, pool: &d.w.loads.staged}
 		d.tables[slot] = edit
 	}
 	return edit
@@ -47,10 +51,22 @@ type staged struct {
 func (t *tableEdit) staged(number uint32) *staged {
 	s, ok := t.series[number]
 	if !ok {
-		s = &staged{base: t.base.Summary(number)}
-		t.series[number] = s
+		s = &append(t.pool.take(1), staged{base: t.base.Summary(number)})[0]
+		t.series[number], t.numbers = s, append(t.numbers, number)
 	}
 	return s
+}
+
+// reserve sizes an empty edit for the subjects of some reports.
+func (t *tableEdit) reserve(reports []protocol.Report) {
+	if len(t.series) > 0 || len(reports) <= fewEdits {
+		return
+	}
+	subjects := 0
+	for ; len(reports) > 0; subjects++ {
+		reports = reports[ofSameSubject(reports):]
+	}
+	t.series, t.numbers = make(map[uint32]*staged, subjects), make([]uint32, 0, subjects)
 }
 
 // rows returns how many rows a subject has at most.
@@ -117,13 +133,20 @@ func (d *draft) rewrite(slot int, number uint32, now series.Cursor, derive func(
 
 // finish puts all staged series into the next root, and writes their stamps to the batch.
 // It fails where a series has to be read from the store and cannot.
+//
+// It goes by subject number, which is the order of the chunks and mostly that of the store's keys.
 func (t *tableEdit) finish(d *draft, slot int) error {
 	info := d.next.Catalog().Table(slot)
 	next := d.build.EditTable(slot)
 	if t.base.SeriesCount() == 0 {
 		delete(d.w.amended, slot) // the table may have been emptied
 	}
-	for number, staged := range t.series {
+	slices.Sort(t.numbers)
+	for i, number := range t.numbers {
+		if i%prefetchedSeries == 0 {
+			t.prefetch(t.numbers[i:min(i+prefetchedSeries, len(t.numbers))])
+		}
+		staged := t.series[number]
 		base, err := d.baseOf(slot, number, staged)
 		if err != nil {
 			return err
@@ -149,6 +172,19 @@ func (t *tableEdit) finish(d *draft, slot int) error {
 		d.reader.ReleaseAll()
 	}
 	return nil
+}
+
+// prefetchedSeries is how many series finish prefetches together.
+const prefetchedSeries = 16
+
+func (t *tableEdit) prefetch(numbers []uint32) {
+	list := make([]*series.Series, 0, prefetchedSeries)
+	for _, n := range numbers {
+		if s, _ := t.base.Resident(n); s != nil {
+			list = append(list, s)
+		}
+	}
+	series.PrefetchHeads(list)
 }
 
 // baseOf returns the series that a staged one changes, if there is one.

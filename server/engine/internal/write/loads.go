@@ -13,12 +13,15 @@ type loads struct {
 	values  pool[float64] // of reports, in table order
 	edits   pool[series.Put]
 	written pool[written]
+	staged  pool[staged]
 }
 
 func (l *loads) reset() {
 	l.values.reset()
 	l.edits.reset()
 	l.written.reset()
+	clear(l.staged.all[:len(l.staged.all)-len(l.staged.free)]) // they would keep series alive
+	l.staged.reset()
 }
 
 // pool hands out pieces of one array.
