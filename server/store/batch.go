@@ -30,6 +30,7 @@ type Batch struct {
 	catalogAt uint64
 	// created is true if a list of created reports changes, and parts if one gets a part.
 	created, parts bool
+	deletes        bool   // it deletes a range of keys
 	format         uint32 // that its records need; 0: any
 }
 
@@ -84,7 +85,7 @@ func (b *Batch) DeleteTableRows(number uint32) {
 // deleteRange deletes the keys from lower (inclusive) to upper (exclusive).
 func (b *Batch) deleteRange(lower, upper []byte) {
 	if !b.fail(nil) {
-		b.err = b.b.DeleteRange(lower, upper, nil)
+		b.deletes, b.err = true, b.b.DeleteRange(lower, upper, nil)
 	}
 }
 
@@ -231,7 +232,7 @@ func (b *Batch) Commit(applied uint64, sync bool) error {
 	}
 	b.used = true
 	s.dirty.Store(true)
-	s.merger.committing(b.b.Len())
+	s.merger.committing(b.b.Len(), b.deletes)
 	if s.bulk && !sync {
 		s.commitBehind(b.b)
 		b.b = nil

@@ -18,13 +18,25 @@ const (
 	mergeEvery   = 100 * time.Millisecond // how often merging that had to wait is tried
 )
 
+// Commits that overwrite the same rows, such as today's prices, fill a memtable of which little is
+// flushed. Such a thin flush still spans the keys of a whole table, and Pebble would rewrite the
+// table after every second one. So while large commits continue, thin flushes alone start no
+// compaction until there are many.
+const (
+	thinRatio     = 16               // a flush is thin if its memtables are this many times as large as its files
+	maxThin       = 16               // flushes after which compactions run all the same
+	overwriteEnds = 10 * time.Second // after the last large commit
+)
+
 // merger lets Pebble merge files. It is Pebble's ConcurrencyLimitScheduler, and has merging wait
 // while much is written. Its lock may be taken under those of the database, and not the other way
 // round.
 type merger struct {
-	began    time.Time
-	loaded   atomic.Int64 // when the latest large commit was, as time since began; 0 = there was none
-	unmerged atomic.Int64 // flushes since files were merged
+	age      func() time.Duration // of the merger
+	loaded   atomic.Int64         // when the latest large commit was, as its age then; 0 = there was none
+	unmerged atomic.Int64         // flushes since files were merged
+	due      atomic.Int64         // reasons to compact since Pebble last had nothing to compact
+	deleted  atomic.Bool          // a range of keys was deleted since the last flush
 
 	db       pebble.DBForCompaction
 	stop     chan struct{}
@@ -41,12 +53,32 @@ var (
 	_ pebble.CompactionGrantHandle = (*merger)(nil)
 )
 
-func newMerger() *merger { return &merger{began: time.Now(), stop: make(chan struct{})} }
+func newMerger() *merger {
+	began := time.Now()
+	m := &merger{age: func() time.Duration { return time.Since(began) }, stop: make(chan struct{})}
+	m.due.Store(1) // the previous process may have left work
+	return m
+}
 
-// committing notes a commit of so many bytes.
-func (m *merger) committing(bytes int) {
+// committing notes a commit of so many bytes, and whether it deletes a range of keys.
+func (m *merger) committing(bytes int, deletes bool) {
+	if deletes {
+		m.deleted.Store(true)
+	}
 	if bytes >= loadBytes {
-		m.loaded.Store(int64(time.Since(m.began)))
+		m.loaded.Store(int64(m.age()))
+	}
+}
+
+// flushed notes a flush. One that follows a range deletion never counts as thin, because compacting
+// it frees disk space.
+func (m *merger) flushed(info pebble.FlushInfo) {
+	var written uint64
+	for i := range info.Output {
+		written += info.Output[i].Size
+	}
+	if unmerged, deleted := m.unmerged.Add(1), m.deleted.Swap(false); unmerged >= maxThin || deleted || written*thinRatio > info.InputBytes {
+		m.due.Add(1)
 	}
 }
 
@@ -59,8 +91,11 @@ func (m *merger) merges(info pebble.CompactionInfo) {
 
 // waits reports whether merging can wait.
 func (m *merger) waits() bool {
-	loaded := m.loaded.Load()
-	return loaded > 0 && time.Since(m.began)-time.Duration(loaded) < loadEnds && m.unmerged.Load() < mostUnmerged
+	loaded, ends := m.loaded.Load(), loadEnds
+	if m.due.Load() == 0 {
+		ends = overwriteEnds
+	}
+	return loaded > 0 && m.age()-time.Duration(loaded) < ends && m.unmerged.Load() < mostUnmerged
 }
 
 // begin reports whether one more merge may begin, and counts it.
@@ -74,10 +109,12 @@ func (m *merger) begin() bool {
 	return true
 }
 
-func (m *merger) end() {
+// end undoes begin, and reports whether no merge is left running.
+func (m *merger) end() (idle bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.running--
+	return m.running == 0
 }
 
 // grant has the database merge what it wants to, as far as that is allowed now.
@@ -85,8 +122,11 @@ func (m *merger) grant() {
 	m.granting.Lock()
 	defer m.granting.Unlock()
 	for m.begin() {
+		due := m.due.Load()
 		if waiting, _ := m.db.GetWaitingCompaction(); !waiting || !m.db.Schedule(m) {
-			m.end()
+			if m.end() && !waiting {
+				m.due.Add(-due) // a flush may have added one meanwhile
+			}
 			return
 		}
 	}

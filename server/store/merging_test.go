@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/google/go-cmp/cmp"
 )
@@ -69,4 +70,53 @@ func TestLargeCommitsPostponeMerging(t *testing.T) {
 	if s.merger.loaded.Load() == 0 {
 		t.Error("a large commit does not count")
 	}
+}
+
+// compactingDB is a database with a number of compactions to run.
+type compactingDB struct{ left int }
+
+func (c *compactingDB) GetAllowedWithoutPermission() int { return 1 }
+
+func (c *compactingDB) GetWaitingCompaction() (bool, pebble.WaitingCompaction) {
+	return c.left > 0, pebble.WaitingCompaction{}
+}
+
+func (c *compactingDB) Schedule(pebble.CompactionGrantHandle) bool {
+	c.left--
+	return true
+}
+
+func TestThinFlushesPostponeCompactions(t *testing.T) {
+	m, db := newMerger(), &compactingDB{}
+	m.db = db
+	m.loaded.Store(1)
+	// expect offers two compactions at some time after the last large commit. Both run, or neither.
+	expect := func(when string, after time.Duration, want bool) {
+		t.Helper()
+		m.age, db.left = func() time.Duration { return after }, 2
+		for m.grant(); m.running > 0; m.Done() {
+			m.merges(pebble.CompactionInfo{Input: []pebble.LevelInfo{{Level: 0}}})
+		}
+		if db.left == 1 || (db.left == 0) != want {
+			t.Fatalf("%s: %d of 2 compactions are left", when, db.left)
+		}
+	}
+	flush := func(written uint64) {
+		m.flushed(pebble.FlushInfo{InputBytes: 1_000, Output: []pebble.TableInfo{{Size: written}}})
+	}
+	expect("after opening", 2*loadEnds, true)
+	for range maxThin - 1 {
+		flush(10)
+		expect("after a thin flush", 2*loadEnds, false)
+	}
+	flush(10)
+	expect("after many thin flushes", 2*loadEnds, true)
+	flush(300)
+	expect("after a flush of new rows", 2*loadEnds, true)
+	m.committing(1, true)
+	flush(10)
+	expect("after a range deletion", 2*loadEnds, true)
+	flush(10)
+	expect("after another thin flush", 2*loadEnds, false)
+	expect("once large commits have ended", 2*overwriteEnds, true)
 }

@@ -26,8 +26,8 @@ func (s *Store) pebbleOptions(o Options) *pebble.Options {
 		Logger:                      pebbleLogger{log: o.Logger, lines: throttle.New(o.Logger)},
 		EventListener: &pebble.EventListener{
 			DataCorruption: s.noteDamage,
-			FlushEnd: func(pebble.FlushInfo) {
-				m.unmerged.Add(1)
+			FlushEnd: func(info pebble.FlushInfo) {
+				m.flushed(info)
 				s.noteFlush()
 			},
 			CompactionBegin: m.merges,
