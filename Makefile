@@ -52,7 +52,7 @@ export PATH := $(SERVERS):$(PATH):$(SEAWEED)/bin
 .DEFAULT_GOAL := help
 .PHONY: help build program man test docs-test python-test python-frames console console-test console-pictures slowest race invariants \
 	histories torture soak upgrade torture-mutants simulation simulation-mutants fuzz lint lint-python lint-console vulncheck \
-	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
+	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-trading bench-steady bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
 	race-concurrent lint-workflows demo-sharded nats-server seaweedfs
 
 help: ## list the targets
@@ -217,6 +217,15 @@ bench-floors: program ## only the floors against another build, without peers, i
 
 bench-large: program nats-server ## the benchmarks on large data; writes docs/benchmarks-large.json (ONLY=name ARGS='-scale 0.1' tries one)
 	$(COMPARE) -large-rows $(if $(PARTIAL),,-json docs/benchmarks-large.json) $(ARGS)
+
+bench-trading: AGAINST ?= 42ef8975
+bench-trading: program ## the trading day against release 0.2.0 and the peers; rewrites its table (ONLY=trading-sse tries one)
+	$(COMPARE) $(if $(ONLY),,-only trading) $(if $(PARTIAL),,-json docs/benchmarks-trading.json) $(ARGS); \
+		status=$$?; go run ./docs/pictures && exit $$status
+
+bench-steady: program ## the memory of 50,000 watches under ticks for ten minutes; rewrites its table (ARGS='-time 1m' only tries it)
+	bin/kamaitachi bench compare -only trading-steady $(or $(ARGS),-json docs/benchmarks-steady.json); \
+		status=$$?; go run ./docs/pictures && exit $$status
 
 bench-isolation: ## small screens beside slow ones, writes beside a delete, and the size of checkpoints, in about 6 minutes
 	go test -p 1 -run '^$$' -bench Isolation -benchtime 1x -timeout 30m ./cmd/internal/e2e ./server ./server/stream/checkpoint

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kamaitachi/kamaitachi/bench/internal/native"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -173,7 +174,7 @@ func TestSourcePreparesTheSameRequests(t *testing.T) {
 func TestSourceNumbersRequestsInOrder(t *testing.T) {
 	s := newSource(&Load{Scenario: RankingOfMany, Market: market(), Deck: &Deck{}}, &kamaDialect{})
 	s.prepare(3, new(encoded))
-	want := uint64(firstID)
+	want := uint64(native.FirstID)
 	for range 3 {
 		for frames := s.batch(2); len(frames) > 0; want++ {
 			size, err := protocol.FrameSize(frames, protocol.DefaultMaxRequest)
@@ -208,7 +209,7 @@ func TestConnectionsShareRepeatedRequests(t *testing.T) {
 
 // An open loop that decoded a reply of a megabyte would send and time all others late.
 func TestOpenLoopsDoNotDecodeLongReplies(t *testing.T) {
-	reply := protocol.BeginReply(nil, &protocol.ReplyHeader{ID: firstID + 7})
+	reply := protocol.BeginReply(nil, &protocol.ReplyHeader{ID: native.FirstID + 7})
 	reply = protocol.FinishFrame(append(reply, make([]byte, 1<<20)...), 0)
 	for _, rate := range []float64{0, 100} {
 		l := Load{Rate: rate}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 
+	"github.com/kamaitachi/kamaitachi/bench/internal/native"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -48,7 +49,7 @@ func (n *numberedDialect) Greet(c net.Conn) error {
 // ask sends a request and decodes the reply.
 func ask(c net.Conn, op protocol.Op, request, reply protocol.Message) error {
 	frame := protocol.BeginRequest(nil, &protocol.RequestHeader{ID: 1, Op: op})
-	payload, err := exchange(c, protocol.FinishFrame(request.AppendTo(frame), 0))
+	payload, err := native.Exchange(c, protocol.FinishFrame(request.AppendTo(frame), 0))
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/bench/internal/native"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -64,7 +65,7 @@ func TestRunsWithOneMemoryEncodeInTheSamePlace(t *testing.T) {
 
 // Decoding allocates, and the page faults that follow count as latency of the server.
 func TestOpenLoopsDecodeFewerRepliesThanClosedOnes(t *testing.T) {
-	reply := protocol.BeginReply(nil, &protocol.ReplyHeader{ID: firstID})
+	reply := protocol.BeginReply(nil, &protocol.ReplyHeader{ID: native.FirstID})
 	reply = protocol.FinishFrame(append(reply, "no result: only decoding finds that out"...), 0)
 	for rate, want := range map[float64]int{0: deepCheck, 100: punctualDeepCheck} {
 		d := (&Load{Rate: rate}).dialect(Address{Scheme: "kama"})

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 
+	"github.com/kamaitachi/kamaitachi/bench/internal/native"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -33,7 +34,7 @@ func (p *preparedDialect) Greet(c net.Conn) error {
 		q := p.lists.next()
 		frame := protocol.BeginRequest(nil, &protocol.RequestHeader{ID: 1, Op: protocol.OpPrepare})
 		prepare := protocol.Prepare{Op: q.Op, Query: q.message().AppendTo(nil)}
-		payload, err := exchange(c, protocol.FinishFrame(prepare.AppendTo(frame), 0))
+		payload, err := native.Exchange(c, protocol.FinishFrame(prepare.AppendTo(frame), 0))
 		if err != nil {
 			return fmt.Errorf("prepare: %w", err)
 		}
@@ -48,7 +49,7 @@ func (p *preparedDialect) Greet(c net.Conn) error {
 
 func (p *preparedDialect) AppendRequest(dst []byte, id uint64, q *Query) []byte {
 	start := len(dst)
-	dst = protocol.BeginRequest(dst, &protocol.RequestHeader{ID: firstID + id, Op: protocol.OpExecute})
+	dst = protocol.BeginRequest(dst, &protocol.RequestHeader{ID: native.FirstID + id, Op: protocol.OpExecute})
 	e := protocol.Execute{Handle: p.handles[q.List%len(p.handles)], Change: q.Change}
 	return protocol.FinishFrame(e.AppendTo(dst), start)
 }

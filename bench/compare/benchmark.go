@@ -2,6 +2,7 @@ package compare
 
 import (
 	"context"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/bench"
 )
@@ -18,6 +19,8 @@ type benchmark struct {
 	// parts splits each round into this many shorter ones; 0 = 1. The speed of a shared machine
 	// changes within seconds, and short rounds in alternation are affected alike.
 	parts int
+	// once is the default of Options.Time for a benchmark that has a single, long round.
+	once time.Duration
 	// pinned gives the load generator one core and the servers another.
 	pinned bool
 	// alone leaves out Options.Against: release 0.1.0 cannot run the benchmark, or not in time.
@@ -92,6 +95,16 @@ type sample struct {
 	*bench.Outcome
 	size  float64 // in bytes, for sides that measure memory
 	fault string  // why the conditions of the benchmark did not hold in this round; "" = they did
+	// figures are further values, by their names in SideResult.Rounds.
+	figures map[string][]float64
+}
+
+// note adds a value to a figure.
+func (s *sample) note(name string, value float64) {
+	if s.figures == nil {
+		s.figures = map[string][]float64{}
+	}
+	s.figures[name] = append(s.figures[name], value)
 }
 
 // trial is the state that the sides of a running benchmark share.
@@ -104,6 +117,7 @@ type trial struct {
 	opened    bench.Load         // of the side that was opened last
 	half      *halfLoad          // of the sides that are open loops
 	screened  map[int64][]string // the results of past screens, by date
+	earlier   *sample            // of steadyBenchmark
 }
 
 // scaled returns a data size of the large suite, reduced by Options.Scale.

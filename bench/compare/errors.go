@@ -14,6 +14,8 @@ var (
 	errAbsent = errors.New("not measured")
 	// errMismatch marks a peer whose results differ from ours.
 	errMismatch = errors.New("results differ")
+	// errEvent marks an event that does not fit its watch.
+	errEvent = errors.New("unexpected event")
 )
 
 // absence is an errAbsent with a reason.

@@ -30,15 +30,24 @@ func (g gateway) open(ctx context.Context, t *trial) (meter, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := t.start(ctx, &t.ends, "gateway", "-until-input-ends", "-set", "server.port=0", "-set", "server.native_port=0",
-		"-set", "log.level=warn", "-set", "gateway.nodes="+n.Addrs["native"])
+	p, err := t.startGateway(ctx, n)
 	if err != nil {
 		return nil, err
 	}
-	if err := child.AwaitReady(ctx, p.Addrs["http"], startWait); err != nil {
+	return t.proxyMeter(ctx, g.ours, bench.AddressOf(p, g.scheme), p.PID())
+}
+
+// startGateway starts a gateway in front of a node, for one benchmark. set is that of startNode.
+func (l *lab) startGateway(ctx context.Context, n *node, set ...string) (*child.Process, error) {
+	args := []string{"gateway", "-until-input-ends"}
+	for _, s := range append([]string{"server.port=0", "server.native_port=0", "log.level=warn", "gateway.nodes=" + n.Addrs["native"]}, set...) {
+		args = append(args, "-set", s)
+	}
+	p, err := l.start(ctx, &l.ends, args...)
+	if err != nil {
 		return nil, err
 	}
-	return t.proxyMeter(ctx, g.ours, bench.AddressOf(p, g.scheme), p.PID())
+	return p, child.AwaitReady(ctx, p.Addrs["http"], startWait)
 }
 
 // proxyMeter checks and measures a proxy in front of the subject's node.

@@ -194,6 +194,9 @@ func (e *entrant) result() *SideResult {
 	for _, s := range e.samples {
 		r.ReplySize += s.ReplySize / float64(len(e.samples))
 		all.Merge(s.Latency)
+		for name, values := range s.figures {
+			r.Rounds[name] = append(r.Rounds[name], values...)
+		}
 	}
 	for _, percent := range percents {
 		if all.TotalCount() > 0 {

@@ -40,7 +40,7 @@ func steady(name string, qps float64) told { return told{name: name, qps: []floa
 func measured(t *testing.T, b *benchmark) (*ContestResult, error) {
 	t.Helper()
 	o := Options{}.withDefaults()
-	return (&lab{o: &o}).measure(t.Context(), b, 3)
+	return (&lab{o: &o}).measure(t.Context(), b, 3, o.Time)
 }
 
 // judged runs three rounds of the first side against all others.

@@ -25,6 +25,7 @@ type nodeSpec struct {
 	written bool // benchmarks change its data
 	pinned  bool // it has a core of its own
 	formula bool // it has prices and a formula
+	trading bool // it is that of the trading day
 }
 
 // node is a running node.
@@ -35,8 +36,8 @@ type node struct {
 	decks  map[bench.Scenario]*bench.Deck
 }
 
-// marketNode returns the node of a spec, which is started on first use.
-func (l *lab) marketNode(ctx context.Context, spec nodeSpec) (*node, error) {
+// marketNode returns the node of a spec, which is started on first use. set is that of startNode.
+func (l *lab) marketNode(ctx context.Context, spec nodeSpec, set ...string) (*node, error) {
 	if n, ok := l.nodes[spec]; ok {
 		return n, nil
 	}
@@ -49,7 +50,7 @@ func (l *lab) marketNode(ctx context.Context, spec nodeSpec) (*node, error) {
 		return nil, err
 	}
 	settleDisk()
-	n, err := l.startNode(ctx, &l.closers, dir)
+	n, err := l.startNode(ctx, &l.closers, dir, set...)
 	if err != nil {
 		return nil, err
 	}

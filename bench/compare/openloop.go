@@ -12,6 +12,9 @@ import (
 // loop. Latency counts from when a request was to be sent.
 type openLoop struct{ side }
 
+// surrounder is a side that does more during a round than run its load.
+type surrounder interface{ surround(*trial, meter) meter }
+
 func (o openLoop) open(ctx context.Context, t *trial) (meter, error) {
 	if _, err := o.side.open(ctx, t); err != nil {
 		return nil, err
@@ -27,6 +30,9 @@ func (o openLoop) open(ctx context.Context, t *trial) (meter, error) {
 			return nil, err
 		}
 		load.Requests = min(maxRequests, int(load.Rate*t.o.Time.Seconds()))
+		if s, ok := o.side.(surrounder); ok {
+			return s.surround(t, running(load))(ctx)
+		}
 		return running(load)(ctx)
 	}, nil
 }

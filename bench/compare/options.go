@@ -12,7 +12,7 @@ import (
 // Options select the benchmarks and their duration. With only Program set, a run measures the
 // standard suite.
 type Options struct {
-	Only      []string      // names of benchmarks of either suite, or their codes in release 0.1.0; in any case
+	Only      []string      // names of benchmarks or their codes in release 0.1.0, or "trading" for that group; in any case
 	Quick     bool          // only the four scenarios and HTTP, with shorter rounds
 	Floors    bool          // only the benchmarks that have a floor against Against, without peers, with shorter rounds
 	LargeRows bool          // the large suite instead of the standard one
@@ -22,7 +22,7 @@ type Options struct {
 	Time      time.Duration // of each side of a round; default 1 s, with Quick or Floors 400 ms
 
 	Subjects int     // of the generated market; default 5,000
-	Scale    float64 // multiplies the data sizes of the large suite; default 1
+	Scale    float64 // multiplies the data sizes of the large suite and the lists of the trading day; default 1
 
 	// Large, Values, Restart and Passing sized benchmarks that no longer exist. They have no
 	// effect.

@@ -61,6 +61,7 @@ type SideResult struct {
 	Unit      string       `json:"unit,omitempty"`
 	Latency   []Quantile   `json:"latency,omitempty"` // of all rounds together
 	// Rounds has the raw value of each round, by the JSON name of its summary, and by "p999_ms".
+	// Some benchmarks add figures of their own, such as "events_per_list_and_tick".
 	Rounds map[string][]float64 `json:"rounds,omitempty"`
 }
 

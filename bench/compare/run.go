@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
+	givenTime := o.Time
 	o = o.withDefaults()
 	benchmarks, notes, err := o.selected(standardSuite, largeSuite)
 	if err != nil {
@@ -35,7 +37,11 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	}
 	for _, b := range benchmarks {
 		start := time.Now()
-		result, failure := l.measure(ctx, b.planned(l), o.rounds(slices.Contains(largeSuite, b)))
+		rounds, each := o.rounds(slices.Contains(largeSuite, b)), o.Time
+		if b.once != 0 {
+			rounds, each = 1, cmp.Or(givenTime, b.once)
+		}
+		result, failure := l.measure(ctx, b.planned(l), rounds, each)
 		if ctx.Err() != nil {
 			return r, ctx.Err()
 		}
@@ -65,11 +71,11 @@ type entrant struct {
 }
 
 // measure runs a benchmark and stops the servers that only it uses.
-func (l *lab) measure(ctx context.Context, b *benchmark, rounds int) (_ *ContestResult, err error) {
+func (l *lab) measure(ctx context.Context, b *benchmark, rounds int, each time.Duration) (_ *ContestResult, err error) {
 	whole := l.o
 	own := *whole
 	own.Rounds = rounds * max(1, b.parts)
-	own.Time /= time.Duration(max(1, b.parts))
+	own.Time = each / time.Duration(max(1, b.parts))
 	l.o = &own
 	defer func() { l.o = whole }()
 	if b.pinned {

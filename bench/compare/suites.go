@@ -33,8 +33,11 @@ var largeSuite = slices.Concat(
 	shardBenchmarks,
 )
 
-// IDs returns the names of all benchmarks of both suites.
-func IDs() []string { return names(slices.Concat(standardSuite, largeSuite)) }
+// namedOnly are the benchmarks that only Options.Only selects.
+var namedOnly = append(slices.Clone(tradingSuite), steadyBenchmark)
+
+// IDs returns the names of all benchmarks.
+func IDs() []string { return names(slices.Concat(standardSuite, largeSuite, namedOnly)) }
 
 func names(benchmarks []*benchmark) (all []string) {
 	for _, b := range benchmarks {
@@ -63,6 +66,7 @@ func (o *Options) selected(standard, large []*benchmark) (run []*benchmark, note
 	all := slices.Concat(standard, large)
 	switch {
 	case len(o.Only) > 0:
+		all = append(all, namedOnly...)
 		var wanted []string
 		if wanted, notes, err = resolve(o.Only, names(all)); err != nil {
 			return nil, nil, err
@@ -91,6 +95,8 @@ func resolve(only, known []string) (wanted, notes []string, err error) {
 		switch name := strings.ToLower(strings.TrimSpace(given)); {
 		case slices.Contains(known, name):
 			wanted = append(wanted, name)
+		case name == tradingGroup:
+			wanted = append(wanted, names(tradingSuite)...)
 		case successors[name] != nil:
 			wanted = append(wanted, successors[name]...)
 			notes = append(notes, fmt.Sprintf("%s is now %s.", given, strings.Join(successors[name], ", ")))

@@ -14,7 +14,7 @@ func TestBenchmarksAreConsistent(t *testing.T) {
 	if ids := IDs(); len(slices.Compact(slices.Sorted(slices.Values(ids)))) != len(ids) {
 		t.Errorf("a name is used twice: %v", ids)
 	}
-	for _, b := range slices.Concat(standardSuite, largeSuite) {
+	for _, b := range slices.Concat(standardSuite, largeSuite, namedOnly) {
 		var labels []string
 		for _, s := range b.sides {
 			if slices.Contains(labels, s.label()) {

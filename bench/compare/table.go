@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/bench"
 	"github.com/kamaitachi/kamaitachi/internal/term/table"
 )
 
@@ -66,7 +67,27 @@ func (r *Report) WriteSides(w io.Writer) error {
 				orDash(s.P50.Median), orDash(s.P99.Median), orDash(s.ReplySize))
 		}
 	}
-	return t.Write(w)
+	if err := t.Write(w); err != nil {
+		return err
+	}
+	for _, c := range r.Contests {
+		for _, s := range c.Sides {
+			if figures := s.figures(); figures != nil {
+				fmt.Fprintf(w, "%s, %s: %s\n", c.ID, s.Label, strings.Join(figures, "; "))
+			}
+		}
+	}
+	return nil
+}
+
+// figures returns the medians of the printedFigures that a side has, each after its name.
+func (s *SideResult) figures() (texts []string) {
+	for _, name := range printedFigures {
+		if values := s.Rounds[name]; values != nil {
+			texts = append(texts, strings.ReplaceAll(name, "_", " ")+" "+number(bench.SpreadOf(values).Median))
+		}
+	}
+	return texts
 }
 
 var (

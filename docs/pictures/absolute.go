@@ -40,7 +40,7 @@ var metrics = map[string]func(side) string{
 	"wall time":           func(s side) string { return micros(1e6 / s.QPS.Median) },
 	"p50":                 func(s side) string { return millis(s.P50.Median) },
 	"p99":                 func(s side) string { return millis(s.P99.Median) },
-	"size":                func(s side) string { return digits(s.Bytes.Median/1e6) + " MB" },
+	"size":                func(s side) string { return byteSize(s.Bytes.Median) },
 }
 
 // largeTable returns the benchmarks of the large suite on shards, or the others: each ratio with
@@ -49,9 +49,21 @@ func largeTable(r *report, shards bool) (string, error) {
 	benchmarks := slices.DeleteFunc(slices.Clone(r.Contests), func(b benchmark) bool {
 		return shards != (strings.HasPrefix(b.ID, "split-") || strings.HasSuffix(b.ID, "-jetstream"))
 	})
+	text, err := valueTable(benchmarks, false)
+	return text + "\n" + hardware(r, benchmarks), err
+}
+
+// valueTable returns each ratio with the values of both sides, its floor, and optionally its aim.
+func valueTable(benchmarks []benchmark, aims bool) (string, error) {
 	var t strings.Builder
-	row(&t, "Benchmark", "Cached", "Rate", "Measure", "Ours", "Against", "Ratio", "Range", "Floor")
-	row(&t, "---", "---", "---:", "---", "---:", "---", "---:", "---", "---:")
+	add := func(cells ...string) {
+		if !aims {
+			cells = cells[:len(cells)-1]
+		}
+		row(&t, cells...)
+	}
+	add("Benchmark", "Cached", "Rate", "Measure", "Ours", "Against", "Ratio", "Range", "Floor", "Aim")
+	add("---", "---", "---:", "---", "---:", "---", "---:", "---", "---:", "---:")
 	for _, b := range benchmarks {
 		name, cached, perSecond := "`"+b.ID+"`: "+b.What, b.Cached, rate(b.side(subject).QPS.Median)
 		for _, l := range b.Lines {
@@ -66,14 +78,14 @@ func largeTable(r *report, shards bool) (string, error) {
 			if l.Figure.Rounds > 0 {
 				own, other = value(b.side(subject)), l.Peer+": "+value(b.side(l.Peer))
 			}
-			row(&t, name, cached, perSecond, l.measure(), own, other, l.median(l.advantage() < 1), l.extremes(), target(l.Must))
+			add(name, cached, perSecond, l.measure(), own, other, l.median(l.advantage() < 1), l.extremes(), target(l.Must), target(l.Aim))
 			name, cached, perSecond = "", "", ""
 		}
 		if s := b.side("write to event"); s.QPS.Median > 0 {
-			row(&t, "", "", rate(s.QPS.Median), s.Label+": p50, p99", millis(s.P50.Median)+", "+millis(s.P99.Median), "", "", "", "")
+			add("", "", rate(s.QPS.Median), s.Label+": p50, p99", millis(s.P50.Median)+", "+millis(s.P99.Median), "", "", "", "", "")
 		}
 	}
-	return t.String() + "\n" + hardware(r, benchmarks), nil
+	return t.String(), nil
 }
 
 // rate formats a number of operations per second; 0 is unknown.

@@ -1,5 +1,5 @@
 // Pictures generates the cluster diagram, and everything in the documents that comes from
-// docs/benchmarks.json and docs/benchmarks-large.json: the chart and tables of docs/benchmarks.md,
+// the reports docs/benchmarks*.json: the chart and tables of docs/benchmarks.md,
 // and the headlines of the READMEs.
 //
 //	go run ./docs/pictures	(or make pictures; make bench does it too)
@@ -56,7 +56,7 @@ func generate(repository fs.FS) (map[string]string, error) {
 	for path, headlines := range headlineTexts {
 		parts := map[string]string{}
 		if path == benchmarksPage {
-			if parts, err = tables(standard, large); err != nil {
+			if parts, err = tables(repository, standard, large); err != nil {
 				return nil, err
 			}
 		}
@@ -90,7 +90,7 @@ func loadReport(repository fs.FS, path string) (*report, error) {
 }
 
 // tables returns the tables of benchmarksPage by the names of their markers.
-func tables(standard, large *report) (parts map[string]string, err error) {
+func tables(repository fs.FS, standard, large *report) (parts map[string]string, err error) {
 	parts = map[string]string{"table": table(standard) + "\n" + hardware(standard, standard.Contests) + "\n" + peers(standard)}
 	if parts["rates"], err = rates(standard); err != nil {
 		return nil, fmt.Errorf("%s: %w", standardReport, err)
@@ -101,5 +101,5 @@ func tables(standard, large *report) (parts map[string]string, err error) {
 		}
 	}
 	parts["large"] += "\n" + peers(large)
-	return parts, nil
+	return parts, tradingTables(repository, parts)
 }

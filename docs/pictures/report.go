@@ -34,11 +34,13 @@ type benchmark struct {
 type side struct {
 	Label     string
 	QPS       spread
-	CPU       spread `json:"server_cpu_us"`
-	ClientCPU spread `json:"client_cpu_us"`
-	P50       spread `json:"p50_ms"`
-	P99       spread `json:"p99_ms"`
-	Bytes     spread `json:"value"`
+	CPU       spread  `json:"server_cpu_us"`
+	ClientCPU spread  `json:"client_cpu_us"`
+	P50       spread  `json:"p50_ms"`
+	P99       spread  `json:"p99_ms"`
+	Bytes     spread  `json:"value"`
+	ReplySize float64 `json:"reply_bytes"`
+	Rounds    map[string][]float64
 }
 
 type spread struct {

@@ -30,7 +30,8 @@ type compareFlags struct {
 const noEffect = "deprecated: has no effect"
 
 func (c *compareFlags) define(f *pflag.FlagSet) {
-	f.StringVar(&c.only, "only", "", "run only these `benchmarks`, comma separated: "+strings.Join(compare.IDs(), ", "))
+	f.StringVar(&c.only, "only", "", "run only these `benchmarks`, comma separated: "+strings.Join(compare.IDs(), ", ")+
+		"; trading selects all trading-* except trading-steady")
 	f.BoolVar(&c.Quick, "quick", false, "run only the four scenarios and HTTP, with shorter rounds")
 	f.BoolVar(&c.Floors, "floors", false, "run only the benchmarks that have a floor, without peers; needs -against")
 	f.BoolVar(&c.LargeRows, "large-rows", false, fmt.Sprintf("run the large suite instead, with %d rounds by default",
@@ -40,7 +41,7 @@ func (c *compareFlags) define(f *pflag.FlagSet) {
 	f.DurationVar(&c.Time, "time", 0, fmt.Sprintf("measure each side of a round for about this `time` (default %s, with -quick or "+
 		"-floors %s)", compare.DefaultTime, compare.DefaultQuick))
 	f.IntVar(&c.Subjects, "subjects", compare.DefaultSubjects, "number of subjects in the generated market")
-	f.Float64Var(&c.Scale, "scale", 1, "shrink the data of the large suite to this `fraction`, to try a benchmark quickly")
+	f.Float64Var(&c.Scale, "scale", 1, "shrink the data of the large suite and the lists of trading-* to this `fraction`")
 	f.IntVar(&c.Large, "large", compare.DefaultLarge, noEffect)
 	f.IntVar(&c.Values, "values", compare.DefaultValues, noEffect)
 	f.IntVar(&c.Restart, "restart-values", compare.DefaultRestart, noEffect)

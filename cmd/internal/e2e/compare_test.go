@@ -76,6 +76,11 @@ func TestBenchComparePeersAgreeWithTheNode(t *testing.T) {
 		"screen-newest", "screen-past", "screen-periods", "screen-groups", "screen-past-new"})
 }
 
+func TestBenchCompareChecksTheListsOfTheTradingDay(t *testing.T) {
+	t.Parallel()
+	requireAllSides(t, []string{"trading-http", "trading-screens", "trading-sse", "trading-native", "trading-bytes"})
+}
+
 func TestBenchCompareRunsEveryBenchmark(t *testing.T) {
 	t.Parallel()
 	requireAllSides(t, compare.IDs())

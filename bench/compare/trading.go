@@ -1,0 +1,133 @@
+package compare
+
+import "time"
+
+// tradingGroup selects tradingSuite in Options.Only.
+const tradingGroup = "trading"
+
+// Sizes of the trading day. Options.Scale reduces the numbers of lists.
+const (
+	someLists   = 1_000
+	manyLists   = 20_000
+	idleLists   = 800
+	steadyLists = 50_000
+	sharedConns = 50
+)
+
+const (
+	quietLabel  = "no ticks"
+	storedLabel = "stored columns, no ticks"
+	sinceTick   = "what was computed since the tick"
+	lastPages   = "the previous pages"
+	readyEvents = "ours: the previous pages; peer: the message"
+)
+
+// Names of sample.figures, and their suffixes.
+const (
+	deliveredFigure = "events_per_list_and_tick" // 1 unless the server coalesces events
+	bareFigure      = "bare_tick_ms"
+	perCoreFigure   = "events_per_core_second"
+	heapFigure      = "live_heap_bytes"
+	rssFigure       = "rss_bytes"
+	perWatch        = "_per_watch"
+	seriesSuffix    = "_over_time"
+)
+
+var printedFigures = []string{deliveredFigure, bareFigure, perCoreFigure, heapFigure, rssFigure, heapFigure + perWatch, rssFigure + perWatch}
+
+var (
+	otherLabels   = []string{subject + otherSuffix}
+	publishLabels = []string{publish{store: redisStore}.label(), publish{store: valkeyStore}.label()}
+
+	nativeWatches = watchLoad{lists: someLists, conns: sharedConns, stream: nativeStream}
+)
+
+// tradingSuite is what `make bench-trading` runs: personal lists on a market whose prices all
+// change twice a second. Benchmarks that are alone name the other build among their sides, because
+// it needs other routes or has a floor of its own.
+var tradingSuite = []*benchmark{
+	{
+		name: "trading-tick", what: "one tick, per row", cached: nothingCached, alone: true,
+		sides: []side{sideFunc{subject, openTicks}, otherBuild{sideFunc{subject, openTicks}}, storedTicks{redisStore}, storedTicks{valkeyStore}},
+		ratios: []ratio{
+			{key: againstKey, of: serverCPU, peers: otherLabels, floor: 0.7},
+			{key: "hset", of: serverCPU, peers: []string{storedTicks{redisStore}.label(), storedTicks{valkeyStore}.label()}, aim: 1},
+		},
+	},
+	{
+		name: "trading-ranking", what: "scenario 3 by formulas under ticks", cached: sinceTick,
+		sides:  []side{liveRankings{}, liveRankings{quiet: true}},
+		ratios: []ratio{{key: "quiet", of: throughput, peers: []string{quietLabel}, floor: 0.8, aim: 0.95}},
+	},
+	{
+		name: "trading-latency", what: "the same at half load", cached: sinceTick,
+		sides:  []side{openLoop{liveRankings{}}, openLoop{liveRankings{quiet: true}}},
+		ratios: []ratio{{key: "quiet", of: p99, peers: []string{quietLabel}, aim: 1.5}},
+	},
+	polledBenchmark("trading-http", "1,000 lists a tick, as rankings over HTTP", false, 1.6),
+	polledBenchmark("trading-screens", "the same as screens", true, 2),
+	{
+		name: "trading-sse", what: "1,000 lists watched over SSE, a connection each, per event", cached: lastPages, alone: true,
+		sides: []side{watchLoad{lists: someLists, stream: v2Stream}, otherBuild{watchLoad{lists: someLists, stream: v1Stream}},
+			watchLoad{name: "50 streams", lists: someLists, conns: sharedConns, stream: v2Stream}},
+		ratios: []ratio{
+			{key: againstKey, of: serverCPU, peers: otherLabels, inverse: true, floor: 5, aim: 25},
+			{key: "shared", of: serverCPU, peers: []string{"50 streams"}},
+		},
+	},
+	{
+		name: "trading-native", what: "1,000 lists watched on 50 native connections, per event", cached: lastPages, alone: true,
+		sides: []side{nativeWatches, otherBuild{nativeWatches},
+			watchLoad{name: "as screens", lists: someLists, conns: sharedConns, stream: nativeStream, screens: true}},
+		ratios: []ratio{
+			{key: againstKey, of: serverCPU, peers: otherLabels, inverse: true, floor: 4, aim: 50},
+			{key: "screens", of: serverCPU, peers: []string{"as screens"}},
+		},
+	},
+	{
+		name: "trading-gateway", what: "the same through a gateway, its CPU per event", cached: readyEvents,
+		sides:  []side{sideFunc{subject, nativeWatches.openGateway}, publish{redisStore, someLists}, publish{valkeyStore, someLists}},
+		ratios: []ratio{{key: "publish", of: serverCPU, peers: publishLabels}},
+	},
+	{
+		name: "trading-bytes", what: "a JSON event of /api/v2", cached: lastPages, alone: true,
+		sides: []side{sideFunc{subject, watchLoad{lists: someLists / 10, stream: v2Stream}.openSize},
+			sideFunc{"/api/v1", watchLoad{lists: someLists / 10, stream: v1Stream}.openSize}},
+		ratios: []ratio{{key: "v1", of: size, peers: []string{"/api/v1"}, floor: 0.4, aim: 0.2}},
+	},
+	{
+		name: "trading-unrelated", what: "a write to another table, with 800 lists watched", cached: lastPages,
+		sides: []side{sideFunc{subject, watchLoad{lists: idleLists, conns: sharedConns, stream: nativeStream}.openUnrelated},
+			sideFunc{"no watches", watchLoad{}.openUnrelated}},
+		ratios: []ratio{{key: "unwatched", of: serverCPU, peers: []string{"no watches"}, floor: 1.5, aim: 1}},
+	},
+	{
+		name: "trading-publish", what: "20,000 lists watched on 50 native connections, per event", cached: readyEvents, alone: true,
+		sides: []side{watchLoad{lists: manyLists, conns: sharedConns, stream: nativeStream},
+			publish{redisStore, manyLists}, publish{valkeyStore, manyLists}},
+		ratios: []ratio{{key: "publish", of: serverCPU, peers: publishLabels, floor: 10, aim: 2}},
+	},
+}
+
+// steadyBenchmark runs only if Options.Only names it.
+var steadyBenchmark = &benchmark{
+	name: "trading-steady", what: "50,000 lists watched on 50 native connections, last quarter of the run", cached: lastPages,
+	alone: true, once: 10 * time.Minute,
+	sides: []side{sideFunc{subject, watchLoad{lists: steadyLists, conns: sharedConns, stream: nativeStream}.openSteady},
+		sideFunc{"second quarter", openEarlier}},
+	ratios: []ratio{
+		{key: "heap", of: liveHeap, peers: []string{"second quarter"}, floor: 1.05},
+		{key: "rss", of: resident, peers: []string{"second quarter"}, floor: 1.15},
+	},
+}
+
+func polledBenchmark(name, what string, screens bool, floor float64) *benchmark {
+	return &benchmark{
+		name: name, what: what, cached: sinceTick, alone: true,
+		sides: []side{polled{screens: screens}, polled{screens: screens, stored: true}, otherBuild{polled{screens: screens, legacy: true}}},
+		ratios: []ratio{
+			{key: "stored", of: serverCPU, peers: []string{storedLabel}, floor: floor, aim: 1.1},
+			{key: againstKey, of: serverCPU, peers: otherLabels},
+		},
+	}
+}
