@@ -134,7 +134,7 @@ func (p *plan) evaluateRows(sc *scratch, columns []int) ([]float64, error) {
 		} else {
 			e := p.evaluationAt(w.Evaluation, m)
 			e.Columns = columns
-			if err := sc.engine.screens.Evaluate(sc.ctx, sc.view(p.Root), &e, w.subjects, true, part); err != nil {
+			if err := sc.engine.screens.Evaluate(sc.ctx, sc.view(p.Root), &e, w.subjects, part); err != nil {
 				return nil, err
 			}
 		}

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"unsafe"
 
@@ -29,6 +30,9 @@ type formulaWork struct {
 const (
 	maxInlineCost = 4_000
 	momentCost    = 50
+	// It tries a list up to maxCachedCost, because the values are mostly cached, and gives up as a
+	// quick screen does.
+	maxCachedCost = 64 * maxInlineCost
 )
 
 // findFormulas sets e.Columns to the formulas among the columns and the field of a plan, and
@@ -202,12 +206,19 @@ func (p *plan) evaluate(sc *scratch, columns []int, subjects []uint32) ([]float6
 	if len(columns)*len(subjects) == 0 {
 		return nil, nil
 	}
-	if err := p.admitFormulas(sc, columns, len(subjects), 1); err != nil {
+	view := sc.view(p.Root)
+	err := p.admitFormulas(sc, columns, len(subjects), 1)
+	view.Quick = errors.Is(err, ErrNotResident) && len(subjects) <= model.ChunkRows &&
+		p.Root.FormulaCost(p.Slot, columns, len(subjects), 1) <= maxCachedCost
+	if err != nil && !view.Quick {
 		return nil, err
 	}
 	e := w.Evaluation
 	e.Columns, w.values = columns, sized(w.values, len(columns)*len(subjects))
-	return w.values, sc.engine.screens.Evaluate(sc.ctx, sc.view(p.Root), &e, subjects, true, w.values)
+	if err = sc.engine.screens.Evaluate(sc.ctx, view, &e, subjects, w.values); errors.Is(err, ErrExpensive) {
+		err = ErrNotResident
+	}
+	return w.values, err
 }
 
 // admitFormulas rejects an evaluation that costs too much, or too much for a Reader that must not

@@ -21,7 +21,7 @@ const (
 	codePosition
 	codeWindow   // operand: number among the windows of the list
 	codeUniverse // operand: number of the aggregate
-	codeDerived  // operand: number of the derived column
+	codeDerived  // operand: number of the derived column; text: its id
 
 	codeAdd
 	codeSubtract

@@ -61,7 +61,7 @@ func (p *Program) Bytes() int { return p.bytes }
 // Columns returns the columns of a table that are read of the reports which count, and not of those
 // of earlier periods.
 func (p *Program) Columns(table int) (columns []int) {
-	for _, pass := range p.passes {
+	for _, pass := range p.outerLists() {
 		for i := range pass.list {
 			in := &pass.list[i]
 			if in.code == codeColumn && in.place == (Place{Table: table}) && !slices.Contains(columns, in.operand) {
@@ -193,9 +193,13 @@ func (c *compiler) end() *Program {
 			c.program.slow += slowAggregate
 		}
 	}
+	instructions := 0
+	for _, list := range c.program.outerLists() {
+		c.program.slow += list.slow()
+		instructions += len(list.list)
+	}
+	c.program.slow += instructions / instructionsPerSlow
 	for _, pass := range c.program.passes {
-		c.program.slow += pass.slow()
-		c.program.slow += len(pass.list) / instructionsPerSlow
 		pass.assign()
 		c.program.bytes += pass.bytes()
 	}

@@ -8,15 +8,17 @@ import (
 	"slices"
 )
 
-// derived is a derived column: the value of a function over time for each subject, if it depends on
-// reports alone. It has a list of instructions of its own, which need not run while a DerivedSource
-// has the column.
+// derived is a derived column: the value for each subject of a function over time that depends on
+// reports alone, or of a formula. It has a list of instructions of its own, which need not run
+// while a DerivedSource has the column. The list of a formula may read other derived columns.
 type derived struct {
 	*code
-	inputs    Inputs
-	id        string // equal for equal lists, in all programs of one catalog
-	constants []int  // that it reads; their values complete the id
-	result    int32  // a register of numbers
+	inputs     Inputs
+	id         string      // equal for equal lists, in all programs of one catalog
+	constants  []int       // that it reads; their values complete the id
+	result     int32       // a register of numbers
+	uncached   bool        // a formula that reads more than reports
+	resumption *resumption // nil = a tick makes the whole list run
 }
 
 // Inputs is what a derived column is computed from.
@@ -27,6 +29,12 @@ type Inputs struct {
 	Columns  []Column
 	Subjects []string // other subjects, whose reports in these tables it may read
 	Dated    bool     // it depends on the day of the query
+	// Newest are the tables in which it may read values of the subject's newest report. A tick in
+	// any other table does not change it.
+	Newest []int
+	// Formula says that its functions over time are derived columns of their own, so that the rest
+	// is worth caching only if it is read often.
+	Formula bool
 }
 
 // Column is an indicator, by the numbers of the Catalog.
@@ -36,7 +44,7 @@ type Column struct{ Table, Column int }
 type DerivedSource interface {
 	// Derived returns a derived column; dst is for its use. Where values is nil the column is to be
 	// computed from a block: this one if from is nil, else another one, and then StoreDerived is
-	// called with it.
+	// called with it. That block has the same rows, and other members.
 	Derived(id string, inputs *Inputs, dst []float64) (values []float64, from *Block)
 	// StoreDerived takes a derived column that was computed from the block that Derived returned
 	// last, and returns that of this block.
@@ -61,16 +69,56 @@ func (c *compiler) derive(n *node, at context) (v value, err error) {
 	if v.typ != Number && v.typ != Date || !d.addInputs(d.code) {
 		return c.overPeriods(n, at)
 	}
-	d.kept = []int32{v.id}
+	d.planTicks()
+	v.id = c.addDerived(d, v.id, at)
+	return v, nil
+}
+
+// deriveFormula compiles the tree of a formula as a number. Outside functions over time that is a
+// derived column, which is the same in the formula's own program and in all queries of its table.
+func (c *compiler) deriveFormula(tree *node, at context) (v value, err error) {
+	compile := func() {
+		if v, err = c.node(tree, at); err == nil {
+			v.id = c.asNumber(v, at)
+		}
+	}
+	if c.deriving || at.steps.active || c.measure(tree).universe > 0 {
+		compile()
+		return v, err
+	}
+	d := derived{code: new(code), inputs: Inputs{Tables: []int{c.own.Slot}, Formula: true}}
+	if c.into(d.code, at.pass, compile); err != nil {
+		return v, err
+	}
+	d.uncached = !d.addInputs(d.code)
+	for i := range d.list {
+		if in := &d.list[i]; in.code == codeDerived {
+			d.include(&c.program.derived[in.operand])
+		}
+	}
+	v.id = c.addDerived(d, v.id, at)
+	return v, nil
+}
+
+// include adds the inputs of a column that d reads.
+func (d *derived) include(part *derived) {
+	to, from := &d.inputs, &part.inputs
+	to.Tables, to.Newest = appendNew(to.Tables, from.Tables...), appendNew(to.Newest, from.Newest...)
+	to.Columns, to.Subjects = appendNew(to.Columns, from.Columns...), appendNew(to.Subjects, from.Subjects...)
+	to.Dated, d.uncached = to.Dated || from.Dated, d.uncached || part.uncached
+}
+
+// addDerived completes a derived column, and emits the instruction that reads it.
+func (c *compiler) addDerived(d derived, result int32, at context) int32 {
+	d.kept = []int32{result}
 	d.assign()
-	sum := sha256.Sum256(d.describe(nil, d.code))
+	sum := sha256.Sum256(d.describe([]byte{byte(bit(d.inputs.Formula))}, d.code))
 	d.id, d.result = string(sum[:]), d.kept[0]
 	i := slices.IndexFunc(c.program.derived, func(have derived) bool { return have.id == d.id && slices.Equal(have.constants, d.constants) })
 	if i < 0 {
 		i, c.program.derived = len(c.program.derived), append(c.program.derived, d)
 	}
-	v.id = c.add(at, instruction{code: codeDerived, operand: i})
-	return v, nil
+	return c.add(at, instruction{code: codeDerived, operand: i, text: d.id})
 }
 
 // addInputs records what a list reads, and reports whether that is nothing but reports.
@@ -89,6 +137,8 @@ func (d *derived) addInputs(c *code) (ok bool) {
 				ok = false
 			}
 		case codeColumn:
+			ok = ok && !in.place.Formula
+			d.inputs.Newest = appendNew(d.inputs.Newest, in.place.Table)
 			d.inputs.Tables = appendNew(d.inputs.Tables, in.place.Table)
 			d.inputs.Columns = appendNew(d.inputs.Columns, Column{in.place.Table, in.operand})
 			d.inputs.Dated = d.inputs.Dated || in.place.Within.N > 0
@@ -108,11 +158,13 @@ func (d *derived) addInputs(c *code) (ok bool) {
 	return ok
 }
 
-func appendNew[T comparable](list []T, x T) []T {
-	if slices.Contains(list, x) {
-		return list
+func appendNew[T comparable](list []T, more ...T) []T {
+	for _, x := range more {
+		if !slices.Contains(list, x) {
+			list = append(list, x)
+		}
 	}
-	return append(list, x)
+	return list
 }
 
 // describe appends a text of a list that does not depend on the rest of the program.
@@ -121,6 +173,8 @@ func (d *derived) describe(text []byte, c *code) []byte {
 		switch in.code {
 		case codeConstant, codeConstantText:
 			in.operand = slices.Index(d.constants, in.operand)
+		case codeDerived:
+			in.operand = 0 // its text identifies it, since formulas have no constants
 		case codeWindow:
 			text, in.text = d.describe(in.window.describe(text), in.window.args), ""
 		}
@@ -131,8 +185,9 @@ func (d *derived) describe(text []byte, c *code) []byte {
 
 // derivedState is the working memory of a derived column.
 type derivedState struct {
-	frame *frame
-	id    string // with the constants of the current run
+	frame    *frame
+	id       string                    // with the constants of the current run
+	fieldIDs [len(olderSteps{})]string // of its summary
 }
 
 // identifyDerived completes the ids of the derived columns with the constants of a run.
@@ -146,6 +201,9 @@ func (m *Machine) identifyDerived() {
 		}
 		if state := &m.ofDerived[k]; state.id != string(m.scratch) {
 			state.id = string(m.scratch)
+			for i := 0; d.resumption != nil && i < d.resumption.fields; i++ {
+				state.fieldIDs[i] = state.id + string(rune(i))
+			}
 		}
 	}
 }
@@ -153,24 +211,46 @@ func (m *Machine) identifyDerived() {
 // derived returns a derived column of a block: from its Source, or computed.
 func (m *Machine) derived(k, number int, b *Block, dst []float64) []float64 {
 	d, state := &m.program.derived[k], &m.ofDerived[k]
-	source, caches := b.Source.(DerivedSource)
-	from := b
-	if caches {
-		values, other := source.Derived(state.id, &d.inputs, dst)
+	compute := func(from *Block) []float64 {
+		if d.resumption != nil && from != b && from.Ticking {
+			return m.resume(d, state, from)
+		}
+		f := m.ready(&state.frame, d.code)
+		m.vary(f, d.code, number, from)
+		return f.numbers[d.result][:from.Len]
+	}
+	if d.uncached {
+		copy(dst, compute(b))
+		return dst
+	}
+	return throughCache(b, state.id, &d.inputs, dst, compute)
+}
+
+// throughCache returns a derived column of a block, and computes the rows that its Source lacks.
+// The result is never the memory of compute, which another formula may run again.
+func throughCache(b *Block, id string, inputs *Inputs, dst []float64, compute func(from *Block) []float64) []float64 {
+	if source, caches := b.Source.(DerivedSource); caches {
+		values, from := source.Derived(id, inputs, dst)
+		if from != nil {
+			values = source.StoreDerived(compute(from))
+		}
 		if values != nil {
 			return values[:len(dst)]
 		}
-		if caches = other != nil; caches {
-			from = other
+	}
+	copy(dst, compute(b))
+	return dst
+}
+
+// outerLists returns the lists that run on subjects if only functions over time are cached.
+func (p *Program) outerLists() []*code {
+	lists := slices.Clone(p.passes)
+	for i := range p.derived {
+		if p.derived[i].inputs.Formula {
+			lists = append(lists, p.derived[i].code)
 		}
 	}
-	f := m.ready(&state.frame, d.code)
-	m.vary(f, d.code, number, from)
-	values := f.numbers[d.result][:from.Len]
-	if caches {
-		values = source.StoreDerived(values)
-	}
-	return values[:len(dst)]
+	return lists
 }
 
 // Inputs returns what a program reads. Columns includes the formulas that the Source supplies.

@@ -8,8 +8,8 @@ import (
 // Formula is the compiled expression of a named column of a table.
 //
 // An expression that names a formula gets a copy of its tree in the place of the name, so functions
-// over time can step through it. A formula with functions of the universe has a universe of its
-// own, so the Source supplies its values instead (Place.Formula).
+// over time can step through it; elsewhere the copy is a derived column. A formula with functions
+// of the universe has a universe of its own, so the Source supplies its values (Place.Formula).
 type Formula struct {
 	tree      *Tree
 	table     string // the name of its table
@@ -38,14 +38,14 @@ func Define(catalog Catalog, table, text string) (*Formula, error) {
 		return nil, err
 	}
 	at := context{pass: c.last()}
-	v, err := c.root(0, at)
+	v, err := c.deriveFormula(c.items[0].Tree.root, at)
 	if err != nil {
 		return nil, err
 	}
 	if v.typ != Number && v.typ != Condition {
 		return nil, c.fail(tree.root, ErrType, "found %s, expected a number or a condition", v.typ)
 	}
-	c.show(value{typ: Number, id: c.asNumber(v, at)}, needBoth)
+	c.show(value{typ: Number, id: v.id}, needBoth)
 	named := c.items[0].Tree.root.formula
 	f := &Formula{tree: tree, table: table, condition: v.typ == Condition || named != nil && named.Formula.condition, program: c.end()}
 	f.names = c.appendNames(nil, tree.root)
@@ -209,11 +209,11 @@ func (c *compiler) formula(n *node, at context) (value, error) {
 	slot, v := n.formula.table.Slot, value{typ: Number, varies: true}
 	switch {
 	case len(n.args) > 0:
-		body, err := c.node(n.args[0], at)
+		body, err := c.deriveFormula(n.args[0], at)
 		if err != nil {
 			return v, err
 		}
-		v.id = c.asNumber(body, at)
+		v.id = body.id
 	case at.steps.active || c.deriving:
 		return v, c.fail(n, ErrType, "found %q, a formula with a function of the universe, inside a function over time; "+
 			"expected an expression of one subject", n.name)

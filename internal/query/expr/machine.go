@@ -11,6 +11,7 @@ type Machine struct {
 	ofDerived []derivedState
 	runs      uint64 // begun so far
 	reducer   reducer
+	resuming  *resumeState // nil until it is needed
 	values    [2][]float64 // of the arguments of the window that is reduced, by step
 	spare     [][]float64  // see borrow
 	packed    packed

@@ -8,10 +8,11 @@ import (
 
 // reducer turns the values of windows into results. Values are ordered newest first.
 type reducer struct {
-	sums   [3]sum
-	values []float64 // the values of a window that are not missing
-	times  []float64 // by step: the second argument of slope
-	rows   []Window  // the result of onePerRow
+	sums    [3]sum
+	values  []float64  // the values of a window that are not missing
+	times   []float64  // by step: the second argument of slope
+	rows    []Window   // the result of onePerRow
+	summary olderSteps // of the window that is resumed
 	stacks
 }
 
@@ -251,9 +252,8 @@ func (w *window) ofPath(p path) float64 {
 	return p.fall
 }
 
-// smooth returns the exponential mean that starts at the oldest value.
-func smooth(x []float64, alpha float64, need int) (mean float64) {
-	n := 0
+// smooth continues the exponential mean of n earlier values. It starts at the oldest value.
+func smooth(n int, mean float64, x []float64, alpha float64) (int, float64) {
 	for _, v := range slices.Backward(x) {
 		if v != v {
 			continue
@@ -263,7 +263,11 @@ func smooth(x []float64, alpha float64, need int) (mean float64) {
 		}
 		mean += float64(alpha * (v - mean))
 	}
-	if n < need {
+	return n, mean
+}
+
+func (w *window) ofSmoothed(n int, mean float64) float64 {
+	if n < w.need {
 		return missing
 	}
 	return finite(mean)

@@ -7,11 +7,14 @@ type windowReducer struct {
 	direct func(r *reducer, w *window, x, y []float64) float64
 	// slide computes a chain of overlapping windows faster (slide.go). It is optional.
 	slide func(r *reducer, w *window, x, y []float64, chain []Window, dst []float64)
+	// resumable completes a window after a tick (ticks.go). It is optional.
+	resumable *resumable
 }
 
 var bySum = &windowReducer{
-	direct: func(r *reducer, w *window, x, _ []float64) float64 { return w.ofSum(r.sum(x)) },
-	slide:  (*reducer).slideSum,
+	resumable: resumableSum,
+	direct:    func(r *reducer, w *window, x, _ []float64) float64 { return w.ofSum(r.sum(x)) },
+	slide:     (*reducer).slideSum,
 }
 
 var byOrder = &windowReducer{direct: (*reducer).order, slide: (*reducer).slideOrder}
@@ -38,7 +41,8 @@ var byMoments = &windowReducer{
 }
 
 var byExtreme = &windowReducer{
-	direct: func(_ *reducer, w *window, x, _ []float64) float64 { return w.ofExtreme(extremeOf(x, w.sign()), 0) },
+	resumable: resumableExtreme,
+	direct:    func(_ *reducer, w *window, x, _ []float64) float64 { return w.ofExtreme(extremeOf(x, w.sign()), 0) },
 	slide: func(r *reducer, w *window, x, _ []float64, chain []Window, dst []float64) {
 		sign := w.sign()
 		slideSummaries(&r.extremes, x, chain, func(i int) extreme { return extreme{1, i, sign * x[i]} },
@@ -47,7 +51,8 @@ var byExtreme = &windowReducer{
 }
 
 var byPath = &windowReducer{
-	direct: func(_ *reducer, w *window, x, _ []float64) float64 { return w.ofPath(pathOf(x)) },
+	resumable: resumablePath,
+	direct:    func(_ *reducer, w *window, x, _ []float64) float64 { return w.ofPath(pathOf(x)) },
 	slide: func(r *reducer, w *window, x, _ []float64, chain []Window, dst []float64) {
 		slideSummaries(&r.paths, x, chain, func(i int) path { return path{n: 1, high: x[i], low: x[i]} },
 			func(of Window, p path) { dst[of.Row] = w.ofPath(p) })
@@ -55,7 +60,8 @@ var byPath = &windowReducer{
 }
 
 var bySmoothing = &windowReducer{
-	direct: func(_ *reducer, w *window, x, _ []float64) float64 { return smooth(x, w.param, w.need) },
+	resumable: resumableSmoothing,
+	direct:    func(_ *reducer, w *window, x, _ []float64) float64 { return w.ofSmoothed(smooth(0, 0, x, w.param)) },
 	slide: func(r *reducer, w *window, x, _ []float64, chain []Window, dst []float64) {
 		slideSummaries(&r.smoothed, x, chain, func(i int) smoothed { return smoothed{1, x[i], x[i], 1 - w.param} },
 			func(of Window, s smoothed) {

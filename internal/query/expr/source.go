@@ -77,6 +77,9 @@ type Block struct {
 	Source
 	Len     int
 	Members Bits // those that belong to the universe
+	// Ticking says that a derived column is computed from the block, and that ticks are likely to
+	// outdate it (ticks.go).
+	Ticking bool
 }
 
 // Bits has a bit for each subject of a block.

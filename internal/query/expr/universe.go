@@ -54,7 +54,6 @@ func (c *compiler) textOf(pass *code) (text []byte, ok bool) {
 			if len(c.program.derived[in.operand].constants) > 0 {
 				return nil, false
 			}
-			text = append(text, c.program.derived[in.operand].id...)
 		case codeUniverse: // of an earlier pass, and so before this one
 			of := c.program.aggregates[in.operand].id
 			if of == "" {

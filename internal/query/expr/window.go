@@ -68,8 +68,7 @@ func (m *Machine) window(w *window, state *windowState, rows Walker, dst []float
 	for filled := 0; filled < len(dst); {
 		filled += copy(dst[filled:], nowhere[:])
 	}
-	state.walk = w.walk
-	state.walk.Vectors = len(w.args.windows) + len(m.values) + 1 // the reducer has one too
+	m.beginWalk(w, state)
 	m.walk(w, state, rows, nil, dst)
 	if w.fn != fnStreak {
 		return dst
@@ -85,6 +84,11 @@ func (m *Machine) window(w *window, state *windowState, rows Walker, dst []float
 		longer.Count *= streakGrowth
 		m.walk(w, state, rows, state.open, dst)
 	}
+}
+
+func (m *Machine) beginWalk(w *window, state *windowState) {
+	state.walk = w.walk
+	state.walk.Vectors = len(w.args.windows) + len(m.values) + 1 // the reducer has one too
 }
 
 // walk reduces the windows of the rows, batch by batch.

@@ -16,7 +16,7 @@ import (
 // tables. It gains formulas as queries ask for them.
 
 // Evaluator computes formulas for a list of subjects into dst, column after column.
-type Evaluator func(ctx context.Context, rt *model.Root, reader *series.Reader, e *model.Evaluation, subjects []uint32, published bool, dst []float64) error
+type Evaluator func(ctx context.Context, rt *model.Root, reader *series.Reader, e *model.Evaluation, subjects []uint32, dst []float64) error
 
 // formulaKey is the part of an asOfKey that only formula views have. Formulas that expire get views
 // of their own, so that they do not take others with them.
@@ -187,7 +187,7 @@ func (m *Manager) buildFormulas(ctx context.Context, rt *Root, key asOfKey, colu
 	slices.Sort(all.reads)
 	all.reads = slices.Compact(all.reads)
 	t := model.NewTableBuilder(base.Table, m.shapes)
-	if err := m.fillFormulas(ctx, t, rt, key.evaluation(all.columns[known:]), rt.AllSubjects(), &sc.Reader, true); err != nil {
+	if err := m.fillFormulas(ctx, t, rt, key.evaluation(all.columns[known:]), rt.AllSubjects(), &sc.Reader); err != nil {
 		return nil, err
 	}
 	p := &AsOfView{key: key, Table: t.Table(), use: new(usage), formulas: all}
@@ -197,10 +197,10 @@ func (m *Manager) buildFormulas(ctx context.Context, rt *Root, key asOfKey, colu
 }
 
 // fillFormulas computes formulas for those of some subjects that have a row in a table.
-func (m *Manager) fillFormulas(ctx context.Context, t *model.TableBuilder, rt *Root, e *model.Evaluation, subjects []uint32, reader *series.Reader, published bool) error {
+func (m *Manager) fillFormulas(ctx context.Context, t *model.TableBuilder, rt *Root, e *model.Evaluation, subjects []uint32, reader *series.Reader) error {
 	subjects = keep(subjects, func(n uint32) bool { return t.Table().Latest(n).Exists() })
 	values := make([]float64, len(e.Columns)*len(subjects))
-	if err := m.Evaluate(ctx, &rt.Root, reader, e, subjects, published, values); err != nil {
+	if err := m.Evaluate(ctx, &rt.Root, reader, e, subjects, values); err != nil {
 		return err
 	}
 	for c, column := range e.Columns {

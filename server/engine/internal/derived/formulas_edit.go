@@ -71,7 +71,7 @@ func (m *Manager) advanceFormulas(a *AsOfView, to *Root, changed []uint32, reade
 		}
 		s.Release()
 	}
-	if m.fillFormulas(context.Background(), t, to, e, changed, reader, false) != nil {
+	if m.fillFormulas(context.Background(), t, to, e, changed, reader) != nil {
 		return nil
 	}
 	next.Table = t.Table()

@@ -103,15 +103,6 @@ func (c *Chunk) show(row int, s series.Cursor, i int, all *series.Shapes) {
 	s.CopyBits(words[1:], i, c.shape)
 }
 
-// KeepChanged keeps of some rows those whose series have changed since a log entry.
-func (c *Chunk) KeepChanged(rows *[ChunkRows / 64]uint64, since uint64) {
-	for i := range ChunkRows {
-		if c.sums.of(i).Version <= since {
-			rows[i/64] &^= 1 << (i % 64)
-		}
-	}
-}
-
 // Summary returns the summary of a row's series; zero if it has none.
 func (c *Chunk) Summary(row int) series.Summary { return *c.sums.of(row) }
 

@@ -32,3 +32,13 @@ func (c *Chunk) HistoryVersion() uint64 { return c.history }
 
 // Ticking reports whether the table has had a tick since it was loaded.
 func (t *Table) Ticking() bool { return t.ticking }
+
+// AddChanged sets the bits of the rows whose series have changed since a log entry, with or without
+// counting ticks.
+func (c *Chunk) AddChanged(rows *[ChunkRows / 64]uint64, since uint64, ticks bool) {
+	for i := range ChunkRows {
+		if sum := c.sums.of(i); sum.History > since || ticks && sum.Version > since {
+			rows[i/64] |= 1 << (i % 64)
+		}
+	}
+}

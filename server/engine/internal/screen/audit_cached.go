@@ -52,11 +52,11 @@ func (u *universe) appendCached(dst []Current, d *datedTable, numbers []uint32) 
 
 // packedReports returns the chunk's part of the column; nil = the chunk has no reports.
 func (s *subjectBlock) packedReports(d *datedTable) []float64 {
-	values, from := s.derived(d, auditColumn, nil)
+	values, from := s.derived(d, auditColumn, nil, nil)
 	if from == nil {
 		return values
 	}
-	dst, p := &s.universe.derivation.values, from.place(expr.Place{Table: d.slot})
+	dst, p := &s.derivation.values, from.place(expr.Place{Table: d.slot})
 	for i := range dst {
 		dst[i] = protocol.Missing
 		if r, ok := p.report(from, i); ok {

@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"math/bits"
 	"sync"
 	"sync/atomic"
 	"unsafe"
@@ -26,18 +27,20 @@ type columnViews struct {
 //
 // The one pointer comes first, so that the garbage collector does not scan the values.
 type columnView struct {
-	at      *atomic.Pointer[columnView] // where queries find it
-	of      uint64                      // of a derived column: the change up to which it holds
-	present uint64                      // of a derived column: see inputState
-	place   int                         // in columnCache.kept; its mutex guards it
-	used    atomic.Bool                 // since the hand of the cache was here
+	at      *atomic.Pointer[columnView]     // where queries find it
+	pending [len(expr.Bits{})]atomic.Uint64 // the rows whose values are not computed yet
+	checked atomic.Uint64                   // 1 + the draft of a root for which of and present were found to hold
+	used    atomic.Bool                     // since the hand of the cache was here
+	of      uint64                          // of a derived column: the change up to which it holds
+	present uint64                          // of a derived column: see inputState
+	place   int                             // in columnCache.kept; its mutex guards it
 	_       [valuesPadding]byte
 	values  [model.ChunkRows]float64
 }
 
 // valuesPadding lets the values begin with a cache line: Go's allocator puts 8 bytes before an
 // object of this size.
-const valuesPadding = 20
+const valuesPadding = 40
 
 // use returns the values.
 func (c *columnView) use() []float64 {
@@ -45,6 +48,34 @@ func (c *columnView) use() []float64 {
 		c.used.Store(true)
 	}
 	return c.values[:]
+}
+
+func (c *columnView) isPending(row uint32) bool { return c.pending[row/64].Load()>>(row%64)&1 != 0 }
+
+func (c *columnView) pendingRows() (rows expr.Bits) {
+	for i := range rows {
+		rows[i] = c.pending[i].Load()
+	}
+	return rows
+}
+
+// set stores a row if it is pending. The caller holds the mutex of the column.
+func (c *columnView) set(row uint32, value float64) {
+	if c.isPending(row) {
+		c.use()[row] = value
+		c.pending[row/64].And(^(uint64(1) << (row % 64)))
+	}
+}
+
+// complete is set for all rows.
+func (c *columnView) complete(values []float64) {
+	for i, word := range c.pendingRows() {
+		for ; word != 0; word &= word - 1 {
+			row := 64*i + bits.TrailingZeros64(word)
+			c.values[row] = values[row]
+		}
+		c.pending[i].Store(0)
+	}
 }
 
 // chunkShare is columnCache.share outside of tests.

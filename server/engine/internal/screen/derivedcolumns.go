@@ -4,22 +4,22 @@ import (
 	"container/list"
 	"math/bits"
 	"runtime"
+	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// derivedColumn is a column that is computed for all subjects of a table: what functions over
-// periods come to (package expr), the values that counted at a date, or the groups of subjects. It
-// lies in views of 256 subjects, each of which is computed when a screen needs it first.
-//
-// A view notes up to which change of its subjects' chunk it holds. A write that changes a chunk
-// leaves the view there, and the next screen computes the changed subjects anew, and no others.
+// derivedColumn caches a value for each subject of a table: a formula, a function over time, the
+// value that counted at a date, or a group. It consists of views of 256 subjects, which are filled
+// as queries need them (derivation.go). Writes do not touch it: each view records the state of the
+// inputs from which it was computed.
 type derivedColumn struct {
-	views  []atomic.Pointer[columnView] // by chunk
+	mu     sync.Mutex                   // for making and filling views
+	views  []atomic.Pointer[columnView] // by chunk; see derivedUse.slots
 	groups *groupNumbers                // of a column of groups
 	key    derivedKey
 	recent *list.Element // in derivedColumns.recent
@@ -31,7 +31,7 @@ func (d *derivedColumn) fetch() {
 	seen := uint64(0)
 	for i := range d.views {
 		if v := d.views[i].Load(); v != nil {
-			seen |= v.of
+			seen |= v.checked.Load()
 		}
 	}
 	runtime.KeepAlive(seen)
@@ -97,6 +97,7 @@ func (c *columnCache) derivedColumn(key *derivedKey, chunks int, create bool) *d
 		c.drop(d)
 	}
 	d = &derivedColumn{key: *key, views: make([]atomic.Pointer[columnView], 1<<bits.Len(uint(chunks)))}
+	d.key.shared = strings.Clone(key.shared)
 	if all.byKey == nil {
 		all.byKey = map[derivedKey]*derivedColumn{}
 	}
@@ -106,7 +107,7 @@ func (c *columnCache) derivedColumn(key *derivedKey, chunks int, create bool) *d
 	if key.slot < 0 {
 		d.groups = newGroupNumbers()
 	}
-	all.byKey[*key], d.recent = d, all.recent.PushFront(d)
+	all.byKey[d.key], d.recent = d, all.recent.PushFront(d)
 	all.size += derivedFixed + len(d.views)
 	return d
 }
@@ -143,154 +144,52 @@ func (c *columnCache) drop(d *derivedColumn) {
 type derivedUse struct {
 	slot int
 	derivedID
-	*derivedColumn                // nil = it is not cached
-	others         []*model.Table // that it reads
+	*derivedColumn              // nil = it is not cached
+	tables         []inputTable // that it reads, its own first
+	// live says that the column is an expression of the newest reports. Many lists read the same
+	// rows of it, and writes keep changing them.
+	live bool
 }
 
-// derivedColumn looks up a derived column of a table as the screen sees it. Only a screen of chunks
-// makes a new one: a list would leave it empty, in the room of one that has values. inputs is nil
-// for a column that reads nothing else.
-func (u *universe) derivedColumn(d *datedTable, id derivedID, inputs *expr.Inputs) derivedUse {
+// slots returns where the views of a chunk are. A live column has two, because queries still read
+// the previous root while a write computes the next one, or while they hold it.
+func (d *derivedUse) slots(chunk int) []atomic.Pointer[columnView] {
+	if d.live {
+		return d.views[2*chunk:][:2]
+	}
+	return d.views[chunk:][:1]
+}
+
+// derivedColumn looks up a derived column of a table as the screen sees it. inputs is nil for a
+// column that reads nothing else. The result is valid until the next call.
+//
+// Past dates are many and are rarely read twice. A list makes no column for them, which would stay
+// almost empty, and a formula caches only its functions over time.
+func (u *universe) derivedColumn(d *datedTable, id derivedID, inputs *expr.Inputs) *derivedUse {
 	for i := range u.derived {
 		if of := &u.derived[i]; of.slot == d.slot && of.derivedID == id {
-			return *of
+			return of
 		}
 	}
-	others, shared := u.resolveInputs(d, inputs)
-	key := derivedKey{epoch: u.Root.Epoch(), slot: d.slot, catalog: u.Root.Catalog().Version(), yearEnds: u.Root.YearEndVersion(),
-		from: d.From, to: d.To, hasKnown: d.filter.HasKnown, known: d.filter.Known, shared: shared, derivedID: id}
-	c := u.service.columns.derivedColumn(&key, u.Root.ChunkCount(), u.chunked)
-	if c != nil && u.chunked && len(u.masks) == 0 {
+	c := derivedUse{slot: d.slot, derivedID: id}
+	shared := u.resolveInputs(&c, d, inputs)
+	if c.live || inputs == nil || !inputs.Formula {
+		key := derivedKey{epoch: u.Root.Epoch(), slot: d.slot, catalog: u.Root.Catalog().Version(), yearEnds: u.Root.YearEndVersion(),
+			from: d.From, to: d.To, hasKnown: d.filter.HasKnown, known: d.filter.Known, shared: shared, derivedID: id}
+		c.derivedColumn = u.service.columns.derivedColumn(&key, u.Root.ChunkCount()<<flag(c.live), u.chunked || c.live)
+	}
+	if c.derivedColumn != nil && u.chunked && len(u.masks) == 0 {
 		c.fetch()
 	}
-	u.derived = append(u.derived, derivedUse{d.slot, id, c, others})
-	return u.derived[len(u.derived)-1]
+	u.derived = append(u.derived, c)
+	return &u.derived[len(u.derived)-1]
 }
 
-// derivation is a part of a derived column that is being computed.
-type derivation struct {
-	block    subjectBlock // the chunk, with the subjects that are computed as its members
-	seen     expr.Block   // the same, as expressions see it
-	view     *columnView
-	before   *columnView // has the values of the other subjects; nil = there are none
-	replaced *columnView // is in the cache now
-	rows     *expr.Bits  // that have a report
-	store    bool
-	values   [model.ChunkRows]float64
-}
-
-// end lets go of what the last screen has computed from.
-func (d *derivation) end() {
-	d.block.end()
-	d.block.universe, d.block.chunk, d.view, d.before, d.replaced, d.rows = nil, -1, nil, nil, nil, nil
-}
-
-// derived returns a derived column of the block's chunk, or the block from which it is to be
-// computed for StoreDerived. Both are nil where the column is not cached, or the chunk has no
-// reports.
-func (s *subjectBlock) derived(d *datedTable, id derivedID, inputs *expr.Inputs) ([]float64, *subjectBlock) {
-	c := s.universe.derivedColumn(d, id, inputs)
-	in := d.base.Chunk(s.chunk)
-	if c.derivedColumn == nil || in == nil {
-		return nil, nil
-	}
-	at := &c.views[s.chunk]
-	before, now := at.Load(), c.state(in, s.chunk)
-	if before != nil && before.of == now.version && before.present == now.present {
-		return before.use(), nil
-	}
-	w, members := &s.universe.derivation, *reportedRows(in)
-	w.before, w.replaced, w.store, w.rows = nil, before, true, reportedRows(in)
-	switch {
-	case before == nil, before.present != now.present:
-	case before.of < now.version:
-		w.before = before
-		c.keepChanged(&members, in, s.chunk, before.of)
-	default: // this screen sees an earlier moment
-		w.store = false
-	}
-	if !s.universe.spend(count(&members)) {
-		return nil, nil
-	}
-	w.view = &columnView{at: at, of: now.version, present: now.present}
-	if b := &w.block; b.universe == nil || b.chunk != s.chunk || b.members != members {
-		b.universe, b.deriving = s.universe, true
-		b.begin(s.chunk, nil)
-		b.members = members
-	}
-	return nil, &w.block
-}
-
-// Derived implements expr.DerivedSource, as StoreDerived does. Subjects of a list are looked up in
-// what is cached.
-func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([]float64, *expr.Block) {
-	d := s.universe.table(inputs.Tables[0])
-	if s.chunk < 0 {
-		if s.gather(d, derivedID{id: id}, inputs, dst) {
-			return dst, nil
-		}
-		return nil, nil
-	}
-	if d.slot != s.universe.own && s.fewOf(d) {
-		return nil, nil
-	}
-	values, from := s.derived(d, derivedID{id: id}, inputs)
-	if from == nil {
-		return values, nil
-	}
-	w := &s.universe.derivation
-	w.seen = expr.Block{Source: from, Len: from.len, Members: from.members}
-	return nil, &w.seen
-}
-
-// fewOf reports whether the query's table has far fewer subjects in the chunk than another one. A
-// column of that one would cost more than the estimate, which counts the first.
-func (s *subjectBlock) fewOf(other *datedTable) bool {
-	const farFewer = 16
-	own, theirs := s.universe.Root.Table(s.universe.own).Chunk(s.chunk), other.base.Chunk(s.chunk)
-	return theirs != nil && (own == nil || count(reportedRows(own))*farFewer < count(reportedRows(theirs)))
-}
-
-// StoreDerived takes a column that was computed from the block that derived returned last.
-func (s *subjectBlock) StoreDerived(values []float64) []float64 {
-	w := &s.universe.derivation
-	v := w.view
-	if w.before != nil {
-		v.values = w.before.values
-	}
-	for i := range v.values {
-		if w.block.members.Has(i) {
-			v.values[i] = values[i]
-		} else if !w.rows.Has(i) {
-			v.values[i] = protocol.Missing
-		}
-	}
-	if w.store && s.universe.failure() == nil {
-		s.universe.service.columns.put(v, w.replaced)
-	}
-	return v.use()
-}
-
-// gather copies the values of a list's subjects from a derived column. It reports whether all of
-// them are cached.
-func (s *subjectBlock) gather(d *datedTable, id derivedID, inputs *expr.Inputs, dst []float64) bool {
-	c := s.universe.derivedColumn(d, id, inputs)
-	if c.derivedColumn == nil {
-		return false
-	}
-	for i, n := range s.numbers {
-		in, row := d.base.ChunkOf(n)
-		if in == nil || in.Date(row) == series.NoDate {
-			dst[i] = protocol.Missing
-			continue
-		}
-		v := c.views[n>>model.ChunkBits].Load()
-		if v == nil || !c.holds(v, in, n) {
-			return false
-		}
-		dst[i] = v.use()[row]
-	}
-	return true
+// forgetColumns ends the use of the derived columns that were looked up.
+func (u *universe) forgetColumns() {
+	clear(u.derived)
+	clear(u.inputTables)
+	u.derived, u.inputTables = u.derived[:0], u.inputTables[:0]
 }
 
 // atDate reports whether the values of a table that counted at a date are read from derived
@@ -300,12 +199,18 @@ func (s *subjectBlock) atDate(d *datedTable) bool {
 	return d.shown == nil && s.chunk >= 0 && !s.deriving && s.universe.service.columns.limit > 0
 }
 
-// numbersAt returns a column of the reports that counted at a date.
-func (s *subjectBlock) numbersAt(d *datedTable, column int, within expr.Span, dst []float64) []float64 {
-	values, from := s.derived(d, derivedID{column: column}, nil)
+// cachedAt returns a column of the reports that counted at a date, or nil as derived does.
+func (s *subjectBlock) cachedAt(d *datedTable, column int, dst []float64) []float64 {
+	values, from := s.derived(d, derivedID{column: column}, nil, dst)
 	if from != nil {
-		values = s.StoreDerived(from.Numbers(expr.Place{Table: d.slot}, column, dst))
+		values = s.StoreDerived(from.Numbers(expr.Place{Table: d.slot}, column, s.derivation.values[:s.len]))
 	}
+	return values
+}
+
+// numbersAt is cachedAt for a chunk, without the values that are too old.
+func (s *subjectBlock) numbersAt(d *datedTable, column int, within expr.Span, dst []float64) []float64 {
+	values := s.cachedAt(d, column, dst)
 	if values == nil {
 		return allMissing(dst)
 	}
@@ -325,11 +230,11 @@ func (s *subjectBlock) numbersAt(d *datedTable, column int, within expr.Span, ds
 // headsAt returns what the reports that counted at a date say of themselves, as attributeOf has
 // it; nil = there are none.
 func (s *subjectBlock) headsAt(d *datedTable, a expr.Attribute) []float64 {
-	values, from := s.derived(d, derivedID{column: attributeColumn(a)}, nil)
+	values, from := s.derived(d, derivedID{column: attributeColumn(a)}, nil, nil)
 	if from == nil {
 		return values
 	}
-	dst, p := &s.universe.derivation.values, from.place(expr.Place{Table: d.slot})
+	dst, p := &s.derivation.values, from.place(expr.Place{Table: d.slot})
 	for i := range dst {
 		dst[i] = protocol.Missing
 		if r, ok := p.report(from, i); ok {

@@ -18,6 +18,7 @@ func (u *universe) valueAt(d *datedTable, of series.Cursor, number uint32, row, 
 		}
 		return of.Value(row, column)
 	}
+	u.work.Flows++
 	current := of.Report(row)
 	return flow.Of(kindOf(u.Root, d.slot, column), func(quarters int) expr.Filing {
 		at := row

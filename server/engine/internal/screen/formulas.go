@@ -12,15 +12,16 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// Evaluate computes formulas for a list of subjects, as a screen would. dst receives the values
-// column after column. A root that is not published yet must not leave columns in the cache.
-func (s *Service) Evaluate(ctx context.Context, view View, e *model.Evaluation, subjects []uint32, published bool, dst []float64) error {
+// Evaluate returns formulas for a list of subjects, from the derived columns that screens read. dst
+// receives the values column after column. The root may be one that a write is about to publish:
+// if that write fails, no other takes its index.
+func (s *Service) Evaluate(ctx context.Context, view View, e *model.Evaluation, subjects []uint32, dst []float64) error {
 	u, reported := s.openEvaluation(ctx, view, e)
 	defer s.release(u)
 	if allMissing(dst); !reported {
 		return u.err
 	}
-	if u.dealList(subjects); published && len(subjects) > model.ChunkRows {
+	if u.dealList(subjects); len(subjects) > model.ChunkRows {
 		u.deal(subjects)
 	}
 	for i, column := range e.Columns {
@@ -41,8 +42,8 @@ func (s *Service) Evaluate(ctx context.Context, view View, e *model.Evaluation, 
 }
 
 // EvaluateView is Evaluate for a derived view.
-func (s *Service) EvaluateView(ctx context.Context, rt *model.Root, reader *series.Reader, e *model.Evaluation, subjects []uint32, published bool, dst []float64) error {
-	return s.Evaluate(ctx, View{Root: rt, Reader: reader}, e, subjects, published, dst)
+func (s *Service) EvaluateView(ctx context.Context, rt *model.Root, reader *series.Reader, e *model.Evaluation, subjects []uint32, dst []float64) error {
+	return s.Evaluate(ctx, View{Root: rt, Reader: reader}, e, subjects, dst)
 }
 
 // CheckFormulaCost rejects an evaluation of formulas that costs more than a screen may.

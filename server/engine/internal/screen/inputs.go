@@ -4,9 +4,11 @@ import (
 	"encoding/binary"
 	"hash/maphash"
 	"slices"
+	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
 // A derived column belongs to the first table that it reads. Its other inputs are tracked in two
@@ -15,50 +17,64 @@ import (
 // are tracked by version, like that in the first table, so that a write recomputes only that
 // subject.
 
-// resolveInputs returns the other tables of a derived column, and the text of its shared inputs.
-func (u *universe) resolveInputs(d *datedTable, in *expr.Inputs) (others []*model.Table, shared string) {
-	text := appendTypes(u.inputs[:0], d)
-	if in != nil {
-		for i, slot := range u.tablesOf(in) {
+// inputTable is a table that a derived column reads.
+type inputTable struct {
+	*model.Table
+	newest bool // ticks change the column; otherwise only the history version counts
+}
+
+// resolveInputs sets the tables of a derived column and whether it is live. It returns the text of
+// its shared inputs, which is valid until the next call.
+func (u *universe) resolveInputs(c *derivedUse, d *datedTable, in *expr.Inputs) (shared string) {
+	text, first := appendTypes(u.inputs[:0], d), len(u.inputTables)
+	if c.live = in != nil; in == nil {
+		u.inputTables = append(u.inputTables, inputTable{d.base, true})
+	} else {
+		var few [8]int
+		slots, adjusted := u.appendTables(few[:0], in)
+		for i, slot := range slots {
 			t := u.table(slot)
-			if i > 0 {
-				others, text = append(others, t.base), appendSelection(text, t)
+			u.inputTables = append(u.inputTables, inputTable{t.base, slices.Contains(in.Newest, slot)})
+			if c.live = c.live && t.From == series.Earliest && t.To == series.Latest && !t.filter.HasKnown; i > 0 {
+				text = appendSelection(text, t)
 			}
 			for _, key := range in.Subjects {
-				number, _ := u.Root.Find(key) // the program is not used without the subject
-				version := t.base.Summary(number).Version
-				if b := u.Root.Borrowed(slot, number); b != nil {
-					version = b.Sum
-				}
-				text = binary.AppendUvarint(binary.AppendUvarint(text, uint64(number)), version)
+				text = u.appendSubject(text, t, key)
 			}
 		}
-		if in.Dated || u.adjustsAny(in) {
+		if in.Dated || adjusted { // splits apply up to the day of the query
 			text = binary.AppendVarint(text, u.day)
 		}
 	}
-	u.inputs = text
-	return others, string(text)
+	u.inputs, c.tables = text, u.inputTables[first:]
+	return unsafe.String(unsafe.SliceData(text), len(text))
 }
 
-// tablesOf returns the tables that a derived column reads, and those of the split ratios that apply
-// to its values.
-func (u *universe) tablesOf(in *expr.Inputs) []int {
-	tables := slices.Clip(in.Tables)
+// appendSubject appends the version of another subject in a table. That of a formula need not
+// exist.
+func (u *universe) appendSubject(text []byte, t *datedTable, key string) []byte {
+	number, exists := u.Root.Find(key)
+	if !exists {
+		return append(text, 0)
+	}
+	version := t.base.Summary(number).Version
+	if b := u.Root.Borrowed(t.slot, number); b != nil {
+		version = b.Sum
+	}
+	return binary.AppendUvarint(binary.AppendUvarint(text, uint64(number)+1), version)
+}
+
+// appendTables appends the tables that a derived column reads, and those of the split ratios that
+// apply to its values. It reports whether any do.
+func (u *universe) appendTables(slots []int, in *expr.Inputs) (_ []int, adjusted bool) {
+	slots = append(slots, in.Tables...)
 	for _, c := range in.Columns {
-		if from, ok := u.splitsOf(c.Table, c.Column); ok && !slices.Contains(tables, from.slot) {
-			tables = append(tables, from.slot)
+		from, ok := u.splitsOf(c.Table, c.Column)
+		if adjusted = adjusted || ok; ok && !slices.Contains(slots, from.slot) {
+			slots = append(slots, from.slot)
 		}
 	}
-	return tables
-}
-
-// adjustsAny reports whether splits apply to a derived column. They do up to the day of the query.
-func (u *universe) adjustsAny(in *expr.Inputs) bool {
-	return slices.ContainsFunc(in.Columns, func(c expr.Column) bool {
-		_, ok := u.splitsOf(c.Table, c.Column)
-		return ok
-	})
+	return slots, adjusted
 }
 
 // appendSelection appends which reports of a table the query sees.
@@ -98,13 +114,25 @@ type inputState struct {
 
 var presenceSeed = maphash.MakeSeed()
 
-// state returns the state of a chunk, which is first in the column's own table.
-func (d *derivedUse) state(first *model.Chunk, number int) inputState {
-	s := inputState{version: first.Version()}
-	for _, t := range d.others {
+// version returns the index of the last change of a chunk that counts; 0 if there is no chunk.
+func (i inputTable) version(chunk int) uint64 {
+	switch c := i.Chunk(chunk); {
+	case c == nil:
+		return 0
+	case i.newest:
+		return c.Version()
+	default:
+		return c.HistoryVersion()
+	}
+}
+
+// state returns the state of a chunk.
+func (d *derivedUse) state(chunk int) inputState {
+	s := inputState{version: d.tables[0].version(chunk)}
+	for _, t := range d.tables[1:] {
 		var rows expr.Bits
-		if c := t.Chunk(number); c != nil {
-			s.version, rows = max(s.version, c.Version()), *reportedRows(c)
+		if c := t.Chunk(chunk); c != nil {
+			s.version, rows = max(s.version, t.version(chunk)), *reportedRows(c)
 		}
 		s.present = maphash.Comparable(presenceSeed, struct {
 			before uint64
@@ -114,30 +142,12 @@ func (d *derivedUse) state(first *model.Chunk, number int) inputState {
 	return s
 }
 
-// keepChanged removes the rows none of whose series has changed since a version.
-func (d *derivedUse) keepChanged(rows *expr.Bits, first *model.Chunk, number int, since uint64) {
-	all := *rows
-	first.KeepChanged((*[model.ChunkRows / 64]uint64)(rows), since)
-	for _, t := range d.others {
-		if c, changed := t.Chunk(number), all; c != nil && c.Version() > since {
-			c.KeepChanged((*[model.ChunkRows / 64]uint64)(&changed), since)
-			for i := range rows {
-				rows[i] |= changed[i]
-			}
+// addChanged adds the rows of a chunk with an input that has changed since a version.
+func (d *derivedUse) addChanged(rows expr.Bits, chunk int, since uint64) expr.Bits {
+	for _, t := range d.tables {
+		if t.version(chunk) > since {
+			t.Chunk(chunk).AddChanged((*[model.ChunkRows / 64]uint64)(&rows), since, t.newest)
 		}
 	}
-}
-
-// holds reports whether a view has the current value of a subject.
-func (d *derivedUse) holds(v *columnView, first *model.Chunk, subject uint32) bool {
-	now := d.state(first, int(subject>>model.ChunkBits))
-	if v.present != now.present || v.of >= now.version {
-		return v.present == now.present && v.of == now.version
-	}
-	for _, t := range d.others {
-		if t.Summary(subject).Version > v.of {
-			return false
-		}
-	}
-	return first.Summary(int(subject&model.ChunkMask)).Version <= v.of
+	return rows
 }

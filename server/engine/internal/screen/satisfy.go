@@ -80,9 +80,10 @@ func (u *universe) ofCondition(p *Condition, numbers []uint32) {
 	}
 	u.block.universe = u
 	u.dealList(numbers)
-	u.memberGroups, u.tables, u.derived = nil, u.tables[:0], u.derived[:0]
-	u.derivation.end()
-	own := &datedTable{slot: p.Slot, base: u.Root.Table(p.Slot), filter: p.Filter, DateRange: p.Dates}
+	u.memberGroups, u.tables = nil, u.tables[:0]
+	u.forgetColumns()
+	own := u.spareTable()
+	*own = datedTable{slot: p.Slot, base: u.Root.Table(p.Slot), filter: p.Filter, DateRange: p.Dates}
 	if own.Newest {
 		own.shown = own.base
 	}

@@ -24,6 +24,29 @@ type Service struct {
 	owned      ownedSets
 	screenCost int64
 	maxValues  int
+
+	formulas, steps, flows atomic.Int64 // see Work
+}
+
+// Work counts what queries have computed instead of finding it cached.
+type Work struct {
+	Formulas int // values that were computed for the cache
+	Steps    int // of functions over time
+	Flows    int // values of sq and ttm
+}
+
+// Work returns the work of all queries that have ended.
+func (s *Service) Work() Work {
+	return Work{int(s.formulas.Load()), int(s.steps.Load()), int(s.flows.Load())}
+}
+
+func (u *universe) countWork() {
+	if u.work != (Work{}) {
+		u.service.formulas.Add(int64(u.work.Formulas))
+		u.service.steps.Add(int64(u.work.Steps))
+		u.service.flows.Add(int64(u.work.Flows))
+		u.work = Work{}
+	}
 }
 
 // NewService returns a service that caches columnBytes of columns, and rejects screens above

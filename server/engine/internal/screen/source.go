@@ -17,6 +17,9 @@ type subjectBlock struct {
 	len      int
 	members  expr.Bits // have a report that counts, and belong to the universe
 	deriving bool      // a derived column is computed from the block
+	live     bool      // that column is; see derivedUse
+
+	derivation *derivation // nil until the block reads a derived column
 
 	reports []*placedReports // the first used of them belong to this block
 	used    int
@@ -29,6 +32,9 @@ type subjectBlock struct {
 // begin makes s a block of a chunk, or of some subjects where chunk is -1.
 func (s *subjectBlock) begin(chunk int, numbers []uint32) {
 	s.chunk, s.numbers, s.len, s.used = chunk, numbers, len(numbers), 0
+	if s.derivation != nil {
+		s.derivation.begun = false
+	}
 	if chunk >= 0 {
 		s.len = model.ChunkRows
 	}
@@ -36,6 +42,7 @@ func (s *subjectBlock) begin(chunk int, numbers []uint32) {
 
 func (s *subjectBlock) end() {
 	s.numbers, s.used = nil, 0
+	s.derivation.end()
 	if s.subjects != nil {
 		s.subjects.end()
 	}
@@ -102,8 +109,10 @@ func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float
 		case at.Other:
 		case d.shown != nil && s.chunk >= 0:
 			return s.ofChunk(d.shown.Chunk(s.chunk), column, dst)
-		case d.shown == nil && s.chunk < 0 && s.universe.paged && s.gather(d, derivedID{column: column}, nil, dst):
-			return dst // without a search in the series of each row
+		case d.shown == nil && s.chunk < 0 && s.universe.paged && !s.deriving:
+			if values := s.cachedAt(d, column, dst); values != nil {
+				return values // without a search in the series of each row
+			}
 		}
 	}
 	p := s.place(at)

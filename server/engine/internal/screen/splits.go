@@ -163,26 +163,20 @@ const adjustedID = "per share"
 // adjustedNumbers returns a column that is adjusted for splits. That of the current reports is
 // cached, because finding the splits takes a scan for each subject.
 func (s *subjectBlock) adjustedNumbers(at expr.Place, column int, dst []float64) []float64 {
-	if at.Earlier != 0 || s.deriving {
+	if at.Earlier != 0 || s.deriving && !s.live {
 		return s.computed(at, column, dst)
 	}
 	u := s.universe
 	d, id := u.table(at.Table), derivedID{id: adjustedID, column: column}
-	inputs := expr.Inputs{Tables: []int{at.Table}, Columns: []expr.Column{{Table: at.Table, Column: column}}}
-	if s.chunk < 0 {
-		if !s.gather(d, id, &inputs, dst) {
-			return s.computed(at, column, dst)
-		}
-	} else {
-		values, from := s.derived(d, id, &inputs)
-		if from != nil {
-			values = s.StoreDerived(from.computed(expr.Place{Table: at.Table}, column, dst))
-		}
-		if values == nil {
-			return s.computed(at, column, dst)
-		}
-		copy(dst, values)
+	inputs := expr.Inputs{Tables: []int{at.Table}, Newest: []int{at.Table}, Columns: []expr.Column{{Table: at.Table, Column: column}}}
+	values, from := s.derived(d, id, &inputs, dst)
+	if from != nil {
+		values = s.StoreDerived(from.computed(expr.Place{Table: at.Table}, column, s.derivation.values[:s.len]))
 	}
+	if values == nil {
+		return s.computed(at, column, dst)
+	}
+	copy(dst, values)
 	if at.Within.N > 0 {
 		s.dropAbsent(s.place(at), at, dst)
 	}

@@ -200,6 +200,7 @@ func (s *steps) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 		s.walked, first = s.walked+len(runs), first+rows
 	}
 	k.hold()
+	u.work.Steps += k.out.rows
 	if u.failure() != nil {
 		k.out.reset(u, nil)
 		return &k.out, s.rows

@@ -49,17 +49,18 @@ type universe struct {
 	// memberGroups is the group of each member, of a question about groups; nil = there are none.
 	memberGroups []int32
 
-	groupings  []universeGroups
-	block      subjectBlock
-	question   *protocol.Screen
-	asked      string // of the question: who belongs to the universe, and when; "" = not needed yet
-	derived    []derivedUse
-	derivation derivation
-	calendars  calendars
-	across     []acrossColumn
-	acrossCost float64 // of those computed so far, at all dates of the request
-	splits     splitCache
-	inputs     []byte // scratch of resolveInputs
+	groupings   []universeGroups
+	block       subjectBlock
+	question    *protocol.Screen
+	asked       string // of the question: who belongs to the universe, and when; "" = not needed yet
+	derived     []derivedUse
+	inputTables []inputTable // of derived
+	work        Work
+	calendars   calendars
+	across      []acrossColumn
+	acrossCost  float64 // of those computed so far, at all dates of the request
+	splits      splitCache
+	inputs      []byte // scratch of resolveInputs
 
 	decoded *series.Decoded // nil until it is needed
 }
@@ -105,8 +106,8 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	}
 	u.dealOwned(members, q.Topic)
 	u.foreign = len(members) - len(u.members)
-	u.tables, u.derived = u.tables[:0], u.derived[:0]
-	u.derivation.end()
+	u.tables = u.tables[:0]
+	u.forgetColumns()
 	u.table(u.own)
 	return screenCatalog{u.Root, u.own}, u.err
 }
@@ -122,10 +123,10 @@ func (u *universe) end() {
 	u.splits.end()
 	u.releaseDecoded()
 	u.block.end()
-	u.derivation.end()
-	clear(u.derived)
+	u.forgetColumns()
+	u.countWork()
 	clear(u.groupings)
-	u.groupings, u.derived = u.groupings[:0], u.derived[:0]
+	u.groupings = u.groupings[:0]
 }
 
 // dayOf returns the UTC day of a time, in days since 1970-01-01.
