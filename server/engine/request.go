@@ -130,7 +130,7 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 // screening executes a screen, or a request of its kind.
 func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 	const manyColumns = 1_000 // compiling them takes tens of milliseconds
-	asked, err := resolveSaved(rt, r.message.(protocol.Screening))
+	asked, err := fillSaved(rt, r.message.(protocol.Screening))
 	if err == nil && len(asked.Question().Columns) > manyColumns {
 		err = sc.query.Lengthy()
 	}
@@ -142,6 +142,9 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 	}
 	p := screen.Plan{Session: sc.beginScreen(rt)}
 	defer p.End()
+	if err := p.CheckParams(asked); err != nil {
+		return err
+	}
 	if j != nil {
 		p, err = j.beginScreen(p.Session, asked)
 	} else {

@@ -13,11 +13,20 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/write"
 )
 
-// resolveSaved returns a request, or a copy in which the saved screen that it names is filled in.
-// The screen and the data are thus of one root. It also checks the parameters.
+// resolveSaved is fillSaved, and also checks the parameters.
 func resolveSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, error) {
+	q, err := fillSaved(rt, q)
+	if err != nil {
+		return nil, err
+	}
+	return q, screen.CheckParams(q)
+}
+
+// fillSaved returns a request, or a copy in which the saved screen that it names is filled in.
+// The screen and the data are thus of one root.
+func fillSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, error) {
 	if q.Question().Saved == "" {
-		return q, screen.CheckParams(q)
+		return q, nil
 	}
 	switch q := q.(type) {
 	case *protocol.Groups:
@@ -31,7 +40,7 @@ func resolveSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, e
 	if err := own.(interface{ ResolveSaved([]*protocol.Table) error }).ResolveSaved(rt.Catalog().CopyTables()); err != nil {
 		return nil, err
 	}
-	return own, screen.CheckParams(own)
+	return own, nil
 }
 
 // notSaved rejects a saved screen in a kind of request that cannot run one.

@@ -20,11 +20,11 @@ type grouping struct {
 }
 
 // compileGrouping compiles the expression whose values are the groups.
-func compileGrouping(q *protocol.Groups, names screenCatalog) (*grouping, error) {
+func (s *Session) compileGrouping(q *protocol.Groups, names screenCatalog) (*grouping, error) {
 	if q.By == "" {
 		return nil, validate.BadRequest(`by: an expression is required, such as tag("industry"), category or ntile(pe, 5)`)
 	}
-	params, err := paramsOf(&q.Screen)
+	params, err := s.paramsOf(&q.Screen)
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,7 @@ import (
 // are answered and in what order, and is run over the universe; the other computes the columns,
 // mostly of the page only.
 type expressions struct {
+	parsedParams
 	shape     expr.Shape
 	sortsAt   int // the first constant of the sort keys
 	columnsAt int // and of the columns
@@ -35,6 +36,7 @@ type expressions struct {
 
 func (e *expressions) end() {
 	e.shape.Reset()
+	e.parsedParams = parsedParams{}
 	clear(e.picks)
 	clear(e.shows)
 }
@@ -73,7 +75,7 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool
 		flags |= 2
 	}
 	s.Reset()
-	if s.Params, err = paramsOf(q); err != nil {
+	if s.Params, err = e.paramsOf(q); err != nil {
 		return err
 	}
 	s.AddNumber(names.own)
@@ -108,7 +110,7 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool
 // parse parses all expressions of a screen that was scanned.
 func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
 	e.picks, e.shows = e.picks[:0], e.shows[:0]
-	params, err := paramsOf(q)
+	params, err := e.paramsOf(q)
 	if err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (er
 	if err != nil {
 		return err
 	}
-	by, err := compileGrouping(q, names)
+	by, err := p.compileGrouping(q, names)
 	if err != nil {
 		return err
 	}

@@ -94,11 +94,6 @@ func (p Plan) Execute(prepared *Prepared, c *protocol.ScreenChange, done *int, r
 	if c.Whose > protocol.UniverseOfToday {
 		return validate.BadRequest("universe_at: found %d, expected 0 to %d", c.Whose, protocol.UniverseOfToday)
 	}
-	if c.Params != "" {
-		if err := CheckParams(new(c.Screen(prepared.Query))); err != nil {
-			return err
-		}
-	}
 	if len(c.Dates) > 0 {
 		q := c.Backtest(prepared.Query)
 		return p.Backtest(&q, done, r, each)
@@ -117,7 +112,7 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines,
 		return err
 	}
 	need := 0
-	if group == nil && p.page.Offset <= maxBest {
+	if group == nil && p.page.Offset <= maxBest && p.page.Offset+p.page.Limit < p.size() {
 		need = p.page.Offset + p.page.Limit
 	}
 	p.begin(program.picks, p.firstKey(), p.sorts, need)

@@ -33,7 +33,7 @@ func (s *Session) Reads(asked protocol.Screening) (reads model.Reads, err error)
 	if err != nil || !grouped {
 		return reads, err
 	}
-	g, err := compileGrouping(groups, names)
+	g, err := s.compileGrouping(groups, names)
 	if err == nil {
 		reads.Add(&g.reads)
 	}
