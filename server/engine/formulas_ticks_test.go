@@ -122,7 +122,8 @@ func (t *tradingDay) hold(e *engine.Engine) engine.Reader {
 func TestAFormulaIsComputedOncePerSubjectAndTick(t *testing.T) {
 	const n, days = 300, 140
 	for name, o := range map[string]engine.Options{"views": {}, "no views": {OrderBytes: -1}} {
-		d := openTradingDay(t, n, days, append(liveFormulas[:3:3], "trend = mean(close, 20d) - ema(close, 2d)", "yearly = 2 * ttm(finance.indicator_1)"), o)
+		d := openTradingDay(t, n, days, append(liveFormulas[:3:3], "trend = mean(close, 20d) - ema(close, 2d)",
+			`yearly = if(status = "x", 0, ttm(finance.indicator_1))`), o)
 		e, steps := d.engines[0], 1+days+20+20
 		for _, c := range []struct {
 			name   string
@@ -176,7 +177,11 @@ func (t *tradingDay) change() {
 		t.write(&protocol.Write{Delete: &protocol.Delete{Table: []string{"px", "finance"}[t.rnd.IntN(2)], Subjects: []string{marketKey(from)}}})
 	case 6:
 		t.write(defining("px", fmt.Sprintf("change = close / ago(close, %dd) - 1", 1+t.rnd.IntN(3))))
-	case 7, 8:
+	case 7:
+		t.write(&protocol.Write{Subjects: &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{
+			{Subject: protocol.Subject{Key: marketKey(100), Status: fmt.Sprint(t.engines[0].Applied() % 2)}, Set: protocol.FieldStatus},
+			{Subject: protocol.Subject{Key: marketKey(from + 1), Status: "1"}, Set: protocol.FieldStatus}}}})
+	case 8:
 		t.put(from, end, t.today, t.today, 1)
 	default:
 		t.tick()
@@ -188,7 +193,8 @@ func TestTicksGiveTheSameBitsWhateverIsCached(t *testing.T) {
 	for i, text := range []string{"sum(close, 40d, 5)", "mean(change, 9d, 8)", "count(close > high, 1m)", "min(close, 1d)", "argmax(close, 9d, 1)",
 		"argmin(high, 2w)", "ema(close, 3d)", "rma(max(change, 0), 2d)", "drawdown(close, 6d, 5)", "stdev(close, 35d, 3)", "max(pe, 3d, 1)",
 		"ago(mean(close, 3d), 1w)", "mean(close, 6d, every = 2d)", "mean(stdev(close, 14d, 2), 3d)", "change * of_high + ago(pe, 1d)",
-		`sum(of("33:00000100", close), 2d)`, `if(subject ends_with "1", change, pe)`, "pct(change)", "f17 + change", "finance.indicator_1"} {
+		`sum(of("33:00000100", close), 2d)`, `if(status = "1", change, pe)`, "pct(change)", "f17 + change", "finance.indicator_1",
+		`of("33:00000100", status) = "1"`, "f16 + 1"} {
 		formulas = append(formulas, fmt.Sprintf("f%d = %s", i, text))
 	}
 	d := openTradingDay(t, 270, 42, formulas, engine.Options{OrderBytes: -1, ColumnBytes: -1}, engine.Options{},

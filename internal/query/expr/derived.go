@@ -17,7 +17,7 @@ type derived struct {
 	id         string      // equal for equal lists, in all programs of one catalog
 	constants  []int       // that it reads; their values complete the id
 	result     int32       // a register of numbers
-	uncached   bool        // a formula that reads more than reports
+	uncached   bool        // a formula that depends on the universe, or on attributes of other subjects
 	resumption *resumption // nil = a tick makes the whole list run
 }
 
@@ -35,6 +35,8 @@ type Inputs struct {
 	// Formula says that its functions over time are derived columns of their own, so that the rest
 	// is worth caching only if it is read often.
 	Formula bool
+	// Attributes says that it reads attributes of the subject, as only a formula may.
+	Attributes bool
 }
 
 // Column is an indicator, by the numbers of the Catalog.
@@ -66,7 +68,7 @@ func (c *compiler) derive(n *node, at context) (v value, err error) {
 	if c.into(d.code, at.pass, func() { v, err = c.overPeriods(n, at) }); err != nil {
 		return v, err
 	}
-	if v.typ != Number && v.typ != Date || !d.addInputs(d.code) {
+	if d.addInputs(d.code); v.typ != Number && v.typ != Date || d.inputs.Attributes {
 		return c.overPeriods(n, at)
 	}
 	d.planTicks()
@@ -90,7 +92,8 @@ func (c *compiler) deriveFormula(tree *node, at context) (v value, err error) {
 	if c.into(d.code, at.pass, compile); err != nil {
 		return v, err
 	}
-	d.uncached = !d.addInputs(d.code)
+	d.addInputs(d.code)
+	d.uncached = d.uncached || d.inputs.Attributes && len(d.inputs.Subjects) > 0
 	for i := range d.list {
 		if in := &d.list[i]; in.code == codeDerived {
 			d.include(&c.program.derived[in.operand])
@@ -105,7 +108,7 @@ func (d *derived) include(part *derived) {
 	to, from := &d.inputs, &part.inputs
 	to.Tables, to.Newest = appendNew(to.Tables, from.Tables...), appendNew(to.Newest, from.Newest...)
 	to.Columns, to.Subjects = appendNew(to.Columns, from.Columns...), appendNew(to.Subjects, from.Subjects...)
-	to.Dated, d.uncached = to.Dated || from.Dated, d.uncached || part.uncached
+	to.Dated, to.Attributes, d.uncached = to.Dated || from.Dated, to.Attributes || from.Attributes, d.uncached || part.uncached
 }
 
 // addDerived completes a derived column, and emits the instruction that reads it.
@@ -121,23 +124,22 @@ func (c *compiler) addDerived(d derived, result int32, at context) int32 {
 	return c.add(at, instruction{code: codeDerived, operand: i, text: d.id})
 }
 
-// addInputs records what a list reads, and reports whether that is nothing but reports.
-func (d *derived) addInputs(c *code) (ok bool) {
-	ok = true
+// addInputs records what a list reads.
+func (d *derived) addInputs(c *code) {
 	c.each(func(in *instruction) {
 		switch in.code {
 		case codeConstant, codeConstantText:
 			d.constants = appendNew(d.constants, in.operand)
-		case codeSet, codeUniverse:
-			ok = false
+		case codeSet:
+			d.inputs.Attributes = true
 		case codeValue, codeText:
 			if a := Attribute(in.operand); a.OfReport() {
 				d.inputs.Tables = appendNew(d.inputs.Tables, in.place.Table)
 			} else if d.inputs.Dated = true; a != At {
-				ok = false
+				d.inputs.Attributes = true
 			}
 		case codeColumn:
-			ok = ok && !in.place.Formula
+			d.uncached = d.uncached || in.place.Formula
 			d.inputs.Newest = appendNew(d.inputs.Newest, in.place.Table)
 			d.inputs.Tables = appendNew(d.inputs.Tables, in.place.Table)
 			d.inputs.Columns = appendNew(d.inputs.Columns, Column{in.place.Table, in.operand})
@@ -155,7 +157,6 @@ func (d *derived) addInputs(c *code) (ok bool) {
 			}
 		}
 	})
-	return ok
 }
 
 func appendNew[T comparable](list []T, more ...T) []T {

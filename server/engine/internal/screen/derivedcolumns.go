@@ -10,6 +10,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
@@ -146,6 +147,7 @@ type derivedUse struct {
 	derivedID
 	*derivedColumn              // nil = it is not cached
 	tables         []inputTable // that it reads, its own first
+	subjects       *model.Root  // has the attributes that it reads; nil = it reads none
 	// live says that the column is an expression of the newest reports. Many lists read the same
 	// rows of it, and writes keep changing them.
 	live bool

@@ -42,6 +42,9 @@ func (u *universe) resolveInputs(c *derivedUse, d *datedTable, in *expr.Inputs) 
 				text = u.appendSubject(text, t, key)
 			}
 		}
+		if in.Attributes {
+			c.subjects, c.live = u.Root, c.live && !u.past
+		}
 		if in.Dated || adjusted { // splits apply up to the day of the query
 			text = binary.AppendVarint(text, u.day)
 		}
@@ -108,7 +111,7 @@ func flag(b bool) int64 {
 type inputState struct {
 	version uint64 // of the last change in any table
 	// present is a hash of which subjects have a series in the other tables. A deleted series
-	// leaves no version behind.
+	// leaves no version behind. It includes the version of the attributes, if they are read.
 	present uint64
 }
 
@@ -129,6 +132,9 @@ func (i inputTable) version(chunk int) uint64 {
 // state returns the state of a chunk.
 func (d *derivedUse) state(chunk int) inputState {
 	s := inputState{version: d.tables[0].version(chunk)}
+	if d.subjects != nil {
+		s.present = d.subjects.AttributeVersion(chunk)
+	}
 	for _, t := range d.tables[1:] {
 		var rows expr.Bits
 		if c := t.Chunk(chunk); c != nil {

@@ -20,6 +20,9 @@ type candidates struct {
 	need  int      // so many of them are shown; 0 = all may be
 	best  []uint64 // the first sort keys of the best so far, the last one on top: a heap
 	taken []int32  // of each group
+
+	sorter rank.Sorter
+	byKey  []rank.Item // of firstByOneKey
 }
 
 // candidate is one of them.
@@ -174,6 +177,9 @@ func (c *candidates) first(n int, rt *model.Root) []int32 {
 			c.order = append(c.order, int32(i))
 		}
 	}
+	if step == 1 && len(c.order) <= rank.MaxList {
+		return c.firstByOneKey(n, rt)
+	}
 	return rank.First(c.order, n, func(a, b int32) int {
 		x, y := c.keys[int(a)*step:][:step], c.keys[int(b)*step:][:step]
 		for i := range x {
@@ -183,6 +189,19 @@ func (c *candidates) first(n int, rt *model.Root) []int32 {
 		}
 		return rank.CompareKeys(rt.KeyToCompare(c.list[a].number), rt.KeyToCompare(c.list[b].number))
 	})
+}
+
+// firstByOneKey sorts c.order with the sorting network of rankings, and returns the first n.
+func (c *candidates) firstByOneKey(n int, rt *model.Root) []int32 {
+	c.byKey = c.byKey[:0]
+	for _, i := range c.order {
+		c.byKey = append(c.byKey, rank.Item{Key: c.keys[i], Number: c.list[i].number, Place: uint32(i)})
+	}
+	c.order = c.order[:0]
+	for _, item := range c.sorter.Unsorted(c.byKey, rank.Page{Limit: n}, rt.KeyToCompare) {
+		c.order = append(c.order, int32(item.Place))
+	}
+	return c.order
 }
 
 // firstOfGroups keeps the first candidates of each group, in their order; those without a group are

@@ -171,7 +171,7 @@ func (s *subjectBlock) adjustedNumbers(at expr.Place, column int, dst []float64)
 	inputs := expr.Inputs{Tables: []int{at.Table}, Newest: []int{at.Table}, Columns: []expr.Column{{Table: at.Table, Column: column}}}
 	values, from := s.derived(d, id, &inputs, dst)
 	if from != nil {
-		values = s.StoreDerived(from.computed(expr.Place{Table: at.Table}, column, s.derivation.values[:s.len]))
+		values = s.StoreDerived(from.adjustedCurrent(d, column, s.derivation.values[:s.len]))
 	}
 	if values == nil {
 		return s.computed(at, column, dst)
@@ -179,6 +179,32 @@ func (s *subjectBlock) adjustedNumbers(at expr.Place, column int, dst []float64)
 	copy(dst, values)
 	if at.Within.N > 0 {
 		s.dropAbsent(s.place(at), at, dst)
+	}
+	return dst
+}
+
+// adjustedCurrent computes an adjusted column of the current reports. If chunks have those, it
+// opens a series only for a subject that has a later report in the table of the ratios.
+func (s *subjectBlock) adjustedCurrent(d *datedTable, column int, dst []float64) []float64 {
+	if d.shown == nil {
+		return s.computed(expr.Place{Table: d.slot}, column, dst)
+	}
+	u := s.universe
+	from, _ := u.splitsOf(d.slot, column)
+	ratios := u.Root.Table(from.slot)
+	for i := range allMissing(dst) {
+		if !s.members.Has(i) {
+			continue
+		}
+		n := s.number(i)
+		c, row := d.shown.ChunkOf(n)
+		if c == nil || c.Date(row) == series.NoDate {
+			continue
+		}
+		dst[i] = c.Value(row, column)
+		if r, last := c.Summary(row).Newest, ratios.Summary(n); last.Reports == 0 || last.Newest.Date > r.KnownFrom() {
+			dst[i] = u.adjusted(from, n, r, dst[i])
+		}
 	}
 	return dst
 }
