@@ -111,7 +111,7 @@ func bodies(l Load, runs, n int) (all []string) {
 			}
 			for range n {
 				frame := s.batch(1)
-				all = append(all, string(frame[idOffset+5:]))
+				all = append(all, string(frame[native.IDOffset+5:]))
 			}
 		}
 	}

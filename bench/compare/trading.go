@@ -107,6 +107,11 @@ var tradingSuite = []*benchmark{
 			publish{redisStore, manyLists}, publish{valkeyStore, manyLists}},
 		ratios: []ratio{{key: "publish", of: serverCPU, peers: publishLabels, floor: 10, aim: 2}},
 	},
+	{
+		name: "trading-burst", what: "60 ticks without a pause and their compactions, per row", cached: nothingCached, alone: true,
+		sides:  []side{sideFunc{subject, openBurst}, otherBuild{sideFunc{subject, openBurst}}},
+		ratios: []ratio{{key: againstKey, of: serverCPU, peers: otherLabels}},
+	},
 }
 
 // steadyBenchmark runs only if Options.Only names it.

@@ -18,6 +18,7 @@ import (
 
 const (
 	tradingDays    = 300
+	burstTicks     = 60
 	tickPeriod     = 500 * time.Millisecond
 	unrelatedTable = "notes"
 
@@ -26,9 +27,10 @@ const (
 	tickMove = 0.001
 )
 
-// tradingLimits admit the watches of every benchmark, at a node or gateway.
+// tradingLimits admit the watches of every benchmark, at a node or gateway. A request that is
+// delayed waits and counts as latency, instead of being rejected.
 var tradingLimits = []string{"limits.max_watches=65536", "limits.max_watches_total=131072", "limits.max_watch_bytes=8GiB",
-	"limits.idle_timeout=0s", "server.admin_port=0"}
+	"limits.idle_timeout=0s", "limits.max_queue_age=0s", "server.admin_port=0"}
 
 // quote is the day of a subject, in cents.
 type quote struct{ previous, open, high, low, close float64 }
@@ -232,11 +234,39 @@ func openTicks(ctx context.Context, t *trial) (meter, error) {
 	if err != nil {
 		return nil, err
 	}
-	stored := func(ctx context.Context) error {
-		_, err := n.page(ctx, n.newList(storedColumns, false))
-		return err
+	return checked(t.schedule().meter(n.PID(), len(n.quotes), n.tick), n.checkPrices), n.tick(ctx)
+}
+
+// openBurst measures ticks without pauses, per row, with the CPU time until the node is idle again.
+// Flushes and compactions are too rare to appear in the median of rounds of a few ticks.
+func openBurst(ctx context.Context, t *trial) (meter, error) {
+	n, err := t.tradingNode(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return checked(t.schedule().meter(n.PID(), len(n.quotes), n.tick), stored), n.tick(ctx)
+	ticks := t.scaled(burstTicks)
+	return checked(func(ctx context.Context) (*sample, error) {
+		var writing time.Duration
+		s, err := schedule(0).run(ctx, n.PID(), func(ctx context.Context) (err error) {
+			began := time.Now()
+			for i := 0; i < ticks && err == nil; i++ {
+				err = n.tick(ctx)
+			}
+			writing = time.Since(began)
+			return err
+		}, n.awaitIdle)
+		if err != nil {
+			return nil, err
+		}
+		s.Requests, s.Elapsed = ticks*len(n.quotes), writing
+		return &sample{Outcome: s.Outcome}, nil // without a schedule, no tick is late
+	}, n.checkPrices), nil
+}
+
+// checkPrices returns an error unless a random list shows the last tick.
+func (t *tradingNode) checkPrices(ctx context.Context) error {
+	_, err := t.page(ctx, t.newList(storedColumns, false))
+	return err
 }
 
 // checked calls check after each round of m.

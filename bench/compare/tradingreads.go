@@ -32,13 +32,18 @@ func (l liveRankings) open(ctx context.Context, t *trial) (meter, error) {
 	if err != nil {
 		return nil, err
 	}
-	load := n.load(rankings, "")
-	load.Dialect = func() bench.Dialect { return liveDialect{} }
-	m, err := t.meter(ctx, load)
+	m, err := t.meter(ctx, n.liveLoad())
 	return l.surround(t, m), err
 }
 
-// surround adds the ticks and the check of results to a load.
+func (t *tradingNode) liveLoad() bench.Load {
+	load := t.load(rankings, "")
+	load.Dialect = func() bench.Dialect { return liveDialect{} }
+	return load
+}
+
+// surround adds the ticks and the check of results to a load. It leaves the node warm, so that the
+// quiet side does not pay for the last tick of another.
 func (l liveRankings) surround(t *trial, m meter) meter {
 	n := t.trading
 	if !l.quiet {
@@ -50,7 +55,13 @@ func (l liveRankings) surround(t *trial, m meter) meter {
 		if err := n.sdk.Snapshot(ctx, list.asRanking(), &r); err != nil {
 			return err
 		}
-		return n.expectPage(ctx, list, pageCells(protocol.RankingPage(&r)))
+		if err := n.expectPage(ctx, list, pageCells(protocol.RankingPage(&r))); err != nil || l.quiet {
+			return err
+		}
+		warmup := n.liveLoad()
+		warmup.Requests = 4 * len(n.quotes)
+		_, err := bench.Run(ctx, warmup)
+		return err
 	})
 }
 

@@ -15,7 +15,7 @@ import (
 const (
 	FirstID  = 1 << 31
 	idMarker = 0xce // msgpack uint32
-	idOffset = protocol.FramePrefix + 1
+	IDOffset = protocol.FramePrefix + 1
 )
 
 // MinPayload is greater than an answer without rows and less than one with a row.
@@ -98,10 +98,10 @@ func (Dialect) Greet(c net.Conn) error { return Greet(c) }
 
 // SetID overwrites the ID of an encoded request.
 func (Dialect) SetID(request []byte, id uint64) {
-	if request[idOffset] != idMarker {
+	if request[IDOffset] != idMarker {
 		panic("bench: a request id is not where the protocol puts it")
 	}
-	binary.BigEndian.PutUint32(request[idOffset+1:], uint32(FirstID+id))
+	binary.BigEndian.PutUint32(request[IDOffset+1:], uint32(FirstID+id))
 }
 
 // Reply checks a response by its header and size.
