@@ -159,6 +159,27 @@ func TestAListComputesOnlyItsOwnSubjects(t *testing.T) {
 	}
 }
 
+func TestAFormulaViewFollowsTicksWhileItIsUsed(t *testing.T) {
+	d := openTradingDay(t, 300, 20, liveFormulas, engine.Options{})
+	e := d.engines[0]
+	d.work(e.Reader, d.tick, 300, 300)
+	for i := range 3 {
+		d.tick()
+		if ranking, _ := d.list(30); compareList(t, e, e.NewLists(), ranking) != 1 {
+			t.Fatalf("tick %d: the direct path has not answered", i)
+		}
+	}
+	d.tick()
+	if got := d.work(e.Reader, d.tick); got != (screen.Work{}) {
+		t.Errorf("a tick has computed %+v for a view that is not used", got)
+	}
+	d.work(e.Reader, d.tick, 300, 300)
+	d.today++
+	if got := d.work(e.Reader, d.tick); got != (screen.Work{}) {
+		t.Errorf("the first prices of a day have computed %+v", got)
+	}
+}
+
 // change makes a random write of the kinds that a trading day has.
 func (t *tradingDay) change() {
 	from := t.rnd.IntN(t.subjects - 40)
@@ -223,7 +244,8 @@ func TestTicksGiveTheSameBitsWhateverIsCached(t *testing.T) {
 	}
 }
 
-// BenchmarkListsUnderTicks reads 1,000 lists for each tick of 5,000 subjects, which is not timed.
+// BenchmarkListsUnderTicks reads 1,000 lists for each tick of 5,000 subjects. The ticks are
+// timed too, because they update the formula view; "ticks" is their cost without any list.
 func BenchmarkListsUnderTicks(b *testing.B) {
 	const lists = 1_000
 	d := openTradingDay(b, 5_000, 300, liveFormulas, engine.Options{})
@@ -236,12 +258,9 @@ func BenchmarkListsUnderTicks(b *testing.B) {
 	d.work(e.Reader, d.tick, d.subjects)
 	run := func(name string, read func(i int) error) {
 		b.Run(name, func(b *testing.B) {
-			b.ReportAllocs()
 			for i := range b.N {
 				if i%lists == 0 {
-					b.StopTimer()
 					d.tick()
-					b.StartTimer()
 				}
 				if err := read(i % lists); err != nil {
 					b.Fatal(err)
@@ -249,6 +268,7 @@ func BenchmarkListsUnderTicks(b *testing.B) {
 			}
 		})
 	}
+	run("ticks", func(int) error { return nil })
 	run("rankings", func(i int) error { return e.Query(rankings[i], ranked) })
 	run("screens", func(i int) error { return e.Screen(b.Context(), screens[i], screened) })
 }

@@ -200,7 +200,7 @@ func (m *Manager) AsOfForList(at TableRef, f *series.Filter, dates *model.DateRa
 		return in, nil
 	}
 	switch {
-	case !m.wantAsOf(at, key.hash(), size, sc):
+	case !m.wantAsOf(at, &key, size, sc):
 	case at.Table.SeriesCount() <= smallAsOf:
 		return m.buildAsOf(at.Root, key, sc)
 	default:
@@ -210,7 +210,7 @@ func (m *Manager) AsOfForList(at TableRef, f *series.Filter, dates *model.DateRa
 }
 
 // wantAsOf notes that a list is ranked without an as-of view, and reports whether to build it now.
-func (m *Manager) wantAsOf(at TableRef, hash uint64, size int, sc *Session) bool {
+func (m *Manager) wantAsOf(at TableRef, key *asOfKey, size int, sc *Session) bool {
 	if sc.unseen++; at.Table.ColumnBytes() > m.Limit(at.Root.SubjectLimit()) || m.least > 0 && sc.unseen%missSample != 0 {
 		return false
 	}
@@ -218,7 +218,7 @@ func (m *Manager) wantAsOf(at TableRef, hash uint64, size int, sc *Session) bool
 	if at.Root.ViewBytes()+at.Table.ColumnBytes() > m.Limit(at.Root.SubjectLimit()) {
 		loss = evictingLoss * at.Table.SeriesCount()
 	}
-	return m.least == 0 || m.missedAsOf.enough(hash, size, loss)
+	return m.least == 0 || m.missedAsOf.enough(key.hash(), size, loss)
 }
 
 // asOfAside builds an as-of view for later queries. It reads no series from the store: if one is

@@ -105,7 +105,7 @@ func (m *Manager) FormulaView(ctx context.Context, at TableRef, e *model.Evaluat
 	switch subjects := at.Table.SeriesCount(); {
 	case sc.Waited || bytes > m.Limit(at.Root.SubjectLimit()):
 	case size*asOfShare < subjects:
-		if m.wantAsOf(at, key.hash()+turnover(at, e)*hashPrime, size, sc) {
+		if m.wantAsOf(at, &key, size, sc) {
 			m.formulasAside(at.Root, key, slices.Clone(e.Columns))
 		}
 	case !m.wanted(at.Root, key.hash(), size, bytes):
@@ -115,19 +115,6 @@ func (m *Manager) FormulaView(ctx context.Context, at TableRef, e *model.Evaluat
 		return m.awaitFormulas(ctx, at.Root, key, e.Columns, sc)
 	}
 	return nil, nil
-}
-
-// turnover returns how often the inputs of some formulas have changed for each subject. A write to
-// all subjects drops their view, so lists get one only if it pays before the next such write.
-func turnover(at TableRef, e *model.Evaluation) uint64 {
-	var changes uint64
-	for slot := range at.Root.Slots() {
-		reads := func(column int) bool { return slices.Contains(at.Root.Catalog().Formula(e.Slot, column).Reads, slot) }
-		if slices.ContainsFunc(e.Columns, reads) {
-			changes += at.Root.Table(slot).Changes()
-		}
-	}
-	return changes / uint64(at.Table.SeriesCount())
 }
 
 // formulasAside starts to build a formula view for later queries, unless that would read the store.

@@ -30,21 +30,31 @@ func (v *viewFormulas) changedSince(from, to *Root) []uint32 {
 	return v.changedIn(&c)
 }
 
+// countRewritten returns how many of the changed subjects have had more than ticks.
+func (v *viewFormulas) countRewritten(from, to *Root, changed []uint32) (count int) {
+	for _, n := range changed {
+		if slices.ContainsFunc(v.reads, func(slot int) bool { return to.Table(slot).Summary(n).History > from.Applied() }) {
+			count++
+		}
+	}
+	return count
+}
+
 // maxAdvanceCost bounds what a write computes for one view, in the unit of screen_cost.
 const maxAdvanceCost = 20_000_000
 
 // advanceFormulas returns a formula view at a later root, at which only the changed subjects may
 // differ. It returns nil if the view must be built again, or is not worth keeping up to date. Its
 // indexes and rank columns are left to the caller.
-func (m *Manager) advanceFormulas(a *AsOfView, to *Root, changed []uint32, reader *series.Reader) *AsOfView {
+func (m *Manager) advanceFormulas(a *AsOfView, from, to *Root, changed []uint32, reader *series.Reader) *AsOfView {
 	if len(changed) == 0 {
 		return a
 	}
 	next := *a
-	if a.use.take(markForApply) {
-		next.unasked = 0
+	if next.unasked += len(changed); a.use.take(markForApply) {
+		next.unasked = a.formulas.countRewritten(from, to, changed) // ticks are cheap, so a view in use follows any number
 	}
-	if next.unasked += len(changed); a.key.shared || next.unasked > maxUnaskedChanges(to.Table(a.key.slot).SeriesCount()) {
+	if a.key.shared || next.unasked > maxUnaskedChanges(to.Table(a.key.slot).SeriesCount()) {
 		return nil
 	}
 	if to.FormulaCost(a.key.slot, a.formulas.columns, len(changed), 0) > maxAdvanceCost {
@@ -84,7 +94,7 @@ func (d *derivedEdit) formulas(m *Manager, p *AsOfView) *AsOfView {
 		return nil
 	}
 	changed := p.formulas.changedIn(d.Change)
-	next := m.advanceFormulas(p, d.next, changed, d.reader)
+	next := m.advanceFormulas(p, d.base, d.next, changed, d.reader)
 	if next == nil || next == p || p.indexes.len() == 0 {
 		return next
 	}
@@ -125,7 +135,7 @@ func (m *Manager) adoptFormulas(next *Root, of *builtView) {
 			return
 		}
 		reader := m.pager.NewReader()
-		if p = m.advanceFormulas(p, next, p.formulas.changedSince(of.at.Root, next), &reader); p != nil {
+		if p = m.advanceFormulas(p, of.at.Root, next, p.formulas.changedSince(of.at.Root, next), &reader); p != nil {
 			next.asOfViews = next.asOfViews.put(p)
 		}
 		return
