@@ -30,7 +30,7 @@ func (l *lab) dialStore(ctx context.Context, s *store) (*storeServer, *redis.Con
 }
 
 // publish sends a ready message of the size of the subject's events to a channel for each list,
-// once per tick. The commands are pipelined and ordered by subscriber, which saves the store writes.
+// once per tick. The commands are pipelined and ordered by subscriber, for fewer writes.
 type publish struct {
 	store *store
 	lists int
