@@ -20,6 +20,7 @@ type entryID struct{ index, term uint64 }
 type commits struct {
 	mu        sync.Mutex
 	pipelines map[*pipeline]struct{} // those to the slaves of this master
+	moving    fence
 }
 
 // note takes the newest committed entry. It does not wait for the network.
@@ -70,6 +71,9 @@ func after(r *raft.AppendEntriesRequest) sentEntries {
 func (p *pipeline) AppendEntries(r *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if err := stuck(p.disk); err != nil {
 		return nil, err
+	}
+	if p.commits.moving.at(p.to.ID, p.to.Address) != nil {
+		return nil, errMoving
 	}
 	p.sending.Lock()
 	defer p.sending.Unlock()

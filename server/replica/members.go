@@ -78,7 +78,12 @@ func (r *Raft) move(ctx context.Context, s raft.Server, to string) error {
 		if !slices.Contains(r.members().Servers, s) { // adding would bring back a removed member
 			return failedFuture{fmt.Errorf("node %s was changed or removed concurrently", s.ID)}
 		}
-		return r.addSupporting(ctx, raft.Server{ID: s.ID, Address: raft.ServerAddress(to)})
+		var moved raft.Future
+		r.commits.moving.during(s, func() {
+			moved = r.addSupporting(ctx, raft.Server{ID: s.ID, Address: raft.ServerAddress(to)})
+			_ = moved.Error() // waits; change reports it
+		})
+		return moved
 	})
 }
 

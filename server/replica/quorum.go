@@ -87,6 +87,9 @@ func (k keptTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 	if err := stuck(k.disk); err != nil {
 		return err
 	}
+	if k.commits.moving.rejects(id, target, args) {
+		return errMoving
+	}
 	sent := ack{term: args.Term, epoch: k.acks.current()}
 	err := k.NetworkTransport.AppendEntries(id, target, args, resp)
 	if err == nil && resp.Success && resp.Term == sent.term {
