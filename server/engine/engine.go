@@ -126,6 +126,7 @@ type Engine struct {
 	seriesReads atomic.Uint64 // from the store, by queries and writes
 	shards      shardLinks
 	searchIndex searchIndex
+	tracker     tracker
 
 	maxValues    int
 	historyBytes int64
@@ -148,6 +149,7 @@ func Open(st *store.Store, o Options) (*Engine, error) {
 	}
 	e := &Engine{maxValues: cmp.Or(o.MaxValues, DefaultMaxValues), versions: new(versions.Table), historyBytes: o.HistoryBytes, heapBytes: o.HeapBytes}
 	e.Reader, e.store = Reader{e: e}, st
+	e.tracker.e, e.tracker.changed = e, make(chan struct{}, 1)
 	e.kept.option, e.kept.maxBytes = o.KeepRoots, o.idleBytes()
 	e.cursors.MaxBytes = o.cursorBytes()
 	if o.Clock != nil {
@@ -230,7 +232,7 @@ func (e *Engine) publish(rt *derived.Root) {
 	if invariants.Enabled {
 		derived.MustBeConsistent(e.root.Load(), rt)
 	}
-	e.storeRoot(rt)
+	e.tracker.store(rt)
 	e.waiting.Lock()
 	defer e.waiting.Unlock()
 	if e.published != nil {

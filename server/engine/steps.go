@@ -146,7 +146,9 @@ func (e *Engine) applyRun(entries []protocol.Entry) (outcomes [][]error, err err
 			last = entries[i].Writes
 		}
 	}
+	e.tracker.applying = entries
 	outcomes, err = e.writer.Apply(entries)
+	e.tracker.applying = nil
 	e.writer.Restore()
 	for _, w := range last {
 		if err == nil && w.Remove != nil && w.Remove.Kind == logstep.Examine {

@@ -83,29 +83,7 @@ func subjectBytes(s *protocol.Subject) int {
 // ChangedSince returns the subjects that may differ between two moments of one epoch, in their
 // attributes or in their reports of a table.
 func ChangedSince(from, to *Root, slot int) (changed []uint32) {
-	for i, c := range to.subjects {
-		if i < len(from.subjects) && from.subjects[i] == c {
-			continue
-		}
-		for row, s := range c.all {
-			n := uint32(i)<<ChunkBits | uint32(row)
-			if from.LookupSubject(n) != s {
-				changed = append(changed, n)
-			}
-		}
-	}
-	fromTable, toTable := from.tables[slot], to.tables[slot]
-	for i := range max(len(fromTable.chunks), len(toTable.chunks)) {
-		if fromTable.Chunk(i) == toTable.Chunk(i) {
-			continue
-		}
-		for row := range uint32(ChunkRows) {
-			n := uint32(i)<<ChunkBits | row
-			if toTable.Summary(n).Version != fromTable.Summary(n).Version {
-				changed = append(changed, n)
-			}
-		}
-	}
+	changed = slices.AppendSeq(slices.Collect(ReplacedSubjects(from, to)), ReplacedSeries(from.tables[slot], to.tables[slot]))
 	slices.Sort(changed)
 	return slices.Compact(changed)
 }

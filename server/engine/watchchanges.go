@@ -1,0 +1,142 @@
+package engine
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/impact"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+)
+
+// tracker implements impact.Tracker. It compares each root with the previous one, so it needs to
+// know nothing of the kinds of writes, and sees a change that a later write undoes.
+type tracker struct {
+	e        *Engine
+	changed  chan struct{}    // of capacity 1
+	applying []protocol.Entry // guarded by Engine.applying
+
+	mu        sync.Mutex // held while a root is stored, so that changes never lags behind queries
+	recording bool
+	day       int64 // of the last Take
+	changes   impact.Changes
+}
+
+// Tracker returns the record of changes for the watches of a node. It is not for other programs.
+func (e *Engine) Tracker() impact.Tracker { return &e.tracker }
+
+func (t *tracker) Changed() <-chan struct{} { return t.changed }
+
+func (t *tracker) Take() impact.Changes {
+	day := protocol.DayStart(t.e.now())
+	t.e.current() // dated attributes may have taken effect
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	c := t.changes
+	c.Index, c.Everything = t.e.Applied(), c.Everything || !t.recording || day != t.day
+	t.changes, t.recording, t.day = impact.Changes{}, true, day
+	return c
+}
+
+func (t *tracker) Pause() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.changes, t.recording = impact.Changes{}, false
+}
+
+// store makes next the root of queries, and records what that changes.
+func (t *tracker) store(next *derived.Root) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	old := t.e.root.Load()
+	switch t.e.storeRoot(next); {
+	case !t.recording:
+		return
+	case t.changes.Everything || old.Epoch() != next.Epoch() || old.Catalog() != next.Catalog():
+		t.changes = impact.Changes{Everything: true}
+	case old.Draft() == next.Draft() && old.Applied() == next.Applied(): // only a view was adopted
+		return
+	default:
+		t.compare(&old.Root, &next.Root)
+	}
+	select {
+	case t.changed <- struct{}{}:
+	default:
+	}
+}
+
+// compare records the differences between two roots with one catalog.
+func (t *tracker) compare(old, next *model.Root) {
+	c := &t.changes
+	for _, n := range slices.AppendSeq(model.RedatedSince(old, next), model.ReplacedSubjects(old, next)) {
+		c.Attributes.Add(old.Key(n))
+		c.Attributes.Add(next.Key(n))
+		// A query that names a kind of tag fails once no subject has it.
+		for _, kind := range tagKinds(old, n) {
+			c.Everything = c.Everything || !slices.Contains(tagKinds(next, n), kind)
+		}
+	}
+	for slot := range next.Slots() {
+		var written *impact.Subjects
+		for n := range model.ReplacedSeries(old.Table(slot), next.Table(slot)) {
+			if written == nil {
+				written = c.In(slot)
+			}
+			written.Add(next.Key(n))
+		}
+	}
+	if next.HasPartial() && old.Applied() != next.Applied() {
+		for _, entry := range t.applying {
+			for _, w := range entry.Writes {
+				t.addForeign(next, w)
+			}
+		}
+	}
+}
+
+// tagKinds returns the kinds of tags that a subject has on any day.
+func tagKinds(rt *model.Root, n uint32) (kinds []string) {
+	if rt.LookupSubject(n) == nil {
+		return nil
+	}
+	for _, state := range rt.Timeline(n).States() {
+		for _, tag := range state.Tags {
+			if !slices.Contains(kinds, tag.Kind) {
+				kinds = append(kinds, tag.Kind)
+			}
+		}
+	}
+	return kinds
+}
+
+// addForeign records what a write may change on other shards, which no root of this one shows.
+func (t *tracker) addForeign(rt *model.Root, w *protocol.Write) {
+	put, removals := w.Put, []protocol.Removal(nil)
+	if w.Feed != nil {
+		put, removals = &w.Feed.Put, w.Feed.Removals
+	}
+	if put == nil {
+		t.changes.Everything = t.changes.Everything || w.Subjects == nil
+		return
+	}
+	slot, ok := rt.Catalog().Find(put.Table)
+	if !ok || !rt.Partial(slot) {
+		return
+	}
+	written := t.changes.In(slot)
+	if rt.Catalog().Table(slot).Keep != "" { // any subject's reports may expire
+		written.All = true
+	}
+	add := func(key string) {
+		if n, ok := rt.Find(key); ok {
+			written.Add(rt.Key(n)) // the write's own strings are borrowed
+		}
+	}
+	for i := range put.Reports {
+		add(put.Reports[i].Subject)
+	}
+	for i := range removals {
+		add(removals[i].Subject)
+	}
+}

@@ -1,0 +1,90 @@
+package engine
+
+import (
+	"context"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/impact"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
+)
+
+func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
+	rt, sc := t.e.current(), t.e.working(context.Background(), true)
+	defer t.e.end(sc)
+	catalog := rt.Catalog()
+	scope := &impact.Scope{Query: query, Valid: func() bool { return t.e.root.Load().Catalog() == catalog }}
+	var reads model.Reads
+	var err error
+	q, isScreen := query.(*protocol.Screen)
+	if isScreen {
+		q, err = resolveWatched(rt, q)
+		scope.Query = q
+	} else {
+		q, reads, err = rankingAsScreen(rt, sc, query.(protocol.Query))
+	}
+	if err != nil {
+		return nil, err
+	}
+	s := sc.beginScreen(rt)
+	defer s.End()
+	more, err := s.Reads(q)
+	if err != nil {
+		return nil, err
+	}
+	reads.Add(&more)
+	slot, _ := catalog.Find(q.Table) // Reads has found it
+	scope.Tables, scope.Shared = reads.Tables, len(reads.Subjects)+len(reads.Formulas) > 0
+	scope.Separable, scope.Covers = s.Separable(slot, q), t.covers(q.Topic, q.Subjects)
+	return scope, nil
+}
+
+// resolveWatched fills in the saved screen of a watch, which must be about the newest data.
+func resolveWatched(rt *derived.Root, q *protocol.Screen) (*protocol.Screen, error) {
+	if q.Saved == "" {
+		return q, nil
+	}
+	b := protocol.Backtest{Screen: *q}
+	if err := b.ResolveSaved(rt.Catalog().CopyTables()); err != nil {
+		return nil, err
+	}
+	if len(b.Dates) > 0 || b.At.Given || b.KnownAt.Given {
+		return nil, validate.BadRequest("a watch follows the newest data, but saved screen %q has a date", q.Saved)
+	}
+	return &b.Screen, nil
+}
+
+// rankingAsScreen returns the universe and the condition of a ranking, and what its formulas read.
+func rankingAsScreen(rt *derived.Root, sc *scratch, q protocol.Query) (_ *protocol.Screen, reads model.Reads, err error) {
+	p := plan{TableRef: derived.TableRef{Root: rt}}
+	if err = p.resolveNames(q, sc, new(protocol.Result)); err == nil {
+		err = p.resolveValues(q, &noChange, sc)
+	}
+	if err != nil {
+		return nil, reads, err
+	}
+	s := &protocol.Screen{Table: q.Asked().Table, Where: protocol.Condition(q)}
+	s.Topic, s.Subjects = q.Scope()
+	return s, p.formulaReads(sc), nil
+}
+
+// covers returns impact.Scope.Covers of a universe.
+func (t *tracker) covers(topic string, subjects []string) func(string) bool {
+	if len(subjects) > 0 {
+		sorted := slices.Sorted(slices.Values(subjects))
+		return func(key string) bool {
+			_, found := slices.BinarySearch(sorted, key)
+			return found
+		}
+	}
+	if topic == "" {
+		return nil
+	}
+	return func(key string) bool {
+		rt := t.e.root.Load()
+		n, ok := rt.Find(key)
+		return ok && slices.Contains(rt.Subject(n).Topics, topic)
+	}
+}
