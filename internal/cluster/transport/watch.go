@@ -11,22 +11,25 @@ import (
 )
 
 // Stream follows the page of one query, on whichever node can serve it. It holds only the newest
-// page, so a caller that falls behind skips pages and delays nobody. Pages are immutable.
+// page, so a caller that falls behind skips pages and delays nobody. Pages are immutable. It has a
+// goroutine only while it resumes.
 //
 // One goroutine at a time may call Next. The other methods are safe for concurrent use.
 type Stream struct {
 	c       *Client
 	payload []byte // of the WATCH
 	needs   protocol.FeatureSet
-	cancel  context.CancelFunc // ends run
-	changed chan struct{}      // of capacity 1: there is a new page or an error
+	life    context.Context // ends with the stream
+	cancel  context.CancelFunc
+	changed chan struct{} // of capacity 1: there is a new page or an error
 
-	mu    sync.Mutex
-	sub   *subscription // the only one that may publish
-	page  *protocol.ScreenResult
-	index uint64                 // the highest at which page is known to be valid
-	taken *protocol.ScreenResult // the page that Next returned last
-	err   error                  // why the stream has ended
+	mu     sync.Mutex
+	sub    *subscription // the only one that may publish
+	page   *protocol.ScreenResult
+	index  uint64                 // the highest at which page is known to be valid
+	taken  *protocol.ScreenResult // the page that Next returned last
+	err    error                  // why the stream has ended
+	notify func()                 // nil = the caller uses Next
 
 	before *protocol.ScreenResult // the predecessor of page
 	step   *protocol.WatchEvent   // from before to page
@@ -44,18 +47,13 @@ func (c *Client) Watch(ctx context.Context, w *protocol.Watch, how CallOptions) 
 		needs: protocol.FeatureSetOf(protocol.FeatureWatch) | w.Op.RequestFeatures(query)}
 	ctx, cancel := c.withRequestTimeout(ctx)
 	defer cancel()
+	s.life, s.cancel = context.WithCancel(c.ctx)
 	if err := s.open(ctx, how); err != nil {
+		s.cancel()
 		return nil, err
 	}
 	// The index of the first page replaces what the caller demanded of it.
-	later := CallOptions{Via: how.Via, User: how.User, Log: how.Log}
-	life, stop := context.WithCancel(c.ctx)
-	s.cancel = stop
-	if !c.spawn(func() { s.end(s.run(life, later)) }) {
-		stop()
-		s.detach()
-		return nil, errStreamClosed()
-	}
+	s.follow(CallOptions{Via: how.Via, User: how.User, Log: how.Log}, 0)
 	return s, nil
 }
 
@@ -110,6 +108,21 @@ func (s *Stream) Current() (page *protocol.ScreenResult, index uint64) {
 	return s.page, s.index
 }
 
+// Notify is for a caller that uses Current and Err instead of Next. f is called after each event,
+// heartbeats too, and when the stream ends. It must neither block nor call the stream.
+func (s *Stream) Notify(f func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.notify, s.before, s.step = f, nil, nil
+}
+
+// Err returns why the stream has ended, or nil.
+func (s *Stream) Err() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.err
+}
+
 // Index returns the index of Current.
 func (s *Stream) Index() uint64 {
 	_, index := s.Current()
@@ -162,15 +175,22 @@ func (s *Stream) take(sub *subscription, e *protocol.WatchEvent) error {
 			e = protocol.DiffPages(s.page, page)
 		}
 		if e.Kind != protocol.WatchHeartbeat {
-			s.before, s.page, s.step = s.page, page, e
-			s.signal()
+			if s.notify == nil {
+				s.before, s.step = s.page, e
+			}
+			s.page = page
 		}
 	}
 	s.index = e.Applied
+	s.signal()
 	return nil
 }
 
+// signal tells the caller of news; s.mu is held.
 func (s *Stream) signal() {
+	if s.notify != nil {
+		s.notify()
+	}
 	select {
 	case s.changed <- struct{}{}:
 	default:
@@ -180,37 +200,50 @@ func (s *Stream) signal() {
 func (s *Stream) end(err error) {
 	s.cancel()
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.err = err
-	s.mu.Unlock()
 	s.signal()
 }
 
-// run replaces each subscription that fails, until that is impossible or ctx ends.
-func (s *Stream) run(ctx context.Context, how CallOptions) error {
-	c := s.c
-	pauses := backoff{c.o.Retry.Backoff, c.o.Retry.MaxBackoff}
-	for failures := 0; ; failures++ {
-		s.mu.Lock()
-		sub, began := s.sub, time.Now()
-		s.mu.Unlock()
-		fault := sub.follow(ctx, how.Via == "" && !c.single())
-		s.detach()
-		if !resumable(fault) {
-			return fault
-		}
-		// Routing may not have noticed yet that the node is gone.
-		sub.conn.node.health.until.Store(c.now() + int64(unreadyFor))
-		c.log.Warn("watch "+fault.Addr, "resuming a watch", "addr", fault.Addr, "error", fault.Err)
-		if time.Since(began) > c.o.Retry.MaxBackoff {
+// follow arranges for the subscription to be replaced when it fails, after some others that were
+// short-lived.
+func (s *Stream) follow(how CallOptions, failures int) {
+	s.mu.Lock()
+	sub, began := s.sub, time.Now()
+	s.mu.Unlock()
+	stop := sub.monitor(how.Via == "" && !s.c.single())
+	context.AfterFunc(sub.life, func() {
+		stop()
+		if s.detach(); time.Since(began) > s.c.o.Retry.MaxBackoff {
 			failures = 0
 		}
-		if !sleep(ctx, c.closing, pauses.pause(failures)) {
-			return errStreamClosed()
+		started := s.c.spawn(func() {
+			if err := s.replace(sub, how, failures); err != nil {
+				s.end(err)
+			} else {
+				s.follow(how, failures+1)
+			}
+		})
+		if !started {
+			s.end(errStreamClosed())
 		}
-		if err := s.resume(ctx, how); err != nil {
-			return err
-		}
+	})
+}
+
+// replace resumes the stream after a subscription has ended, unless that is impossible.
+func (s *Stream) replace(sub *subscription, how CallOptions, failures int) error {
+	c, fault := s.c, sub.fault()
+	if !resumable(fault) {
+		return fault
 	}
+	// Routing may not have noticed yet that the node is gone.
+	sub.conn.node.health.until.Store(c.now() + int64(unreadyFor))
+	c.log.Warn("watch "+fault.Addr, "resuming a watch", "addr", fault.Addr, "error", fault.Err)
+	pauses := backoff{c.o.Retry.Backoff, c.o.Retry.MaxBackoff}
+	if !sleep(s.life, c.closing, pauses.pause(failures)) {
+		return errStreamClosed()
+	}
+	return s.resume(s.life, how)
 }
 
 // resume subscribes again, at the index of the stream or later. Unlike a read it outlasts a restart

@@ -137,6 +137,17 @@ func (w *watchConn) serve() {
 	n := w.node
 	defer context.AfterFunc(n.ctx, func() { w.fail(context.Cause(n.ctx)) })()
 	n.client.wg.Go(w.write)
+	served := make(chan struct{})
+	defer close(served)
+	n.client.wg.Go(func() {
+		select {
+		case <-n.removed:
+			w.fail(errRemoved)
+		case <-n.client.closing:
+			w.fail(ErrClosed)
+		case <-served:
+		}
+	})
 	func() {
 		defer w.rescue()
 		w.fail(w.readEvents())

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -21,8 +22,9 @@ type subscription struct {
 	heard     atomic.Int64  // time of the last event, as Client.now counts
 	begun     chan struct{} // closed at the first page
 	heartbeat time.Duration // the longest silence of the node; set before begun is closed
-	ended     chan struct{} // closed when fault is set
-	fault     *Error
+
+	life context.Context
+	end  context.CancelCauseFunc // takes an *Error; only the first counts
 }
 
 // subscribe is Client.exchange for a WATCH: it sends one to the node of an attempt, and waits for
@@ -35,7 +37,8 @@ func (s *Stream) subscribe(ctx context.Context, call *call, past *history) *Erro
 		defer cancel()
 	}
 	for {
-		sub := &subscription{stream: s, begun: make(chan struct{}), ended: make(chan struct{})}
+		sub := &subscription{stream: s, begun: make(chan struct{})}
+		sub.life, sub.end = context.WithCancelCause(s.life)
 		fault := sub.start(ctx, call, past)
 		if fault == nil {
 			call.header.Applied = s.Index()
@@ -76,11 +79,11 @@ func (s *subscription) start(ctx context.Context, call *call, past *history) *Er
 	select {
 	case <-s.begun:
 		return nil
-	case <-s.ended:
+	case <-s.life.Done():
 		if closed(s.begun) {
 			return nil // follow reports the fault, after the page
 		}
-		return s.fault
+		return s.fault()
 	case <-c.closing:
 		return past.fault(call, StageRead, ErrClosed, false)
 	case <-ctx.Done():
@@ -92,41 +95,30 @@ func (s *subscription) start(ctx context.Context, call *call, past *history) *Er
 	return past.fault(call, StageRead, context.Cause(ctx), false)
 }
 
-// follow returns when the subscription has failed or ctx has ended. movable says that another node
-// may serve it.
-func (s *subscription) follow(ctx context.Context, movable bool) *Error {
-	c, n := s.stream.c, s.conn.node
+// monitor ends the subscription when its node falls silent, or lags while another may serve it.
+func (s *subscription) monitor(movable bool) (stop func() bool) {
+	c := s.stream.c
 	patience := s.heartbeat + c.o.Timeouts.Stall
-	t := time.NewTimer(patience)
-	defer t.Stop()
-	for {
-		select {
-		case <-s.ended:
-			return s.fault
-		case <-n.removed:
-			return s.conn.fault(StageRead, errRemoved)
-		case <-ctx.Done():
-			return errStreamClosed()
-		case <-c.closing:
-			return errStreamClosed()
-		case <-t.C:
-		}
-		silent := time.Duration(c.now() - s.heard.Load())
-		if silent >= patience {
+	var t *time.Timer
+	t = time.AfterFunc(math.MaxInt64, func() {
+		switch silent, lag := time.Duration(c.now()-s.heard.Load()), c.o.MaxLag; {
+		case s.life.Err() != nil:
+		case silent >= patience:
 			s.conn.retire()
-			return s.conn.fault(StageRead, errNoHeartbeat)
+			s.end(s.conn.fault(StageRead, errNoHeartbeat))
+		case movable && lag >= 0 && s.conn.node.health.lag.Load() > uint64(lag): // it may be cut off from its cluster
+			s.end(s.conn.fault(StageRead, errLagging))
+		default:
+			t.Reset(patience - silent)
 		}
-		// A node that is cut off from its cluster keeps sending heartbeats.
-		if lag := c.o.MaxLag; movable && lag >= 0 && n.health.lag.Load() > uint64(lag) {
-			return s.conn.fault(StageRead, errLagging)
-		}
-		t.Reset(patience - silent)
-	}
+	})
+	t.Reset(patience) // once t is set
+	return t.Stop
 }
 
 // receive takes a response on the reader of the connection.
 func (s *subscription) receive(h *protocol.ReplyHeader, payload []byte) {
-	if closed(s.ended) {
+	if s.life.Err() != nil {
 		return
 	}
 	if h.Code != protocol.CodeOK {
@@ -151,17 +143,17 @@ func (s *subscription) receive(h *protocol.ReplyHeader, payload []byte) {
 	}
 }
 
-// end is called by the reader of the connection. Only the first fault counts.
-func (s *subscription) end(fault *Error) {
-	if !closed(s.ended) {
-		s.fault = fault
-		close(s.ended)
+// fault returns why the subscription has ended.
+func (s *subscription) fault() *Error {
+	if fault, ok := errors.AsType[*Error](context.Cause(s.life)); ok {
+		return fault
 	}
+	return errStreamClosed()
 }
 
 // cancel takes the subscription off its connection.
 func (s *subscription) cancel() {
-	if s.conn != nil {
+	if s.end(nil); s.conn != nil {
 		s.conn.drop(s)
 	}
 }
