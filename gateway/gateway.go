@@ -50,7 +50,7 @@ func Open(o Options) (*Gateway, error) {
 	g.link.waitsFor = g.o.WaitsFor
 	listener := g.o.wire()
 	hub, _ := listener.WatchOptions() // the interval is the nodes'
-	g.watches = watch.NewHub(upstream{&g.link}, hub)
+	g.watches = watch.NewHub(&upstream{link: &g.link}, hub)
 	nodes := g.o.Client
 	nodes.Addresses, nodes.Discovery = nil, g.members
 	if o.Listen != "" {

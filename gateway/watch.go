@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"sync"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
@@ -18,11 +19,17 @@ func (g *Gateway) Watches() *wire.WatchHub { return g.watches }
 
 // upstream is the watch.Source of a gateway. The transport resumes a watch on another node, never
 // at a lower index, and the hub turns that node's page into a difference.
-type upstream struct{ link *link }
+type upstream struct {
+	link *link
+
+	mu         sync.Mutex
+	due        []*relay // that have news
+	publishing bool
+}
 
 // Await implements watch.Source. A node confirms the index first, so that a client which names one
 // that does not exist cannot stall a shared watch.
-func (u upstream) Await(ctx context.Context, flags protocol.Flags, minIndex uint64) (uint64, error) {
+func (u *upstream) Await(ctx context.Context, flags protocol.Flags, minIndex uint64) (uint64, error) {
 	nodes, err := u.link.get()
 	if flags &= protocol.FlagAtLeast | protocol.FlagLinearizable; err != nil || flags == 0 {
 		return 0, err
@@ -37,13 +44,57 @@ func (u upstream) Await(ctx context.Context, flags protocol.Flags, minIndex uint
 	return applied, answered(err)
 }
 
-// Follow implements watch.Source. Writes that change nothing visible raise the index only with the
-// next heartbeat, so a client that needs a higher one restarts the watch on the node.
-func (u upstream) Follow(ctx context.Context, f *watch.Feed) error {
-	nodes, err := u.link.get()
-	for w := protocol.NewWatch(f.Query()); err == nil; {
-		err = relay(ctx, nodes, w, f)
-	}
+// relay follows one feed on the nodes. It has a goroutine only while it waits for a first page.
+type relay struct {
+	*upstream
+	feed      *watch.Feed
+	published *protocol.ScreenResult // only the publishing goroutine uses it
+
+	// Guarded by upstream.mu.
+	stream          *transport.Stream // nil = it is being opened
+	close           func()            // ends the stream, or the wait for it
+	queued, stopped bool
+}
+
+// Follow implements watch.Source.
+func (u *upstream) Follow(f *watch.Feed) {
+	r := &relay{upstream: u, feed: f}
+	f.Followed(r)
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	r.reopen()
+}
+
+// reopen starts a watch on the nodes at the index that the feed needs; r.mu is held.
+func (r *relay) reopen() {
+	ctx, cancel := context.WithCancel(context.Background())
+	r.stream, r.close = nil, cancel
+	r.feed.Go(func() error {
+		defer cancel()
+		nodes, err := r.link.get()
+		if err != nil {
+			return watchError(err)
+		}
+		how := transport.CallOptions{MinIndex: r.feed.MinIndex()}
+		if how.MinIndex > 0 {
+			how.Flags = protocol.FlagAtLeast
+		}
+		s, err := nodes.Watch(ctx, protocol.NewWatch(r.feed.Query()), how)
+		if err != nil {
+			return watchError(err)
+		}
+		r.mu.Lock()
+		if r.stream, r.close = s, s.Close; r.stopped {
+			s.Close()
+		}
+		r.mu.Unlock()
+		s.Notify(r.enqueue)
+		r.enqueue()
+		return nil
+	})
+}
+
+func watchError(err error) error {
 	e := native(err)
 	if e.Code == protocol.CodeDeadline { // the client has set no deadline
 		return protocol.Errorf(protocol.CodeUnavailable, "no node serves the watch: %v", e)
@@ -51,26 +102,76 @@ func (u upstream) Follow(ctx context.Context, f *watch.Feed) error {
 	return e
 }
 
-// relay publishes the pages of one watch on the nodes. It returns nil when the feed is behind.
-func relay(ctx context.Context, nodes *transport.Client, w *protocol.Watch, f *watch.Feed) error {
-	how := transport.CallOptions{MinIndex: f.MinIndex()}
-	if how.MinIndex > 0 {
-		how.Flags = protocol.FlagAtLeast
+// CatchUp implements watch.Follower.
+func (r *relay) CatchUp(*watch.Round) {
+	if r.feed.Behind() {
+		r.enqueue()
 	}
-	s, err := nodes.Watch(ctx, w, how)
-	if err != nil {
+}
+
+// Stop implements watch.Follower.
+func (r *relay) Stop() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.stopped = true
+	r.close()
+}
+
+// enqueue has the news of the stream published, without holding up the connection to its node.
+func (r *relay) enqueue() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.queued || r.stopped {
+		return
+	}
+	if r.queued, r.due = true, append(r.due, r); !r.publishing {
+		r.publishing = true
+		r.feed.Go(r.publishDue)
+	}
+}
+
+// publishDue publishes in the order of arrival until nothing is due. Under overload a relay skips
+// the pages that arrive while it waits.
+func (u *upstream) publishDue() error {
+	var round watch.Round
+	for {
+		u.mu.Lock()
+		due := u.due
+		u.due, u.publishing = nil, len(due) > 0
+		if u.mu.Unlock(); len(due) == 0 {
+			return nil
+		}
+		for _, r := range due {
+			r.feed.Do(func() error { return r.publish(&round) })
+		}
+		round.Flush()
+	}
+}
+
+// publish passes on the state of the stream. Writes that change nothing visible raise the index
+// only with the next heartbeat, so a client that needs a higher one restarts the watch on the node.
+func (r *relay) publish(round *watch.Round) error {
+	r.mu.Lock()
+	s := r.stream
+	r.queued = false
+	if r.mu.Unlock(); s == nil {
+		return nil
+	}
+	ended := s.Err() // first, because an error follows the last page
+	page, index := s.Current()
+	if page == r.published {
+		r.feed.Confirm(round, index)
+	} else if err := r.feed.Publish(round, page, index); err != nil {
 		return err
 	}
-	defer s.Close()
-	for {
-		if err := f.Publish(s.Current()); err != nil || f.Behind() {
-			return err
-		}
-		quiet, cancel := f.UntilBehind(ctx)
-		_, err := s.Next(quiet)
-		interrupted := quiet.Err() != nil && ctx.Err() == nil
-		if cancel(); err != nil && !interrupted {
-			return err
-		}
+	if r.published = page; ended != nil {
+		return watchError(ended)
 	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.stopped && r.feed.Behind() {
+		s.Close()
+		r.reopen()
+	}
+	return nil
 }

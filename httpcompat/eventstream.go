@@ -16,9 +16,10 @@ const (
 	retryField = "retry: 1000\n\n"
 	// drainWrite is how long a drain waits for a client to take the rest of its stream.
 	drainWrite = time.Second
-	// maxKeptEvent is the largest buffer that a stream keeps between events, in bytes.
-	maxKeptEvent = 4 << 10
 )
+
+// eventBuffers has the *[]byte in which streams assemble events, so that an idle stream holds none.
+var eventBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // eventStream is the body of one or more watches. It takes the next event only when the client has
 // taken the last one, so events coalesce while a write blocks.
@@ -31,9 +32,10 @@ type eventStream struct {
 	ready     chan struct{} // one of them may have an event
 	v2        bool
 	heartbeat time.Duration
-	index     uint64 // the highest of all events
-	text      []byte // that was not taken yet
-	over      bool   // text ends the stream
+	index     uint64  // the highest of all events
+	text      []byte  // that was not taken yet
+	buffer    *[]byte // of eventBuffers, from which text was taken; nil = none
+	over      bool    // text ends the stream
 
 	deadline sync.Mutex // a write must not extend the deadline that a drain has set
 }
@@ -81,6 +83,7 @@ func (e *eventStream) advance() {
 		case e.h.streams.Err() != nil:
 			e.end(watch.ErrClosed)
 		case !e.collect():
+			e.releaseText()
 			select {
 			case <-e.ready:
 			case <-usersChanged:
@@ -93,6 +96,10 @@ func (e *eventStream) advance() {
 // collect appends the events that are due, up to a piece, and reports whether there were any. The
 // watches take turns.
 func (e *eventStream) collect() bool {
+	if e.text == nil {
+		e.buffer = eventBuffers.Get().(*[]byte)
+		e.text = *e.buffer
+	}
 	for left := len(e.watches); left > 0 && len(e.text) < pieceBytes && !e.over; left-- {
 		w := e.watches[e.turn%len(e.watches)]
 		switch u, err := w.next(); {
@@ -111,6 +118,15 @@ func (e *eventStream) collect() bool {
 		e.turn++
 	}
 	return len(e.text) > 0
+}
+
+// releaseText gives up the memory of an empty text.
+func (e *eventStream) releaseText() {
+	if e.buffer != nil && cap(e.text) <= 2*pieceBytes {
+		*e.buffer = e.text
+		eventBuffers.Put(e.buffer)
+	}
+	e.text, e.buffer = nil, nil
 }
 
 // SupportsBodyWriteTo implements fasthttp.BodyWriterTo.
@@ -136,9 +152,7 @@ func (e *eventStream) WriteTo(w io.Writer) (n int64, err error) {
 			return n, nil
 		}
 		e.conn.holdPiece(0)
-		if e.text = e.text[:0]; cap(e.text) > maxKeptEvent {
-			e.text = nil
-		}
+		e.text = e.text[:0]
 		e.advance()
 	}
 }

@@ -29,7 +29,18 @@ func (m modelSource) Await(_ context.Context, _ protocol.Flags, minIndex uint64)
 	return minIndex, nil
 }
 
-func (m modelSource) Follow(ctx context.Context, f *watch.Feed) (err error) {
+type follower context.CancelFunc
+
+func (follower) CatchUp(*watch.Round) {}
+func (f follower) Stop()              { f() }
+
+func (m modelSource) Follow(f *watch.Feed) {
+	ctx, cancel := context.WithCancel(context.Background())
+	f.Followed(follower(cancel))
+	f.Go(func() error { return m.follow(ctx, f) })
+}
+
+func (m modelSource) follow(ctx context.Context, f *watch.Feed) (err error) {
 	page := &protocol.ScreenResult{}
 	if q, ok := f.Query().(protocol.Query); ok {
 		var r protocol.Result
@@ -41,7 +52,9 @@ func (m modelSource) Follow(ctx context.Context, f *watch.Feed) (err error) {
 		err = m.b.Screen(ctx, &q, page)
 	}
 	for page != nil && err == nil {
-		if err = f.Publish(page, page.Applied); m.pages == nil {
+		var round watch.Round
+		err = f.Publish(&round, page, page.Applied)
+		if round.Flush(); m.pages == nil {
 			break
 		}
 		select {

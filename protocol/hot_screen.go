@@ -30,32 +30,36 @@ func (s *ScreenResult) AppendTo(dst []byte) []byte {
 func (s *ScreenResult) Decode(payload []byte) error {
 	*s = ScreenResult{Rows: s.Rows[:0], Columns: s.Columns[:0]}
 	c := (&cursor{buf: payload, message: "ScreenResult"}).own()
+	s.decode(&c)
+	return c.end()
+}
+
+func (s *ScreenResult) decode(c *cursor) {
 	f := c.fields(6)
-	if f.next(&c, "total") {
+	if f.next(c, "total") {
 		s.Total = c.count()
 	}
-	if f.next(&c, "kept") {
+	if f.next(c, "kept") {
 		s.Kept = c.count()
 	}
-	if f.next(&c, "universe") {
+	if f.next(c, "universe") {
 		s.Universe = c.count()
 	}
-	if f.next(&c, "rows") {
+	if f.next(c, "rows") {
 		s.Rows = resize(s.Rows, c.array(MaxLimit))
 		for i := range s.Rows {
-			s.Rows[i].decode(&c)
+			s.Rows[i].decode(c)
 		}
 	}
-	if f.next(&c, "columns") {
+	if f.next(c, "columns") {
 		s.Columns = resize(s.Columns, c.array(MaxIndicators))
 		for i := range s.Columns {
-			s.Columns[i].decode(&c)
+			s.Columns[i].decode(c)
 		}
 	}
-	if f.next(&c, "notices") {
+	if f.next(c, "notices") {
 		s.Notices = c.notices()
 	}
-	return c.end()
 }
 
 // screenRowFields names the fields of a ScreenRow in errors.

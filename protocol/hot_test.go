@@ -13,6 +13,7 @@ var writtenOut = map[reflect.Type]*layout{
 	reflect.TypeFor[*Snapshot](): layoutOf[Snapshot](), reflect.TypeFor[*Period](): layoutOf[Period](),
 	reflect.TypeFor[*Recent](): layoutOf[Recent](), reflect.TypeFor[*Put](): layoutOf[Put](),
 	reflect.TypeFor[*Execute](): layoutOf[Execute](), reflect.TypeFor[*ScreenResult](): layoutOfReply[ScreenResult](),
+	reflect.TypeFor[*WatchEvent](): layoutOfReply[WatchEvent](),
 }
 
 // checkLayout compares the codec of a message with its layout: the same bytes, the same message,

@@ -13,9 +13,8 @@ const WatchLimitConnection = "connection"
 const maxRowChanges = 2 * MaxLimit
 
 var (
-	watchLayout      = layoutOf[Watch]()
-	unwatchLayout    = layoutOf[Unwatch]()
-	watchEventLayout = layoutOfReply[WatchEvent]()
+	watchLayout   = layoutOf[Watch]()
+	unwatchLayout = layoutOf[Unwatch]()
 )
 
 // Watch subscribes to the result of a screen or ranking at the newest moment. Its responses are
@@ -122,12 +121,6 @@ type RowChange struct {
 	From    int    `wire:"from"` // position in the old page, from 0; 0 if it has entered
 	To      int    `wire:"to"`   // position in the new page, from 0; 0 if it has left
 }
-
-// AppendTo appends the message.
-func (w *WatchEvent) AppendTo(dst []byte) []byte { return watchEventLayout.appendTo(dst, w) }
-
-// Decode reads the message, which owns what it holds.
-func (w *WatchEvent) Decode(payload []byte) error { return watchEventLayout.decodeMessage(payload, w) }
 
 // RankingPage returns the result of a Snapshot or SelectSnapshot as the page of a watch. Its counts
 // are 0, and report metadata, if the result has any, follows the values as five more columns. The

@@ -3,6 +3,8 @@ package protocol
 import (
 	"math"
 	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/reorder"
 )
 
 // DiffPages returns the event that turns one page of a watch into the next: a WatchHeartbeat if
@@ -15,24 +17,16 @@ func DiffPages(old, next *ScreenResult) *WatchEvent {
 	if samePage(old, next) {
 		return &WatchEvent{Applied: next.Applied}
 	}
-	from, left := matchRows(old, next)
-	changed := make([]bool, len(from))
-	for to, f := range from {
-		changed[to] = f >= 0 && !sameRow(old, f, next, to)
-	}
-	stays := stableRows(from, changed, len(old.Rows))
-
 	e := &WatchEvent{Applied: next.Applied, Kind: WatchChange, Data: *emptyPage(next, 0)}
-	for _, f := range left {
-		e.Changes = append(e.Changes, RowChange{Left: true, Subject: old.Rows[f].Subject, From: f})
-	}
-	for to, f := range from {
-		if stays[to] && !changed[to] {
+	for _, c := range new(reorder.Differ).Changes(matchRows(old, next), len(old.Rows)) {
+		if c.To < 0 {
+			e.Changes = append(e.Changes, RowChange{Left: true, Subject: old.Rows[c.From].Subject, From: c.From})
 			continue
 		}
-		c := RowChange{Entered: f < 0, Moved: f >= 0 && !stays[to], Changed: changed[to], Subject: next.Rows[to].Subject, From: max(f, 0), To: to}
-		if e.Changes = append(e.Changes, c); c.Entered || c.Changed {
-			e.Data.appendRow(next, to)
+		e.Changes = append(e.Changes, RowChange{Entered: c.From < 0, Moved: c.Moved, Changed: c.Changed, Subject: next.Rows[c.To].Subject,
+			From: max(c.From, 0), To: c.To})
+		if c.Sent() {
+			e.Data.appendRow(next, c.To)
 		}
 	}
 	if len(e.Data.Rows) == 0 {
@@ -41,64 +35,18 @@ func DiffPages(old, next *ScreenResult) *WatchEvent {
 	return e
 }
 
-// matchRows returns the old position of each row of next, or -1, and the positions of the old rows
-// that have left.
-func matchRows(old, next *ScreenResult) (from, left []int) {
-	positions := make(map[string]int, len(old.Rows))
+// matchRows returns the old position of each row of next, and whether the row has changed.
+func matchRows(old, next *ScreenResult) []reorder.Change {
+	positions := make(map[string]int, len(old.Rows)) // plus 1
 	for i := range old.Rows {
-		positions[old.Rows[i].Subject] = i
+		positions[old.Rows[i].Subject] = i + 1
 	}
-	from = make([]int, len(next.Rows))
-	kept := make([]bool, len(old.Rows))
-	for to := range next.Rows {
-		from[to] = -1
-		if f, ok := positions[next.Rows[to].Subject]; ok && !kept[f] {
-			from[to], kept[f] = f, true
-		}
+	rows := make([]reorder.Change, len(next.Rows))
+	for to := range rows {
+		from := positions[next.Rows[to].Subject] - 1
+		rows[to] = reorder.Change{From: from, Changed: from >= 0 && !sameRow(old, from, next, to)}
 	}
-	for f := range kept {
-		if !kept[f] {
-			left = append(left, f)
-		}
-	}
-	return from, left
-}
-
-// stableRows chooses the rows that keep their relative order; all others count as moved. They are
-// the heaviest increasing subsequence of the old positions. An unchanged row outweighs all changed
-// ones, so when two rows swap, the one whose value changed is the one that moved.
-func stableRows(from []int, changed []bool, oldRows int) []bool {
-	type chain struct{ weight, last int } // last is its final row plus 1; 0 = it is empty
-	tree := make([]chain, oldRows+1)      // a Fenwick tree of the heaviest chain by old position
-	heaviest := func(below int) (best chain) {
-		for i := below; i > 0; i -= i & -i {
-			if tree[i].weight > best.weight {
-				best = tree[i]
-			}
-		}
-		return best
-	}
-	previous := make([]int, len(from))
-	for to, f := range from {
-		if f < 0 {
-			continue
-		}
-		before := heaviest(f)
-		c := chain{before.weight + 1, to + 1}
-		if previous[to] = before.last; !changed[to] {
-			c.weight += len(from)
-		}
-		for i := f + 1; i <= oldRows; i += i & -i {
-			if c.weight > tree[i].weight {
-				tree[i] = c
-			}
-		}
-	}
-	stays := make([]bool, len(from))
-	for last := heaviest(oldRows).last; last > 0; last = previous[last-1] {
-		stays[last-1] = true
-	}
-	return stays
+	return rows
 }
 
 // Apply returns the page that follows old, which is nil before the first event. It changes neither
@@ -250,14 +198,14 @@ func samePage(a, b *ScreenResult) bool {
 func sameRow(a *ScreenResult, i int, b *ScreenResult, j int) bool {
 	same := a.Rows[i] == b.Rows[j]
 	for c := 0; same && c < len(a.Columns); c++ {
-		same = a.Columns[c].Same(i, &b.Columns[c], j)
+		same = a.Columns[c].same(i, &b.Columns[c], j)
 	}
 	return same
 }
 
-// Same reports whether value i equals value j of a column of the same type. Missing values are
+// same reports whether value i equals value j of a column of the same type. Missing values are
 // equal.
-func (s *ScreenValues) Same(i int, other *ScreenValues, j int) bool {
+func (s *ScreenValues) same(i int, other *ScreenValues, j int) bool {
 	switch s.Type {
 	case ValueText:
 		return s.Texts[i] == other.Texts[j]

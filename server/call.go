@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/impact"
 	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
@@ -20,6 +21,7 @@ type nodeEngine interface {
 	Engine
 	operation.Caller
 	Feeds() *protocol.FeedList
+	Tracker() impact.Tracker
 	Backlog() (table string, left bool)
 
 	// Of long writes.

@@ -11,7 +11,7 @@ func newWatches(n *Node) *watch.Hub {
 	o := n.o.wire()
 	hub, interval := o.WatchOptions()
 	return watch.NewHub(watch.NewEvaluator(n, watch.EvaluatorOptions{
-		Interval: interval, Refresh: hub.Heartbeat, Workers: n.workers.Cold, Parallel: n.o.Workers,
+		Tracker: n.engine.Tracker(), Interval: interval, Workers: n.workers.Cold, Parallel: n.o.Workers,
 	}), hub)
 }
 

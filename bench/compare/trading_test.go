@@ -50,7 +50,7 @@ data: {"watch":"1","applied_index":7,"data":[{"subject":{"subject":"a"},"data":{
 
 event: change
 id: 8
-data: {"watch":"1","applied_index":8,"changes":[{"subject":"b","from":1,"to":0,"data":{"x":3}}]}
+data: {"watch":"1","applied_index":8,"changes":[{"from":1,"to":0,"values":[3]}]}
 
 `
 	c, some := &crowd{}, []follower{{}, {watchlist: watchlist{columns: []string{"x"}}, decoded: true}}

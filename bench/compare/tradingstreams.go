@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"maps"
 	"net"
 	"net/url"
 	"slices"
@@ -160,7 +159,8 @@ func (f *follower) applyJSON(data []byte) error {
 		Changes []struct {
 			From, To uint
 			Row      *jsonRow
-			Data     map[string]json.Number
+			Columns  []int
+			Values   []json.Number
 		}
 	}
 	if err := json.Unmarshal(data, &e); err != nil {
@@ -185,7 +185,15 @@ func (f *follower) applyJSON(data []byte) error {
 			return fmt.Errorf("%w: a row moves from %d to %d", errEvent, c.From, c.To)
 		}
 		row := cmp.Or(c.Row, &old[c.From])
-		maps.Copy(row.Data, c.Data)
+		for i, v := range c.Values {
+			if i < len(c.Columns) {
+				i = c.Columns[i]
+			}
+			if i < 0 || i >= len(f.columns) {
+				return fmt.Errorf("%w: a value of column %d", errEvent, i)
+			}
+			row.Data[f.columns[i]] = v
+		}
 		f.rows = slices.Insert(f.rows, int(c.To), *row)
 	}
 	return nil

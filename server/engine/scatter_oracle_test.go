@@ -300,16 +300,18 @@ func drawFrom[T any](t *rapid.T, label string, from map[string]T) T {
 	return from[rapid.SampledFrom(slices.Sorted(maps.Keys(from))).Draw(t, label)]
 }
 
-// One fixed history of each kind, on the layouts in turn.
-func TestShardsAnswerAsTheOracle(t *testing.T) {
+func TestShardsAnswerAsTheOracle(t *testing.T) { runFixed(t, shardHistories) }
+
+// runFixed runs one fixed history of each kind, on the layouts in turn.
+func runFixed(t *testing.T, histories map[string]func(*rapid.T, layout)) {
 	names := slices.Sorted(maps.Keys(layouts))
-	for i, kind := range slices.Sorted(maps.Keys(shardHistories)) {
+	for i, kind := range slices.Sorted(maps.Keys(histories)) {
 		t.Run(kind, func(t *testing.T) {
 			random, input := rand.New(rand.NewPCG(1, uint64(i))), make([]byte, 1<<20)
 			for j := range input {
 				input[j] = byte(random.Uint32())
 			}
-			rapid.MakeFuzz(func(t *rapid.T) { shardHistories[kind](t, layouts[names[i%len(names)]]) })(t, input)
+			rapid.MakeFuzz(func(t *rapid.T) { histories[kind](t, layouts[names[i%len(names)]]) })(t, input)
 		})
 	}
 }

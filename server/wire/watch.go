@@ -124,7 +124,7 @@ func (l *Listener) open(ctx context.Context, s *sender, st *stream, o *opening) 
 		}
 	}()
 	w, first, err := l.o.Watches.Open(ctx, watch.Request{Watch: &o.watch, Flags: o.h.Flags, MinIndex: o.h.MinIndex,
-		Notify: func() { s.mark(st) }})
+		Mark: func() { s.mark(st) }, Notify: s.wake})
 	if cause := s.endOf(st); cause != nil {
 		err = cause
 	}
@@ -154,15 +154,15 @@ func leaveInOrder(c *Conn, t *netloop.Token, frames []byte, hangup bool) {
 
 // appendEvent appends the frame of an event, or returns the limit that leaves no room for it.
 func (l *Listener) appendEvent(out []byte, id uint64, u watch.Update) ([]byte, error) {
-	p := Passed{Header: protocol.ReplyHeader{ID: id, Applied: u.Index}, Payload: u.Encoded(watch.Native, (*protocol.WatchEvent).AppendTo)}
-	size := len(p.Payload) + headerMost
+	with := u.AppendNative(protocol.BeginReply(out, &protocol.ReplyHeader{ID: id, Applied: u.Index}))
+	size := len(with) - len(out)
 	if size > l.limits.MaxReply {
 		return out, tooLarge(size, l.limits.MaxReply)
 	}
-	if err := l.Crowded(len(out) + size); err != nil {
+	if err := l.Crowded(len(with)); err != nil {
 		return out, overloaded(err)
 	}
-	return p.appendTo(out), nil
+	return protocol.FinishFrame(with, len(out)), nil
 }
 
 // appendEnd appends the last frame of a watch, whose last event had the index.

@@ -13,8 +13,10 @@ import (
 
 const (
 	// maxUnsent is the unsent output of a connection, in bytes, from which its events wait. They
-	// coalesce meanwhile, so this and one event bound the queue of a client that does not read.
+	// coalesce meanwhile, so this and one write bound the queue of a client that does not read.
 	maxUnsent = 32 << 10
+	// maxWrite is the size from which events wait for the next write.
+	maxWrite = 256 << 10
 	// The pause between two checks of such a connection doubles within these bounds.
 	minBackoff, maxBackoff = time.Millisecond, 100 * time.Millisecond
 	// stuckAfter is how long a drain waits for a watcher that reads nothing.
@@ -99,6 +101,7 @@ func (s *sender) start(st *stream, w *watch.Watcher, index uint64) {
 	}
 	s.mu.Unlock()
 	s.mark(st)
+	s.wake()
 }
 
 // mark notes that a stream may have an event.
@@ -107,7 +110,6 @@ func (s *sender) mark(st *stream) {
 	defer s.mu.Unlock()
 	if st.watcher != nil && !st.due {
 		st.due, s.due = true, append(s.due, st)
-		s.wake()
 	}
 }
 
@@ -180,13 +182,14 @@ func (s *sender) run() {
 		if closed == nil {
 			s.endAll(context.Canceled)
 		}
+		if s.c.Unsent() < maxUnsent {
+			backoff = minBackoff
+		}
 		waits, empty := s.send()
 		switch {
 		case empty && s.retire():
 			return
-		case !waits:
-			backoff = minBackoff
-		case retry == nil:
+		case waits && retry == nil:
 			retry = time.After(backoff)
 		}
 	}
@@ -217,8 +220,10 @@ func (s *sender) send() (waits, empty bool) {
 	if hangup {
 		s.endAll(auth.ErrRevoked)
 	}
-	var out []byte
-	for len(out)+s.c.Unsent() < maxUnsent {
+	buffer := writeBuffers.Get().(*[]byte)
+	defer writeBuffers.Put(buffer)
+	out := (*buffer)[:0]
+	for room := s.writeSize(); len(out) < room; {
 		st := s.nextDue()
 		if st == nil {
 			break
@@ -245,9 +250,25 @@ func (s *sender) send() (waits, empty bool) {
 	if len(out) > 0 {
 		leaveInOrder(s.c, new(netloop.Token), out, hangup)
 	}
+	if cap(out) <= 2*maxWrite {
+		*buffer = out
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.due) > 0, len(s.streams) == 0
+}
+
+// writeBuffers has the *[]byte in which senders assemble a write.
+var writeBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// writeSize returns the size up to which events are added to the next write. A large write is only
+// for a client that keeps up, and while memory is ample.
+func (s *sender) writeSize() int {
+	const ample = 16 * maxWrite
+	if unsent := s.c.Unsent(); unsent > 0 || s.l.limits.MaxQueuedBytes < ample || s.l.Crowded(ample) != nil {
+		return maxUnsent - unsent
+	}
+	return maxWrite
 }
 
 // nextDue removes and returns the oldest stream that may have an event, or nil.

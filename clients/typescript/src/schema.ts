@@ -1219,16 +1219,15 @@ export interface components {
         ReturnsRow: {
             [key: string]: number | string | null;
         };
-        /** @description Without from the row has entered, and without to it has left. data has only the values that changed */
+        /** @description Without from the row has entered, and without to it has left */
         RowChange: {
-            /** @description Each column under its name; null = missing or unknown */
-            data?: {
-                [key: string]: (number | string | boolean | null) | string[];
-            };
+            /** @description The positions of values among the columns of the page; absent = all */
+            columns?: number[];
             from?: number;
             row?: components["schemas"]["ScreenRow"];
-            subject: string;
             to?: number;
+            /** @description The values that changed; null = missing or unknown */
+            values?: ((number | string | boolean | null) | string[])[];
         };
         RowsRequest: {
             /** @description Replace stored reports whole. Otherwise their other values stay, and all rows must name the same indicators */

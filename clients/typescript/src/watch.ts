@@ -15,11 +15,18 @@ export interface WatchOptions {
   onRetry?: (error: KamaitachiError) => void
 }
 
+/** What happened to a row. Without `from` it has entered, and without `to` it has left. */
+export interface RowChange extends Omit<Schemas["RowChange"], "columns" | "values"> {
+  subject: string
+  /** The values that changed, unless `row` has all. */
+  data?: Row["data"]
+}
+
 /** The current page of a watch. A row that has not changed is the same object as before, and must not be modified. */
 export interface LivePage<ID extends string = string> extends Omit<Schemas["PageEvent"], "watch"> {
   watch: ID
   /** What led to this page; absent if it was sent whole. */
-  changes?: Schemas["RowChange"][]
+  changes?: RowChange[]
   error?: undefined
 }
 
@@ -31,8 +38,15 @@ export interface WatchFailure<ID extends string = string> {
 
 type Open = (options: { body: object; headers: Record<string, string>; signal: AbortSignal }) => Promise<Response>
 
+/** Gives a change the names for which it has only positions. */
+function named(old: LivePage, { columns, values, ...change }: Schemas["RowChange"]): RowChange {
+  const subject = (change.row ?? old.data[change.from!]).subject.subject
+  if (!values) return { ...change, subject }
+  return { ...change, subject, data: Object.fromEntries(values.map((value, i) => [old.columns[columns?.[i] ?? i], value])) }
+}
+
 /** Applies changes. The rows that none of them names keep their order, and fill the gaps. */
-function applied(old: Row[], changes: Schemas["RowChange"][]): Row[] {
+function applied(old: Row[], changes: RowChange[]): Row[] {
   const taken = new Set(changes.map(c => c.from)), placed = new Map<number, Row>()
   for (const { from, to, row, data } of changes) {
     const base = row ?? old[from!]
@@ -78,7 +92,8 @@ export async function* follow<ID extends string>(
           if (!watches.length) return
         } else if (event === "page" || event === "change") {
           const old = pages.get(message.watch)!
-          const page: LivePage<ID> = event === "page" ? message : { ...old, ...message, data: applied(old.data, message.changes) }
+          const changes = message.changes?.map((change: Schemas["RowChange"]) => named(old, change))
+          const page: LivePage<ID> = event === "page" ? message : { ...old, ...message, changes, data: applied(old.data, changes) }
           pages.set(page.watch, page)
           patience = 3 * page.heartbeat_ms
           failures = 0

@@ -20,13 +20,17 @@ func AppendScreen(dst []byte, r *protocol.ScreenResult, grouped bool) []byte {
 }
 
 func appendScreenRow(dst []byte, r *protocol.ScreenResult, i int, grouped bool) []byte {
-	row := &r.Rows[i]
+	return append(appendScreenValues(beginScreenRow(dst, &r.Rows[i], grouped), r.Columns, i), '}')
+}
+
+// beginScreenRow appends a row up to the object of its values.
+func beginScreenRow(dst []byte, row *protocol.ScreenRow, grouped bool) []byte {
 	dst = appendSubject(append(dst, `{"subject":`...), &protocol.Subject{Key: row.Subject, Name: row.Name, Status: row.Status,
 		ListingDate: row.ListingDate, Category: row.Category})
 	if grouped {
 		dst = AppendField(dst, `,"group":`, row.Group)
 	}
-	return append(appendScreenValues(append(dst, `,"data":`...), r.Columns, i), '}')
+	return append(dst, `,"data":`...)
 }
 
 // AppendExplanation appends an explanation, without the braces around it. grouped shows the group

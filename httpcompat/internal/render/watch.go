@@ -1,86 +1,92 @@
 package render
 
 import (
-	"bytes"
+	"strconv"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/reorder"
+	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // AppendWatchEvent appends the fields of an event of a watch that follow its index, each after a
 // comma. Rows have the form of those of a screen.
-func AppendWatchEvent(e *protocol.WatchEvent, dst []byte) []byte {
-	if e.Kind == protocol.WatchHeartbeat {
+func AppendWatchEvent(d *watch.Diff, dst []byte) []byte {
+	if d.Kind == protocol.WatchHeartbeat {
 		return dst
 	}
-	r := &e.Data
-	dst = appendCounts(dst, r)
-	row := 0
-	appendRow := func(dst []byte, s *protocol.ScreenRow) []byte {
-		row++
-		return appendScreenRow(dst, r, row-1, s.Group != "")
-	}
-	if e.Kind == protocol.WatchPage {
-		dst = appendArray(append(dst, `,"columns":`...), r.Columns, func(dst []byte, c *protocol.ScreenValues) []byte {
+	if dst = appendCounts(dst, d.Counts); d.Kind == protocol.WatchPage {
+		dst = appendArray(append(dst, `,"columns":`...), d.Columns, func(dst []byte, c *protocol.ScreenValues) []byte {
 			return AppendText(dst, c.Name)
 		})
-		return appendArray(append(dst, `,"data":`...), r.Rows, appendRow)
+		return appendArray(append(dst, `,"data":`...), d.Rows, func(dst []byte, r **watch.Row) []byte { return appendWatchRow(dst, d, *r) })
 	}
-	return appendArray(append(dst, `,"changes":`...), e.Changes, func(dst []byte, c *protocol.RowChange) []byte {
-		dst = appendRowChange(dst, c)
-		if c.Entered || c.Changed {
-			dst = appendRow(append(dst, `,"row":`...), &r.Rows[row])
+	return appendArray(append(dst, `,"changes":`...), d.Changes, func(dst []byte, c *reorder.Change) []byte {
+		dst = AppendField(dst, `{"subject":`, d.Row(*c).Subject().Subject)
+		for _, flag := range [...]struct {
+			set  bool
+			text string
+		}{{c.From < 0, `,"entered":true`}, {c.To < 0, `,"left":true`}, {c.Moved, `,"moved":true`}, {c.Changed, `,"changed":true`}} {
+			if flag.set {
+				dst = append(dst, flag.text...)
+			}
+		}
+		if dst = appendPositions(append(dst, ','), c); c.Sent() {
+			dst = appendWatchRow(append(dst, `,"row":`...), d, d.Row(*c))
 		}
 		return append(dst, '}')
 	})
 }
 
-// appendRowChange appends a change without its row and its closing brace.
-func appendRowChange(dst []byte, c *protocol.RowChange) []byte {
-	dst = AppendField(dst, `{"subject":`, c.Subject)
-	for _, flag := range [...]struct {
-		set  bool
-		text string
-	}{{c.Entered, `,"entered":true`}, {c.Left, `,"left":true`}, {c.Moved, `,"moved":true`}, {c.Changed, `,"changed":true`}} {
-		if flag.set {
-			dst = append(dst, flag.text...)
+// AppendWatchDelta is AppendWatchEvent for a change, with only the values that differ from the old
+// page. A row is whole if it has entered, or its attributes have changed.
+func AppendWatchDelta(d *watch.Diff, dst []byte) []byte {
+	changed := make([]int, 0, len(d.Columns))
+	return appendArray(append(appendCounts(dst, d.Counts), `,"changes":`...), d.Changes, func(dst []byte, c *reorder.Change) []byte {
+		if dst = appendPositions(append(dst, '{'), c); !c.Sent() {
+			return append(dst, '}')
 		}
-	}
-	return appendPositions(dst, c)
+		row := d.Rows[c.To]
+		if c.From < 0 || !row.SameSubject(d.Old[c.From]) {
+			return append(appendWatchRow(append(dst, `,"row":`...), d, row), '}')
+		}
+		changed = changed[:0]
+		for k := range d.Columns {
+			if !row.SameValue(d.Old[c.From], k) {
+				changed = append(changed, k)
+			}
+		}
+		if len(changed) < len(d.Columns) {
+			dst = appendArray(append(dst, `,"columns":`...), changed, func(dst []byte, k *int) []byte { return strconv.AppendInt(dst, int64(*k), 10) })
+		}
+		values := row.JSON(appendScreenValue)
+		return append(appendArray(append(dst, `,"values":`...), changed, func(dst []byte, k *int) []byte { return append(dst, values.At(*k)...) }), '}')
+	})
 }
 
-func appendPositions(dst []byte, c *protocol.RowChange) []byte {
-	if !c.Entered {
-		dst = AppendInteger(dst, `,"from":`, int64(c.From))
+func appendWatchRow(dst []byte, d *watch.Diff, row *watch.Row) []byte {
+	dst = append(beginScreenRow(dst, row.Subject(), row.Subject().Group != ""), '{')
+	values := row.JSON(appendScreenValue)
+	for k := range d.Columns {
+		if k > 0 {
+			dst = append(dst, ',')
+		}
+		dst = append(append(AppendText(dst, d.Columns[k].Name), ':'), values.At(k)...)
 	}
-	if !c.Left {
+	return append(dst, "}}"...)
+}
+
+func appendPositions(dst []byte, c *reorder.Change) []byte {
+	if c.From < 0 {
+		return AppendInteger(dst, `"to":`, int64(c.To))
+	}
+	if dst = AppendInteger(dst, `"from":`, int64(c.From)); c.To >= 0 {
 		dst = AppendInteger(dst, `,"to":`, int64(c.To))
 	}
 	return dst
 }
 
-func appendCounts(dst []byte, r *protocol.ScreenResult) []byte {
-	dst = AppendInteger(dst, `,"total":`, int64(r.Total))
-	dst = AppendInteger(dst, `,"kept":`, int64(r.Kept))
-	return AppendInteger(dst, `,"universe":`, int64(r.Universe))
-}
-
-// AppendWatchDelta is AppendWatchEvent for a change, with only the values that differ from the old
-// page. A row is whole if it has entered, or its attributes have changed.
-func AppendWatchDelta(e *protocol.WatchEvent, old *protocol.ScreenResult, dst []byte) []byte {
-	r, row := &e.Data, -1
-	return appendArray(append(appendCounts(dst, r), `,"changes":`...), e.Changes, func(dst []byte, c *protocol.RowChange) []byte {
-		if dst = appendPositions(AppendField(dst, `{"subject":`, c.Subject), c); !c.Entered && !c.Changed {
-			return append(dst, '}')
-		}
-		if row++; c.Entered || r.Rows[row] != old.Rows[c.From] {
-			return append(appendScreenRow(append(dst, `,"row":`...), r, row, r.Rows[row].Group != ""), '}')
-		}
-		dst = append(dst, `,"data":{`...)
-		for i := range r.Columns {
-			if column := &r.Columns[i]; !column.Same(row, &old.Columns[i], c.From) {
-				dst = append(appendScreenValue(append(AppendText(dst, column.Name), ':'), column, row), ',')
-			}
-		}
-		return append(bytes.TrimSuffix(dst, []byte(",")), "}}"...)
-	})
+func appendCounts(dst []byte, c watch.Counts) []byte {
+	dst = AppendInteger(dst, `,"total":`, int64(c.Total))
+	dst = AppendInteger(dst, `,"kept":`, int64(c.Kept))
+	return AppendInteger(dst, `,"universe":`, int64(c.Universe))
 }

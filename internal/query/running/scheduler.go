@@ -65,6 +65,10 @@ func (s *Scheduler) admit(q *Query) bool {
 // maxWaiting bounds the short queries that have left their workers. Each holds a thread.
 const maxWaiting = 512
 
+// Vacated reports whether another worker has taken the place of the query's. The job on that one
+// must then end with the query.
+func (q *Query) Vacated() bool { return q.vacated }
+
 // Vacate frees the query's worker before it waits for a node that may be down.
 func (q *Query) Vacate() {
 	if q.bound() && q.scheduler.vacated.Load() < int64(q.scheduler.o.MaxLong+maxWaiting) {

@@ -1,57 +1,173 @@
 package watch
 
 import (
-	"sync"
-	"time"
+	"context"
+	"math/bits"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/impact"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// batcher makes evaluations that overlap publish at the same moment. The events of a connection
-// then share one write and one read, which cost more than the events themselves.
-type batcher struct {
-	maxAge time.Duration // of a batch; it bounds the delay that a slow query causes the others
+// A batch is some feeds whose queries differ only in their list. One query ranks the union of the
+// lists. Each feed then takes its subjects from that result, in their order there, so a value is
+// computed, compared and stored once however many lists have it.
 
-	mu   sync.Mutex
-	open *batch // nil = no evaluation is running, or its batch was released
+// maxBatch bounds the feeds of a batch, and thus the time for which it occupies a worker.
+const maxBatch = 8192
+
+type batchKey struct {
+	plan   *plan
+	params protocol.Params
 }
 
+// batchKey returns what the feeds of a batch have in common, if this one may join any. Only one
+// whose own query has succeeded may; the mutex of the Evaluator is held.
+func (f *followed) batchKey() (key batchKey, ok bool) {
+	if scope := f.state.scope; !f.valid || len(f.subjects) == 0 || scope == nil || !scope.Separable {
+		return key, false
+	}
+	if q, isScreen := f.query.(*protocol.Screen); isScreen {
+		key.params = q.Params
+	}
+	key.plan = f.plan
+	return key, true
+}
+
+// batch is the ranked union of some lists.
 type batch struct {
-	running  int // guarded by batcher.mu
-	timer    *time.Timer
-	released chan struct{}
+	offset, limit int
+	counted       bool // a screen has counts, and a ranking none
+	filtered      bool // the last column of the query is the condition
+
+	all       *page
+	positions []int32 // in all, by the id of a subject; or one of the following
 }
 
-// join adds an evaluation that begins to the open batch.
-func (b *batcher) join() *batch {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.open == nil {
-		fresh := &batch{released: make(chan struct{})}
-		fresh.timer = time.AfterFunc(b.maxAge, func() {
-			b.mu.Lock()
-			defer b.mu.Unlock()
-			b.release(fresh)
-		})
-		b.open = fresh
+const (
+	absent   = -1 // it is not in the universe
+	rejected = -2 // by the condition
+)
+
+// conditionColumn is the column of a screen's condition. Subjects that fail it stay in the result
+// of the union, because they count towards the universe of their lists.
+const conditionColumn = "condition_of_the_watch"
+
+func (r *runner) evaluateBatch(ctx context.Context, feeds []*followed, scope *impact.Scope) error {
+	if !scope.Separable {
+		return errReplan
 	}
-	b.open.running++
-	return b.open
+	var b batch
+	union := b.unite(feeds)
+	if len(union) == 0 { // all have ended
+		return nil
+	}
+	if len(union) > protocol.MaxLimit {
+		return protocol.ErrTooLarge
+	}
+	result, err := r.query(ctx, b.widen(scope.Query, union))
+	if err != nil {
+		return err
+	}
+	if !scope.Valid() {
+		return errReplan
+	}
+	b.locate(feeds[0].plan, result)
+	for _, f := range feeds {
+		r.publish(f, b.pageOf(f.subjects), result.Applied)
+	}
+	return nil
 }
 
-// finish ends an evaluation, and waits for the others of its batch.
-func (b *batcher) finish(of *batch) {
-	b.mu.Lock()
-	if of.running--; of.running == 0 {
-		b.release(of)
+// unite returns the subjects of all lists, and marks them as absent.
+func (b *batch) unite(feeds []*followed) (union []string) {
+	p := feeds[0].plan
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	b.positions = make([]int32, len(p.members))
+	for _, f := range feeds {
+		for _, id := range f.subjects {
+			b.positions[id] = absent
+		}
 	}
-	b.mu.Unlock()
-	<-of.released
+	for id, position := range b.positions {
+		if position == absent && p.members[id].lists > 0 {
+			union = append(union, p.members[id].key)
+		}
+	}
+	return union
 }
 
-// release lets a batch publish; b.mu is held.
-func (b *batcher) release(of *batch) {
-	if b.open == of {
-		b.open = nil
-		of.timer.Stop()
-		close(of.released)
+// widen returns a query for all rows of another list, and notes the page of the original.
+func (b *batch) widen(query protocol.Message, union []string) protocol.Message {
+	unpage := func(offset, limit *int) {
+		b.offset, b.limit = max(*offset, 0), protocol.PageLimit(*limit, protocol.DefaultLimit, protocol.MaxLimit)
+		*offset, *limit = 0, len(union)
 	}
+	if ranking, ok := query.(*protocol.Snapshot); ok {
+		q := *ranking
+		q.Subjects = union
+		unpage(&q.Offset, &q.Limit)
+		return &q
+	}
+	q := *query.(*protocol.Screen)
+	q.Subjects = union
+	unpage(&q.Offset, &q.Limit)
+	if b.counted, b.filtered = true, q.Where != ""; b.filtered {
+		q.Where, q.Columns = "", append(slices.Clip(q.Columns), protocol.ScreenColumn{As: conditionColumn, Of: q.Where})
+	}
+	return &q
+}
+
+// locate takes the result of the union.
+func (b *batch) locate(p *plan, result *protocol.ScreenResult) {
+	var passed []float64
+	if last := len(result.Columns) - 1; b.filtered {
+		passed, result.Columns = result.Columns[last].Numbers, result.Columns[:last]
+	}
+	ids := make([]int32, len(result.Rows))
+	b.all = p.pageOf(result, nil, ids)
+	for i, id := range ids {
+		switch {
+		case id < 0 || int(id) >= len(b.positions): // all feeds of the batch that had it have ended
+		case b.filtered && passed[i] != 1:
+			b.positions[id] = rejected
+		default:
+			b.positions[id] = int32(i)
+		}
+	}
+}
+
+// pageOf returns the page of a list. It sorts the positions with a bit set of two levels, which
+// needs no comparisons.
+func (b *batch) pageOf(subjects []int32) *page {
+	const wordCount = protocol.MaxLimit/64 + 1
+	var words [wordCount]uint64
+	var used [wordCount/64 + 1]uint64
+	total, failed := 0, 0
+	for _, id := range subjects {
+		if at := b.positions[id]; at >= 0 {
+			words[at>>6] |= 1 << (at & 63)
+			used[at>>12] |= 1 << (at >> 6 & 63)
+			total++
+		} else if at == rejected {
+			failed++
+		}
+	}
+	rows, row := make([]*Row, min(max(total-b.offset, 0), b.limit)), -b.offset
+	for high, left := range used {
+		for ; left != 0; left &= left - 1 {
+			w := high<<6 | bits.TrailingZeros64(left)
+			for word := words[w]; word != 0; word, row = word&(word-1), row+1 {
+				if row >= 0 && row < len(rows) {
+					rows[row] = b.all.rows[w<<6|bits.TrailingZeros64(word)]
+				}
+			}
+		}
+	}
+	p := &page{layout: b.all.layout, rows: rows}
+	if b.counted {
+		p.Counts = Counts{Total: total, Kept: total, Universe: total + failed}
+	}
+	return p
 }

@@ -3,14 +3,18 @@
 //
 //	Source --Publish--> Feed --signal--> Watcher --Next--> native connection, or Server-Sent Events
 //
-// A Hub has one Feed, with one goroutine, for each distinct query. Its Source supplies the pages: a
-// node evaluates the query (Evaluator), and a gateway watches it on a node. The feed computes the
-// difference from the previous page once, and each encoding of that event once.
+// A Hub has one Feed for each distinct query, and no goroutine for it. Its Source supplies the
+// pages: a node evaluates the query (Evaluator), and a gateway watches it on a node.
+//
+// Feeds whose queries differ only in their list of subjects or their parameters have one plan. A
+// page is a list of immutable rows, which the feeds of a plan share along with their JSON.
 //
 // Nothing is queued. A Watcher remembers only the page that its client has, and its front calls
-// Next when the client can take an event. A watcher that is one page behind gets the shared event;
-// one that is further behind gets a single event with the whole difference.
+// Next when the client can take an event. That is the difference from the current page, however
+// many lie between them.
 //
 // The hub does not check permissions. A result does not depend on the user, so each front checks a
 // request before it calls Open, and ends the watch when its user is revoked.
+//
+// Locks are taken in this order: hub, source, plan, feed.
 package watch

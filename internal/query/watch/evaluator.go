@@ -2,13 +2,12 @@ package watch
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
-	"github.com/kamaitachi/kamaitachi/internal/query/running"
+	"github.com/kamaitachi/kamaitachi/internal/query/impact"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -25,27 +24,54 @@ type Data interface {
 
 // EvaluatorOptions of an Evaluator. All fields must be set.
 type EvaluatorOptions struct {
+	Tracker  impact.Tracker
 	Interval time.Duration   // a query is evaluated at most once in each
-	Refresh  time.Duration   // the longest time between two evaluations of a query
 	Workers  *admission.Pool // runs the evaluations
-	Parallel int             // the maximum number of evaluations that are queued there or running
+	Parallel int             // the maximum number of those workers that it occupies
 }
 
-// Evaluator is the Source of a node. It runs a query again after any write, so it needs to know
-// nothing of what the query depends on. It also runs it periodically, which finds the changes that
-// have no index of their own: a new day, and data that was replaced by another node's.
+// Evaluator is the Source of a node. A feed becomes stale when a write touches what it reads. Once
+// per interval the stale feeds are queued as jobs, in the order in which they became so; under
+// overload all of them therefore skip states alike.
+//
+// A feed stops being stale before its query runs, so no write is missed. The page of one that is
+// neither stale nor in a job is thus the result at index.
 type Evaluator struct {
 	data  Data
 	o     EvaluatorOptions
-	slots chan struct{} // keeps many watches from filling the queue of the workers
+	epoch time.Time     // from which intervals count
+	woken chan struct{} // of capacity 1: there are due feeds, or no feeds at all
 
-	epoch   time.Time // all queries count their intervals from it, so that they run together
-	batches batcher
+	mu      sync.Mutex
+	plans   map[*plan]*planState
+	index   uint64      // up to which changes have been taken
+	due     []*followed // stale, and in no job
+	queues  [2][]*job   // of first pages, and of later ones; they take turns
+	turn    int
+	runners int
+	looping bool
 }
 
-// NewEvaluator returns the source that runs queries on d.
+type planState struct {
+	feeds int
+	scope *impact.Scope // nil = not known yet
+}
+
+// followed is a feed of an Evaluator, whose mutex guards it.
+type followed struct {
+	*Feed
+	e     *Evaluator
+	state *planState
+	stale bool
+	valid bool      // its own query has succeeded
+	job   *job      // that has it; nil = none
+	rests time.Time // before which it joins no job
+	asked bool      // to catch up, while it was in a job
+}
+
+// NewEvaluator returns the source that runs queries on d, for one hub.
 func NewEvaluator(d Data, o EvaluatorOptions) *Evaluator {
-	return &Evaluator{data: d, o: o, slots: make(chan struct{}, o.Parallel), epoch: time.Now(), batches: batcher{maxAge: o.Interval / 2}}
+	return &Evaluator{data: d, o: o, epoch: time.Now(), woken: make(chan struct{}, 1), plans: map[*plan]*planState{}}
 }
 
 // Await implements Source. The first page is at least as new as a plain read would be.
@@ -68,88 +94,135 @@ func (e *Evaluator) Await(ctx context.Context, flags protocol.Flags, minIndex ui
 	return c.Applied, err
 }
 
-// Follow implements Source.
-func (e *Evaluator) Follow(ctx context.Context, f *Feed) error {
-	for {
-		together := e.batches.join()
-		page, took, err := e.onWorker(ctx, f.Query())
-		busy := errors.Is(err, protocol.ErrOverloaded) // other long queries leave it no room yet
-		// An expensive query rests for as long as it ran, so that it cannot occupy a worker.
-		rested := time.Since(e.epoch) + took
-		next := e.epoch.Add(rested.Truncate(e.o.Interval) + e.o.Interval)
-		if e.batches.finish(together); err == nil {
-			err = f.Publish(page, page.Applied)
+// Follow implements Source. The first page comes from the feed's own query, which validates it.
+func (e *Evaluator) Follow(f *Feed) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.plans[f.plan] == nil {
+		e.plans[f.plan] = &planState{}
+	}
+	w := &followed{Feed: f, e: e, state: e.plans[f.plan], stale: true}
+	f.Followed(w)
+	w.state.feeds++
+	e.enqueue(firstPages, []*followed{w})
+	if !e.looping {
+		e.looping = true
+		f.hub.spawn(func() { e.loop(f.hub) })
+	}
+}
+
+// CatchUp implements Follower.
+func (f *followed) CatchUp(r *Round) {
+	f.e.mu.Lock()
+	defer f.e.mu.Unlock()
+	if f.ended.Load() {
+		return
+	}
+	if f.Behind() {
+		f.e.takeChanges()
+	}
+	if f.asked = f.job != nil; !f.asked && !f.stale {
+		f.Confirm(r, f.e.index)
+	}
+}
+
+// Stop implements Follower.
+func (f *followed) Stop() {
+	e := f.e
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if f.job != nil {
+		f.job.abandon()
+	}
+	if f.state.feeds--; f.state.feeds == 0 {
+		delete(e.plans, f.plan)
+		e.wake()
+	}
+}
+
+func (e *Evaluator) wake() {
+	select {
+	case e.woken <- struct{}{}:
+	default:
+	}
+}
+
+// loop runs while there are feeds.
+func (e *Evaluator) loop(h *Hub) {
+	clock := time.NewTicker(h.o.Heartbeat) // a new day needs no write
+	defer clock.Stop()
+	for h.ctx.Err() == nil {
+		select {
+		case <-e.o.Tracker.Changed():
+		case <-e.woken:
+		case <-clock.C:
+		case <-h.ctx.Done():
 		}
-		if err != nil && !busy {
-			return err
+		if !e.schedule() {
+			return
 		}
 		select {
-		case <-time.After(time.Until(next)):
-		case <-ctx.Done():
-			return ctx.Err()
+		case <-time.After(e.o.Interval - time.Since(e.epoch)%e.o.Interval):
+		case <-h.ctx.Done():
 		}
-		if busy {
+	}
+}
+
+// takeChanges marks the feeds that writes have touched; e.mu is held.
+func (e *Evaluator) takeChanges() {
+	if len(e.plans) == 0 {
+		return
+	}
+	c := e.o.Tracker.Take()
+	if e.index = c.Index; !c.Everything && c.Attributes.Empty() && len(c.Reports) == 0 {
+		return
+	}
+	for p, state := range e.plans {
+		p.touched(&c, state.scope, func(f *Feed) {
+			// A feed that has no follower yet is about to get its first page.
+			if w, ok := f.follower.(*followed); ok && !w.stale {
+				if w.stale = true; w.job == nil {
+					e.due = append(e.due, w)
+				}
+			}
+		})
+	}
+	if len(e.due) > 0 {
+		e.wake()
+	}
+}
+
+// schedule queues the feeds that are due, and reports whether there are any feeds left.
+func (e *Evaluator) schedule() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if len(e.plans) == 0 {
+		e.o.Tracker.Pause()
+		e.looping, e.due = false, nil
+		return false
+	}
+	e.takeChanges()
+	select {
+	case <-e.woken: // this call serves it
+	default:
+	}
+	due, now, open := e.due, time.Now(), map[batchKey]*job{}
+	e.due = nil
+	for _, f := range due {
+		if f.ended.Load() {
 			continue
 		}
-		quiet, cancel := context.WithTimeout(ctx, e.o.Refresh-e.o.Interval)
-		err = e.data.WaitApplied(quiet, page.Applied+1)
-		refresh := quiet.Err() != nil && ctx.Err() == nil
-		if cancel(); err != nil && !refresh {
-			return err
+		if f.rests.After(now) {
+			e.due = append(e.due, f)
+			e.wake()
+			continue
+		}
+		key, ok := f.batchKey()
+		if j := open[key]; ok && j != nil && len(j.feeds) < maxBatch {
+			j.feeds, f.job = append(j.feeds, f), j
+		} else {
+			open[key] = e.enqueue(laterPages, []*followed{f})
 		}
 	}
-}
-
-// onWorker evaluates a query on a worker. It waits for one instead of failing under overload.
-func (e *Evaluator) onWorker(ctx context.Context, query protocol.Message) (page *protocol.ScreenResult, took time.Duration, err error) {
-	select {
-	case e.slots <- struct{}{}:
-	case <-ctx.Done():
-		return nil, 0, ctx.Err()
-	}
-	free := sync.OnceFunc(func() { <-e.slots })
-	defer free()
-	e.o.Workers.Stay()
-	closed := e.o.Workers.Run(func() {
-		began := time.Now()
-		q := running.Begin(ctx, running.Origin{Worker: e.o.Workers, OnLong: free})
-		defer q.End()
-		page, err = e.evaluate(q, query)
-		took = time.Since(began)
-	})
-	if closed != nil {
-		return nil, 0, closed
-	}
-	return page, took, err
-}
-
-func (e *Evaluator) evaluate(ctx context.Context, query protocol.Message) (*protocol.ScreenResult, error) {
-	if q, ok := query.(*protocol.Screen); ok {
-		if err := e.checkSaved(ctx, q.Saved); err != nil {
-			return nil, err
-		}
-		page := &protocol.ScreenResult{}
-		return page, e.data.Screen(ctx, q, page)
-	}
-	var r protocol.Result
-	if err := e.data.Query(ctx, query.(protocol.Query), &r); err != nil {
-		return nil, err
-	}
-	return protocol.RankingPage(&r), nil
-}
-
-// checkSaved rejects a saved screen that is not about the newest data; name "" = there is none.
-func (e *Evaluator) checkSaved(ctx context.Context, name string) error {
-	if name == "" {
-		return nil
-	}
-	var c protocol.Catalog
-	if err := e.data.Catalog(ctx, &c); err != nil {
-		return err
-	}
-	_, saved, err := protocol.FindSaved(c.Tables, name)
-	if err == nil && (len(saved.Dates) > 0 || saved.Screen.At.Given || saved.Screen.KnownAt.Given) {
-		return protocol.Errorf(protocol.CodeBadRequest, "a watch follows the newest data, but saved screen %q has a date", name)
-	}
-	return nil // running it reports an unknown name, and suggests only those that the user may see
+	return true
 }

@@ -1,9 +1,10 @@
 package watch
 
 import (
-	"hash/fnv"
+	"math/bits"
 	"sync"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/reorder"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -19,91 +20,159 @@ const (
 	formats = iota
 )
 
-// Event is an event without its index, so that watchers at different indexes can share it.
+// Event leads from one page to another. It has no index, so that watchers at different indexes can
+// share it. The difference is computed when it is encoded.
 type Event struct {
-	message *protocol.WatchEvent
-	encoded [formats]struct {
-		once  sync.Once
-		bytes []byte
-	}
+	old, page *page // old is nil for a whole page, and both are for a heartbeat
+	heartbeat uint32
+	shared    *[formats]encoding // nil = it has one watcher
+}
+
+type encoding struct {
+	once  sync.Once
+	bytes []byte
 }
 
 // Heartbeat is the event that changes nothing.
-var Heartbeat = &Event{message: &protocol.WatchEvent{}}
+var Heartbeat = &Event{}
 
 // Kind returns the kind of the event.
-func (e *Event) Kind() protocol.WatchKind { return e.message.Kind }
+func (e *Event) Kind() protocol.WatchKind {
+	switch {
+	case e.page == nil:
+		return protocol.WatchHeartbeat
+	case e.old == nil:
+		return protocol.WatchPage
+	}
+	return protocol.WatchChange
+}
 
-// Encoded returns the event in a format. Only the first call for each format runs encode; the
-// result must not be changed.
+// Diff is the contents of an event.
+type Diff struct {
+	Counts
+	Kind      protocol.WatchKind
+	Columns   []protocol.ScreenValues // without values
+	Old, Rows []*Row                  // of the two pages
+	Changes   []reorder.Change
+}
+
+// Append appends the event in a format. If watchers share it, only the first call for each format
+// runs encode, which must keep nothing.
+func (e *Event) Append(dst []byte, f Format, encode func(d *Diff, dst []byte) []byte) []byte {
+	return e.appendWith(dst, f, func(d *differ, dst []byte) []byte { return encode(&d.Diff, dst) })
+}
+
+// AppendNative is Append for the native protocol.
+func (e *Event) AppendNative(dst []byte) []byte {
+	return e.appendWith(dst, Native, func(d *differ, dst []byte) []byte { return d.messageOf(e).AppendTo(dst) })
+}
+
+// Encoded is Append for an encoder of messages, which may keep its argument.
 func (e *Event) Encoded(f Format, encode func(m *protocol.WatchEvent, dst []byte) []byte) []byte {
-	cached := &e.encoded[f]
-	cached.once.Do(func() { cached.bytes = encode(e.message, nil) })
-	return cached.bytes
+	return e.appendWith(nil, f, func(d *differ, dst []byte) []byte { return encode((&differ{Diff: d.Diff}).messageOf(e), dst) })
+}
+
+func (e *Event) appendWith(dst []byte, f Format, encode func(*differ, []byte) []byte) []byte {
+	run := func(dst []byte) []byte {
+		d := differs.Get().(*differ)
+		defer differs.Put(d)
+		d.compare(e)
+		return encode(d, dst)
+	}
+	if e.shared == nil {
+		return run(dst)
+	}
+	cached := &e.shared[f]
+	cached.once.Do(func() { cached.bytes = run(nil) })
+	return append(dst, cached.bytes...)
 }
 
 // Update is an event for one watcher.
 type Update struct {
 	*Event        // nil = there is none
 	Index  uint64 // at which the page that results from the event is the query's result
-	page   *page
-	// Old is the page to which a change applies. It is the same for all updates that share the
-	// event.
-	Old *protocol.ScreenResult
+	result *page
 }
 
 // Digest returns a hash of the page that results from the event. It is the same on all nodes.
-func (u Update) Digest() uint64 { return u.page.digest() }
+func (u Update) Digest() uint64 { return u.result.digest() }
 
-// page is one result of a feed.
-type page struct {
-	result   *protocol.ScreenResult
-	number   uint64 // counts the pages of its feed
-	bytes    int
-	admitted int // bytes of the last page of the feed that was checked against the limits
-	refs     int // guarded by the mutex of its feed
-	digest   func() uint64
+// differ is the working memory for encoding an event.
+type differ struct {
+	Diff
+	order     reorder.Differ
+	positions []int32 // a hash table of old positions plus 1, by key
+	matched   []reorder.Change
+	sent      []*Row
+	message   protocol.WatchEvent
+	encoded   []byte
 }
 
-func newPage(result *protocol.ScreenResult, previous *page) *page {
-	p := &page{result: result, bytes: pageFactor * sizeOf(result)}
-	if previous != nil {
-		p.number, p.admitted = previous.number+1, previous.admitted
+var differs = sync.Pool{New: func() any { return new(differ) }}
+
+// compare sets the Diff.
+func (d *differ) compare(e *Event) {
+	if d.Diff = (Diff{Kind: e.Kind()}); e.page != nil {
+		d.Counts, d.Columns, d.Rows = e.page.Counts, e.page.layout.columns, e.page.rows
 	}
-	p.digest = sync.OnceValue(func() uint64 {
-		hash := fnv.New64a()
-		hash.Write(result.AppendTo(nil))
-		return hash.Sum64()
-	})
-	return p
+	if e.old == nil {
+		return
+	}
+	d.Old, d.positions = e.old.rows, sized(d.positions, 8<<bits.Len(uint(len(e.old.rows))))
+	clear(d.positions)
+	for i, r := range d.Old {
+		*d.positionOf(r) = int32(i + 1)
+	}
+	d.matched = sized(d.matched, len(d.Rows))
+	for i, r := range d.Rows {
+		from := int(*d.positionOf(r)) - 1
+		d.matched[i] = reorder.Change{From: from, Changed: from >= 0 && !r.equal(d.Old[from])}
+	}
+	d.Changes = d.order.Changes(d.matched, len(d.Old))
 }
 
-// Estimates of memory.
-const (
-	feedBytes   = 8 << 10 // the goroutine and the timers of a feed
-	queryFactor = 4       // a query is held as its key and decoded
-	pageFactor  = 3       // a page is held decoded, and in events of each format
-)
+// positionOf returns the entry of a row's key in d.positions.
+func (d *differ) positionOf(r *Row) *int32 {
+	for i := r.hash; ; i++ {
+		at := &d.positions[i&uint32(len(d.positions)-1)]
+		if *at == 0 {
+			return at
+		}
+		if old := d.Old[*at-1]; old.subject == r.subject || old.hash == r.hash && old.subject.Subject == r.subject.Subject {
+			return at
+		}
+	}
+}
 
-// sizeOf returns the approximate memory of a result, in bytes.
-func sizeOf(r *protocol.ScreenResult) int {
-	const row, column, number, text, set = 96, 96, 8, 16, 24
-	size := row*len(r.Rows) + column*len(r.Columns)
-	for i := range r.Rows {
-		size += len(r.Rows[i].Subject) + len(r.Rows[i].Name)
+// messageOf returns the message of the event that was compared.
+func (d *differ) messageOf(e *Event) *protocol.WatchEvent {
+	if d.Kind == protocol.WatchHeartbeat {
+		return &protocol.WatchEvent{}
 	}
-	texts := func(all []string) {
-		for _, t := range all {
-			size += text + len(t)
+	m := &d.message
+	m.Kind, m.Heartbeat, m.Changes, d.sent = d.Kind, e.heartbeat, sized(m.Changes, len(d.Changes)), d.sent[:0]
+	if d.Kind == protocol.WatchPage {
+		e.page.fill(&m.Data, d.Rows)
+		return m
+	}
+	for i, c := range d.Changes {
+		row := d.Row(c)
+		m.Changes[i] = protocol.RowChange{Entered: c.From < 0, Left: c.To < 0, Moved: c.Moved, Changed: c.Changed,
+			Subject: row.subject.Subject, From: max(c.From, 0), To: max(c.To, 0)}
+		if c.Sent() {
+			d.sent = append(d.sent, row)
 		}
 	}
-	for i := range r.Columns {
-		c := &r.Columns[i]
-		size += number*len(c.Numbers) + set*len(c.Sets)
-		texts(c.Texts)
-		for _, s := range c.Sets {
-			texts(s.Texts)
-		}
+	if e.page.fill(&m.Data, d.sent); len(d.sent) == 0 {
+		m.Data.Columns = m.Data.Columns[:0]
 	}
-	return size
+	return m
+}
+
+// Row returns the new row of a change, or the old one if it has left.
+func (d *Diff) Row(c reorder.Change) *Row {
+	if c.To < 0 {
+		return d.Old[c.From]
+	}
+	return d.Rows[c.To]
 }

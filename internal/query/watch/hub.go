@@ -3,6 +3,8 @@ package watch
 import (
 	"context"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,9 +19,18 @@ type Source interface {
 	// Await waits for the consistency that a request asks for, and returns the lowest index that
 	// its first page may have. The index must exist, because the feed is asked to reach it.
 	Await(ctx context.Context, flags protocol.Flags, minIndex uint64) (uint64, error)
-	// Follow publishes the pages of a feed until ctx ends or the query fails, and returns why.
-	// It publishes at least once per heartbeat, also if the page is unchanged.
-	Follow(ctx context.Context, f *Feed) error
+	// Follow calls f.Followed, and begins to publish the pages of the feed. It must neither block
+	// nor end the feed before it returns.
+	Follow(f *Feed)
+}
+
+// Follower supplies the pages of one feed. Its methods must neither block nor end the feed.
+type Follower interface {
+	// CatchUp is called before a heartbeat, and when the feed is behind. The follower confirms the
+	// newest index that it knows, and makes sure that the feed reaches its MinIndex.
+	CatchUp(r *Round)
+	// Stop is called once, when the feed has ended.
+	Stop()
 }
 
 // Options of a hub. The first three must be positive.
@@ -39,6 +50,8 @@ type Request struct {
 	// Notify, if set, is called whenever Watcher.Ready is signalled. It must neither block nor call
 	// the watcher.
 	Notify func()
+	// Mark is like Notify, but precedes the signals of all watchers whose pages change together.
+	Mark func()
 }
 
 // ErrClosed ends the watches of a hub that is closed.
@@ -46,18 +59,22 @@ var ErrClosed = protocol.Errorf(protocol.CodeUnavailable, "shutting down; resume
 
 // Hub holds the watches of a process. It is safe for concurrent use.
 type Hub struct {
-	o       Options
-	source  Source
-	log     *throttle.Log
-	ctx     context.Context // ends with Close
-	cancel  context.CancelFunc
-	running sync.WaitGroup // the goroutines of feeds
+	o      Options
+	source Source
+	log    *throttle.Log
+	ctx    context.Context // ends with Close
+	cancel context.CancelFunc
+
+	spawning sync.Mutex // no goroutine starts after cancel
+	running  sync.WaitGroup
 
 	watchers, bytes            atomic.Int64
 	updates, events, coalesced atomic.Uint64
 
-	mu    sync.Mutex // locked before that of a feed
-	feeds map[feedKey]*Feed
+	mu           sync.Mutex
+	feeds        map[feedKey]*Feed
+	plans        map[feedKey]*plan
+	stopSweeping context.CancelFunc
 }
 
 // feedKey identifies equal queries.
@@ -66,12 +83,16 @@ type feedKey struct {
 	query string // in its canonical encoding
 }
 
+func keyOf(query protocol.Message) feedKey {
+	return feedKey{protocol.PreparedOp(query), string(query.AppendTo(nil))}
+}
+
 // NewHub returns a hub without watches. It runs no goroutine until it has one.
 func NewHub(s Source, o Options) *Hub {
 	if o.Logger == nil {
 		o.Logger = slog.Default()
 	}
-	h := &Hub{o: o, source: s, log: throttle.New(o.Logger), feeds: map[feedKey]*Feed{}}
+	h := &Hub{o: o, source: s, log: throttle.New(o.Logger), feeds: map[feedKey]*Feed{}, plans: map[feedKey]*plan{}}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	return h
 }
@@ -100,10 +121,15 @@ func (h *Hub) Open(ctx context.Context, r Request) (_ *Watcher, _ Update, err er
 		return nil, Update{}, err
 	}
 	for retried := false; ; retried = true {
-		w := &Watcher{minIndex: index, notify: r.Notify, ready: make(chan struct{}, 1)}
+		w := &Watcher{minIndex: index, notify: r.Notify, mark: r.Mark, ready: make(chan struct{}, 1)}
 		shared, err := h.join(w, query)
 		if err != nil {
 			return nil, Update{}, err
+		}
+		if shared && w.feed.Behind() {
+			var round Round
+			w.feed.follower.CatchUp(&round)
+			round.Flush()
 		}
 		first, err := w.first(ctx)
 		if err == nil {
@@ -119,7 +145,7 @@ func (h *Hub) Open(ctx context.Context, r Request) (_ *Watcher, _ Update, err er
 
 // join adds a watcher to the feed of its query, and reports whether that feed was already running.
 func (h *Hub) join(w *Watcher, query protocol.Message) (shared bool, err error) {
-	key := feedKey{protocol.PreparedOp(query), string(query.AppendTo(nil))}
+	key, common := keyOf(query), planKey(query)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.ctx.Err() != nil {
@@ -129,38 +155,66 @@ func (h *Hub) join(w *Watcher, query protocol.Message) (shared bool, err error) 
 		f.add(w)
 		return true, nil
 	}
-	size := feedBytes + queryFactor*len(key.query)
-	if err := h.room(size); err != nil {
+	f := &Feed{hub: h, key: key, query: query}
+	if err := h.room(f.bytes()); err != nil {
 		return false, err
 	}
-	h.count(size)
-	ctx, cancel := context.WithCancel(h.ctx)
-	f := &Feed{hub: h, key: key, query: query, cancel: cancel, watchers: map[*Watcher]struct{}{}}
+	h.count(f.bytes())
 	f.add(w)
-	h.feeds[key] = f
-	h.running.Go(func() {
-		defer h.count(-size)
-		err := h.follow(ctx, f)
-		h.mu.Lock()
-		h.forget(f)
-		h.mu.Unlock()
-		f.end(err)
-	})
+	if h.feeds[key] = f; h.plans[common] == nil {
+		h.plans[common] = &plan{key: common, ids: map[string]int32{}}
+	}
+	h.plans[common].add(f)
+	if h.source.Follow(f); len(h.feeds) == 1 {
+		var ctx context.Context
+		ctx, h.stopSweeping = context.WithCancel(h.ctx)
+		h.spawn(func() { h.sweep(ctx) })
+	}
 	return false, nil
 }
 
-// follow runs the source of a feed, and returns the error for its watchers.
-func (h *Hub) follow(ctx context.Context, f *Feed) (err error) {
+// spawn starts a goroutine, unless the hub is closed.
+func (h *Hub) spawn(run func()) {
+	h.spawning.Lock()
+	defer h.spawning.Unlock()
+	if h.ctx.Err() == nil {
+		h.running.Go(run)
+	}
+}
+
+// guarded turns a panic of work into an error for the watchers.
+func (h *Hub) guarded(work func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			h.log.Panic("watch", p)
 			err = protocol.Errorf(protocol.CodeInternal, "the watch failed inside the server; see its log")
 		}
 	}()
-	if err = h.source.Follow(ctx, f); ctx.Err() != nil || err == nil {
-		return ErrClosed
+	return work()
+}
+
+// sweeps is how often in each heartbeat interval the hub looks for silent feeds.
+const sweeps = 4
+
+// sweep sends heartbeats while there are feeds.
+func (h *Hub) sweep(ctx context.Context) {
+	clock := time.NewTicker(max(h.o.Heartbeat/sweeps, 1))
+	defer clock.Stop()
+	var round Round
+	for {
+		select {
+		case <-clock.C:
+		case <-ctx.Done():
+			return
+		}
+		h.mu.Lock()
+		feeds := slices.AppendSeq(make([]*Feed, 0, len(h.feeds)), maps.Values(h.feeds))
+		h.mu.Unlock()
+		for _, f := range feeds {
+			f.sweep(&round)
+		}
+		round.Flush()
 	}
-	return err
 }
 
 // leave removes a watcher from its feed. The last one stops the feed.
@@ -169,15 +223,23 @@ func (h *Hub) leave(w *Watcher) (removed bool) {
 	defer h.mu.Unlock()
 	removed, last := w.feed.remove(w)
 	if last {
-		h.forget(w.feed)
+		h.forget(w.feed, ErrClosed)
 	}
 	return removed
 }
 
 // forget stops a feed, so that an equal query starts a new one; h.mu is held.
-func (h *Hub) forget(f *Feed) {
-	if f.cancel(); h.feeds[f.key] == f {
-		delete(h.feeds, f.key)
+func (h *Hub) forget(f *Feed, cause error) {
+	if f.ended.Swap(true) {
+		return
+	}
+	f.fail(cause) // first, so that no batch publishes rows by ids that the plan has reused
+	f.follower.Stop()
+	if delete(h.feeds, f.key); f.plan.remove(f) {
+		delete(h.plans, f.plan.key)
+	}
+	if h.count(-f.bytes()); len(h.feeds) == 0 {
+		h.stopSweeping()
 	}
 }
 
@@ -201,7 +263,12 @@ func (h *Hub) count(bytes int) {
 // Close ends all watches with ErrClosed, and returns when no source runs.
 func (h *Hub) Close() {
 	h.mu.Lock()
+	h.spawning.Lock()
 	h.cancel()
+	h.spawning.Unlock()
+	for _, f := range h.feeds {
+		h.forget(f, ErrClosed)
+	}
 	h.mu.Unlock()
 	h.running.Wait()
 }

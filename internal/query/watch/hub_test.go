@@ -22,8 +22,37 @@ func (m *manual) Await(_ context.Context, _ protocol.Flags, minIndex uint64) (ui
 	return minIndex, nil
 }
 
-func (m *manual) Follow(ctx context.Context, f *Feed) error {
-	if err := f.Publish(pageOf("a"), 1); err != nil {
+// obliging confirms any index that a watcher waits for.
+type obliging struct {
+	*Feed
+	cancel context.CancelFunc
+}
+
+func (o obliging) CatchUp(r *Round) { o.Confirm(r, o.MinIndex()) }
+func (o obliging) Stop()            { o.cancel() }
+
+func (m *manual) Follow(f *Feed) {
+	ctx, cancel := context.WithCancel(context.Background())
+	f.Followed(obliging{f, cancel})
+	f.Go(func() error { return m.follow(ctx, f) })
+}
+
+func publishNow(f *Feed, result *protocol.ScreenResult, index uint64) error {
+	var r Round
+	defer r.Flush()
+	return f.publish(&r, f.pageOf(result), index)
+}
+
+func message(u Update) *protocol.WatchEvent {
+	m := new(protocol.WatchEvent)
+	if err := m.Decode(u.AppendNative(nil)); err != nil {
+		panic(err)
+	}
+	return m
+}
+
+func (m *manual) follow(ctx context.Context, f *Feed) error {
+	if err := publishNow(f, pageOf("a"), 1); err != nil {
 		return err
 	}
 	m.feeds <- f
@@ -50,7 +79,7 @@ func startHub(t *testing.T, watchers, bytes int, heartbeat time.Duration) (*Hub,
 	m := &manual{feeds: make(chan *Feed, 8), fail: make(chan error)}
 	h := NewHub(m, Options{MaxWatchers: watchers, MaxBytes: bytes, Heartbeat: heartbeat, Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() {
-		if h.Close(); h.bytes.Load() != 0 || h.watchers.Load() != 0 || len(h.feeds) != 0 {
+		if h.Close(); h.bytes.Load() != 0 || h.watchers.Load() != 0 || len(h.feeds)+len(h.plans) != 0 {
 			t.Errorf("left over: %v", h.AppendStats(nil))
 		}
 	})
@@ -73,7 +102,7 @@ func open(t *testing.T, h *Hub, r Request) *Watcher {
 
 func publish(t *testing.T, f *Feed, subjects string, index uint64) {
 	t.Helper()
-	if err := f.Publish(pageOf(subjects), index); err != nil {
+	if err := publishNow(f, pageOf(subjects), index); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -102,13 +131,13 @@ func TestWatchersShareEventsAndSlowOnesGetOne(t *testing.T) {
 		t.Errorf("%d encodings of 3 events, %d further feeds", encodings, len(m.feeds))
 	}
 	u := next(t, slow)
-	if c := u.message.Changes; u.Index != 4 || len(c) != 1 || c[0] != (protocol.RowChange{Entered: true, Subject: "c", To: 1}) {
-		t.Errorf("the slow watcher got %+v at %d", u.message, u.Index)
+	if c := message(u).Changes; u.Index != 4 || len(c) != 1 || c[0] != (protocol.RowChange{Entered: true, Subject: "c", To: 1}) {
+		t.Errorf("the slow watcher got %+v at %d", message(u), u.Index)
 	}
 	publish(t, f, "ac", 5)
 	publish(t, f, "x", 3)
 	if u := next(t, slow); u.Event != nil {
-		t.Errorf("an equal page and an older one gave %+v", u.message)
+		t.Errorf("an equal page and an older one gave %+v", message(u))
 	}
 }
 
@@ -125,13 +154,7 @@ func TestHeartbeatsCarryTheNewestIndex(t *testing.T) {
 func TestTheFirstPageWaitsForItsIndex(t *testing.T) {
 	h, m := startHub(t, 2, 1<<20, time.Hour)
 	open(t, h, request(""))
-	f := <-m.feeds
-	behind, cancel := f.UntilBehind(t.Context())
-	defer cancel()
-	go func() {
-		<-behind.Done()
-		_ = f.Publish(pageOf("a"), f.MinIndex()) // an unchanged page needs no memory
-	}()
+	<-m.feeds
 	r := request("")
 	r.MinIndex = 7
 	w, first, err := h.Open(t.Context(), r)
@@ -147,7 +170,8 @@ func TestAFailureFollowsTheLastPage(t *testing.T) {
 		w := open(t, h, request(""))
 		publish(t, <-m.feeds, "b", 2)
 		m.fail <- cause
-		h.running.Wait()
+		wait.Until(t, "the feed ends", w.feed.ended.Load)
+		h.AppendStats(nil) // waits until the hub has forgotten it
 		if u := next(t, w); u.Index != 2 {
 			t.Errorf("got %+v before the error", u)
 		}
@@ -161,7 +185,7 @@ func TestAFailureFollowsTheLastPage(t *testing.T) {
 func TestLimitsNameTheirKey(t *testing.T) {
 	h, m := startHub(t, 2, feedBytes+4<<10, time.Hour)
 	slow := open(t, h, request(""))
-	if _, _, err := h.Open(t.Context(), request("x")); !errors.Is(err, protocol.ErrOverloaded) || !strings.Contains(err.Error(), "max_watch_bytes") {
+	if _, _, err := h.Open(t.Context(), request(strings.Repeat("x", 2<<10))); !errors.Is(err, protocol.ErrOverloaded) || !strings.Contains(err.Error(), "max_watch_bytes") {
 		t.Errorf("a second query: %v", err)
 	}
 	fast := open(t, h, request(""))
@@ -178,7 +202,7 @@ func TestLimitsNameTheirKey(t *testing.T) {
 	if u := next(t, slow); u.Kind() != protocol.WatchPage {
 		t.Errorf("the slow watcher kept its page, and got a %s", u.Kind())
 	}
-	if err := f.Publish(pageOf(strings.Repeat("x", 100)), 4); !errors.Is(err, protocol.ErrOverloaded) {
+	if err := publishNow(f, pageOf(strings.Repeat("x", 100)), 4); !errors.Is(err, protocol.ErrOverloaded) {
 		t.Errorf("a page that has outgrown the limit: %v", err)
 	}
 }

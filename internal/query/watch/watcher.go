@@ -3,8 +3,6 @@ package watch
 import (
 	"context"
 	"fmt"
-
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Watcher is one client's position in a feed. One goroutine at a time may call Next; any may call
@@ -13,6 +11,7 @@ type Watcher struct {
 	feed     *Feed
 	minIndex uint64 // of its first page
 	notify   func()
+	mark     func()
 	ready    chan struct{}
 
 	// Guarded by feed.mu.
@@ -20,6 +19,7 @@ type Watcher struct {
 	beats   uint64 // of the feed, at the last event
 	started bool   // it has had its first page
 	closed  bool
+	place   int // in feed.watchers
 }
 
 // Ready is signalled when Next may have something to return.
@@ -52,50 +52,33 @@ func (w *Watcher) first(ctx context.Context) (Update, error) {
 // Next returns the one event that brings the client up to date, without waiting. Its Event is nil
 // if none is due. The caller must deliver the event, or close the watcher. An error ends the watch.
 func (w *Watcher) Next() (Update, error) {
-	u, old, err := w.advance()
-	hub := w.feed.hub
-	if old != nil { // outside the lock: a slow client must not delay the others
-		hub.coalesced.Add(1)
-		if diff := protocol.DiffPages(old.result, u.page.result); diff.Kind != protocol.WatchPage {
-			u.Event = &Event{message: diff}
-		}
-	}
-	if u.Event != nil && u.Kind() != protocol.WatchHeartbeat {
-		hub.events.Add(1)
-	}
-	return u, err
-}
-
-// advance moves the watcher to the current page. If it skips pages, old is the one that it had.
-func (w *Watcher) advance() (u Update, old *page, err error) {
 	f := w.feed
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	u = Update{Index: f.index, page: f.page}
+	u := Update{Event: Heartbeat, Index: f.index, result: f.page}
 	switch {
 	case w.closed:
-		return Update{}, nil, context.Canceled
-	case f.page == nil || f.index < w.minIndex:
-		return Update{}, nil, f.err
-	case w.page == f.page && (w.beats == f.beats || f.err != nil):
-		return Update{}, nil, f.err
-	case w.page == f.page:
-		u.Event = Heartbeat
-	case w.page != nil && w.page.number+1 == f.page.number:
-		u.Event = f.change
-	default:
-		u.Event, old = f.whole, w.page
+		return Update{}, context.Canceled
+	case f.page == nil || f.index < w.minIndex, w.page == f.page && (w.beats == f.beats || f.err != nil):
+		return Update{}, f.err
 	}
-	if w.page != nil {
-		u.Old = w.page.result
+	skips := w.page != nil && w.page.number+1 < f.page.number
+	if skips {
+		f.hub.coalesced.Add(1)
+	}
+	if w.page != f.page && (!skips || !w.page.equal(f.page)) {
+		u.Event = f.eventFrom(w.page)
+		f.hub.events.Add(1)
 	}
 	f.retain(f.page)
 	f.release(w.page)
 	w.page, w.beats, w.started = f.page, f.beats, true
-	if f.err != nil {
-		w.signal() // the error follows
+	if f.err != nil { // the error follows
+		var r Round
+		r.add(w)
+		r.Flush()
 	}
-	return u, old, nil
+	return u, nil
 }
 
 // Close ends the watch. Further calls do nothing.

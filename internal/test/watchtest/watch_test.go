@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
@@ -24,17 +26,18 @@ var (
 )
 
 func TestWatchesFollowTheOracle(t *testing.T) {
-	for seed, front := range []string{"direct", "gateway"} {
+	for seed, front := range []string{"direct", "gateway", "trading", "trading through a gateway"} {
 		t.Run(front, func(t *testing.T) {
 			t.Parallel()
-			if changes := runHistory(t, seed, front == "gateway"); changes < 10 {
+			if changes := runHistory(t, seed, seed%2 == 1); changes < 10 {
 				t.Errorf("only %d rows have changed, which proves little", changes)
 			}
 		})
 	}
 }
 
-// Even seeds watch the nodes directly, and odd ones through a gateway.
+// Even seeds watch the nodes directly, and odd ones through a gateway. Every other pair is a
+// trading day.
 func TestWatchesFollowTheOracleInManyHistories(t *testing.T) {
 	first := *firstSeed
 	if first == 0 {
@@ -82,6 +85,7 @@ func (s *state) apply(d *done) error {
 
 // diff returns how a sighting differs from the state, or "".
 func (s *state) diff(seen *sighting) string {
+	seen = new(s.inlined(*seen))
 	query := seen.query
 	if screen, ok := query.(*protocol.Screen); ok && screen.Saved != "" {
 		query = &s.saved
@@ -101,7 +105,7 @@ type history struct {
 
 // runHistory executes the plan of a seed, and returns the number of changes that watchers saw.
 func runHistory(t *testing.T, seed int, throughGateway bool) (changes int) {
-	p := plans.Example(seed)
+	p := []*rapid.Generator[*plan]{plans, tradingDays}[seed/2%2].Example(seed)
 	h := &history{cluster: openCluster(t), now: newState(), streams: map[protocol.Message]*transport.Stream{}}
 	for i := range p.setup {
 		h.execute(&p.setup[i])

@@ -1,0 +1,229 @@
+package watch
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/impact"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// job is one query: that of a feed, or that of a batch of feeds. The mutex of the Evaluator guards
+// it until it runs.
+type job struct {
+	feeds     []*followed
+	abandoned int // feeds that have ended
+	cancel    context.CancelFunc
+}
+
+// The queues of jobs.
+const (
+	firstPages = iota
+	laterPages
+)
+
+// workerSlice is for how long jobs follow each other on a worker, before requests get their turn.
+const workerSlice = 2 * time.Millisecond
+
+// abandon cancels the query with the last of its feeds.
+func (j *job) abandon() {
+	if j.abandoned++; j.cancel != nil && j.abandoned >= len(j.feeds) &&
+		!slices.ContainsFunc(j.feeds, func(f *followed) bool { return !f.ended.Load() }) {
+		j.cancel()
+	}
+}
+
+// enqueue queues a job; e.mu is held.
+func (e *Evaluator) enqueue(queue int, feeds []*followed) *job {
+	j := &job{feeds: feeds}
+	for _, f := range feeds {
+		f.job = j
+	}
+	e.queues[queue] = append(e.queues[queue], j)
+	e.addRunner(feeds[0].hub)
+	return j
+}
+
+func (e *Evaluator) addRunner(h *Hub) {
+	if e.runners < e.o.Parallel {
+		e.runners++
+		h.spawn((&runner{Evaluator: e, hub: h}).run)
+	}
+}
+
+// runner is a goroutine that runs jobs until none is queued.
+type runner struct {
+	*Evaluator
+	hub     *Hub
+	round   Round
+	vacated bool // another worker has replaced the one that it is on
+	retired bool // it no longer counts, and takes no further job
+}
+
+func (r *runner) run() {
+	defer r.round.Flush()
+	for flushed := time.Now(); !r.retired; {
+		r.o.Workers.Stay() // it waits for a worker instead of failing under overload
+		closed := r.o.Workers.Run(func() {
+			r.vacated = false
+			for began := time.Now(); !r.retired && !r.vacated && time.Since(began) < workerSlice; {
+				r.runNext()
+			}
+		})
+		if closed != nil { // the hub closes too
+			return
+		}
+		if time.Since(flushed) > r.o.Interval/2 { // bounds the delay that later jobs cause
+			r.round.Flush()
+			flushed = time.Now()
+		}
+	}
+}
+
+// stepAside lets another runner go on, because the query of this one has become long.
+func (r *runner) stepAside() {
+	r.round.Flush()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.retired {
+		r.runners, r.retired = r.runners-1, true
+		r.addRunner(r.hub)
+	}
+}
+
+// take returns the next job that has feeds, with the scope of their plan. Without one it retires.
+func (r *runner) take(cancel context.CancelFunc) (*job, *impact.Scope) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for len(r.queues[firstPages])+len(r.queues[laterPages]) > 0 {
+		r.turn = (r.turn + 1) % len(r.queues)
+		queue := r.queues[r.turn]
+		if len(queue) == 0 {
+			continue
+		}
+		j := queue[0]
+		queue[0], r.queues[r.turn] = nil, queue[1:]
+		if j.feeds = slices.DeleteFunc(j.feeds, func(f *followed) bool { return f.ended.Load() }); len(j.feeds) == 0 {
+			continue
+		}
+		if len(j.feeds) > 1 || j.feeds[0].state.scope == nil {
+			r.takeChanges() // the query will see them, so they need not cause another
+		}
+		for _, f := range j.feeds {
+			f.stale = false
+		}
+		j.cancel = cancel
+		return j, j.feeds[0].state.scope
+	}
+	r.runners, r.retired = r.runners-1, true
+	return nil, nil
+}
+
+// errReplan means that the catalog changed while a query ran.
+var errReplan = errors.New("the plan is out of date")
+
+func (r *runner) runNext() {
+	ctx, cancel := context.WithCancel(r.hub.ctx)
+	defer cancel()
+	j, scope := r.take(cancel)
+	if j == nil {
+		return
+	}
+	began := time.Now()
+	q := running.Begin(ctx, running.Origin{Worker: r.o.Workers, OnLong: r.stepAside})
+	err := r.hub.guarded(func() error { return r.evaluate(q, j, scope) })
+	r.vacated = q.Vacated()
+	q.End()
+	if r.split(j, err) {
+		return
+	}
+	// Other long queries may leave it no room yet.
+	again := errors.Is(err, protocol.ErrOverloaded) || errors.Is(err, errReplan)
+	for i := 0; err != nil && !again && i < len(j.feeds); i++ {
+		j.feeds[i].End(err)
+	}
+	// A query rests for as long as it ran, so that it cannot occupy a worker.
+	r.finish(j, again, time.Now().Add(time.Since(began)))
+}
+
+// evaluate runs the query of a job, and publishes its pages.
+func (r *runner) evaluate(ctx context.Context, j *job, scope *impact.Scope) (err error) {
+	first := j.feeds[0]
+	if scope == nil || !scope.Valid() || len(j.feeds) > 1 { // a batch needs the query with its parameters
+		if scope, err = r.o.Tracker.Scope(first.query); err != nil {
+			return err
+		}
+		r.mu.Lock()
+		first.state.scope = scope
+		r.mu.Unlock()
+	}
+	if len(j.feeds) > 1 {
+		return r.evaluateBatch(ctx, j.feeds, scope)
+	}
+	result, err := r.query(ctx, first.query)
+	if err != nil {
+		return err
+	}
+	if q, ok := first.query.(*protocol.Screen); ok && q.Saved != "" && !scope.Valid() { // it may have a date now
+		return errReplan
+	}
+	r.publish(first, first.pageOf(result), result.Applied)
+	return nil
+}
+
+func (r *runner) publish(f *followed, p *page, index uint64) {
+	if err := f.publish(&r.round, p, index); err != nil {
+		f.End(err)
+	}
+}
+
+func (r *runner) query(ctx context.Context, query protocol.Message) (*protocol.ScreenResult, error) {
+	if q, ok := query.(*protocol.Screen); ok {
+		page := &protocol.ScreenResult{}
+		return page, r.data.Screen(ctx, q, page)
+	}
+	var result protocol.Result
+	if err := r.data.Query(ctx, query.(protocol.Query), &result); err != nil {
+		return nil, err
+	}
+	return protocol.RankingPage(&result), nil
+}
+
+// split queues the parts of a batch that has failed, and reports whether it did. A batch may exceed
+// a limit, or need a dead shard, when some of its lists do not, so a feed ends only with the error
+// of its own query. The exception is an administrator's cancellation.
+func (r *runner) split(j *job, err error) bool {
+	if err == nil || len(j.feeds) == 1 || errors.Is(err, protocol.ErrForbidden) {
+		return false
+	}
+	size := 1
+	if errors.Is(err, protocol.ErrTooLarge) || errors.Is(err, protocol.ErrBadRequest) {
+		size = (len(j.feeds) + 1) / 2
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for part := range slices.Chunk(j.feeds, size) {
+		r.enqueue(laterPages, part)
+	}
+	return true
+}
+
+// finish releases the feeds of a job.
+func (r *runner) finish(j *job, again bool, rests time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, f := range j.feeds {
+		if f.stale = f.stale || again; f.stale {
+			r.due = append(r.due, f)
+		} else if f.asked && !f.ended.Load() {
+			f.Confirm(&r.round, r.index)
+		}
+		f.job, f.rests, f.asked, f.valid = nil, rests, false, f.valid || !again
+	}
+	if len(r.due) > 0 {
+		r.wake()
+	}
+}

@@ -1,0 +1,87 @@
+package protocol
+
+import "math"
+
+// The hand-written codec of WatchEvent, of which a node sends one for each watch and tick. Tests
+// compare it with the struct tags.
+
+// AppendTo appends the message.
+func (w *WatchEvent) AppendTo(dst []byte) []byte {
+	dst, f := beginFields(dst)
+	dst = appendUint(dst, uint64(w.Kind))
+	f.wrote(dst, w.Kind != 0)
+	empty := len(dst) + 1
+	dst = w.Data.AppendTo(dst)
+	f.wrote(dst, len(dst) > empty)
+	dst = appendArray(dst, len(w.Changes))
+	for i := range w.Changes {
+		dst = w.Changes[i].appendTo(dst)
+	}
+	f.wrote(dst, len(w.Changes) > 0)
+	dst = appendUint(dst, uint64(w.Heartbeat))
+	f.wrote(dst, w.Heartbeat != 0)
+	return f.finish(dst)
+}
+
+// Decode reads the message, which owns what it holds.
+func (w *WatchEvent) Decode(payload []byte) error {
+	*w = WatchEvent{Data: ScreenResult{Rows: w.Data.Rows[:0], Columns: w.Data.Columns[:0]}, Changes: w.Changes[:0]}
+	c := (&cursor{buf: payload, message: "WatchEvent"}).own()
+	f := c.fields(4)
+	if f.next(&c, "kind") {
+		w.Kind = WatchKind(c.uint(math.MaxUint8))
+	}
+	if f.next(&c, "data") {
+		w.Data.decode(&c)
+	}
+	if f.next(&c, "changes") {
+		w.Changes = resize(w.Changes, c.array(maxRowChanges))
+		for i := range w.Changes {
+			w.Changes[i].decode(&c)
+		}
+	}
+	if f.next(&c, "heartbeat") {
+		w.Heartbeat = uint32(c.uint(math.MaxUint32))
+	}
+	return c.end()
+}
+
+func bit(set bool) uint64 {
+	if set {
+		return 1
+	}
+	return 0
+}
+
+func (r *RowChange) appendTo(dst []byte) []byte {
+	is := bit(r.Entered) | bit(r.Left)<<1 | bit(r.Moved)<<2 | bit(r.Changed)<<3
+	dst, f := beginFields(dst)
+	dst = append(dst, byte(is))
+	f.wrote(dst, is != 0)
+	dst = appendString(dst, r.Subject)
+	f.wrote(dst, r.Subject != "")
+	dst = appendInt(dst, int64(r.From))
+	f.wrote(dst, r.From != 0)
+	dst = appendInt(dst, int64(r.To))
+	f.wrote(dst, r.To != 0)
+	return f.finish(dst)
+}
+
+func (r *RowChange) decode(c *cursor) {
+	*r = RowChange{}
+	c.field = "changes"
+	f := c.fields(4)
+	if f.next(c, "changes.is") {
+		is := c.uint(1<<4 - 1)
+		r.Entered, r.Left, r.Moved, r.Changed = is&1 != 0, is&2 != 0, is&4 != 0, is&8 != 0
+	}
+	if f.next(c, "changes.subject") {
+		r.Subject = c.str()
+	}
+	if f.next(c, "changes.from") {
+		r.From = c.count()
+	}
+	if f.next(c, "changes.to") {
+		r.To = c.count()
+	}
+}
