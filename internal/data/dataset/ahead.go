@@ -39,7 +39,8 @@ type block struct {
 	text    []byte
 	lines   int64 // before it
 	records []parsed
-	scratch []byte // texts that had quotation marks
+	values  []float64 // of the records, as far as they fit
+	scratch []byte    // texts that had quotation marks
 	// rest is where a record begins that does not end in the block, on the line behind restLines;
 	// -1 = there is none.
 	rest      int
@@ -187,7 +188,8 @@ func (t *tableSource) readBlock(b *block) {
 	s := t.csv.scan
 	s.buf, s.start, s.end, s.err = b.text, 0, len(b.text), io.EOF
 	s.lines, s.scratch, s.open = b.lines, b.scratch[:0], false
-	b.records, b.rest = b.records[:0], -1
+	b.values = slices.Grow(b.values[:0], (len(b.records)+1)*len(t.columns.ids)) // blocks have similar numbers of rows
+	b.records, b.rest, t.report.Values = b.records[:0], -1, b.values
 	for {
 		b.records = append(b.records, parsed{})
 		last := &b.records[len(b.records)-1]

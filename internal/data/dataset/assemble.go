@@ -65,6 +65,11 @@ type action struct {
 	min, max int32             // kindYear: outside = the report's year; max 0 = no such check
 }
 
+// ignoresEmpty reports whether an empty field leaves the record as it is.
+func (a *action) ignoresEmpty() bool {
+	return a.fallback == "" && a.kind != kindTopics && a.kind != kindJoin
+}
+
 // assembler makes records out of fields.
 type assembler struct {
 	file    string
@@ -156,7 +161,9 @@ func (a *assembler) begin() {
 
 // set uses a field. The record borrows the text.
 func (a *assembler) set(act *action, text string) (err error) {
-	text = a.textOf(act, text)
+	if act.from|act.to != 0 || a.nulls != nil {
+		text = a.textOf(act, text)
+	}
 	if act.kind >= kindName && act.kind <= kindJoin {
 		return a.setAttribute(act, text)
 	}

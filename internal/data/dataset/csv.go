@@ -94,9 +94,11 @@ func (a *Assembler) fill(line int64, fields [][]byte) error {
 		field := fields[i]
 		for _, act := range a.actions[i] {
 			var err error
-			if i < len(a.cellTypes) {
+			switch {
+			case len(field) == 0 && act.ignoresEmpty():
+			case i < len(a.cellTypes):
 				err = a.setCell(act, a.cellTypes[i], borrow(field))
-			} else {
+			default:
 				err = a.set(act, borrow(field))
 			}
 			if err != nil {

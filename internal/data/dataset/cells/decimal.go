@@ -17,6 +17,14 @@ var powers = func() (p [maxDigits + 1]uint64) {
 	return p
 }()
 
+// reciprocals are (2^127 - 1) / p for each of the powers, shifted so that its highest bit is set.
+var reciprocals = func() (r [len(powers)]uint64) {
+	for i, p := range powers {
+		r[i], _ = bits.Div64(math.MaxInt64, math.MaxUint64, p<<bits.LeadingZeros64(p))
+	}
+	return r
+}()
+
 // decimal reads what nearly all numbers of files are: up to 19 digits, perhaps with a minus and a
 // decimal point. It returns exactly what strconv.ParseFloat does, in a third of the time. ok is
 // false for all else.
@@ -98,10 +106,16 @@ func quotient(n uint64, scale int) float64 {
 	shift := bits.LeadingZeros64(n)
 	byShift := bits.LeadingZeros64(by)
 	n, by = n<<shift, by<<byShift
-	q, rest := bits.Div64(n>>1, n<<63, by)
-	if rest != 0 {
-		q |= 1
+	// The exact quotient is in [q, q+2). Rounding changes only at multiples of 512, so the slow
+	// division is needed only next to one.
+	q, _ := bits.Mul64(n, reciprocals[scale])
+	if (q+2)%512 <= 2 {
+		var rest uint64
+		if q, rest = bits.Div64(n>>1, n<<63, by); rest != 0 {
+			q |= 1
+		}
 	}
 	const bias, fractionBits = 1023, 52
-	return float64(q) * math.Float64frombits(uint64(bias+byShift-shift-63)<<fractionBits)
+	half := int64(q>>1 | q&1) // a signed conversion has no branch
+	return float64(half) * math.Float64frombits(uint64(bias+byShift-shift-62)<<fractionBits)
 }

@@ -73,10 +73,16 @@ func (b *batch) rows() int { return len(b.put.Reports) + b.described }
 func (b *batch) addReport(r *protocol.Report, subject string, flags rowFlags) {
 	own := *r
 	own.Subject, own.Values = subject, nil
-	b.put.Reports, b.flags = append(b.put.Reports, own), append(b.flags, flags)
+	b.put.Reports, b.flags = append(b.put.Reports, own), append(b.flags, 0)
 	b.values = append(b.values, r.Values...)
 	b.ends = append(b.ends, len(b.values))
 	b.bytes += reportBytes(r)
+	b.flag(len(b.flags)-1, flags)
+}
+
+// flag adds flags to a report, and counts them.
+func (b *batch) flag(row int, flags rowFlags) {
+	b.flags[row] |= flags
 	b.ordered = b.ordered || flags&rowOrdered != 0
 	switch {
 	case flags&rowFresh != 0:
@@ -114,10 +120,15 @@ func (b *batch) addSubject(u *protocol.SubjectUpdate) {
 	b.bytes += updateBytes(u)
 }
 
-// finish points the reports to their values: appending may have moved those.
+// finish completes the write of the batch.
 func (b *batch) finish(columns []string, keep protocol.Keep) {
 	b.put.IDs = append(b.put.IDs[:0], columns...)
 	b.put.Keep = keep
+	b.attachValues()
+}
+
+// attachValues points the reports to their values: appending may have moved those.
+func (b *batch) attachValues() {
 	from := 0
 	for i, end := range b.ends {
 		b.put.Reports[i].Values = b.values[from:end:end]

@@ -84,9 +84,8 @@ func (i *importer) compare(b *batch) error {
 	if err := c.askStored(); err != nil {
 		return fmt.Errorf("compare with the stored data: %w", err)
 	}
-	if i.o.Unique && c.stored == nil {
-		b.changes.New, b.changes.Values = len(b.put.Reports), valuesIn(b.put.Reports)
-		return nil
+	if i.o.Unique {
+		c.countUnstored(&b.changes)
 	}
 	c.match()
 	c.countBeside(&b.changes)
@@ -99,6 +98,35 @@ func (i *importer) compare(b *batch) error {
 		c.count(hash, row, &b.changes)
 	}
 	return nil
+}
+
+// countUnstored counts the reports of subjects for which nothing stored was found as new, and
+// removes them from the comparison. No identity may occur twice in the file.
+func (c *comparison) countUnstored(changes *Changes) {
+	stored := map[string]bool{}
+	for _, res := range c.stored {
+		for n := range res.Subjects {
+			if key := res.Subjects[n].Key; n == 0 || key != res.Subjects[n-1].Key {
+				stored[key] = true
+			}
+		}
+	}
+	all, rest, has := c.put.Reports, *c.put, false
+	rest.Reports, c.put = nil, &rest
+	for n := range all {
+		if n == 0 || all[n].Subject != all[n-1].Subject {
+			has = stored[all[n].Subject]
+		}
+		switch {
+		case !has:
+			changes.New++
+			changes.Values += valuesIn(all[n : n+1])
+		case len(rest.Reports) == n: // nothing is copied until a report is left out
+			rest.Reports = all[: n+1 : n+1]
+		default:
+			rest.Reports = append(rest.Reports, all[n])
+		}
+	}
 }
 
 // valuesIn returns how many values reports have.

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"math/bits"
 	"slices"
+	"unsafe"
 
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -21,6 +23,7 @@ type sighting struct {
 	declared protocol.Instant
 	values   uint64 // bit i%64 is set if column i has a value
 	typ      string
+	_        [16]byte // a sighting fills one cache line
 }
 
 // sightings remembers the last report of a hash in a fixed number of slots. In a large file it
@@ -29,29 +32,61 @@ type sightings []sighting
 
 const sightingSlots = 1 << 14
 
-// sightingKey hashes the subject and the date of a report with a type. It has no seed, so that a
+// sightingKey combines the hashes of a subject and a type with a date. They have no seed, so that a
 // file always gets the same warnings.
-func sightingKey(r *protocol.Report, typ string) uint64 {
+func sightingKey(subject uint64, date int64, typ uint64) uint64 {
 	const odd = 0x9e3779b97f4a7c15
-	return bits.RotateLeft64((xxhash.Sum64String(r.Subject)^uint64(r.ReportDate))*odd, 32) ^ xxhash.Sum64String(typ)
+	return (bits.RotateLeft64((subject^uint64(date))*odd, 32) ^ typ) | 1
 }
+
+func sightingSlot(key uint64) uint32 { return uint32(key >> 1 % sightingSlots) }
 
 // swap remembers a report, and returns the last one with its key.
 func (s *sightings) swap(now sighting) (before sighting, ok bool) {
 	if *s == nil {
 		*s = make(sightings, sightingSlots)
 	}
-	now.key |= 1
-	slot := &(*s)[now.key>>1%sightingSlots]
+	slot := &(*s)[sightingSlot(now.key)]
 	before, *slot = *slot, now
 	return before, before.key == now.key
+}
+
+func (s *sightings) prefetch(keys []uint64) {
+	if *s == nil {
+		return
+	}
+	var slots [examinedAtOnce]uint32
+	for n, key := range keys {
+		slots[n] = sightingSlot(key)
+	}
+	prefetch.Indexed(unsafe.Pointer(&(*s)[0]), unsafe.Sizeof(sighting{}), slots[:len(keys)])
 }
 
 // hiddenReports is the state of watchTypes and watchAmendments.
 type hiddenReports struct{ byDate, byType sightings }
 
+// watchHidden examines up to examinedAtOnce reports.
+func (i *importer) watchHidden(reports []protocol.Report) {
+	var byDate, byType [examinedAtOnce]uint64
+	var subject, typ uint64
+	noType := xxhash.Sum64String("")
+	for n := range reports {
+		r := &reports[n]
+		if n == 0 || r.Subject != reports[n-1].Subject || r.Type != reports[n-1].Type {
+			subject, typ = xxhash.Sum64String(r.Subject), xxhash.Sum64String(cmp.Or(r.Type, i.seen.defaultType))
+		}
+		byDate[n], byType[n] = sightingKey(subject, r.ReportDate, noType), sightingKey(subject, r.ReportDate, typ)
+	}
+	i.hidden.byDate.prefetch(byDate[:len(reports)])
+	i.hidden.byType.prefetch(byType[:len(reports)])
+	for n := range reports {
+		i.watchTypes(&reports[n], byDate[n])
+		i.watchAmendments(&reports[n], byType[n])
+	}
+}
+
 // watchTypes notes a report whose type queries will not take by default.
-func (i *importer) watchTypes(r *protocol.Report) {
+func (i *importer) watchTypes(r *protocol.Report, key uint64) {
 	typ := cmp.Or(r.Type, i.seen.identities.defaultType)
 	if slices.Contains(i.table.ReportTypes, typ) {
 		i.sum.Listed++
@@ -65,7 +100,7 @@ func (i *importer) watchTypes(r *protocol.Report) {
 	if r.Type == "" || i.sum.Rivals != nil {
 		return
 	}
-	before, ok := i.hidden.byDate.swap(sighting{key: sightingKey(r, ""), typ: typ, declared: r.DeclareDate})
+	before, ok := i.hidden.byDate.swap(sighting{key: key, typ: typ, declared: r.DeclareDate})
 	if !ok || before.typ == typ {
 		return
 	}
@@ -89,11 +124,11 @@ func compareDeclared(a, b protocol.Instant) int {
 
 // watchAmendments notes a report that lacks values of an earlier declaration in the file, or has
 // values that a later one lacks.
-func (i *importer) watchAmendments(r *protocol.Report) {
+func (i *importer) watchAmendments(r *protocol.Report, key uint64) {
 	if !r.DeclareDate.Given || i.sum.Hiding != "" || i.table.Amendments == protocol.AmendmentsMerge {
 		return
 	}
-	now := sighting{key: sightingKey(r, cmp.Or(r.Type, i.seen.identities.defaultType)), declared: r.DeclareDate}
+	now := sighting{key: key, declared: r.DeclareDate}
 	for column, v := range r.Values {
 		if v == v {
 			now.values |= 1 << (column % 64)

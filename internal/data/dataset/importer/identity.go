@@ -3,7 +3,9 @@ package importer
 import (
 	"hash/maphash"
 	"math/bits"
+	"unsafe"
 
+	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -108,6 +110,19 @@ func (h *hashSet) put(hash uint64, mark uint32) (known bool, old uint32) {
 		h.count()
 	}
 	return known, old
+}
+
+// prefetch prefetches what put reads for up to examinedAtOnce hashes.
+func (h *hashSet) prefetch(hashes []uint64) {
+	if h.marks == nil {
+		return
+	}
+	var at [examinedAtOnce]uint32
+	for n, hash := range hashes {
+		at[n] = uint32(hash & uint64(len(h.slots)-1))
+	}
+	prefetch.Indexed(unsafe.Pointer(&h.slots[0]), unsafe.Sizeof(h.slots[0]), at[:len(hashes)])
+	prefetch.Indexed(unsafe.Pointer(&h.marks[0]), unsafe.Sizeof(h.marks[0]), at[:len(hashes)])
 }
 
 // count counts a new entry, and makes room for more.

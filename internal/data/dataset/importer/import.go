@@ -171,7 +171,7 @@ func run(ctx context.Context, src dataset.Source, sink Sink, o Options, hand fun
 		return s, fmt.Errorf("%s: %w", s.broken(o.DryRun, err), err)
 	}
 	if o.DryRun && o.Keep != nil {
-		o.Keep.finish(src, &s, o.About)
+		o.Keep.finish(im, &s)
 	}
 	return s, nil
 }
@@ -199,6 +199,7 @@ type importer struct {
 	configured protocol.Table // the settings that it has written
 
 	current  *batch
+	lines    []int64            // of the reports of current
 	shifted  []shiftedRow       // of current
 	collect  func(*batch) error // takes the batches of a dry run; may be nil
 	free     chan *batch
@@ -238,7 +239,7 @@ func (i *importer) read() error {
 		if err == nil {
 			err = i.add(rec)
 		} else if err == io.EOF {
-			return i.flush()
+			return i.flushRead()
 		} else if row, ok := errors.AsType[*dataset.RowError](err); ok {
 			err = i.reject(row)
 		}
@@ -270,36 +271,17 @@ func (i *importer) add(rec *dataset.Record) error {
 		if rec.Shift != (dataset.Shift{}) && i.o.Instants != nil {
 			i.shifted = append(i.shifted, shiftedRow{len(b.put.Reports), rec.Shift})
 		}
-		b.addReport(&rec.Report, i.seen.last.text, i.track(rec, fresh))
+		var flags rowFlags
+		if fresh {
+			flags = rowFresh
+		}
+		b.addReport(&rec.Report, i.seen.last.text, flags)
+		i.lines = append(i.lines, rec.Line)
 	}
 	if b.full(&i.o) {
-		return i.flush()
+		return i.flushRead()
 	}
 	return nil
-}
-
-// track compares a report with the earlier ones of the file. fresh says that its subject is new.
-func (i *importer) track(rec *dataset.Record, fresh bool) (flags rowFlags) {
-	if fresh {
-		flags = rowFresh
-	}
-	if i.o.Unique {
-		return flags
-	}
-	known, same := i.seen.report(&rec.Report)
-	i.o.Limits.count(&i.seen, known)
-	switch {
-	case same:
-		flags |= rowRepeated | rowOrdered
-	case known:
-		flags |= rowSuperseded | rowOrdered
-		if i.sum.FirstSuperseded == "" {
-			i.sum.FirstSuperseded = described(rec)
-		}
-	case i.seen.reports.full():
-		flags |= rowOrdered
-	}
-	return flags
 }
 
 // reject counts a bad row.

@@ -23,7 +23,8 @@ type Kept struct {
 	batches          []*batch
 	columns, created []string
 	about            *protocol.Table
-	sum              Summary // of the dry run
+	sum              Summary   // of the dry run
+	zeros            lostZeros // likewise
 	bytes            int
 	whole            bool
 }
@@ -52,8 +53,8 @@ func (b *batch) successor() *batch {
 }
 
 // finish ends the dry run.
-func (k *Kept) finish(src dataset.Source, sum *Summary, about *protocol.Table) {
-	k.columns, k.created, k.sum, k.about = src.Columns(), src.Created(), *sum, about
+func (k *Kept) finish(i *importer, sum *Summary) {
+	k.columns, k.created, k.sum, k.about, k.zeros = i.src.Columns(), i.src.Created(), *sum, i.o.About, i.zeros
 	k.whole = !k.full()
 }
 
@@ -71,7 +72,7 @@ func (k *Kept) Import(ctx context.Context, sink Sink, o Options) (Summary, error
 // replay hands over the batches of a dry run.
 func (i *importer) replay(k *Kept) error {
 	i.o.Unique = k.sum.Unique()
-	i.sum, i.window.replaying = k.sum, true
+	i.sum, i.zeros, i.window.replaying = k.sum, k.zeros, true
 	src := i.src.(*keptSource)
 	for n, b := range k.batches {
 		k.batches[n] = nil // its memory is free once it is written

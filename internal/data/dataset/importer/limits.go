@@ -67,13 +67,13 @@ func (l *Limits) load(hash uint64, key string) *load {
 	return l.last
 }
 
-// count counts the report that t has seen last. known says that the file repeats its identity.
-func (l *Limits) count(t *tracker, known bool) {
+// count counts a report. known says that the file repeats its identity.
+func (l *Limits) count(subject hashedText, identity uint64, known bool) {
 	if l == nil {
 		return
 	}
-	s := l.load(t.last.hash, t.last.text)
-	if s.rows++; !known && !l.has(t.identity) {
+	s := l.load(subject.hash, subject.text)
+	if s.rows++; !known && !l.has(identity) {
 		s.distinct++
 	}
 }

@@ -69,6 +69,10 @@ func (l *lostZeros) addKey(key string) {
 	}
 }
 
+// twinsAtOnce is the number of keys in one query of findStoredTwins. Nearly none of them exists, so
+// the cost is that of the round trip.
+const twinsAtOnce = 2_048
+
 // findStoredTwins looks for the codes of the file in the table, padded to other widths.
 func (i *importer) findStoredTwins() error {
 	if i.o.Stored == nil || i.o.Table.Number == 0 {
@@ -82,7 +86,7 @@ func (i *importer) findStoredTwins() error {
 			}
 		}
 	}
-	for some := range slices.Chunk(others, compareSubjects) {
+	for some := range slices.Chunk(others, twinsAtOnce) {
 		if err := i.addStored(some); err != nil {
 			return err
 		}

@@ -2,6 +2,25 @@ package importer
 
 import "cmp"
 
+// examinedAtOnce is the number of reports that flushRead examines together. Each is looked up in
+// hash tables that exceed a core's cache, and prefetching their slots lets the misses overlap.
+const examinedAtOnce = 32
+
+// flushRead is flush for rows that come from the source. It first compares them with earlier rows.
+func (i *importer) flushRead() error {
+	b := i.current
+	b.attachValues()
+	for first := 0; first < len(b.put.Reports); first += examinedAtOnce {
+		some := b.put.Reports[first:min(first+examinedAtOnce, len(b.put.Reports))]
+		if !i.o.Unique {
+			i.track(some, first)
+		}
+		i.watchHidden(some)
+	}
+	i.lines = i.lines[:0]
+	return i.flush()
+}
+
 // flush hands the current batch over and takes an empty one.
 func (i *importer) flush() (err error) {
 	if err := i.create(); err != nil {
@@ -13,7 +32,9 @@ func (i *importer) flush() (err error) {
 	}
 	b.finish(i.src.Columns(), i.keep())
 	b.place = place{rows: i.sum.Rows, line: i.line, rejected: i.sum.Rejected, skipped: i.sum.Skipped}
-	i.zeros.add(b)
+	if !i.window.replaying {
+		i.zeros.add(b)
+	}
 	if i.o.DryRun {
 		i.current, err = i.check(b)
 	} else {

@@ -23,8 +23,6 @@ func (i *importer) suspect(rec *dataset.Record) {
 	if !r.DeclareDate.Given || i.table.Number == 0 {
 		i.dates.add(r)
 	}
-	i.watchTypes(r)
-	i.watchAmendments(r)
 	if i.o.CountDays {
 		if i.sum.Days == nil {
 			i.sum.Days = map[int64]int{}

@@ -1,11 +1,13 @@
 package importer
 
 import (
+	"cmp"
 	"encoding/binary"
 	"hash/maphash"
 	"math"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -21,7 +23,6 @@ type tracker struct {
 	repeated   int
 	last       hashedText // subject of the last row
 	typ        hashedText // of the last report
-	identity   uint64     // of the last report
 	key        []byte
 }
 
@@ -30,15 +31,39 @@ func newTracker(o *Options, ids identities) tracker {
 		described: map[uint64]uint64{}}
 }
 
-// report reports whether there was a report of the same identity, and whether the last such report
-// was equal. The subject must be that of the last call of subject.
-func (t *tracker) report(r *protocol.Report) (known, same bool) {
-	typ := r.Type
-	if typ == "" {
-		typ = t.defaultType
+// track compares up to examinedAtOnce reports with the earlier ones of the file. They begin at row
+// first of the current batch.
+func (i *importer) track(reports []protocol.Report, first int) {
+	var subjects, hashes [examinedAtOnce]uint64
+	var subject hashedText
+	t := &i.seen
+	for n := range reports {
+		r := &reports[n]
+		subjects[n] = subject.of(&t.identities, r.Subject)
+		hashes[n] = t.hash(subjects[n], t.typ.of(&t.identities, cmp.Or(r.Type, t.defaultType)), r.ReportDate, r.DeclareDate)
 	}
-	hash := t.hash(t.last.hash, t.typ.of(&t.identities, typ), r.ReportDate, r.DeclareDate)
-	t.identity = hash
+	t.reports.prefetch(hashes[:len(reports)])
+	for n := range reports {
+		r := &reports[n]
+		known, same := t.report(r, hashes[n])
+		i.o.Limits.count(hashedText{r.Subject, subjects[n]}, hashes[n], known)
+		switch {
+		case same:
+			i.current.flag(first+n, rowRepeated|rowOrdered)
+		case known:
+			i.current.flag(first+n, rowSuperseded|rowOrdered)
+			if i.sum.FirstSuperseded == "" {
+				i.sum.FirstSuperseded = described(&dataset.Record{Line: i.lines[first+n], Report: *r})
+			}
+		case t.reports.full():
+			i.current.flag(first+n, rowOrdered)
+		}
+	}
+}
+
+// report reports whether there was a report whose identity has the same hash, and whether the last
+// such report was equal.
+func (t *tracker) report(r *protocol.Report, hash uint64) (known, same bool) {
 	said := t.mix(t.text(r.Period), uint64(r.Year))
 	for column, v := range r.Values {
 		if v == v {
