@@ -19,7 +19,7 @@ const (
 )
 
 // BenchmarkTick decodes, checks and durably applies a Put that replaces today's open, high, low and
-// close of all subjects, two for each second of the log. cpu-ns/row covers the whole process. Run it
+// close of all subjects, two per second of the log. cpu-ns/row covers the whole process. Run it
 // with -benchtime 300x or more, so that it includes collections, flushes and compactions.
 func BenchmarkTick(b *testing.B) {
 	b.Run("sorted", func(b *testing.B) { benchmarkTick(b, 0, false) })
