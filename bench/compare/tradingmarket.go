@@ -28,9 +28,9 @@ const (
 )
 
 // tradingLimits admit the watches of every benchmark, at a node or gateway. A request that is
-// delayed waits and counts as latency, instead of being rejected.
+// delayed waits and counts as latency, instead of being rejected or logged as slow.
 var tradingLimits = []string{"limits.max_watches=65536", "limits.max_watches_total=131072", "limits.max_watch_bytes=8GiB",
-	"limits.idle_timeout=0s", "limits.max_queue_age=0s", "server.admin_port=0"}
+	"limits.idle_timeout=0s", "limits.max_queue_age=0s", "server.admin_port=0", "log.level=error"}
 
 // quote is the day of a subject, in cents.
 type quote struct{ previous, open, high, low, close float64 }
