@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
@@ -222,7 +223,11 @@ func TestTicksGiveTheSameBitsWhateverIsCached(t *testing.T) {
 		engine.Options{OrderBytes: -1}.WithBlockRows(16), engine.Options{ColumnBytes: 200_000, HistoryBytes: 400_000}.WithBlockRows(16))
 	d.odd = true
 	var roots [][]engine.Reader
-	for step := 0; step < 50 && !t.Failed(); step++ {
+	steps := 50
+	if raceflag.On { // each takes seconds there
+		steps = 12
+	}
+	for step := 0; step < steps && !t.Failed(); step++ {
 		d.change()
 		roots = append(roots, nil)
 		for _, e := range d.engines {
