@@ -71,12 +71,16 @@ func (s *ScreenRow) texts() [len(screenRowFields)]*string {
 }
 
 func (s *ScreenRow) appendTo(dst []byte) []byte {
-	dst, w := beginFields(dst)
-	for _, text := range s.texts() {
-		dst = appendString(dst, *text)
-		w.wrote(dst, *text != "")
+	texts := s.texts()
+	n := len(texts)
+	for n > 0 && *texts[n-1] == "" {
+		n--
 	}
-	return w.finish(dst)
+	dst = append(dst, markFixArray|byte(n))
+	for _, text := range texts[:n] {
+		dst = appendString(dst, *text)
+	}
+	return dst
 }
 
 func (s *ScreenRow) decode(c *cursor) {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/net/bufpool"
 	"github.com/kamaitachi/kamaitachi/internal/net/netloop"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
@@ -147,7 +148,11 @@ func (l *Listener) open(ctx context.Context, s *sender, st *stream, o *opening) 
 // leaveInOrder queues frames after all that it has queued before. Conn.Leave would let a large
 // frame and small ones overtake each other.
 func leaveInOrder(c *Conn, t *netloop.Token, frames []byte, hangup bool) {
-	if pending, open := c.BeginReply(t); open && c.EndReply(t, append(pending, frames...), hangup) {
+	pending, open := c.BeginReply(t)
+	if open && len(pending) == 0 && len(frames) >= bufpool.Least/2 { // the loop returns it after the write
+		pending = bufpool.Get(max(len(frames), bufpool.Least))
+	}
+	if open && c.EndReply(t, append(pending, frames...), hangup) {
 		c.Wake()
 	}
 }

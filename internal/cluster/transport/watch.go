@@ -176,7 +176,8 @@ func (s *Stream) take(sub *subscription, e *protocol.WatchEvent) error {
 		}
 		if e.Kind != protocol.WatchHeartbeat {
 			if s.notify == nil {
-				s.before, s.step = s.page, e
+				s.before, s.step = s.page, new(*e)
+				e.Data, e.Changes = protocol.ScreenResult{}, nil // the next event must not reuse them
 			}
 			s.page = page
 		}

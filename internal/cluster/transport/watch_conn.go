@@ -27,6 +27,7 @@ type watchConns struct {
 // not its table of calls: a watch has any number of responses, and is not in flight.
 type watchConn struct {
 	*conn
+	event protocol.WatchEvent // into which its reader decodes
 
 	// The lock of the node's watchConns guards these.
 	subs   map[uint64]*subscription

@@ -125,7 +125,7 @@ func (s *subscription) receive(h *protocol.ReplyHeader, payload []byte) {
 		s.end(s.conn.fault(StageNode, serverError(h.Code, payload)))
 		return
 	}
-	e, first := &protocol.WatchEvent{}, !closed(s.begun)
+	e, first := &s.conn.event, !closed(s.begun)
 	err := e.Decode(payload)
 	if e.Applied = h.Applied; err == nil && (first && e.Kind != protocol.WatchPage || e.Kind == protocol.WatchEnd) {
 		err = protocol.Errorf(protocol.CodeProtocol, "unexpected watch event %q", e.Kind)

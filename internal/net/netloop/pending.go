@@ -151,6 +151,7 @@ func (c *Conn) settle() {
 type pending struct {
 	replies []byte   // valid until the next take
 	large   [][]byte // further replies
+	spent   bool     // the connection does not keep the buffer of replies
 	hangup  bool     // to close after them
 	slow    bool     // to close at once
 	behind  bool     // there are none yet, since a worker writes
@@ -178,6 +179,7 @@ func (c *Conn) take() pending {
 		if size := cap(p.replies); size <= maxKeptByStream || size <= maxKept && c.streams.Load() == 0 {
 			c.mu.spare = p.replies
 		}
+		p.spent = c.mu.spare == nil
 	}
 	c.count()
 	return p

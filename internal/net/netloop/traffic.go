@@ -152,9 +152,14 @@ func (c *Conn) emit(out []byte, p *pending) (_ []byte, open bool) {
 		return p.replies, true // nobody else uses so large a buffer any more
 	case len(out) == 0 && c.s.fallback == nil && c.gc.InboundBuffered() == 0:
 		c.loop.codec.Writes(len(p.replies))
-		return out, c.write(p.replies)
+		open = c.write(p.replies)
+	default:
+		out, open = append(out, p.replies...), true
 	}
-	return append(out, p.replies...), true
+	if p.spent && open {
+		bufpool.Put(p.replies)
+	}
+	return out, open
 }
 
 // frames serves the complete frames of the input, until one after which the connection does not
