@@ -23,7 +23,7 @@ func (e *eventStream) begin(u watch.Update) []byte {
 func (e *eventStream) appendV1(u watch.Update) {
 	t := append(append(e.begin(u), '-'), digestText(u)...)
 	t = strconv.AppendUint(append(t, "\ndata: {\"applied_index\":"...), u.Index, 10)
-	e.text = append(u.Append(t, watch.JSON, render.AppendWatchEvent), "}\n\n"...)
+	e.text = append(u.Append(t, watch.JSON, appendWatchEvent), "}\n\n"...)
 }
 
 // appendV2 appends an event of one of several watches. The heartbeats of the first serve for all.
@@ -36,9 +36,9 @@ func (e *eventStream) appendV2(w *streamWatch, u watch.Update) {
 	}
 	t := render.AppendField(e.begin(u), "\ndata: {\"watch\":", w.id)
 	if t = render.AppendInteger(t, `,"applied_index":`, int64(u.Index)); u.Kind() == protocol.WatchPage {
-		t = u.Append(render.AppendInteger(t, `,"heartbeat_ms":`, e.heartbeat.Milliseconds()), watch.JSON, render.AppendWatchEvent)
+		t = u.Append(render.AppendInteger(t, `,"heartbeat_ms":`, e.heartbeat.Milliseconds()), watch.JSON, appendWatchEvent)
 	} else {
-		t = u.Append(t, watch.Delta, render.AppendWatchDelta)
+		t = u.Append(t, watch.Delta, appendWatchDelta)
 	}
 	e.text = append(t, "}\n\n"...)
 }

@@ -219,7 +219,7 @@ func AppendValues(dst []byte, values []protocol.ValueCount) []byte {
 
 // AppendImports appends a list of imports.
 func AppendImports(dst []byte, imports []protocol.Import) []byte {
-	return appendArray(dst, imports, appendImport)
+	return AppendArray(dst, imports, appendImport)
 }
 
 func appendImport(dst []byte, m *protocol.Import) []byte {
@@ -238,7 +238,7 @@ func appendImport(dst []byte, m *protocol.Import) []byte {
 
 // AppendRequests appends a list of slow or large requests.
 func AppendRequests(dst []byte, requests []protocol.NotedRequest) []byte {
-	return appendArray(dst, requests, appendRequest)
+	return AppendArray(dst, requests, appendRequest)
 }
 
 func appendRequest(dst []byte, r *protocol.NotedRequest) []byte {

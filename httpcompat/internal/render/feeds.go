@@ -4,7 +4,7 @@ import "github.com/kamaitachi/kamaitachi/protocol"
 
 // AppendFeeds appends a list of feeds.
 func AppendFeeds(dst []byte, l *protocol.FeedList) []byte {
-	return appendArray(dst, l.Feeds, func(dst []byte, f *protocol.Feed) []byte {
+	return AppendArray(dst, l.Feeds, func(dst []byte, f *protocol.Feed) []byte {
 		dst = AppendField(dst, `{"name":`, f.Name)
 		dst = AppendField(dst, `,"table":`, f.Table)
 		dst = AppendField(dst, `,"source":`, f.Source)

@@ -115,8 +115,8 @@ func AppendDay(dst []byte, at protocol.Instant) []byte {
 	return append(dst, '"')
 }
 
-// appendArray appends a JSON array of what one appends for each item.
-func appendArray[T any](dst []byte, items []T, one func(dst []byte, item *T) []byte) []byte {
+// AppendArray appends a JSON array of what one appends for each item.
+func AppendArray[T any](dst []byte, items []T, one func(dst []byte, item *T) []byte) []byte {
 	dst = append(dst, '[')
 	for i := range items {
 		if i > 0 {

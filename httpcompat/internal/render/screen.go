@@ -20,11 +20,11 @@ func AppendScreen(dst []byte, r *protocol.ScreenResult, grouped bool) []byte {
 }
 
 func appendScreenRow(dst []byte, r *protocol.ScreenResult, i int, grouped bool) []byte {
-	return append(appendScreenValues(beginScreenRow(dst, &r.Rows[i], grouped), r.Columns, i), '}')
+	return append(appendScreenValues(BeginScreenRow(dst, &r.Rows[i], grouped), r.Columns, i), '}')
 }
 
-// beginScreenRow appends a row up to the object of its values.
-func beginScreenRow(dst []byte, row *protocol.ScreenRow, grouped bool) []byte {
+// BeginScreenRow appends a row up to the object of its values.
+func BeginScreenRow(dst []byte, row *protocol.ScreenRow, grouped bool) []byte {
 	dst = appendSubject(append(dst, `{"subject":`...), &protocol.Subject{Key: row.Subject, Name: row.Name, Status: row.Status,
 		ListingDate: row.ListingDate, Category: row.Category})
 	if grouped {
@@ -59,7 +59,7 @@ func AppendExplanation(dst []byte, r *protocol.Explanation, grouped bool) []byte
 		dst = AppendInteger(dst, `,"depth":`, int64(p.Depth))
 		dst = AppendInteger(dst, `,"column":`, int64(p.Column))
 		dst = AppendField(dst, `,"expression":`, p.Value.Name)
-		dst = appendScreenValue(append(dst, `,"value":`...), &p.Value, 0)
+		dst = AppendScreenValue(append(dst, `,"value":`...), &p.Value, 0)
 		if p.Failed {
 			dst = append(dst, `,"failed":true`...)
 		}
@@ -99,13 +99,13 @@ func appendScreenValues(dst []byte, columns []protocol.ScreenValues, row int) []
 			dst = append(dst, ',')
 		}
 		dst = append(AppendText(dst, columns[c].Name), ':')
-		dst = appendScreenValue(dst, &columns[c], row)
+		dst = AppendScreenValue(dst, &columns[c], row)
 	}
 	return append(dst, '}')
 }
 
-// appendScreenValue appends a value of a column; null where there is none.
-func appendScreenValue(dst []byte, c *protocol.ScreenValues, row int) []byte {
+// AppendScreenValue appends a value of a column; null where there is none.
+func AppendScreenValue(dst []byte, c *protocol.ScreenValues, row int) []byte {
 	switch c.Type {
 	case protocol.ValueText:
 		if c.Texts[row] != "" {
