@@ -1,9 +1,11 @@
 package server
 
 import (
+	"errors"
 	"fmt"
 	"runtime"
 	"testing"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/internal/test/wait"
@@ -104,4 +106,16 @@ func TestWatchedListsKeepTheirParametersAndTheirOwnLimits(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestAnIdleWatchEndsWhenItsNodeIsNoLongerReady(t *testing.T) {
+	o := watching()
+	o.Limits.WatchHeartbeat = 10 * time.Millisecond
+	n, _ := startNode(t, o)
+	w := watchAll(t, n, []*protocol.Screen{listOf(1)})[0]
+	n.unready.Store(true)
+	wait.Until(t, "the watch ends", func() bool {
+		_, err := w.Next()
+		return errors.Is(err, protocol.ErrUnavailable)
+	})
 }

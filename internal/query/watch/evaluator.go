@@ -156,6 +156,10 @@ func (e *Evaluator) loop(h *Hub) {
 		case <-e.o.Tracker.Changed():
 		case <-e.woken:
 		case <-clock.C:
+			// A node that is no longer ready may get no writes, so its watchers must move on.
+			if err := e.data.Catalog(h.ctx, new(protocol.Catalog)); err != nil {
+				h.endAll(err)
+			}
 		case <-h.ctx.Done():
 		}
 		if !e.schedule() {

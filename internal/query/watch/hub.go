@@ -233,6 +233,9 @@ func (h *Hub) forget(f *Feed, cause error) {
 	if f.ended.Swap(true) {
 		return
 	}
+	if h.ctx.Err() != nil { // whatever that has made fail
+		cause = ErrClosed
+	}
 	f.fail(cause) // first, so that no batch publishes rows by ids that the plan has reused
 	f.follower.Stop()
 	if delete(h.feeds, f.key); f.plan.remove(f) {
@@ -240,6 +243,14 @@ func (h *Hub) forget(f *Feed, cause error) {
 	}
 	if h.count(-f.bytes()); len(h.feeds) == 0 {
 		h.stopSweeping()
+	}
+}
+
+func (h *Hub) endAll(cause error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, f := range h.feeds {
+		h.forget(f, cause)
 	}
 }
 
@@ -262,14 +273,10 @@ func (h *Hub) count(bytes int) {
 
 // Close ends all watches with ErrClosed, and returns when no source runs.
 func (h *Hub) Close() {
-	h.mu.Lock()
 	h.spawning.Lock()
 	h.cancel()
 	h.spawning.Unlock()
-	for _, f := range h.feeds {
-		h.forget(f, ErrClosed)
-	}
-	h.mu.Unlock()
+	h.endAll(ErrClosed)
 	h.running.Wait()
 }
 
