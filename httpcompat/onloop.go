@@ -81,7 +81,7 @@ func (l *looping) Serve(r *http1.Request) (answered bool) {
 	if waits := x.access.unverified && auth.Slow(string(x.access.credentials)); !waits && !x.enter() {
 		return true
 	}
-	if left = errWorker; x.endpoint.query != nil && !x.access.unverified && x.free() && l.suits(r) {
+	if left = errWorker; (x.endpoint.query != nil || x.screensOnLoop()) && !x.access.unverified && x.free() && l.suits(r) {
 		left = x.run()
 	}
 	if left == errWorker && !x.access.unverified {

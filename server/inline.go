@@ -42,6 +42,21 @@ func (i Inline) Query(ctx context.Context, q protocol.Query, r *protocol.Result)
 	return err
 }
 
+// TryScreen runs a screen unless it costs too much. Screen, which is the node's, would wait.
+func (i Inline) TryScreen(ctx context.Context, q *protocol.Screen, r *protocol.ScreenResult) error {
+	if err := i.readable(ctx); err != nil {
+		return err
+	}
+	if costOfScreen(i.engine, q, q.Limit) > maxTextCost {
+		return ErrWouldBlock
+	}
+	err := i.quick.Screen(ctx, q, r)
+	if errors.Is(err, engine.ErrNotResident) || errors.Is(err, engine.ErrExpensive) {
+		return ErrWouldBlock
+	}
+	return err
+}
+
 // Warm is the queries of a node for workers that must not read the store. What would is
 // ErrWouldBlock.
 type Warm struct{ *Node }

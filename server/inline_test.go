@@ -56,3 +56,23 @@ func TestInlineRefusesWhatNeedsTheStoreOrTakesLong(t *testing.T) {
 		t.Errorf("a node that is shut down: %v", err)
 	}
 }
+
+func TestInlineScreensOnlyWhatIsCheap(t *testing.T) {
+	n, _ := startNode(t, memory())
+	var got protocol.ScreenResult
+	if err := n.Inline().TryScreen(t.Context(), listOf(1, 2), &got); err != nil {
+		t.Fatal(err)
+	}
+	(&watcher{peer: &peer{t: t}, page: &got}).shows(n, listOf(1, 2))
+
+	o := memory()
+	o.Engine.HistoryBytes = 1
+	evicted, _ := startNode(t, o)
+	past := listOf(1, 2)
+	past.Where = "ago(assets, 1y) > 0"
+	for _, q := range []*protocol.Screen{past, leaders(1)} {
+		if err := evicted.Inline().TryScreen(t.Context(), q, &got); !errors.Is(err, ErrWouldBlock) {
+			t.Errorf("%+v: %v", q, err)
+		}
+	}
+}

@@ -129,7 +129,7 @@ var steadyBenchmark = &benchmark{
 func polledBenchmark(name, what string, screens bool, floor float64) *benchmark {
 	return &benchmark{
 		name: name, what: what, cached: sinceTick, alone: true,
-		sides: []side{polled{screens: screens}, polled{screens: screens, stored: true}, otherBuild{polled{screens: screens, legacy: true}}},
+		sides: []side{polled{screens: screens}, polled{stored: true}, otherBuild{polled{screens: screens, legacy: true}}},
 		ratios: []ratio{
 			{key: "stored", of: serverCPU, peers: []string{storedLabel}, floor: floor, aim: 1.1},
 			{key: againstKey, of: serverCPU, peers: otherLabels},
