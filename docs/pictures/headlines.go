@@ -14,7 +14,9 @@ var headlineTexts = map[string]string{
 	"README.zh.md": chineseHeadlines,
 }
 
-const englishHeadlines = `- A node ranks 50 subjects {{.Rankings}} times per second, on {{.Cores}} cores shared with the load generator.
+const englishHeadlines = `- With 20,000 personal watchlists and all prices moving twice a second, computing, sorting and pushing a page takes
+  {{.Pushed}} times the server CPU of a PUBLISH of a ready one, in the cheaper of Redis and Valkey.
+- A node ranks 50 subjects {{.Rankings}} times per second, on {{.Cores}} cores shared with the load generator.
 - A ranking takes {{.Ranking}} times the server CPU of a GET of a precomputed result, in the cheaper of Redis and Valkey.
   Computing it takes {{.Computed}} times our CPU in {{.Scriptable}}, the best of the scriptable caches measured.
 - With its columns cached, a screen of {{.Subjects}} subjects takes {{.Gets.Min}} to {{.Gets.Max}} times the CPU of that GET.
@@ -26,7 +28,9 @@ const englishHeadlines = `- A node ranks 50 subjects {{.Rankings}} times per sec
 - Durable writes have {{.Writes}} times the throughput of etcd.
 `
 
-const chineseHeadlines = `- 单个节点每秒完成 {{.Rankings}} 次 50 个主体的排名（与压测程序共用 {{.Cores}} 个核）。
+const chineseHeadlines = `- 在 20,000 个自选股列表、全部价格每秒变动两次的负载下，计算、排序并推送一页的服务端 CPU 时间
+  是 PUBLISH 一条现成消息的 {{.Pushed}} 倍（取 Redis 和 Valkey 中较低者）。
+- 单个节点每秒完成 {{.Rankings}} 次 50 个主体的排名（与压测程序共用 {{.Cores}} 个核）。
 - 一次排名的服务端 CPU 时间是 GET 返回现成结果的 {{.Ranking}} 倍（取 Redis 和 Valkey 中较低者）。
   所测的可编程缓存中 {{.Scriptable}} 最快，它计算同样的排名，CPU 时间是 Kamaitachi 的 {{.Computed}} 倍。
 - 列已缓存时，筛选 {{.Subjects}} 个主体的 CPU 时间是上述 GET 的 {{.Gets.Min}} 到 {{.Gets.Max}} 倍；
@@ -45,7 +49,7 @@ const newDate = "screen-past-new"
 type figures struct {
 	Cores                          int
 	Subjects, Rankings, Ranking    string
-	Computed, Scriptable           string
+	Computed, Scriptable, Pushed   string
 	Cached, Gets                   interval // of cached screens: the peer's CPU over ours, and ours over a GET's
 	NewDate, NewDateGets           string   // the same of newDate; "" = the report does not have it
 	Windows, CachedWindows, Writes string

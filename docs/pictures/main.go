@@ -50,6 +50,9 @@ func generate(repository fs.FS) (map[string]string, error) {
 		return nil, err
 	}
 	f, err := headlineFigures(both)
+	if err == nil {
+		f.Pushed, err = pushRatio(repository)
+	}
 	if err != nil {
 		return nil, err
 	}

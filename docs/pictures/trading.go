@@ -28,6 +28,19 @@ func tradingTables(repository fs.FS, parts map[string]string) error {
 	return nil
 }
 
+// pushRatio returns the headline figure of the trading day.
+func pushRatio(repository fs.FS) (string, error) {
+	const id = "trading-publish/publish"
+	r, err := loadReport(repository, "docs/benchmarks-trading.json")
+	if err == nil {
+		err = r.require(id, id+"/redis-publish", id+"/valkey-publish")
+	}
+	if err != nil {
+		return "", err
+	}
+	return number(r.find(id).Figure.Median), nil
+}
+
 const delivered = "events_per_list_and_tick"
 
 // tradingTable returns the ratios, and then the events of each side that has watches.
