@@ -184,6 +184,21 @@ func (r *Root) PrefetchKeys(numbers []uint32) {
 	prefetch.Each(keys[:len(numbers)])
 }
 
+// PrefetchSubjects lets the cache misses of the first rows of a page overlap: those of their
+// subjects, and those of the texts that an encoder will read.
+func (r *Root) PrefetchSubjects(numbers []uint32) {
+	const most = 64
+	subjects, texts := make([]*protocol.Subject, 0, most), make([]*byte, 0, 2*most)
+	for _, n := range numbers[:min(len(numbers), most)] {
+		subjects = append(subjects, r.Subject(n))
+	}
+	prefetch.Each(subjects)
+	for _, s := range subjects {
+		texts = append(texts, unsafe.StringData(s.Key), unsafe.StringData(s.Name))
+	}
+	prefetch.Each(texts)
+}
+
 // numberOf returns where the number is by which clients know a subject.
 func (r *Root) numberOf(number uint32) *uint32 {
 	return &r.subjects[number>>ChunkBits].numbers[number&ChunkMask]

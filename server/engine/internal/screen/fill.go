@@ -3,10 +3,8 @@ package screen
 import (
 	"cmp"
 	"slices"
-	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
-	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -56,8 +54,11 @@ type pageRow struct{ row, place int32 }
 
 // fillRows fills in what rows say of their subjects.
 func (s *Session) fillRows(group *expr.GroupKey, r *protocol.ScreenResult) {
-	r.Rows = sized(r.Rows, len(s.onPage))
-	s.prefetchRows()
+	r.Rows, s.numbers = sized(r.Rows, len(s.onPage)), s.numbers[:0]
+	for _, at := range s.onPage {
+		s.numbers = append(s.numbers, s.candidates.list[at].number)
+	}
+	s.Root.PrefetchSubjects(s.numbers)
 	for row, at := range s.onPage {
 		c := &s.candidates.list[at]
 		r.Rows[row] = s.rowOf(c.number)
@@ -65,21 +66,6 @@ func (s *Session) fillRows(group *expr.GroupKey, r *protocol.ScreenResult) {
 			r.Rows[row].Group = s.groups(*group).name(c.group)
 		}
 	}
-}
-
-// prefetchRows lets the cache misses of the first rows overlap: those of their subjects, and those
-// of the texts that the encoder reads after the columns are computed.
-func (s *Session) prefetchRows() {
-	const most = 64
-	subjects, texts := make([]*protocol.Subject, 0, most), make([]*byte, 0, 2*most)
-	for _, at := range s.onPage[:min(len(s.onPage), most)] {
-		subjects = append(subjects, s.Root.Subject(s.candidates.list[at].number))
-	}
-	prefetch.Each(subjects)
-	for _, of := range subjects {
-		texts = append(texts, unsafe.StringData(of.Key), unsafe.StringData(of.Name))
-	}
-	prefetch.Each(texts)
 }
 
 // rowOf returns what a row says of its subject.
