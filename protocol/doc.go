@@ -12,8 +12,8 @@
 // against the input; the library reads the values; the decoder enforces types, ranges and limits.
 //
 // Hot messages determine the cost of a read or an import, and have hand-written codecs: frame
-// headers, Snapshot, Period, Recent, Execute, Result, ScreenResult, Put and Entry. A new field of
-// one of them must be added to its codec too; tests compare the codecs with the tags.
+// headers, WatchEvent, Snapshot, Period, Recent, Execute, Result, ScreenResult, Put and Entry. A
+// new field of one of them must be added to its codec too; tests compare the codecs with the tags.
 //
 // # Files
 //
