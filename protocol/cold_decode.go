@@ -141,6 +141,9 @@ func (d *decoder) put(p *Put) *Error {
 
 // list decodes into the elements that v has up to its capacity, so that they keep their memory.
 func (d *decoder) list(f *field, v reflect.Value) *Error {
+	if f.raw {
+		return d.raw(f, v)
+	}
 	n, err := d.arrayLen(f.limit)
 	if n > v.Cap() {
 		v.SetLen(v.Cap())

@@ -93,6 +93,10 @@ func (e *encoder) value(f *field, v reflect.Value) error {
 	case kindPointer:
 		return e.value(f.elem, v.Elem())
 	case kindList:
+		if f.raw {
+			e.raw(v)
+			return nil
+		}
 		n := v.Len()
 		err := e.lib.EncodeArrayLen(n)
 		for i := 0; i < n && err == nil; i++ {

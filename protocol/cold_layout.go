@@ -19,6 +19,7 @@ import (
 //	Formed bool    `wire:"+"`                the next bit of that integer
 //	Set   uint8    `wire:"set,at=1"`         at another position than in the struct
 //	Data  []byte   `wire:"data,copy"`        copied into the message's own, reused memory
+//	Times []int64  `wire:"times,raw,max=N"`  numbers as one bin (cold_raw.go)
 //	Kind  Measure  `wire:"kind,feature=x"`   sent only to peers with that feature (features.go)
 //
 // A field without a tag is not encoded. The Go type of a field determines its encoding (setType).
@@ -39,6 +40,7 @@ type field struct {
 	index  []int // in the message, for reflect.Value.FieldByIndex; nil = the message is the field
 	always bool
 	copied bool
+	raw    bool
 	limit  int     // maximum number of elements or bytes
 	bits   [][]int // kindFlags: the index of each bool, lowest bit first
 	group  *layout // kindGroup
@@ -80,6 +82,7 @@ var limits = map[string]int{
 	"MaxBackupPart": MaxBackupPart, "MaxNotices": MaxNotices, "MaxFormulas": MaxFormulas, "MaxSavedScreens": MaxSavedScreens,
 	"maxRowChanges": maxRowChanges,
 	"MaxFeeds":      MaxFeeds,
+	"MaxPanelRows":  MaxPanelRows, "MaxPanelDays": MaxPanelDays, "MaxBatchRows": MaxBatchRows,
 }
 
 // layoutOf returns the layout of a request, which borrows from its payload.
@@ -131,6 +134,8 @@ func (l *layout) add(s reflect.StructField, parent []int, prefix string) {
 			f.always = true
 		case "copy":
 			f.copied = true
+		case "raw":
+			f.raw = true
 		case "max":
 			f.limit, valid = limits[value]
 		case "at":

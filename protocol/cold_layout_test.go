@@ -13,6 +13,9 @@ func specType(f *field) string {
 	case kindGroup:
 		return specNames(f.group.name)
 	case kindList:
+		if f.raw {
+			return "bin"
+		}
 		return "[" + specType(f.elem) + "]"
 	case kindOptional, kindPointer:
 		if f.typ == reflect.TypeFor[Instant]() {

@@ -61,6 +61,7 @@ const (
 	OpUnwatch Op = 44
 	OpAbort   Op = 45
 	OpPage    Op = 46
+	OpPanel   Op = 47
 
 	OpShard Op = 48
 
@@ -243,6 +244,8 @@ var operations = [MaxOp + 1]Operation{
 	OpReturns: {Name: "RETURNS", Kind: KindListing, Roles: RoleRead,
 		Request: message[Returns], Reply: message[Performance],
 		Cost: CostWorker, Method: "Returns", HTTP: []string{"POST /api/v1/backtest"}, Commands: []string{"backtest"}},
+	OpPanel: {Name: "PANEL", Kind: KindListing, Roles: RoleRead,
+		Request: message[Panel], Reply: message[PanelBatch], Many: true, Cost: CostWorker, Method: "Panel"},
 
 	OpPut: {Name: "PUT", Kind: KindWrite, Roles: RoleWrite,
 		Request: message[Put], Reply: message[Empty], Route: RouteMaster, Cost: CostWaits,

@@ -164,6 +164,7 @@ func TestAnyMessageDecodesToWhatWasAppended(t *testing.T) {
 		}
 	}
 	delete(kinds, reflect.TypeFor[Result]())
+	delete(kinds, reflect.TypeFor[PanelBatch]()) // its lists must have one length
 	for kind := range kinds {
 		t.Run(kind.Name(), func(t *testing.T) {
 			got := reflect.New(kind).Interface().(Message) // used again: nothing of the one before may shine through

@@ -154,6 +154,8 @@ func requestSamples() []sample {
 			Backtest: Backtest{Screen: Screen{Where: "pe < 30"}, Dates: []int64{1580515199, 1583020799}, Known: KnownAtDate}}},
 		{name: "backtest", op: OpBacktest, empty: fresh[Backtest], message: &Backtest{Screen: Screen{Where: "pe < 30"},
 			Dates: []int64{1580515199, 1583020799}, Known: KnownAtDate, Lag: 30}},
+		{name: "panel", op: OpPanel, empty: fresh[Panel], message: &Panel{Screen: Screen{Table: "px", Columns: []ScreenColumn{{Of: "close"}}},
+			From: At(1580428800), To: At(1583020799), Known: KnownAtDate, Lag: -1}},
 		{name: "backtest_with_options", op: OpBacktest, empty: fresh[Backtest], message: &Backtest{Screen: Screen{Where: "pct(pe) < 0.1",
 			Among: "pe > 0", Fresh: "200d", ReportTypes: []string{"annual"}, Notices: true}, Dates: []int64{1580515199}, Known: KnownAtDate, Lag: -1}},
 		{name: "snapshot_asking_notices", op: OpSnapshot, empty: fresh[Snapshot], message: &Snapshot{View: View{IDs: []string{"revenue"}},
@@ -305,6 +307,9 @@ func replySamples() []sample {
 		{name: "returns_reply", op: OpReturns, isReply: true, empty: fresh[Performance], message: &Performance{
 			Summary: Figures{{Name: "series", Type: ValueText, Texts: []string{"portfolio"}}, {Name: "total_return", Numbers: []float64{0.25}}},
 			Periods: Figures{{Name: "from", Type: ValueDate, Numbers: []float64{18292}}}}},
+		{name: "panel_reply", op: OpPanel, isReply: true, empty: fresh[PanelBatch], message: &PanelBatch{More: true, Done: 1, Total: 20,
+			Keys: []string{"a", "b"}, Subjects: []uint32{0, 1}, Times: []int64{1580515199, 1580515199}, Columns: []PanelValues{
+				{Name: "close", Numbers: []float64{1.5, Missing}}, {Name: "name", Type: ValueText, Texts: []string{"A", ""}}}}},
 		{name: "screen_notices_reply", op: OpScreen, isReply: true, empty: fresh[ScreenResult], message: &ScreenResult{Universe: 2,
 			Notices: []Notice{{Code: NoticeStale, Count: 2, Message: "2 reports are old"}}}},
 		{name: "snapshot_notices_reply", op: OpSnapshot, isReply: true, empty: fresh[Result], message: &Result{

@@ -38,6 +38,7 @@ var rolesOf = map[protocol.Op]string{
 	protocol.OpPage:           "read peer",
 	protocol.OpReturns:        "read peer",
 	protocol.OpBacktest:       "read peer",
+	protocol.OpPanel:          "read peer",
 	protocol.OpImports:        "read write peer",
 
 	protocol.OpPut:         "write peer",
