@@ -80,9 +80,9 @@ func TestInvalidFormulasChangeNothing(t *testing.T) {
 		"counting each use of a formula":                               defining("px", doubling...),
 		"found a text, expected a number or a condition":               defining("px", "a = name"),
 		"found a date, expected a number or a condition":               defining("px", "a = report_date"),
-		"ahead":                       defining("px", "a = ahead(close, 1m)"),
-		"inside a function over time": defining("finance", "a = yoy(place)"),
-		"formula px.a: column 8":      defining("px", "a = close +"),
+		"ahead":                  defining("px", "a = ahead(close, 1m)"),
+		"universe inside of":     defining("finance", `a = of("x", place)`),
+		"formula px.a: column 8": defining("px", "a = close +"),
 		`"pe" of table "finance" is a formula`: {Put: &protocol.Put{IDs: []string{"pe"},
 			Reports: []protocol.Report{{Subject: "a", Values: []float64{1}}}}},
 	} {

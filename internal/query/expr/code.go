@@ -21,6 +21,7 @@ const (
 	codePosition
 	codeWindow   // operand: number among the windows of the list
 	codeUniverse // operand: number of the aggregate
+	codeSection  // operand: number of the section; text: its id
 	codeDerived  // operand: number of the derived column; text: its id
 
 	codeAdd
@@ -102,6 +103,7 @@ type instruction struct {
 	text    string
 	window  *window   // text is its identity
 	fn      *function // of codeScalar; text is its name
+	section *Section
 }
 
 // key appends what tells an instruction from others.

@@ -33,14 +33,16 @@ type Item struct {
 // Program is what several expressions compile to. It is immutable, and serves all items of the same
 // shapes, whatever their constants.
 type Program struct {
-	passes     []*code // each over all blocks; the last has the results
-	aggregates []aggregate
-	derived    []derived
-	types      []Type
-	constants  int
-	work       float64
-	slow       int
-	bytes      int
+	passes      []*code // each over all blocks; the last has the results
+	aggregates  []aggregate
+	derived     []derived
+	sections    []*Section
+	types       []Type
+	constants   int
+	work        float64
+	slidingGain float64 // the part of work that consecutive days share
+	slow        int
+	bytes       int
 }
 
 // Type returns the type of an item.
@@ -73,7 +75,7 @@ func (p *Program) Columns(table int) (columns []int) {
 }
 
 // AcrossUniverse reports whether a value depends on other subjects than its own.
-func (p *Program) AcrossUniverse() bool { return len(p.aggregates) > 0 }
+func (p *Program) AcrossUniverse() bool { return len(p.aggregates)+len(p.sections) > 0 }
 
 // compiler resolves names, checks types and emits instructions, in one walk.
 type compiler struct {
@@ -82,8 +84,9 @@ type compiler struct {
 	items    []Item
 	offsets  []int // of the items' first constants
 	program  *Program
-	item     int  // that is compiled
-	deriving bool // into the list of a derived column
+	item     int        // that is compiled
+	deriving bool       // into the list of a derived column
+	walks    []WalkKind // around the node that is compiled
 
 	measures map[int]measured // of named items
 	typesOf  map[*node]Type   // see typeOf
@@ -187,7 +190,12 @@ const instructionsPerSlow = 64
 
 // end returns the program.
 func (c *compiler) end() *Program {
-	c.identify()
+	if len(c.program.sections) == 0 { // no id covers the universes of other days
+		c.identify()
+	}
+	for _, s := range c.program.sections {
+		c.program.bytes += s.bytes
+	}
 	for _, a := range c.program.aggregates {
 		if a.id == "" { // it is computed anew each time
 			c.program.slow += slowAggregate
@@ -289,12 +297,13 @@ func (c *compiler) measureItem(i int) measured {
 // measured is what is known of an expression before it is compiled.
 type measured struct {
 	work     float64 // see maxWork
-	universe int     // how deep functions of the universe stand in each other
+	universe int     // how deep functions of the universe stand in each other, outside functions over time
+	across   bool    // it has one anywhere, or a formula that does
 }
 
 // measure returns the work of a node and what is below it.
 func (c *compiler) measure(n *node) measured {
-	m := measured{work: 1}
+	m := measured{work: 1, across: n.op == opFormula && len(n.args) == 0}
 	if n.op == opName {
 		if i := c.named(n); i >= 0 {
 			m = c.measureItem(i)
@@ -304,14 +313,14 @@ func (c *compiler) measure(n *node) measured {
 	for _, arg := range n.args {
 		of := c.measure(arg)
 		m.work += of.work
-		m.universe = max(m.universe, of.universe)
+		m.universe, m.across = max(m.universe, of.universe), m.across || of.across
 	}
 	if n.op == opCall {
 		switch n.fn.family {
 		case ofPeriods:
-			m.work *= float64(max(n.fn.steps, 1))
+			m.work, m.universe = m.work*float64(max(n.fn.steps, 1)), 0
 		case ofUniverse:
-			m.universe++
+			m.universe, m.across = m.universe+1, true
 		}
 	}
 	return m

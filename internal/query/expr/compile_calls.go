@@ -18,6 +18,9 @@ func (c *compiler) call(n *node, at context) (value, error) {
 		}
 		return v, err
 	case ofUniverse:
+		if at.steps.active {
+			return c.section(n, at)
+		}
 		return c.acrossUniverse(n, at)
 	}
 	if n.fn.scalar != nil {

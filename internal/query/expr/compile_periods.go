@@ -16,9 +16,6 @@ func (c *compiler) overPeriods(n *node, at context) (value, error) {
 	if n.fn.id == fnSQ || n.fn.id == fnTTM {
 		return c.ofFlow(n, at)
 	}
-	if c.measure(n).universe > 0 {
-		return value{}, c.fail(n, ErrType, "found a function of the universe inside %s, expected an expression of one subject", n.fn.name)
-	}
 	w, inner, err := c.plan(n, at)
 	if err != nil {
 		return value{}, c.firstError(n, inner, err)
@@ -74,7 +71,8 @@ func (c *compiler) into(list *code, pass int, compile func()) {
 // reduce compiles the arguments of a window into a list of their own, and emits the window. The
 // result is a number, but has the type of the last argument.
 func (c *compiler) reduce(w *window, at, inner context, args ...body) (v value, err error) {
-	w.args = new(code)
+	w.args, c.walks = new(code), append(c.walks, w.walk.Kind)
+	defer func() { c.walks = c.walks[:len(c.walks)-1] }()
 	c.into(w.args, at.pass, func() {
 		for _, arg := range args {
 			var of value
@@ -138,6 +136,9 @@ func (c *compiler) read(in instruction, typ Type, at context) int32 {
 // atStepZero reports whether the argument of yoy, qoq or cagr has the same value where the call
 // stands as at its step 0, which then needs no walk.
 func (c *compiler) atStepZero(n *node, w *window, at context) bool {
+	if c.measure(n).across { // a step has a universe of its own
+		return false
+	}
 	if c.uses(n).last && !at.steps.flows { // the window may end on a later day here
 		return false
 	}

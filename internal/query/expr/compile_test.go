@@ -45,7 +45,7 @@ func TestCompileErrorsSayWhatIsWrong(t *testing.T) {
 		{"sq(f + t)", "column 6: found an expression, expected the name of an indicator: sq accepts nothing else", expr.ErrType},
 		{"sq(margin)", "column 4: found an expression, expected the name of an indicator: sq accepts nothing else", expr.ErrType},
 		{"ago(a, 4m)", "column 1: found 4m, expected a span in whole quarters, such as 2q: the table has one report per quarter", expr.ErrType},
-		{"yoy(rank(a))", "column 1: found a function of the universe inside yoy, expected an expression of one subject", expr.ErrType},
+		{"yoy(rank(name))", "column 10: found a text, expected a number", expr.ErrType},
 		{"count(a > 1)", "column 9: found a condition, expected a value to count; to count matches, use sum(if(condition, 1, 0))", expr.ErrType},
 		{"mean(a, 8q, 9)", "column 1: found 9 values of 8q, expected 1 to 8", expr.ErrType},
 		{"mean(a, 3y, every = 2y)", "column 1: found every = 2y, expected a step that divides 3y", expr.ErrType},

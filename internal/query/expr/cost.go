@@ -97,7 +97,9 @@ func (c *compiler) cost(n *node, at context, g grid) (total float64, err error) 
 		total += of
 	}
 	if total *= float64(times); outermost {
-		c.costs[n] = total
+		if c.costs[n] = total; c.clockOf(n).Daily && !n.last {
+			c.program.slidingGain += max(total-total/slidingDates-c.measure(n).work, 0)
+		}
 	}
 	return total, nil
 }

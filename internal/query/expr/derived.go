@@ -17,7 +17,7 @@ type derived struct {
 	id         string      // equal for equal lists, in all programs of one catalog
 	constants  []int       // that it reads; their values complete the id
 	result     int32       // a register of numbers
-	uncached   bool        // a formula that depends on the universe, or on attributes of other subjects
+	uncached   bool        // it depends on the universe, or on attributes of other subjects
 	resumption *resumption // nil = a tick makes the whole list run
 }
 
@@ -37,6 +37,8 @@ type Inputs struct {
 	Formula bool
 	// Attributes says that it reads attributes of the subject, as only a formula may.
 	Attributes bool
+	Sections   bool // it reads a Section, whose inputs the other fields leave out
+	Slides     bool // see Sweeper
 }
 
 // Column is an indicator, by the numbers of the Catalog.
@@ -71,6 +73,7 @@ func (c *compiler) derive(n *node, at context) (v value, err error) {
 	if d.addInputs(d.code); v.typ != Number && v.typ != Date || d.inputs.Attributes {
 		return c.overPeriods(n, at)
 	}
+	d.inputs.Slides = d.slides()
 	d.planTicks()
 	v.id = c.addDerived(d, v.id, at)
 	return v, nil
@@ -130,6 +133,8 @@ func (d *derived) addInputs(c *code) {
 		switch in.code {
 		case codeConstant, codeConstantText:
 			d.constants = appendNew(d.constants, in.operand)
+		case codeSection:
+			d.constants, d.inputs.Sections, d.uncached = appendNew(d.constants, in.section.constants...), true, true
 		case codeSet:
 			d.inputs.Attributes = true
 		case codeValue, codeText:
@@ -174,6 +179,11 @@ func (d *derived) describe(text []byte, c *code) []byte {
 		switch in.code {
 		case codeConstant, codeConstantText:
 			in.operand = slices.Index(d.constants, in.operand)
+		case codeSection:
+			in.operand = 0
+			for _, i := range in.section.constants {
+				text = binary.AppendVarint(text, int64(slices.Index(d.constants, i)))
+			}
 		case codeDerived:
 			in.operand = 0 // its text identifies it, since formulas have no constants
 		case codeWindow:
@@ -191,15 +201,25 @@ type derivedState struct {
 	fieldIDs [len(olderSteps{})]string // of its summary
 }
 
-// identifyDerived completes the ids of the derived columns with the constants of a run.
+// completeID puts an id and the values of some constants into m.scratch.
+func (m *Machine) completeID(id string, constants []int) {
+	m.scratch = append(m.scratch[:0], id...)
+	for _, i := range constants {
+		m.scratch = binary.LittleEndian.AppendUint64(m.scratch, math.Float64bits(m.constants[i].Number))
+		m.scratch = appendTextKey(m.scratch, m.constants[i].Text)
+	}
+}
+
+// identifyDerived completes the ids of derived columns and sections with the constants of a run.
 func (m *Machine) identifyDerived() {
+	for k := range m.sections {
+		s := &m.sections[k]
+		m.completeID(s.id, s.constants)
+		s.ID = string(m.scratch)
+	}
 	for k := range m.program.derived {
 		d := &m.program.derived[k]
-		m.scratch = append(m.scratch[:0], d.id...)
-		for _, i := range d.constants {
-			m.scratch = binary.LittleEndian.AppendUint64(m.scratch, math.Float64bits(m.constants[i].Number))
-			m.scratch = appendTextKey(m.scratch, m.constants[i].Text)
-		}
+		m.completeID(d.id, d.constants)
 		if state := &m.ofDerived[k]; state.id != string(m.scratch) {
 			state.id = string(m.scratch)
 			for i := 0; d.resumption != nil && i < d.resumption.fields; i++ {
@@ -213,18 +233,26 @@ func (m *Machine) identifyDerived() {
 func (m *Machine) derived(k, number int, b *Block, dst []float64) []float64 {
 	d, state := &m.program.derived[k], &m.ofDerived[k]
 	compute := func(from *Block) []float64 {
-		if d.resumption != nil && from != b && from.Ticking {
+		switch {
+		case from.Sweep != nil && !d.inputs.Formula:
+			return m.sweep(d, state, from.Sweep, m.ready(&state.frame, d.code).own.numbers[d.result][:from.Len])
+		case d.resumption != nil && from != b && from.Ticking:
 			return m.resume(d, state, from)
 		}
-		f := m.ready(&state.frame, d.code)
-		m.vary(f, d.code, number, from)
-		return f.numbers[d.result][:from.Len]
+		return m.evaluate(d, state, number, from)
 	}
 	if d.uncached {
 		copy(dst, compute(b))
 		return dst
 	}
 	return throughCache(b, state.id, &d.inputs, dst, compute)
+}
+
+// evaluate runs the list of a derived column on a block.
+func (m *Machine) evaluate(d *derived, state *derivedState, number int, b *Block) []float64 {
+	f := m.ready(&state.frame, d.code)
+	m.vary(f, d.code, number, b)
+	return f.numbers[d.result][:b.Len]
 }
 
 // throughCache returns a derived column of a block, and computes the rows that its Source lacks.
@@ -262,6 +290,9 @@ func (p *Program) Inputs() Inputs {
 	}
 	for i := range p.derived {
 		all.addInputs(p.derived[i].code)
+	}
+	for _, s := range p.sections {
+		all.include(&derived{inputs: s.Inputs()})
 	}
 	return all.inputs
 }

@@ -23,6 +23,9 @@
 // An outermost function over time that reads only reports is a derived column, which a
 // DerivedSource can cache for all programs (derived.go).
 //
+// A query at many dates computes it for several of them at once (sweep.go). A function of the
+// universe inside it is a program of its own, which runs first (sections.go).
+//
 // A missing number or date is NaN, a missing text is "", a missing set is empty, and a condition
 // that is unknown is neither true nor false.
 package expr

@@ -109,6 +109,8 @@ func (e *explainer) inside(n *node, r route, depth int) error {
 	switch {
 	case n.op == opFormula && slices.ContainsFunc(n.formula.Formula.Inputs().Tables, func(t int) bool { return t != e.own.Slot }):
 		return nil // a user who may read the formula may have no access to its inputs
+	case n.op == opCall && n.fn.family == ofUniverse && r.at.steps.active:
+		return nil // its arguments are those of another day's screen, and not of this step
 	case n.op != opCall || n.fn.family != ofPeriods:
 		return e.arguments(n, r, depth, 0)
 	case n.fn.id == fnSQ || n.fn.id == fnTTM:

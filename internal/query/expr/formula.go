@@ -214,9 +214,14 @@ func (c *compiler) formula(n *node, at context) (value, error) {
 			return v, err
 		}
 		v.id = body.id
-	case at.steps.active || c.deriving:
-		return v, c.fail(n, ErrType, "found %q, a formula with a function of the universe, inside a function over time; "+
-			"expected an expression of one subject", n.name)
+	case at.steps.active:
+		bare := *n
+		bare.span = Span{}
+		read, err := c.section(&bare, at)
+		if err != nil {
+			return v, err
+		}
+		v.id = read.id
 	default:
 		v.id = c.add(at, instruction{code: codeColumn, place: Place{Table: slot, Formula: true}, operand: n.formula.Column})
 	}

@@ -9,6 +9,7 @@ type Machine struct {
 	constants []Constant
 	frames    []*frame // by pass
 	ofDerived []derivedState
+	sections  []SectionRun
 	runs      uint64 // begun so far
 	reducer   reducer
 	resuming  *resumeState // nil until it is needed
@@ -51,6 +52,9 @@ func NewMachine(p *Program) *Machine {
 		groups: make([][]int32, len(p.aggregates)), seconds: make([][]float64, len(p.aggregates))}
 	for _, pass := range p.passes {
 		m.frames = append(m.frames, newFrame(pass))
+	}
+	for _, s := range p.sections {
+		m.sections = append(m.sections, SectionRun{Section: s, Machine: NewMachine(s.Program)})
 	}
 	return m
 }
@@ -171,6 +175,8 @@ func (m *Machine) load(f *frame, in *instruction, number int, b *Block, n int) {
 		}
 	case codeUniverse:
 		f.numbers[in.dst] = m.results[in.operand][number*BlockSize:][:n]
+	case codeSection:
+		f.numbers[in.dst] = b.Source.(SectionSource).Section(&m.sections[in.operand], f.own.numbers[in.dst][:n])
 	case codeDerived:
 		f.numbers[in.dst] = m.derived(in.operand, number, b, f.own.numbers[in.dst][:n])
 	}

@@ -80,6 +80,7 @@ type Block struct {
 	// Ticking says that a derived column is computed from the block, and that ticks are likely to
 	// outdate it (ticks.go).
 	Ticking bool
+	Sweep   Sweeper // nil = functions over time are computed for this date alone
 }
 
 // Bits has a bit for each subject of a block.
