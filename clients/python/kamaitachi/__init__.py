@@ -15,6 +15,7 @@ AsyncClient has the same methods for asyncio. README.md has more examples.
 from . import errors, request
 from ._events import RowChange, WatchEvent
 from ._notices import Notice, NoticeWarning
+from ._panel_table import Panel
 from ._returns import Performance
 from ._settings import Expired
 from ._undo import Import, Undone
@@ -71,6 +72,7 @@ __all__ = [
     "Notice",
     "NoticeWarning",
     "OverloadedError",
+    "Panel",
     "Performance",
     "ProtocolError",
     "Removed",

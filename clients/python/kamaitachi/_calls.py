@@ -251,7 +251,7 @@ class Call(Generic[T]):
             return self._redirect(fault, node)
         if isinstance(fault, UnavailableError) and (self.demands.linearizable or (self.request.writes and self._others)):
             return self._await_master()
-        if isinstance(fault, UnsupportedError) and self.request.operation == "WATCH":  # during a rolling upgrade
+        if isinstance(fault, UnsupportedError) and self.request.operation in ("WATCH", "PANEL"):  # during a rolling upgrade
             return 0.0 if len(self._tried) < len(self.cluster.nodes) else None
         if isinstance(fault, UnreachableError) and fault.unsent:
             return self._await_master() if self._wants_master and self._others else self._reach(fault)

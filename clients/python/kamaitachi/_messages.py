@@ -242,6 +242,9 @@ RETURNS = Message(
 )
 PAGE = Message("Page", "operation u8, query bin, cursor str")
 PAGE_RESULT = Message("PageResult", "result bin, next str")
+PANEL = Message(
+    "Panel", "screen Screen, from instant, to instant, dates [i64], known u8, lag i64, row_subjects [str], row_times [i64], total_rows i64"
+)
 WATCH = Message("Watch", "operation u8, query bin")
 
 # Writes.
@@ -311,6 +314,10 @@ CATALOG = Message("Catalog", "version u64, tables [Table]")
 SCREEN_ROW = Message("ScreenRow", "subject str, name str, status str, listing_date str, category str, group str")
 TEXT_SET = Message("TextSet", "texts [str]")
 SCREEN_VALUES = Message("ScreenValues", "name str, type u8, numbers [num], texts [str], sets [TextSet]")
+PANEL_VALUES = Message("PanelValues", "name str, type u8, numbers bin, texts [str], sets [TextSet]")
+PANEL_BATCH = Message(
+    "PanelBatch", "more u8, done i64, total i64, keys [str], subjects bin, times bin, columns [PanelValues], notices [Notice]"
+)
 SCREEN_RESULT = Message("ScreenResult", "total i64, kept i64, universe i64, rows [ScreenRow], columns [ScreenValues], notices [Notice]")
 EXPLAINED_PART = Message(
     "ExplainedPart",
@@ -369,4 +376,5 @@ OPERATIONS: Mapping[str, Tuple[int, Message, Message]] = {
     "FEEDS": (40, NOTHING, FEED_LIST),
     "RESOLVE": (41, RESOLVE, RESOLUTION),
     "PAGE": (46, PAGE, PAGE_RESULT),
+    "PANEL": (47, PANEL, PANEL_BATCH),
 }

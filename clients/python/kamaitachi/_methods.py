@@ -8,8 +8,9 @@ import re
 from typing import Any, Callable
 
 
-def method(build: Callable[..., Any], run: str, awaited: bool) -> Any:
-    """Returns a method that makes a request with build and hands it to the method run of its client."""
+def method(build: Callable[..., Any], run: str, awaited: bool, form: str = "{}") -> Any:
+    """Returns a method that makes a request with build and hands it to the method run of its client. form is the type that it
+    returns, with {} for the result of the request."""
 
     @functools.wraps(build)
     def call(self: Any, *args: Any, **kwargs: Any) -> Any:
@@ -20,6 +21,6 @@ def method(build: Callable[..., Any], run: str, awaited: bool) -> Any:
     answer = re.findall(r"\w+", str(signature.return_annotation))[-1]  # of Request[Table], or of a Generator
     call.__signature__ = signature.replace(  # type: ignore[attr-defined]
         parameters=[itself, *signature.parameters.values()],
-        return_annotation=f"Awaitable[{answer}]" if awaited else answer,
+        return_annotation=f"Awaitable[{answer}]" if awaited else form.format(answer),
     )
     return call

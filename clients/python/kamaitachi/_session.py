@@ -84,7 +84,7 @@ class Session:
         """Returns the first frame."""
         who = self.identity
         features = ["repeats", "numbers", "join", "settings", "options", "notices", "formulas", "watch", "undo", "search"]
-        features += ["shards", "share_counts", "zero_is_loss", "log_last", "table_imports", "params", "cursors"]
+        features += ["shards", "share_counts", "zero_is_loss", "log_last", "table_imports", "params", "cursors", "panel"]
         features += ["credentials"] if who.token else []
         hello = {
             "min_version": VERSION,
@@ -120,9 +120,10 @@ class Session:
         """The id of the newest request."""
         return self._last
 
-    def request(self, operation: int, payload: bytes, milliseconds: int, demands: Demands, replies: int = 1) -> bytes:
-        """Returns the frame of a request. milliseconds is how long the client will wait; 0 = for ever."""
-        self._last += 1
+    def request(self, operation: int, payload: bytes, milliseconds: int, demands: Demands, replies: int = 1, continues: bool = False) -> bytes:
+        """Returns the frame of a request. milliseconds is how long the client will wait; 0 = for ever.
+        A frame that continues the previous one has its id."""
+        self._last += not continues
         if replies > 1:
             self._parts[self._last] = (replies, [])
         head: List[Any] = [self._last, operation, 0, min(milliseconds, 0xFFFFFFFF)]
@@ -159,7 +160,7 @@ class Session:
             end = at + _PREFIX + size
             if end > len(self._in):
                 break
-            replies += self._whole(_reply(unpack(bytes(self._in[at + _PREFIX : end]))))
+            replies += self._whole(_reply(unpack(bytes(memoryview(self._in)[at + _PREFIX : end]))))
             at = end
         if at:
             del self._in[:at]

@@ -55,19 +55,90 @@ Step = Union[Attempt, Exchange, float]
 Steps = Generator[Step, bytes, T]
 
 
-class Follower:
+class Subscriber:
+    """A request with many responses, on a connection of its own."""
+
+    def __init__(self, request: Request[Any], shared: Shared) -> None:
+        self._request, self._shared = request, shared
+        self._replies: List[Reply] = []  # received, newest first
+
+    def _subscribe(self, patience: Patience, demands: Demands) -> Steps[Any]:
+        """Returns the first event of some node, and its index. The request is routed and retried like a read."""
+        call = self._shared.call(self._request, patience, demands)
+        attempts = call.steps()
+        step = next(attempts)
+        while True:
+            reply: Optional[Reply] = None
+            fault: Optional[Error] = None
+            try:
+                if isinstance(step, Attempt):
+                    reply = yield from self._attempt(step, call)
+                else:
+                    yield step
+            except Error as error:
+                fault = error
+            try:
+                step = attempts.send(reply) if fault is None else attempts.throw(fault)
+            except StopIteration as end:
+                return end.value
+
+    def _attempt(self, attempt: Attempt, call: Call[Any]) -> Steps[Reply]:
+        """Connects to a node, and returns its first response to the request."""
+        self._node, self._session, self._replies = attempt.node, Session(self._shared.identity), []
+        greeted_by = min(attempt.until, time.monotonic() + self._shared.settings.connect_timeout)
+        try:
+            try:
+                yield Attempt(attempt.node, greeted_by)
+                self._session.greeted((yield from self._receive(self._session.hello(), math.inf, greeted_by)))
+            except (OSError, Late) as error:
+                attempt.node.away()
+                if isinstance(error, UnreachableError):
+                    raise
+                raise unreachable(error if isinstance(error, OSError) else TimeoutError("HELLO timed out")) from None
+            self._shared.greeted(attempt.node, self._session.welcome)
+            call.require(self._session.welcome["features"])
+        except Error as fault:
+            fault.unsent = True
+            raise
+        return (yield from self._ask(attempt, call))
+
+    def _ask(self, attempt: Attempt, call: Call[Any]) -> Steps[Reply]:
+        """Sends the request, and returns its first response."""
+        try:
+            left = None if call.until == math.inf else call.until - time.monotonic()
+            frame = self._session.request(call.number, call.payload(False), milliseconds(left), call.demands)
+        except Error as fault:
+            fault.unsent = True
+            raise
+        return (yield from self._receive(frame, math.inf, attempt.until))
+
+    def _receive(self, data: bytes, silence: float, until: float) -> Steps[Reply]:
+        """Sends data and returns the next response, unless the node is silent for too long or time runs out."""
+        while not self._replies:
+            try:
+                received = yield Exchange(data, min(until, time.monotonic() + silence))
+            except Late:
+                raise DeadlineError("timed out waiting for a response") from None
+            except OSError as error:
+                raise ConnectionLostError(str(error) or type(error).__name__) from None
+            if not received:
+                raise ConnectionLostError("the node closed the connection")
+            self._replies, data = self._session.receive(received)[::-1], b""
+        return self._replies.pop()
+
+
+class Follower(Subscriber):
     """The state of a watch. One thread may run steps while another one calls take."""
 
     def __init__(self, query: Request[Table], shared: Shared, patience: Patience, demands: Demands) -> None:
         number, message, _ = OPERATIONS[query.operation]
         fields = {"operation": number, "query": pack(message.write({**(query.fields or {}), "notices": 0}))}
         needs = "params" if (query.fields or {}).get("params") else "watch"
-        self._request: Request[Any] = Request("WATCH", fields, lambda event, index: (event, index), needs=needs)
-        self._read, self._shared, self._patience, self._demands = query.read, shared, patience, demands
+        super().__init__(Request("WATCH", fields, lambda event, index: (event, index), needs=needs), shared)
+        self._read, self._patience, self._demands = query.read, patience, demands
         self._page: Optional[Page] = None
         self._taken: Optional[Page] = None
         self._index = 0  # the highest at which the page is known to be valid
-        self._replies: List[Reply] = []  # received, newest first
         #: Why the watch has ended.
         self.error: Optional[BaseException] = None
 
@@ -125,62 +196,6 @@ class Follower:
                     error = UnreachableError(f"no node resumed the watch within {timeout} s; the last attempt: {fault.message}")
                     error.operation, error.address = "WATCH", fault.address
                     raise error from fault
-
-    def _subscribe(self, patience: Patience, demands: Demands) -> Steps[Any]:
-        """Returns the first event of some node, and its index. The request is routed and retried like a read."""
-        call = self._shared.call(self._request, patience, demands)
-        attempts = call.steps()
-        step = next(attempts)
-        while True:
-            reply: Optional[Reply] = None
-            fault: Optional[Error] = None
-            try:
-                if isinstance(step, Attempt):
-                    reply = yield from self._attempt(step, call)
-                else:
-                    yield step
-            except Error as error:
-                fault = error
-            try:
-                step = attempts.send(reply) if fault is None else attempts.throw(fault)
-            except StopIteration as end:
-                return end.value
-
-    def _attempt(self, attempt: Attempt, call: Call[Any]) -> Steps[Reply]:
-        """Connects to a node, and returns its first response to WATCH."""
-        self._node, self._session, self._replies = attempt.node, Session(self._shared.identity), []
-        greeted_by = min(attempt.until, time.monotonic() + self._shared.settings.connect_timeout)
-        try:
-            try:
-                yield Attempt(attempt.node, greeted_by)
-                self._session.greeted((yield from self._receive(self._session.hello(), math.inf, greeted_by)))
-            except (OSError, Late) as error:
-                attempt.node.away()
-                if isinstance(error, UnreachableError):
-                    raise
-                raise unreachable(error if isinstance(error, OSError) else TimeoutError("HELLO timed out")) from None
-            self._shared.greeted(attempt.node, self._session.welcome)
-            call.require(self._session.welcome["features"])
-            left = None if call.until == math.inf else call.until - time.monotonic()
-            frame = self._session.request(call.number, call.payload(False), milliseconds(left), call.demands)
-        except Error as fault:
-            fault.unsent = True
-            raise
-        return (yield from self._receive(frame, math.inf, attempt.until))
-
-    def _receive(self, data: bytes, silence: float, until: float) -> Steps[Reply]:
-        """Sends data and returns the next response, unless the node is silent for too long or time runs out."""
-        while not self._replies:
-            try:
-                received = yield Exchange(data, min(until, time.monotonic() + silence))
-            except Late:
-                raise DeadlineError("timed out waiting for a response") from None
-            except OSError as error:
-                raise ConnectionLostError(str(error) or type(error).__name__) from None
-            if not received:
-                raise ConnectionLostError("the node closed the connection")
-            self._replies, data = self._session.receive(received)[::-1], b""
-        return self._replies.pop()
 
 
 class Watching(Generic[T]):

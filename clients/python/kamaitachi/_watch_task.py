@@ -32,8 +32,8 @@ async def _by(until: float, work: Awaitable[T]) -> T:
     return task.result()
 
 
-class _Reader:
-    """Runs the steps of a follower until it is cancelled."""
+class Link:
+    """The connection of a watch or a panel."""
 
     def __init__(self, settings: Settings) -> None:
         self._settings = settings
@@ -41,13 +41,13 @@ class _Reader:
         self._writer: Optional[asyncio.StreamWriter] = None
 
     async def run(self, follower: Follower, wake: Callable[[], None]) -> None:
-        """Is the body of the task."""
+        """Runs the steps of a follower until it is cancelled."""
         steps = follower.steps(wake)
         try:
             step = next(steps)
             while True:
                 try:
-                    received = await self._carry_out(step)
+                    received = await self.carry_out(step)
                 except (OSError, Late) as error:
                     step = steps.throw(error)
                 else:
@@ -56,15 +56,15 @@ class _Reader:
             follower.error = error
             wake()
         finally:
-            self._disconnect()
+            self.disconnect()
 
-    async def _carry_out(self, step: Step) -> bytes:
+    async def carry_out(self, step: Step) -> bytes:
         if isinstance(step, Exchange):
             assert self._writer is not None
             if step.data:
                 self._writer.write(step.data)
             return await _by(step.until, self._stream.read(_CHUNK))
-        self._disconnect()
+        self.disconnect()
         if isinstance(step, Attempt):
             node, tls = step.node, self._settings.tls
             name = (self._settings.server_name or node.host) if tls else None
@@ -73,7 +73,7 @@ class _Reader:
             await asyncio.sleep(step)
         return b""
 
-    def _disconnect(self) -> None:
+    def disconnect(self) -> None:
         if self._writer is not None:
             self._writer.transport.abort()  # a node that hangs would not complete the shutdown of TLS
             self._writer = None
@@ -83,7 +83,7 @@ async def events(follower: Follower, shared: Shared, enter: Callable[[], None]) 
     """Yields the events of a watch. enter binds the client to the running event loop."""
     enter()
     changed, watches = asyncio.Event(), shared.watches
-    task = asyncio.ensure_future(_Reader(shared.settings).run(follower, changed.set))
+    task = asyncio.ensure_future(Link(shared.settings).run(follower, changed.set))
 
     def stop() -> None:
         follower.error = follower.error or ClosedError("the client is closed")

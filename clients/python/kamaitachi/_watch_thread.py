@@ -10,20 +10,50 @@ import time
 from typing import Generator, Optional
 
 from ._calls import Attempt
-from ._common import Shared
+from ._common import Settings, Shared
 from ._events import WatchEvent
 from ._socket import Late, _Plain, _Secure
 from ._watch import Exchange, Follower, Step
 from .errors import ClosedError
 
 
-class _Reader:
+class Link:
+    """The connection of a watch or a panel."""
+
+    def __init__(self, settings: Settings) -> None:
+        self._settings = settings
+        self._lock = threading.Lock()  # of _way, which only the thread replaces
+        self._way: Optional[_Plain] = None
+
+    def carry_out(self, step: Step) -> bytes:
+        if isinstance(step, Exchange):
+            assert self._way is not None
+            if step.data:
+                self._way.send(step.data, step.until)
+            return self._way.receive(step.until)
+        self.replace(None)
+        if not isinstance(step, Attempt):
+            time.sleep(step)
+            return b""
+        sock = socket.create_connection((step.node.host, step.node.port), max(0.001, step.until - time.monotonic()))
+        self.replace(_Plain(sock))
+        if self._settings.tls:
+            self._way = _Secure(sock, self._settings.tls, self._settings.server_name or step.node.host, step.until)
+        return b""
+
+    def replace(self, way: Optional[_Plain]) -> None:
+        with self._lock:
+            if self._way is not None:
+                self._way.sock.close()
+            self._way = way
+
+
+class _Reader(Link):
     """Runs the steps of a follower until it is stopped."""
 
     def __init__(self, follower: Follower, shared: Shared) -> None:
-        self._follower, self._settings = follower, shared.settings
-        self._lock = threading.Lock()  # of _way, which only the thread replaces
-        self._way: Optional[_Plain] = None
+        super().__init__(shared.settings)
+        self._follower = follower
         self._stopped = False
         #: Has an item when there may be an event. Unlike threading.Event, it survives KeyboardInterrupt.
         self.alarm: queue.SimpleQueue[None] = queue.SimpleQueue()
@@ -39,7 +69,7 @@ class _Reader:
             step = next(steps)
             while not self._stopped:
                 try:
-                    received = self._carry_out(step)
+                    received = self.carry_out(step)
                 except (OSError, Late) as error:
                     step = steps.throw(error)
                 else:
@@ -47,30 +77,8 @@ class _Reader:
         except Exception as error:  # the consumer raises it
             self._follower.error = self._follower.error or error
         finally:
-            self._replace(None)
+            self.replace(None)
             self._wake()
-
-    def _carry_out(self, step: Step) -> bytes:
-        if isinstance(step, Exchange):
-            assert self._way is not None
-            if step.data:
-                self._way.send(step.data, step.until)
-            return self._way.receive(step.until)
-        self._replace(None)
-        if not isinstance(step, Attempt):
-            time.sleep(step)
-            return b""
-        sock = socket.create_connection((step.node.host, step.node.port), max(0.001, step.until - time.monotonic()))
-        self._replace(_Plain(sock))
-        if self._settings.tls:
-            self._way = _Secure(sock, self._settings.tls, self._settings.server_name or step.node.host, step.until)
-        return b""
-
-    def _replace(self, way: Optional[_Plain]) -> None:
-        with self._lock:
-            if self._way is not None:
-                self._way.sock.close()
-            self._way = way
 
     def stop(self) -> None:
         """Ends the watch with ClosedError. The thread ends soon afterwards."""

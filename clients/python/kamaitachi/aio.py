@@ -26,7 +26,7 @@ from typing import (
     overload,
 )
 
-from . import _formulas, _messages, _settings, _watch_task
+from . import _formulas, _messages, _panels, _settings, _watch_task
 from . import _undo as undo
 from . import _writes as writes
 from . import request as queries
@@ -36,6 +36,7 @@ from ._common import Common, Settings, Shared, Window, unreachable
 from ._events import WatchEvent
 from ._methods import method
 from ._notices import warn
+from ._panel_table import Panel
 from ._session import Demands, Identity, Reply, Session, milliseconds
 from ._socket import SILENCE
 from ._watch import Follower, Watching
@@ -229,11 +230,15 @@ class _Pool(Shared):
 
 
 @overload
-def _method(build: Callable[P, Request[T]]) -> Callable[Concatenate[AsyncClient, P], Awaitable[T]]: ...
+def _method(build: Callable[P, Request[T]], run: str = ...) -> Callable[Concatenate[AsyncClient, P], Awaitable[T]]: ...
 @overload
 def _method(build: Callable[P, Generator[Any, Any, T]]) -> Callable[Concatenate[AsyncClient, P], Awaitable[T]]: ...
-def _method(build: Any) -> Any:
-    return method(build, "_run", awaited=True)
+def _method(build: Any, run: str = "_run") -> Any:
+    return method(build, run, awaited=True)
+
+
+def _batched(build: Callable[P, Request[T]]) -> Callable[Concatenate[AsyncClient, P], AsyncGenerator[T, None]]:
+    return method(build, "_batches", awaited=False, form="AsyncGenerator[{}, None]")  # type: ignore[no-any-return]
 
 
 class AsyncClient(Common, Watching[AsyncGenerator[WatchEvent, None]]):
@@ -279,6 +284,13 @@ class AsyncClient(Common, Watching[AsyncGenerator[WatchEvent, None]]):
             for _, task in tasks:
                 task.cancel()
         return results
+
+    def _batches(self, request: Request[Panel], whole: bool = False) -> AsyncGenerator[Panel, None]:
+        return _panels.Stream(request, self._shared, self._patience, self._demands, whole).async_batches()
+
+    async def _panel(self, request: Request[Panel]) -> Panel:
+        [whole] = [panel async for panel in self._batches(request, whole=True)]
+        return whole
 
     def _watch(self, query: Request[Table]) -> AsyncGenerator[WatchEvent, None]:
         return _watch_task.events(Follower(query, self._shared, self._patience, self._demands), self._shared, self._shared.enter)
@@ -345,6 +357,8 @@ class AsyncClient(Common, Watching[AsyncGenerator[WatchEvent, None]]):
     backtest = _method(queries.backtest)
     returns = _method(queries.returns)
     groups = _method(queries.groups)
+    panel = _method(_panels.panel, "_panel")
+    panel_batches = _batched(_panels.panel)
     explain = _method(queries.explain)
     get = _method(queries.get)
     search = _method(queries.search)

@@ -26,7 +26,7 @@ from typing import (
     overload,
 )
 
-from . import _formulas, _settings, _watch_thread
+from . import _formulas, _panels, _settings, _watch_thread
 from . import _undo as undo
 from . import _writes as writes
 from . import request as queries
@@ -36,6 +36,7 @@ from ._common import Common, Settings, Shared, Window, unreachable
 from ._events import WatchEvent
 from ._methods import method
 from ._notices import warn
+from ._panel_table import Panel
 from ._session import Reply
 from ._socket import Connection, Late, Pending, Sleepers
 from ._watch import Follower, Watching
@@ -200,11 +201,15 @@ class _Flight(Generic[T]):
 
 
 @overload
-def _method(build: Callable[P, Request[T]]) -> Callable[Concatenate[Client, P], T]: ...
+def _method(build: Callable[P, Request[T]], run: str = ...) -> Callable[Concatenate[Client, P], T]: ...
 @overload
 def _method(build: Callable[P, Generator[Any, Any, T]]) -> Callable[Concatenate[Client, P], T]: ...
-def _method(build: Any) -> Any:
-    return method(build, "_run", awaited=False)
+def _method(build: Any, run: str = "_run") -> Any:
+    return method(build, run, awaited=False)
+
+
+def _batched(build: Callable[P, Request[T]]) -> Callable[Concatenate[Client, P], Generator[T, None, None]]:
+    return method(build, "_batches", awaited=False, form="Generator[{}, None, None]")  # type: ignore[no-any-return]
 
 
 class Client(Common, Watching[Generator[WatchEvent, None, None]]):
@@ -252,6 +257,13 @@ class Client(Common, Watching[Generator[WatchEvent, None, None]]):
             finish()
         return results
 
+    def _batches(self, request: Request[Panel], whole: bool = False) -> Generator[Panel, None, None]:
+        return _panels.Stream(request, self._shared, self._patience, self._demands, whole).batches()
+
+    def _panel(self, request: Request[Panel]) -> Panel:
+        [whole] = self._batches(request, whole=True)
+        return whole
+
     def _watch(self, query: Request[Table]) -> Generator[WatchEvent, None, None]:
         return _watch_thread.events(Follower(query, self._shared, self._patience, self._demands), self._shared)
 
@@ -289,6 +301,8 @@ class Client(Common, Watching[Generator[WatchEvent, None, None]]):
     backtest = _method(queries.backtest)
     returns = _method(queries.returns)
     groups = _method(queries.groups)
+    panel = _method(_panels.panel, "_panel")
+    panel_batches = _batched(_panels.panel)
     explain = _method(queries.explain)
     get = _method(queries.get)
     search = _method(queries.search)
