@@ -24,6 +24,10 @@ func swapIfBigEndian(numbers []byte, size int) {
 }
 
 func (e *encoder) raw(v reflect.Value) {
+	if v.Len() == 0 {
+		e.out = appendNil(e.out)
+		return
+	}
 	memory, size := memoryOf(v)
 	e.out = appendBin(e.out, memory)
 	swapIfBigEndian(e.out[len(e.out)-len(memory):], size)

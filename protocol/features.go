@@ -21,7 +21,8 @@ import (
 // features are all features of this version. A feature's position is its bit in a FeatureSet.
 var features = []string{FeatureRepeats, FeatureCredentials, FeatureNumbers, FeatureJSON, FeatureBundles, FeatureJoin, FeatureCounts,
 	FeatureOptions, FeatureNotices, FeatureSettings, FeatureFormulas, FeatureUndo, FeatureWatch, FeatureSearch,
-	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel, FeatureTableImports, FeatureParams, FeatureCursors}
+	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel, FeatureTableImports, FeatureParams, FeatureCursors,
+	FeaturePanel}
 
 // FeatureSet is a set of the features that this version knows. Its value is not part of the
 // protocol.
@@ -70,6 +71,8 @@ func (o Op) RequestFeatures(m Message) FeatureSet {
 		values = backtestFeatures(m.Dates, m.Lag)
 	case *ExecuteScreen:
 		values = backtestFeatures(m.Dates, m.Lag)
+	case *Panel:
+		values = FeatureSetOf(FeaturePanel)
 	case *Watch:
 		if query, err := m.Open(); err == nil { // otherwise every node rejects it
 			values = m.Op.RequestFeatures(query)

@@ -5,6 +5,9 @@ import (
 	"strings"
 )
 
+// FeaturePanel is the feature of HELLO for PANEL.
+const FeaturePanel = "panel"
+
 // Limits of panels.
 const (
 	MaxPanelRows = 1_000_000 // of an as-of join
@@ -32,6 +35,8 @@ type Panel struct {
 	Lag         int             `wire:"lag"`                    // as in a Backtest
 	RowSubjects []string        `wire:"row_subjects,max=MaxPanelRows"`
 	RowTimes    []int64         `wire:"row_times,max=MaxPanelRows"` // At of each row
+	// TotalRows announces the rows of a join that takes several frames. The SDK sets it.
+	TotalRows int `wire:"total_rows"`
 }
 
 // PanelBatch is consecutive rows of a panel, by column. Every batch has all columns, even without

@@ -245,7 +245,8 @@ var operations = [MaxOp + 1]Operation{
 		Request: message[Returns], Reply: message[Performance],
 		Cost: CostWorker, Method: "Returns", HTTP: []string{"POST /api/v1/backtest"}, Commands: []string{"backtest"}},
 	OpPanel: {Name: "PANEL", Kind: KindListing, Roles: RoleRead,
-		Request: message[Panel], Reply: message[PanelBatch], Many: true, Cost: CostWorker, Method: "Panel"},
+		Request: message[Panel], Reply: message[PanelBatch], Many: true,
+		Cost: CostWorker, Gateway: GatewayAnswers, Method: "Panel"},
 
 	OpPut: {Name: "PUT", Kind: KindWrite, Roles: RoleWrite,
 		Request: message[Put], Reply: message[Empty], Route: RouteMaster, Cost: CostWaits,

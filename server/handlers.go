@@ -120,8 +120,8 @@ type handler struct {
 	answer func(ctx context.Context, n *Node, sc *scratch, m protocol.Message) (protocol.Message, uint64, error)
 }
 
-// handlers has the other operations, except for HELLO, ABORT and watches, which the listener
-// serves.
+// handlers has the other operations, except for HELLO, ABORT, watches and panels, which the
+// listener serves.
 var handlers = [protocol.MaxOp + 1]handler{
 	protocol.OpPing:     {answer: answerPing},
 	protocol.OpSubjects: {cost: costSubjects},

@@ -115,7 +115,7 @@ func (l *Listener) Deliver(c *Conn, t *Token, id uint64, out []byte, hangup bool
 // mayFollowParts reports whether the request may have earlier replies, which its last one must not
 // overtake.
 func (t *Token) mayFollowParts() bool {
-	return t.op == protocol.OpBacktest || t.op == protocol.OpExecuteScreen
+	return t.op == protocol.OpBacktest || t.op == protocol.OpExecuteScreen || t.op == protocol.OpPanel
 }
 
 // Part leaves a reply under header h with its connection that is not the last one of its request.

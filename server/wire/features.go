@@ -20,5 +20,8 @@ func (l *Listener) negotiate(c *Conn, requested []string) {
 	if l.o.Watches == nil {
 		have &^= protocol.FeatureSetOf(protocol.FeatureWatch)
 	}
+	if _, ok := l.service.(panelService); !ok {
+		have &^= protocol.FeatureSetOf(protocol.FeaturePanel)
+	}
 	c.SetFeatures(uint64(have))
 }

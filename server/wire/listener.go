@@ -25,6 +25,7 @@ type Listener struct {
 
 	verifying sync.WaitGroup // goroutines that verify a password
 	watches   watches
+	panels    panels
 
 	mu    sync.Mutex
 	loops []*Loop
@@ -84,6 +85,7 @@ func (l *Listener) Shutdown(ctx context.Context) error {
 func (l *Listener) stopService() {
 	l.Release()
 	l.verifying.Wait()
+	l.panels.running.Wait()
 	l.service.Stop()
 }
 

@@ -42,16 +42,18 @@ type watches struct {
 // errUnwatched ends a watch that its client has cancelled.
 var errUnwatched = errors.New("the watch was cancelled")
 
-// answer passes a request to the service, unless it is about a watch.
+// answer passes a request to the service, unless it is about a watch or a panel.
 func (l *Listener) answer(c *Conn, out []byte, h *protocol.RequestHeader, payload, body []byte) (_ []byte, hangup bool) {
 	if h.Op == protocol.OpAbort {
 		return l.abort(c, out, h, payload)
 	}
-	if h.Op != protocol.OpWatch && h.Op != protocol.OpUnwatch {
+	if h.Op != protocol.OpWatch && h.Op != protocol.OpUnwatch && h.Op != protocol.OpPanel {
 		return l.service.Answer(c, out, h, payload, body)
 	}
 	var err error
 	switch {
+	case h.Op == protocol.OpPanel:
+		err = l.panel(c, h, payload)
 	case l.o.Watches == nil:
 		err = protocol.Errorf(protocol.CodeUnsupported, "%s is not supported by this %s", h.Op, l.o.Who)
 	case h.Flags&protocol.FlagJSON != 0:

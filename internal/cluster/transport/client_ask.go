@@ -20,6 +20,12 @@ type CallOptions struct {
 	trace string // trace context that nodes get; "" = none
 }
 
+// WithTrace returns the options with the trace context of a request that is passed on.
+func (c CallOptions) WithTrace(trace []byte) CallOptions {
+	c.trace = string(trace)
+	return c
+}
+
 // Query asks a query and fills r, which may be used again and again. After an error r is empty. The
 // query is not kept, but the strings of its IDs are, as the names of the result's columns.
 func (c *Client) Query(ctx context.Context, q protocol.Query, r *protocol.Result, how CallOptions) error {
@@ -66,6 +72,8 @@ func (c *Client) Do(ctx context.Context, o operation.Call, how CallOptions) (app
 		return o.Each()
 	}
 	switch {
+	case o.Op == protocol.OpPanel:
+		err = c.panel(ctx, o, how)
 	case o.Prepared != nil:
 		err = c.executeOnce(ctx, o, how, each)
 	case o.Op.Operation().Kind == protocol.KindQuery:

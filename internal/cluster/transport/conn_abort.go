@@ -41,7 +41,7 @@ func (c *conn) abortAbandoned(now time.Time) {
 func mayTakeLong(op protocol.Op) bool {
 	switch op {
 	case protocol.OpPrepare, protocol.OpScreen, protocol.OpExecuteScreen, protocol.OpExplain, protocol.OpGroups, protocol.OpBacktest, protocol.OpReturns,
-		protocol.OpPage:
+		protocol.OpPage, protocol.OpPanel:
 		return true
 	}
 	return false

@@ -26,7 +26,7 @@ func (i *inspector) inspect(raw *RawRequest, q *request) error {
 		return protocol.Errorf(protocol.CodeTooLarge, "trace context of %d bytes, at most %d", len(raw.Trace), protocol.MaxTrace)
 	}
 	o := raw.Op.Operation()
-	if !o.Spoken() || o.Kind == protocol.KindSession || o.Gateway == protocol.GatewayRefuses {
+	if !o.Spoken() || o.Kind == protocol.KindSession || o.Gateway == protocol.GatewayRefuses || raw.Op == protocol.OpPanel {
 		return protocol.Errorf(protocol.CodeUnsupported, "%s cannot be forwarded", raw.Op)
 	}
 	if raw.Op == protocol.OpSnapshot && i.list.Check(raw.Payload) {

@@ -40,7 +40,8 @@ type request struct {
 
 	others int // queries of a bundle besides the first
 
-	stream *Stream // of a WATCH, which has connections of its own
+	stream *Stream      // of a WATCH, which has connections of its own
+	panel  *panelStream // of a PANEL, likewise
 
 	raw   *RawRequest // in place of in and out; with prepared its payload is not sent
 	reply *RawReply
@@ -274,6 +275,9 @@ func (c *Client) limitTry(call *call, past *history) {
 func (c *Client) exchange(ctx context.Context, call *call, q *request, past *history) *Error {
 	if q.stream != nil {
 		return q.stream.subscribe(ctx, call, past)
+	}
+	if q.panel != nil {
+		return q.panel.open(ctx, call, past)
 	}
 	conn := past.conn
 	if q.prepared != nil {

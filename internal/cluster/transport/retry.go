@@ -91,7 +91,7 @@ func (c *Client) retryOf(call *call, fault *Error, past *history) (pause time.Du
 	case past.renamed:
 		past.renamed = false
 		return 0, true
-	case call.op == protocol.OpWatch && tooOld(fault) && past.tries < maxAvoided && c.elsewhere(call, past):
+	case (call.op == protocol.OpWatch || call.op == protocol.OpPanel) && tooOld(fault) && past.tries < maxAvoided && c.elsewhere(call, past):
 		return 0, true // during a rolling upgrade
 	case waitsForMaster(call, fault, refused, others):
 		return c.awaitMaster(call, past)

@@ -51,6 +51,7 @@ type Query struct {
 	vacated   bool          // another worker has taken the place of its own
 	revoked   bool          // by an administrator; guarded by Scheduler.mu
 	costly    bool
+	idle      bool       // within Idle
 	long      *longQuery // nil while it is short
 
 	uses     [useCount]int64 // bytes

@@ -37,6 +37,11 @@ func SizeOf(response protocol.Message) (s Size) {
 		for _, c := range slices.Concat(r.Periods, r.Holdings) {
 			s.addColumns([]protocol.ScreenValues{{Name: c.Name, Numbers: c.Numbers, Texts: c.Texts}})
 		}
+	case *protocol.PanelBatch:
+		s.Values, s.Texts, s.Labels = len(r.Times)*3/2, textBytes(r.Keys), len(r.Times)*rowLabels
+		for _, c := range r.Columns {
+			s.addColumns([]protocol.ScreenValues{protocol.ScreenValues(c)})
+		}
 	case *protocol.SubjectList:
 		for _, subject := range r.Subjects {
 			s.Texts += len(subject.Key) + len(subject.Name) + textBytes(subject.Topics)

@@ -129,12 +129,14 @@ func (s *Scheduler) startTurns() {
 }
 
 // Idle runs wait, which blocks until another node or query is done. Meanwhile the query has no
-// turn, and if that takes long, it frees its worker.
+// turn, and if that takes long, it frees its worker. Calls may nest.
 func (q *Query) Idle(wait func()) {
-	if !q.bound() || q.Err() != nil {
+	if !q.bound() || q.Err() != nil || q.idle {
 		wait()
 		return
 	}
+	q.idle = true
+	defer func() { q.idle = false }()
 	s, l, began := q.scheduler, q.long, time.Now()
 	defer func() { q.waited += time.Since(began) }()
 	if l == nil {
