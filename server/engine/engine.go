@@ -56,6 +56,8 @@ type Options struct {
 	// ScreenCost bounds what a screen may cost (docs/screening.md, Cost); one that costs more is
 	// refused. Default DefaultScreenCost.
 	ScreenCost int64
+	// PanelCost is ScreenCost for panels (docs/panels.md). Default DefaultPanelCost.
+	PanelCost int64
 	// QueryBytes bounds the working memory of a node's queries together, in bytes. They may also
 	// use what the data leaves of HeapBytes. Default 0: no bound.
 	QueryBytes int64
@@ -92,6 +94,9 @@ const DefaultMaxValues = 8 << 20
 func (o Options) Validate() error {
 	if o.MaxValues < 0 {
 		return fmt.Errorf("engine: MaxValues is %d, must not be negative", o.MaxValues)
+	}
+	if o.PanelCost < 0 {
+		return fmt.Errorf("engine: PanelCost is %d, must not be negative", o.PanelCost)
 	}
 	if o.ScreenCost < 0 {
 		return fmt.Errorf("engine: ScreenCost is %d, must not be negative", o.ScreenCost)
@@ -159,7 +164,7 @@ func Open(st *store.Store, o Options) (*Engine, error) {
 	shared.Shapes.SetBlockRows(o.blockRows)
 	e.pager = series.NewPager(o.Blocks, &shared.Shapes, e.readSeries)
 	e.derived = derived.NewManager(o.viewLimits(), &e.root, e.settle, e.pager, &shared.Shapes)
-	e.screens = screen.NewService(o.columnBytes(), cmp.Or(o.ScreenCost, DefaultScreenCost), e.maxValues)
+	e.screens = screen.NewService(o.columnBytes(), cmp.Or(o.ScreenCost, DefaultScreenCost), cmp.Or(o.PanelCost, DefaultPanelCost), e.maxValues)
 	e.derived.Evaluate, e.queries = e.screens.EvaluateView, e.newScheduler(&o)
 	e.writer = write.New(write.Config{
 		Root: &e.root, Publish: e.publish, Now: e.now, Dictionaries: shared, Pager: e.pager, Derived: e.derived, Versions: e.versions,

@@ -29,10 +29,10 @@ type rowMoment struct {
 
 // noMoment is that of a report that no screen uses, because another replaces it from the instant
 // at which it is known. Its formulas are missing.
-var noMoment = rowMoment{at: math.MinInt64}
+var noMoment = rowMoment{at: math.MaxInt64}
 
 func compareRows(a, b formulaRow) int {
-	return cmp.Or(cmp.Compare(b.at, a.at), cmp.Compare(a.known, b.known), cmp.Compare(a.typ, b.typ))
+	return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.known, b.known), cmp.Compare(a.typ, b.typ))
 }
 
 func (f *formulaWork) addRow(number uint32, s series.Cursor, position int32) {
@@ -120,29 +120,33 @@ func (p *plan) evaluateRows(sc *scratch, columns []int) ([]float64, error) {
 	}
 	total := len(columns) * len(w.rows)
 	w.values = sized(w.values, 2*total)
-	for rest := w.rows; len(rest) > 0; rest = rest[len(w.subjects):] {
-		m := rest[0].rowMoment
-		w.subjects = w.subjects[:0]
-		for i := 0; i < len(rest) && rest[i].rowMoment == m; i++ {
-			w.subjects = append(w.subjects, rest[i].number)
+	all, computed, rows := p.groupRows(w), w.values[total:], w.rows
+	if err := sc.engine.screens.EvaluateRows(sc.ctx, sc.view(p.Root), all, columns, computed); err != nil {
+		return nil, err
+	}
+	for i := range total {
+		w.values[i] = protocol.Missing
+	}
+	for m := range all {
+		n := len(all[m].Subjects)
+		for i, v := range computed[:len(columns)*n] {
+			w.values[i/n*len(w.rows)+int(rows[i%n].row)] = v
 		}
-		part := w.values[total:][:len(columns)*len(w.subjects)]
-		if m == noMoment {
-			for i := range part {
-				part[i] = protocol.Missing
-			}
-		} else {
-			e := p.evaluationAt(w.Evaluation, m)
-			e.Columns = columns
-			if err := sc.engine.screens.Evaluate(sc.ctx, sc.view(p.Root), &e, w.subjects, part); err != nil {
-				return nil, err
-			}
-		}
-		for i, v := range part {
-			w.values[i/len(w.subjects)*len(w.rows)+int(rest[i%len(w.subjects)].row)] = v
-		}
+		computed, rows = computed[len(columns)*n:], rows[n:]
 	}
 	return w.values[:total], nil
+}
+
+// groupRows returns the evaluations of rows that are sorted by moment.
+func (p *plan) groupRows(w *formulaWork) (all []screen.Rows) {
+	w.subjects = sized(w.subjects, len(w.rows))
+	for first, i := 0, 0; i < len(w.rows) && w.rows[i].rowMoment != noMoment; i++ { // noMoment sorts last
+		if w.subjects[i] = w.rows[i].number; i+1 == len(w.rows) || w.rows[i+1].rowMoment != w.rows[i].rowMoment {
+			all = append(all, screen.Rows{Evaluation: p.evaluationAt(w.Evaluation, w.rows[i].rowMoment), Subjects: w.subjects[first : i+1]})
+			first = i + 1
+		}
+	}
+	return all
 }
 
 // evaluationAt narrows the evaluation of a query to the moment of a row.
@@ -153,7 +157,7 @@ func (p *plan) evaluationAt(e model.Evaluation, m rowMoment) model.Evaluation {
 }
 
 // rowsByMoment returns the evaluations that answerFormulaRows may make, without making them.
-func (p *plan) rowsByMoment(sc *scratch) (all []screen.Rows, err error) {
+func (p *plan) rowsByMoment(sc *scratch) (_ []screen.Rows, err error) {
 	w := &sc.formulas
 	if p.Empty {
 		return nil, nil
@@ -175,16 +179,7 @@ func (p *plan) rowsByMoment(sc *scratch) (all []screen.Rows, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for i, row := range w.rows {
-		if row.rowMoment == noMoment {
-			break // noMoment sorts last
-		}
-		if i == 0 || row.rowMoment != w.rows[i-1].rowMoment {
-			all = append(all, screen.Rows{Evaluation: p.evaluationAt(w.Evaluation, row.rowMoment)})
-		}
-		all[len(all)-1].Subjects = append(all[len(all)-1].Subjects, row.number)
-	}
-	return all, nil
+	return p.groupRows(w), nil
 }
 
 // othersKnown returns the time by which the reports of other tables must have been declared for a

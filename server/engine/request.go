@@ -26,7 +26,7 @@ type request struct {
 	screen       *screen.Prepared
 	screenChange *protocol.ScreenChange
 
-	done int // dates that are delivered
+	delivered screen.Progress
 }
 
 // Call executes any read with its caller's context. It is for the node; other programs use the
@@ -37,6 +37,10 @@ func (r Reader) Call(ctx context.Context, c operation.Call) (applied uint64, err
 		err = r.prepare(ctx, p, c.Request.(protocol.Query), c.Response.(*protocol.Result))
 	case protocol.OpPage:
 		*c.Response.(*protocol.PageResult), err = r.page(ctx, c.Request.(*protocol.Page))
+	case protocol.OpPanel:
+		err = r.onOneRoot("panel", func(r Reader) error {
+			return r.run(ctx, &request{op: c.Op, message: c.Request, response: c.Response, each: c.Each})
+		})
 	case protocol.OpExecute:
 		err = r.run(ctx, &request{op: p.op, message: p.query, response: c.Response, prepared: p, change: c.Request.(*protocol.Execute).Change})
 	default:
@@ -49,23 +53,32 @@ func (r Reader) Call(ctx context.Context, c operation.Call) (applied uint64, err
 }
 
 // page opens a cursor on the newest root, or continues one.
-func (r Reader) page(ctx context.Context, q *protocol.Page) (protocol.PageResult, error) {
+func (r Reader) page(ctx context.Context, q *protocol.Page) (first protocol.PageResult, err error) {
 	user := running.From(ctx).User()
 	if q.Cursor != "" {
 		return r.e.cursors.Page(user, q)
 	}
+	err = r.onOneRoot("cursor", func(r Reader) (err error) {
+		first, err = r.e.cursors.Open(ctx, r.Call, user, q)
+		return err
+	})
+	return first, err
+}
+
+// onOneRoot holds the newest root for a read that must not start again on another.
+func (r Reader) onOneRoot(name string, read func(Reader) error) error {
 	if r.root == nil {
 		rt, release := r.e.holdNewest()
 		defer release()
 		r.root = rt
 	}
-	first, err := r.e.cursors.Open(ctx, r.Call, user, q)
+	err := read(r)
 	if _, mixed := errors.AsType[*exchange.VersionError](err); mixed {
-		err = protocol.Errorf(protocol.CodeUnsupported, "cursor: it needs an upgraded node of each shard: %v", err)
+		err = protocol.Errorf(protocol.CodeUnsupported, "%s: it needs an upgraded node of each shard: %v", name, err)
 	} else if errors.Is(err, ErrNotKept) {
 		err = protocol.Errorf(protocol.CodeUnavailable, "the data of this node was replaced during the query; try again")
 	}
-	return first, err
+	return err
 }
 
 // errSplit means that a request reads a table of which this engine has only a share. It never
@@ -95,7 +108,7 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 			return r.prepared.at(rt, sc, &r.change, response)
 		}
 		return e.query(rt, sc, r.message.(protocol.Query), response)
-	case *protocol.ScreenResult, *protocol.Explanation, *protocol.GroupList:
+	case *protocol.ScreenResult, *protocol.Explanation, *protocol.GroupList, *protocol.PanelBatch:
 		return r.screening(rt, sc, j)
 	case *protocol.Performance:
 		return r.returns(rt, sc, j != nil)
@@ -156,14 +169,16 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 	page, _ := r.response.(*protocol.ScreenResult)
 	switch asked := asked.(type) {
 	case *protocol.Backtest:
-		return p.Backtest(asked, &r.done, page, r.each)
+		return p.Backtest(asked, &r.delivered.Done, page, r.each)
+	case *protocol.Panel:
+		return p.Panel(asked, &r.delivered, r.response.(*protocol.PanelBatch), r.each)
 	case *protocol.Explain:
 		return p.Explain(asked, r.response.(*protocol.Explanation))
 	case *protocol.Groups:
 		return p.Groups(asked, r.response.(*protocol.GroupList))
 	}
 	if r.screen != nil {
-		return p.Execute(r.screen, r.screenChange, &r.done, page, r.each)
+		return p.Execute(r.screen, r.screenChange, &r.delivered.Done, page, r.each)
 	}
 	return p.Screen(asked.Question(), page)
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
@@ -31,6 +32,15 @@ func fillSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, erro
 	switch q := q.(type) {
 	case *protocol.Groups:
 		return nil, notSaved(&q.Screen, "groups")
+	case *protocol.Panel: // it has its own dates and knowledge, and all matches
+		b, own := protocol.Backtest{Screen: q.Screen, Dates: []int64{0}, Known: protocol.KnownLatest}, *q
+		if err := b.ResolveSaved(rt.Catalog().CopyTables()); err != nil {
+			return nil, err
+		}
+		own.Screen = b.Screen
+		own.Sort, own.TopPer, own.Offset, own.Limit = q.Sort, q.TopPer, q.Offset, q.Limit
+		own.Params = protocol.Params(lex.MergeParams(string(b.Params), "", protocol.Expressions(&own)))
+		return &own, screen.CheckParams(&b)
 	case *protocol.Backtest:
 		if len(q.Dates) == 0 { // it is rejected: a client must know how many responses follow
 			return q, nil

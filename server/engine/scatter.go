@@ -149,7 +149,7 @@ func (j *job) beginScreen(s *screen.Session, asked protocol.Screening) (screen.P
 		return screen.Plan{Session: s}, nil
 	}
 	subjects := j.root.AllSubjects()
-	if q := asked.Question(); len(q.Subjects) > 0 && !q.Notices { // notices look at the whole table
+	if q := asked.Question(); len(q.Subjects) > 0 && !q.Notices && j.op != protocol.OpPanel { // those look at the whole table
 		subjects = j.root.FindAll(&j.sc.Resolver, q.Subjects)
 	}
 	err = j.begin(&reads, subjects)

@@ -18,7 +18,7 @@ func (r *request) encode() []byte {
 	const usualBytes = 256
 	w := make(partial.Writer, 0, usualBytes)
 	w.Int(int(r.op))
-	w.Int(r.done)
+	w.Int(r.delivered.Done)
 	w.Bytes(r.message.AppendTo(make([]byte, 0, usualBytes)))
 	if r.screen != nil {
 		w.Bytes((&protocol.ExecuteScreen{ScreenChange: *r.screenChange}).AppendTo(nil))
@@ -30,7 +30,8 @@ func (r *request) encode() []byte {
 
 func decodeRequest(body []byte) (*request, error) {
 	in := partial.NewReader(body)
-	q := &request{op: protocol.Op(in.Count(int(protocol.MaxOp) + 1)), done: in.Count(protocol.MaxBacktestDates), each: func() error { return nil }}
+	q := &request{op: protocol.Op(in.Count(int(protocol.MaxOp) + 1)), each: func() error { return nil }}
+	q.delivered.Done = in.Count(protocol.MaxPanelRows)
 	row := q.op.Operation()
 	if row.Kind != protocol.KindQuery && row.Kind != protocol.KindListing {
 		return nil, partial.ErrMalformed
@@ -46,7 +47,7 @@ func decodeRequest(body []byte) (*request, error) {
 		in.Message(&executed)
 		q.change = executed.Change
 	}
-	if q.done > 0 && q.done >= len(q.dates()) {
+	if q.op != protocol.OpPanel && q.delivered.Done > 0 && q.delivered.Done >= len(q.dates()) {
 		in.Fail()
 	}
 	return q, in.Close()
@@ -78,15 +79,15 @@ func (e *Engine) forward(ctx context.Context, mixed *exchange.VersionError, try 
 	}
 	c := operation.Call{Op: q.op, Request: q.message, Response: q.response}
 	if len(q.dates()) > 0 {
-		c.Each = func() error { q.done++; return q.each() }
+		c.Each = func() error { q.delivered.Done++; return q.each() }
 	}
 	switch b, many := q.message.(*protocol.Backtest); {
 	case many:
 		rest := *b
-		rest.Dates, c.Request = b.Dates[q.done:], &rest
+		rest.Dates, c.Request = b.Dates[q.delivered.Done:], &rest
 	case q.screen != nil && !reflect.ValueOf(*q.screenChange).IsZero():
 		rest := &protocol.ExecuteScreen{ScreenChange: *q.screenChange}
-		rest.Dates, c.Op, c.Request, c.Prepared = rest.Dates[q.done:], protocol.OpExecuteScreen, rest, q.message
+		rest.Dates, c.Op, c.Request, c.Prepared = rest.Dates[q.delivered.Done:], protocol.OpExecuteScreen, rest, q.message
 	case q.change != protocol.Change{}:
 		c.Op, c.Request, c.Prepared = protocol.OpExecute, &protocol.Execute{Change: q.change}, q.message
 	}

@@ -14,6 +14,9 @@ import (
 // DefaultScreenCost is the default of Options.ScreenCost.
 const DefaultScreenCost = 1_000_000_000
 
+// DefaultPanelCost is the default of Options.PanelCost.
+const DefaultPanelCost = 20_000_000_000
+
 // DefaultColumnBytes is the default of Options.ColumnBytes.
 const DefaultColumnBytes = 64 << 20
 

@@ -23,6 +23,7 @@ const (
 	Positions
 	Shards
 	Pages
+	Days
 	useCount
 )
 
@@ -36,6 +37,7 @@ var useTexts = [useCount]string{
 	Formulas:    "the values of its formulas; request fewer formulas, subjects or dates",
 	Positions:   "its holdings and matches; use fewer dates, a lower limit or a narrower condition",
 	Pages:       "the pages of its cursor; request fewer subjects or columns",
+	Days:        "the values that it keeps for many days; use fresh, fewer subjects, or shorter windows around functions of the universe",
 	Shards:      "the parts of other shards; request fewer subjects, columns or dates",
 }
 
@@ -46,10 +48,20 @@ const (
 	// The last 1/keptShare of the room is for queries that need at most 1/modestShare of it, so
 	// that a large one does not make them fail on its way to being rejected.
 	keptShare, modestShare = 4, 16
+	// A query spends at most 1/optionalShare of the room on being faster.
+	optionalShare = 8
 )
 
 // Limited reports whether Hold can fail.
 func (q *Query) Limited() bool { return q.bound() && q.scheduler.o.Room != nil }
+
+// Modest returns how many of some bytes a query may spend on memory that it can do without.
+func (q *Query) Modest(bytes int) int {
+	if !q.Limited() {
+		return bytes
+	}
+	return min(bytes, int(q.scheduler.o.Room()/optionalShare))
+}
 
 // Hold reserves so many bytes in total for a use, before they are allocated. The error is
 // CodeTooLarge if the query cannot fit, and CodeOverloaded if other queries are in its way.

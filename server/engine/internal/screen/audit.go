@@ -83,7 +83,7 @@ func (s *Session) auditScreen(q *protocol.Screen, returned []uint32) error {
 	}
 	a.at, a.counted, a.bounded = q.At, s.where || s.grouped, q.Fresh != ""
 	needsDeclareDates := q.At.Given && !q.KnownAt.Given && !a.hindsight
-	a.cached = a.cached && s.service.columns.limit > 0 && !needsDeclareDates
+	a.cached = a.cached && s.caches() && !needsDeclareDates
 	return nil
 }
 

@@ -156,7 +156,8 @@ func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([
 	if from == nil {
 		return values, nil
 	}
-	s.derivation.seen = expr.Block{Source: from, Len: from.len, Members: from.members, Ticking: from.live && d.base.Ticking()}
+	s.derivation.seen = from.seen()
+	s.derivation.seen.Ticking = from.live && d.base.Ticking()
 	return nil, &s.derivation.seen
 }
 

@@ -49,6 +49,7 @@ type derivedKey struct {
 	hasKnown bool
 	known    int64
 	shared   string // see resolveInputs
+	slid     bool   // see universe.manyDates
 	derivedID
 }
 
@@ -61,8 +62,7 @@ type derivedID struct {
 // attributeColumn stands for an attribute in a derivedID.
 func attributeColumn(a expr.Attribute) int { return -1 - int(a) }
 
-// derivedColumns has the derived columns of a columnCache. The least recently used one makes room,
-// so that a back-test keeps those that it has computed ahead.
+// derivedColumns has the derived columns of a columnCache. The least recently used one makes room.
 type derivedColumns struct {
 	byKey  map[derivedKey]*derivedColumn
 	recent list.List // of *derivedColumn, the most recently used one first
@@ -177,8 +177,8 @@ func (u *universe) derivedColumn(d *datedTable, id derivedID, inputs *expr.Input
 	shared := u.resolveInputs(&c, d, inputs)
 	if c.live || inputs == nil || !inputs.Formula {
 		key := derivedKey{epoch: u.Root.Epoch(), slot: d.slot, catalog: u.Root.Catalog().Version(), yearEnds: u.Root.YearEndVersion(),
-			from: d.From, to: d.To, hasKnown: d.filter.HasKnown, known: d.filter.Known, shared: shared, derivedID: id}
-		c.derivedColumn = u.service.columns.derivedColumn(&key, u.Root.ChunkCount()<<flag(c.live), u.chunked || c.live)
+			from: d.From, to: d.To, hasKnown: d.filter.HasKnown, known: d.filter.Known, shared: shared, slid: u.manyDates && id.id != "", derivedID: id}
+		c.derivedColumn = u.service.columns.derivedColumn(&key, u.Root.ChunkCount()<<flag(c.live), (u.chunked || c.live) && u.caches())
 	}
 	if c.derivedColumn != nil && u.chunked && len(u.masks) == 0 {
 		c.fetch()
@@ -198,7 +198,12 @@ func (u *universe) forgetColumns() {
 // columns. Each takes 8 bytes a subject. An as-of view, which has all columns of the table, takes 8
 // MB for 5,000 subjects and 200 indicators, and a back-test has a hundred dates.
 func (s *subjectBlock) atDate(d *datedTable) bool {
-	return d.shown == nil && s.chunk >= 0 && !s.deriving && s.universe.service.columns.limit > 0
+	return d.shown == nil && s.chunk >= 0 && !s.deriving && s.universe.caches()
+}
+
+// caches reports whether the query adds columns to the cache.
+func (u *universe) caches() bool {
+	return u.service.columns.limit > 0 && (u.sweep == nil || !u.sweep.uncached)
 }
 
 // cachedAt returns a column of the reports that counted at a date, or nil as derived does.
@@ -210,9 +215,9 @@ func (s *subjectBlock) cachedAt(d *datedTable, column int, dst []float64) []floa
 	return values
 }
 
-// numbersAt is cachedAt for a chunk, without the values that are too old.
-func (s *subjectBlock) numbersAt(d *datedTable, column int, within expr.Span, dst []float64) []float64 {
-	values := s.cachedAt(d, column, dst)
+// dropOld returns a column of the current reports without the values that are too old. nil stands
+// for missing ones.
+func (s *subjectBlock) dropOld(d *datedTable, values []float64, within expr.Span, dst []float64) []float64 {
 	if values == nil {
 		return allMissing(dst)
 	}
@@ -221,7 +226,7 @@ func (s *subjectBlock) numbersAt(d *datedTable, column int, within expr.Span, ds
 	}
 	copy(dst, values)
 	first := float64(within.Start(s.universe.day))
-	for i, day := range s.headsAt(d, expr.ReportDate) {
+	for i, day := range s.headsOf(d, expr.ReportDate, s.days()) {
 		if !(day >= first) {
 			dst[i] = protocol.Missing
 		}
@@ -236,14 +241,7 @@ func (s *subjectBlock) headsAt(d *datedTable, a expr.Attribute) []float64 {
 	if from == nil {
 		return values
 	}
-	dst, p := &s.derivation.values, from.place(expr.Place{Table: d.slot})
-	for i := range dst {
-		dst[i] = protocol.Missing
-		if r, ok := p.report(from, i); ok {
-			dst[i] = attributeOf(r, a)
-		}
-	}
-	return s.StoreDerived(dst[:])
+	return s.StoreDerived(from.headsOf(d, a, s.derivation.values[:]))
 }
 
 // attributeOf returns an attribute of a report: a date as a day, a text by its number.

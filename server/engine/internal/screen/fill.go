@@ -107,22 +107,27 @@ func sizeColumn(c *protocol.ScreenValues, rows int) {
 // fillColumns fills in the columns of a row from subject i of a block.
 func fillColumns(columns []protocol.ScreenValues, row int, r *expr.Results, i int) {
 	for k := range columns {
-		switch c := &columns[k]; c.Type {
-		case protocol.ValueText:
-			c.Texts[row] = r.Texts(k)[i]
-		case protocol.ValueSet:
-			c.Sets[row].Texts = append(c.Sets[row].Texts[:0], r.Sets(k).Of(i)...)
-		case protocol.ValueCondition:
-			c.Numbers[row] = protocol.Missing
-			if truth := r.Condition(k); truth.True.Has(i) {
-				c.Numbers[row] = 1
-			} else if truth.False.Has(i) {
-				c.Numbers[row] = 0
-			}
-		default:
-			if c.Numbers[row] = r.Numbers(k)[i]; c.Numbers[row] != c.Numbers[row] {
-				c.Numbers[row] = protocol.Missing // and no other NaN
-			}
+		fillValue(&columns[k], row, r, k, i)
+	}
+}
+
+// fillValue is fillColumns for the column of item k.
+func fillValue(c *protocol.ScreenValues, row int, r *expr.Results, k, i int) {
+	switch c.Type {
+	case protocol.ValueText:
+		c.Texts[row] = r.Texts(k)[i]
+	case protocol.ValueSet:
+		c.Sets[row].Texts = append(c.Sets[row].Texts[:0], r.Sets(k).Of(i)...)
+	case protocol.ValueCondition:
+		c.Numbers[row] = protocol.Missing
+		if truth := r.Condition(k); truth.True.Has(i) {
+			c.Numbers[row] = 1
+		} else if truth.False.Has(i) {
+			c.Numbers[row] = 0
+		}
+	default:
+		if c.Numbers[row] = r.Numbers(k)[i]; c.Numbers[row] != c.Numbers[row] {
+			c.Numbers[row] = protocol.Missing // and no other NaN
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package screen
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
@@ -16,16 +15,20 @@ import (
 // receives the values column after column. The root may be one that a write is about to publish:
 // if that write fails, no other takes its index.
 func (s *Service) Evaluate(ctx context.Context, view View, e *model.Evaluation, subjects []uint32, dst []float64) error {
-	u, reported := s.openEvaluation(ctx, view, e)
+	u, _ := s.openEvaluation(ctx, view, e)
 	defer s.release(u)
-	if allMissing(dst); !reported {
+	return u.evaluate(e.Columns, subjects, dst)
+}
+
+func (u *universe) evaluate(columns []int, subjects []uint32, dst []float64) error {
+	if allMissing(dst); u.err != nil || u.table(u.own).Empty {
 		return u.err
 	}
 	if u.dealList(subjects); len(subjects) > model.ChunkRows {
 		u.deal(subjects)
 	}
-	for i, column := range e.Columns {
-		f, values := u.Root.Catalog().Formula(e.Slot, column), dst[i*len(subjects):][:len(subjects)]
+	for i, column := range columns {
+		f, values := u.Root.Catalog().Formula(u.own, column), dst[i*len(subjects):][:len(subjects)]
 		switch {
 		case f.AcrossUniverse():
 			u.gatherAcross(f, subjects, values)
@@ -99,10 +102,7 @@ func (u *universe) openAt(slot int, at protocol.Instant, filter series.Filter, o
 // runFormula runs a formula whose universe, if it needs one, is all on this node.
 func (u *universe) runFormula(f *model.Formula, set func(i int, v float64)) {
 	u.fail(f.WithMachine(func(m *expr.Machine) error {
-		if err := u.holdMachine(m); err != nil {
-			return err
-		}
-		if err := m.Stages(u, nil); err != nil {
+		if err := localFunctions(u, m); err != nil {
 			return err
 		}
 		return u.finishFormula(m, set)
@@ -184,10 +184,10 @@ func (u *universe) acrossColumn(f *model.Formula) *acrossColumn {
 	if !f.Dated { // a ranking then has no day, and shares the values of its condition
 		id.day = 0
 	}
-	key := derivedKey{epoch: u.Root.Epoch(), slot: f.Slot, catalog: u.Root.Catalog().Version(),
+	key := derivedKey{epoch: u.Root.Epoch(), slot: f.Slot, catalog: u.Root.Catalog().Version(), slid: u.manyDates,
 		shared: string(appendTypes(nil, u.table(f.Slot))), derivedID: derivedID{id: fmt.Sprint("formula ", id, u.knownIn(f.Slot)), column: f.Column}}
 	u.across = append(u.across, acrossColumn{formula: f, moment: now, key: key, split: u.Root.AnyPartial(f.Reads),
-		cached: u.service.columns.derivedColumn(&key, u.Root.ChunkCount(), true)})
+		cached: u.service.columns.derivedColumn(&key, u.Root.ChunkCount(), u.caches())})
 	return &u.across[len(u.across)-1]
 }
 
@@ -243,20 +243,27 @@ func (u *universe) openFormula(f *model.Formula, share *Share) *universe {
 		e.OthersKnown = u.known
 	}
 	own, reported := u.service.openEvaluation(u.ctx, View{Root: u.Root, Reader: u.Reader, Share: share}, &e)
-	u.acrossCost += u.Root.FormulaCost(f.Slot, []int{f.Column}, 0, 1)
-	own.fail(cmp.Or(u.err, u.service.CheckFormulaCost(u.acrossCost)))
-	u.query.Expect(u.acrossCost)
+	if own.manyDates, own.scope.topic = u.manyDates, f.Topic; u.sweep != nil {
+		own.sweep = u.sweep.of(f, f.Slot)
+	}
+	u.charge(u.Root.FormulaCost(f.Slot, []int{f.Column}, 0, 1))
+	own.fail(u.err)
 	own.fail(u.query.Hold(running.Formulas, 8*len(u.across)*u.Root.ChunkCount()*model.ChunkRows))
 	var members []uint32
-	switch {
-	case !reported:
-	case f.Topic == "":
-		members = u.Root.AllSubjects()
-	case own.past:
-		members = u.Root.TopicAt(f.Topic, own.moment)
-	default:
-		members = u.Root.TopicMembers(f.Topic)
+	if reported {
+		members = own.topicMembers(f.Topic)
 	}
 	own.dealOwned(members, f.Topic)
 	return own
+}
+
+// topicMembers returns the subjects that a topic has on the day of the query; "" = all subjects.
+func (u *universe) topicMembers(topic string) []uint32 {
+	switch {
+	case topic == "":
+		return u.Root.AllSubjects()
+	case u.past:
+		return u.Root.TopicAt(topic, u.moment)
+	}
+	return u.Root.TopicMembers(topic)
 }

@@ -41,6 +41,19 @@ func (s *Session) checkCost(each float64, subjects, dates int, count func() int)
 		"%s), at most %d is allowed by [limits] screen_cost; use fewer subjects, periods or dates", cost, times, s.service.screenCost)
 }
 
+// charge adds the cost of a formula of the universe or of a cross-section, which is known only as
+// the query runs, and fails the query if that is too much.
+func (u *universe) charge(cost float64) {
+	u.acrossCost += cost
+	if u.sweep == nil || !u.sweep.panel {
+		u.fail(u.service.CheckFormulaCost(u.acrossCost))
+	} else if u.acrossCost > float64(u.service.panelCost) {
+		u.fail(protocol.Errorf(protocol.CodeBadRequest, "the panel's functions of the universe cost more than the %d that [limits] panel_cost "+
+			"allows; use fewer subjects or days", u.service.panelCost))
+	}
+	u.query.Expect(u.acrossCost)
+}
+
 // reporting returns how many subjects of the universe have reports in its table. A shard scales up
 // the share of its own subjects that do.
 func (u *universe) reporting() (n int) {

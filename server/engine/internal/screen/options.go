@@ -52,6 +52,14 @@ func (n *narrowing) cost(subjects, dates int) (cost float64) {
 	return cost
 }
 
+// slidingCost is cost for one subject and date, among consecutive days.
+func (n *narrowing) slidingCost() float64 {
+	if n.among.program == nil {
+		return 0
+	}
+	return n.among.program.picks.SlidingCost()
+}
+
 // datedFrom returns the condition that a subject's current report is of a day or later.
 func datedFrom(day int64) string { return `report_date >= date("` + dayText(day) + `")` }
 

@@ -62,17 +62,12 @@ func (u *universe) holdComputed(f *model.Formula, values []float64) {
 	}
 }
 
-// Rows is the subjects whose formulas are evaluated at one moment.
-type Rows struct {
-	model.Evaluation
-	Subjects []uint32
-}
-
 // holdRows copies the chunks that rows need from another Share, or the cache, to that of the
 // session. It reports whether all of them were there.
 func (s *Session) holdRows(rows *Rows, from *Share, reads *model.Reads) bool {
 	u, _ := s.service.openEvaluation(s.ctx, View{Root: s.Root, Reader: s.Reader, Share: from}, &rows.Evaluation)
 	defer s.service.release(u)
+	u.manyDates = isDaily(u.Root, rows.Slot) // as in eachMoment
 	list := s.Root.SplitFormulas(reads)
 	if u.err != nil || u.holdFormulas(list) < len(list) {
 		return false // Plan.Formulas reports the error

@@ -73,18 +73,22 @@ const valueBytes = 8
 func encodeRows(columns []protocol.ScreenValues, from, end int) []byte {
 	w := make(partial.Writer, 0, valueBytes*(end-from)*len(columns))
 	for row := from; row < end; row++ {
-		for i := range columns {
-			switch c := &columns[i]; c.Type {
-			case protocol.ValueText:
-				w.String(c.Texts[row])
-			case protocol.ValueSet:
-				w.Strings(c.Sets[row].Texts)
-			default:
-				w.Float(c.Numbers[row])
-			}
-		}
+		encodeRow(&w, columns, row)
 	}
 	return w
+}
+
+func encodeRow(w *partial.Writer, columns []protocol.ScreenValues, row int) {
+	for i := range columns {
+		switch c := &columns[i]; c.Type {
+		case protocol.ValueText:
+			w.String(c.Texts[row])
+		case protocol.ValueSet:
+			w.Strings(c.Sets[row].Texts)
+		default:
+			w.Float(c.Numbers[row])
+		}
+	}
 }
 
 // decodeRow reads the next of them into a row.

@@ -36,22 +36,36 @@ func (p Plan) collect(stage exchange.Step, v partial.Value) error {
 // narrow applies fresh and among to a universe that was just opened, and evaluates the formulas of
 // the universe that the screen reads at its date.
 func (p Plan) narrow(program *screenProgram) error {
-	fresh, among := &p.narrowing.fresh, &p.narrowing.among
-	if fresh.program != nil {
-		fresh.shape.Constants[0].Number = float64(p.firstFreshDay())
-	}
-	if p.Share != nil {
-		clear(p.Share.formulas) // those of the previous date
-	}
-	for _, o := range [...]*option{fresh, among} {
-		if o.program == nil {
-			continue
-		}
-		if err := p.option(o); err != nil {
-			return err
-		}
+	if err := p.options(); err != nil {
+		return err
 	}
 	return p.formulasOf(program)
+}
+
+// options applies fresh and among.
+func (p Plan) options() error {
+	fresh, among := &p.narrowing.fresh, &p.narrowing.among
+	if p.scope.fresh, p.scope.among = nil, nil; p.Share != nil {
+		clear(p.Share.formulas) // those of the previous date
+	}
+	if fresh.program != nil {
+		fresh.shape.Constants[0].Number = float64(p.firstFreshDay())
+		if err := p.option(fresh); err != nil {
+			return err
+		}
+		p.scope.fresh, p.scope.age = fresh, p.narrowing.age
+	}
+	if among.program == nil {
+		return nil
+	}
+	if among.program.picks.HasSections() { // theirs is another universe than that of the screen's
+		p.needSweep()
+		defer func(outer *sweep) { p.sweep = outer }(p.sweep)
+		p.sweep = p.sweep.of(among, p.own)
+	}
+	err := p.option(among)
+	p.scope.among = among
+	return err
 }
 
 // option restricts the universe to the subjects that satisfy an option's condition.

@@ -29,10 +29,9 @@ func (p Plan) Groups(q *protocol.Groups, r *protocol.GroupList) error {
 	if len(q.Dates)*len(q.Columns) > maxDateColumns {
 		return validate.BadRequest("columns: found %d at each of %d dates, expected at most %d in total", len(q.Columns), len(q.Dates), maxDateColumns)
 	}
-	p.audit.hindsight = q.Known == protocol.KnownLatest
-	p.Host.DisableBuilds() // as in Backtest
-	rows := 0
+	dates, rows := p.beginDates(&dated), 0
 	for i, date := range q.Dates {
+		dates.moveTo(i)
 		var one protocol.GroupList
 		if err := p.groupsAt(&protocol.Groups{Screen: dated.Single(i), By: q.By}, len(q.Dates), &one); err != nil {
 			return err

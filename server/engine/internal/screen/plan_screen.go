@@ -33,6 +33,12 @@ func checkBacktest(q *protocol.Backtest) error {
 		return validate.BadRequest("at: not allowed in a screen at many dates; use dates")
 	case len(q.Dates) == 0:
 		return validate.BadRequest("dates: at least one is required")
+	}
+	return checkKnowledge(q)
+}
+
+func checkKnowledge(q *protocol.Backtest) error {
+	switch {
 	case q.Known == protocol.KnownUnsaid || q.Known > protocol.KnownLatest || q.Known == protocol.KnownByDay && !q.KnownAt.Given:
 		return validate.BadRequest(`known_at: required in a screen at many dates: "at", "at+30d", a day, or "latest", which looks ahead`)
 	case q.Lag < -protocol.MaxLag || q.Lag > protocol.MaxLag:
@@ -61,12 +67,8 @@ func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult
 	m := program.machines.Get().(*screenMachines)
 	defer program.machines.Put(m)
 	largest := p.size()
-	p.audit.hindsight = q.Known == protocol.KnownLatest
-	p.Host.DisableBuilds() // a view of each date would take more memory than there is for views
-	for ahead := *done; *done < len(q.Dates); *done++ {
-		if *done == ahead {
-			ahead += p.computeAhead(q, *done, program)
-		}
+	for dates := p.beginDates(q); *done < len(q.Dates); *done++ {
+		dates.moveTo(*done)
 		single := q.Single(*done)
 		if _, err := p.open(&single); err != nil {
 			return err

@@ -16,6 +16,11 @@ func (p Plan) functions(u *universe, m *expr.Machine, constants []expr.Constant)
 	if err := u.holdMachine(m); err != nil {
 		return err
 	}
+	if len(m.Sections()) > 0 {
+		if err := p.sections(u, m, constants); err != nil {
+			return err
+		}
+	}
 	if p.Shards == nil {
 		return m.Stages(u, constants)
 	}
@@ -142,19 +147,19 @@ func (p Plan) FormulasOfRows(slot int, own []Rows, reads *model.Reads) error {
 	if err := p.share("moments", func(f *partial.Fold) { f.Counts(&lacking) }); err != nil {
 		return err
 	}
-	kept := p.Share
+	var moments []Rows
 	for _, key := range slices.Sorted(maps.Keys(lacking)) {
 		e, err := decodeMoment(p.Root, slot, key)
 		if err != nil {
 			return err
 		}
-		whole := new(Share)
-		p.Share = whole
-		err = p.Formulas(&e, reads)
-		if p.Share = kept; err != nil {
-			return err
-		}
-		p.holdRows(&Rows{e, subjects[key]}, whole, reads)
+		moments = append(moments, Rows{e, subjects[key]})
 	}
-	return nil
+	slices.SortStableFunc(moments, func(a, b Rows) int { return cmp.Compare(a.At.Seconds, b.At.Seconds) })
+	return p.service.eachMoment(p.ctx, p.View, moments, func(u *universe, rows *Rows) error {
+		u.Share = new(Share)
+		err := p.formulas(u, reads)
+		p.holdRows(rows, u.Share, reads)
+		return err
+	})
 }

@@ -26,6 +26,7 @@ func (s *Session) openCondition(c *Condition, program *screenProgram) error {
 		numbers = s.Root.Distinct(&s.resolver, numbers)
 	}
 	all := len(numbers)
+	s.scope = scope{ranked: numbers, ofRanking: true}
 	if c.Dates.Empty {
 		numbers = nil
 	} else if s.Share != nil {

@@ -11,7 +11,7 @@ import (
 // CheckSaved returns why a screen about the table in a slot would be rejected at a root, or nil. It
 // reads no reports, and leaves the cost to each run, since that depends on the data.
 func CheckSaved(rt *model.Root, slot int, q *protocol.Screen) error {
-	s := NewService(0, 0, 0).NewSession() // its programs are of a catalog that may never be published
+	s := NewService(0, 0, 0, 0).NewSession() // its programs are of a catalog that may never be published
 	s.Root = rt
 	names := screenCatalog{rt, slot}
 	_, _, err := validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit)

@@ -21,8 +21,10 @@ type Service struct {
 	columns    columnCache
 	programs   screenPrograms
 	universes  sync.Pool // for formulas
+	sessions   sync.Pool // for cross-sections
 	owned      ownedSets
 	screenCost int64
+	panelCost  int64
 	maxValues  int
 
 	formulas, steps, flows atomic.Int64 // see Work
@@ -49,10 +51,10 @@ func (u *universe) countWork() {
 	}
 }
 
-// NewService returns a service that caches columnBytes of columns, and rejects screens above
-// maxCost and results above maxValues.
-func NewService(columnBytes, maxCost int64, maxValues int) *Service {
-	s := &Service{screenCost: maxCost, maxValues: maxValues}
+// NewService returns a service that caches columnBytes of columns, and rejects screens and panels
+// above their costs and results above maxValues.
+func NewService(columnBytes, screenCost, panelCost int64, maxValues int) *Service {
+	s := &Service{screenCost: screenCost, panelCost: panelCost, maxValues: maxValues}
 	s.columns.share, s.columns.limit = chunkShare, max(int(columnBytes/int64(unsafe.Sizeof(columnView{}))), 0)
 	return s
 }

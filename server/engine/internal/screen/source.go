@@ -26,7 +26,14 @@ type subjectBlock struct {
 
 	subjects *steps // the rows from which walks begin; nil until the first one
 
-	near int // where the last report lay in its series
+	near  int       // where the last report lay in its series
+	dates []float64 // see days
+}
+
+// days returns memory for the report dates of the block.
+func (s *subjectBlock) days() []float64 {
+	s.dates = sized(s.dates, s.len)
+	return s.dates
 }
 
 // begin makes s a block of a chunk, or of some subjects where chunk is -1.
@@ -67,13 +74,14 @@ func (s *subjectBlock) dropUnreported() {
 		s.keep(&reported)
 		return
 	}
+	if own.shown == nil && s.universe.sweeping() {
+		s.keepListed(own.base)
+		reported := expr.Present(s.headsOf(own, expr.ReportDate, s.days()))
+		s.keep(&reported)
+		return
+	}
 	if own.shown != nil && s.chunk >= 0 {
-		c := own.shown.Chunk(s.chunk)
-		if c == nil {
-			s.members = expr.Bits{}
-			return
-		}
-		s.keep(reportedRows(c))
+		s.keepListed(own.shown)
 		return
 	}
 	current := s.place(expr.Place{Table: s.universe.own})
@@ -81,6 +89,18 @@ func (s *subjectBlock) dropUnreported() {
 		if s.members.Has(i) && !current.has(s, i) {
 			s.members[i/64] &^= 1 << (i % 64)
 		}
+	}
+}
+
+// keepListed keeps the members of a chunk that have a report in a table. It leaves a list as it is.
+func (s *subjectBlock) keepListed(t *model.Table) {
+	if s.chunk < 0 {
+		return
+	}
+	if c := t.Chunk(s.chunk); c != nil {
+		s.keep(reportedRows(c))
+	} else {
+		s.members = expr.Bits{}
 	}
 }
 
@@ -99,13 +119,20 @@ func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float
 	if at.Flow != expr.AsFiled {
 		return s.computed(at, column, dst)
 	}
-	if _, ok := s.universe.splitsOf(at.Table, column); ok {
+	d := s.universe.table(at.Table)
+	_, adjusted := s.universe.splitsOf(at.Table, column)
+	if s.universe.sweep != nil && at.Earlier == 0 && (adjusted || !s.atDate(d)) {
+		if values := s.swept(d, column, dst); values != nil {
+			return s.dropOld(d, values, at.Within, dst)
+		}
+	}
+	if adjusted {
 		return s.adjustedNumbers(at, column, dst)
 	}
-	if d := s.universe.table(at.Table); at.Earlier == 0 {
+	if at.Earlier == 0 {
 		switch {
 		case s.atDate(d):
-			return s.numbersAt(d, column, at.Within, dst)
+			return s.dropOld(d, s.cachedAt(d, column, dst), at.Within, dst)
 		case at.Other:
 		case d.shown != nil && s.chunk >= 0:
 			return s.ofChunk(d.shown.Chunk(s.chunk), column, dst)
@@ -251,12 +278,19 @@ func (s *subjectBlock) Values(a expr.Attribute, dst []float64) []float64 {
 // heads returns what the current reports say of themselves, as attributeOf has it. Where
 // there is none it is missing.
 func (s *subjectBlock) heads(a expr.Attribute, dst []float64) []float64 {
-	if own := s.universe.table(s.universe.own); s.atDate(own) {
-		if values := s.headsAt(own, a); values != nil {
+	return s.headsOf(s.universe.table(s.universe.own), a, dst)
+}
+
+// headsOf is heads for any table.
+func (s *subjectBlock) headsOf(d *datedTable, a expr.Attribute, dst []float64) []float64 {
+	if s.atDate(d) {
+		if values := s.headsAt(d, a); values != nil {
 			return values
 		}
+	} else if values := s.swept(d, attributeColumn(a), dst); values != nil {
+		return values
 	}
-	p := s.place(expr.Place{Table: s.universe.own})
+	p := s.place(expr.Place{Table: d.slot})
 	for i := range dst {
 		dst[i] = protocol.Missing
 		if r, ok := p.report(s, i); ok && s.members.Has(i) {

@@ -151,6 +151,11 @@ func scaled(x, factor float64, multiply bool) float64 {
 // adjustRange adjusts the values of a column at the positions from first on, if splits apply.
 func (u *universe) adjustRange(slot, column int, of series.Cursor, number uint32, first int, values []float64) {
 	from, ok := u.splitsOf(slot, column)
+	if end := first + len(values); ok && len(values) > 1 && of.Regular(first, end) { // the oldest was declared first
+		day := dayOf(of.Date(end - 1))
+		splits := u.splitsAfter(from.splitSource, number, day)
+		ok = len(splits) > 0 && splits[0].day > day
+	}
 	// From the oldest on, so that one scan finds the splits for all.
 	for i := len(values) - 1; ok && i >= 0; i-- {
 		values[i] = u.adjusted(from, number, of.Report(first+i), values[i])

@@ -14,6 +14,7 @@ type stepBlock struct {
 	members expr.Bits
 	pieces  []stepPiece
 	spanned []float64 // of readScattered
+	dates   []int64   // of Values
 	first   bool      // it is the first block of the steps
 	gaps    bool      // some rows are in no piece
 	// Where the next block begins.
@@ -137,6 +138,14 @@ func (s *stepBlock) Values(a expr.Attribute, dst []float64) []float64 {
 		return s.subjects().Values(a, dst)
 	}
 	return s.read(dst, func(p *stepPiece, of series.Cursor, dst []float64) {
+		if a == expr.ReportDate {
+			s.dates = sized(s.dates, len(dst))
+			of.Dates(s.dates, int(p.position))
+			for i, date := range s.dates {
+				dst[i] = float64(dayOf(date))
+			}
+			return
+		}
 		for i := range dst {
 			dst[i] = attributeOf(of.Report(int(p.position)+i), a)
 		}

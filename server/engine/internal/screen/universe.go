@@ -63,6 +63,13 @@ type universe struct {
 	inputs      []byte // scratch of resolveInputs
 
 	decoded *series.Decoded // nil until it is needed
+
+	timeline *timeline // that it has begun; may be nil
+	sweep    *sweep    // of that timeline, or of the one of the universe that reads this one; may be nil
+	// manyDates keeps cached values that may have slid apart from those of single screens.
+	manyDates bool
+	scope     scope
+	sameDay   *datedTable // of a cross-section: members need a report of the query's day in it
 }
 
 // datedTable is a table as a screen sees it.
@@ -84,7 +91,7 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 		return names, err
 	}
 	u.at, u.known, u.err, u.question, u.asked, u.spare = q.At, q.KnownAt, nil, q, "", quickSpare
-	u.types, u.narrowed, u.ownKnown = q.ReportTypes, false, q.KnownAt
+	u.types, u.narrowed, u.ownKnown, u.scope = q.ReportTypes, false, q.KnownAt, scope{question: q}
 	if err := validate.Instant("at", q.At); err != nil {
 		return names, err
 	}
@@ -114,6 +121,8 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 
 // end lets go of the root.
 func (u *universe) end() {
+	u.endTimeline()
+	u.scope, u.sameDay = scope{}, nil
 	for _, d := range u.tables {
 		*d = datedTable{}
 	}
@@ -228,7 +237,10 @@ func (u *universe) Block(i int) (expr.Block, error) {
 	if !u.paged {
 		s.dropUnreported()
 	}
-	return expr.Block{Source: s, Len: s.len, Members: s.members}, u.failure()
+	if u.sameDay != nil {
+		s.keepSameDay(u.sameDay)
+	}
+	return s.seen(), u.failure()
 }
 
 // fail notes an error, which ends the evaluation at the next block.

@@ -1,0 +1,75 @@
+package screen
+
+import (
+	"context"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+)
+
+// Rows is the subjects whose formulas are evaluated at one moment.
+type Rows struct {
+	model.Evaluation
+	Subjects []uint32
+}
+
+// EvaluateRows is Evaluate for the history of formulas, at ascending moments. dst receives the
+// values of one moment after the other.
+func (s *Service) EvaluateRows(ctx context.Context, view View, all []Rows, columns []int, dst []float64) error {
+	return s.eachMoment(ctx, view, all, func(u *universe, rows *Rows) error {
+		values := dst[:len(columns)*len(rows.Subjects)]
+		dst = dst[len(values):]
+		return u.evaluate(columns, rows.Subjects, values)
+	})
+}
+
+// eachMoment visits the empty universe of each moment. In a daily table, consecutive moments with
+// the same report types are a timeline. Other tables have a new report at each, and nothing to
+// share.
+func (s *Service) eachMoment(ctx context.Context, view View, all []Rows, visit func(*universe, *Rows) error) error {
+	for len(all) > 0 {
+		n, types := 1, &all[0].Filter
+		for n < len(all) && all[n].Filter.Ranked == types.Ranked && slices.Equal(all[n].Filter.Types, types.Types) {
+			n++
+		}
+		if err := s.alongMoments(ctx, view, all[:n], visit); err != nil {
+			return err
+		}
+		all = all[n:]
+	}
+	return nil
+}
+
+func (s *Service) alongMoments(ctx context.Context, view View, all []Rows, visit func(*universe, *Rows) error) error {
+	u, _ := s.openEvaluation(ctx, view, &all[0].Evaluation)
+	defer s.release(u)
+	dates := make([]queryDate, len(all))
+	for i := range all {
+		e, known := &all[i], int64(series.Latest)
+		if e.Filter.HasKnown {
+			known = e.Filter.Known
+		}
+		dates[i] = queryDate{e.At.Seconds, min(known, limitOf(e.OthersKnown)), known}
+	}
+	t := u.beginTimeline(dates, len(all[0].Subjects))
+	u.manyDates = isDaily(u.Root, u.own)
+	t.sparse = !u.manyDates
+	for i := range all {
+		e := &all[i]
+		t.moveTo(i)
+		if u.openAt(e.Slot, e.At, e.Filter, e.OthersKnown); u.err != nil {
+			return u.err
+		}
+		u.across, u.acrossCost = nil, 0 // the caller has admitted the cost of all moments
+		if err := visit(u, e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func isDaily(rt *model.Root, slot int) bool {
+	return rt.Catalog().Table(slot).Cadence == protocol.CadenceDay
+}

@@ -1,0 +1,287 @@
+package screen
+
+import (
+	"cmp"
+	"math/bits"
+	"slices"
+	"strconv"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
+)
+
+// panel is a panel under way (docs/panels.md): a screen at many dates that keeps all its matches.
+type panel struct {
+	*Session
+	dated    protocol.Backtest
+	single   protocol.Screen // of the current date
+	program  *screenProgram
+	machines *screenMachines
+	largest  int // universe whose cost was checked
+
+	ordinals []uint32                // by subject number: its place in key order, which all shards share
+	frame    []protocol.ScreenValues // the columns of the current date, block after block
+	length   int                     // of the frame
+	matches  []match
+	notices  []protocol.Notice
+	out      batcher
+}
+
+// match is a subject's ordinal and its row of a frame. Matches sort by subject.
+type match uint64
+
+func matchOf(ordinal uint32, row int) match { return match(ordinal)<<32 | match(row) }
+func (m match) ordinal() uint32             { return uint32(m >> 32) }
+func (m match) row() int                    { return int(uint32(m)) }
+
+func checkPanel(q *protocol.Panel) error {
+	ranged, joins := q.From.Given || q.To.Given, len(q.RowTimes) > 0
+	switch {
+	case q.At.Given:
+		return validate.BadRequest("at: not allowed in a panel; use from and to")
+	case len(q.Sort) > 0 || q.TopPer != protocol.TopPer{} || q.Offset > 0 || q.Limit > 0:
+		return validate.BadRequest("a panel has all matches, by date and subject, and takes no sort, top_per, offset or limit; " +
+			"use a condition such as rank(x) <= 50")
+	case len(q.RowSubjects) != len(q.RowTimes):
+		return validate.BadRequest("rows: found %d subjects and %d times, expected as many of each", len(q.RowSubjects), len(q.RowTimes))
+	case flag(ranged)+flag(joins)+flag(len(q.Dates) > 0) > 1:
+		return validate.BadRequest("a panel takes only one of a range (from, to), dates and rows")
+	case q.From.Given && q.To.Given && dayOf(q.From.Seconds) > dayOf(q.To.Seconds):
+		return validate.BadRequest("from: found a day after that of to")
+	case !slices.IsSorted(q.Dates):
+		return validate.BadRequest("dates: expected ascending dates")
+	}
+	for name, times := range map[string][]int64{"dates": q.Dates, "rows": q.RowTimes} {
+		if i := slices.IndexFunc(times, func(t int64) bool { return t < protocol.MinTime || t > protocol.MaxTime }); i >= 0 {
+			return validate.BadRequest("%s: time %d is outside the years 1 to 9999", name, i+1)
+		}
+	}
+	return cmp.Or(validate.Instant("from", q.From), validate.Instant("to", q.To))
+}
+
+// beginPanel checks and compiles a panel. Its machines are to be put back.
+func (s *Session) beginPanel(q *protocol.Panel) (*panel, error) {
+	p := &panel{Session: s, dated: protocol.Backtest{Screen: q.Screen, Known: q.Known, Lag: q.Lag}}
+	if q.Known == protocol.KnownUnsaid {
+		if p.dated.Known = protocol.KnownAtDate; q.KnownAt.Given {
+			p.dated.Known = protocol.KnownByDay
+		}
+	}
+	if err := cmp.Or(checkPanel(q), checkKnowledge(&p.dated)); err != nil {
+		return nil, err
+	}
+	s.Host.DisableBuilds()
+	names, err := s.open(&q.Screen)
+	if err != nil {
+		return nil, err
+	}
+	if _, p.program, err = s.compile(&q.Screen, names, 0); err != nil { // the dates have a limit of their own
+		return nil, err
+	}
+	p.machines = p.program.machines.Get().(*screenMachines)
+	return p, nil
+}
+
+// prepare makes the empty frame and batch.
+func (p *panel) prepare() error {
+	p.ordinals = make([]uint32, p.Root.SubjectLimit())
+	for i, n := range p.Root.AllSubjects() {
+		p.ordinals[n] = uint32(i)
+	}
+	p.frame = make([]protocol.ScreenValues, len(p.dated.Columns))
+	for i := range p.frame {
+		prepareColumn(&p.frame[i], columnName(&p.dated.Columns[i]), p.program.shows.Type(i), 0)
+	}
+	p.out.begin(p.Root, p.frame)
+	return p.query.Hold(running.Response, 2*batchBytes)
+}
+
+func (p *panel) beginDates(dates []int64) *timeline {
+	p.dated.Dates = dates
+	t := p.Session.beginDates(&p.dated)
+	t.panel, t.uncached = true, true
+	return t
+}
+
+func (p *panel) openDate(i int) error {
+	p.timeline.moveTo(i)
+	p.single = p.dated.Single(i)
+	_, err := p.open(&p.single)
+	return err
+}
+
+// checkUniverse checks the cost of the open universe at so many dates, if it is the largest so far.
+func (p *panel) checkUniverse(dates int) error {
+	if p.size() <= p.largest {
+		return nil
+	}
+	p.largest = p.size()
+	return p.checkRows(p.program.picks.SlidingCost()+p.program.shows.SlidingCost()+p.narrowing.slidingCost(), p.reporting()*dates)
+}
+
+func (p *panel) checkRows(each float64, rows int) error {
+	cost := max(each, 1) * float64(rows)
+	if cost > float64(p.service.panelCost) {
+		return validate.BadRequest("the panel costs %.0f (%.0f for each of %d rows), at most %d is allowed by [limits] panel_cost; "+
+			"use fewer subjects, days or columns", cost, each, rows, p.service.panelCost)
+	}
+	p.query.Expect(cost)
+	return nil
+}
+
+// reportDays returns the days of a range on which this node has reports in the query's table.
+func (u *universe) reportDays(from, to protocol.Instant) map[string]int {
+	first, last := int64(protocol.MinTime), int64(protocol.MaxTime)
+	if from.Given {
+		first = protocol.DayStart(from.Seconds)
+	}
+	if to.Given {
+		last = endOfDay(dayOf(to.Seconds))
+	}
+	days, seen := map[string]int{}, make([]uint64, (last-first)/protocol.SecondsPerDay/64+1)
+	var dates []int64
+	for i, n := range u.Root.AllSubjects() {
+		if i%expr.BlockSize == 0 && !u.proceed() || len(days) > protocol.MaxPanelDays {
+			break
+		}
+		u.withSeries(u.table(u.own), n, func(of series.Cursor) {
+			newest := of.Search(last)
+			dates = sized(dates, max(of.Search(first-1)-newest, 0))
+			if of.Dates(dates, newest); u.failure() != nil {
+				return
+			}
+			for _, date := range dates {
+				if day := uint64(date-first) / protocol.SecondsPerDay; seen[day/64]>>(day%64)&1 == 0 {
+					seen[day/64] |= 1 << (day % 64)
+					days[strconv.FormatInt(dayOf(date), 10)] = 1
+				}
+			}
+		})
+	}
+	return days
+}
+
+// endsOfDays returns the last second of each day of reportDays, in order.
+func endsOfDays(days map[string]int) (ends []int64, _ error) {
+	if len(days) > protocol.MaxPanelDays {
+		return nil, validate.BadRequest("the range has more than %d days with reports", protocol.MaxPanelDays)
+	}
+	for text := range days {
+		day, err := strconv.ParseInt(text, 10, 32)
+		if err != nil {
+			return nil, partial.ErrMalformed
+		}
+		ends = append(ends, endOfDay(day))
+	}
+	slices.Sort(ends)
+	return ends, nil
+}
+
+// findMatches lists the subjects that satisfy the condition.
+func (p *panel) findMatches(audited bool) error {
+	p.matches = p.matches[:0]
+	p.audit.begin()
+	return p.machines.picks.Finish(&p.universe, func(block int, results *expr.Results) error {
+		passed := results.Members
+		if p.where {
+			passed = results.Passed(0)
+		}
+		if audited {
+			p.audit.add(&p.block, results.Members, passed)
+		}
+		for word, left := range passed {
+			for ; left != 0; left &= left - 1 {
+				i := word*64 + bits.TrailingZeros64(left)
+				p.matches = append(p.matches, matchOf(p.ordinals[p.block.number(i)], block*expr.BlockSize+i))
+			}
+		}
+		return nil
+	})
+}
+
+func (p *panel) matchedSubjects() []uint32 {
+	numbers := make([]uint32, len(p.matches))
+	for i, m := range p.matches {
+		numbers[i] = p.Root.AllSubjects()[m.ordinal()]
+	}
+	return numbers
+}
+
+// resize sets the length of the frame, and keeps its rows.
+func (p *panel) resize(length int) error {
+	if err := p.query.Hold(running.Candidates, 2*valueBytes*length*(1+len(p.frame))); err != nil {
+		return err
+	}
+	p.length = length
+	for i := range p.frame {
+		sizeColumn(&p.frame[i], length)
+	}
+	return nil
+}
+
+// fillFrame computes the columns.
+func (p *panel) fillFrame() error {
+	if err := p.resize(p.Blocks() * expr.BlockSize); err != nil {
+		return err
+	}
+	return p.machines.shows.Finish(&p.universe, func(block int, results *expr.Results) error {
+		for k := range p.frame {
+			if c := &p.frame[k]; c.Type == protocol.ValueNumber || c.Type == protocol.ValueDate {
+				copy(c.Numbers[block*expr.BlockSize:], results.Numbers(k))
+				continue
+			}
+			for i := range results.Len {
+				fillValue(&p.frame[k], block*expr.BlockSize+i, results, k, i)
+			}
+		}
+		return nil
+	})
+}
+
+// encodeMatches returns the matches of a shard that is not the coordinator.
+func (p *panel) encodeMatches() []byte {
+	if !p.out.silent {
+		return nil
+	}
+	w := make(partial.Writer, 0, valueBytes*len(p.matches)*(1+len(p.frame)))
+	w.Int(len(p.matches))
+	for _, m := range p.matches {
+		w.Int(int(m.ordinal()))
+		encodeRow(&w, p.frame, m.row())
+	}
+	return w
+}
+
+// decodeMatches appends the matches of another shard.
+func (p *panel) decodeMatches(part []byte) error {
+	in, first := partial.NewReader(part), p.length
+	if err := p.resize(first + in.Count(len(p.Root.AllSubjects())+1)); err != nil {
+		return err
+	}
+	for row := first; row < p.length; row++ {
+		p.matches = append(p.matches, matchOf(uint32(in.Count(len(p.Root.AllSubjects()))), row))
+		decodeRow(in, p.frame, row)
+	}
+	return in.Close()
+}
+
+// addMatches adds the rows of a date to the response.
+func (p *panel) addMatches(time int64, date int) error {
+	b := &p.out
+	for first := b.skip; first < len(p.matches) && !b.silent; {
+		if err := b.makeRoom(Progress{date, first}); err != nil {
+			return err
+		}
+		some := b.addValues(p.frame, p.matches[first:])
+		for _, m := range some {
+			b.addSubject(m.ordinal(), time)
+		}
+		first += len(some)
+	}
+	b.skip = 0
+	return b.makeRoom(Progress{Done: date + 1})
+}

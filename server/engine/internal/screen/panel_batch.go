@@ -1,0 +1,148 @@
+package screen
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+)
+
+// Progress is what the client of a request with several responses has received. A request that
+// starts again continues from there.
+type Progress struct {
+	Done int // dates, or rows of a join
+	Rows int // of the next date of a panel
+}
+
+// A batch is sent when it has about batchBytes, or after batchAge, so that a panel with few matches
+// still shows progress.
+const (
+	batchBytes = 2 << 20
+	batchAge   = time.Second
+)
+
+// batcher collects the rows of a panel into batches.
+type batcher struct {
+	batch     *protocol.PanelBatch
+	each      func() error
+	delivered *Progress
+	skip      int  // rows of the first date that an earlier attempt has delivered
+	silent    bool // this shard is not the coordinator
+
+	root    *model.Root
+	indexes []uint32          // by ordinal: the index in batch.Keys, plus 1
+	unknown map[string]uint32 // the same, by a key that no subject has
+	bytes   int
+	begun   time.Time
+}
+
+func (b *batcher) begin(rt *model.Root, columns []protocol.ScreenValues) {
+	*b.batch = protocol.PanelBatch{Applied: rt.Applied(), Columns: make([]protocol.PanelValues, len(columns))}
+	for i := range columns {
+		b.batch.Columns[i] = protocol.PanelValues{Name: columns[i].Name, Type: columns[i].Type}
+	}
+	b.root, b.indexes, b.begun = rt, make([]uint32, len(rt.AllSubjects())), time.Now()
+}
+
+// makeRoom sends the batch if it is due. reached is what its rows complete.
+func (b *batcher) makeRoom(reached Progress) error {
+	due := b.bytes >= batchBytes || len(b.batch.Times) == protocol.MaxBatchRows || time.Since(b.begun) >= batchAge
+	if !due || reached.Done == b.batch.Total {
+		return nil
+	}
+	*b.delivered = reached
+	return b.flush(true)
+}
+
+func (b *batcher) flush(more bool) error {
+	if b.silent {
+		return nil
+	}
+	to := b.batch
+	if to.More, to.Done = more, to.Total; more {
+		to.Done = b.delivered.Done
+	}
+	if err := b.each(); err != nil || !more {
+		return err
+	}
+	to.Keys, to.Subjects, to.Times = to.Keys[:0], to.Subjects[:0], to.Times[:0]
+	for i := range to.Columns {
+		c := &to.Columns[i]
+		c.Numbers, c.Texts, c.Sets = c.Numbers[:0], c.Texts[:0], c.Sets[:0]
+	}
+	clear(b.indexes)
+	clear(b.unknown)
+	b.bytes, b.begun = 0, time.Now()
+	return nil
+}
+
+// addValues adds the values of the first of some rows of a frame, and returns those rows. Their
+// subjects must follow.
+func (b *batcher) addValues(frame []protocol.ScreenValues, rows []match) []match {
+	const maxTextRows = 64 // at a time, since their size is known only afterwards
+	rowBytes := valueBytes * (2 + len(frame))
+	rows = rows[:min(len(rows), (batchBytes-b.bytes)/rowBytes+1, protocol.MaxBatchRows-len(b.batch.Times))]
+	if slices.ContainsFunc(frame, func(c protocol.ScreenValues) bool { return c.Numbers == nil }) {
+		rows = rows[:min(len(rows), maxTextRows)]
+	}
+	b.bytes += rowBytes * len(rows)
+	for k := range frame {
+		from, to := &frame[k], &b.batch.Columns[k]
+		switch from.Type {
+		case protocol.ValueText:
+			for _, m := range rows {
+				to.Texts, b.bytes = append(to.Texts, from.Texts[m.row()]), b.bytes+len(from.Texts[m.row()])
+			}
+		case protocol.ValueSet:
+			for _, m := range rows {
+				to.Sets = append(to.Sets, protocol.TextSet{Texts: slices.Clone(from.Sets[m.row()].Texts)})
+				for _, text := range from.Sets[m.row()].Texts {
+					b.bytes += valueBytes + len(text)
+				}
+			}
+		default:
+			to.Numbers = appendRows(to.Numbers, from.Numbers, rows)
+		}
+	}
+	return rows
+}
+
+func appendRows(dst, values []float64, rows []match) []float64 {
+	first := len(dst)
+	dst = slices.Grow(dst, len(rows))[:first+len(rows)]
+	for i, m := range rows {
+		v := values[m.row()]
+		if v != v {
+			v = protocol.Missing // and no other NaN
+		}
+		dst[first+i] = v
+	}
+	return dst
+}
+
+// addSubject completes the next row.
+func (b *batcher) addSubject(ordinal uint32, at int64) {
+	if b.indexes[ordinal] == 0 {
+		b.indexes[ordinal] = b.addKey(b.root.Key(b.root.AllSubjects()[ordinal]))
+	}
+	b.addRow(b.indexes[ordinal], at)
+}
+
+// addUnknown is addSubject for a key that no subject has.
+func (b *batcher) addUnknown(key string, at int64) {
+	if b.unknown[key] == 0 {
+		put(&b.unknown, key, b.addKey(key))
+	}
+	b.addRow(b.unknown[key], at)
+}
+
+// addKey returns the index of a new key, plus 1.
+func (b *batcher) addKey(key string) uint32 {
+	b.batch.Keys, b.bytes = append(b.batch.Keys, key), b.bytes+len(key)
+	return uint32(len(b.batch.Keys))
+}
+
+func (b *batcher) addRow(key uint32, at int64) {
+	b.batch.Subjects, b.batch.Times = append(b.batch.Subjects, key-1), append(b.batch.Times, at)
+}

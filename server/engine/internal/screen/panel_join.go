@@ -1,0 +1,145 @@
+package screen
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// joining is consecutive rows of an as-of join.
+type joining struct {
+	*panel
+	keys   []string
+	times  []int64
+	asked  []match   // each row with its subject, in the caller's order
+	rows   [][]match // the same by date of the timeline, each sorted by subject
+	values []protocol.ScreenValues
+	wanted []uint32 // scratch of narrow
+}
+
+// unknownSubject is the ordinal of a key that no subject has.
+const unknownSubject = math.MaxUint32
+
+// joinLength returns how many rows of a join are held at a time.
+func (p *panel) joinLength() int {
+	const maxValues = 4 << 20
+	return maxValues / (4 + len(p.frame))
+}
+
+// separable reports whether a subject's row does not depend on the other subjects of the universe.
+func (p *panel) separable() bool {
+	among := p.narrowing.among.program
+	return !p.program.picks.AcrossUniverse() && !p.program.shows.AcrossUniverse() && (among == nil || !among.picks.AcrossUniverse())
+}
+
+// checkJoin checks the cost of a join, which may need the whole universe at each of its times.
+func (p *panel) checkJoin(q *protocol.Panel) error {
+	if p.separable() {
+		return p.checkRows(p.cost(p.program), len(q.RowTimes))
+	}
+	dates := 0
+	for times := range slices.Chunk(q.RowTimes, p.joinLength()) {
+		dates += len(slices.Compact(slices.Sorted(slices.Values(times))))
+	}
+	return p.checkUniverse(dates)
+}
+
+func (p *panel) beginJoin(keys []string, times []int64) (*joining, error) {
+	if err := p.query.Hold(running.Rows, 2*valueBytes*len(keys)*(4+len(p.frame))); err != nil {
+		return nil, err
+	}
+	j, distinct := &joining{panel: p, keys: keys, times: times, asked: make([]match, len(keys))}, map[uint32]bool{}
+	for i, key := range keys {
+		j.asked[i] = matchOf(unknownSubject, i)
+		if n, ok := p.Root.Find(key); ok {
+			j.asked[i], distinct[n] = matchOf(p.ordinals[n], i), true
+		}
+	}
+	sorted := slices.Clone(j.asked)
+	err := running.Sort(p.query, sorted, func(a, b match) int { return cmp.Or(cmp.Compare(times[a.row()], times[b.row()]), cmp.Compare(a, b)) })
+	if err != nil {
+		return nil, err
+	}
+	var dates []int64
+	for first, i := 0, 1; i <= len(sorted); i++ {
+		if at := times[sorted[first].row()]; i == len(sorted) || times[sorted[i].row()] != at {
+			dates, j.rows, first = append(dates, at), append(j.rows, sorted[first:i]), i
+		}
+	}
+	for _, c := range p.frame {
+		c = protocol.ScreenValues{Type: c.Type}
+		sizeColumn(&c, len(keys))
+		allMissing(c.Numbers)
+		j.values = append(j.values, c)
+	}
+	const slidingGain = 16 // about how many rows slide for the cost of a single one
+	p.beginDates(dates).sparse = p.separable() && len(keys)*slidingGain < len(distinct)*len(dates)
+	return j, nil
+}
+
+// find returns the first of some sorted matches that has a subject.
+func find(sorted []match, ordinal uint32) (m match, ok bool) {
+	if i, _ := slices.BinarySearch(sorted, matchOf(ordinal, 0)); i < len(sorted) {
+		return sorted[i], sorted[i].ordinal() == ordinal
+	}
+	return 0, false
+}
+
+// narrow reduces the open universe to the subjects of a date's rows, if the others do not matter.
+func (j *joining) narrow(date int) {
+	if !j.separable() {
+		return
+	}
+	all, wanted := j.Root.AllSubjects(), j.wanted[:0]
+	if j.size() == len(all) {
+		for _, m := range j.rows[date] {
+			if m.ordinal() != unknownSubject && j.owns(all[m.ordinal()]) {
+				wanted = append(wanted, all[m.ordinal()])
+			}
+		}
+	} else {
+		for _, n := range j.members {
+			if _, ok := find(j.rows[date], j.ordinals[n]); ok {
+				wanted = append(wanted, n)
+			}
+		}
+	}
+	j.wanted = slices.Compact(wanted)
+	j.deal(j.wanted)
+}
+
+// keep copies the values of a date's rows from the frame.
+func (j *joining) keep(date int) {
+	for _, asked := range j.rows[date] {
+		m, ok := find(j.matches, asked.ordinal())
+		for k := 0; ok && k < len(j.values); k++ {
+			c := &j.values[k]
+			if copyValue(c, asked.row(), &j.frame[k], m.row()); c.Type == protocol.ValueSet {
+				c.Sets[asked.row()].Texts = slices.Clone(c.Sets[asked.row()].Texts) // the frame reuses it
+			}
+		}
+	}
+}
+
+// deliver adds the rows to the response, after so many others.
+func (j *joining) deliver(before int) error {
+	b := &j.out
+	for first := 0; first < len(j.asked) && !b.silent; {
+		if err := b.makeRoom(Progress{Done: before + first}); err != nil {
+			return err
+		}
+		some := b.addValues(j.values, j.asked[first:])
+		for _, m := range some {
+			if at := j.times[m.row()]; m.ordinal() == unknownSubject {
+				b.addUnknown(j.keys[m.row()], at)
+			} else {
+				b.addSubject(m.ordinal(), at)
+			}
+		}
+		first += len(some)
+	}
+	return nil
+}

@@ -1,0 +1,125 @@
+package screen
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+)
+
+// Panel calls each with the batches of a panel that follow those which are delivered. Only the
+// coordinator has any.
+func (p Plan) Panel(q *protocol.Panel, delivered *Progress, batch *protocol.PanelBatch, each func() error) error {
+	r, err := p.beginPanel(q)
+	if err != nil {
+		return err
+	}
+	defer r.program.machines.Put(r.machines)
+	r.out = batcher{batch: batch, each: each, delivered: delivered, skip: delivered.Rows, silent: !p.Shards.Leads()}
+	if err := r.prepare(); err != nil {
+		return err
+	}
+	if len(q.RowTimes) > 0 {
+		err = p.join(r, q)
+	} else {
+		err = p.days(r, q)
+	}
+	if err != nil {
+		return err
+	}
+	batch.Notices = r.notices
+	return r.out.flush(false)
+}
+
+// days adds the rows of a panel that is not a join.
+func (p Plan) days(r *panel, q *protocol.Panel) error {
+	dates := q.Dates
+	if len(dates) == 0 {
+		days := p.reportDays(q.From, q.To)
+		err := p.share("report days", func(f *partial.Fold) { f.Counts(&days) })
+		if err == nil {
+			dates, err = endsOfDays(days)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	r.out.batch.Total = len(dates)
+	r.beginDates(dates)
+	for i := r.out.delivered.Done; i < len(dates); i++ {
+		if err := r.openDate(i); err != nil {
+			return err
+		}
+		if err := r.checkUniverse(len(dates)); err != nil {
+			return err
+		}
+		if err := p.panelDate(r, q.Notices && i == len(dates)-1); err != nil {
+			return err
+		}
+		if err := r.addMatches(dates[i], i); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// join adds the rows of an as-of join. It takes as many at a time as fit into its memory, evaluates
+// them in the order of time, and restores theirs.
+func (p Plan) join(r *panel, q *protocol.Panel) error {
+	r.out.batch.Total = len(q.RowTimes)
+	if err := r.checkJoin(q); err != nil {
+		return err
+	}
+	for first := r.out.delivered.Done; first < len(q.RowTimes); first += r.joinLength() {
+		end := min(first+r.joinLength(), len(q.RowTimes))
+		j, err := r.beginJoin(q.RowSubjects[first:end], q.RowTimes[first:end])
+		for i := 0; err == nil && i < len(j.rows); i++ {
+			if err = r.openDate(i); err == nil {
+				j.narrow(i)
+				err = p.panelDate(r, q.Notices && end == len(q.RowTimes) && i == len(j.rows)-1)
+			}
+			if err == nil {
+				j.keep(i)
+				err = r.out.makeRoom(Progress{Done: first})
+			}
+		}
+		if err == nil {
+			err = j.deliver(first)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// panelDate runs the screen of the open date, and leaves its matches in the frame. The coordinator
+// gets those of all shards.
+func (p Plan) panelDate(r *panel, notices bool) error {
+	if err := p.narrow(r.program); err != nil {
+		return err
+	}
+	if err := p.functions(&p.universe, r.machines.picks, p.picked()); err != nil {
+		return err
+	}
+	if err := r.findMatches(notices); err != nil {
+		return err
+	}
+	if err := p.functions(&p.universe, r.machines.shows, p.shown()); err != nil {
+		return err
+	}
+	err := cmp.Or(r.fillFrame(), p.failure())
+	if err == nil && notices {
+		r.notices, err = p.screenNotices(&r.single, r.matchedSubjects(), 0)
+	}
+	if err == nil && p.Shards != nil {
+		var parts [][]byte
+		parts, err = p.Shards.Gather("rows", r.encodeMatches())
+		for i := 1; err == nil && i < len(parts); i++ {
+			err = r.decodeMatches(parts[i])
+		}
+	}
+	slices.Sort(r.matches)
+	return err
+}

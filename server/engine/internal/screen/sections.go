@@ -1,0 +1,197 @@
+package screen
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+)
+
+// section has the results of an expr.Section on the days that the steps of a query have demanded.
+// A stage of the plan computes them (plan_sections.go). A day stays while each tile demands it.
+type section struct {
+	days    map[sectionDate]*sectionDay
+	recent  [1024]*sectionDay // by day; it spares steps the map
+	lacking map[string]int    // the encoded dates that have no values yet
+}
+
+// sectionDate is at and known_at of the screen of a step's day.
+type sectionDate struct{ at, known int64 }
+
+type sectionDay struct {
+	sectionDate
+	values []float64 // by subject number; nil = not computed
+	used   bool      // in this tile
+}
+
+// scope says which subjects a universe has on another day. The zero value is all subjects.
+type scope struct {
+	question     *protocol.Screen
+	fresh, among *option // those of its options that have been applied
+	age          expr.Span
+	topic        string   // of a formula
+	ranked       []uint32 // the subjects of a ranking
+	ofRanking    bool
+}
+
+// sectionOf returns the section of an id.
+func (s *sweep) sectionOf(id string) *section {
+	if s.sections[id] == nil {
+		put(&s.sections, id, &section{days: map[sectionDate]*sectionDay{}})
+	}
+	return s.sections[id]
+}
+
+// demand returns a day, and keeps it for this tile and the next.
+func (s *section) demand(date sectionDate) *sectionDay {
+	d := s.days[date]
+	if d == nil {
+		d = &sectionDay{sectionDate: date}
+		s.days[date] = d
+		var key partial.Writer
+		key.Int64(date.at)
+		key.Int64(date.known)
+		put(&s.lacking, string(key), 1)
+	}
+	d.used = true
+	return d
+}
+
+func (s *section) dropUnused(memory *sweepMemory) {
+	clear(s.recent[:])
+	for date, d := range s.days {
+		if !d.used {
+			memory.sections -= valueBytes * len(d.values)
+			delete(s.days, date)
+		}
+		d.used = false
+	}
+}
+
+// takeLacking returns the dates that lack values, in ascending order. Other shards may have added
+// some.
+func (s *section) takeLacking() (dates []queryDate, err error) {
+	for _, key := range slices.Collect(maps.Keys(s.lacking)) {
+		in := partial.NewReader([]byte(key))
+		d := s.demand(sectionDate{in.Int64(), in.Int64()})
+		dates, err = append(dates, queryDate{d.at, d.known, d.known}), cmp.Or(err, in.Close())
+	}
+	clear(s.lacking)
+	slices.SortFunc(dates, func(a, b queryDate) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.known, b.known)) })
+	return dates, err
+}
+
+// Section implements expr.SectionSource. Steps that lie between windows need not have been
+// demanded, and are missing.
+func (s *stepBlock) Section(run *expr.SectionRun, dst []float64) []float64 {
+	u := s.universe
+	all, daily, demands := u.sweep.sectionOf(run.ID), u.rules(s.table).daily, dst == nil
+	limits := sectionDate{limitOf(u.at), limitOf(u.knownIn(run.Table))}
+	if run.Hindsight {
+		limits = sectionDate{series.Latest, series.Latest}
+	}
+	if demands {
+		s.spanned = sized(s.spanned, s.len)
+		dst = s.spanned
+	}
+	s.Values(expr.ReportDate, dst)
+	for _, p := range s.pieces {
+		values := dst[p.row:][:p.length]
+		for i, day := range values {
+			end := endOfDay(int64(day))
+			date := sectionDate{min(limits.at, end), limits.known}
+			if daily {
+				date.known = min(date.known, end)
+			}
+			recent := &all.recent[uint64(int64(day))%uint64(len(all.recent))]
+			if d := *recent; demands && (d == nil || d.sectionDate != date || !d.used) {
+				*recent = all.demand(date)
+			} else if d == nil || d.sectionDate != date {
+				*recent = all.days[date]
+			}
+			if values[i] = protocol.Missing; !demands && *recent != nil && (*recent).values != nil {
+				values[i] = (*recent).values[p.subject]
+			}
+		}
+	}
+	return dst
+}
+
+// beginSection returns a session for the screens of a section of u. Service.endSection must follow.
+func (u *universe) beginSection(run *expr.SectionRun, dates []queryDate) *Session {
+	s, ok := u.service.sessions.Get().(*Session)
+	if !ok {
+		s = u.service.NewSession()
+	}
+	view := View{Root: u.Root, Reader: u.Reader, Host: fixedHost(0)}
+	if u.Share != nil {
+		view.Share = new(Share)
+	}
+	s.Start(u.ctx, view)
+	if s.own = u.own; !run.Formula {
+		s.scope, s.narrowing.age = u.scope, u.scope.age
+		s.narrowing.fresh.adopt(u.scope.fresh)
+		s.narrowing.among.adopt(u.scope.among)
+	}
+	t := s.beginTimeline(dates, len(u.members))
+	t.memory, t.panel, t.uncached, s.acrossCost = u.sweep.memory, u.sweep.panel, true, u.acrossCost
+	return s
+}
+
+func (s *Service) endSection(session *Session) {
+	session.End()
+	s.sessions.Put(session)
+}
+
+// adopt makes o run the condition of another option, which may be nil.
+func (o *option) adopt(from *option) {
+	if from != nil {
+		o.program, o.grouped, o.shape.Constants = from.program, false, append(o.shape.Constants[:0], from.shape.Constants...)
+	}
+}
+
+// openScope opens the universe of its scope at a date, with the report types of a filter.
+func (u *universe) openScope(date queryDate, types series.Filter) error {
+	if types.HasKnown, types.Known = date.known != series.Latest, 0; types.HasKnown {
+		types.Known = date.known
+	}
+	if u.openAt(u.own, protocol.At(date.at), types, protocol.Instant{}); u.err != nil {
+		return u.err
+	}
+	members, topic := u.scope.ranked, u.scope.topic
+	if u.scope.question != nil {
+		q := *u.scope.question
+		q.At, topic = u.at, q.Topic
+		members, u.err = u.resolve(&q)
+	} else if !u.scope.ofRanking {
+		members = u.topicMembers(topic)
+	}
+	u.dealOwned(members, topic)
+	u.foreign, u.sameDay = len(members)-len(u.members), nil
+	return u.err
+}
+
+// keepSameDay removes the members whose current report in a table is not of the query's day.
+func (s *subjectBlock) keepSameDay(d *datedTable) {
+	var same expr.Bits
+	for i, day := range s.headsOf(d, expr.ReportDate, s.days()) {
+		if day == float64(s.universe.day) {
+			same.Set(i)
+		}
+	}
+	s.keep(&same)
+}
+
+// storeSection finishes the run of a section, and keeps its results.
+func (u *universe) storeSection(m *expr.Machine, day *sectionDay) error {
+	if day.values == nil {
+		day.values = u.noValues()
+		u.sweep.memory.sections += valueBytes * len(day.values)
+		u.fail(u.sweep.memory.hold())
+	}
+	return cmp.Or(u.finishFormula(m, func(i int, v float64) { day.values[u.block.number(i)] = v }), u.failure())
+}

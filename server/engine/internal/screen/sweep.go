@@ -1,0 +1,320 @@
+package screen
+
+import (
+	"math/bits"
+	"sync"
+	"unsafe"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+)
+
+// sweep holds the columns of a universe for the dates of a tile: stored ones, and outermost
+// functions over time. When a block reads a column, each member that lacks its value gets it for
+// the following dates too, in one of two ways:
+//
+//   - Sliding (sweep_slide.go). The subject's current reports at those dates are the rows of one
+//     block of steps, so a daily window reads each report once.
+//   - Holding. The value is computed as in a single screen, and repeated up to the date at which
+//     another report or split becomes visible.
+//
+// Both give the value of a single screen, apart from the rounding of windows that slide.
+type sweep struct {
+	*timeline
+	own      int // the table that has queryDate.ownKnown; negative = none
+	columns  map[sweptKey]*sweptColumn
+	tracks   map[int]*tableTracks // by table
+	sections map[string]*section
+	// inner has the sweeps of other universes at the same dates: those of formulas, and of among.
+	inner map[any]*sweep
+	// rows numbers the subjects densely, if the first block of the tile was a list. Otherwise a
+	// subject's row is its number.
+	rows  map[uint32]uint32
+	bytes int // of the tile
+
+	slider *slider
+	held   *subjectBlock
+}
+
+type sweptKey struct {
+	slot int
+	derivedID
+	walkOnly bool // it has no values; see expr.Machine.Demand
+}
+
+// sweptColumn is a column of a sweep.
+type sweptColumn struct {
+	sweptKey
+	inputs *expr.Inputs
+	splits []splitSource // that adjust its inputs
+	holds  bool          // its value changes only with the visible reports, and these are few
+	chunks []*sweptChunk
+}
+
+// sweptChunk is the values of 256 rows.
+type sweptChunk struct {
+	until [model.ChunkRows]uint16 // the first date of the tile for which a row has no value
+	whole expr.Bits               // the rows for which that is the tile's end
+	pages []*page                 // nil = there was no room
+}
+
+// page is the values of a chunk at consecutive dates. The padding spreads those of one row over the
+// sets of the processor's cache.
+type page [pageDates][model.ChunkRows + 8]float64
+
+const (
+	pageDates    = 16
+	pageRowBytes = int(unsafe.Sizeof(page{})) / pageDates
+)
+
+var pagePool = sync.Pool{New: func() any { return new(page) }}
+
+func (s *sweptChunk) at(date int) *[model.ChunkRows + 8]float64 {
+	return &s.pages[uint(date)/pageDates][uint(date)%pageDates]
+}
+
+// of returns the sweep of another universe, whose table is given.
+func (s *sweep) of(key any, slot int) *sweep {
+	if s.inner[key] == nil {
+		if slot != s.own {
+			slot = -1
+		}
+		put(&s.inner, key, &sweep{timeline: s.timeline, own: slot})
+	}
+	return s.inner[key]
+}
+
+// put sets an entry of a map that may be nil.
+func put[K comparable, V any](m *map[K]V, key K, value V) {
+	if *m == nil {
+		*m = map[K]V{}
+	}
+	(*m)[key] = value
+}
+
+func (s *sweep) endTile() {
+	for _, c := range s.columns {
+		for _, chunk := range c.chunks {
+			for i := 0; chunk != nil && i < len(chunk.pages); i++ {
+				pagePool.Put(chunk.pages[i])
+			}
+		}
+	}
+	for _, t := range s.tracks {
+		t.endTile()
+	}
+	for _, of := range s.sections {
+		of.dropUnused(s.memory)
+	}
+	for _, inner := range s.inner {
+		inner.endTile()
+	}
+	s.memory.tiles -= s.bytes
+	s.columns, s.rows, s.bytes = nil, nil, 0
+}
+
+func (s *sweep) release() {
+	s.endTile()
+	for _, of := range s.sections {
+		of.dropUnused(s.memory) // all are unused now
+	}
+	for _, inner := range s.inner {
+		inner.release()
+	}
+	if s.slider != nil {
+		s.slider.release()
+	}
+}
+
+// take counts memory of the tile.
+func (s *sweep) take(u *universe, bytes int) {
+	s.bytes, s.memory.tiles = s.bytes+bytes, s.memory.tiles+bytes
+	u.fail(s.memory.hold())
+}
+
+// sweeping reports whether the current blocks read reports through the sweep. A short page of a
+// large universe does not, because the next date has other subjects on it.
+func (u *universe) sweeping() bool {
+	const shortPage = 8
+	return u.sweep != nil && u.sweep.end-u.sweep.first >= minTile && (!u.paged || len(u.members)*shortPage >= u.Root.Table(u.own).SeriesCount())
+}
+
+// seen returns the block as expressions see it.
+func (s *subjectBlock) seen() expr.Block {
+	b := expr.Block{Source: s, Len: s.len, Members: s.members}
+	if s.universe.sweeping() {
+		b.Sweep = s
+	}
+	return b
+}
+
+// Sweep implements expr.Sweeper.
+func (s *subjectBlock) Sweep(id string, inputs *expr.Inputs, dst []float64, compute func(*expr.Block) []float64) []float64 {
+	c := s.sweptColumn(sweptKey{inputs.Tables[0], derivedID{id: id}, dst == nil}, inputs)
+	if (inputs.Slides || c.holds) && s.fill(c, compute) {
+		return s.readSwept(c, dst)
+	}
+	return compute(&expr.Block{Source: s, Len: s.len, Members: s.members})
+}
+
+// swept returns a column of the current reports, or one of attributeColumn, from the sweep. It
+// returns nil if the block is to read the reports itself.
+func (s *subjectBlock) swept(d *datedTable, column int, dst []float64) []float64 {
+	if d.shown != nil || !s.universe.sweeping() {
+		return nil
+	}
+	c := s.sweptColumn(sweptKey{slot: d.slot, derivedID: derivedID{column: column}}, nil)
+	if !s.fill(c, func(b *expr.Block) []float64 {
+		values := s.universe.sweep.slider.values[:b.Len]
+		if column < 0 {
+			return b.Values(expr.Attribute(-1-column), values)
+		}
+		return b.Numbers(expr.Place{Table: d.slot}, column, values)
+	}) {
+		return nil
+	}
+	return s.readSwept(c, dst)
+}
+
+// sweptColumn returns a column of the tile. inputs is nil for a stored one.
+func (s *subjectBlock) sweptColumn(key sweptKey, inputs *expr.Inputs) *sweptColumn {
+	u, w := s.universe, s.universe.sweep
+	if c := w.columns[key]; c != nil {
+		return c
+	}
+	if w.columns == nil && s.chunk < 0 && !u.paged {
+		w.rows = map[uint32]uint32{}
+	}
+	if inputs == nil {
+		if inputs = (&expr.Inputs{Tables: []int{key.slot}, Slides: true}); key.column >= 0 {
+			inputs.Columns = []expr.Column{{Table: key.slot, Column: key.column}}
+		}
+	}
+	c := &sweptColumn{sweptKey: key, inputs: inputs, holds: !inputs.Dated && !inputs.Sections && len(inputs.Subjects) == 0}
+	for _, slot := range inputs.Tables {
+		c.holds = c.holds && !u.rules(u.table(slot)).daily
+	}
+	for _, in := range inputs.Columns {
+		if from, ok := u.splitsOf(in.Table, in.Column); ok {
+			c.splits = append(c.splits, from.splitSource)
+		}
+	}
+	put(&w.columns, key, c)
+	return c
+}
+
+func (s *sweep) rowOf(number uint32) uint32 {
+	if s.rows == nil {
+		return number
+	}
+	row, ok := s.rows[number]
+	if !ok {
+		row = uint32(len(s.rows))
+		s.rows[number] = row
+	}
+	return row
+}
+
+// chunkOf returns the chunk of a row, which gets its pages if there is room.
+func (s *sweep) chunkOf(u *universe, c *sweptColumn, row uint32) *sweptChunk {
+	k := int(row >> model.ChunkBits)
+	if k < len(c.chunks) && c.chunks[k] != nil {
+		return c.chunks[k]
+	}
+	c.chunks = grown(c.chunks, max(k+1-len(c.chunks), 0))
+	if c.chunks[k] = new(sweptChunk); c.walkOnly {
+		return c.chunks[k]
+	}
+	s.dateBytes += pageRowBytes
+	if pages := (len(s.tile()) + pageDates - 1) / pageDates; s.memory.tiles+pages*pageDates*pageRowBytes <= s.memory.limit {
+		s.take(u, pages*pageDates*pageRowBytes)
+		for range pages {
+			c.chunks[k].pages = append(c.chunks[k].pages, pagePool.Get().(*page))
+		}
+	}
+	return c.chunks[k]
+}
+
+// fill gives all members their values at the current date, and reports whether there was room.
+func (s *subjectBlock) fill(c *sweptColumn, compute func(*expr.Block) []float64) bool {
+	u, w := s.universe, s.universe.sweep
+	var whole, rest expr.Bits
+	if s.chunk >= 0 && w.rows == nil && s.members != rest {
+		whole = w.chunkOf(u, c, s.number(0)).whole
+	}
+	for word, members := range s.members {
+		for left := members &^ whole[word]; left != 0 && u.err == nil; left &= left - 1 {
+			i := word*64 + bits.TrailingZeros64(left)
+			row := w.rowOf(s.number(i))
+			chunk, row := w.chunkOf(u, c, row), row&model.ChunkMask
+			switch {
+			case chunk.pages == nil && !c.walkOnly:
+				return false
+			case int(chunk.until[row]) > w.now-w.first:
+			case c.inputs.Slides && w.slide(u, c, s.number(i), compute):
+				chunk.until[row] = maxTile
+				chunk.whole.Set(int(row))
+			default:
+				rest.Set(i)
+			}
+		}
+	}
+	if rest != (expr.Bits{}) {
+		s.hold(c, rest, compute)
+	}
+	return u.err == nil
+}
+
+// hold computes some members at the current date, and repeats each value while it is valid.
+func (s *subjectBlock) hold(c *sweptColumn, members expr.Bits, compute func(*expr.Block) []float64) {
+	u, w := s.universe, s.universe.sweep
+	if w.held == nil {
+		w.held = &subjectBlock{deriving: true}
+	}
+	w.held.begin(s.chunk, s.numbers)
+	w.held.universe, w.held.members = u, members
+	now := w.now - w.first
+	for i, v := range compute(&expr.Block{Source: w.held, Len: s.len, Members: members}) {
+		if !members.Has(i) {
+			continue
+		}
+		row, end := w.rowOf(s.number(i)), now+1
+		if c.holds {
+			changes := w.splitDates(u, c, s.number(i))
+			for _, slot := range c.inputs.Tables {
+				changes = union(changes, w.filings(u, slot, s.number(i)))
+			}
+			end = w.next(&changes, now)
+		}
+		chunk := w.chunkOf(u, c, row)
+		chunk.until[row&model.ChunkMask] = uint16(end)
+		for date := now; date < end; date++ {
+			chunk.at(date)[row&model.ChunkMask] = v
+		}
+	}
+}
+
+// readSwept returns the values of a filled column. Rows that are no members are missing.
+func (s *subjectBlock) readSwept(c *sweptColumn, dst []float64) []float64 {
+	w := s.universe.sweep
+	if c.walkOnly || s.members == (expr.Bits{}) {
+		return allMissing(dst)
+	}
+	if s.chunk >= 0 && w.rows == nil {
+		copy(dst, c.chunks[s.chunk].at(w.now - w.first)[:])
+		for word, members := range s.members {
+			for left := ^members; left != 0; left &= left - 1 {
+				dst[word*64+bits.TrailingZeros64(left)] = protocol.Missing
+			}
+		}
+		return dst
+	}
+	for i := range allMissing(dst) {
+		if s.members.Has(i) {
+			row := w.rowOf(s.number(i))
+			dst[i] = c.chunks[row>>model.ChunkBits].at(w.now - w.first)[row&model.ChunkMask]
+		}
+	}
+	return dst
+}
