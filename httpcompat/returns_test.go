@@ -30,6 +30,9 @@ func (echoedReturns) Returns(_ context.Context, q *protocol.Returns, p *protocol
 	asked, err := json.Marshal([]any{len(q.Dates), q.Known, q.Price, q.Benchmark, q.Quantiles, q.Cost, q.Delay.Or(-1), q.AllHoldings, q.ZeroIsLoss})
 	*p = protocol.Performance{Applied: 9, Summary: protocol.Figures{{Name: "series", Type: protocol.ValueText, Texts: []string{string(asked)}}},
 		Periods: protocol.Figures{{Name: "from", Type: protocol.ValueDate, Numbers: []float64{1}}, {Name: "return", Numbers: []float64{protocol.Missing}}}}
+	if q.TradingDays {
+		p.Days = protocol.Figures{{Name: q.Weight, Numbers: []float64{float64(q.Dates[0]), float64(q.Dates[1])}}}
+	}
 	return err
 }
 
@@ -41,6 +44,9 @@ func TestReturnsAndGroupsAtManyDates(t *testing.T) {
 		{"/api/v1/backtest", `{"at":"2016-01..2016-03","known_at":"at","price":"p","benchmark":"b","quantiles":3,"cost":0.5,"delay":0,"all_holdings":true}`,
 			`"summary":[{"series":"[3,2,\"p\",\"b\",3,0.5,0,true,false]"}],"data":[{"from":"1970-01-02","return":null}],"holdings":[]}`},
 		{"/api/v1/backtest", `{"at":["2016","2017"],"known_at":"2018","price":"p","delay":null,"zero_is_loss":true,"notices":true}`, `[2,1,\"p\",\"\",0,0,-1,false,true]`},
+		{"/api/v1/backtest", `{"at":"1970-01..1970-01-03","every":"trading-day","weight":"w"}`, `"days":[{"w":86399},{"w":259199}]`},
+		{"/api/v1/backtest", `{"at":["2016","2017"],"every":"trading-day"}`, "every requires a range"},
+		{"/api/v1/backtest", `{"every":"year"}`, "expected trading-day, day, week or month"},
 		{"/api/v1/backtest", `{"cost":"0.1%"}`, `field \"cost\"`},
 		{"/api/v1/groups", `{"at":["2023","2024"],"known_at":"latest","by":"1 + 1","notices":true}`, `{"at":"2024-12-31","total":`},
 		{"/api/v1/groups", `{"at":"2024","known_at":"at-1d","by":"1 + 1"}`, `"data":[{"group":"2","data":{}}]`},

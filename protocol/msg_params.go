@@ -90,6 +90,9 @@ func Expressions(request Message) (all []string) {
 	if g, ok := request.(*Groups); ok {
 		all = append(all, g.By)
 	}
+	if r, ok := request.(*Returns); ok {
+		all = append(all, r.Weight)
+	}
 	return all
 }
 

@@ -5,6 +5,10 @@ import "strings"
 // FeatureZeroIsLoss is the feature of HELLO for Returns.ZeroIsLoss.
 const FeatureZeroIsLoss = "zero_is_loss"
 
+// FeatureWeights is the feature of HELLO for Returns.Weight, Returns.TradingDays and
+// Performance.Days.
+const FeatureWeights = "weights"
+
 // Limits and defaults of Returns.
 const (
 	DefaultQuantiles = 5
@@ -18,8 +22,8 @@ var (
 	performanceLayout = layoutOfReply[Performance]()
 )
 
-// Returns asks what a screen would have earned: the result of each date is held with equal weights
-// until the next date. docs/backtests.md has the rules.
+// Returns asks what a screen would have earned: the result of each date is held until the next
+// date. docs/backtests.md has the rules.
 type Returns struct {
 	Backtest  `wire:"backtest"` // with at least two dates, on ascending days
 	Price     string            `wire:"price"`     // TABLE.INDICATOR, or an indicator of the screen's table
@@ -34,10 +38,16 @@ type Returns struct {
 	// ZeroIsLoss makes a holding whose prices end with 0 a total loss. Otherwise 0 is no price,
 	// because some sources write it for a suspension.
 	ZeroIsLoss bool `wire:"zero_is_loss,feature=zero_is_loss"`
+	// Weight is an expression to which the weights of the holdings are proportional; "" = equal.
+	Weight string `wire:"weight,feature=weights"`
+	// TradingDays rebalances on each trading day of a range. Dates has its first and its last day.
+	TradingDays bool `wire:"trading_days,feature=weights"`
 }
 
-// NamesTables reports whether the screen or the price may name another table than Table.
-func (r *Returns) NamesTables() bool { return r.Screen.NamesTables() || strings.Contains(r.Price, ".") }
+// NamesTables reports whether an expression or the price may name another table than Table.
+func (r *Returns) NamesTables() bool {
+	return r.Screen.NamesTables() || namesTable(r.Weight) || strings.Contains(r.Price, ".")
+}
 
 // AppendTo appends the message.
 func (r *Returns) AppendTo(dst []byte) []byte { return returnsLayout.appendTo(dst, r) }
@@ -53,6 +63,8 @@ type Performance struct {
 	Periods  Figures  `wire:"periods,max=MaxIndicators"`  // a row for each date but the last
 	Holdings Figures  `wire:"holdings,max=MaxIndicators"` // a row for each subject of each period
 	Notices  []Notice `wire:"notices,max=MaxNotices"`     // if requested: of each code, the one with the largest count
+	// Days is the daily equity. It has no columns if the node lacks FeatureWeights.
+	Days Figures `wire:"days,max=MaxIndicators,feature=weights"`
 }
 
 // AppendTo appends the message.

@@ -152,6 +152,8 @@ func requestSamples() []sample {
 			Delay: Some(2), AllHoldings: true}},
 		{name: "returns_zero_is_loss", op: OpReturns, empty: fresh[Returns], message: &Returns{Price: "px.adj_close", ZeroIsLoss: true,
 			Backtest: Backtest{Screen: Screen{Where: "pe < 30"}, Dates: []int64{1580515199, 1583020799}, Known: KnownAtDate}}},
+		{name: "returns_weights", op: OpReturns, empty: fresh[Returns], message: &Returns{Price: "close", Weight: "volume", TradingDays: true,
+			Backtest: Backtest{Screen: Screen{Table: "px"}, Dates: []int64{1580515199, 1583020799}, Known: KnownAtDate}}},
 		{name: "backtest", op: OpBacktest, empty: fresh[Backtest], message: &Backtest{Screen: Screen{Where: "pe < 30"},
 			Dates: []int64{1580515199, 1583020799}, Known: KnownAtDate, Lag: 30}},
 		{name: "panel", op: OpPanel, empty: fresh[Panel], message: &Panel{Screen: Screen{Table: "px", Columns: []ScreenColumn{{Of: "close"}}},

@@ -11,6 +11,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
 // Returns computes what a screen would have earned (docs/backtests.md). Its holdings and prices are
@@ -22,7 +23,7 @@ func (r Reader) Returns(ctx context.Context, q *protocol.Returns, result *protoc
 // returns executes RETURNS, which is many requests on one root. On a shard any of them may need the
 // others, so the root must be held.
 func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
-	source := backtestSource(func(part *request) error {
+	source := &backtestSource{run: func(part *request) error {
 		if err := cmp.Or(sc.ctx.Err(), sc.query.Check()); err != nil {
 			return fmt.Errorf("the backtest did not finish: %w", err)
 		}
@@ -30,7 +31,7 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 			return Reader{e: sc.engine, root: rt, memory: sc.Reader.MemoryOnly, quick: sc.quick}.run(sc.ctx, part)
 		}
 		return sc.try(rt, func(rt *derived.Root, sc *scratch) error { return part.execute(rt, sc, nil) })
-	})
+	}}
 	if !held && rt.Share() != nil {
 		return errSplit
 	}
@@ -46,16 +47,32 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 }
 
 // backtestSource implements backtest.Source.
-type backtestSource func(*request) error
-
-func (b backtestSource) Backtest(q *protocol.Backtest, result *protocol.ScreenResult, each func() error) error {
-	part := *q
-	part.Params = protocol.Params(lex.MergeParams(string(q.Params), "", protocol.Expressions(q))) // it has only some of the expressions
-	return b(&request{op: protocol.OpBacktest, message: &part, response: result, each: each})
+type backtestSource struct {
+	run    func(*request) error
+	sorter rank.Sorter
+	items  []rank.Item
+	order  []uint32
 }
 
-func (b backtestSource) Period(q *protocol.Period, result *protocol.Result) error {
-	return b(&request{op: protocol.OpPeriod, message: q, response: result})
+func (b *backtestSource) Backtest(q *protocol.Backtest, result *protocol.ScreenResult, each func() error) error {
+	part := *q
+	part.Params = protocol.Params(lex.MergeParams(string(q.Params), "", protocol.Expressions(q))) // it has only some of the expressions
+	return b.run(&request{op: protocol.OpBacktest, message: &part, response: result, each: each})
+}
+
+func (b *backtestSource) Period(q *protocol.Period, result *protocol.Result) error {
+	return b.run(&request{op: protocol.OpPeriod, message: q, response: result})
+}
+
+func (b *backtestSource) Order(values []float64) []uint32 {
+	b.items, b.order = b.items[:0], b.order[:0]
+	for i, x := range values {
+		b.items = append(b.items, rank.Item{Key: rank.Ascending.OfValue(x), Number: uint32(i)})
+	}
+	for _, item := range b.sorter.Sort(b.items) {
+		b.order = append(b.order, item.Number)
+	}
+	return b.order
 }
 
 // checkPrice rejects a price that only the table's split ratios would adjust. Prices are read as

@@ -44,6 +44,10 @@ func randomReturns(rnd *rand.Rand) *protocol.Returns {
 	for day := rnd.IntN(80) - 5; len(q.Dates) < 4; day += 1 + rnd.IntN(25) {
 		q.Dates = append(q.Dates, splitDay(day+1)-1)
 	}
+	q.Weight = []string{"", "points - 1", "max(close, 0)"}[rnd.IntN(3)]
+	if q.TradingDays = rnd.IntN(5) == 0; q.TradingDays {
+		q.Dates = q.Dates[:2]
+	}
 	return q
 }
 
@@ -53,7 +57,8 @@ func tradesOf(p *protocol.Performance, quantiles int) []oracle.Traded {
 		for row, day := range column("from").Numbers {
 			if day == from {
 				periods[i].Holdings = append(periods[i].Holdings, oracle.Trade{Subject: column("subject").Texts[row], Note: column("note").Texts[row],
-					Bought: column("bought").Numbers[row], Sold: column("sold").Numbers[row], Return: column("return").Numbers[row]})
+					Bought: column("bought").Numbers[row], Sold: column("sold").Numbers[row], Return: column("return").Numbers[row],
+					Weight: column("weight").Numbers[row]})
 			}
 		}
 		for k := range quantiles {
@@ -61,6 +66,14 @@ func tradesOf(p *protocol.Performance, quantiles int) []oracle.Traded {
 		}
 	}
 	return periods
+}
+
+func equityOf(p *protocol.Performance) map[int]float64 {
+	equity := map[int]float64{}
+	for row, day := range p.Days.Column("day").Numbers {
+		equity[int(day)] += p.Days.Column("equity").Numbers[row] // a repeated day would show
+	}
+	return equity
 }
 
 // Shards, a full copy and an engine without history in memory all trade as the oracle does.
@@ -83,12 +96,16 @@ func TestBacktestsTradeAsTheOracle(t *testing.T) {
 		}
 		for range 25 {
 			q := randomReturns(rnd)
-			want, err := model.Trades(q)
+			periods, equity, err := model.Trades(q)
 			var got [2]protocol.Performance
+			if err == nil && len(periods) == 0 && errors.Is(cold.Returns(t.Context(), q, &got[0]), protocol.ErrBadRequest) {
+				continue
+			}
 			check(err, cold.Returns(t.Context(), q, &got[0]),
 				compare(shards, &got[1], nil, func(e *target, p *protocol.Performance) error { return e.Returns(t.Context(), q, p) }))
 			for i := range got {
-				if diff := cmp.Diff(want, tradesOf(&got[i], q.Quantiles), cmpopts.EquateNaNs(), cmpopts.EquateApprox(0, 1e-12)); diff != "" {
+				result := []any{tradesOf(&got[i], q.Quantiles), equityOf(&got[i])}
+				if diff := cmp.Diff([]any{periods, equity}, result, cmpopts.EquateNaNs(), cmpopts.EquateApprox(0, 1e-12)); diff != "" {
 					t.Fatalf("seed %d, %+v (-want +got):\n%s", seed, q, diff)
 				}
 			}

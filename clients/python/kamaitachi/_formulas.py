@@ -15,7 +15,7 @@ from ._messages import SCREEN
 from ._notices import warn
 from ._pages import joined_by_date, paged
 from ._params import Params, encoded
-from ._returns import Performance, returns_request
+from ._returns import TRADING_DAY, Performance, returns_request, trading_range
 from ._screens import _FORMULAS, _knowledge, _page, screen
 from .errors import NotFoundError, UnsupportedError
 from .table import Table
@@ -182,16 +182,18 @@ def saved_returns(
     sort: Expressions = (),
     topic: str = "",
     subjects: Optional[Names] = None,
+    weight: str = "",
 ) -> Generator[Request[Any], Any, Performance]:
     """Computes what a saved screen would have earned, as returns does. The dates and the page override its own."""
     if math.isnan(cost):
         raise ValueError("cost is NaN: want a fraction such as 0.001")
-    fields, many = yield from _resolve(name, None, _dates(dates, every), known_at, overrides(params, sort, topic, subjects))
+    seconds = trading_range(dates) if every == TRADING_DAY else _dates(dates, every)
+    fields, many = yield from _resolve(name, None, seconds, known_at, overrides(params, sort, topic, subjects))
     if not many:
         raise ValueError(f"the saved screen {name!r} has no dates: give them in dates")
     page = _page(fields, fields["offset"] if offset is None else offset, fields["limit"] if limit is None else limit)
     asked = {"backtest": {"screen": page, **many}, "price": price, "benchmark": benchmark, "quantiles": quantiles, "cost": cost}
-    result: Performance = yield returns_request({**asked, "delay": delay, "all_holdings": int(all_holdings)}, zero_is_loss)
+    result: Performance = yield returns_request({**asked, "delay": delay, "all_holdings": int(all_holdings)}, zero_is_loss, weight, every)
     warn(result)
     return result
 

@@ -238,7 +238,9 @@ RESOLUTION = Message("Resolution", "backtest Backtest")
 EXPLAIN = Message("Explain", "screen Screen, subject str")
 GROUPS = Message("Groups", "screen Screen, by str, dates [i64], known u8, lag i64")
 RETURNS = Message(
-    "Returns", "backtest Backtest, price str, benchmark str, quantiles i64, cost num, delay i64?, all_holdings u8, zero_is_loss u8"
+    "Returns",
+    "backtest Backtest, price str, benchmark str, quantiles i64, cost num, delay i64?, all_holdings u8, zero_is_loss u8, "
+    "weight str, trading_days u8",
 )
 PAGE = Message("Page", "operation u8, query bin, cursor str")
 PAGE_RESULT = Message("PageResult", "result bin, next str")
@@ -331,7 +333,9 @@ GROUP_LIST = Message(
     " date_columns [ScreenValues]",
 )
 FIGURE_COLUMN = Message("FigureColumn", "name str, type u8, numbers [num], texts [str]")
-PERFORMANCE = Message("Performance", "summary [FigureColumn], periods [FigureColumn], holdings [FigureColumn], notices [Notice]")
+PERFORMANCE = Message(
+    "Performance", "summary [FigureColumn], periods [FigureColumn], holdings [FigureColumn], notices [Notice], days [FigureColumn]"
+)
 IMPORT = Message(
     "Import",
     "id bin, source str, index u64, first i64, last i64, reports i64, created i64, changed i64, removed i64, undo u8, undo_bytes i64",

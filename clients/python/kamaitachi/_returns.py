@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Dict, Iterable, List, Optional, Sequence, Tuple, Union
 
 from ._answers import _listing, _screened_columns
@@ -12,7 +12,9 @@ from ._notices import Notice, notices_of
 from ._params import Params
 from ._screens import _FORMULAS, _knowledge, _options, _page, _universe
 from .table import Table
-from .times import Time, moments
+from .times import DAY, Time, lower, moments, upper
+
+TRADING_DAY = "trading-day"
 
 
 @dataclass(frozen=True)
@@ -27,6 +29,8 @@ class Performance:
     holdings: Table
     #: Why the result is probably not what was meant. Each is also issued as a NoticeWarning.
     notices: Sequence[Notice] = ()
+    #: The daily equity and its drawdown. It has no columns if a node of release 0.2.0 computed the result.
+    days: Table = field(default_factory=lambda: _figures([], 0))
 
     def __repr__(self) -> str:
         return repr(self.summary)
@@ -61,12 +65,14 @@ def returns(
     report_types: Names = (),
     every: str = "",
     params: Params = None,
+    weight: str = "",
 ) -> Request[Performance]:
-    """Computes what a screen would have earned, if the result of each date had been held with equal weights until the next.
+    """Computes what a screen would have earned, if the result of each date had been held until the next.
 
     ``price`` is an indicator such as ``"px.adj_close"``, and ``benchmark`` a subject that has it. Trades happen on the
     ``delay``-th trading day after each date, or with 0 on the last one up to it, and each costs the fraction ``cost`` of its value.
     With ``zero_is_loss``, a holding whose prices end with 0 is a total loss; otherwise it is sold at its last positive price.
+    Weights are equal, or proportional to the expression ``weight``. ``every="trading-day"`` rebalances on each one of a range.
     ``quantiles`` (default 5) divides all matches by the first sort key. With ``all_holdings=False``, the result lists
     only the holdings that lacked a price. ``limit=None`` holds up to 10,000 subjects. The other arguments are those of
     ``backtest``.
@@ -80,8 +86,9 @@ def returns(
     if cost != cost:
         raise ValueError("cost is NaN: want a fraction such as 0.001")
     screen = _page(fields, offset, -1 if limit is None else limit)
+    seconds = trading_range(dates) if every == TRADING_DAY else moments(dates, every)
     asked = {
-        "backtest": {"screen": screen, "dates": moments(dates, every), "known": known, "lag": lag},
+        "backtest": {"screen": screen, "dates": seconds, "known": known, "lag": lag},
         "price": price,
         "benchmark": benchmark,
         "quantiles": quantiles,
@@ -89,20 +96,32 @@ def returns(
         "delay": delay,
         "all_holdings": int(all_holdings),
     }
-    return returns_request(asked, zero_is_loss)
+    return returns_request(asked, zero_is_loss, weight, every)
 
 
-def returns_request(fields: Dict[str, Any], zero_is_loss: bool) -> Request[Performance]:
+def trading_range(dates: Union[str, Iterable[Time], None]) -> List[int]:
+    """Returns the ends of the first and the last day of one range FIRST..LAST."""
+    if isinstance(dates, str) and ".." in dates and "," not in dates:
+        first, _, last = dates.partition("..")
+        start, end = lower(first), upper(last)
+        if start is not None and end is not None:
+            return [start - start % DAY + DAY - 1, end - (end + 1) % DAY]
+    raise ValueError(f'every="{TRADING_DAY}" requires one range of dates, such as "2016-01..2016-12"')
+
+
+def returns_request(fields: Dict[str, Any], zero_is_loss: bool, weight: str, every: str) -> Request[Performance]:
     """Returns the request RETURNS, with the feature that it needs."""
-    needs = "zero_is_loss" if zero_is_loss else _FORMULAS
-    return Request("RETURNS", {**fields, "zero_is_loss": int(zero_is_loss)}, performance, needs=needs)
+    needs = "weights" if weight or every == TRADING_DAY else "zero_is_loss" if zero_is_loss else _FORMULAS
+    options = {"zero_is_loss": int(zero_is_loss), "weight": weight, "trading_days": int(every == TRADING_DAY)}
+    return Request("RETURNS", {**fields, **options}, performance, needs=needs)
 
 
 def performance(answer: Dict[str, Any], applied: int) -> Performance:
     """Reads a Performance."""
+    summary, periods, holdings, days = (_figures(answer[name], applied) for name in ("summary", "periods", "holdings", "days"))
+    return Performance(summary, periods, holdings, notices_of(answer), days)
 
-    def table(columns: List[Dict[str, Any]]) -> Table:
-        rows = max(len(columns[0]["numbers"]), len(columns[0]["texts"])) if columns else 0
-        return _listing(_screened_columns([{**column, "sets": []} for column in columns], rows), rows, applied)
 
-    return Performance(table(answer["summary"]), table(answer["periods"]), table(answer["holdings"]), notices_of(answer))
+def _figures(columns: List[Dict[str, Any]], applied: int) -> Table:
+    rows = max(len(columns[0]["numbers"]), len(columns[0]["texts"])) if columns else 0
+    return _listing(_screened_columns([{**column, "sets": []} for column in columns], rows), rows, applied)

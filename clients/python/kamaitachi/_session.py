@@ -84,7 +84,7 @@ class Session:
         """Returns the first frame."""
         who = self.identity
         features = ["repeats", "numbers", "join", "settings", "options", "notices", "formulas", "watch", "undo", "search"]
-        features += ["shards", "share_counts", "zero_is_loss", "log_last", "table_imports", "params", "cursors", "panel"]
+        features += ["shards", "share_counts", "zero_is_loss", "log_last", "table_imports", "params", "cursors", "panel", "weights"]
         features += ["credentials"] if who.token else []
         hello = {
             "min_version": VERSION,

@@ -58,6 +58,14 @@ class Returns(unittest.TestCase):
             self.assertEqual(result.periods["return"][0], earned)
             self.assertEqual("zero_price" in [notice.code for notice in result.notices], not loss)
 
+    def test_weights_and_trading_days(self) -> None:
+        result = self.client.returns("", MONTHS, "at", table="px", price="close", weight="2 * x - $n", params={"n": 1}, every="trading-day")
+        self.assertEqual([row["from"].day for row in result.periods], [31, 1, 15, 29])
+        self.assertEqual(list(result.holdings["weight"])[:2], [0.75, 0.25])
+        self.assertEqual(list(result.days["equity"]), [1, *result.periods["equity"]])
+        with self.assertRaisesRegex(ValueError, "one range"):
+            self.client.returns("", ["2024-01", "2024-02"], "at", table="px", price="close", every="trading-day")
+
     def test_groups_at_many_dates(self):
         options = {"table": "px", "columns": "next = mean(ahead(close, 1d))", "fresh": "5d"}
         table = self.client.groups("ntile(x, 2)", dates="2024-01..2024-02", known_at="at", **options)

@@ -491,6 +491,8 @@ export interface components {
             applied_index: number;
             /** @description The periods */
             data: components["schemas"]["ReturnsRow"][];
+            /** @description The daily equity; absent if a node of release 0.2.0 computed the result */
+            days?: components["schemas"]["ReturnsRow"][];
             /** @description Those that lacked a price, or all */
             holdings: components["schemas"]["ReturnsRow"][];
             /** @description If requested */
@@ -1167,7 +1169,7 @@ export interface components {
              * @description The step of a range of dates in at; weeks end on Sunday
              * @enum {string}
              */
-            every?: "day" | "week" | "month";
+            every?: "day" | "week" | "month" | "trading-day";
             /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
             fresh?: string;
             /** @description Only data declared by this time. May also be at, at+30d, at-1d or latest. Many dates require it */
@@ -1210,6 +1212,8 @@ export interface components {
              * @enum {string}
              */
             universe_at?: "now";
+            /** @description An expression to which the weights of the holdings are proportional; default equal weights */
+            weight?: string;
             /** @description A condition; without one every subject passes */
             where?: string;
             /** @description Count a holding whose prices end with 0 as a total loss; otherwise 0 is no price */

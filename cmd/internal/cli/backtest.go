@@ -18,6 +18,8 @@ type dateFlags struct {
 	every protocol.Every
 	known protocol.Knowledge
 	lag   int
+
+	allowsTrading, trading bool // -every may be trading-day, and it is
 }
 
 // defineDates defines -at and -every of a command that can run a back-test.
@@ -31,10 +33,29 @@ func (d *dateFlags) defineDates(f *pflag.FlagSet) {
 		return err
 	})
 	f.Func("every", "the `step` of a range in -at: day, week (Sundays) or month (default)", func(v string) (err error) {
-		d.every, err = protocol.ParseEvery(v)
+		if d.allowsTrading {
+			d.every, d.trading, err = times.ParseStep(v)
+		} else {
+			d.every, err = protocol.ParseEvery(v)
+		}
 		return err
 	})
 	choices(f, "every", "day", "week", "month")
+}
+
+// allowTradingDays adds the step of backtests to -every.
+func (d *dateFlags) allowTradingDays(f *pflag.FlagSet) {
+	d.allowsTrading = true
+	f.Lookup("every").Usage = "the `step` of a range in -at: trading-day, day, week (Sundays) or month (default)"
+	choices(f, "every", times.TradingDay, "day", "week", "month")
+}
+
+// dates returns those of -at, or with trading-day the ends of its range.
+func (d *dateFlags) dates() ([]int64, error) {
+	if d.trading {
+		return times.TradingRange(d.at)
+	}
+	return times.Dates(d.at, d.every)
 }
 
 // defineKnownAt defines -known-at, which sets q.KnownAt if it is a date.
@@ -54,8 +75,8 @@ func (d *dateFlags) defineKnownAt(f *pflag.FlagSet, q *protocol.Screen) {
 
 // resolve sets the dates of a back-test, or else the times of a single screen.
 func (d *dateFlags) resolve(q *protocol.Backtest) error {
-	if d.at != "" || d.every != 0 {
-		dates, err := times.Dates(d.at, d.every)
+	if d.at != "" || d.every != 0 || d.trading {
+		dates, err := d.dates()
 		if err != nil {
 			return usageError("-at: %v", err)
 		}

@@ -16,7 +16,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/backtestpage"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/shell"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/internal/term/termtext"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -24,13 +26,14 @@ import (
 
 var backtestText = command.Text{
 	Name: "backtest", Args: "[CONDITION] [flags]", Short: "compute what a screen would have earned",
-	Long: "Holds the result of a screen at each date, with equal weights, until the next date; the last date only closes. It prints the\n" +
+	Long: "Holds the result of a screen at each date, equally or by -weight, until the next date; the last date only closes. It prints the\n" +
 		"returns by period, their statistics, and the holdings that lacked a price. It checks a screen, and is not a trading\n" +
 		"simulator. docs/backtests.md has the rules.",
 	Examples: `
   kamaitachi backtest 'ttm(eps_diluted) > 0' -sort 'ttm(eps_diluted) / px.close' -limit 50 -price px.adj_close -at 2016-03..2017-02 -known-at at
   kamaitachi backtest -sort 'yoy(revenue)' -price px.adj_close -at 2016-01..2016-12 -known-at at -benchmark us:QQQ -cost 0.1% -o html > page.html
   kamaitachi backtest -sort 'yoy(revenue)' -price px.adj_close -at 2016-01..2016-12 -known-at at -show holdings -o csv
+  kamaitachi backtest -sort 'yoy(revenue)' -weight revenue -price px.adj_close -at 2016-01..2016-12 -every trading-day -known-at at -show days
 `}
 
 const formatHTML = "html"
@@ -38,6 +41,7 @@ const formatHTML = "html"
 // The values of -show.
 const (
 	showPeriods  = "periods"
+	showDays     = "days"
 	showSummary  = "summary"
 	showHoldings = "holdings"
 	showUnpriced = "unpriced"
@@ -58,6 +62,7 @@ func backtestCommand(l link) *cobra.Command {
 		timeout := f.Duration("timeout", time.Minute, "stop waiting after this `time`")
 		var q protocol.Returns
 		dates := screenFlags(f, &q.Screen)
+		dates.allowTradingDays(f)
 		returnsFlags(f, &q)
 		savedFlag(f, &q.Screen)
 		return func(ctx context.Context, args []string) error {
@@ -67,15 +72,25 @@ func backtestCommand(l link) *cobra.Command {
 			if err := cmp.Or(out.check(), dates.resolve(&q.Backtest)); err != nil {
 				return err
 			}
-			q.Notices, q.AllHoldings = true, out.show == showHoldings
+			q.Notices, q.AllHoldings, q.TradingDays = true, out.show == showHoldings, dates.trading
 			ctx, cancel := context.WithTimeout(ctx, *timeout)
 			defer cancel()
 			if err := l.resolveSaved(ctx, f, &q); err != nil {
 				return err
 			}
-			return atExpression(runReturns(ctx, &l, &q, out), &q.Screen)
+			return atWeight(runReturns(ctx, &l, &q, out), &q)
 		}
 	})
+}
+
+// atWeight is atExpression for a backtest, whose weight is an expression too.
+func atWeight(err error, q *protocol.Returns) error {
+	if errors.Is(err, protocol.ErrBadRequest) {
+		if at := screenoption.PlaceOf(err.Error()); at.Field == "weight" {
+			return &shell.Misplaced{Err: err, Text: q.Weight, Column: at.Column}
+		}
+	}
+	return atExpression(err, &q.Screen)
 }
 
 func returnsFlags(f *pflag.FlagSet, q *protocol.Returns) {
@@ -83,6 +98,7 @@ func returnsFlags(f *pflag.FlagSet, q *protocol.Returns) {
 	f.Lookup("at").Usage = "the `dates` at which to rebalance: a range such as 2016-03..2017-02, or a comma separated list (required)"
 	f.StringVar(&q.Price, "price", "", "the `indicator` with prices, adjusted for splits and dividends, such as px.adj_close (required)")
 	f.StringVar(&q.Benchmark, "benchmark", "", "compare with this `subject`, whose prices are in the same indicator")
+	f.StringVar(&q.Weight, "weight", "", "hold each subject in proportion to this `expression` (default: equal weights)")
 	f.IntVar(&q.Quantiles, "quantiles", 0, "divide the matches into this `number` of quantiles by the first sort key (default 5)")
 	f.Func("cost", "the `rate` that each purchase and sale costs, such as 0.1% or 0.001 (default 0)", func(v string) (err error) {
 		number, percent := strings.CutSuffix(v, "%")
@@ -102,15 +118,15 @@ func returnsFlags(f *pflag.FlagSet, q *protocol.Returns) {
 func (r *returnsOutput) define(f *pflag.FlagSet, format string) {
 	f.StringVar(&r.format, "o", cmp.Or(format, "table"), "output `format`: html, "+formats)
 	choices(f, "o", "table", formatHTML, "json", formatCSV, formatNDJSON, formatArrow, formatParquet)
-	f.StringVar(&r.show, "show", "", "print only this `table`: periods, summary, holdings or unpriced (default: all but holdings in "+
-		"table, json and html; else periods)")
-	choices(f, "show", showPeriods, showSummary, showHoldings, showUnpriced)
+	f.StringVar(&r.show, "show", "", "print only this `table`: periods, summary, days, holdings or unpriced (default: all but holdings in "+
+		"json and html, and without days in table; else periods)")
+	choices(f, "show", showPeriods, showSummary, showDays, showHoldings, showUnpriced)
 }
 
 func (r *returnsOutput) check() error {
 	switch {
-	case !slices.Contains([]string{"", showPeriods, showSummary, showHoldings, showUnpriced}, r.show):
-		return usageError("-show %q: want periods, summary, holdings or unpriced", r.show)
+	case !slices.Contains([]string{"", showPeriods, showSummary, showDays, showHoldings, showUnpriced}, r.show):
+		return usageError("-show %q: want periods, summary, days, holdings or unpriced", r.show)
 	case r.format == formatHTML && r.show != "":
 		return usageError("-show cannot be combined with -o html")
 	case r.format != formatHTML && checkFormat(r.format) != nil:
@@ -134,6 +150,8 @@ func runReturns(ctx context.Context, l *link, q *protocol.Returns, out returnsOu
 		return err
 	}
 	switch {
+	case out.show == showDays && len(p.Days) == 0:
+		return protocol.Errorf(protocol.CodeUnsupported, "-show days: the node or gateway runs a version without daily equity; upgrade it")
 	case out.format == formatHTML:
 		err = backtestpage.Write(termtext.Data(l.Out), q, &p)
 	case out.format == "table" && out.show == "":
@@ -141,7 +159,7 @@ func runReturns(ctx context.Context, l *link, q *protocol.Returns, out returnsOu
 	case out.format == "json" && out.show == "":
 		err = printPerformanceJSON(termtext.Data(l.Out), &p)
 	default:
-		shown := map[string]protocol.Figures{"": p.Periods, showPeriods: p.Periods, showSummary: p.Summary,
+		shown := map[string]protocol.Figures{"": p.Periods, showPeriods: p.Periods, showSummary: p.Summary, showDays: p.Days,
 			showHoldings: p.Holdings, showUnpriced: p.Holdings}[out.show]
 		err = figuresGrid(shown, out.format == "table").print(l.Out, out.format)
 		if n := p.Holdings.Rows(); n > 0 && out.show != showHoldings && out.show != showUnpriced {
@@ -166,9 +184,11 @@ func figuresGrid(f protocol.Figures, rounded bool) *grid {
 // printPerformance prints all tables of a back-test for people.
 func printPerformance(w io.Writer, p *protocol.Performance) error {
 	err := figuresGrid(p.Periods, true).printTable(w)
-	if err == nil {
-		fmt.Fprintln(w)
-		err = figuresGrid(p.Summary, true).printTable(w)
+	for _, part := range backtestpage.SplitSummary(p.Summary) {
+		if err == nil {
+			fmt.Fprintln(w)
+			err = figuresGrid(part, true).printTable(w)
+		}
 	}
 	if err == nil && p.Holdings.Rows() > 0 {
 		fmt.Fprint(w, "\nHoldings that lacked a price:\n")
@@ -180,8 +200,11 @@ func printPerformance(w io.Writer, p *protocol.Performance) error {
 // printPerformanceJSON prints an object with an array for each table.
 func printPerformanceJSON(w io.Writer, p *protocol.Performance) error {
 	var b bytes.Buffer
-	names, separator := []string{showSummary, showPeriods, showUnpriced}, "{"
-	for i, f := range []protocol.Figures{p.Summary, p.Periods, p.Holdings} {
+	names, separator := []string{showSummary, showPeriods, showUnpriced, showDays}, "{"
+	for i, f := range []protocol.Figures{p.Summary, p.Periods, p.Holdings, p.Days} {
+		if len(f) == 0 { // a node of release 0.2.0 has no days
+			continue
+		}
 		fmt.Fprintf(&b, "%s%q: ", separator, names[i])
 		if err := figuresGrid(f, false).printJSON(&b); err != nil {
 			return err

@@ -23,7 +23,7 @@ func TestBacktestCommand(t *testing.T) {
 	env := openPrices(t)
 	const backtest = "backtest -sort x -price close -quantiles 2" + monthly
 	for args, want := range map[string]string{
-		backtest + " -o csv -cost 25%":                     "2024-01-31,2024-02-29,2,2,0.5,0,-0.25,0.75,0.25,1,-0.5,0.5\n",
+		backtest + " -o csv -cost 25%":                     "2024-01-31,2024-02-29,2,2,0.5,0,-0.25,0.75,0.25,1,-0.5,0.5,1\n",
 		backtest + " -o csv":                               "holdings that lacked a price: 2;",
 		backtest + " -o csv -show holdings":                "2024-01-31,a,A,0.5,2024-02-01,10,2024-03-01,15,0.5,\n",
 		backtest + " -o ndjson -show unpriced":             `"note":"sold_last"`,
@@ -48,8 +48,31 @@ func TestBacktestCommand(t *testing.T) {
 	}
 	var all map[string][]map[string]any
 	if err := json.Unmarshal([]byte(outputOf(t, env, strings.Fields(backtest+" -o json")...)), &all); err != nil ||
-		len(all["summary"]) != 3 || len(all["periods"]) != 2 || len(all["unpriced"]) != 2 {
+		len(all["summary"]) != 3 || len(all["periods"]) != 2 || len(all["unpriced"]) != 2 || len(all["days"]) != 4 {
 		t.Errorf("JSON: %v, %v", all, err)
+	}
+}
+
+func TestBacktestWeightsAndTradingDays(t *testing.T) {
+	env := openPrices(t)
+	for args, want := range map[string]string{
+		"-show days": "day,equity,drawdown\n2024-02-01,1,0\n2024-02-15,0.75,0.25\n2024-03-01,1,0\n",
+		"-show holdings -weight x^$n -params {\"n\":2}": "2024-01-31,a,A,0.8,",
+		"-show holdings -weight w -columns w=x-1":       "2024-01-31,a,A,1,",
+		"-weight x-2":                             `weight: found -1 for "<b>" on 2024-01-31`,
+		"-weight name":                            "weight: found a text",
+		"-weight x>1":                             "weight: found a condition, expected a number\n",
+		"-weight 1+nothing":                       "weight: column 3: ",
+		"-weight ahead(x,1d)":                     "weight: column 1: found ahead",
+		"-weight w -columns w=ahead(x,1d)":        "only in output columns",
+		"-every trading-day":                      "\n2024-02-01,2024-02-15,2,1,",
+		"-every trading-day -at 2024-03..2024-03": "prices on 1 of the days",
+		"-every trading-day -at 2024-01,2024-03":  "every requires a range",
+	} {
+		_, out, err := run(t, env, strings.Fields("backtest -sort x -price close -o csv"+monthly+" "+args)...)
+		if !strings.Contains(strings.ReplaceAll(out+err, "\r", ""), want) {
+			t.Errorf("%s:\n%s%swant %s", args, out, err, want)
+		}
 	}
 }
 

@@ -1,11 +1,15 @@
 package decode
 
-import "github.com/kamaitachi/kamaitachi/protocol"
+import (
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
 
 // returnsFields are the fields of POST /api/v1/backtest.
 var returnsFields = withScreen(map[string]func(*bodyOfScreen, *reader){
 	"at":           (*bodyOfScreen).readDates,
-	"every":        (*bodyOfScreen).readEvery,
+	"every":        (*bodyOfScreen).readStep,
+	"weight":       func(b *bodyOfScreen, r *reader) { b.returns.Weight = r.OptionalText() },
 	"price":        func(b *bodyOfScreen, r *reader) { b.returns.Price = r.Text() },
 	"benchmark":    func(b *bodyOfScreen, r *reader) { b.returns.Benchmark = r.OptionalText() },
 	"quantiles":    func(b *bodyOfScreen, r *reader) { b.returns.Quantiles = int(r.OptionalInt()) },
@@ -22,6 +26,17 @@ var returnsFields = withScreen(map[string]func(*bodyOfScreen, *reader){
 		}
 	},
 })
+
+// readStep is readEvery for a backtest, which also steps by trading days.
+func (b *bodyOfScreen) readStep(r *reader) {
+	b.every, b.returns.TradingDays = 0, false
+	if text := r.OptionalText(); text != "" {
+		var err error
+		if b.every, b.returns.TradingDays, err = times.ParseStep(text); err != nil {
+			r.Fail("found %.40q, %v", text, err)
+		}
+	}
+}
 
 // Returns decodes a request for the returns of a screen.
 func (d *Decoder) Returns(data []byte, q *protocol.Returns) error {

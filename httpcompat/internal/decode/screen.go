@@ -231,10 +231,13 @@ func (b *bodyOfScreen) read(r *reader, fields map[string]func(*bodyOfScreen, *re
 
 // expandRanges sets Dates if at has a range.
 func (b *bodyOfScreen) expandRanges() (err error) {
-	if b.ranges != "" || b.every != 0 {
-		if b.Dates, err = times.Dates(b.ranges, b.every); err != nil {
-			return FieldError("at", "%v", err)
-		}
+	if b.returns.TradingDays {
+		b.Dates, err = times.TradingRange(b.ranges)
+	} else if b.ranges != "" || b.every != 0 {
+		b.Dates, err = times.Dates(b.ranges, b.every)
+	}
+	if err != nil {
+		return FieldError("at", "%v", err)
 	}
 	return nil
 }

@@ -7,7 +7,11 @@ func AppendPerformance(dst []byte, p *protocol.Performance) []byte {
 	dst = AppendInteger(dst, `"applied_index":`, int64(p.Applied))
 	dst = appendFigures(append(dst, `,"summary":`...), p.Summary)
 	dst = appendFigures(append(dst, `,"data":`...), p.Periods)
-	return appendFigures(append(dst, `,"holdings":`...), p.Holdings)
+	dst = appendFigures(append(dst, `,"holdings":`...), p.Holdings)
+	if len(p.Days) > 0 {
+		dst = appendFigures(append(dst, `,"days":`...), p.Days)
+	}
+	return dst
 }
 
 // appendFigures appends a table as a list of objects.

@@ -51,3 +51,35 @@ func datesOf(item string, every protocol.Every) ([]int64, error) {
 	}
 	return every.Ends(start, end)
 }
+
+// TradingDay is the step of a backtest whose dates the node takes from the prices.
+const TradingDay = "trading-day"
+
+// ParseStep reads the step of a backtest: that of protocol.ParseEvery, or TradingDay.
+func ParseStep(name string) (every protocol.Every, tradingDays bool, err error) {
+	if name == TradingDay {
+		return 0, true, nil
+	}
+	if every, err = protocol.ParseEvery(name); err != nil {
+		err = errors.New("expected " + TradingDay + ", day, week or month")
+	}
+	return every, false, err
+}
+
+// TradingRange reads one range FIRST..LAST, and returns the ends of the first and the last day that
+// end within it.
+func TradingRange(text string) ([]int64, error) {
+	from, to, isRange := strings.Cut(strings.TrimSpace(text), "..")
+	if !isRange || strings.Contains(text, ",") {
+		return nil, fmt.Errorf("%w; %s takes exactly one", ErrNoRange, TradingDay)
+	}
+	first, err := Parse(from)
+	if err != nil {
+		return nil, err
+	}
+	end, err := Upper(to)
+	if err != nil {
+		return nil, err
+	}
+	return []int64{protocol.DayStart(first.Lower()) + protocol.SecondsPerDay - 1, protocol.DayStart(end+1) - 1}, nil
+}

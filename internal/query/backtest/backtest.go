@@ -4,10 +4,10 @@
 //
 //  1. Find the trading day of each date (calendar.go).
 //  2. Run the screen at each date but the last, for its holdings and for the sort keys of all its
-//     matches (screens.go).
+//     matches (screens.go, weights.go).
 //  3. Read the prices of those subjects, and find each purchase and sale (prices.go, trades.go).
-//  4. Compute the returns of each period (portfolio.go, ranks.go), and their statistics
-//     (figures.go).
+//  4. Compute the returns of each period (portfolio.go, ranks.go) and each day (days.go), and
+//     their statistics (statistics.go, figures.go).
 package backtest
 
 import (
@@ -23,6 +23,9 @@ type Source interface {
 	// Backtest fills r for one date after the other, and calls each after every one.
 	Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each func() error) error
 	Period(q *protocol.Period, r *protocol.Result) error
+	// Order returns the indexes of values, none of which is missing, by ascending value and then by
+	// index. The result is valid until the next call.
+	Order(values []float64) []uint32
 }
 
 // run is a backtest under way.
@@ -30,7 +33,7 @@ type run struct {
 	query     *running.Query // may be nil
 	held      int            // bytes that it has reserved
 	source    Source
-	q         *protocol.Returns
+	q         *protocol.Returns // a copy, in which a range of trading days is expanded
 	maxValues int
 
 	periods   []period
@@ -38,6 +41,7 @@ type run struct {
 	byKey     map[string]int32 // indexes of subjects
 	positions int              // holdings and matches of all periods
 	quantiles int              // 0 = the screen has no numeric sort key
+	prices    protocol.Result  // reused by each read
 	applied   uint64
 	notices   []protocol.Notice
 	zeros     map[string]int64    // by subject: the day of a last price of 0 that was ignored
@@ -52,12 +56,15 @@ type period struct {
 	holdings  []holding
 	matches   []match // those of them that have a sort key
 	benchmark float64
+
+	moves, benchmarkMoves moves
 }
 
-// holding is a row of the screen's result that does not lack the first sort key.
+// holding is a row of the screen's result that has the first sort key and a weight.
 type holding struct {
 	subject int32
 	name    string
+	weight  float64 // relative to the others of its period
 	trade
 }
 
@@ -81,11 +88,9 @@ func Run(query *running.Query, source Source, q *protocol.Returns, maxValues int
 	if err := check(q); err != nil {
 		return err
 	}
-	r := &run{query: query, source: source, q: q, maxValues: maxValues, byKey: map[string]int32{}, zeros: map[string]int64{}, jumps: map[string][2]quote{}}
-	for i, date := range q.Dates[1:] {
-		r.periods = append(r.periods, period{from: dayOf(q.Dates[i]), to: dayOf(date), benchmark: protocol.Missing})
-	}
-	for _, step := range []func() error{r.checkPrice, r.findTradingDays, r.priceBenchmark, r.findHoldings, r.findMatches, r.priceSubjects, r.holdFigures} {
+	r := &run{query: query, source: source, q: new(*q), maxValues: maxValues, byKey: map[string]int32{}, zeros: map[string]int64{}, jumps: map[string][2]quote{}}
+	for _, step := range []func() error{r.checkPrice, r.findTradingDays, r.checkWeight, r.priceBenchmark,
+		r.findHoldings, r.findMatches, r.settleWeights, r.priceSubjects, r.holdFigures} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -133,6 +138,8 @@ func (r *run) lists(h *holding) bool { return r.q.AllHoldings || h.note != "" }
 // check validates the fields that Returns adds to a backtest.
 func check(q *protocol.Returns) error {
 	switch delay := q.Delay.Or(protocol.DefaultDelay); {
+	case q.TradingDays && len(q.Dates) != 2:
+		return badRequest("at: found %d dates, expected the first and the last day of a range of trading days", len(q.Dates))
 	case len(q.Dates) < 2:
 		return badRequest("at: a backtest needs at least two dates, such as 2016-03..2017-02; the last one only closes")
 	case q.Price == "":

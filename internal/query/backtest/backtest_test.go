@@ -1,6 +1,7 @@
 package backtest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -58,6 +59,14 @@ func (m *market) Period(q *protocol.Period, r *protocol.Result) error {
 		}
 	}
 	return nil
+}
+
+func (*market) Order(values []float64) (order []uint32) {
+	for i := range values {
+		order = append(order, uint32(i))
+	}
+	slices.SortStableFunc(order, func(a, b uint32) int { return cmp.Compare(values[a], values[b]) })
+	return order
 }
 
 // request returns a back-test at the days 100, 200, and so on.
@@ -152,13 +161,17 @@ func TestDelay(t *testing.T) {
 
 func TestStatistics(t *testing.T) {
 	// Four periods in four years: the mean is 0.05, and the squared deviations sum to 0.465.
-	got := summarize([]float64{0.5, -0.2, -0.35, 0.25}, 1461)
-	want := statistics{total: -0.025, annualized: math.Pow(0.975, 0.25) - 1, volatility: math.Sqrt(0.465 / 3), drawdown: 0.48}
+	s, half := series{[]float64{0.5, -0.2, -0.35, 0.25}, 1461}, series{[]float64{0.25, -0.1, -0.175, 0.125}, 1461}
+	got := []float64{s.total(), s.annualized(), s.volatility(), maxDrawdown(compound(s.returns)), s.sharpe(), s.sortino(), s.beta(half),
+		s.minus(half).sharpe(), tStatistic(append(s.returns, protocol.Missing))}
+	deviation := math.Sqrt(0.465 / 3)
+	want := []float64{-0.025, math.Pow(0.975, 0.25) - 1, deviation, 0.48, 0.05 / deviation, 0.05 / math.Sqrt(0.1625/4), 2,
+		0.05 / deviation, 0.1 / deviation}
 	if fmt.Sprintf("%.12f", got) != fmt.Sprintf("%.12f", want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	// Eight periods a year.
-	if got := summarize(slices.Repeat([]float64{0.1, -0.1}, 16), 1461).volatility; math.Abs(got-math.Sqrt(0.32/31*8)) > 1e-12 {
+	if got := (series{slices.Repeat([]float64{0.1, -0.1}, 16), 1461}).volatility(); math.Abs(got-math.Sqrt(0.32/31*8)) > 1e-12 {
 		t.Errorf("volatility %v", got)
 	}
 }
@@ -170,7 +183,8 @@ func TestQuantilesAndRankICUseAllMatches(t *testing.T) {
 	q.Limit, q.Quantiles, q.Benchmark = 2, 3, "a"
 	// Centred ranks: -2 -0.5 -0.5 1 2 and -2 0 -1 2 1, so the IC is 8.5 / sqrt(9.5 * 10).
 	p := m.run(t, q)
-	expect(t, p.Periods, "return 0.3", "q1 0.066666667", "q2 0.4", "q3 0.3", "rank_ic 0.872081599", "benchmark -0.1")
+	expect(t, p.Periods, "return 0.3", "q1 0.066666667", "q2 0.4", "q3 0.3", "rank_ic 0.872081599", "benchmark -0.1",
+		"top_minus_bottom 0.233333333", "excess_return 0.4")
 	expect(t, p.Summary, "series portfolio benchmark q1 q2 q3", "total_return 0.3 -0.1 0.066666667 0.4 0.3", "volatility - - - - -")
 }
 
@@ -192,22 +206,24 @@ func TestABenchmarkWithAGapHasNoStatistics(t *testing.T) {
 	q.Benchmark, q.Sort = "index", nil
 	p := m.run(t, q)
 	expect(t, p.Periods, "benchmark - 0.25")
-	expect(t, p.Summary, "total_return 0 -", "volatility 0 -", "max_drawdown 0 -")
+	expect(t, p.Summary, "total_return 0 -", "volatility 0 -", "max_drawdown 0 -", "max_daily_drawdown 0 -", "beta - -", "excess_return - -")
 }
 
 func TestBadRequests(t *testing.T) {
 	m := market{keys: []keys{{}, {}}}
 	for want, change := range map[string]func(q *protocol.Returns){
-		"at least two dates":     func(q *protocol.Returns) { q.Dates = q.Dates[:1] },
-		"ascending days":         func(q *protocol.Returns) { q.Dates[2] = q.Dates[1] },
-		"outside the years":      func(q *protocol.Returns) { q.Dates[2] = math.MaxInt64 },
-		"price: an indicator":    func(q *protocol.Returns) { q.Price = "" },
-		"quantiles: found 1":     func(q *protocol.Returns) { q.Quantiles = 1 },
-		"a sort key is required": func(q *protocol.Returns) { q.Quantiles, q.Sort = 5, nil },
-		"cost: found -0.1":       func(q *protocol.Returns) { q.Cost = -0.1 },
-		"cost: found NaN":        func(q *protocol.Returns) { q.Cost = math.NaN() },
-		"delay: found -1":        func(q *protocol.Returns) { q.Delay = protocol.Some(-1) },
-		`benchmark: "x" has no`:  func(q *protocol.Returns) { q.Benchmark = "x" },
+		"at least two dates":      func(q *protocol.Returns) { q.Dates = q.Dates[:1] },
+		"found 3 dates":           func(q *protocol.Returns) { q.TradingDays = true },
+		"prices on 0 of the days": func(q *protocol.Returns) { q.TradingDays, q.Dates = true, q.Dates[:2] },
+		"ascending days":          func(q *protocol.Returns) { q.Dates[2] = q.Dates[1] },
+		"outside the years":       func(q *protocol.Returns) { q.Dates[2] = math.MaxInt64 },
+		"price: an indicator":     func(q *protocol.Returns) { q.Price = "" },
+		"quantiles: found 1":      func(q *protocol.Returns) { q.Quantiles = 1 },
+		"a sort key is required":  func(q *protocol.Returns) { q.Quantiles, q.Sort = 5, nil },
+		"cost: found -0.1":        func(q *protocol.Returns) { q.Cost = -0.1 },
+		"cost: found NaN":         func(q *protocol.Returns) { q.Cost = math.NaN() },
+		"delay: found -1":         func(q *protocol.Returns) { q.Delay = protocol.Some(-1) },
+		`benchmark: "x" has no`:   func(q *protocol.Returns) { q.Benchmark = "x" },
 	} {
 		q := m.request()
 		change(q)
@@ -250,4 +266,35 @@ func TestATotalLossLeavesLaterPeriodsDefined(t *testing.T) {
 	p := m.run(t, q)
 	expect(t, p.Periods, "return -1 1", "turnover 0.5 0.5", "equity 0 0")
 	expect(t, p.Holdings, "sold 150 301", "sell_price 0 2")
+}
+
+func TestEqualReturnsHaveNoRatios(t *testing.T) {
+	s := series{[]float64{0.1, 0.1, 0.1}, 90} // their mean is not exactly 0.1
+	for i, x := range []float64{s.sharpe(), s.sortino(), s.beta(s), s.minus(s).sharpe(), tStatistic(s.returns)} {
+		if !math.IsNaN(x) {
+			t.Errorf("ratio %d is %v", i, x)
+		}
+	}
+}
+
+func TestDailyEquityShowsALossWithinAPeriod(t *testing.T) {
+	m := market{[]keys{{"a": 2, "b": 1}}, prices{"a": {101: 10, 150: 5, 160: 10, 201: 10}, "b": {102: 4, 201: 5}, "index": {101: 4, 155: 3, 201: 6}}}
+	q := m.request()
+	q.Cost, q.Benchmark, q.Quantiles = 0.01, "index", 2
+	p := m.run(t, q)
+	expect(t, p.Days, "day 101 102 150 155 160 201", "equity 1 0.99 0.74 0.74 0.99 1.115", "drawdown 0 0.01 0.26 0.26 0.01 0",
+		"benchmark_equity 1 1 1 0.75 0.75 1.5")
+	expect(t, p.Summary, "max_drawdown 0 0 0 0", "max_daily_drawdown 0.26 0.25 - -")
+}
+
+func TestHoldingsFollowTheirWeights(t *testing.T) {
+	for _, scale := range []float64{1, math.MaxFloat64 / 3.5} {
+		weights := keys{"a": 3 * scale, "b": scale, "missing": protocol.Missing, "unpriced": scale, "zero": 0}
+		m := market{[]keys{weights, weights}, prices{"a": {101: 9, 201: 3, 301: 6}, "b": {101: 1, 201: 1, 301: 1}, "zero": {101: 1}}}
+		q := m.request()
+		q.Weight, q.Sort = "key", nil
+		p := m.run(t, q)
+		expect(t, p.Periods, "held 2 2", "return -0.5 0.75", "turnover 0.5 0.25")
+		expect(t, p.Holdings, "subject a b unpriced a b unpriced", "weight 0.75 0.25 0 0.75 0.25 0")
+	}
 }

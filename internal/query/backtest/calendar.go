@@ -1,6 +1,11 @@
 package backtest
 
-import "github.com/kamaitachi/kamaitachi/protocol"
+import (
+	"maps"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
 
 // maxClosure is how many days are searched for a trading day. A longer gap is missing data, and not
 // a holiday.
@@ -14,7 +19,9 @@ const maxClosure = 40
 type calendar struct {
 	run  *run
 	keys []string       // the subjects of the price table
-	open map[int64]bool // by day; absent = not known yet
+	open map[int64]bool // by day; absent = not known yet, unless it was scanned
+
+	scanFrom, scanEnd int64 // the days that scan has read, without scanEnd
 }
 
 // rebalance says when the orders of a date are filled.
@@ -24,10 +31,13 @@ type rebalance struct {
 	trades bool  // there is a trading day
 }
 
-// findTradingDays sets the days on which each period is opened and closed.
+// findTradingDays creates the periods, with the days on which each is opened and closed.
 func (r *run) findTradingDays() error {
 	c := calendar{run: r, open: map[int64]bool{}}
 	err := c.listSubjects()
+	if err == nil && r.q.TradingDays {
+		r.q.Dates, err = c.scan(dayOf(r.q.Dates[0]), dayOf(r.q.Dates[1]))
+	}
 	all := make([]rebalance, len(r.q.Dates))
 	for i := 0; err == nil && i < len(all); i++ {
 		all[i], err = c.rebalanceOf(dayOf(r.q.Dates[i]))
@@ -35,10 +45,32 @@ func (r *run) findTradingDays() error {
 	if err != nil {
 		return err
 	}
-	for i := range r.periods {
-		r.periods[i].buy, r.periods[i].sell = all[i], all[i+1]
+	for i, sell := range all[1:] {
+		r.periods = append(r.periods, period{from: all[i].date, to: sell.date, buy: all[i], sell: sell, benchmark: protocol.Missing})
 	}
 	return nil
+}
+
+// scan reads all prices of a range of days, and returns the last second of each trading day in it.
+func (c *calendar) scan(first, last int64) (dates []int64, err error) {
+	var previous []quote // most subjects have the same days, which saves the map
+	err = c.run.readHistories(c.keys, first, last, func(_ string, h *history) {
+		for i, q := range h.quotes {
+			if i >= len(previous) || previous[i].day != q.day {
+				c.open[q.day] = true
+			}
+		}
+		previous = append(previous[:0], h.quotes...)
+	})
+	if n := len(c.open); err == nil && (n < 2 || n > protocol.MaxBacktestDates) {
+		return nil, badRequest("at: %.80q has prices on %d of the days from %s to %s, expected 2 to %d trading days",
+			c.run.q.Price, n, dayText(first), dayText(last), protocol.MaxBacktestDates)
+	}
+	for _, day := range slices.Sorted(maps.Keys(c.open)) {
+		dates = append(dates, (day+1)*protocol.SecondsPerDay-1)
+	}
+	c.scanFrom, c.scanEnd = first, last+1
+	return dates, err
 }
 
 func (c *calendar) listSubjects() error {
@@ -93,7 +125,7 @@ func (c *calendar) nearest(from, step int64) (day int64, found bool, err error) 
 	day, doubtful := c.walk(from, step)
 	for rest, size := c.keys, firstBatch; len(doubtful) > 0 && len(rest) > 0; size = min(size*growth, maxBatch) {
 		a, b, n := doubtful[0], doubtful[len(doubtful)-1], min(size, len(rest), batchRows/len(doubtful))
-		err := c.run.readPrices(rest[:n], dayRange(min(a, b), max(a, b)), func(_ string, h history) {
+		err := c.run.readPrices(rest[:n], dayRange(min(a, b), max(a, b)), func(_ string, h *history) {
 			for _, q := range h.quotes {
 				c.open[q.day] = true
 			}
@@ -117,7 +149,7 @@ func (c *calendar) walk(from, step int64) (day int64, doubtful []int64) {
 		day = from + i*step
 		if open, known := c.open[day]; open {
 			break
-		} else if !known {
+		} else if !known && (day < c.scanFrom || day >= c.scanEnd) {
 			doubtful = append(doubtful, day)
 		}
 	}

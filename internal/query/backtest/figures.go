@@ -55,8 +55,9 @@ func (t *table) day(name string, day float64) {
 // performance returns the result of a back-test whose trades are known.
 func (r *run) performance() protocol.Performance {
 	all := outcomes(r.periods, len(r.subjects), r.q.Cost)
-	periods := r.periodFigures(all)
-	return protocol.Performance{Applied: r.applied, Summary: r.summary(periods), Periods: periods, Holdings: r.holdingFigures(all), Notices: r.notices}
+	periods, days := r.periodFigures(all), r.dayFigures(all)
+	return protocol.Performance{Applied: r.applied, Summary: r.summary(periods, days), Periods: periods, Holdings: r.holdingFigures(all),
+		Notices: r.notices, Days: days}
 }
 
 func (r *run) periodFigures(all []outcome) protocol.Figures {
@@ -64,7 +65,8 @@ func (r *run) periodFigures(all []outcome) protocol.Figures {
 	for i := range all {
 		returns[i] = all[i].net
 	}
-	equity, drawdown := curve(returns)
+	equity, ranks := compound(returns), ranker{source: r.source}
+	drawdown := drawdowns(equity)
 	var t table
 	for i, o := range all {
 		p := &r.periods[i]
@@ -85,49 +87,84 @@ func (r *run) periodFigures(all []outcome) protocol.Figures {
 			t.number(Benchmark, p.benchmark)
 		}
 		if r.quantiles > 0 {
-			t.number("rank_ic", rankIC(p.matches))
-			for k, earned := range quantileReturns(p.matches, r.quantiles) {
+			quantiles, ic := ranks.rank(p.matches, r.quantiles)
+			t.number("rank_ic", ic)
+			for k, earned := range quantiles {
 				t.number(Quantile(k+1), earned)
 			}
+			t.number("top_minus_bottom", quantiles[r.quantiles-1]-quantiles[0])
+		}
+		if r.q.Benchmark != "" {
+			t.number("excess_return", o.net-p.benchmark)
 		}
 	}
 	return t.columns
 }
 
-func (r *run) summary(periods protocol.Figures) protocol.Figures {
+func (r *run) dayFigures(all []outcome) protocol.Figures {
 	var t table
-	days := r.periods[len(r.periods)-1].to - r.periods[0].from
-	row := func(series string, s statistics, turnover, rankIC float64) {
+	peak := 1.0
+	for _, v := range valuations(r.periods, all) {
+		peak = max(peak, v.portfolio)
 		t.beginRow()
-		t.text("series", series)
-		t.number("total_return", s.total)
-		t.number("annualized_return", s.annualized)
-		t.number("volatility", s.volatility)
-		t.number("max_drawdown", s.drawdown)
-		t.number("turnover", turnover)
-		t.number("rank_ic", rankIC)
+		t.day("day", float64(v.day))
+		t.number("equity", v.portfolio)
+		t.number("drawdown", 1-v.portfolio/peak)
+		if r.q.Benchmark != "" {
+			t.number("benchmark_equity", v.benchmark)
+		}
 	}
-	row(Portfolio, summarize(periods.Column("return").Numbers, days), mean(periods.Column("turnover").Numbers), mean(periods.Column("rank_ic").Numbers))
+	return t.columns
+}
+
+func (r *run) summary(periods, days protocol.Figures) protocol.Figures {
+	var t table
+	// own is the periods in the row of the portfolio, and otherwise nil.
+	row := func(name, column string, counts func(*period) bool, daily []float64, own protocol.Figures) {
+		s, benchmark := r.series(periods.Column(column).Numbers, counts)
+		t.beginRow()
+		t.text("series", name)
+		t.number("total_return", s.total())
+		t.number("annualized_return", s.annualized())
+		t.number("volatility", s.volatility())
+		t.number("max_drawdown", maxDrawdown(compound(s.returns)))
+		t.number("turnover", mean(own.Column("turnover").Numbers))
+		t.number("rank_ic", mean(own.Column("rank_ic").Numbers))
+		t.number("max_daily_drawdown", maxDrawdown(daily))
+		t.number("sharpe", s.sharpe())
+		t.number("sortino", s.sortino())
+		t.number("excess_return", s.annualized()-benchmark.annualized())
+		t.number("beta", s.beta(benchmark))
+		t.number("information_ratio", s.minus(benchmark).sharpe())
+		t.number("top_minus_bottom", mean(own.Column("top_minus_bottom").Numbers))
+		t.number("rank_ic_t", tStatistic(own.Column("rank_ic").Numbers))
+	}
+	always := func(*period) bool { return true }
+	row(Portfolio, "return", always, days.Column("equity").Numbers, periods)
 	if r.q.Benchmark != "" {
-		row(Benchmark, summarize(periods.Column(Benchmark).Numbers, days), protocol.Missing, protocol.Missing)
+		row(Benchmark, Benchmark, always, days.Column("benchmark_equity").Numbers, nil)
 	}
 	for k := 1; k <= r.quantiles; k++ {
-		row(Quantile(k), r.summarizeQuantile(periods.Column(Quantile(k)).Numbers), protocol.Missing, protocol.Missing)
+		row(Quantile(k), Quantile(k), (*period).hasQuantiles, nil, nil)
 	}
 	return t.columns
 }
 
-// summarizeQuantile leaves out the periods in which all quantiles are empty, such as those before
-// the sort key has enough history. The statistics of all quantiles so cover the same periods.
-func (r *run) summarizeQuantile(returns []float64) statistics {
-	var kept []float64
-	var days int64
+// series returns the returns of the periods that count, and the benchmark's of the same periods.
+func (r *run) series(returns []float64, counts func(*period) bool) (s, benchmark series) {
 	for i := range r.periods {
-		if p := &r.periods[i]; slices.ContainsFunc(p.matches, func(m match) bool { return !math.IsNaN(m.earned) }) {
-			kept, days = append(kept, returns[i]), days+p.to-p.from
+		if p := &r.periods[i]; counts(p) {
+			s = series{append(s.returns, returns[i]), s.days + p.to - p.from}
+			benchmark = series{append(benchmark.returns, p.benchmark), s.days}
 		}
 	}
-	return summarize(kept, days)
+	return s, benchmark
+}
+
+// hasQuantiles reports whether any quantile has a return. None has one before the sort key has
+// enough history.
+func (p *period) hasQuantiles() bool {
+	return slices.ContainsFunc(p.matches, func(m match) bool { return !math.IsNaN(m.earned) })
 }
 
 func (r *run) holdingFigures(all []outcome) protocol.Figures {
@@ -157,7 +194,7 @@ func (r *run) holdingFigures(all []outcome) protocol.Figures {
 		p := &r.periods[i]
 		for k := range p.holdings {
 			if h := &p.holdings[k]; r.lists(h) {
-				row(p.from, r.subjects[h.subject].key, h, 1/float64(max(all[i].held, 1)))
+				row(p.from, r.subjects[h.subject].key, h, h.weight/all[i].weight)
 			}
 		}
 	}

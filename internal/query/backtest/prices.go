@@ -10,9 +10,12 @@ import (
 
 func (r *run) delay() int { return r.q.Delay.Or(protocol.DefaultDelay) }
 
+// noSubject is the key in queries that only check a request.
+const noSubject = "-"
+
 // checkPrice makes a wrong name an error even if there are no prices to read.
 func (r *run) checkPrice() error {
-	return r.readPrices([]string{"-"}, dayRange(0, 0), func(string, history) {})
+	return r.readPrices([]string{noSubject}, dayRange(0, 0), func(string, *history) {})
 }
 
 // priceBenchmark finds the returns of the benchmark.
@@ -21,11 +24,13 @@ func (r *run) priceBenchmark() error {
 	if key == "" {
 		return nil
 	}
-	err := r.readPrices([]string{key}, dayRange(r.window()), func(_ string, h history) {
+	err := r.readPrices([]string{key}, dayRange(r.window()), func(_ string, h *history) {
 		for i := range r.periods {
-			t := r.hold(key, h, &r.periods[i])
+			p := &r.periods[i]
+			t := r.hold(key, h, p)
+			r.held += p.benchmarkMoves.add(p, h, &t, 1)
 			r.noteSplit(key, h, &t)
-			r.periods[i].benchmark, found = t.earned(), found || t.note != NotBought
+			p.benchmark, found = t.earned(), found || t.note != NotBought
 		}
 	})
 	if err == nil && !found {
@@ -44,25 +49,34 @@ func (r *run) priceSubjects() error {
 			r.subjects[h.subject].holdings = append(r.subjects[h.subject].holdings, slot{int32(i), int32(k)})
 		}
 	}
-	first, last := r.window()
-	for batch := range slices.Chunk(r.subjects, max(batchRows/int(last-first+1), 1)) {
-		keys := make([]string, len(batch))
-		for i := range batch {
-			keys[i] = batch[i].key
+	var keys []string
+	for _, s := range r.subjects {
+		if len(s.holdings)+len(s.matches) > 0 {
+			keys = append(keys, s.key)
 		}
-		if err := r.readPrices(keys, dayRange(first, last), r.priceSubject); err != nil {
+	}
+	first, last := r.window()
+	return r.readHistories(keys, first, last, r.priceSubject)
+}
+
+// readHistories is readPrices for any number of subjects.
+func (r *run) readHistories(keys []string, first, last int64, visit func(key string, h *history)) error {
+	for batch := range slices.Chunk(keys, max(batchRows/int(last-first+1), 1)) {
+		if err := r.readPrices(batch, dayRange(first, last), visit); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (r *run) priceSubject(key string, h history) {
+func (r *run) priceSubject(key string, h *history) {
 	s := &r.subjects[r.byKey[key]]
 	for _, at := range s.holdings {
 		p := &r.periods[at.period]
-		p.holdings[at.index].trade = r.hold(key, h, p)
-		r.noteSplit(key, h, &p.holdings[at.index].trade)
+		held := &p.holdings[at.index]
+		held.trade = r.hold(key, h, p)
+		r.held += p.moves.add(p, h, &held.trade, held.weight)
+		r.noteSplit(key, h, &held.trade)
 	}
 	for _, at := range s.matches {
 		p := &r.periods[at.period]
@@ -72,7 +86,7 @@ func (r *run) priceSubject(key string, h history) {
 }
 
 // hold returns a subject's trade of a period, and notes a last price of 0 that it ignores.
-func (r *run) hold(key string, h history, p *period) trade {
+func (r *run) hold(key string, h *history, p *period) trade {
 	t := h.hold(p, r.q.ZeroIsLoss)
 	if t.endsAtZero && !r.q.ZeroIsLoss {
 		r.zeros[key] = h.zero.Value
@@ -99,11 +113,11 @@ func PriceOf(q *protocol.Returns) (table, indicator string) {
 
 // readPrices calls visit with the prices of each subject that has reports in a range. The history
 // is valid during the call.
-func (r *run) readPrices(keys []string, dates protocol.Range, visit func(key string, h history)) error {
+func (r *run) readPrices(keys []string, dates protocol.Range, visit func(key string, h *history)) error {
 	table, indicator := PriceOf(r.q)
 	q := protocol.Period{View: protocol.View{Table: table, IDs: []string{indicator}, With: protocol.WithReports}, Subjects: keys, Range: dates}
-	var result protocol.Result
-	if err := r.source.Period(&q, &result); err != nil {
+	result := &r.prices
+	if err := r.source.Period(&q, result); err != nil {
 		return aboutPrice(err)
 	}
 	if len(result.IDs) != 1 {
@@ -123,7 +137,7 @@ func (r *run) readPrices(keys []string, dates protocol.Range, visit func(key str
 			}
 		}
 		slices.Reverse(h.quotes)
-		visit(result.Subjects[from].Key, h)
+		visit(result.Subjects[from].Key, &h)
 	}
 	return nil
 }

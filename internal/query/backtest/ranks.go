@@ -1,48 +1,63 @@
 package backtest
 
 import (
-	"cmp"
+	"iter"
 	"math"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// quantileReturns returns the mean return of each of n buckets, which are those of the function
-// ntile. Subjects are assigned before it is known which have a price. A bucket without returns
-// is missing.
-func quantileReturns(matches []match, n int) []float64 {
-	sorted := slices.SortedStableFunc(slices.Values(matches), func(a, b match) int { return cmp.Compare(a.key, b.key) })
-	sums, counts, smaller := make([]float64, n), make([]int, n), 0
-	for i, m := range sorted {
-		if m.key != sorted[smaller].key {
-			smaller = i
-		}
-		if bucket := min(n-1, n*smaller/max(len(sorted)-1, 1)); !math.IsNaN(m.earned) {
-			sums[bucket] += m.earned
-			counts[bucket]++
-		}
-	}
-	for i := range sums {
-		if sums[i] /= float64(counts[i]); counts[i] == 0 {
-			sums[i] = protocol.Missing
-		}
-	}
-	return sums
+// ranker relates the sort keys of a period's matches to their returns. It keeps its memory from
+// one period to the next.
+type ranker struct {
+	source Source
+	keys   []float64
+	// Of the matches that have a return, by ascending key.
+	returns, keyRanks []float64
 }
 
-// rankIC returns Spearman's correlation of keys and returns. It is missing if either is constant.
-func rankIC(matches []match) float64 {
-	var keys, returns []float64
+// rank returns the mean return of each of n buckets, and Spearman's correlation of keys and
+// returns, which is missing if either is constant.
+//
+// The buckets are those of the function ntile. Subjects are assigned before it is known which have
+// a price. A bucket without returns is missing.
+func (r *ranker) rank(matches []match, n int) (quantiles []float64, ic float64) {
+	r.keys, r.returns, r.keyRanks = slices.Grow(r.keys[:0], len(matches)), r.returns[:0], r.keyRanks[:0]
 	for _, m := range matches {
-		if !math.IsNaN(m.earned) {
-			keys, returns = append(keys, m.key), append(returns, m.earned)
+		r.keys = append(r.keys, m.key)
+	}
+	quantiles, counts := make([]float64, n), make([]int, n)
+	for smaller, tied := range ties(r.keys, r.source.Order(r.keys)) {
+		bucket, first := min(n-1, n*smaller/max(len(matches)-1, 1)), len(r.returns)
+		for _, i := range tied {
+			if earned := matches[i].earned; !math.IsNaN(earned) {
+				quantiles[bucket] += earned
+				r.returns = append(r.returns, earned)
+			}
+		}
+		counts[bucket] += len(r.returns) - first
+		for range len(r.returns) - first {
+			r.keyRanks = append(r.keyRanks, meanRank(first, len(r.returns)))
 		}
 	}
-	x, y := centeredRanks(keys), centeredRanks(returns)
+	for i := range quantiles {
+		if quantiles[i] /= float64(counts[i]); counts[i] == 0 {
+			quantiles[i] = protocol.Missing
+		}
+	}
+	return quantiles, r.correlation()
+}
+
+func (r *ranker) correlation() float64 {
 	var xx, yy, xy float64
-	for i := range x {
-		xx, yy, xy = xx+x[i]*x[i], yy+y[i]*y[i], xy+x[i]*y[i]
+	middle := meanRank(0, len(r.returns))
+	for smaller, tied := range ties(r.returns, r.source.Order(r.returns)) {
+		y := meanRank(smaller, smaller+len(tied)) - middle
+		for _, i := range tied {
+			x := r.keyRanks[i] - middle
+			xx, yy, xy = xx+x*x, yy+y*y, xy+x*y
+		}
 	}
 	if xx == 0 || yy == 0 {
 		return protocol.Missing
@@ -50,22 +65,20 @@ func rankIC(matches []match) float64 {
 	return xy / math.Sqrt(xx*yy)
 }
 
-// centeredRanks returns the rank of each value minus the mean rank. Ties get the mean of their
-// ranks.
-func centeredRanks(values []float64) []float64 {
-	order := make([]int, len(values))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(values[a], values[b]) })
-	ranks := make([]float64, len(values))
-	for first, end := 0, 0; first < len(order); first = end {
-		for end < len(order) && values[order[end]] == values[order[first]] {
-			end++
+// meanRank returns the mean of the ranks from first up to, but not including, end.
+func meanRank(first, end int) float64 { return float64(first+end-1) / 2 }
+
+// ties splits the ascending order of values into runs of equal ones. It yields each run with the
+// number of smaller values.
+func ties(values []float64, order []uint32) iter.Seq2[int, []uint32] {
+	return func(yield func(int, []uint32) bool) {
+		for first, end := 0, 1; first < len(order); first, end = end, end+1 {
+			for end < len(order) && values[order[end]] == values[order[first]] {
+				end++
+			}
+			if !yield(first, order[first:end]) {
+				return
+			}
 		}
-		for _, i := range order[first:end] {
-			ranks[i] = float64(first+end-len(order)) / 2
-		}
 	}
-	return ranks
 }

@@ -43,6 +43,9 @@ func (r *run) subjectOf(key string) int32 {
 // findHoldings runs the screen as it was given.
 func (r *run) findHoldings() error {
 	q := r.screen()
+	if r.q.Weight != "" {
+		q.Columns = append(q.Columns, protocol.ScreenColumn{As: "weight of holding", Of: r.q.Weight})
+	}
 	var found [][]protocol.Notice
 	err := r.eachDate(&q, func(period int32, result *protocol.ScreenResult) error {
 		p := &r.periods[period]
@@ -52,7 +55,10 @@ func (r *run) findHoldings() error {
 		}
 		p.holdings = make([]holding, 0, len(result.Rows))
 		for _, row := range result.Rows {
-			p.holdings = append(p.holdings, holding{subject: r.subjectOf(row.Subject), name: row.Name, trade: trade{note: NotBought}})
+			p.holdings = append(p.holdings, holding{subject: r.subjectOf(row.Subject), name: row.Name, weight: 1, trade: trade{note: NotBought}})
+		}
+		if r.q.Weight != "" {
+			return p.setWeights(result)
 		}
 		return nil
 	})

@@ -15,7 +15,7 @@ const splitTolerance = 0.03
 
 // noteSplit notes the first move of a subject that looks like a split or a reverse split. It is not
 // called for mere matches: in a whole market, some price always halves.
-func (r *run) noteSplit(key string, h history, t *trade) {
+func (r *run) noteSplit(key string, h *history, t *trade) {
 	if _, noted := r.jumps[key]; noted || t.note == NotBought || !r.q.Notices {
 		return
 	}

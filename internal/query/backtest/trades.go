@@ -27,6 +27,7 @@ type quote struct {
 type history struct {
 	quotes []quote                  // the positive ones, at most one a day, oldest first
 	zero   protocol.Optional[int64] // the day of the first 0 that follows all of them
+	near   int                      // the result of the last search
 }
 
 // trade is a purchase and its sale.
@@ -44,14 +45,22 @@ func (t *trade) earned() float64 {
 	return t.sold.price/t.bought.price - 1
 }
 
-// search returns the index of the first price from a day on, which may be past the end.
-func (h history) search(day int64) int {
-	return sort.Search(len(h.quotes), func(i int) bool { return h.quotes[i].day >= day })
+// search returns the index of the first price from a day on, which may be past the end. Searches
+// mostly ascend, so it first tries the previous result and the one after it.
+func (h *history) search(day int64) int {
+	for i := h.near; i < min(h.near+2, len(h.quotes)); i++ {
+		if h.quotes[i].day == day {
+			h.near = i
+			return i
+		}
+	}
+	h.near = sort.Search(len(h.quotes), func(i int) bool { return h.quotes[i].day >= day })
+	return h.near
 }
 
 // fill returns the index of the price at which an order is filled, which may be past the end.
 // timely reports that it exists, and is within MaxWait days of the trading day.
-func (h history) fill(at rebalance) (index int, timely bool) {
+func (h *history) fill(at rebalance) (index int, timely bool) {
 	if at.trades && at.day > at.date {
 		index = h.search(at.day)
 		return index, index < len(h.quotes) && h.quotes[index].day-at.day <= MaxWait
@@ -64,10 +73,10 @@ func (h history) fill(at rebalance) (index int, timely bool) {
 }
 
 // zeroBy reports whether the prices have ended with 0 by a day.
-func (h history) zeroBy(day int64) bool { return h.zero.Given && h.zero.Value <= day }
+func (h *history) zeroBy(day int64) bool { return h.zero.Given && h.zero.Value <= day }
 
 // hold returns the trade of a period.
-func (h history) hold(p *period, zeroIsLoss bool) trade {
+func (h *history) hold(p *period, zeroIsLoss bool) trade {
 	buy, timely := h.fill(p.buy)
 	if !timely || zeroIsLoss && h.zeroBy(p.from) {
 		return trade{note: NotBought}

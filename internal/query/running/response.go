@@ -34,7 +34,7 @@ func SizeOf(response protocol.Message) (s Size) {
 		s.addColumns(r.Columns)
 		s.addColumns(r.DateColumns)
 	case *protocol.Performance:
-		for _, c := range slices.Concat(r.Periods, r.Holdings) {
+		for _, c := range slices.Concat(r.Periods, r.Holdings, r.Days) {
 			s.addColumns([]protocol.ScreenValues{{Name: c.Name, Numbers: c.Numbers, Texts: c.Texts}})
 		}
 	case *protocol.PanelBatch:

@@ -18,6 +18,7 @@ func TestExpressionsLeadToNoOtherTable(t *testing.T) {
 			protocol.OpExplain:        &protocol.Explain{Screen: screen},
 			protocol.OpGroups:         &protocol.Groups{Screen: screen},
 			protocol.OpBacktest:       &protocol.Backtest{Screen: screen},
+			protocol.OpReturns:        &protocol.Returns{Backtest: protocol.Backtest{Screen: protocol.Screen{Table: "finance"}}, Weight: text},
 			protocol.OpSnapshot:       &protocol.Snapshot{View: protocol.View{Table: "finance"}, Where: text},
 			protocol.OpSelectSnapshot: &protocol.SelectSnapshot{View: protocol.View{Table: "finance"}, Where: text},
 			protocol.OpSelectPeriod:   &protocol.SelectPeriod{View: protocol.View{Table: "finance"}, Where: text},

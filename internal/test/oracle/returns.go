@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 type Trade struct {
 	Subject, Note        string
 	Bought, Sold, Return float64 // missing if it was not bought
+	Weight               float64
 }
 
 // Traded is a period of a backtest.
@@ -20,29 +22,84 @@ type Traded struct {
 	Quantiles []float64
 }
 
-// Trades returns the periods of a backtest (docs/backtests.md), from which its statistics follow.
-// The request must be valid, and have quantiles and a price of the form TABLE.INDICATOR.
-func (m *Model) Trades(q *protocol.Returns) (periods []Traded, err error) {
+// Trades returns the periods of a backtest (docs/backtests.md) and its equity by day, from which its
+// statistics follow. The request must be valid, and have quantiles and a price of the form
+// TABLE.INDICATOR, but no cost or benchmark. With fewer than two trading days it has no periods.
+func (m *Model) Trades(q *protocol.Returns) (periods []Traded, equity map[int]float64, err error) {
+	q, equity = new(*q), map[int]float64{}
 	x, err := m.exchangeOf(q)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
+	}
+	if ends := q.Dates; q.TradingDays {
+		q.Dates = nil
+		for _, day := range x.days {
+			if day >= dayNumber(ends[0]) && day <= dayNumber(ends[1]) {
+				q.Dates = append(q.Dates, int64(day+1)*protocol.SecondsPerDay-1)
+			}
+		}
 	}
 	for i := range len(q.Dates) - 1 {
 		var held, all protocol.ScreenResult
 		s := q.Single(i)
-		s.Columns = append([]protocol.ScreenColumn{{As: "first key", Of: q.Sort[0].Of}}, s.Columns...)
+		s.Columns = append([]protocol.ScreenColumn{{As: "first key", Of: q.Sort[0].Of}, {As: "its weight", Of: cmp.Or(q.Weight, "1")}}, s.Columns...)
 		if err := m.Screen(&s, &held); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		s.Offset, s.Limit, s.TopPer = 0, protocol.All, protocol.TopPer{}
 		if err := m.Screen(&s, &all); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		holdings, _ := x.trades(&held, i)
+		holdings = weighted(holdings)
+		x.value(equity, holdings, i)
 		matches, keys := x.trades(&all, i)
 		periods = append(periods, Traded{holdings, bucketReturns(matches, keys, q.Quantiles)})
 	}
-	return periods, nil
+	return periods, equity, nil
+}
+
+// weighted returns the trades that have a weight, each with its share of those that were bought.
+func weighted(trades []Trade) (held []Trade) {
+	sum := 0.0
+	for _, t := range trades {
+		if t.Weight > 0 {
+			if t.Note == "not_bought" {
+				t.Weight = 0
+			}
+			held, sum = append(held, t), sum+t.Weight
+		}
+	}
+	for i := 0; i < len(held) && sum > 0; i++ {
+		held[i].Weight /= sum
+	}
+	return held
+}
+
+// value adds the days of a period to the equity.
+func (e *exchange) value(equity map[int]float64, holdings []Trade, period int) {
+	first, _ := e.tradingDay(dayNumber(e.q.Dates[period]))
+	last, _ := e.tradingDay(dayNumber(e.q.Dates[period+1]))
+	if period == 0 {
+		equity[first] = 1
+	}
+	start, earned := equity[first], make([]float64, len(holdings))
+	for day := min(first+1, last); day <= last; day++ {
+		value, listed := 1.0, day == last
+		for i, t := range holdings {
+			switch prices := e.prices[t.Subject]; {
+			case t.Note == "not_bought":
+			case day == last || day == int(t.Sold):
+				earned[i], listed = t.Return, true
+			case prices[day] > 0:
+				earned[i], listed = prices[day]/prices[int(t.Bought)]-1, true
+			}
+			value += t.Weight * earned[i]
+		}
+		if listed {
+			equity[day] = start * value
+		}
+	}
 }
 
 func bucketReturns(trades []Trade, keys []float64, n int) []float64 {
@@ -139,11 +196,12 @@ func (e *exchange) timely(days []int, date int) (int, bool) {
 }
 
 // trades returns a period's trades of the rows that have a value in the first column, and those
-// values.
+// values. The second column has their weights.
 func (e *exchange) trades(r *protocol.ScreenResult, period int) (trades []Trade, keys []float64) {
 	for i, key := range r.Columns[0].Numbers {
 		if !protocol.IsMissing(key) {
 			trades, keys = append(trades, e.trade(r.Rows[i].Subject, dayNumber(e.q.Dates[period]), dayNumber(e.q.Dates[period+1]))), append(keys, key)
+			trades[len(trades)-1].Weight = r.Columns[1].Numbers[i]
 		}
 	}
 	return trades, keys
@@ -154,7 +212,7 @@ func (e *exchange) trade(key string, from, to int) Trade {
 	lost := e.q.ZeroIsLoss && len(zeros) > 0
 	bought, ok := e.timely(days, from)
 	if !ok || lost && zeros[0] <= from {
-		return Trade{key, "not_bought", protocol.Missing, protocol.Missing, protocol.Missing}
+		return Trade{key, "not_bought", protocol.Missing, protocol.Missing, protocol.Missing, 0}
 	}
 	sold, ok := e.timely(days, to)
 	note, resumed := "", slices.IndexFunc(days, func(day int) bool { return day > sold })
@@ -167,5 +225,5 @@ func (e *exchange) trade(key string, from, to int) Trade {
 	default:
 		sold, note = days[len(days)-1], "sold_last"
 	}
-	return Trade{key, note, float64(bought), float64(sold), e.prices[key][sold]/e.prices[key][bought] - 1}
+	return Trade{key, note, float64(bought), float64(sold), e.prices[key][sold]/e.prices[key][bought] - 1, 0}
 }

@@ -53,7 +53,7 @@ func visible(r rune) rune {
 // Write writes the page of a backtest. Its holdings must be those that lacked a price.
 func Write(w io.Writer, q *protocol.Returns, r *protocol.Performance) error {
 	p := &page{}
-	first, last := day(q.Dates[0]), day(q.Dates[len(q.Dates)-1])
+	first, last := Cell(new(r.Periods.Column("from")), 0), Cell(new(r.Periods.Column("to")), r.Periods.Rows()-1)
 	p.add(`<!doctype html><html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">`+
 		`<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">`+
 		"<title>Backtest, %s to %s</title>\n<style>\n", first, last)
@@ -63,9 +63,12 @@ func Write(w io.Writer, q *protocol.Returns, r *protocol.Performance) error {
 	for _, n := range r.Notices {
 		p.add("<p class=\"notice\"><b>%s</b> %s</p>\n", n.Code, n.Message)
 	}
-	p.headline(r.Summary)
+	summary := SplitSummary(r.Summary)
+	p.headline(summary[0])
 	p.charts(q, r)
-	p.table("Summary", r.Summary)
+	for i, part := range summary {
+		p.table([]string{"Summary", "Risk and ratios"}[i], part)
+	}
 	p.table("Periods", r.Periods)
 	if r.Holdings.Rows() > 0 {
 		p.table("Holdings that lacked a price", r.Holdings)
@@ -74,6 +77,16 @@ func Write(w io.Writer, q *protocol.Returns, r *protocol.Performance) error {
 		"The benchmark and the quantiles bear no costs.</footer></main></body></html>\n")
 	_, err := io.WriteString(w, p.String())
 	return err
+}
+
+// SplitSummary returns a summary as tables that fit a page: the returns, and the ratios if it has
+// them. Each begins with the series.
+func SplitSummary(summary protocol.Figures) []protocol.Figures {
+	i := slices.IndexFunc(summary, func(c protocol.FigureColumn) bool { return c.Name == "max_daily_drawdown" })
+	if i < 0 {
+		return []protocol.Figures{summary}
+	}
+	return []protocol.Figures{summary[:i], slices.Concat(summary[:1], summary[i:])}
 }
 
 func day(seconds int64) string { return string(protocol.AppendDay(nil, seconds)) }
@@ -105,7 +118,11 @@ func (p *page) request(q *protocol.Returns) {
 }
 
 func holdings(q *protocol.Returns) string {
-	text := fmt.Sprintf("up to %d, equally weighted", protocol.PageLimit(q.Limit, protocol.DefaultLimit, protocol.MaxLimit))
+	weights := "equally weighted"
+	if q.Weight != "" {
+		weights = "weighted by " + q.Weight
+	}
+	text := fmt.Sprintf("up to %d, %s", protocol.PageLimit(q.Limit, protocol.DefaultLimit, protocol.MaxLimit), weights)
 	if q.Offset > 0 {
 		text += fmt.Sprintf(", after the first %d", q.Offset)
 	}
@@ -146,7 +163,7 @@ func (p *page) headline(summary protocol.Figures) {
 
 // title returns the heading of a column.
 func title(column string) string {
-	special := map[string]string{"rank_ic": "rank IC"}[column]
+	special := map[string]string{"rank_ic": "rank IC", "rank_ic_t": "t of rank IC", "sharpe": "Sharpe", "sortino": "Sortino"}[column]
 	return cmp.Or(special, strings.ReplaceAll(column, "_", " "))
 }
 
@@ -185,7 +202,9 @@ func Cell(c *protocol.FigureColumn, row int) string {
 		return day(int64(x) * protocol.SecondsPerDay)
 	case c.Name == "matches", c.Name == "held", strings.HasSuffix(c.Name, "_price"):
 		return strconv.FormatFloat(x, 'f', -1, 64)
-	case c.Name == "equity", c.Name == "rank_ic":
+	case slices.Contains([]string{"sharpe", "sortino", "beta", "information_ratio", "rank_ic_t"}, c.Name):
+		return strconv.FormatFloat(x, 'f', 2, 64)
+	case strings.HasSuffix(c.Name, "equity"), c.Name == "rank_ic":
 		return strconv.FormatFloat(x, 'f', 3, 64)
 	}
 	return strconv.FormatFloat(100*x, 'f', 2, 64) + "%"
@@ -193,15 +212,16 @@ func Cell(c *protocol.FigureColumn, row int) string {
 
 // charts draws the equity curve, the drawdown and the returns of the quantiles.
 func (p *page) charts(q *protocol.Returns, r *protocol.Performance) {
-	days := append(r.Periods.Column("from").Numbers[:1:1], r.Periods.Column("to").Numbers...)
-	equity := []line{{backtest.Portfolio, "portfolio", growth(r.Periods.Column("return").Numbers)}}
+	step, days, portfolio, benchmark := curves(r)
+	equity := []line{{backtest.Portfolio, "portfolio", portfolio}}
 	if q.Benchmark != "" {
-		equity = append(equity, line{q.Benchmark, "benchmark", growth(r.Periods.Column(backtest.Benchmark).Numbers)})
+		equity = append(equity, line{q.Benchmark, "benchmark", benchmark})
 	}
-	p.lineChart("Equity curve", "Cumulative return at the end of each period", days, equity)
-	drawdown := []float64{0}
-	for _, x := range r.Periods.Column("drawdown").Numbers {
-		drawdown = append(drawdown, -x)
+	p.lineChart("Equity curve", "Cumulative return at the end of each "+step, days, equity)
+	drawdown, peak := make([]float64, len(portfolio)), 0.0
+	for i, x := range portfolio {
+		peak = max(peak, x)
+		drawdown[i] = (1+x)/(1+peak) - 1
 	}
 	p.add(`<div class="pair">`)
 	p.lineChart("Drawdown", "Fall from the previous peak", days, []line{{backtest.Portfolio, "drawdown", drawdown}})
@@ -223,6 +243,21 @@ func (p *page) charts(q *protocol.Returns, r *protocol.Performance) {
 		p.barChart("Quantile returns", caption, names, totals)
 	}
 	p.add("</div>\n")
+}
+
+// curves returns the cumulative returns by day, or by period if the days make no line.
+func curves(r *protocol.Performance) (step string, days, portfolio, benchmark []float64) {
+	if column := r.Periods.Column; r.Days.Rows() < 2 {
+		days = slices.Concat(column("from").Numbers[:1], column("to").Numbers)
+		return "period", days, growth(column("return").Numbers), growth(column(backtest.Benchmark).Numbers)
+	}
+	gains := func(column string) (all []float64) {
+		for _, equity := range r.Days.Column(column).Numbers {
+			all = append(all, equity-1)
+		}
+		return all
+	}
+	return "day", r.Days.Column("day").Numbers, gains("equity"), gains("benchmark_equity")
 }
 
 // growth returns the cumulative return at the start and after each period.
