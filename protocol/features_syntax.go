@@ -15,19 +15,29 @@ const FeatureLogLast = "log_last"
 // hasExtendedFormula reports whether a message is a catalog with such a formula.
 func hasExtendedFormula(m Message) bool {
 	c, ok := m.(*Catalog)
-	return ok && slices.ContainsFunc(c.Tables, func(t *Table) bool {
-		return slices.ContainsFunc(t.Formulas, func(f Formula) bool { return lex.Extended(f.Expression) })
-	})
+	return ok && len(c.extendedFormulas()) > 0
+}
+
+func (c *Catalog) extendedFormulas() map[lex.Formula]bool {
+	expressions := map[lex.Formula]string{}
+	for _, t := range c.Tables {
+		for _, f := range t.Formulas {
+			expressions[lex.Formula{Table: t.Name, ID: f.ID}] = f.Expression
+		}
+	}
+	return lex.ExtendedFormulas(expressions)
 }
 
 // dropExtendedFormulas removes those formulas, and all that name a removed one.
 func (c *Catalog) dropExtendedFormulas() {
+	extended := c.extendedFormulas()
 	var removed []*regexp.Regexp
 	for before := -1; len(removed) > before; {
 		before = len(removed)
 		for _, t := range c.Tables {
 			t.Formulas = slices.DeleteFunc(t.Formulas, func(f Formula) bool {
-				if !lex.Extended(f.Expression) && !slices.ContainsFunc(removed, func(name *regexp.Regexp) bool { return name.MatchString(f.Expression) }) {
+				if !extended[lex.Formula{Table: t.Name, ID: f.ID}] &&
+					!slices.ContainsFunc(removed, func(name *regexp.Regexp) bool { return name.MatchString(f.Expression) }) {
 					return false
 				}
 				if name, err := regexp.Compile(`(^|\W)` + regexp.QuoteMeta(f.ID) + `(\W|$)`); err == nil { // no expression names invalid UTF-8

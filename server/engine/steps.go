@@ -14,6 +14,9 @@ type StepLog = logstep.Log
 
 // Divides reports whether Divide may have anything to do for a write. It does not block.
 func (e *Engine) Divides(w *protocol.Write) bool {
+	if w.Tables != nil {
+		return slices.ContainsFunc(w.Tables.Tables, func(t protocol.Table) bool { return len(t.Formulas) > 0 })
+	}
 	if w.Remove == nil {
 		return write.MayDisplace(&e.root.Load().Root, w)
 	}
@@ -26,6 +29,8 @@ func (e *Engine) Divides(w *protocol.Write) bool {
 func (e *Engine) Divide(ctx context.Context, w *protocol.Write, log StepLog) (instead *protocol.Write, err error) {
 	switch {
 	case !e.Divides(w):
+	case w.Tables != nil:
+		err = e.allowSections(w, log)
 	case w.Remove == nil:
 		err = e.assignImports(w, log)
 	case w.Remove.Kind == protocol.RemoveIndicator:
@@ -34,6 +39,17 @@ func (e *Engine) Divide(ctx context.Context, w *protocol.Write, log StepLog) (in
 		err = e.examineEverywhere(w, log)
 	}
 	return instead, e.unlessRepeated(w, err)
+}
+
+// allowSections rejects a write after which a formula has a function of the universe inside a
+// function over time, unless all nodes can compile that. The write alone need not show it.
+func (e *Engine) allowSections(w *protocol.Write, log StepLog) error {
+	next, _ := catalogAfter(&e.root.Load().Root, w) // Check reports an error
+	if next != nil && next.HasSections() && !log.Allowed("a formula is rejected") {
+		return protocol.Errorf(protocol.CodeUnsupported, "a formula with a function of the universe inside a function over time requires "+
+			"support from all members of the cluster, so nothing was written")
+	}
+	return nil
 }
 
 // NextPurge returns a write that removes a bounded part of the values of deleted indicators, or nil

@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
@@ -45,11 +47,19 @@ func catalogLevel(tables []protocol.Table) uint64 {
 	return 0
 }
 
-// definesExtended finds a formula that an older node would reject, and so diverge.
+// definesExtended finds a formula that an older node would reject, and so diverge. If that depends
+// on formulas of earlier writes, Engine.Divide asks for the level.
 func definesExtended(w *protocol.Write) bool {
-	return w.Tables != nil && slices.ContainsFunc(w.Tables.Tables, func(t protocol.Table) bool {
-		return slices.ContainsFunc(t.Formulas, func(f protocol.Formula) bool { return lex.Extended(f.Expression) })
-	})
+	if w.Tables == nil {
+		return false
+	}
+	expressions := map[lex.Formula]string{}
+	for _, t := range w.Tables.Tables {
+		for _, f := range t.Formulas {
+			expressions[lex.Formula{Table: cmp.Or(t.Name, fmt.Sprint(t.Number)), ID: f.ID}] = f.Expression
+		}
+	}
+	return len(lex.ExtendedFormulas(expressions)) > 0
 }
 
 func savesParams(w *protocol.Write) bool {
