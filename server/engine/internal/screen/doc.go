@@ -11,6 +11,8 @@
 //  5. If notices are requested, audit the reports that were used (audit.go, findings.go,
 //     notices.go).
 //
+// A query at many dates takes these steps at each, and reads reports through a sweep (timeline.go).
+//
 // Invariants:
 //
 //   - Data is read only through the View, and never changed. The package imports neither the write
