@@ -171,7 +171,8 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 	case *protocol.Backtest:
 		return p.Backtest(asked, &r.delivered.Done, page, r.each)
 	case *protocol.Panel:
-		return p.Panel(asked, &r.delivered, r.response.(*protocol.PanelBatch), r.each)
+		r.delivered, err = p.Panel(asked, r.delivered, r.response.(*protocol.PanelBatch), r.each)
+		return err
 	case *protocol.Explain:
 		return p.Explain(asked, r.response.(*protocol.Explanation))
 	case *protocol.Groups:

@@ -44,8 +44,9 @@ func (e *Engine) Divide(ctx context.Context, w *protocol.Write, log StepLog) (in
 // allowSections rejects a write after which a formula has a function of the universe inside a
 // function over time, unless all nodes can compile that. The write alone need not show it.
 func (e *Engine) allowSections(w *protocol.Write, log StepLog) error {
-	next, _ := catalogAfter(&e.root.Load().Root, w) // Check reports an error
-	if next != nil && next.HasSections() && !log.Allowed("a formula is rejected") {
+	rt := e.root.Load()
+	next, _ := catalogAfter(&rt.Root, w) // Check reports an error
+	if next != nil && next.HasSections() && !rt.Catalog().HasSections() && !log.Allowed("a formula is rejected") {
 		return protocol.Errorf(protocol.CodeUnsupported, "a formula with a function of the universe inside a function over time requires "+
 			"support from all members of the cluster, so nothing was written")
 	}

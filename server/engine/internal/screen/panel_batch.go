@@ -26,7 +26,7 @@ const (
 type batcher struct {
 	batch     *protocol.PanelBatch
 	each      func() error
-	delivered *Progress
+	delivered Progress
 	skip      int  // rows of the first date that an earlier attempt has delivered
 	silent    bool // this shard is not the coordinator
 
@@ -51,7 +51,7 @@ func (b *batcher) makeRoom(reached Progress) error {
 	if !due || reached.Done == b.batch.Total {
 		return nil
 	}
-	*b.delivered = reached
+	b.delivered = reached
 	return b.flush(true)
 }
 

@@ -8,28 +8,27 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
-// Panel calls each with the batches of a panel that follow those which are delivered. Only the
-// coordinator has any.
-func (p Plan) Panel(q *protocol.Panel, delivered *Progress, batch *protocol.PanelBatch, each func() error) error {
+// Panel calls each with the batches of a panel that follow those which are delivered, and returns
+// how far it came. Only the coordinator has any.
+func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.PanelBatch, each func() error) (Progress, error) {
 	r, err := p.beginPanel(q)
 	if err != nil {
-		return err
+		return delivered, err
 	}
 	defer r.program.machines.Put(r.machines)
 	r.out = batcher{batch: batch, each: each, delivered: delivered, skip: delivered.Rows, silent: !p.Shards.Leads()}
-	if err := r.prepare(); err != nil {
-		return err
-	}
-	if len(q.RowTimes) > 0 {
+	switch err = r.prepare(); {
+	case err != nil:
+	case len(q.RowTimes) > 0:
 		err = p.join(r, q)
-	} else {
+	default:
 		err = p.days(r, q)
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		batch.Notices = r.notices
+		err = r.out.flush(false)
 	}
-	batch.Notices = r.notices
-	return r.out.flush(false)
+	return r.out.delivered, err
 }
 
 // days adds the rows of a panel that is not a join.
