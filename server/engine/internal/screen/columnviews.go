@@ -70,6 +70,10 @@ func (c *columnView) set(row uint32, value float64) {
 // complete is set for all rows.
 func (c *columnView) complete(values []float64) {
 	for i, word := range c.pendingRows() {
+		if ^word == 0 {
+			copy(c.values[64*i:][:64], values[64*i:])
+			word = 0
+		}
 		for ; word != 0; word &= word - 1 {
 			row := 64*i + bits.TrailingZeros64(word)
 			c.values[row] = values[row]

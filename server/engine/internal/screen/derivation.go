@@ -72,11 +72,7 @@ func (d *derivedUse) advance(cache *columnCache, chunk int) *columnView {
 	for i := range pending {
 		v.pending[i].Store(pending[i] & reported[i])
 	}
-	for row := range v.values {
-		if !reported.Has(row) {
-			v.values[row] = protocol.Missing
-		}
-	}
+	missingBut(reported, v.values[:])
 	if d.live || replaced == nil || replaced == base || replaced.present != now.present {
 		cache.put(v, replaced)
 	}

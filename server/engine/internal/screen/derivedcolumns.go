@@ -269,3 +269,13 @@ func allMissing(dst []float64) []float64 {
 	}
 	return dst
 }
+
+// missingBut makes the values of a chunk missing, except those of some rows.
+func missingBut(rows *expr.Bits, dst []float64) []float64 {
+	for word, kept := range rows {
+		for left := ^kept; left != 0; left &= left - 1 {
+			dst[word*64+bits.TrailingZeros64(left)] = protocol.Missing
+		}
+	}
+	return dst
+}

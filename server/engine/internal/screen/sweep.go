@@ -6,7 +6,6 @@ import (
 	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
-	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 )
 
@@ -303,12 +302,7 @@ func (s *subjectBlock) readSwept(c *sweptColumn, dst []float64) []float64 {
 	}
 	if s.chunk >= 0 && w.rows == nil {
 		copy(dst, c.chunks[s.chunk].at(w.now - w.first)[:])
-		for word, members := range s.members {
-			for left := ^members; left != 0; left &= left - 1 {
-				dst[word*64+bits.TrailingZeros64(left)] = protocol.Missing
-			}
-		}
-		return dst
+		return missingBut(&s.members, dst)
 	}
 	for i := range allMissing(dst) {
 		if s.members.Has(i) {

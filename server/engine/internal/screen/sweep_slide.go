@@ -18,7 +18,8 @@ type slider struct {
 	universe // its tables have no limits; those of a segment are in the view of its steps
 	rows     steps
 	seen     expr.Block
-	values   [maxTile]float64
+	values   [maxTile]float64 // of a stored column
+	results  [maxTile]float64 // by track.current
 }
 
 var sliderPool = sync.Pool{New: func() any { return new(slider) }}
@@ -75,47 +76,52 @@ func (s *sweep) slide(u *universe, c *sweptColumn, number uint32, compute func(*
 	}
 	k, row := s.sliderOf(u, c), s.rowOf(number)
 	chunk := s.chunkOf(u, c, row)
-	for first := s.now - s.first; first < len(t.positions) && u.err == nil; {
+	if t.count < maxTile {
+		k.results[t.count] = protocol.Missing
+	}
+	for first := s.now - s.first; first < len(t.current) && u.err == nil; {
 		end := s.next(&breaks, first)
-		positions := t.positions[first:end]
-		var values []float64
-		if k.begin(c.slot, number, positions, &s.tile()[end-1]); k.rows.rows > 0 {
-			values = compute(&k.seen)
+		k.begin(c.slot, &s.tile()[end-1])
+		if k.addRows(number, t.reports, int32(t.current[end-1]), int32(t.current[first])+1); k.rows.rows > 0 {
+			k.seen = k.rows.Block(0)
+			copy(k.results[t.current[end-1]:], compute(&k.seen))
 			u.fail(k.err)
 		}
 		if !c.walkOnly {
-			chunk.store(row, first, positions, values)
+			chunk.store(row, first, t.current[first:end], &k.results)
 		}
 		first = end
 	}
 	return true
 }
 
-// begin makes the distinct positions of a segment the rows of a block, newest first.
-func (s *slider) begin(slot int, number uint32, positions []int32, last *queryDate) {
+// begin starts a segment of a table, whose last date is given.
+func (s *slider) begin(slot int, last *queryDate) {
 	s.at, s.day = protocol.At(last.at), dayOf(last.at) // for splits and sections
 	s.known = protocol.Instant{Seconds: last.known, Given: last.known != series.Latest}
 	s.ownKnown = protocol.Instant{Seconds: last.ownKnown, Given: last.ownKnown != series.Latest}
 	s.rows.reset(&s.universe, s.table(slot))
 	s.rows.views = append(s.rows.views, stepView{to: last.at, known: s.sweep.knownIn(slot, last)})
-	for i := len(positions) - 1; i >= 0 && positions[i] != noReport; {
-		newest, oldest := positions[i], positions[i]
-		for ; i >= 0 && uint32(positions[i]-oldest) <= 1; i-- {
-			oldest = positions[i]
-		}
-		s.rows.add(stepRun{subject: number, position: newest, length: oldest - newest + 1})
-	}
-	s.seen = s.rows.Block(0)
 }
 
-// store takes the values of such a block for the dates from first on.
-func (s *sweptChunk) store(row uint32, first int, positions []int32, values []float64) {
-	v, previous, left := protocol.Missing, int32(noReport), len(values)
-	for i, position := range positions {
-		if position != previous {
-			left--
-			v, previous = values[left], position
+// addRows makes the reports [from, end) of a track the steps.
+func (s *slider) addRows(number uint32, reports []positionRun, from, end int32) {
+	for _, r := range reports {
+		if skip := max(from, 0); skip < min(end, r.length) {
+			s.rows.add(stepRun{subject: number, position: r.first + skip, length: min(end, r.length) - skip})
 		}
-		s.at(first + i)[row&model.ChunkMask] = v
+		from, end = from-r.length, end-r.length
+	}
+}
+
+// store takes the results of a row's current reports, from a date on.
+func (s *sweptChunk) store(row uint32, date int, current []uint8, results *[maxTile]float64) {
+	for len(current) > 0 {
+		dates := s.pages[date/pageDates][date%pageDates:]
+		n := min(len(dates), len(current))
+		for i, report := range current[:n] {
+			dates[i][row&model.ChunkMask] = results[report]
+		}
+		date, current = date+n, current[n:]
 	}
 }

@@ -2,6 +2,8 @@ package screen
 
 import (
 	"math/bits"
+	"runtime"
+	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -11,25 +13,48 @@ import (
 // track is what the dates of a tile see of one series. All columns share it, and each part is found
 // when the first of them needs it. A set of dates has a bit for each; that of date 0 means nothing.
 type track struct {
-	positions []int32   // of the current report, by date; empty = not found yet
-	restated  expr.Bits // daily: a report appears on or before the day of the previous current one
-	midDay    bool      // daily: some date does not see to the end of the day of its current report
+	reports  []positionRun // those that are current at some date, newest first
+	count    int           // of these reports
+	current  []uint8       // by date: which of them it is, or count if there is none; empty = not found yet
+	restated expr.Bits     // daily: a report appears on or before the day of the previous current one
+	midDay   bool          // daily: some date does not see to the end of the day of its current report
 
 	filings, late, splits expr.Bits
 	hasFilings, hasLate   bool
 	splitColumn           int // of splits, plus 1
 }
 
+// positionRun is adjacent positions of a series.
+type positionRun struct{ first, length int32 }
+
+// add appends an older report.
+func (t *track) add(position int) {
+	t.count++
+	if n := len(t.reports); n > 0 && int(t.reports[n-1].first+t.reports[n-1].length) == position {
+		t.reports[n-1].length++
+		return
+	}
+	t.reports = append(t.reports, positionRun{int32(position), 1})
+}
+
+// endAt says that a date and all earlier ones have no current report.
+func (t *track) endAt(date int) {
+	for k := range date + 1 {
+		t.current[k] = uint8(t.count)
+	}
+}
+
 // tableTracks is the tracks of a table, by the rows of a sweep.
 type tableTracks struct {
 	rows  []*track
-	dates []int64 // scratch
+	dates []int64        // scratch, as ends is
+	ends  [maxTile]int64 // by date: the end of the day of the current report
 }
 
 func (t *tableTracks) endTile() {
 	for _, of := range t.rows {
 		if of != nil {
-			*of = track{positions: of.positions[:0]}
+			*of = track{reports: of.reports[:0], current: of.current[:0]}
 		}
 	}
 }
@@ -63,82 +88,94 @@ func (s *sweep) trackOf(slot int, number uint32) *track {
 	return all.rows[row]
 }
 
-// track returns a track with its positions.
+// track returns a track with its current reports.
 func (s *sweep) track(u *universe, slot int, number uint32) *track {
 	t, tile := s.trackOf(slot, number), s.tile()
-	if len(t.positions) > 0 {
+	if len(t.current) > 0 {
 		return t
 	}
-	const positionBytes = 4
-	s.take(u, positionBytes*len(tile))
-	s.dateBytes += positionBytes
-	t.positions = sized(t.positions, len(tile))
-	for k := range t.positions {
-		t.positions[k] = noReport
-	}
-	d := u.table(slot)
+	t.current = sized(t.current, len(tile))
+	d, all := u.table(slot), s.tracks[slot]
 	of := u.openSeries(d, number)
 	if !of.Exists() {
+		t.endAt(len(tile) - 1)
 		return t
 	}
 	daily := u.rules(d).daily
 	regular := daily && of.Regular(0, of.Len())
-	var ends [maxTile]int64 // of the day of each current report
-	if !regular || !s.locateRegular(t, d, of, &ends) {
-		s.locate(t, d, of, &ends)
+	if !regular || !s.locateRegular(t, d, of, all) {
+		s.locate(t, d, of, all)
 	}
-	for k := 0; daily && k < len(tile); k++ {
-		t.midDay = t.midDay || t.positions[k] != noReport && ends[k] > min(tile[k].at, tile[k].known, tile[k].ownKnown)
+	for k := len(tile) - 1; daily && k >= 0 && int(t.current[k]) < t.count; k-- {
+		t.midDay = t.midDay || all.ends[k] > min(tile[k].at, tile[k].known, tile[k].ownKnown)
 	}
 	if daily && !regular {
-		t.restated = s.appearances(slot, of, func(k int) int64 { return ends[k] })
+		t.restated = s.appearances(slot, of, func(k int) int64 {
+			if int(t.current[k]) == t.count {
+				return series.Earliest
+			}
+			return all.ends[k]
+		})
 	}
 	of.Release()
+	bytes := int(unsafe.Sizeof(*t)) + len(tile) + bytesOf(t.reports)
+	s.take(u, bytes)
+	s.dateBytes += bytes/len(tile) + 1
 	return t
 }
 
 // locate finds the current reports, from the last date back. A report that a date does not see is
 // seen by no earlier one.
-func (s *sweep) locate(t *track, d *datedTable, of series.Cursor, ends *[maxTile]int64) {
+func (s *sweep) locate(t *track, d *datedTable, of series.Cursor, all *tableTracks) {
+	runtime.KeepAlive(of.Preload())
 	tile, filter, position := s.tile(), d.filter, noReport
-	var date, known int64
+	var r series.Report
+	var end int64
 	for k := len(tile) - 1; k >= 0; k-- {
-		filter.HasKnown, filter.Known = true, s.knownIn(d.slot, &tile[k])
-		if position == noReport || date > tile[k].at || known > filter.Known {
-			if position = of.NewestFrom(of.SearchNear(tile[k].at, position+1), &filter, series.Earliest); position == noReport {
-				return
+		at, known := tile[k].at, s.knownIn(d.slot, &tile[k])
+		if position == noReport || r.Date > at || r.KnownFrom() > known {
+			next := filter.Types == nil && !filter.NoTypes && position+1 < of.Len() // mostly it is the next one
+			if position++; next {
+				r = of.Report(position)
 			}
-			r := of.Report(position)
-			date, known = r.Date, r.KnownFrom()
+			if !next || r.Date > at || r.KnownFrom() > known {
+				filter.HasKnown, filter.Known = true, known
+				if position = of.NewestFrom(of.SearchNear(at, position), &filter, series.Earliest); position == noReport {
+					t.endAt(k)
+					return
+				}
+				r = of.Report(position)
+			}
+			t.add(position)
+			end = endOfDay(dayOf(r.Date))
 		}
-		t.positions[k], ends[k] = int32(position), endOfDay(dayOf(date))
+		t.current[k], all.ends[k] = uint8(t.count-1), end
 	}
 }
 
 // locateRegular is locate for a regular series, from its report dates alone. It reports false if
 // the times of declarations matter, or if the dates are too far apart for that to pay.
-func (s *sweep) locateRegular(t *track, d *datedTable, of series.Cursor, ends *[maxTile]int64) bool {
+func (s *sweep) locateRegular(t *track, d *datedTable, of series.Cursor, all *tableTracks) bool {
 	const maxReportsPerDate = 32
-	tile, types, all := s.tile(), d.filter, s.tracks[d.slot]
+	tile, types := s.tile(), d.filter
 	limit := func(k int) int64 { return min(tile[k].at, s.knownIn(d.slot, &tile[k])) }
 	newest, end := of.Search(tile[len(tile)-1].at), min(of.Search(limit(0))+1, of.Len())
-	if types.HasKnown = false; newest >= end || end-newest > maxReportsPerDate*len(tile) || !types.Passes(of.Report(0)) {
+	if types.HasKnown = false; !s.wholeDays || newest >= end || end-newest > maxReportsPerDate*len(tile) || !types.Passes(of.Report(0)) {
 		return false
-	}
-	for k := range tile {
-		if known := s.knownIn(d.slot, &tile[k]); known < tile[k].at+protocol.SecondsPerDay && (known+1)%protocol.SecondsPerDay != 0 {
-			return false
-		}
 	}
 	all.dates = sized(all.dates, end-newest)
 	of.Dates(all.dates, newest)
-	for k, i := len(tile)-1, 0; k >= 0; k-- {
+	for k, i, added := len(tile)-1, 0, -1; k >= 0; k-- {
 		for to := limit(k); all.dates[i] > to; {
 			if i++; i == len(all.dates) {
+				t.endAt(k)
 				return true
 			}
 		}
-		t.positions[k], ends[k] = int32(newest+i), endOfDay(dayOf(all.dates[i]))
+		if i != added {
+			t.add(newest + i)
+		}
+		t.current[k], all.ends[k], added = uint8(t.count-1), endOfDay(dayOf(all.dates[i])), i
 	}
 	return true
 }

@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
@@ -19,7 +20,8 @@ type timeline struct {
 	first, end int // its tile
 	root       *sweep
 	memory     *sweepMemory
-	dateBytes  int // that one date of the tile has asked for
+	dateBytes  int  // that one date of the tile has asked for
+	wholeDays  bool // no date of the tile knows only a part of a day that it sees
 
 	panel    bool // the cost limit is that of panels
 	uncached bool // its columns would only displace others from the cache of the Service
@@ -42,6 +44,11 @@ func limitOf(i protocol.Instant) int64 {
 // follows reports whether a date sees everything that another one does.
 func (q queryDate) follows(before queryDate) bool {
 	return q.at >= before.at && q.known >= before.known && q.ownKnown >= before.ownKnown && before.at >= protocol.MinTime && q.at <= protocol.MaxTime
+}
+
+// divides reports whether a limit of declare dates lies inside a day that the date may see.
+func (q queryDate) divides(known int64) bool {
+	return known < q.at+protocol.SecondsPerDay && (known+1)%protocol.SecondsPerDay != 0
 }
 
 const (
@@ -113,6 +120,7 @@ func (t *timeline) moveTo(date int) {
 	for !t.sparse && t.end < date+length && t.dates[t.end].follows(t.dates[t.end-1]) {
 		t.end++
 	}
+	t.wholeDays = !slices.ContainsFunc(t.tile(), func(q queryDate) bool { return q.divides(q.known) || q.divides(q.ownKnown) })
 }
 
 // tile returns the dates of the current tile.
