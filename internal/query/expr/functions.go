@@ -45,13 +45,21 @@ const (
 	fnEMA
 	fnRMA
 	fnCov
-	fnSlope
 	fnStreak
 	fnArgmax
 	fnArgmin
 	fnFY
 	fnOf
 	fnAhead
+	fnWMA
+	fnSmooth
+	fnTrend
+	fnRSquare
+	fnMidPct
+	fnAvedev
+	fnStdevP
+	fnSince
+	fnLast
 )
 
 // function is a row of the table of functions (functions_table.go).

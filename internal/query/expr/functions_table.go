@@ -49,14 +49,14 @@ func periodFunctions() []*function {
 		{example: "argmax(x, 1y)", id: fnArgmax, reducer: byExtreme, spanless: true},
 		{example: "median(x, 8q)", reducer: byOrder, display: likeFirst},
 		{example: "quantile(x, 80%, 1y)", id: fnQuantile, param: fraction, reducer: byOrder, display: likeFirst},
-		{example: "pct(x, 5y)", id: fnPct, reducer: byOrder, display: asPercent, spanless: true},
+		{example: "pct(x, 5y)", id: fnPct, reducer: byPlace, display: asPercent, spanless: true},
 		{example: "ema(x, 12d)", id: fnEMA, reducer: bySmoothing, display: likeFirst},
 		{example: "rma(x, 14d)", id: fnRMA, reducer: bySmoothing, display: likeFirst},
-		{example: "stdev(x, 8q)", id: fnStdev, reducer: byVariance, display: likeFirst},
+		{example: "stdev(x, 8q)", id: fnStdev, reducer: byMoments, display: likeFirst},
 		{example: "corr(x, y, 20d)", id: fnCorr, min: 2, reducer: byMoments, spanless: true},
 		{example: "cov(x, y, 20d)", id: fnCov, min: 2, reducer: byMoments},
 		{example: "beta(y, x, 252d)", min: 2, reducer: byMoments, spanless: true},
-		{example: "slope(x, 20d)", id: fnSlope, reducer: byMoments},
+		{example: "slope(x, 20d)", reducer: byLine},
 		{example: "drawdown(x, 1y)", reducer: byPath, display: asPercent, spanless: true},
 	}
 }

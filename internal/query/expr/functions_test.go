@@ -16,7 +16,7 @@ var update = flag.Bool("update", false, "write the console's list of functions")
 func windowOf(name string, need int, param float64) *window {
 	for _, f := range functions[name] {
 		if f.reducer != nil {
-			return &window{fn: f.id, row: f, need: need, param: param}
+			return &window{fn: f.id, row: f, daily: true, need: need, param: param}
 		}
 	}
 	return nil

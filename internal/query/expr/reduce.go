@@ -2,7 +2,6 @@ package expr
 
 import (
 	"math"
-	"math/bits"
 	"slices"
 )
 
@@ -10,14 +9,17 @@ import (
 type reducer struct {
 	sums    [3]sum
 	values  []float64  // the values of a window that are not missing
-	times   []float64  // by step: the second argument of slope
+	times   []float64  // by step: its negated number
 	rows    []Window   // the result of onePerRow
 	summary olderSteps // of the window that is resumed
 	stacks
 }
 
-// shortWindow is the length up to which recomputing a window is as fast as sliding it.
+// shortWindow is the length up to which a window has the same bits alone and in a chain. Short
+// windows often have equal results, which a rank must not tell apart.
 const shortWindow = 12
+
+func isShort(chain []Window) bool { return chain[0].To-chain[0].From <= shortWindow }
 
 // reduce stores the result of each window in the row's element of dst. It may change x and y.
 func (r *reducer) reduce(w *window, x, y []float64, windows []Window, dst []float64) {
@@ -26,33 +28,36 @@ func (r *reducer) reduce(w *window, x, y []float64, windows []Window, dst []floa
 		return
 	}
 	windows = r.onePerRow(windows)
-	switch w.fn {
-	case fnStreak:
+	switch {
+	case w.fn == fnStreak:
 		streaks(x, windows, dst)
 		return
-	case fnSlope:
-		r.times = sized(r.times, len(x))
+	case w.isDeviation():
+		y = x
+	case w.row.reducer.timed:
+		for i := len(r.times); i < len(x); i++ {
+			r.times = append(r.times, float64(-i))
+		}
 		y = r.times
 	}
-	for len(windows) > 0 {
-		if w.fn == fnStdev && r.deviations(w, x, windows, dst) {
+	for by := w.row.reducer; len(windows) > 0; {
+		if w.isDeviation() && r.deviations(w, x, windows, dst) {
 			windows = windows[lanes:]
 			continue
 		}
 		chain := windows[:chainLength(windows)]
-		windows = windows[len(chain):]
-		if w.fn == fnSlope {
-			for i := chain[0].From; i < chain[len(chain)-1].To; i++ {
-				y[i] = float64(chain[0].From - i)
-			}
+		if windows = windows[len(chain):]; len(chain) == 1 || by.rounds && isShort(chain) {
+			r.each(w, x, y, chain, dst)
+		} else {
+			by.slide(r, w, x, y, chain, dst)
 		}
-		if slide := w.row.reducer.slide; slide != nil && len(chain) > 1 && chain[0].To-chain[0].From > shortWindow {
-			slide(r, w, x, y, chain, dst)
-			continue
-		}
-		for _, one := range chain {
-			dst[one.Row] = r.direct(w, x, y, one)
-		}
+	}
+}
+
+// each computes every window from its own values.
+func (r *reducer) each(w *window, x, y []float64, windows []Window, dst []float64) {
+	for _, of := range windows {
+		dst[of.Row] = r.direct(w, x, y, of)
 	}
 }
 
@@ -136,73 +141,10 @@ func (w *window) ofSum(s *sum) float64 {
 	switch {
 	case s.n < w.need:
 		return missing
-	case w.fn == fnMean:
+	case w.fn == fnMean || w.fn == fnAvedev:
 		return s.mean()
 	}
 	return s.total()
-}
-
-func (r *reducer) stdev(w *window, x []float64) float64 {
-	s := r.sum(x)
-	if s.n < w.need {
-		return missing
-	}
-	// The distances sum to the rounding error of the mean, which matters at a high common level.
-	mean, n, rest := s.mean(), float64(s.n), 0.0
-	s.reset()
-	for _, v := range x {
-		if v == v {
-			s.square(v, mean)
-			rest += v - mean
-		}
-	}
-	return finite(math.Sqrt(max(s.total()-rest/n*rest, 0) / (n - 1)))
-}
-
-// moments returns the centered moments of the pairs that have both values.
-func (r *reducer) moments(x, y []float64) moments {
-	xs, ys, products := &r.sums[0], &r.sums[1], &r.sums[2]
-	xs.reset()
-	ys.reset()
-	for i, a := range x {
-		if b := y[i]; a == a && b == b {
-			xs.add(a)
-			ys.add(b)
-		}
-	}
-	meanX, meanY := xs.mean(), ys.mean()
-	m, restX, restY := moments{n: float64(xs.n)}, 0.0, 0.0
-	products.reset()
-	for i, a := range x {
-		if b := y[i]; a == a && b == b {
-			a, b = a-meanX, b-meanY
-			m.xx, m.yy = m.xx+float64(a*a), m.yy+float64(b*b)
-			restX, restY = restX+a, restY+b
-			products.add(float64(a * b))
-		}
-	}
-	m.xx, m.yy, m.xy = m.xx-restX/m.n*restX, m.yy-restY/m.n*restY, products.total()-restX/m.n*restY
-	return m
-}
-
-// ofMoments returns a sample statistic. The first argument of beta and slope is the dependent one.
-func (w *window) ofMoments(m moments) float64 {
-	if m.n < float64(max(w.need, 2)) {
-		return missing
-	}
-	switch w.fn {
-	case fnStdev:
-		return finite(math.Sqrt(m.xx / (m.n - 1)))
-	case fnCov:
-		return finite(m.xy / (m.n - 1))
-	case fnCorr:
-		scale := math.Sqrt(m.xx * m.yy)
-		if scale < 1e-150 || scale > 1e150 { // the product is out of range
-			scale = math.Sqrt(m.xx) * math.Sqrt(m.yy)
-		}
-		return max(-1, min(1, finite(m.xy/finite(scale))))
-	}
-	return finite(m.xy / finite(m.yy))
 }
 
 // sign returns the factor that makes the extreme of a window a maximum.
@@ -213,11 +155,11 @@ func (w *window) sign() float64 {
 	return 1
 }
 
-// extremeOf returns the newest maximum of the values times sign.
-func extremeOf(x []float64, sign float64) extreme {
-	e := extreme{value: math.Inf(-1)}
+// extremeOf returns the maximum of the values times w.sign.
+func (w *window) extremeOf(x []float64) extreme {
+	e, sign := extreme{value: math.Inf(-1)}, w.sign()
 	for i, v := range x {
-		if v *= sign; v > e.value {
+		if v *= sign; v >= e.value && (v > e.value || w.oldest()) {
 			e.value, e.step = v, i
 		}
 		e.n += int(bit(v == v))
@@ -225,13 +167,15 @@ func extremeOf(x []float64, sign float64) extreme {
 	return e
 }
 
-// ofExtreme returns the result of a window that begins at the step first.
-func (w *window) ofExtreme(e extreme, first int) float64 {
+// oldest reports whether argmin or argmax has ties = first.
+func (w *window) oldest() bool { return w.param != 0 }
+
+func (w *window) ofExtreme(e extreme) float64 {
 	switch {
 	case e.n < w.need:
 		return missing
 	case w.fn == fnArgmin || w.fn == fnArgmax:
-		return float64(e.step - first)
+		return float64(e.step)
 	}
 	return finite(e.value * w.sign())
 }
@@ -266,69 +210,90 @@ func smooth(n int, mean float64, x []float64, alpha float64) (int, float64) {
 	return n, mean
 }
 
-func (w *window) ofSmoothed(n int, mean float64) float64 {
+// ifEnough returns a result of n values, unless the window needs more.
+func (w *window) ifEnough(n int, result float64) float64 {
 	if n < w.need {
 		return missing
 	}
-	return finite(mean)
+	return finite(result)
 }
 
-// order computes a statistic that depends on the order of the values, in linear time.
-func (r *reducer) order(w *window, x, _ []float64) float64 {
-	r.values = r.values[:0]
-	smaller := 0
+// smoothBy computes smooth, whose weights are a.
+func (w *window) smoothBy(x, a []float64) float64 {
+	n, mean := 0, 0.0
+	for i, v := range slices.Backward(x) {
+		if v != v {
+			continue
+		}
+		alpha := smoothingWeight(a[i])
+		if alpha != alpha {
+			return missing
+		}
+		if n++; n == 1 || alpha == 1 {
+			mean = v
+		}
+		mean += float64(alpha * (v - mean))
+	}
+	return w.ifEnough(n, mean)
+}
+
+// smoothingWeight returns the weight of a step in smooth: 0 if a is missing, and NaN if it is
+// invalid.
+func smoothingWeight(a float64) float64 {
+	switch {
+	case a >= 0 && a <= 1:
+		return a
+	case a != a:
+		return 0
+	}
+	return missing
+}
+
+// meanDistance returns the mean distance of the values from a center, which may be missing.
+func meanDistance(x []float64, center float64) float64 {
+	n, total := 0, 0.0
 	for _, v := range x {
 		if v == v {
-			r.values = append(r.values, v)
-			smaller += int(bit(v < x[0]))
+			n, total = n+1, total+math.Abs(v-center)
 		}
 	}
-	return w.ofOrder(len(r.values), x[0], smaller, func(k int) float64 { return selectNth(r.values, k) })
+	return finite(total / float64(n))
 }
 
-// ofOrder returns a statistic of n values, of which so many are smaller than the current one. at
-// returns them in ascending order.
-func (w *window) ofOrder(n int, current float64, smaller int, at func(int) float64) float64 {
+// productOf multiplies from the oldest value on, so that a tick changes only the last factor.
+func productOf(x []float64) (p product) {
+	for _, v := range slices.Backward(x) {
+		if v == v {
+			p = factor(v).then(p)
+		}
+	}
+	return p
+}
+
+func (w *window) ofProduct(p product) float64 {
 	switch {
-	case n < w.need, w.fn == fnPct && current != current:
+	case p.n < w.need:
 		return missing
-	case w.fn == fnPct:
-		return float64(smaller) / float64(max(n-1, 1))
-	case w.fn == fnQuantile:
-		return quantileOf(n, w.param, at)
-	case n%2 == 1:
-		return finite(at(n / 2))
+	case p.exponent != 0:
+		return finite(math.Ldexp(p.value, p.exponent))
 	}
-	return finite((at(n/2-1) + at(n/2)) / 2)
+	return finite(p.value)
 }
 
-// selectNth returns the value that sorting would put at index k, and reorders the values. It is
-// quickselect, which falls back to sorting if the pivots are poor.
-func selectNth(values []float64, k int) float64 {
-	for rounds := 2 * bits.Len(uint(len(values))); len(values) > shortWindow && rounds > 0; rounds-- {
-		a, b, c := values[0], values[len(values)/2], values[len(values)-1]
-		pivot, i, j := max(min(a, b), min(max(a, b), c)), 0, len(values)-1
-		for i <= j {
-			for values[i] < pivot {
-				i++
-			}
-			for values[j] > pivot {
-				j--
-			}
-			if i <= j {
-				values[i], values[j] = values[j], values[i]
-				i, j = i+1, j-1
-			}
-		}
-		switch {
-		case k <= j:
-			values = values[:j+1]
-		case k >= i:
-			values, k = values[i:], k-i
-		default:
-			return pivot
-		}
+// finds reports whether since or last stops at a value.
+func (w *window) finds(v float64) bool { return v == 1 || w.fn == fnLast && v == v }
+
+// search returns how many values a window has, and the result of since or last if they are enough.
+func (w *window) search(x []float64) (n int, result float64) {
+	for _, v := range x {
+		n += int(bit(v == v))
 	}
-	slices.Sort(values)
-	return values[k]
+	switch step := slices.IndexFunc(x, w.finds); {
+	case step < 0:
+		return n, missing
+	case w.fn == fnLast:
+		return n, x[step]
+	default:
+		return n, float64(step)
+	}
 }

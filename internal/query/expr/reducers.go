@@ -5,10 +5,12 @@ package expr
 type windowReducer struct {
 	// direct computes one window. y is the second argument, if there is one.
 	direct func(r *reducer, w *window, x, y []float64) float64
-	// slide computes a chain of overlapping windows faster (slide.go). It is optional.
+	// slide computes a chain of overlapping windows faster (slide.go).
 	slide func(r *reducer, w *window, x, y []float64, chain []Window, dst []float64)
 	// resumable completes a window after a tick (ticks.go). It is optional.
 	resumable *resumable
+	rounds    bool // slide rounds differently from direct, and so is not used for short windows
+	timed     bool // the second argument is the time
 }
 
 var bySum = &windowReducer{
@@ -19,34 +21,44 @@ var bySum = &windowReducer{
 
 var byOrder = &windowReducer{direct: (*reducer).order, slide: (*reducer).slideOrder}
 
-var byVariance = &windowReducer{
-	direct: func(r *reducer, w *window, x, _ []float64) float64 {
-		if m, ok := quickVariance(x); ok {
-			return w.ofMoments(m)
-		}
-		return r.stdev(w, x)
-	},
-	slide: (*reducer).slideMoments,
+var byPlace = &windowReducer{
+	direct: func(_ *reducer, w *window, x, _ []float64) float64 { return w.place(x) },
+	slide:  (*reducer).slidePlace,
 }
 
-var byMoments = &windowReducer{
-	direct: func(r *reducer, w *window, x, y []float64) float64 {
-		m, ok := quickMoments(x, y)
-		if !ok {
-			m = r.moments(x, y)
+var byMoments = &windowReducer{direct: (*reducer).moments, slide: (*reducer).slideMoments}
+
+var byLine = &windowReducer{direct: (*reducer).moments, slide: (*reducer).slideMoments, timed: true}
+
+var byDistance = &windowReducer{
+	direct: func(r *reducer, w *window, x, _ []float64) float64 { return meanDistance(x, w.ofSum(r.sum(x))) },
+	slide: func(r *reducer, w *window, x, _ []float64, chain []Window, dst []float64) {
+		r.slideSum(w, x, nil, chain, dst)
+		for _, of := range chain {
+			dst[of.Row] = meanDistance(x[of.From:of.To], dst[of.Row])
 		}
-		return w.ofMoments(m)
 	},
-	slide: (*reducer).slideMoments,
 }
 
 var byExtreme = &windowReducer{
 	resumable: resumableExtreme,
-	direct:    func(_ *reducer, w *window, x, _ []float64) float64 { return w.ofExtreme(extremeOf(x, w.sign()), 0) },
+	direct:    func(_ *reducer, w *window, x, _ []float64) float64 { return w.ofExtreme(w.extremeOf(x)) },
+	slide:     (*reducer).slideExtreme,
+}
+
+var bySearch = &windowReducer{
+	resumable: resumableSearch,
+	direct:    func(_ *reducer, w *window, x, _ []float64) float64 { return w.ifEnough(w.search(x)) },
+	slide:     (*reducer).slideSearch,
+}
+
+var byProduct = &windowReducer{
+	resumable: resumableProduct,
+	rounds:    true,
+	direct:    func(_ *reducer, w *window, x, _ []float64) float64 { return w.ofProduct(productOf(x)) },
 	slide: func(r *reducer, w *window, x, _ []float64, chain []Window, dst []float64) {
-		sign := w.sign()
-		slideSummaries(&r.extremes, x, chain, func(i int) extreme { return extreme{1, i, sign * x[i]} },
-			func(of Window, e extreme) { dst[of.Row] = w.ofExtreme(e, int(of.From)) })
+		slideSummaries(&r.products, x, chain, func(i int) product { return factor(x[i]) },
+			func(of Window, p product) { dst[of.Row] = w.ofProduct(p) })
 	},
 }
 
@@ -61,13 +73,13 @@ var byPath = &windowReducer{
 
 var bySmoothing = &windowReducer{
 	resumable: resumableSmoothing,
-	direct:    func(_ *reducer, w *window, x, _ []float64) float64 { return w.ofSmoothed(smooth(0, 0, x, w.param)) },
-	slide: func(r *reducer, w *window, x, _ []float64, chain []Window, dst []float64) {
-		slideSummaries(&r.smoothed, x, chain, func(i int) smoothed { return smoothed{1, x[i], x[i], 1 - w.param} },
-			func(of Window, s smoothed) {
-				if s.n >= w.need {
-					dst[of.Row] = finite(s.mean)
-				}
-			})
-	},
+	direct:    func(_ *reducer, w *window, x, _ []float64) float64 { return w.ifEnough(smooth(0, 0, x, w.param)) },
+	slide:     (*reducer).slideSmoothing,
+	rounds:    true,
+}
+
+var byWeights = &windowReducer{
+	direct: func(_ *reducer, w *window, x, a []float64) float64 { return w.smoothBy(x, a) },
+	slide:  (*reducer).slideSmoothing,
+	rounds: true,
 }

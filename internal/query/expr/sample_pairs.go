@@ -80,5 +80,9 @@ func correlation(xy, xx, yy float64) float64 {
 	if !(scale > 1e-150 && scale < 1e150) {
 		scale = math.Sqrt(xx) * math.Sqrt(yy)
 	}
-	return max(-1, min(1, finite(xy/scale)))
+	r := finite(xy / scale)
+	if r*r > 1 {
+		return math.Copysign(1, r)
+	}
+	return r
 }

@@ -14,6 +14,8 @@ func hardSeries(rnd *rand.Rand) map[string][]float64 {
 		"prices":       func(int) float64 { return 100 + rnd.NormFloat64() },
 		"returns":      func(int) float64 { return rnd.NormFloat64() / 100 },
 		"high level":   func(int) float64 { return 1e12 + rnd.Float64() },
+		"weights":      func(int) float64 { return []float64{0, 1, missing, rnd.Float64()}[min(rnd.IntN(20), 3)] },
+		"sizes":        func(int) float64 { return math.Ldexp(float64(1-2*rnd.IntN(2))*(1+rnd.Float64()), 33*rnd.IntN(2)) },
 		"ties":         func(int) float64 { return float64(1 + rnd.IntN(3)) },
 		"outliers":     func(i int) float64 { return []float64{1 + rnd.Float64(), 1e40}[bit(i%97 == 30)] },
 		"overflow":     func(i int) float64 { return []float64{1 + rnd.Float64(), 1e308}[bit(i%97/2 == 30)] },
@@ -29,31 +31,55 @@ func hardSeries(rnd *rand.Rand) map[string][]float64 {
 	return all
 }
 
+// chainOf returns windows over so many steps. Each begins next() steps after the previous one.
+func chainOf(steps, length int32, next func() int32) (windows []Window) {
+	for from := int32(0); from < steps; from += next() {
+		windows = append(windows, Window{Row: int32(len(windows)), From: from, To: min(from+length, steps)})
+	}
+	return windows
+}
+
 func TestSlidingMatchesRecomputation(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	series := hardSeries(rnd)
-	var windows []Window
-	for from := int32(0); from < 300; from += 1 + rnd.Int32N(2) {
-		windows = append(windows, Window{Row: int32(len(windows)), From: from, To: min(from+40, 300)})
-	}
+	uneven := func() int32 { return []int32{0, 2, 1}[min(rnd.IntN(12), 2)] }
+	short, long := chainOf(300, 7, uneven), chainOf(300, 40, uneven)
 	for fn := range functions {
 		if windowOf(fn, 0, 0) == nil {
 			continue
 		}
 		for name, x := range series {
-			for _, y := range [][]float64{series["gaps"], series["constant"], series["outliers"]} {
-				var r reducer
-				w, slid := windowOf(fn, 20, 0.2), slices.Repeat([]float64{missing}, len(windows))
-				r.reduce(w, x, y, windows, slid)
-				for i, one := range windows {
-					alone := []float64{missing}
-					r.reduce(w, x, y, []Window{{From: one.From, To: one.To}}, alone)
-					got, want := slid[i], alone[0]
-					if (got != got) != (want != want) || math.Abs(got-want) > 1e-9*math.Abs(want) {
-						t.Fatalf("function %s of %s, steps %d to %d: %v, recomputed %v", fn, name, one.From, one.To, got, want)
-					}
-				}
+			for i, y := range [][]float64{series["gaps"], series["constant"], series["outliers"], series["weights"]} {
+				param := []float64{0.2, 0, 0.2, 1}[i]
+				checkSliding(t, name, windowOf(fn, 1+2*i, param), x, y, short)
+				checkSliding(t, name, windowOf(fn, []int{20, 1}[i/3], param), x, y, long)
 			}
+			if fn == "pct" || fn == "midpct" {
+				checkSliding(t, name, windowOf(fn, 20, 0), slices.Repeat(x, 2), nil, chainOf(600, maxCounted()+1, uneven))
+			}
+		}
+	}
+}
+
+// checkSliding compares a chain with each window alone, and moments also with their exact sums.
+func checkSliding(t *testing.T, series string, w *window, x, y []float64, chain []Window) {
+	t.Helper()
+	var r reducer
+	slid, alone, by := slices.Repeat([]float64{missing}, len(chain)), []float64{0}, w.row.reducer
+	r.reduce(w, x, y, chain, slid)
+	for i, one := range chain {
+		check := func(want, tolerance float64) {
+			if got := slid[i]; (got != got) != (want != want) || math.Abs(got-want) > tolerance*math.Abs(want) {
+				t.Fatalf("function %s of %s, steps %d to %d: %v, recomputed %v", w.row.name, series, one.From, one.To, got, want)
+			}
+		}
+		r.reduce(w, x, y, []Window{{From: one.From, To: one.To}}, alone)
+		moments := by == byMoments || by == byLine
+		check(alone[0], 1e-9*float64(bit(!isShort(chain) && (by.rounds || moments))))
+		if w.isDeviation() {
+			check(r.exactDeviation(w, x[one.From:one.To]), 1e-9)
+		} else if moments {
+			check(r.exactMoments(w, x[one.From:one.To], y[one.From:one.To]), 1e-9)
 		}
 	}
 }

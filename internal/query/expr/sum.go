@@ -71,7 +71,11 @@ func (s *sum) total() float64 {
 // mean returns the sum divided by the number of values.
 func (s *sum) mean() float64 {
 	total, rest := s.parts()
-	n := float64(s.n)
+	return quotient(total, rest, float64(s.n))
+}
+
+// quotient divides a rounded sum and its remainder by n.
+func quotient(total, rest, n float64) float64 {
 	mean := total / n
 	rest += math.FMA(-mean, n, total) // the remainder of the division
 	return finite(mean + rest/n)

@@ -46,15 +46,15 @@ var resumableSum = &resumable{
 var resumableExtreme = &resumable{
 	fields: 3,
 	summarize: func(_ *reducer, w *window, older []float64) olderSteps {
-		e := extremeOf(older, w.sign())
+		e := w.extremeOf(older)
 		return olderSteps{float64(e.n), e.value, float64(e.step + 1)}
 	},
 	resume: func(_ *reducer, w *window, s *olderSteps, newest []float64) float64 {
-		e := extremeOf(newest, w.sign())
-		if e.n += int(s[0]); s[1] > e.value {
+		e := w.extremeOf(newest)
+		if e.n += int(s[0]); s[1] > e.value || s[1] == e.value && w.oldest() {
 			e.value, e.step = s[1], int(s[2])
 		}
-		return w.ofExtreme(e, 0)
+		return w.ofExtreme(e)
 	},
 }
 
@@ -76,7 +76,33 @@ var resumableSmoothing = &resumable{
 		return olderSteps{float64(n), mean}
 	},
 	resume: func(_ *reducer, w *window, s *olderSteps, newest []float64) float64 {
-		return w.ofSmoothed(smooth(int(s[0]), s[1], newest, w.param))
+		return w.ifEnough(smooth(int(s[0]), s[1], newest, w.param))
+	},
+}
+
+var resumableProduct = &resumable{
+	fields: 3,
+	summarize: func(_ *reducer, _ *window, older []float64) olderSteps {
+		p := productOf(older)
+		return olderSteps{float64(p.n), float64(p.exponent), p.value}
+	},
+	resume: func(_ *reducer, w *window, s *olderSteps, newest []float64) float64 {
+		return w.ofProduct(productOf(newest).then(product{int(s[0]), int(s[1]), s[2]}))
+	},
+}
+
+var resumableSearch = &resumable{
+	fields: 2,
+	summarize: func(_ *reducer, w *window, older []float64) olderSteps {
+		n, result := w.search(older)
+		return olderSteps{float64(n), result + float64(bit(w.fn == fnSince))}
+	},
+	resume: func(_ *reducer, w *window, s *olderSteps, newest []float64) float64 {
+		n, result := w.search(newest)
+		if result != result {
+			result = s[1]
+		}
+		return w.ifEnough(n+int(s[0]), result)
 	},
 }
 

@@ -33,7 +33,7 @@ func splitVectors(x []float64, least uint64, splitter float64, dst *splitSums) i
 	return n
 }
 
-// squareVectors is the loop of quickVariance, for windows of one length.
+// squareVectors is the loop of deviations, for windows of one length.
 func squareVectors(x *[lanes][]float64, total, squares *[lanes]float64) int {
 	n := len(x[0]) &^ 1
 	if !cpu.X86.HasAVX2 || n == 0 {
@@ -42,6 +42,42 @@ func squareVectors(x *[lanes][]float64, total, squares *[lanes]float64) int {
 	squaresAVX2(x, n, total, squares)
 	return n
 }
+
+// totalVectors is the loop of moments, for consecutive windows of n steps. It returns how many
+// windows that was.
+func totalVectors(x, y []float64, n int, dst []laneTotals) int {
+	if !cpu.X86.HasAVX2 || len(dst) == 0 {
+		return 0
+	}
+	last := lanes*len(dst) + n - 2
+	_, _ = x[last], y[last]
+	totalsAVX2(&x[0], &y[0], n, &dst[0], len(dst))
+	return lanes * len(dst)
+}
+
+// placeVectors is the loop of place.
+func placeVectors(x []float64, dst *placing) int {
+	n := len(x) &^ 3
+	if !cpu.X86.HasAVX2 || n == 0 {
+		return 0
+	}
+	placeAVX2(&x[0], n, dst)
+	return n
+}
+
+// maxCounted returns the length up to which place is faster than keeping a window sorted.
+func maxCounted() int32 {
+	if cpu.X86.HasAVX2 {
+		return 32 * shortWindow
+	}
+	return shortWindow
+}
+
+//go:noescape
+func totalsAVX2(x, y *float64, n int, dst *laneTotals, groups int)
+
+//go:noescape
+func placeAVX2(x *float64, n int, dst *placing)
 
 //go:noescape
 func addAVX2(dst, a, b *float64, n int)

@@ -9,3 +9,9 @@ func arithmeticVectors(*instruction, []float64, []float64, []float64) int { retu
 func splitVectors([]float64, uint64, float64, *splitSums) int { return 0 }
 
 func squareVectors(_ *[lanes][]float64, _, _ *[lanes]float64) int { return 0 }
+
+func totalVectors(_, _ []float64, _ int, _ []laneTotals) int { return 0 }
+
+func placeVectors([]float64, *placing) int { return 0 }
+
+func maxCounted() int32 { return shortWindow }

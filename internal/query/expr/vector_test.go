@@ -50,7 +50,7 @@ func TestVectorWindowsHaveTheBitsOfSingleOnes(t *testing.T) {
 		}
 		r.reduce(w, x, nil, windows, dst)
 		for _, one := range windows {
-			if want := r.direct(w, x, nil, one); !sameResult(dst[one.Row], want) {
+			if want := r.direct(w, x, x, one); !sameResult(dst[one.Row], want) {
 				t.Fatalf("the deviation of %v is %v, want %v", x[one.From:one.To], dst[one.Row], want)
 			}
 		}
