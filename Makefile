@@ -81,11 +81,12 @@ docs-test: ## run the commands of the README and the docs in a fresh copy of the
 python-test: program ## test the Python client against real nodes; needs pandas (PYTHON=python3)
 	scripts/leftovers.sh env PYTHONDONTWRITEBYTECODE=1 $(PYTHON) -m unittest discover -t clients/python -s clients/python/tests
 
-python-frames: program ## test the Python client with pandas, Arrow, Polars and setuptools, which micromamba installs into FRAMES
-	test -x '$(FRAMES)/bin/python' || micromamba create -qy -p '$(FRAMES)' -c conda-forge python=3.13 pandas polars pyarrow 'setuptools>=77'
-	'$(FRAMES)/bin/python' -c 'import pandas, polars, pyarrow'
+python-frames: program ## test the Python client with pandas, Arrow, Polars, TA-Lib and setuptools, which micromamba installs into FRAMES
+	'$(FRAMES)/bin/python' -c 'import talib' 2>/dev/null || \
+		micromamba create -qy -p '$(FRAMES)' -c conda-forge python=3.13 pandas polars pyarrow ta-lib 'setuptools>=77'
+	'$(FRAMES)/bin/python' -c 'import pandas, polars, pyarrow, talib'
 	cd clients/python && PYTHONDONTWRITEBYTECODE=1 '$(FRAMES)/bin/python' -m unittest tests.test_table tests.test_frames tests.test_calendar \
-		tests.test_packaging
+		tests.test_packaging tests.test_functions
 
 TS_MODULES := clients/typescript/node_modules/.package-lock.json
 $(TS_MODULES): clients/typescript/package-lock.json

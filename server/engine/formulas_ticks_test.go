@@ -216,7 +216,9 @@ func TestTicksGiveTheSameBitsWhateverIsCached(t *testing.T) {
 		"argmin(high, 2w)", "ema(close, 3d)", "rma(max(change, 0), 2d)", "drawdown(close, 6d, 5)", "stdev(close, 35d, 3)", "max(pe, 3d, 1)",
 		"ago(mean(close, 3d), 1w)", "mean(close, 6d, every = 2d)", "mean(stdev(close, 14d, 2), 3d)", "change * of_high + ago(pe, 1d)",
 		`sum(of("33:00000100", close), 2d)`, `if(status = "1", change, pe)`, "pct(change)", "f17 + change", "finance.indicator_1",
-		`of("33:00000100", status) = "1"`, "f16 + 1"} {
+		`of("33:00000100", status) = "1"`, "f16 + 1", "cumsum(change)", "product(close, 15d, 2)", "since(change > 0, 4d)",
+		"last(if(change > 0, close, missing), 1w)", "argmax(sign(change), 9d, 1, ties = first)", "eom(close, 1m)", "change(close, 2d)", "cross(change, 0)",
+		"wma(close, 5d, 2)", "demean(close, by = change > 0)"} {
 		formulas = append(formulas, fmt.Sprintf("f%d = %s", i, text))
 	}
 	d := openTradingDay(t, 270, 42, formulas, engine.Options{OrderBytes: -1, ColumnBytes: -1}, engine.Options{},

@@ -129,6 +129,8 @@ func (n *node) step() Span {
 		return Span{1, 'y'}
 	case n.fn.id == fnQoQ:
 		return Span{1, 'q'}
+	case n.fn.id == fnCross && n.span.N == 0:
+		return Span{1, 'd'}
 	case n.every.N > 0:
 		return n.every
 	case n.fn.isWindow():
@@ -139,6 +141,9 @@ func (n *node) step() Span {
 
 // emaSpans is how many times its span an exponential mean looks back.
 const emaSpans = 10
+
+// wholeHistory is more steps than a series has days.
+const wholeHistory = 1 << 22
 
 // plan resolves a function over time or of: which reports it reads, and how it reduces them. It
 // returns the window without arguments, and the context in which to compile them.
@@ -157,6 +162,8 @@ func (c *compiler) plan(n *node, at context) (*window, context, error) {
 		}
 	case fnFY:
 		w.walk.Kind = FiscalYear
+	case fnEOM:
+		w.walk.Kind, w.walk.Last = MonthEnd, n.span
 	case fnAhead:
 		w.walk.Kind, inner.steps.flows = Ahead, !clock.Daily
 	default:
@@ -179,6 +186,8 @@ func (c *compiler) plan(n *node, at context) (*window, context, error) {
 	case err != nil, w.walk.Kind != Counted:
 	case n.fn.isWindow():
 		err = c.planWindow(n, w)
+	case n.fn.id == fnCumsum:
+		w.fn, w.row, w.need, w.walk.Reports, w.walk.Count = fnCumsum, n.fn, 1, 1, wholeHistory
 	case n.fn.id == fnStreak:
 		w.fn, w.walk.Count = fnStreak, firstStreak
 	default:
@@ -194,6 +203,10 @@ func (c *compiler) checkStep(n *node, clock Table) error {
 		found = n.every
 	}
 	switch {
+	case n.fn.id == fnEOM && n.span.Months() == 0:
+		return c.fail(n, ErrType, "found %s, expected a span in months, quarters or years: eom counts calendar months", n.span)
+	case n.fn.id == fnCross && n.span.N == 0 && !clock.Daily:
+		return c.fail(n, ErrType, "found cross without a span, expected one as in cross(a, b, 1q): the table is not daily")
 	case n.last:
 	case n.span.Unit == 'd' && !clock.Daily:
 		return c.fail(n, ErrType, "found %s, expected a span in months, quarters or years: d counts the reports of a daily table, and "+
@@ -217,6 +230,10 @@ func (c *compiler) checkStep(n *node, clock Table) error {
 func (c *compiler) planWindow(n *node, w *window) error {
 	w.fn, w.row = n.fn.id, n.fn
 	smooths := w.fn == fnEMA || w.fn == fnRMA
+	least := n.count
+	if w.row.reducer == bySearch {
+		least = max(least, 1)
+	}
 	if n.last || w.daily && n.span.Unit != 'd' && n.every.N == 0 {
 		if smooths && n.last {
 			return c.fail(n, ErrType, "found last %s, expected a window without last: %s needs a fixed number of values", n.span, n.fn.name)
@@ -225,7 +242,7 @@ func (c *compiler) planWindow(n *node, w *window) error {
 			return c.fail(n, ErrType, "found %s, expected a number of reports such as 12d, or a step such as every = 1m: %s needs a "+
 				"fixed number of values", n.span, n.fn.name)
 		}
-		w.walk.Kind, w.walk.Months, w.walk.Whole, w.need = Dated, n.span.Months(), n.count == 0, max(n.count, 1)
+		w.walk.Kind, w.walk.Months, w.walk.Whole, w.need = Dated, n.span.Months(), least == 0, max(least, 1)
 		if w.walk.Days = n.span.weekDays(); n.last {
 			w.walk.Last, w.walk.Whole = n.span, false
 		}
@@ -242,7 +259,7 @@ func (c *compiler) planWindow(n *node, w *window) error {
 	case n.count > steps:
 		return c.fail(n, ErrType, "found %d values of %s, expected 1 to %d", n.count, n.span, steps)
 	}
-	if w.walk.Count, w.need = steps, n.count; w.need == 0 {
+	if w.walk.Count, w.need = steps, least; w.need == 0 {
 		w.need = steps
 	}
 	if smooths {

@@ -16,6 +16,9 @@ func (c *compiler) call(n *node, at context) (value, error) {
 		if err == nil && n.last && n.count == 0 && (n.fn.id == fnSum || n.fn.id == fnCount) { // nothing was paid
 			v.id = c.choose(at, Number, c.missing(v, at), c.immediate(0, at), v.id)
 		}
+		if err == nil && n.fn.id == fnCross {
+			v.typ, v.id = Condition, c.emit(at, codeEqual, Condition, v.id, c.immediate(1, at))
+		}
 		return v, err
 	case ofUniverse:
 		if at.steps.active {
@@ -79,8 +82,18 @@ func (c *compiler) coalesce(n *node, at context) (value, error) {
 }
 
 func (c *compiler) extreme(n *node, at context) (value, error) {
+	if n.fn.id == fnMin {
+		return c.fold(n, at, codeMin)
+	}
+	return c.fold(n, at, codeMax)
+}
+
+func (c *compiler) clip(n *node, at context) (value, error) { return c.fold(n, at, codeMax, codeMin) }
+
+// fold combines the arguments of a call from the left, with the operations in turn.
+func (c *compiler) fold(n *node, at context, codes ...opcode) (value, error) {
 	v := value{typ: Number, id: -1}
-	for _, arg := range n.args {
+	for i, arg := range n.args {
 		next, err := c.operand(arg, at, Number)
 		if err != nil {
 			return v, err
@@ -89,15 +102,8 @@ func (c *compiler) extreme(n *node, at context) (value, error) {
 		if v.id < 0 {
 			v.id = next.id
 		} else {
-			v.id = c.emit(at, extremeCode(n.fn.id), Number, v.id, next.id)
+			v.id = c.emit(at, codes[(i-1)%len(codes)], Number, v.id, next.id)
 		}
 	}
 	return v, nil
-}
-
-func extremeCode(fn functionID) opcode {
-	if fn == fnMin {
-		return codeMin
-	}
-	return codeMax
 }

@@ -30,15 +30,17 @@ func (c *compiler) overPeriods(n *node, at context) (value, error) {
 		w.walk.Cost = c.costs[n]
 	}
 	switch {
+	case n.fn.id == fnCross:
+		return c.cross(n, w, at, inner)
 	case n.fn.steps == 2:
 		return c.change(n, w, at, inner)
-	case w.fn == fnAgo:
+	case w.fn == fnAgo, w.fn == fnLast:
 		return c.pick(w, at, inner, func(at context) (value, error) { return c.node(n.args[0], at) })
 	}
 	args := make([]body, len(n.args))
 	for i, arg := range n.args {
 		args[i] = func(at context) (value, error) {
-			if w.fn != fnCount && w.fn != fnStreak {
+			if w.fn != fnCount && w.fn != fnStreak && w.fn != fnSince {
 				return c.operand(arg, at, Number)
 			}
 			return c.operand(arg, at, Condition)
@@ -139,6 +141,9 @@ func (c *compiler) atStepZero(n *node, w *window, at context) bool {
 	if c.measure(n).across { // a step has a universe of its own
 		return false
 	}
+	if n.fn.id == fnCross { // unlike a change, it can have a value without the earlier step
+		return false
+	}
 	if c.uses(n).last && !at.steps.flows { // the window may end on a later day here
 		return false
 	}
@@ -151,7 +156,32 @@ func (c *compiler) atStepZero(n *node, w *window, at context) bool {
 	return c.readsOnly(n, w.walk.Table)
 }
 
-// change compiles yoy, qoq and cagr.
+// cross compiles cross as a number, so that it can be a derived column.
+func (c *compiler) cross(n *node, w *window, at, inner context) (value, error) {
+	atMost := func(at context) (value, error) {
+		a, err := c.operand(n.args[0], at, Number)
+		if err != nil {
+			return a, err
+		}
+		b, err := c.operand(n.args[1], at, Number)
+		if err != nil {
+			return b, err
+		}
+		return value{typ: Condition, varies: a.varies || b.varies, id: c.emit(at, codeAtLeast, Condition, b.id, a.id)}, nil
+	}
+	now, err := c.pick(w.step(0), at, inner, atMost)
+	if err != nil {
+		return now, err
+	}
+	v, err := c.pick(w, at, inner, atMost)
+	if err != nil {
+		return v, err
+	}
+	v.id = c.emit(at, codeAnd, Condition, c.emit(at, codeNot, Condition, now.id), v.id)
+	return value{typ: Number, varies: v.varies, id: c.asNumber(v, at)}, nil
+}
+
+// change compiles change, yoy, qoq and cagr.
 func (c *compiler) change(n *node, w *window, at, inner context) (now value, err error) {
 	x := func(at context) (value, error) { return c.operand(n.args[0], at, Number) }
 	if c.atStepZero(n, w, at) {
@@ -168,8 +198,9 @@ func (c *compiler) change(n *node, w *window, at, inner context) (now value, err
 	}
 	v := value{typ: Number, varies: now.varies || before.varies}
 	if n.fn.id != fnCAGR {
-		grown := c.emit(at, codeSubtract, Number, now.id, before.id)
-		v.id = c.emit(at, codeDivide, Number, grown, c.emit(at, codeAbs, Number, before.id))
+		if v.id = c.emit(at, codeSubtract, Number, now.id, before.id); n.fn.id != fnChange {
+			v.id = c.emit(at, codeDivide, Number, v.id, c.emit(at, codeAbs, Number, before.id))
+		}
 		return v, nil
 	}
 	zero := c.immediate(0, at)

@@ -12,6 +12,8 @@ type aggregate struct {
 	param       float64 // node.param
 	order       bool    // ascending
 	by          GroupKey
+	key         int32 // the kept register of "by = expression", which replaces by; negative = none
+	textKey     bool
 	// id is equal for equal functions of equal expressions, in all programs of one catalog; "" = an
 	// expression of the pass has constants, which differ between runs.
 	id string
@@ -20,21 +22,24 @@ type aggregate struct {
 // acrossUniverse compiles a function of all subjects: its arguments for an earlier pass, and the
 // reading of its result.
 func (c *compiler) acrossUniverse(n *node, at context) (value, error) {
-	a := aggregate{pass: c.measure(n).universe - 1, arg: -1, second: -1, fn: n.fn, param: n.param, order: n.order, by: GroupKey{All: true}}
-	v := value{typ: Number, varies: n.fn.perSubject || n.by != nil}
+	a := aggregate{pass: c.measure(n).universe - 1, arg: -1, second: -1, key: -1, fn: n.fn, param: n.param, order: n.order, by: GroupKey{All: true}}
+	v := value{typ: Number, varies: n.fn.perSubject || n.grouping() != nil}
 	var err error
-	for i, arg := range n.args {
+	for i, arg := range n.operands() {
 		if *[]*int32{&a.arg, &a.second}[i], err = c.sampled(arg, &a); err != nil {
 			return v, err
 		}
 	}
-	if n.by != nil && c.items[c.item].Grouped {
+	if n.grouping() != nil && c.items[c.item].Grouped {
 		return v, c.fail(n, ErrType, "found \"by\", which is not allowed here: functions already apply to the subjects of one group")
 	}
 	if n.by != nil {
-		if a.by, err = c.groupKey(n.by); err != nil {
-			return v, err
-		}
+		a.by, err = c.groupKey(n.by)
+	} else if n.keyed {
+		err = c.keyOf(n.grouping(), &a)
+	}
+	if err != nil {
+		return v, err
 	}
 	i := slices.Index(c.program.aggregates, a) // an equal one is not computed twice
 	if i < 0 {
@@ -60,10 +65,25 @@ func (c *compiler) sampled(n *node, a *aggregate) (int32, error) {
 	case arg.typ != Number:
 		return 0, c.fail(n, ErrType, "found %s, expected a number", arg.typ)
 	}
-	pass := c.program.passes[a.pass]
-	i := slices.Index(pass.kept, arg.id)
-	if i < 0 {
-		i, pass.kept = len(pass.kept), append(pass.kept, arg.id)
+	return c.program.passes[a.pass].keep(arg.id), nil
+}
+
+// keyOf compiles the expression that groups an aggregate. A set stands for its first text.
+func (c *compiler) keyOf(n *node, a *aggregate) error {
+	inner := context{pass: a.pass}
+	key, err := c.node(n, inner)
+	if err != nil {
+		return err
 	}
-	return int32(i), nil
+	if key.typ == Set {
+		key.typ, key.id = Text, c.emit(inner, codeLeast, Text, key.id)
+	}
+	a.key, a.textKey = c.program.passes[a.pass].keep(c.asNumber(key, inner)), key.typ == Text
+	return nil
+}
+
+// keep returns the index of a register among the kept ones, to which it adds it.
+func (c *code) keep(register int32) int32 {
+	c.kept = appendNew(c.kept, register)
+	return int32(slices.Index(c.kept, register))
 }

@@ -9,6 +9,10 @@ const (
 	reportsPerMonth = 21
 	// A streak reads until it ends. It counts as a window of so many steps.
 	dailyStreak, periodStreak = 256, 40
+	// cumsum reads the whole history, which counts as ten years.
+	historyReports = 10 * yearMonths * reportsPerMonth
+	// avedev cannot slide. So many values of each of its windows count as one row.
+	distancesPerRow = 2
 )
 
 // grid is the rows of one subject for which a node is evaluated: copies of a sequence of evenly
@@ -24,10 +28,19 @@ func (g grid) extent() float64 { return (g.steps - 1) * float64(g.spacing) }
 
 const monthDays = 30
 
+// spacing returns the distance between the reports of a table.
+func (t Table) spacing() int {
+	return []int{quarterMonths * reportsPerMonth, reportsPerMonth, 1}[t.fineness()]
+}
+
 // through returns the rows for which the arguments of a window are evaluated.
 func (g grid) through(w *window, clock Table, from stepping) grid {
 	step, count := w.walk.Reports+w.walk.Days*5/7+w.walk.Months*reportsPerMonth, w.walk.Count
 	switch {
+	case w.walk.Kind == MonthEnd:
+	case w.fn == fnCumsum:
+		step = clock.spacing()
+		count = historyReports / step
 	case w.walk.Last.N > 0 && !clock.Daily: // about one report a month
 		step, count = reportsPerMonth, max(w.walk.Months, w.walk.Days/monthDays, w.walk.Last.N/monthDays, 1)
 	case w.walk.Last.Unit == 'd':
@@ -46,8 +59,7 @@ func (g grid) through(w *window, clock Table, from stepping) grid {
 	case w.walk.Joins || w.walk.Aged: // each row has steps of its own
 		g = grid{copies: g.rows(), steps: 1}
 	case !clock.Daily: // each report of the table that a row sees last has steps of its own
-		period := []float64{quarterMonths * reportsPerMonth, reportsPerMonth}[clock.fineness()]
-		g = grid{copies: g.copies * min(g.steps, g.extent()/period+1), steps: 1}
+		g = grid{copies: g.copies * min(g.steps, g.extent()/float64(clock.spacing())+1), steps: 1}
 	}
 	if count == 1 {
 		return g
@@ -83,11 +95,14 @@ func (c *compiler) cost(n *node, at context, g grid) (total float64, err error) 
 		times, outermost = max(n.fn.steps, 1), !at.steps.active
 		// Compiling reports the error of a plan, or one that causes it.
 		if w, inner, err := c.plan(n, at); err == nil && n.fn.id != fnSQ && n.fn.id != fnTTM {
+			if w.fn == fnAvedev {
+				total = g.rows() * grid{copies: 1, steps: 1}.through(w, c.clockOf(n), at.steps).rows() / distancesPerRow
+			}
 			at, g = inner, g.through(w, c.clockOf(n), at.steps)
 		}
 	}
-	if total = g.rows(); total > maxSteps {
-		return 0, c.fail(n, ErrLimit, "found %.0f steps for each subject, expected at most %d", total, maxSteps)
+	if total += g.rows(); g.rows() > maxSteps {
+		return 0, c.fail(n, ErrLimit, "found %.0f steps for each subject, expected at most %d", g.rows(), maxSteps)
 	}
 	for _, arg := range n.args {
 		of, err := c.cost(arg, at, g)

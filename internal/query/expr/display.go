@@ -45,7 +45,7 @@ func (n *node) callDisplay(named func(table, name string) Display) Display {
 	case asPercent:
 		return percentage
 	case likeAll:
-		return sharedDisplay(n.args, named)
+		return sharedDisplay(n.operands(), named)
 	case likeRest:
 		return sharedDisplay(n.args[1:], named)
 	case likeFirst:

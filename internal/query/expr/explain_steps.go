@@ -64,7 +64,8 @@ func (e *explainer) steps(n *node, r route, depth int) error {
 		}
 		return e.step(n, r.then(w, inner), depth, w.daily && (w.walk.Kind == Counted || w.walk.Kind == Ahead))
 	}
-	count, bounded := w.walk.Count, w.daily || w.walk.Kind == Dated || w.fn == fnEMA || w.fn == fnRMA
+	endless := w.fn == fnEMA || w.fn == fnRMA || w.fn == fnCumsum // the oldest step is of no interest
+	count, bounded := w.walk.Count, w.daily || w.walk.Kind == Dated || endless
 	switch {
 	case w.fn == fnStreak:
 		return e.streak(n, w, r, inner, depth)
@@ -75,7 +76,7 @@ func (e *explainer) steps(n *node, r route, depth int) error {
 		err = e.step(n, r.then(w.step(k), inner), depth, bounded)
 	}
 	switch {
-	case err != nil, w.fn == fnEMA || w.fn == fnRMA:
+	case err != nil, endless:
 	case w.walk.Kind == Dated:
 		err = e.step(n, r.then(w.step(-listedSteps), inner), depth, true)
 	case count < w.walk.Count:

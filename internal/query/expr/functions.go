@@ -60,6 +60,11 @@ const (
 	fnStdevP
 	fnSince
 	fnLast
+	fnCumsum
+	fnChange
+	fnCross
+	fnEOM
+	fnDemean
 )
 
 // function is a row of the table of functions (functions_table.go).
@@ -75,11 +80,12 @@ type function struct {
 	span     bool   // a span stands behind them
 	counts   bool   // a whole number may stand at the end: decimals, or how many values must exist
 	ordered  bool   // asc or desc may follow
+	ties     bool   // "ties =" may follow
 
 	// How it is computed: one of these, unless it only moves in time (clock.go).
 	scalar     func(float64) float64                                 // of one number
 	compile    func(c *compiler, n *node, at context) (value, error) // of other values
-	reducer    *windowReducer                                        // of a window; it implies span and counts
+	reducer    *windowReducer                                        // of a window; it implies span and counts, except in cumsum
 	sample     sampleReducer                                         // of the universe
 	perSubject bool                                                  // the sample reducer has a result for each subject, and not for each group
 
@@ -119,7 +125,7 @@ func register(of family, rows []*function) {
 			f.min = max(f.min, 1)
 			f.max = f.min
 		}
-		if f.reducer != nil {
+		if f.reducer != nil && f.id != fnCumsum {
 			f.span, f.counts = true, true
 		}
 		if f.usage == "" && of == ofUniverse {
@@ -153,6 +159,7 @@ type arguments struct {
 	counted bool
 	order   string // asc, desc or ""
 	by      *node
+	ties    string // first, last or ""
 
 	param    float64
 	hasParam bool
@@ -162,7 +169,7 @@ type arguments struct {
 // fits reports whether a function takes the arguments.
 func (f *function) fits(a *arguments) bool {
 	return len(a.list) >= f.min && len(a.list) <= f.max && (a.span.N > 0) == f.span && (!a.counted || f.counts) &&
-		(a.every.N == 0 && !a.last || f.isWindow()) &&
+		(a.every.N == 0 && !a.last || f.isWindow()) && (a.ties == "" || f.ties) &&
 		(a.order == "" || f.ordered) && (a.by == nil || f.family == ofUniverse) && a.hasParam == (f.param != nil) && a.weighted == f.weighted
 }
 

@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 )
 
 var update = flag.Bool("update", false, "write the console's list of functions")
@@ -38,6 +41,17 @@ func TestEveryFunctionHasAValidExampleAndIsDocumented(t *testing.T) {
 			if f.display != rows[0].display {
 				t.Errorf("the rows of %s differ in their display, which the console takes from the name", name)
 			}
+		}
+	}
+}
+
+func TestOlderNodesAreSparedNewFunctions(t *testing.T) {
+	released := strings.Fields(`abs round floor ceil sign sqrt ln log10 exp min max coalesce if score days lower yoy qoq cagr ttm sq fy ago
+		ahead of streak sum mean count argmin argmax median quantile pct ema rma stdev corr cov beta slope drawdown rank ntile zscore
+		winsorize residual`)
+	for name, rows := range functions {
+		if lex.Extended(rows[0].example) == slices.Contains(released, name) {
+			t.Errorf("lex.Extended is wrong about %s", name)
 		}
 	}
 }

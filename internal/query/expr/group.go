@@ -1,19 +1,21 @@
 package expr
 
 import (
+	"encoding/binary"
+	"math"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 )
 
-// ParseGroup reads what groups a universe, in the form that stands behind "by =": a kind of tag,
-// category or status. Its errors are of type *Error.
+// ParseGroup reads what groups a universe, if that is a kind of tag, category or status.
+// Its errors are of type *Error.
 func ParseGroup(catalog Catalog, text string, params Params) (GroupKey, error) {
 	p := parser{lexer: newLexer(text, params)}
 	if err := p.advance(); err != nil {
 		return GroupKey{}, err
 	}
-	key, err := p.group("")
+	key, err := p.group()
 	if err == nil && p.tok.Kind != lex.End {
 		err = p.unexpected("the end")
 	}
@@ -24,19 +26,24 @@ func ParseGroup(catalog Catalog, text string, params Params) (GroupKey, error) {
 	return c.groupKey(key)
 }
 
-// group reads what groups the universe; behind says where it stands.
-func (p *parser) group(behind string) (*node, error) {
+// group reads a GroupKey.
+func (p *parser) group() (*node, error) {
 	pos := p.tok.Pos
 	if p.tok.Kind == lex.Name {
 		key, err := p.name()
 		if err != nil {
 			return nil, err
 		}
-		if key.op == opTag || key.op == opName && key.table == "" && (key.name == "category" || key.name == "status") {
+		if key.isGroupKey() {
 			return key, nil
 		}
 	}
-	return nil, errorAt(p.text, pos, ErrSyntax, `expected tag("industry"), category or status%s`, behind)
+	return nil, errorAt(p.text, pos, ErrSyntax, `expected tag("industry"), category or status`)
+}
+
+// isGroupKey reports whether the Source numbers the groups by an expression.
+func (n *node) isGroupKey() bool {
+	return n.op == opTag || n.op == opName && isAttribute(n) && (n.name == "category" || n.name == "status")
 }
 
 // groupKey resolves what group has read.
@@ -54,4 +61,32 @@ func (c *compiler) checkTagKind(n *node) error {
 		return nil
 	}
 	return c.fail(n, ErrName, "found %q, expected a tag kind%s", n.name, c.like(n.name, c.catalog.TagKinds()))
+}
+
+// valueGroups numbers the groups of "by = expression", in the order in which they are met.
+type valueGroups struct {
+	numbers map[uint64]int32 // by the bits of the key
+	names   []string         // see Sample.Names
+}
+
+// of returns the group of a key, or -1 if that is missing. texts is nil unless it has packed the
+// key.
+func (g *valueGroups) of(key float64, texts *packed) int32 {
+	if key != key {
+		return -1
+	}
+	word := math.Float64bits(key + 0) // a negative zero equals zero
+	n, ok := g.numbers[word]
+	if ok {
+		return n
+	}
+	if n = int32(len(g.names)); n == 0 {
+		g.numbers = map[uint64]int32{}
+	}
+	if g.numbers[word] = n; texts != nil {
+		g.names = append(g.names, texts.sets[int(key)][0])
+	} else {
+		g.names = append(g.names, string(binary.LittleEndian.AppendUint64(nil, word)))
+	}
+	return n
 }

@@ -24,7 +24,8 @@ type Machine struct {
 	block     Block    // that is evaluated
 	shown     Results
 	groups    [][]int32
-	seconds   [][]float64 // by aggregate: the values of its second argument
+	seconds   [][]float64   // by aggregate: the values of its second argument
+	keys      []valueGroups // by aggregate, during Collect
 }
 
 // frame is the registers of a pass. A register of numbers, texts or sets is what its

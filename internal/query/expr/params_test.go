@@ -20,13 +20,15 @@ func TestWhatPeopleType(t *testing.T) {
 		"name CONTAINS 'O''Neil, $x'":              `name contains "O'Neil, $x"`,
 		"AND AND OR":                               "AND and OR",
 		"max(a, 52w)":                              "", `tag("a") = "b"`: "", `topic not in ("a")`: "", `(tag("a")) != "b"`: `tag("a") != "b"`, "log(a)": "", "sum(a, last 1y)": "",
+		"last(last, 5d)": "", "eom(a, 1m)": "", "cross(a, b)": "", "argmin(a, 5d, 2, ties = first)": "", "argmax(a, 5d, ties = last)": "argmax(a, 5d)",
+		"count(by = a > 1)": "", "min(a, by = `status`)": "", `pct(a, by = status = "x")`: "", "pct(a, by = (status))": "pct(a, by = status)",
 	} {
 		if tree, err := Parse(typed); err != nil || tree.String() != want && (want != "" || tree.String() != typed) || !lex.Extended(typed) {
 			t.Errorf("%s is %v (%v), extended: %t", typed, tree, err, lex.Extended(typed))
 		}
 	}
 	for _, old := range []string{"NOT - 1 > AND", "NOT not in (IN, OR)", "NOT.AND > px.IS", "corr(ASC, DESC)", "MISSING is missing", "mean(a, 10m)",
-		`name = "a's $b AND 1B"`, `rank(a, by = tag("b")) = 1`, "px.topic = log + last"} {
+		`name = "a's $b AND 1B"`, `rank(a, by = tag("b")) = 1`, "px.topic = log + last", "score(a > 1, ties = first)", "count(by = status) + change"} {
 		if tree, err := Parse(old); err != nil || tree.String() != old || lex.Extended(old) {
 			t.Errorf("%s is %v (%v), extended: %t", old, tree, err, lex.Extended(old))
 		}

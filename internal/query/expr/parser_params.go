@@ -83,3 +83,18 @@ func (p *parser) lastSpan(args *arguments) error {
 	args.span, args.last = p.tok.span(), true
 	return p.advance()
 }
+
+// ties reads "ties = first" or "ties = last".
+func (p *parser) ties(args *arguments) error {
+	if err := p.advance(); err != nil {
+		return err
+	}
+	if err := p.expect("="); err != nil {
+		return err
+	}
+	if p.tok.Kind != lex.Name || p.tok.Text != "first" && p.tok.Text != "last" {
+		return p.unexpected("first or last")
+	}
+	args.ties = p.tok.Text
+	return p.advance()
+}

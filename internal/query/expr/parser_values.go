@@ -149,7 +149,13 @@ func (p *parser) called(name *token, args *arguments) (*node, error) {
 		return nil, err
 	}
 	n.fn, n.span, n.count, n.order, n.by = f, args.span, args.count, args.order == "asc", args.by
-	n.param, n.every, n.last, n.name = args.param, args.every, args.last, args.subject
+	n.param, n.every, n.last, n.name = args.param, args.every, args.last || f.id == fnEOM, args.subject
+	if args.ties == "first" {
+		n.param = 1
+	}
+	if n.by != nil && !n.by.isGroupKey() {
+		n.args, n.by, n.keyed = append(n.args, n.by), nil, true
+	}
 	return n, nil
 }
 
@@ -159,6 +165,10 @@ func (p *parser) argument(function string, args *arguments) error {
 	t := p.tok
 	last := args.counted || args.by != nil
 	switch {
+	case args.ties != "":
+		return p.unexpected(`")"`)
+	case args.span.N > 0 && t.Kind == lex.Name && t.Text == "ties":
+		return p.ties(args)
 	case args.span.N > 0 && args.every.N == 0 && !args.last && t.Kind == lex.Name && t.Text == "every":
 		return p.every(args)
 	case last, args.every.N > 0:
@@ -242,7 +252,7 @@ func (p *parser) by(args *arguments) error {
 	if err := p.expect("="); err != nil {
 		return err
 	}
-	key, err := p.group(` after "by ="`)
+	key, err := p.nested(levelOr)
 	args.by = key
 	return err
 }

@@ -152,7 +152,7 @@ func (s *sample) insert() {
 }
 
 // rank replaces the values with their ranks, percentiles or buckets within their groups. Equal
-// values share the smaller number.
+// values share the smaller number, or in midpct the mean one.
 func (s *sample) rank(a *aggregate, values, _ []float64, groups []int32, count int) {
 	s.order(values, groups, count)
 	last := len(s.entries) - 1
@@ -174,6 +174,17 @@ func (s *sample) rank(a *aggregate, values, _ []float64, groups []int32, count i
 		default:
 			values[e.place] = float64(t.first + 1)
 		}
+	}
+	if a.fn.id != fnMidPct {
+		return
+	}
+	for _, e := range slices.Backward(s.entries) { // first is now the largest rank of equal values
+		t := &s.tallies[e.group]
+		if t.seen == t.size || t.last != e.key {
+			t.first, t.last = t.seen, e.key
+		}
+		t.seen--
+		values[e.place] = (values[e.place] + float64(t.first)) / float64(2*t.size)
 	}
 }
 
@@ -197,6 +208,15 @@ func (s *sample) medians(_ *aggregate, values, _ []float64, groups []int32, coun
 	}
 }
 
+// medianDistances computes the median distance from the median of each group.
+func (s *sample) medianDistances(a *aggregate, values, _ []float64, groups []int32, count int) {
+	s.medians(a, values, nil, groups, count)
+	for _, e := range s.entries {
+		values[e.place] = math.Abs(values[e.place] - s.results[e.group])
+	}
+	s.medians(a, values, nil, groups, count)
+}
+
 // moments computes what needs no order.
 func (s *sample) moments(a *aggregate, values, _ []float64, groups []int32, count int) {
 	fn := a.fn.id
@@ -217,18 +237,29 @@ func (s *sample) moments(a *aggregate, values, _ []float64, groups []int32, coun
 			s.results[g] = s.sums[g].mean()
 		}
 	}
-	if fn != fnStdev && fn != fnZscore {
-		return
+	switch fn {
+	case fnDemean:
+		for i, g := range groups {
+			if g >= 0 {
+				values[i] = finite(values[i] - s.results[g])
+			}
+		}
+	case fnStdev, fnStdevP, fnZscore:
+		s.deviations(fn, values, groups, count)
 	}
+}
+
+// deviations continues moments from the means in s.results.
+func (s *sample) deviations(fn functionID, values []float64, groups []int32, count int) {
 	s.resetSums(count)
 	for i, g := range groups {
 		if x := values[i]; g >= 0 && x == x {
 			s.sums[g].square(x, s.results[g])
 		}
 	}
-	if fn == fnStdev {
+	if fn != fnZscore {
 		for g := range s.sums {
-			s.results[g] = s.sums[g].deviation(1)
+			s.results[g] = s.sums[g].deviation(int(bit(fn == fnStdev)))
 		}
 		return
 	}

@@ -90,7 +90,8 @@ func TestConstantWindowsAreExact(t *testing.T) {
 	for from := range int32(30) {
 		windows = append(windows, Window{Row: from, From: from, To: from + 30})
 	}
-	for fn, want := range map[string]float64{"mean": 0.1, "ema": 0.1, "stdev": 0, "cov": 0, "slope": 0, "drawdown": 0, "corr": missing, "beta": missing} {
+	for fn, want := range map[string]float64{"mean": 0.1, "ema": 0.1, "wma": 0.1, "smooth": 0.1, "trend": 0.1, "stdevp": 0, "avedev": 0,
+		"rsquare": missing, "stdev": 0, "cov": 0, "slope": 0, "drawdown": 0, "corr": missing, "beta": missing} {
 		got := make([]float64, len(windows))
 		new(reducer).reduce(windowOf(fn, 30, 0.3), x, x, windows, got)
 		for i, v := range got[2:] {

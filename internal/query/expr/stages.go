@@ -66,12 +66,15 @@ type Sample struct {
 	Values  []float64 // the results replace them
 	Seconds []float64 // nil = the function has no second argument
 	Groups  []int32   // negative = the subject does not count, and its result is missing
+	Names   []string  // of the groups of "by = expression", by which those of several parts are matched
 
 	function *aggregate
 }
 
 // Collect evaluates the arguments of a stage's functions. The samples are the machine's memory.
 func (m *Machine) Collect(u Universe, stage int) ([]Sample, error) {
+	m.keys = sized(m.keys, len(m.program.aggregates))
+	defer clear(m.keys)
 	for i := range u.Blocks() {
 		b, err := u.Block(i)
 		if err != nil {
@@ -87,7 +90,7 @@ func (m *Machine) Collect(u Universe, stage int) ([]Sample, error) {
 	m.samples = m.samples[:0]
 	for k := range m.program.aggregates {
 		if a := &m.program.aggregates[k]; a.pass == stage {
-			m.samples = append(m.samples, Sample{a.by, m.results[k], m.seconds[k], m.groups[k], a})
+			m.samples = append(m.samples, Sample{a.by, m.results[k], m.seconds[k], m.groups[k], m.keys[k].names, a})
 		}
 	}
 	return m.samples, nil

@@ -62,15 +62,27 @@ type node struct {
 
 	fn    *function
 	span  Span    // of a period function, or the age of another table's report
-	last  bool    // of a window: it ends on the day of the query, not at step 0
+	last  bool    // of a window or eom: it counts from the day of the query, not from step 0
 	every Span    // of a window: its step
 	count int     // of round: decimals; of a period function: how many values must exist, 0 = all
 	order bool    // of rank: ascending
-	param float64 // see function.param
-	by    *node   // of a function of the universe: what groups it
+	param float64 // see function.param; 1 for ties = first
+	by    *node   // of a function of the universe: the GroupKey that groups it
+	keyed bool    // or else: the last of args is the expression that groups it
 
 	formula *formulaUse // of opFormula
 	home    *Table      // of the formula from which the node was copied; nil = it is the query's
+}
+
+// operands returns the arguments of a call without the one after "by =".
+func (n *node) operands() []*node { return n.args[:len(n.args)-int(bit(n.keyed))] }
+
+// grouping returns what stands after "by =", or nil.
+func (n *node) grouping() *node {
+	if n.keyed {
+		return n.args[len(n.args)-1]
+	}
+	return n.by
 }
 
 // Constant is the value of a literal.
@@ -234,7 +246,7 @@ func (w *writer) call(n *node) {
 		w.quote(n.name, `"`)
 		w.add(", ")
 	}
-	for i, arg := range n.args {
+	for i, arg := range n.operands() {
 		if i > 0 {
 			w.add(", ")
 		}
@@ -246,7 +258,7 @@ func (w *writer) call(n *node) {
 	if n.fn.param != nil {
 		w.dst = strconv.AppendFloat(append(w.dst, ", "...), n.param, 'g', -1, 64)
 	}
-	if n.last {
+	if n.last && n.fn.isWindow() {
 		w.add(", last " + n.span.String())
 	} else if n.span.N > 0 {
 		w.add(", " + n.span.String())
@@ -260,12 +272,15 @@ func (w *writer) call(n *node) {
 	if n.order {
 		w.add(", asc")
 	}
-	if n.by != nil {
-		if len(n.args) > 0 {
+	if n.fn.ties && n.param != 0 {
+		w.add(", ties = first")
+	}
+	if by := n.grouping(); by != nil {
+		if len(n.operands()) > 0 {
 			w.add(", ")
 		}
 		w.add("by = ")
-		w.node(n.by, levelOr)
+		w.node(by, levelOr)
 	}
 	w.add(")")
 }

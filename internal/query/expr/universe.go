@@ -23,7 +23,7 @@ func (c *compiler) identify() {
 		if !ok {
 			continue
 		}
-		for _, arg := range []int32{a.arg, a.second} {
+		for _, arg := range []int32{a.arg, a.second, a.key} {
 			if arg >= 0 {
 				arg = c.program.passes[a.pass].kept[arg]
 			}
@@ -98,6 +98,17 @@ func (m *Machine) keep(k, number int, b *Block) {
 	for i := range values {
 		if !b.Members.Has(i) {
 			groups[i] = -1
+		}
+	}
+	if a.key >= 0 {
+		var texts *packed
+		if a.textKey {
+			texts = &m.packed
+		}
+		for i, key := range m.frames[a.pass].numbers[m.program.passes[a.pass].kept[a.key]][:b.Len] {
+			if groups[i] >= 0 {
+				groups[i] = m.keys[k].of(key, texts)
+			}
 		}
 	}
 	for i := end; i < (number+1)*BlockSize; i++ {

@@ -93,7 +93,8 @@ type usageContext struct {
 	grouped  bool
 	fiscal   bool // inside fy
 	quarters bool // inside sq or ttm
-	recent   bool // inside a window with last
+	recent   bool // inside a window with last, or eom
+	events   bool // inside a window with last
 	settled  bool // inside a function that fixes the span for all subjects
 }
 
@@ -227,7 +228,7 @@ func (w *walkForUsage) walkName(n *node, at usageContext) dimension {
 	if at.settled || in.Kind != Flow && in.Kind != YTD {
 		return nil
 	}
-	if at.recent && u.LastFlow.Name == "" {
+	if at.events && u.LastFlow.Name == "" {
 		u.LastFlow = SpanUsage{string(name.dst), in.Kind, at.scope}
 	}
 	return dimension{{table.Slot, in.Kind, 1, string(name.dst)}}
@@ -249,6 +250,7 @@ func (w *walkForUsage) walkCall(n *node, at usageContext) dimension {
 	case n.fn.family == ofPeriods:
 		defer w.noteTraps(n) // after the arguments, whose order is that of the usages
 		at.months, at.recent = at.months+lookBack(n), at.recent || n.last
+		at.events = at.events || n.last && n.fn.isWindow()
 		at.fiscal = at.fiscal || name == "fy"
 		at.quarters = name == "sq" || name == "ttm"
 		at.settled = at.settled || at.fiscal || at.quarters
@@ -271,7 +273,7 @@ func lookBack(n *node) int {
 		return 12
 	case "ahead":
 		return 1
-	case "ago", "cagr":
+	case "ago", "cagr", "change", "cross":
 		return max(n.span.Months(), 1)
 	}
 	return max(n.span.Months()-n.span.step(), 1)

@@ -22,6 +22,8 @@ const (
 	// Ahead visits the report one step after step 0. It, and every walk from its steps, ignores the
 	// query's at and known_at.
 	Ahead
+	// MonthEnd visits the last report of the calendar month that is Last before the row's own day.
+	MonthEnd
 )
 
 // NoTable is the table of steps that have no report of their own.
@@ -31,12 +33,12 @@ const NoTable = -1
 type Walk struct {
 	Kind  WalkKind
 	Table int // the clock
-	// A step is so many reports or calendar days of a daily table, or else so many months.
+	// A step is so many reports, or calendar days of a daily table, or else so many months.
 	Reports, Days, Months int
 	Skip, Count           int
 	// Whole requires of a Dated walk a report on or before the day that precedes the window.
 	Whole bool
-	// Last is the span of a Dated walk that ends on the row's own day instead of at step 0.
+	// Last is the span of a walk that counts from the row's own day instead of from step 0.
 	Last    Span
 	Subject string
 	// SameSpan makes a Current walk skip a report whose span differs from that of the report that

@@ -64,16 +64,23 @@ var marketPhrases = map[string][]string{
 		"(funds.net + {D})", "px.close / ttm(finance.eps)", "coalesce({D}, 2.5)", "if({d}, {D}, missing)", "px.close within 3d", "(px.close * finance.revenue within 100d)",
 		"ago({D}, {back})", "ago({D}, {back})", "yoy({D})", "qoq({D})", "cagr(px.close, 2m)", "fy({D})", "of({key}, {D})", "({D} - of({key}, {D}))",
 		"{fold}({D}, {days})", "{fold}({D}, {days})", "{fold}({D}, {days})", "{fold}({D}, {months})", "{fold}({D}, {months})", "{smooth}({D}, {short})",
-		"{pair}({D}, {D}, {days})", "{pair}({D}, {Q}, {months})", "quantile({D}, {p}, {days})", "count({d}, {days})", "count({d}, {months})", "streak({d}, {step})"},
+		"{pair}({D}, {D}, {days})", "{pair}({D}, {Q}, {months})", "quantile({D}, {p}, {days})", "count({d}, {days})", "count({d}, {months})", "streak({d}, {step})",
+		"{stat}({D}, {days})", "{stat}({D}, {days})", "{stat}({D}, {months})", "{rare}", "{rare}", "{rare}"},
+	"rare": {"change({D}, {back})", "eom({D}, 1m)", "eom({D}, 1q)", "cumsum({D})", "since({d}, {days})", "since({d}, {months})", "clip({D}, 0.55, {D})",
+		"smooth({D}, 2.5 / px.volume, {days})", "smooth({D}, if({d}, 0.55, missing), {months})", "argmax({D}, {days}, ties = first)",
+		"argmin({D}, {months}, ties = first)", "score(last({d}, {days}))"},
 	"Q": {"finance.revenue", "balance.assets", "finance.eps", "balance.book", "{trail}({flow})", "{trail}({flow})", "{trail}({flow})", "({Q} + {Q})", "({Q} / balance.assets)",
 		"ttm(finance.revenue within 120d)", "yoy(finance.revenue within 1q)", "ago({Q}, 1q)", "ago({Q}, 1y)", "yoy({Q})", "qoq({Q})", "cagr({Q}, 2y)", "fy({Q})", "fy({Q})",
 		"of({key}, {Q})", "{fold}({Q}, {quarters})", "{fold}({Q}, {quarters})", "{smooth}({Q}, 2q)", "{pair}({Q}, {Q}, {quarters})", "quantile({Q}, {p}, {quarters})",
-		"count({Q} > 2.5, {quarters})", "streak({Q} > 0.55, 1q)", "streak({Q} > 0.55, 1y)"},
+		"count({Q} > 2.5, {quarters})", "streak({Q} > 0.55, 1q)", "streak({Q} > 0.55, 1y)",
+		"{stat}({Q}, {quarters})", "change({Q}, 1q)", "cumsum({Q})", "score(cross({Q}, {Q}, 1q))"},
 	"M": {"macro.rate", "macro.rate * 2.5", "({M} + {Q})", "ago({M}, 1m)", "yoy({M})", "fy({M})", "{fold}({M}, 4m, 2)", "{fold}({M}, 1y, 3, every = 2m)", "{smooth}({M}, 2m)",
-		"{pair}({M}, {Q}, 6m, 3)", "streak({M} > 0.55, 1m)", "of({key}, {M})"},
-	"d": {"px.volume > 2.5", "px.close >= ago(px.close, 1d)", "{D} > 2.5", "{D} is not missing", "px.close > mean(px.close, 8d)"},
+		"{pair}({M}, {Q}, 6m, 3)", "streak({M} > 0.55, 1m)", "of({key}, {M})", "eom({M}, 2m)", "cumsum({M})"},
+	"d": {"px.volume > 2.5", "px.close >= ago(px.close, 1d)", "{D} > 2.5", "{D} is not missing", "px.close > mean(px.close, 8d)",
+		"cross({D}, 2.5)"},
 
 	"fold":   {"mean", "sum", "min", "max", "stdev", "median", "slope", "pct", "drawdown", "argmax", "argmin"},
+	"stat":   {"wma", "trend", "rsquare", "midpct", "avedev", "stdevp", "last", "product"},
 	"smooth": {"ema", "rma"}, "pair": {"corr", "cov", "beta"}, "trail": {"sq", "ttm"},
 	"flow":     {"finance.revenue", "finance.cash", "finance.eps", "balance.paid"},
 	"back":     {"1d", "2d", "5d", "30d", "1m", "2m", "1q", "1y", "1w", "3w"},
@@ -84,13 +91,15 @@ var marketPhrases = map[string][]string{
 	"quarters": {"3q", "4q, 2", "2y", "8q, 3", "2y, 4, every = 1q", "8q, 1, every = 1y", "last 400d"},
 	"p":        {"30%", "50%", "0%", "100%", "87.5%"},
 	"key":      {`"us:A"`, `"us:B"`},
-	"by":       {"", "", `, by = tag("industry")`},
+	"by":       {"", "", `, by = tag("industry")`, ", by = {group}"},
+	"group":    {"{d}", "ntile({S}, 2)", "report_date", "report_type", "topic", `if({d}, "up", name)`},
 
 	// Numbers of one subject, numbers of any kind, and conditions.
 	"S": {"{D}", "{Q}", "{D}", "{D}", "{D}", "{Q}", "{M}", "days(report_date, at)", "days(ago(report_date, 1y), at)", "score({d}, {Q} > 2.5)", "{odd}"},
 	"N": {"{S}", "{S}", "{S}", "{S}", "{S}", "{U}"},
-	"U": {"rank({S}{by})", "pct({S}{by})", "zscore({S}{by})", "ntile({S}, 3{by})", "winsorize({S}, 20%{by})", "residual({S}, {S}{by})", "{G}", "{G}"},
-	"G": {"count({S})", "median({S})", "quantile({S}, {p})", "corr({S}, {S})", "mean({S}, weight = {S})", "sum({S})", "stdev({S})"},
+	"U": {"rank({S}{by})", "pct({S}{by})", "zscore({S}{by})", "ntile({S}, 3{by})", "winsorize({S}, 20%{by})", "residual({S}, {S}{by})", "{G}", "{G}",
+		"midpct({S}{by})", "demean({S}{by})", "mad({S}{by})", "count(by = {group})"},
+	"G": {"count({S})", "median({S})", "quantile({S}, {p})", "corr({S}, {S})", "mean({S}, weight = {S})", "sum({S})", "stdev({S})", "stdevp({S})"},
 	"C": {"{S} is not missing", "{N} > 0.55", "not ({N} > 2.55)", "({N} > 0.55 or {N} is missing)", `lower(name) != "company us:b"`},
 	// Numbers that read the future, which only output columns may.
 	"A": {"ahead({D}, {back})", "ahead({D}, {back})", "ahead({D}, {back}) / px.close", "ahead({Q}, 1q)", "ahead({Q}, 1q)", "ahead({Q}, 1y)", "ahead({M}, 1m)",
@@ -99,7 +108,8 @@ var marketPhrases = map[string][]string{
 	// Spans that suit some tables and are errors in others.
 	"odd": {"ago(year, 1q)", "ago(finance.revenue, 1m)", "mean(finance.eps, 4m, 1)", "mean(year, 3d)", "ago(finance.revenue, 2d)", "ema(px.close, 1m)",
 		"cagr(px.close, 5d)", "mean(px.close, 5d, every = 2d)", "mean(px.close, 1y, every = 5d)", "max(px.close, 3d, 4)", `of("nobody", px.close)`, "ttm(px.volume)",
-		"ago(rank(px.close), 1d)", "ema(px.close, last 5d)", "ago(px.close, last 1m)", "log(px.close)", "px.nothing", "second"},
+		"of({key}, rank(px.close))", "ema(px.close, last 5d)", "ago(px.close, last 1m)", "log(px.close)", "px.nothing",
+		"eom(px.close, 5d)", "eom({Q}, 1q)", "score(cross(finance.eps, 1))", "second"},
 }
 
 var placeholder = regexp.MustCompile(`\{\w+\}`)

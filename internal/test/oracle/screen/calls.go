@@ -10,12 +10,15 @@ import (
 
 // arguments are the forms of each function, as patterns over one letter per argument: e is an
 // expression, k a text literal, p a number literal, s a span, n a whole number, v "every =", w
-// "weight =", o asc or desc, and b "by =".
+// "weight =", o asc or desc, t "ties =", and b "by =".
 var arguments = map[string]string{
 	"abs": "e", "sign": "e", "sqrt": "e", "ln": "e", "log": "e", "log10": "e", "exp": "e", "floor": "e", "ceil": "e", "round": "en?",
 	"coalesce": "ee+", "if": "eee", "score": "e+", "days": "ee", "lower": "e", "of": "ke",
 	"ago": "es", "ahead": "es", "cagr": "es", "streak": "es", "yoy": "e", "qoq": "e", "sq": "e", "ttm": "e", "fy": "e",
-	"ema": "esn?v?", "rma": "esn?v?", "slope": "esn?v?", "drawdown": "esn?v?", "argmax": "esn?v?", "argmin": "esn?v?",
+	"ema": "esn?v?", "rma": "esn?v?", "slope": "esn?v?", "drawdown": "esn?v?", "argmax": "esn?v?t?", "argmin": "esn?v?t?",
+	"wma": "esn?v?", "trend": "esn?v?", "rsquare": "esn?v?", "avedev": "esn?v?", "product": "esn?v?", "since": "esn?v?", "last": "esn?v?",
+	"smooth": "eesn?v?", "midpct": "esn?v?|eb?", "stdevp": "esn?v?|eb?", "demean": "eb?", "mad": "eb?",
+	"clip": "eee", "change": "es", "cross": "ees?", "eom": "es", "cumsum": "e",
 	"cov": "eesn?v?", "beta": "eesn?v?", "corr": "eesn?v?|eeb?", "quantile": "epsn?v?|epb?",
 	"min": "ee+|esn?v?|eb?", "max": "ee+|esn?v?|eb?", "mean": "esn?v?|ew?b?", "count": "esn?v?|e?b?",
 	"sum": "esn?v?|eb?", "stdev": "esn?v?|eb?", "median": "esn?v?|eb?", "pct": "esn?v?|eb?",
@@ -50,6 +53,9 @@ func (r *reader) call(name string) *term {
 	r.expect(")")
 	r.must(regexp.MustCompile("^(?:" + arguments[name] + ")$").MatchString(form))
 	r.must(!t.last || t.isWindow() && t.every.n == 0)
+	if t.last = t.last || name == "eom"; name == "cross" && t.span.n == 0 {
+		t.span = span{1, "d"}
+	}
 	return t
 }
 
@@ -92,9 +98,17 @@ func (r *reader) argument(t *term, before string) string {
 		t.asc = r.take() == "asc"
 		return "o"
 	case r.named("by"):
-		t.by = r.value()
-		r.must(t.by.what == "tag" || t.by.what == "name" && t.by.table == "" && !t.by.exact && (t.by.text == "category" || t.by.text == "status"))
+		by := r.or()
+		if by.what == "tag" || by.what == "name" && by.table == "" && !by.exact && (by.text == "category" || by.text == "status") {
+			t.by = by
+		} else {
+			t.args, t.keyed = append(t.args, by), true
+		}
 		return "b"
+	case t.span.n > 0 && r.named("ties"):
+		t.text = r.take()
+		r.must(t.text == "first" || t.text == "last")
+		return "t"
 	case t.span.n > 0 && r.named("every"):
 		t.every = r.span()
 		return "v"
@@ -118,12 +132,12 @@ func (r *reader) argument(t *term, before string) string {
 
 // overTime reports whether a term is a function over time.
 func (t *term) overTime() bool {
-	return t.what != "name" && t.span.n > 0 || slices.Contains([]string{"yoy", "qoq", "sq", "ttm", "fy"}, t.what)
+	return t.what != "name" && t.span.n > 0 || slices.Contains([]string{"yoy", "qoq", "sq", "ttm", "fy", "cumsum"}, t.what)
 }
 
 // overUniverse reports whether a term is a function across the universe.
 func (t *term) overUniverse() bool {
-	scalar := (t.what == "min" || t.what == "max") && len(t.args) > 1
+	scalar := (t.what == "min" || t.what == "max") && len(t.args) > 1 && !t.keyed
 	return strings.HasSuffix(arguments[t.what], "b?") && !t.overTime() && !scalar
 }
 
@@ -188,7 +202,7 @@ func (w *World) misfit(t *term) string {
 		if kind := w.Tables[clock][x.text]; x.what != "name" || cadence != Quarterly || kind != "ytd" && kind != "flow" {
 			return "expected a flow or ytd indicator of a quarterly table"
 		}
-	case (t.span.unit == "d" || t.span.unit == "w") && !t.last && (cadence != Daily || t.what == "cagr"):
+	case t.what == "eom" && t.span.months() == 0, (t.span.unit == "d" || t.span.unit == "w") && !t.last && (cadence != Daily || t.what == "cagr"):
 		return "a span in days or weeks"
 	case t.every.n > 0 && (t.span.unit == "w") != (t.every.unit == "w"):
 		return "weeks are mixed with another unit"

@@ -144,7 +144,7 @@ func (r row) start(t *term) (zero row, ok bool) {
 	if zero = r.in(r.world.clock(t)); zero.table != r.table {
 		zero.origin = nil
 	}
-	return zero, zero.report != nil && (zero.cadence() == Daily || zero.report.Period != 0 || t.what == "fy" || t.last)
+	return zero, zero.report != nil && (zero.cadence() == Daily || zero.report.Period != 0 || t.what == "fy" || t.what == "cumsum" || t.last)
 }
 
 // series returns the reports of the current report's series, from it backwards, one per day.
@@ -216,6 +216,17 @@ func (r row) yearEnd() *Report {
 	for _, report := range r.history {
 		earlier := report.Series == r.report.Series && report.Day <= r.report.Day
 		if earlier && report.Period != 0 && (report.Period-report.YearEnd)%12 == 0 {
+			return report
+		}
+	}
+	return nil
+}
+
+// monthEnd returns the last report of the month that is a span before the row's day, or nil.
+func (r row) monthEnd(s span) *Report {
+	year, month, _ := dateOf(s.before(r.day)).Date()
+	for _, report := range r.series() {
+		if y, m, _ := dateOf(report.Day).Date(); y == year && m == month {
 			return report
 		}
 	}

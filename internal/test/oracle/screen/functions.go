@@ -31,6 +31,8 @@ func (r row) function(t *term) any {
 		return r.apply(slices.Min, values...)
 	case "max":
 		return r.apply(slices.Max, values...)
+	case "clip":
+		return r.apply(clip, values...)
 	case "round":
 		decimals := 0
 		if t.count != nil {
@@ -46,6 +48,8 @@ func (r row) function(t *term) any {
 	}
 	return r.apply(func(v []float64) float64 { return unary[t.what](v[0]) }, values...)
 }
+
+func clip(v []float64) float64 { return min(max(v[0], v[1]), v[2]) }
 
 func countTrue(conditions []any) (n float64) {
 	for _, c := range conditions {

@@ -63,14 +63,14 @@ func (w *World) typ(t *term) string {
 		return cmp.Or(types[w.attribute(t)], "number")
 	case "if":
 		return cmp.Or(w.typ(t.args[1]), w.typ(t.args[2]))
-	case "coalesce", "ago", "ahead", "fy", "of":
+	case "coalesce", "ago", "ahead", "fy", "eom", "last", "of":
 		typ := ""
 		for _, arg := range t.args {
 			typ = cmp.Or(typ, w.typ(arg))
 		}
 		return typ
 	}
-	if slices.Contains(strings.Fields("and or not missing in between = != < <= > >= has contains starts_with ends_with"), t.what) {
+	if slices.Contains(strings.Fields("cross and or not missing in between = != < <= > >= has contains starts_with ends_with"), t.what) {
 		return "condition"
 	}
 	return "number"

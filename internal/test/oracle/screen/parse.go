@@ -23,6 +23,7 @@ type term struct {
 	count *int
 	asc   bool
 	by    *term
+	keyed bool // the last of args stands after "by ="
 }
 
 // words cuts a text: numbers with what sticks to them, texts, quoted names, names, symbols.

@@ -89,22 +89,22 @@ func (r row) looks(t *term) []row {
 		return []row{r}
 	}
 	zero, ok := r.start(t)
-	change := t.what == "yoy" || t.what == "qoq" || t.what == "cagr"
+	change := t.what == "yoy" || t.what == "qoq" || t.what == "cagr" || t.what == "change"
 	if !ok {
 		zero.report = nil
 	}
-	steps, exponential := zero.steps(t), t.what == "ema" || t.what == "rma"
+	steps, endless := zero.steps(t), t.what == "ema" || t.what == "rma" || t.what == "cumsum"
 	if change && !ok && r.readsInPlace(t) {
 		steps[0] = r
 	}
 	switch n := len(steps); {
 	case t.what == "streak":
 		steps = steps[:min(n, 12)]
-	case exponential:
+	case endless:
 		steps = steps[:min(n, 5)]
-	case zero.cadence() != Daily && !t.last || t.what == "fy":
+	case zero.cadence() != Daily && !t.last || t.what == "fy" || t.what == "eom":
 		return steps
-	case change:
+	case change, t.what == "cross":
 		if steps[1].report == nil {
 			return steps[:1]
 		}

@@ -45,8 +45,8 @@ func deviation(values []float64, n int) float64 {
 	return math.Sqrt(comoment(values, values) / float64(n))
 }
 
-// statistic returns sum, mean, min, max, stdev or median of at least one value. With exact, its
-// sums are rounded once; otherwise they may slide.
+// statistic returns an aggregate of at least one value. With exact, its sums
+// are rounded once; otherwise they may slide.
 func (r row) statistic(name string, values []any, exact bool) any {
 	s := sampleOf(values)
 	xs, n := slices.Sorted(slices.Values(s.values)), len(values)
@@ -69,6 +69,12 @@ func (r row) statistic(name string, values []any, exact bool) any {
 			n++
 		}
 		return rounded(deviation(xs, n-1), 2)
+	case "stdevp":
+		return rounded(deviation(xs, n), 2)
+	case "avedev":
+		return s.near(mean(sampleOf(distances(values, mean(xs))).values), 2)
+	case "mad":
+		return r.statistic("median", distances(values, r.statistic("median", values, exact)), exact)
 	case "min":
 		return near(xs[0], s.margin)
 	case "max":
@@ -78,6 +84,30 @@ func (r row) statistic(name string, values []any, exact bool) any {
 		return near(xs[(n-1)/2], s.margin)
 	}
 	return near((xs[(n-1)/2]+xs[n/2])/2, s.margin)
+}
+
+func distances(values []any, center any) (all []any) {
+	for _, x := range values {
+		a, b := nearOf(x), nearOf(center)
+		all = append(all, Near{math.Abs(a.Value - b.Value), a.Margin + b.Margin})
+	}
+	return all
+}
+
+// product multiplies without overflow on the way.
+func (r row) product(values []any) any {
+	all, largest := big.NewFloat(1), big.NewFloat(1)
+	for _, v := range values {
+		x := nearOf(v)
+		all.Mul(all, big.NewFloat(x.Value))
+		largest.Mul(largest, big.NewFloat(math.Abs(x.Value)+x.Margin))
+	}
+	x, _ := all.Float64()
+	limit, _ := largest.Float64()
+	if limit > 1e100 && !math.IsInf(x, 0) || limit < 1e-100 && largest.Sign() > 0 { // its moments would be out of range
+		r.world.doubt()
+	}
+	return rounding(x, limit-math.Abs(x))
 }
 
 // quantile interpolates linearly between the sorted values.

@@ -1,21 +1,21 @@
 package screen
 
 import (
-	"math"
 	"slices"
+	"strconv"
 )
 
 // universe evaluates a function of the subjects that are in this one's group and have all
 // arguments.
 func (r row) universe(t *term) any {
-	group := r.group(t.by)
+	_, group := r.inputs(t, r.subject)
 	if group == nil {
 		return nil
 	}
-	own, columns := -1, make([][]any, max(len(t.args), 1))
+	own, columns := -1, make([][]any, 2)
 	for _, s := range r.world.Subjects {
-		values := r.inputs(t, s)
-		if (row{subject: s, mistake: r.mistake}).group(t.by) != group || slices.ContainsFunc(values, func(v any) bool { return v == nil }) {
+		values, key := r.inputs(t, s)
+		if key == nil || s != r.subject && r.world.Compare(key, group) != 0 || slices.ContainsFunc(values, isMissing) {
 			continue
 		}
 		if s == r.subject {
@@ -32,7 +32,7 @@ func (r row) universe(t *term) any {
 		return nil
 	case t.what == "corr":
 		return r.paired(t.what, xs, columns[1])
-	case t.what == "mean" && len(columns) == 2:
+	case t.what == "mean" && columns[1] != nil:
 		return r.weightedMean(xs, columns[1])
 	case t.what == "quantile":
 		return quantile(xs, t.value)
@@ -45,18 +45,14 @@ func (r row) universe(t *term) any {
 }
 
 // perSubject are the universe functions whose result differs within a group.
-var perSubject = []string{"rank", "pct", "zscore", "ntile", "winsorize", "residual"}
+var perSubject = []string{"rank", "pct", "midpct", "demean", "zscore", "ntile", "winsorize", "residual"}
 
-// inputs returns the arguments of a universe function for a subject. They are computed once, since
-// nested functions would take time exponential in their depth.
-func (r row) inputs(t *term, s *Subject) []any {
-	if len(t.args) == 0 {
-		return []any{true}
-	}
+// inputs returns the arguments of a universe function for a subject, and its group. They are
+// computed once, since nested functions would take time exponential in their depth.
+func (r row) inputs(t *term, s *Subject) (values []any, group any) {
 	if r.world.inputs == nil {
 		r.world.inputs = map[input]any{}
 	}
-	var values []any
 	for _, arg := range t.args {
 		v, ok := r.world.inputs[input{arg, s}]
 		if !ok {
@@ -65,7 +61,19 @@ func (r row) inputs(t *term, s *Subject) []any {
 		}
 		values = append(values, v)
 	}
-	return values
+	if group = (row{subject: s, mistake: r.mistake}).group(t.by); t.keyed {
+		values, group = values[:len(values)-1], values[len(values)-1]
+	}
+	switch key := group.(type) {
+	case bool:
+		group = strconv.FormatBool(key)
+	case []string:
+		group = slices.Min(key)
+	}
+	if len(values) == 0 {
+		values = []any{true}
+	}
+	return values, group
 }
 
 // group returns the group of the subject: "" for the whole universe, nil = none.
@@ -92,16 +100,19 @@ func (r row) position(t *term, own int, columns [][]any) any {
 	switch t.what {
 	case "zscore":
 		return r.zscore(xs, own)
+	case "demean":
+		return r.arithmetic("-", xs[own], r.statistic("mean", xs, true))
 	case "residual":
 		return r.residual(xs, columns[1], own)
 	case "winsorize":
-		clip := func(v []float64) float64 { return math.Min(math.Max(v[0], v[1]), v[2]) }
 		return r.apply(clip, xs[own], quantile(xs, t.value), quantile(xs, 1-t.value))
 	}
 	smaller, larger := r.around(xs, own)
 	switch t.what {
 	case "ntile":
 		return min(t.value, float64(1+int(t.value)*smaller/max(n-1, 1)))
+	case "midpct":
+		return (float64(smaller) + float64(n-smaller-larger+1)/2) / float64(n)
 	case "pct":
 		if r.mistake == "pct divides by n" {
 			return float64(smaller) / float64(n)

@@ -17,13 +17,23 @@ func (r row) overTime(t *term) any {
 	if t.isWindow() {
 		return zero.window(t)
 	}
+	if t.what == "cross" {
+		return zero.cross(t)
+	}
 	var values []any
 	for _, step := range zero.steps(t) {
 		values = append(values, step.eval(t.args[0]))
 	}
 	switch t.what {
-	case "ago", "ahead", "fy":
+	case "ago", "ahead", "fy", "eom":
 		return values[0]
+	case "change":
+		return r.arithmetic("-", values[0], values[1])
+	case "cumsum":
+		if values = slices.DeleteFunc(values, isMissing); len(values) == 0 {
+			return nil
+		}
+		return r.statistic("sum", values, zero.cadence() != Daily)
 	case "streak":
 		return countTrue(values)
 	}
@@ -38,6 +48,20 @@ func (r row) overTime(t *term) any {
 		base = r.apply(func(v []float64) float64 { return math.Abs(v[0]) }, base)
 	}
 	return r.arithmetic("/", r.arithmetic("-", values[0], values[1]), base)
+}
+
+func isMissing(v any) bool { return v == nil }
+
+// cross evaluates cross, whose step 0 is r.
+func (r row) cross(t *term) any {
+	steps := r.steps(t)
+	switch now, before := steps[0].eval(&term{what: ">", args: t.args}), steps[1].eval(&term{what: "<=", args: t.args}); {
+	case now == false || before == false:
+		return false
+	case now == nil || before == nil:
+		return nil
+	}
+	return true
 }
 
 // ofNothing returns the value of a function over time that lacks its values.
@@ -65,7 +89,11 @@ func (r row) steps(t *term) []row {
 		return []row{r.step(r.before(step))}
 	case "ahead":
 		return []row{r.ahead(step)}
-	case "yoy", "qoq", "cagr":
+	case "eom":
+		return []row{r.jump(r.monthEnd(t.span))}
+	case "cross":
+		return []row{r.step(r.report), r.step(r.before(step))}
+	case "yoy", "qoq", "cagr", "change":
 		if t.what == "qoq" && r.mistake == "qoq looks a year back" {
 			step = span{1, "y"}
 		}
@@ -96,6 +124,9 @@ func (w *World) isCalendarWindow(t *term) bool {
 // windowReports returns the report of each step of a window, nil where there is none.
 func (r row) windowReports(t *term) []*Report {
 	series := r.series()
+	if t.what == "cumsum" {
+		return series
+	}
 	if r.world.isCalendarWindow(t) {
 		return slices.DeleteFunc(series, func(report *Report) bool {
 			start := t.span.before(r.report.Day)
@@ -131,6 +162,8 @@ func (r row) enough(t *term, values, steps int) bool {
 		return values > 0
 	case t.count != nil:
 		return values >= *t.count
+	case t.what == "since" || t.what == "last":
+		return values > 0
 	case r.world.isCalendarWindow(t):
 		return values > 0 && (t.last || len(r.series()) > steps || r.mistake == "a calendar window accepts a short history")
 	}
@@ -143,8 +176,8 @@ func (r row) window(t *term) any {
 	columns, steps := make([][]any, len(t.args)), r.steps(t)
 	for k, step := range steps {
 		var values []any
-		for _, arg := range t.args {
-			if v := step.eval(arg); v != nil {
+		for i, arg := range t.args {
+			if v := step.eval(arg); v != nil || t.what == "smooth" && i == 1 {
 				values = append(values, v)
 			}
 		}
@@ -173,37 +206,90 @@ func (r row) window(t *term) any {
 		return exponential(xs, 1/float64(t.span.length()/t.step().length()))
 	case "drawdown":
 		return r.drawdown(xs)
-	case "pct", "slope", "argmax", "argmin":
-		return r.ordered(t.what, xs, ages)
+	case "smooth":
+		return r.smooth(xs, columns[1])
+	case "product":
+		return r.product(xs)
+	case "last":
+		return xs[0]
+	case "wma":
+		return linearMean(xs, ages, len(steps))
+	case "slope", "trend", "rsquare":
+		return r.line(t.what, xs, ages)
+	case "pct", "midpct", "since", "argmax", "argmin":
+		return r.ordered(t, xs, ages)
 	}
 	return r.statistic(t.what, xs, r.cadence() != Daily)
 }
 
 // ordered evaluates the window functions that depend on the step of each value.
-func (r row) ordered(name string, xs []any, ages []float64) any {
-	switch name {
-	case "pct":
+func (r row) ordered(t *term, xs []any, ages []float64) any {
+	switch t.what {
+	case "pct", "midpct":
 		if ages[0] != 0 {
 			return nil
 		}
-		smaller, _ := r.around(xs, 0)
-		return float64(smaller) / float64(max(len(xs)-1, 1))
-	case "slope":
-		times := make([]any, len(ages))
-		for i, age := range ages {
-			if times[i] = -age; r.mistake == "slope closes gaps" {
-				times[i] = float64(-i)
-			}
+		return r.position(t, 0, [][]any{xs})
+	case "since":
+		if i := slices.Index(xs, any(true)); i >= 0 {
+			return ages[i]
 		}
-		return r.paired("beta", xs, times)
+		return nil
 	}
-	best, sign := 0, map[string]int{"argmax": 1, "argmin": -1}[name]
+	best, sign := 0, map[string]int{"argmax": 1, "argmin": -1}[t.what]
 	for i := 1; i < len(xs); i++ {
-		if c := r.world.Compare(xs[i], xs[best]); c == sign || c == 0 && r.mistake == "argmax takes the oldest extreme" {
+		if c := r.world.Compare(xs[i], xs[best]); c == sign || c == 0 && (t.text == "first" || r.mistake == "argmax takes the oldest extreme") {
 			best = i
 		}
 	}
 	return ages[best]
+}
+
+// line evaluates a function of the least-squares line over time.
+func (r row) line(name string, xs []any, ages []float64) any {
+	times := make([]any, len(ages))
+	for i, age := range ages {
+		if times[i] = -age; r.mistake == "slope closes gaps" {
+			times[i] = float64(-i)
+		}
+	}
+	if name == "rsquare" {
+		corr := r.paired("corr", xs, times)
+		return r.arithmetic("*", corr, corr)
+	}
+	slope := r.paired("beta", xs, times)
+	if name == "slope" {
+		return slope
+	}
+	return r.arithmetic("+", r.statistic("mean", xs, false), r.arithmetic("*", slope, mean(ages)))
+}
+
+// linearMean returns wma of a window of so many steps.
+func linearMean(values []any, ages []float64, steps int) any {
+	s, sum, weights := sampleOf(values), 0.0, 0.0
+	for i, x := range s.values {
+		weight := float64(steps) - ages[i]
+		sum, weights = sum+weight*(x-s.values[0]), weights+weight
+	}
+	return s.near(s.values[0]+sum/weights, 1)
+}
+
+// smooth is exponential with an alpha, which may be missing, for each value.
+func (r row) smooth(values, alphas []any) any {
+	s := sampleOf(values)
+	e, margin := s.values[len(values)-1], 0.0
+	for i, x := range slices.Backward(s.values) {
+		if alphas[i] == nil {
+			continue
+		}
+		if r.world.Compare(alphas[i], 0.0) < 0 || r.world.Compare(alphas[i], 1.0) > 0 {
+			return nil
+		}
+		alpha := nearOf(alphas[i])
+		e, margin = e+alpha.Value*(x-e), margin+alpha.Margin*math.Abs(x-e)
+	}
+	s.margin += margin
+	return s.near(e, 1)
 }
 
 // exponential returns the exponential mean of values, which are newest first.

@@ -16,7 +16,7 @@ func (u *universe) encodeSample(s *expr.Sample) []byte {
 	}
 	const perMember = 18
 	w := make(partial.Writer, 0, perMember*members)
-	var names []string
+	names := s.Names
 	for g := int32(0); !by.All && g < count; g++ {
 		names = append(names, u.groups(by).name(g))
 	}

@@ -93,7 +93,7 @@ func (w *walker) walk(runs []stepRun, row int32) {
 	case len(w.spans) == 0:
 	case w.spec.Kind == expr.Ahead:
 		w.walkAhead()
-	case w.spec.Kind == expr.Current || w.spec.Kind == expr.FiscalYear:
+	case w.spec.Kind == expr.Current || w.spec.Kind == expr.FiscalYear || w.spec.Kind == expr.MonthEnd:
 		w.pickEach()
 	case !w.rules(w.out.table).daily || w.spec.Last.N > 0 || !w.walkRegular():
 		w.walkTracks()
@@ -124,19 +124,31 @@ func (s *stepRun) endsWith(r *stepRun) bool {
 	return s.subject == r.subject && s.view == r.view && s.position+s.length-1 == r.position && s.group == r.group
 }
 
-// pickEach adds the steps of Current and FiscalYear.
+// pickEach adds the steps of Current, FiscalYear and MonthEnd.
 func (w *walker) pickEach() {
 	for _, s := range w.spans {
 		for i := range s.length {
 			position := int(s.position + i)
-			if w.spec.Kind == expr.FiscalYear {
+			switch w.spec.Kind {
+			case expr.FiscalYear:
 				position = w.fiscalYear(w.seen(s.view), position)
+			case expr.MonthEnd:
+				position = w.monthEnd(s.view, position)
 			}
 			if position != noReport {
 				w.pick(s.row+i, position, s.view)
 			}
 		}
 	}
+}
+
+// monthEnd returns the last report, from a position on, of the month that eom asks for.
+func (w *walker) monthEnd(view int32, position int) int {
+	month, _ := expr.MonthAndDay(w.out.views[view].end)
+	month -= int64(w.spec.Last.Months())
+	from, to := expr.DayInMonth(month, 1)*protocol.SecondsPerDay, expr.DayInMonth(month+1, 1)*protocol.SecondsPerDay-1
+	w.near = w.of.SearchNear(to, w.near)
+	return w.nextInSeries(w.seen(view), w.of.Report(position), max(position, w.near), from, to)
 }
 
 // fiscalYear returns the last report, from a position on, that ends a fiscal year.
@@ -195,6 +207,7 @@ func (w *walker) addStart(s start) {
 	step, day := int64(w.spec.Months), dayOf(s.report.Date)
 	switch {
 	case w.spec.Reports > 0 || w.spec.Kind == expr.Dated:
+		s.track.variant = int64(s.months)
 	case w.spec.Days > 0:
 		days, since := int64(w.spec.Days), day-dayOf(protocol.MinTime)
 		s.track.phase, s.slot = since%days, -since/days
