@@ -89,6 +89,8 @@ type screened struct {
 	world     *screen.World
 	described map[string]*screen.Subject
 	excluded  map[*screen.Subject]exclusion
+	ranked    []string                     // the subjects of a ranking with a condition
+	sections  map[sectionKey]*screen.World // shared with the screens of other days
 }
 
 // exclusion is the option that removed a subject from the universe.
@@ -209,6 +211,7 @@ func (s *screened) narrow() {
 	}
 	if s.among != nil {
 		keep("among", s.among)
+		s.world.OnDay = s.onDay(s.among)
 	}
 }
 

@@ -17,6 +17,9 @@ func (s *screened) openWorld() {
 	s.described = map[string]*screen.Subject{}
 	s.world = &screen.World{Day: dayNumber(s.model.moment(s.q.At, s.q.KnownAt)), Find: s.subject, Columns: map[string]string{},
 		Tables: map[string]map[string]string{}, Cadences: map[string]screen.Cadence{}, Aliases: map[string]string{}}
+	if s.world.OnDay = s.onDay(nil); s.sections == nil {
+		s.sections = map[sectionKey]*screen.World{}
+	}
 	if s.model.rounding != nil {
 		s.world.Undecided = &s.model.rounding.Undecided
 	}

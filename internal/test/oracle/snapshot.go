@@ -68,6 +68,7 @@ func (c *check) where(m *Model, text string, v *view, timestamp protocol.Instant
 		day: m.moment(timestamp, v.known)}
 	s.parse(c)
 	return func(keys []string) (kept []string) {
+		s.ranked = keys
 		s.describe(keys)
 		for _, of := range s.world.Subjects {
 			if s.judge(s.world).Value(s.where, of) == true {

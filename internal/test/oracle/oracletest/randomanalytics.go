@@ -96,7 +96,12 @@ var marketPhrases = map[string][]string{
 
 	// Numbers of one subject, numbers of any kind, and conditions.
 	"S": {"{D}", "{Q}", "{D}", "{D}", "{D}", "{Q}", "{M}", "days(report_date, at)", "days(ago(report_date, 1y), at)", "score({d}, {Q} > 2.5)", "{odd}"},
-	"N": {"{S}", "{S}", "{S}", "{S}", "{S}", "{U}"},
+	"N": {"{S}", "{S}", "{S}", "{S}", "{S}", "{U}", "{S}", "{S}", "{S}", "{U}", "{W}"},
+	// Functions of the universe inside functions over time.
+	"W": {"ago({U}, 1y)", "ago(rank({D}{by}), {back})", "{fold}(pct({D}{by}), {short})", "corr(pct(px.close), midpct(px.volume{by}), 5d, 3)",
+		"change(demean({D}{by}), 1d)", "mean(rank({Q}{by}), 3q, 1)", "yoy(sum({M}))", "rank(max(rank(sum(pct(px.volume), 2d)), 3d, 1))",
+		"mean(px.close + ago(rank({Q}), 1q), 3d, 1)", "sum(count() + funds.net, last 6d)", "streak(rank(finance.eps) > 1, 1q)", "eom(rank({D}), 1m)",
+		"cumsum(rank(balance.assets))", "fy(median({Q}))"},
 	"U": {"rank({S}{by})", "pct({S}{by})", "zscore({S}{by})", "ntile({S}, 3{by})", "winsorize({S}, 20%{by})", "residual({S}, {S}{by})", "{G}", "{G}",
 		"midpct({S}{by})", "demean({S}{by})", "mad({S}{by})", "count(by = {group})"},
 	"G": {"count({S})", "median({S})", "quantile({S}, {p})", "corr({S}, {S})", "mean({S}, weight = {S})", "sum({S})", "stdev({S})", "stdevp({S})"},
@@ -104,7 +109,8 @@ var marketPhrases = map[string][]string{
 	// Numbers that read the future, which only output columns may.
 	"A": {"ahead({D}, {back})", "ahead({D}, {back})", "ahead({D}, {back}) / px.close", "ahead({Q}, 1q)", "ahead({Q}, 1q)", "ahead({Q}, 1y)", "ahead({M}, 1m)",
 		"ahead({Q}, 1m)", "ago(ahead({D}, {back}), 2d)", "mean(ahead({D}, 2d), 5d, 1)", "ahead(ahead({D}, 1d), {back})", "sum(ahead({Q}, 1q), 3q, 1)",
-		"of({key}, ahead({D}, {back}))", "(px.close + ago(ahead({Q}, 1q) + px.close, 5d))", "rank(ahead({D}, 2d))", "days(report_date, ahead(report_date, 1q))"},
+		"of({key}, ahead({D}, {back}))", "(px.close + ago(ahead({Q}, 1q) + px.close, 5d))", "rank(ahead({D}, 2d))", "days(report_date, ahead(report_date, 1q))",
+		"ahead(rank({D}), 2d)", "ahead(pct({Q}), 1q)"},
 	// Spans that suit some tables and are errors in others.
 	"odd": {"ago(year, 1q)", "ago(finance.revenue, 1m)", "mean(finance.eps, 4m, 1)", "mean(year, 3d)", "ago(finance.revenue, 2d)", "ema(px.close, 1m)",
 		"cagr(px.close, 5d)", "mean(px.close, 5d, every = 2d)", "mean(px.close, 1y, every = 5d)", "max(px.close, 3d, 4)", `of("nobody", px.close)`, "ttm(px.volume)",

@@ -173,7 +173,7 @@ func (w *World) check(t *term) error {
 	if t.what == "of" && w.Find(t.text) == nil {
 		return fmt.Errorf("of: unknown subject %q", t.text)
 	}
-	if (t.what == "of" || t.overTime()) && slices.ContainsFunc(t.args, w.usesUniverse) {
+	if t.what == "of" && slices.ContainsFunc(t.args, w.usesUniverse) {
 		return fmt.Errorf("%s: a universe function inside", t.what)
 	}
 	if !t.overTime() {

@@ -58,6 +58,9 @@ func (r row) part(t *term, depth int) *Part {
 		p.Report = r.source(t)
 		return p
 	}
+	if r.stepped && t.overUniverse() {
+		return p
+	}
 	if t.what == "sq" || t.what == "ttm" {
 		p.parts = r.quarters(t, depth+1)
 		return p
@@ -119,7 +122,7 @@ func (r row) looks(t *term) []row {
 // argument.
 func (r row) readsInPlace(t *term) bool {
 	clock := r.world.clock(t)
-	if r.world.has(t, func(t *term) bool { return t.last }) && (!r.stepped || r.foreign) {
+	if r.world.usesUniverse(t) || r.world.has(t, func(t *term) bool { return t.last }) && (!r.stepped || r.foreign) {
 		return false
 	}
 	if r.stepped && (!r.foreign || r.table != clock) {

@@ -8,6 +8,9 @@ import (
 // universe evaluates a function of the subjects that are in this one's group and have all
 // arguments.
 func (r row) universe(t *term) any {
+	if r.stepped {
+		return r.section(t)
+	}
 	_, group := r.inputs(t, r.subject)
 	if group == nil {
 		return nil
@@ -42,6 +45,18 @@ func (r row) universe(t *term) any {
 		return nil
 	}
 	return r.position(t, own, columns)
+}
+
+// section evaluates a universe function at a step, in the screen of the step's day.
+func (r row) section(t *term) any {
+	if r.report == nil {
+		return nil
+	}
+	w := r.world.OnDay(Step{r.report.Day, r.table, r.cut.Hindsight})
+	if of := w.Find(r.subject.Texts["subject"]); slices.Contains(w.Subjects, of) {
+		return Evaluator{w, r.mistake}.top(of).universe(t)
+	}
+	return nil
 }
 
 // perSubject are the universe functions whose result differs within a group.

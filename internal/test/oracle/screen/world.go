@@ -22,11 +22,20 @@ type World struct {
 	Cadences map[string]Cadence
 	Aliases  map[string]string // other names of tables -> their name in Tables
 	Columns  map[string]string // name -> expression
+	// OnDay returns the world of the screen of a step's day.
+	OnDay func(Step) *World
 	// Undecided, if not nil, is set when a result depends on what the specification leaves open.
 	Undecided *bool
 
 	parsed map[string]*Expression // columns, by mistake and expression
 	inputs map[input]any          // the arguments of universe functions
+}
+
+// Step is where a universe function stands inside a function over time.
+type Step struct {
+	Day       int
+	Clock     string
+	Hindsight bool // inside ahead
 }
 
 type input struct {
