@@ -83,7 +83,7 @@ python-test: program ## test the Python client against real nodes; needs pandas 
 
 python-frames: program ## test the Python client with pandas, Arrow, Polars, TA-Lib and setuptools, which micromamba installs into FRAMES
 	'$(FRAMES)/bin/python' -c 'import talib' 2>/dev/null || \
-		micromamba create -qy -p '$(FRAMES)' -c conda-forge python=3.13 pandas polars pyarrow ta-lib 'setuptools>=77'
+		micromamba create -qy -p '$(FRAMES)' -c conda-forge python=3.14 pandas polars pyarrow ta-lib 'setuptools>=77'
 	'$(FRAMES)/bin/python' -c 'import pandas, polars, pyarrow, talib'
 	cd clients/python && PYTHONDONTWRITEBYTECODE=1 '$(FRAMES)/bin/python' -m unittest tests.test_table tests.test_frames tests.test_calendar \
 		tests.test_packaging tests.test_functions
