@@ -2,6 +2,7 @@ package conf
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -25,6 +26,7 @@ type Limits struct {
 	MaxPreparedTotal int64 // bytes of the prepared queries of all connections
 	MaxLongQueries   int
 	ScreenCost       int // docs/screening.md, Cost
+	PanelCost        int // docs/panels.md, Limits
 	MaxWait          time.Duration
 	MaxQueueAge      time.Duration // 0 = any
 	HelloTimeout     time.Duration
@@ -82,6 +84,9 @@ func (l *Limits) sizeKeys() []Key {
 			"times the periods they read, times its subjects. A screen that costs more is rejected before it runs. See " +
 			"[Cost](screening.md#cost) for how long a billion takes.",
 			setting: countSetting{&l.ScreenCost, 1_000, 1<<31 - 1}},
+		{Name: "panel_cost", Default: strconv.Itoa(min(20_000_000_000, math.MaxInt)), Doc: "Maximum cost of a [panel](panels.md#limits) " +
+			"over all its days, in the unit of `screen_cost`. A panel that costs more is rejected before it runs.",
+			setting: countSetting{&l.PanelCost, 1_000, min(1_000_000_000_000_000, math.MaxInt)}},
 		{Name: "max_long_queries", Default: "64", Doc: "Maximum long queries that compute or wait for their turn on a node; further ones " +
 			"get `overloaded` (503). Short queries are not affected.", setting: countSetting{&l.MaxLongQueries, 1, 1_024}},
 	}

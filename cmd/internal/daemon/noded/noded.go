@@ -305,6 +305,7 @@ func nodeOptions(c *conf.Config, log *slog.Logger) (server.Options, error) {
 		Limits: daemon.NativeLimits(&c.Limits),
 	}
 	o.Engine.ScreenCost, o.Engine.MaxLongQueries = int64(c.Limits.ScreenCost), c.Limits.MaxLongQueries
+	o.Engine.PanelCost = int64(c.Limits.PanelCost)
 	memoryOptions(&o, c, log)
 	if c.Server.NativePort.On() {
 		o.Listen = c.Server.NativePort.Addr(c.Server.Bind)
