@@ -47,14 +47,13 @@ func (e *exchange) export() error {
 	if err != nil {
 		return err
 	}
-	select {
-	case e.h.exports <- struct{}{}:
-	default:
-		return protocol.Errorf(protocol.CodeOverloaded, "%d exports are in progress; try again later", maxExports)
+	s, err := e.newExportStream(form)
+	if err != nil {
+		return err
 	}
-	s := &exportStream{h: e.h, conn: connOf(e.http), id: string(e.id), encoder: forms[form].encoder()}
-	if s.export, err = export.Open(e.h.base, reader, o); err == nil {
-		s.text = s.encoder.Begin(nil, s.export.Columns())
+	x, err := export.Open(e.h.base, reader, o)
+	if err == nil {
+		s.next, s.text = x.Next, s.encoder.Begin(nil, x.Columns())
 		err = s.advance()
 	}
 	if err != nil {
@@ -62,12 +61,27 @@ func (e *exchange) export() error {
 		return err
 	}
 	reader.later()
-	e.showApplied(s.export.Applied)
+	e.sendExport(s, form, x.Applied)
+	return nil
+}
+
+// newExportStream returns a stream without frames, which counts as an export until it is closed.
+func (e *exchange) newExportStream(form form) (*exportStream, error) {
+	select {
+	case e.h.exports <- struct{}{}:
+	default:
+		return nil, protocol.Errorf(protocol.CodeOverloaded, "%d exports are in progress; try again later", maxExports)
+	}
+	return &exportStream{h: e.h, conn: connOf(e.http), id: string(e.id), encoder: forms[form].encoder(), stop: func() {}}, nil
+}
+
+// sendExport makes a stream the response.
+func (e *exchange) sendExport(s *exportStream, form form, applied uint64) {
+	e.showApplied(applied)
 	h := e.header()
 	h.SetContentType(forms[form].content)
 	h.Set(fasthttp.HeaderContentDisposition, "attachment") // a browser is to save it
 	e.out, e.stream = e.out[:0], s
-	return nil
 }
 
 // exportForm returns the form that the parameter format names, or else the client likes best.
@@ -192,7 +206,8 @@ type exportStream struct {
 	h       *Handler
 	conn    *conn // nil = deadlines are not ours
 	id      string
-	export  *export.Export
+	next    func(context.Context) (*dataframe.Frame, error) // io.EOF at the end
+	stop    func()                                          // ends what computes the frames
 	encoder dataframe.Encoder
 	text    []byte // that was not taken yet
 	page    []byte // the memory of text
@@ -204,9 +219,9 @@ var _ fasthttp.BodyWriterTo = (*exportStream)(nil)
 
 // advance appends the next page, or the end.
 func (e *exportStream) advance() error {
-	f, err := e.export.Next(e.h.base)
+	f, err := e.next(e.h.base)
 	switch {
-	case errors.Is(err, io.EOF):
+	case err == io.EOF: // the error of a lost connection may wrap it
 		e.over = true
 		e.text = e.encoder.End(e.text)
 	case err != nil:
@@ -268,6 +283,9 @@ func (e *exportStream) Read(b []byte) (n int, err error) {
 
 // Close makes room for another export.
 func (e *exportStream) Close() error {
-	e.closed.Do(func() { <-e.h.exports })
+	e.closed.Do(func() {
+		e.stop()
+		<-e.h.exports
+	})
 	return nil
 }

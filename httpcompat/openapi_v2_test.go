@@ -60,7 +60,12 @@ func TestOpenAPIV2IsUpToDate(t *testing.T) {
 	for _, name := range []string{"Screen", "Groups", "Returns"} {
 		objectAt(schemas, name+"Query", "properties", "notices")["default"] = true
 	}
-	for _, name := range []string{"RowsRequest", "WatchRequest", "Watch"} {
+	for _, name := range decode.Fields("PanelQuery") {
+		if panel, shared := objectAt(schemas, "PanelQuery", "properties"), objectAt(schemas, "ScreenQuery", "properties", name); panel[name] == nil && shared != nil {
+			panel[name] = shared
+		}
+	}
+	for _, name := range []string{"PanelQuery", "RowsRequest", "WatchRequest", "Watch"} {
 		if described := slices.Sorted(maps.Keys(objectAt(schemas, name, "properties"))); !slices.Equal(described, decode.Fields(name)) {
 			t.Errorf("%s has %q, but %q are read", name, described, decode.Fields(name))
 		}

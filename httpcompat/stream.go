@@ -16,13 +16,13 @@ type bodyStream interface {
 }
 
 // streamed reports whether a request may get such a body, which event loops do not send: an export,
-// a watch or a screen at many dates.
+// a panel, a watch or a screen at many dates.
 func streamed(r *fasthttp.Request) bool {
 	has := func(path string) bool { return bytes.Contains(r.Header.RequestURI(), []byte(path)) }
 	if r.Header.IsGet() {
 		return has(exportPath) || has("/api/v1/watch") || has(v2Prefix+"export")
 	}
-	return has("v2/watch") || has("v2/screen"+datesSuffix) || asksManyDates(r)
+	return has("v2/watch") || has("v2/panel") || has("v2/screen"+datesSuffix) || asksManyDates(r)
 }
 
 // sendStream gives the stream to the server. HTTP/1.0, which nginx uses by default, has no chunks,

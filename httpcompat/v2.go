@@ -30,7 +30,7 @@ const datesSuffix = "/dates"
 // routesV2 has the routes, each with the operation of the older one that it is derived from.
 var routesV2 = []route{
 	derived("screen", "screen"), derived("screen", "screen"+datesSuffix), derived("groups", "groups"), derived("groups", "groups"+datesSuffix),
-	derived("explain", "explain"), derived("backtest", "backtest"),
+	derived("explain", "explain"), derived("backtest", "backtest"), panelRoute(),
 	derived("snapshot", "snapshot"), derived("period", "period"), derived("recent", "recent"),
 	derived("select_snapshot", "selection/snapshot"), derived("select_period", "selection/period"),
 	derived("tables", "tables"), derived("put_tables", "tables"), derived("subjects", "subjects"), derived("put_subjects", "subjects"),

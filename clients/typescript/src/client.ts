@@ -73,6 +73,11 @@ export class Client {
     return this.#json("/api/v2/backtest", bind(request), options)
   }
 
+  /** The columns of a screen on many days, as a stream. Reading its body fails if it is incomplete. */
+  async panel(request: Bindable<Schemas["PanelQuery"]>, { format = "arrow", signal }: CallOptions & { format?: "arrow" | "csv" | "ndjson" } = {}): Promise<Response> {
+    return this.request(`/api/v2/panel?format=${format}`, { body: bind(request), signal })
+  }
+
   /** Subjects ranked by their latest report, now or at a date. */
   async snapshot(request: Schemas["SnapshotQuery"], options?: CallOptions): Promise<Schemas["SnapshotResponse"]> {
     return this.#json("/api/v2/snapshot", request, options)

@@ -191,6 +191,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v2/panel": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Streams the columns of a screen for all its matches on many days, or for the rows of an as-of join */
+        post: operations["panel"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v2/period": {
         parameters: {
             query?: never;
@@ -970,6 +987,49 @@ export interface components {
             total: number;
             universe: number;
             watch: string;
+        };
+        PanelQuery: {
+            /** @description Narrow the universe by this condition, before ranks and percentiles see it */
+            among?: string;
+            /** @description Names of indicators and attributes, and named expressions */
+            columns?: (string | components["schemas"]["ScreenColumn"])[];
+            /** @description Ascending dates, or a range such as 2015-01..2024-12, instead of the table's days */
+            dates?: string | (string | number)[];
+            /**
+             * @description The end of each such step between from and to, or of the range in dates
+             * @enum {string}
+             */
+            every?: "day" | "week" | "month";
+            /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
+            fresh?: string;
+            /** @description The first day; by default the table's first */
+            from?: string | number;
+            /** @description at (the default), at-1d, at+30d, latest or a day */
+            known_at?: string | number;
+            /** @description The values of the parameters ($name) in the expressions, as a JSON object */
+            params?: components["schemas"]["Params"];
+            /** @description Only these report types */
+            report_types?: string | string[];
+            /** @description An as-of join: the response has exactly these rows, in their order */
+            rows?: {
+                /** @description As at of a screen */
+                date: string | number;
+                subject: string;
+            }[];
+            /** @description The saved screen that gives the table, columns, universe and condition */
+            saved?: string;
+            /** @description Name or number; default 1 */
+            table?: string | number;
+            /** @description The last day; by default the table's last */
+            to?: string | number;
+            universe?: components["schemas"]["Universe"];
+            /**
+             * @description Use today's names, topics and tags of subjects instead of those on the date in at
+             * @enum {string}
+             */
+            universe_at?: "now";
+            /** @description A condition; without one every subject passes */
+            where?: string;
         };
         Params: {
             [key: string]: (number | string | boolean | null) | components["schemas"]["Day"] | ((number | string) | components["schemas"]["Day"])[];
@@ -2242,6 +2302,44 @@ export interface operations {
                     "application/json": {
                         [key: string]: unknown;
                     };
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    panel: {
+        parameters: {
+            query?: {
+                /** @description Overrides Accept */
+                format?: "csv" | "ndjson" | "arrow";
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["PanelQuery"];
+            };
+        };
+        responses: {
+            /** @description The columns subject and date, then those requested. After a later error the connection closes without the end of the body */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/vnd.apache.arrow.stream": string;
+                    "application/x-ndjson": string;
+                    "text/csv": string;
                 };
             };
             /** @description An error */

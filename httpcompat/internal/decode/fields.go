@@ -24,7 +24,7 @@ func Fields(schema string) []string {
 		"Universe": maps.Keys(universeFields), "ScreenColumn": maps.Keys(columnFields),
 		"ExplainQuery": maps.Keys(explainFields), "GroupsQuery": maps.Keys(groupsFields), "ReturnsQuery": maps.Keys(returnsFields),
 		"RowsRequest": maps.Keys(rowsFields), "WatchRequest": maps.Keys(watchesFields), "Watch": maps.Keys(watchFields),
-		"SortKey": maps.Keys(sortKeyFields), "TopPer": maps.Keys(topPerFields),
+		"SortKey": maps.Keys(sortKeyFields), "TopPer": maps.Keys(topPerFields), "PanelQuery": maps.Keys(panelFields),
 	}[schema]
 	if names == nil {
 		return nil

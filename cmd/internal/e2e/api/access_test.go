@@ -64,6 +64,7 @@ func TestAccessFollowsTheNamedTables(t *testing.T) {
 		ann.want(403, `POST groups {"table":"a","by":"secret.v"}`)
 		ann.want(403, `POST backtest {"saved":"mine","price":"secret.v","at":["2023","2024"],"known_at":"at"}`)
 		ann.want(403, "GET screens/hidden3")
+		checkPanelAccess(ann, sdk)
 		web{T: t, address: front[0]}.want(401, "GET screens/mine")
 		var catalog protocol.Catalog
 		check(t, sdk.Catalog(t.Context(), &catalog))

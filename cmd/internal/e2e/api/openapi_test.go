@@ -107,7 +107,7 @@ func TestEveryResponseMatchesOpenAPI(t *testing.T) {
 			"POST selection/period {" + selected + `,"cursor":true}`, `POST subjects [{"subject":"x","name":"X","effective":"2020"}]`,
 			`POST rows {"table":"px","rows":[{"subject":"x","report_date":"2024-01-02","close":1}]}`, "GET subjects?history=true",
 			`POST subjects/rename {"from":"x","to":"y"}`, `POST delete {"what":"subjects","subjects":"y"}`, "GET screens/s", "GET tables",
-			"GET values?of=topic", "GET export", "GET feeds", "GET whoami", "GET cluster", "GET requests",
+			"GET values?of=topic", "GET export", "GET feeds", "GET whoami", "GET cluster", "GET requests", `POST panel {"dates":"2023"}`,
 		} {
 			if text := try(w, request); strings.HasPrefix(text, `{"data":[]`) {
 				t.Errorf("%s has no rows to validate", request)

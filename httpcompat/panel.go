@@ -1,0 +1,133 @@
+package httpcompat
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"time"
+
+	"github.com/valyala/fasthttp"
+
+	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// panelRoute shares the formats, limits and metrics of exports.
+func panelRoute() route {
+	r := handledBy(derived("export", "panel"), fasthttp.MethodPost, (*exchange).panel)
+	r.parameters = []string{"format"}
+	return r
+}
+
+// panel is POST /api/v2/panel. The response begins with the first batch, so that most errors have a
+// status. Options.QueryTimeout does not apply: the cost limit bounds a panel.
+func (e *exchange) panel() error {
+	form, err := e.exportForm()
+	if err != nil {
+		return err
+	}
+	q, err := e.decoder.Panel(e.http.PostBody())
+	if err != nil {
+		return err
+	}
+	if e.access.user != nil {
+		if err := e.access.backend.permit(protocol.OpPanel, q); err != nil {
+			return err
+		}
+	}
+	e.asked = new(*q)
+	s, err := e.newExportStream(form)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(e.traced())
+	p := &panelFrames{frames: make(chan *dataframe.Frame), taken: make(chan struct{}, 1)}
+	s.next, s.stop = p.next, func() {
+		cancel()
+		for range p.frames { // until the computation has ended
+		}
+	}
+	go p.compute(ctx, e.h, e.streamOrigin(e.h.workers.Cold), q)
+	first, err := p.first(e.Gone)
+	if err != nil {
+		_ = s.Close() // returns nil
+		return err
+	}
+	s.page = s.encoder.Append(s.encoder.Begin(nil, first), first)
+	s.text = s.page
+	e.sendExport(s, form, p.applied)
+	return nil
+}
+
+// panelFrames hands the batches of a panel from the goroutine that computes them to the one that
+// writes the response. The first waits while the second has a frame.
+type panelFrames struct {
+	frames  chan *dataframe.Frame // closed at the end
+	taken   chan struct{}         // the last frame is no longer in use
+	applied uint64                // set before each frame
+	err     error                 // set before frames is closed; io.EOF after the last batch
+}
+
+func (p *panelFrames) compute(ctx context.Context, h *Handler, from running.Origin, q *protocol.Panel) {
+	defer close(p.frames)
+	defer func() {
+		if v := recover(); v != nil {
+			h.lines.Panic("http panel", v)
+			p.err = protocol.Errorf(protocol.CodeInternal, "the panel failed; see the server log")
+		}
+	}()
+	var batch protocol.PanelBatch
+	frameOf, end := dataframe.OfPanel(q), io.ErrUnexpectedEOF
+	err := onWorker(from.Worker, func() error {
+		return asQuery(ctx, from, func(query *running.Query) error {
+			_, err := callOther(query, h.backend, operation.Call{Op: protocol.OpPanel, Request: q, Response: &batch, Each: func() error {
+				f, err := frameOf(&batch)
+				if err = cmp.Or(err, h.roomFor(&batch, formCSV)); err != nil {
+					return err
+				}
+				if p.applied = batch.Applied; !batch.More {
+					end = io.EOF
+				}
+				query.Idle(func() {
+					p.frames <- f
+					select {
+					case <-p.taken:
+					case <-ctx.Done(): // not the query's end, at which the frame may be in use
+					}
+				})
+				return query.Err()
+			}})
+			return err
+		})
+	})
+	p.err = cmp.Or(err, end)
+}
+
+// first waits for the first frame, unless the client disconnects.
+func (p *panelFrames) first(gone func() bool) (*dataframe.Frame, error) {
+	for !gone() {
+		select {
+		case f, ok := <-p.frames:
+			if !ok {
+				return nil, p.err
+			}
+			return f, nil
+		case <-time.After(pieceTime):
+		}
+	}
+	return nil, protocol.Errorf(protocol.CodeDeadline, "the panel was canceled: its client no longer waits for it")
+}
+
+// next releases the previous frame and returns the next one, or io.EOF.
+func (p *panelFrames) next(context.Context) (*dataframe.Frame, error) {
+	select {
+	case p.taken <- struct{}{}:
+	default: // the computation has ended
+	}
+	if f, ok := <-p.frames; ok {
+		return f, nil
+	}
+	return nil, p.err
+}
