@@ -246,7 +246,7 @@ var operations = [MaxOp + 1]Operation{
 		Cost: CostWorker, Method: "Returns", HTTP: []string{"POST /api/v1/backtest"}, Commands: []string{"backtest"}},
 	OpPanel: {Name: "PANEL", Kind: KindListing, Roles: RoleRead,
 		Request: message[Panel], Reply: message[PanelBatch], Many: true,
-		Cost: CostWorker, Gateway: GatewayAnswers, Method: "Panel"},
+		Cost: CostWorker, Gateway: GatewayAnswers, Method: "Panel", Commands: []string{"panel"}},
 
 	OpPut: {Name: "PUT", Kind: KindWrite, Roles: RoleWrite,
 		Request: message[Put], Reply: message[Empty], Route: RouteMaster, Cost: CostWaits,

@@ -94,6 +94,7 @@ var addressed = []struct {
 	{"explain", "a:1 profit>0 -at 2023-12-31", 0, "profit"},
 	{"groups", "-by category -columns n=count() -at 2023-12-31", 0, ""},
 	{"backtest", "-price profit -at 2023-12..2024-01 -known-at at", 0, "portfolio"},
+	{"panel", "-columns profit", 0, "subject,date,profit"},
 	{"watch", "-table none", 1, `unknown table "none"`},
 	{"feed status", "", 0, "lag_seconds"},
 	{"feed verify", "none", 1, `"none"`},

@@ -42,7 +42,7 @@ func Root(s Streams, more ...*cobra.Command) *cobra.Command {
 	command.ShowVersion(root, "kamaitachi "+s.Version)
 	root.AddCommand(nodeCommand(s), gatewayCommand(s), demoCommand(s), benchCommand(s), importCommand(s), feedCommand(s), exportCommand(s),
 		checkCommand(link{Streams: s}), generateCommand(s), deleteCommand(s), subjectCommand(s), catalogCommand(link{Streams: s}),
-		queryCommand(s), screenCommand(link{Streams: s}), explainCommand(link{Streams: s}),
+		queryCommand(s), screenCommand(link{Streams: s}), explainCommand(link{Streams: s}), panelCommand(link{Streams: s}),
 		watchCommand(s), groupsCommand(link{Streams: s}), backtestCommand(link{Streams: s}), shellCommand(s), doctorCommand(s),
 		statusCommand(s), topCommand(s), cancelCommand(s), memberCommand(s), userCommand(s), certCommand(s), clusterCommand(s), backupCommand(s),
 		restoreCommand(s), verifyCommand(s), versionCommand(s))

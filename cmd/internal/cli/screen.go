@@ -79,6 +79,17 @@ func screenFlags(f *pflag.FlagSet, q *protocol.Screen) *dateFlags {
 
 // universeFlags defines the flags of every question about a universe.
 func universeFlags(f *pflag.FlagSet, q *protocol.Screen) {
+	columnFlags(f, q)
+	f.Func("sort", "sort by these `expressions`, comma separated; each may be followed by desc (default) or asc", func(v string) error {
+		for _, item := range splitExpressions(v) {
+			q.Sort = append(q.Sort, screenoption.SortKey(item))
+		}
+		return nil
+	})
+}
+
+// columnFlags is universeFlags without -sort.
+func columnFlags(f *pflag.FlagSet, q *protocol.Screen) {
 	f.StringVar(&q.Table, "table", "", "`table` by name or number (default 1)")
 	f.StringVar(&q.Topic, "topic", "", "only subjects of this `topic`")
 	listVar(f, &q.Subjects, "subjects", "only these subject `keys`, comma separated")
@@ -87,12 +98,6 @@ func universeFlags(f *pflag.FlagSet, q *protocol.Screen) {
 	f.Func("columns", "`columns`, comma separated: names, or NAME = EXPRESSION", func(v string) error {
 		for _, item := range splitExpressions(v) {
 			q.Columns = append(q.Columns, columnOf(item))
-		}
-		return nil
-	})
-	f.Func("sort", "sort by these `expressions`, comma separated; each may be followed by desc (default) or asc", func(v string) error {
-		for _, item := range splitExpressions(v) {
-			q.Sort = append(q.Sort, screenoption.SortKey(item))
 		}
 		return nil
 	})

@@ -38,7 +38,7 @@ func Detect(ctx context.Context, path string, stdin io.Reader, words map[string]
 	}
 	s := detect.Sample{Name: path, Words: words, CSV: kind == dataset.FormatCSV, AssumeUTC: assumesUTC(kind)}
 	if s.CSV {
-		err = f.sampleText(&s, &form)
+		_, err = f.sampleText(&s, &form)
 	} else {
 		var t dataset.Table
 		if kind == dataset.FormatNDJSON {
@@ -92,13 +92,14 @@ func (w *watchedTable) Next(row *dataset.Row) error {
 const separators = "\t,;|"
 
 // sampleText reads the first rows of a text, by the separator that makes columns of it.
-func (f *file) sampleText(s *detect.Sample, form *dataset.Form) error {
+// It returns the text that it has consumed.
+func (f *file) sampleText(s *detect.Sample, form *dataset.Form) ([]byte, error) {
 	if err := f.decode(form.Encoding); err != nil {
-		return err
+		return nil, err
 	}
 	text, err := io.ReadAll(io.LimitReader(f.r, maxSample))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	best, found := 0, byte(',')
 	for _, separator := range []byte(separators) {
@@ -107,11 +108,11 @@ func (f *file) sampleText(s *detect.Sample, form *dataset.Form) error {
 		}
 		in, err := dataset.NewInput(strings.NewReader(string(text)), false)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		t, err := dataset.NewCSVTable(in, dataset.Form{Delimiter: separator, Names: dataset.NamesDates})
 		if err != nil {
-			return err
+			return nil, err
 		}
 		rows := detect.Read(t)
 		n := regular(rows)
@@ -125,7 +126,7 @@ func (f *file) sampleText(s *detect.Sample, form *dataset.Form) error {
 	if found != ',' && best > 0 {
 		s.Words = with(s.Words, "delimiter", string(found))
 	}
-	return nil
+	return text, nil
 }
 
 // with returns the words with one more.

@@ -1,0 +1,110 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"iter"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/internal/term/command"
+	"github.com/kamaitachi/kamaitachi/internal/term/progress"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+var panelText = command.Text{
+	Name: "panel", Args: "[flags] [FILE]", Short: "write the columns of a screen for all subjects on many days",
+	Long: "Writes the rows of each day's screen, as known on that day, to standard output or to FILE, whose extension selects CSV,\n" +
+		"NDJSON, Arrow or Parquet. Delisted subjects keep their last values unless -fresh is set. With -rows it is an as-of join.\n" +
+		"docs/panels.md has the rules.",
+	Examples: `
+  kamaitachi panel -table px -columns 'close, trend = close / mean(close, 20d)' -fresh 0d -from 2020 -to 2024 factors.parquet
+  kamaitachi panel -table finance -columns net_profit -from 2020 -to 2024 -every month -fresh 200d monthly.csv
+  kamaitachi panel -table px -columns close -rows trades.csv -on ticker,day joined.csv
+`}
+
+// panelCommand is `kamaitachi panel`.
+func panelCommand(l link) *cobra.Command {
+	return command.New(panelText, 1, func(f *pflag.FlagSet) command.Run {
+		var (
+			q     = protocol.Panel{Screen: protocol.Screen{Notices: true}}
+			dates dateFlags
+			join  joinFile
+			out   frameOutput
+		)
+		l.flags(f)
+		out.flags(f)
+		columnFlags(f, &q.Screen)
+		f.StringVar(&q.Where, "where", "", "only rows that satisfy this `condition`")
+		f.StringVar(&q.Saved, "saved", "", "take the table, columns, universe and condition from the saved screen of this `name`")
+		momentVar(f, &q.From, "from", times.Lower, "the first `date` (default: the table's first)")
+		momentVar(f, &q.To, "to", times.Upper, "the last `date` (default: the table's last)")
+		f.StringVar(&dates.at, "dates", "", "these `dates` instead of the table's days, comma separated, or a range such as 2015-01..2024-12")
+		f.Func("every", "the end of each `step` instead of the table's days: day, week (Sundays) or month", func(v string) (err error) {
+			dates.every, err = protocol.ParseEvery(v)
+			return err
+		})
+		choices(f, "every", "day", "week", "month")
+		dates.defineKnownAt(f, &q.Screen)
+		join.flags(f)
+		return func(ctx context.Context, args []string) error {
+			if err := out.choose(command.First(args), l.Out); err != nil {
+				return err
+			}
+			if err := join.read(ctx, f, l.In, &q); err != nil {
+				return err
+			}
+			if err := times.SetPanelDates(&q, dates.at, dates.every); err != nil {
+				return usageError("%v", err)
+			}
+			q.Known, q.Lag = dates.known, dates.lag
+			return atExpression(writePanel(ctx, &l, &q, &out), &q.Screen)
+		}
+	})
+}
+
+func writePanel(ctx context.Context, l *link, q *protocol.Panel, out *frameOutput) error {
+	c, done, err := l.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer done()
+	pull, stop := iter.Pull2(c.Panel(ctx, q))
+	defer stop()
+	unit, status := "days", l.Err
+	if len(q.RowTimes) > 0 {
+		unit = "rows"
+	}
+	if isOutput(out.path) && progress.OnTerminal(l.Out) {
+		status = io.Discard // the bar would overwrite the rows
+	}
+	began, rows, frameOf, bar := time.Now(), 0, dataframe.OfPanel(q), progress.NewBar(status, 1, "panel", unit)
+	var notices []protocol.Notice
+	err = out.write(ctx, nil, func(context.Context) (*dataframe.Frame, error) {
+		batch, err, ok := pull()
+		if !ok {
+			return nil, io.EOF
+		}
+		if err != nil {
+			return nil, err
+		}
+		if rows, notices = rows+len(batch.Subjects), batch.Notices; bar != nil {
+			bar.ChangeMax(max(batch.Total, 1))
+			_ = bar.Set(batch.Done) // only a terminal's error
+		}
+		return frameOf(batch)
+	})
+	if bar != nil {
+		_ = bar.Finish() // likewise
+	}
+	if err == nil {
+		printNotices(l.Err, notices)
+		fmt.Fprintf(l.Err, "wrote %d rows in %.2f s\n", rows, time.Since(began).Seconds())
+	}
+	return err
+}

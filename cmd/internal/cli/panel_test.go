@@ -1,0 +1,43 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestPanelCommand(t *testing.T) {
+	env, dir := openPrices(t), t.TempDir()
+	const panel = "panel -table px -columns close "
+	rows := func(text string) string { return "-rows " + tempFile(t, "rows.csv", text) }
+	own := filepath.Join(dir, "own.parquet")
+	outputOf(t, env, strings.Fields(panel+"-fresh 0d -from 2024-03 "+own)...)
+	for _, c := range [][2]string{
+		{"-from 2024-02-02 -to 2024-03 -fresh 0d -", "subject,date,close\n<b>,2024-02-15,5\na,2024-03-01,15\nwrote 2 rows"},
+		{"-from 2024-04 -format ndjson", `{"subject":"a","date":"2024-04-01","close":12}`},
+		{"-from 2024-02 -to 2024-03 -every month -subjects a", "a,2024-02-29,10\na,2024-03-31,15\n"},
+		{"-dates 2024-02-01 -known-at at-1d -subjects a", "a,2024-02-01,9\n"},
+		{"-dates 2026-01-01 -fresh 0d", "notice: stale"},
+		{"-from 2030", "subject,date,close\nwrote 0 rows"},
+		{"-rows " + own, "a,2024-03-01,15\na,2024-04-01,12\n"},
+		{rows("Trades\nDay;Ticker\n2024-03-01 00:00:00;a\n\n20240131;z\n") + " -on ticker,day", "a,2024-03-01,15\nz,2024-01-31,\n"},
+		{rows("subject,date\na,2024-03-01 08:00:00\na,2024-04-01\n") + " -time-zone Asia/Shanghai", "a,2024-03-01,15\na,2024-04-01T23:59:59Z,12\n"},
+		{rows("subject,date\na,2024-03-01 07:00:00\na,2024-03-01 00:00:00\n") + " -time-zone Asia/Shanghai", "a,2024-02-29T23:00:00Z,10\na,2024-03-01T23:59:59Z,15\n"},
+		{rows("subject,date\na,01/03/2024\n") + " -date-layout DD/MM/YYYY", "a,2024-03-01,15\n"},
+		{rows("subject,date\na,01/03/2024\n"), "-date-layout"},
+		{rows("subject,date\na,\n"), "line 2: a row needs both"},
+		{rows("subject,date\n"), "no rows"},
+		{rows("ticker,date\na,2024\n"), "with -on"},
+		{rows("subject,date\na,2024\n") + " -from 2024", "only one of"},
+		{"-on a,b", "requires a file in -rows"},
+		{"-columns date=close " + filepath.Join(dir, "failed.csv"), "another name"},
+	} {
+		if _, out, err := run(t, env, strings.Fields(panel+c[0])...); !strings.Contains(out+err, c[1]) {
+			t.Errorf("%s:\n%s%swant %s", c[0], out, err, c[1])
+		}
+	}
+	if left, _ := os.ReadDir(dir); len(left) != 1 {
+		t.Errorf("a failed panel leaves a file: %v", left)
+	}
+}

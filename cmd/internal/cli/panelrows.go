@@ -1,0 +1,153 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// joinFile has the flags for the rows of an as-of join.
+type joinFile struct {
+	path, on, dateLayout string
+	form                 dataset.Form
+	layout               cells.Layout
+}
+
+// maxTitleRows is the number of rows that may precede the header.
+const maxTitleRows = 20
+
+func (j *joinFile) flags(f *pflag.FlagSet) {
+	f.StringVar(&j.path, "rows", "", "an as-of join: return exactly the subjects and times of this `file`, in its order; - = standard input")
+	f.StringVar(&j.on, "on", "subject,date", "the `columns` of -rows with the subject and the time")
+	f.StringVar(&j.dateLayout, "date-layout", "", "the `layout` of the times of -rows, such as DD/MM/YYYY")
+	f.Func("time-zone", "the `zone` of times of day in -rows that have none, such as UTC or America/New_York", func(v string) (err error) {
+		j.layout.Zone, err = time.LoadLocation(v)
+		return err
+	})
+	f.StringVar(&j.form.Encoding, "encoding", "", "the `encoding` of -rows, if it is not detected")
+	f.StringVar(&j.form.Sheet, "sheet", "", "the `sheet` of -rows, if it is a workbook")
+}
+
+// read sets the rows of a panel, if there is a file.
+func (j *joinFile) read(ctx context.Context, f *pflag.FlagSet, stdin io.Reader, q *protocol.Panel) (err error) {
+	for _, name := range []string{"rows", "on", "date-layout", "time-zone", "encoding", "sheet"} {
+		if j.path == "" && f.Changed(name) {
+			return usageError("-%s requires a file in -rows", name)
+		}
+	}
+	if j.path == "" {
+		return nil
+	}
+	if strings.Count(j.on, ",") != 1 {
+		return usageError("-on %q: want two columns, such as ticker,day", j.on)
+	}
+	if j.dateLayout != "" {
+		if j.layout, err = cells.ParseLayout(j.dateLayout, j.layout.Clock); err != nil {
+			return usageError("-date-layout: %v", err)
+		}
+	}
+	return files.ReadTable(ctx, j.path, stdin, j.form, func(t dataset.Table) error { return j.readRows(t, q) })
+}
+
+func (j *joinFile) readRows(t dataset.Table, q *protocol.Panel) error {
+	subject, date, err := j.header(t)
+	if err != nil {
+		return err
+	}
+	for row := new(dataset.Row); ; {
+		switch err := t.Next(row); {
+		case errors.Is(err, io.EOF) && len(q.RowTimes) == 0:
+			return errors.New("there are no rows below the header")
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return fmt.Errorf("line %d: %w", row.Line, err)
+		case !slices.ContainsFunc(row.Fields, func(field []byte) bool { return strings.TrimSpace(string(field)) != "" }):
+			continue
+		case len(q.RowTimes) == protocol.MaxPanelRows:
+			return fmt.Errorf("a join has at most %d rows; split the file", protocol.MaxPanelRows)
+		}
+		key, err := cells.TypeAt(row.Types, subject).Text(cellText(row, subject))
+		if err != nil {
+			return fmt.Errorf("line %d: subject: %w", row.Line, err)
+		}
+		text := cellText(row, date)
+		if key == "" || text == "" {
+			return fmt.Errorf("line %d: a row needs both a subject and a time", row.Line)
+		}
+		at, err := j.time(cells.TypeAt(row.Types, date), text)
+		if err != nil {
+			return fmt.Errorf("line %d: %.40q: %w", row.Line, text, err)
+		}
+		q.RowSubjects, q.RowTimes = append(q.RowSubjects, key), append(q.RowTimes, at)
+	}
+}
+
+func cellText(row *dataset.Row, column int) string {
+	if column >= len(row.Fields) {
+		return ""
+	}
+	return cells.Key(strings.TrimSpace(string(row.Fields[column])))
+}
+
+// header reads up to the row that names both columns, and returns their positions.
+func (j *joinFile) header(t dataset.Table) (subject, date int, err error) {
+	var row dataset.Row
+	subjectName, dateName, _ := strings.Cut(j.on, ",")
+	find := func(name string) (found []int) {
+		for i := range row.Fields {
+			if strings.EqualFold(cellText(&row, i), strings.TrimSpace(name)) {
+				found = append(found, i)
+			}
+		}
+		return found
+	}
+	for range maxTitleRows {
+		if err := t.Next(&row); errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return 0, 0, err
+		}
+		subjects, dates := find(subjectName), find(dateName)
+		if pairs := len(subjects) * len(dates); pairs == 1 {
+			return subjects[0], dates[0], nil
+		} else if pairs > 1 {
+			return 0, 0, fmt.Errorf("line %d: several columns are named %q or %q; rename one", row.Line, subjectName, dateName)
+		}
+	}
+	return 0, 0, fmt.Errorf("no header has the columns %q and %q; name those of the subject and the time with -on", subjectName, dateName)
+}
+
+// zonedTime matches a time of day with a zone.
+var zonedTime = regexp.MustCompile(`:\d\d(\.\d+)?\s*([Zz]|UTC|GMT|[+-]\d\d)`)
+
+// time reads a cell as -at does, so a day is its last second. Midnight without a zone is a day too,
+// because spreadsheets and pandas write days so.
+func (j *joinFile) time(kind cells.Type, text string) (int64, error) {
+	if at, err := times.Upper(text); err == nil && j.dateLayout == "" {
+		return at, nil
+	}
+	at, err := j.layout.Time(kind, text)
+	if at != protocol.DayStart(at) || zonedTime.MatchString(text) {
+		return at, err
+	}
+	wallClock := j.layout // 08:00 in Shanghai is 00:00 UTC, but not a day
+	wallClock.Zone = time.UTC
+	if own, _ := wallClock.Time(kind, text); own == at {
+		at += protocol.SecondsPerDay - 1
+	}
+	return at, err
+}
