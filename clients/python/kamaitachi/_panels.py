@@ -20,7 +20,7 @@ from ._session import Demands, Reply
 from ._socket import Late
 from ._watch import Step, Steps, Subscriber
 from .errors import ClosedError, Error
-from .times import DAY, Time, bounds, moments, upper
+from .times import DAY, Time, bounds, day_of, moment_of, moments, upper
 
 _MAX_ROWS = 1_000_000  # of a join
 _MIN_SILENCE = 3.0  # seconds: three heartbeats
@@ -54,7 +54,7 @@ def panel(
     """Computes the columns of a screen for all its matches on each day of the table from ``start`` to ``end`` (docs/panels.md).
     ``panel`` returns all rows, and ``panel_batches`` yields them in parts of a few megabytes.
 
-    Each row is as known on its day, unless ``known_at`` is ``"at-1d"``, ``"latest"`` or a day. ``dates`` and ``every`` choose
+    Each row is as known on its day, unless ``known_at`` is ``"at-1d"``, ``"latest"`` or a day. ``dates`` or ``every`` choose
     other days, as in ``backtest``. Delisted subjects keep their last values unless ``fresh`` is set, for example to ``"0d"``.
 
     ``rows`` makes it an as-of join, which returns exactly those rows in their order. It is a list of (subject, time), or a
@@ -70,6 +70,10 @@ def panel(
     fields: Dict[str, Any] = {"screen": screen, **bounds(start, end), "known": known, "lag": lag}
     if (start is not None or end is not None) + (dates is not None) + (rows is not None) > 1:
         raise ValueError("give only one of a range (start, end), dates and rows")
+    if every and dates is None:
+        if start is None or end is None:
+            raise ValueError("every requires start and end, or a range in dates")
+        dates = f"{day_of(fields.pop('from'))}..{moment_of(fields.pop('to')).isoformat()}"
     fields["dates"] = moments(() if dates is None else dates, every)
     if dates is not None and not fields["dates"]:
         raise ValueError("dates is empty: at least one is required")
@@ -116,8 +120,8 @@ class Stream(Subscriber):
         wire = PANEL.write({**self._fields, "row_subjects": (), "row_times": (), "total_rows": len(subjects)})
         longest = max((len(key.encode()) for key in set(subjects)), default=0)
         step = max(1, (self._session.welcome["max_request"] - len(pack(wire)) - _PER_FRAME) // (longest + _PER_ROW))
-        parts = [[*wire[:-3], subjects[at : at + step], times[at : at + step], wire[-1]] for at in range(0, len(subjects), step)]
-        frames = [self._session.request(call.number, pack(part), 0, call.demands, continues=i > 0) for i, part in enumerate(parts or [wire])]
+        parts = [[*wire[:-3], subjects[at : at + step], times[at : at + step], wire[-1]] for at in range(0, len(subjects), step)] or [wire]
+        frames = [self._session.request(call.number, pack(part), 0, call.demands, continues=i > 0) for i, part in enumerate(parts)]
         return (yield from self._receive(b"".join(frames), self._silence, math.inf))
 
     def steps(self) -> Generator[Union[Step, Panel], bytes, None]:

@@ -31,6 +31,10 @@ const minPanelSilence = 3 * time.Second
 // panel is Do for a PANEL. It is routed and retried like any read until its first batch, and never
 // afterwards. An error of o.Each is returned as it is.
 func (c *Client) panel(ctx context.Context, o operation.Call, how CallOptions) error {
+	if o.Each == nil {
+		err := protocol.Errorf(protocol.CodeUnsupported, "a panel cannot be passed on as a single response")
+		return &Error{Op: o.Op, Stage: StageCheck, Err: err, Unsent: true}
+	}
 	p := &panelStream{c: c, query: o.Request.(*protocol.Panel), batch: o.Response.(*protocol.PanelBatch)}
 	defer p.close()
 	if _, err := c.do(ctx, &request{op: protocol.OpPanel, in: p.query, how: how, panel: p}); err != nil {
