@@ -56,8 +56,19 @@ type backtestSource struct {
 
 func (b *backtestSource) Backtest(q *protocol.Backtest, result *protocol.ScreenResult, each func() error) error {
 	part := *q
-	part.Params = protocol.Params(lex.MergeParams(string(q.Params), "", protocol.Expressions(q))) // it has only some of the expressions
+	part.Params = usedParams(q)
 	return b.run(&request{op: protocol.OpBacktest, message: &part, response: result, each: each})
+}
+
+func (b *backtestSource) Panel(q *protocol.Panel, batch *protocol.PanelBatch, each func() error) error {
+	part := *q
+	part.Params = usedParams(q)
+	return b.run(&request{op: protocol.OpPanel, message: &part, response: batch, each: each})
+}
+
+// usedParams returns the parameters of a request that has only some of a backtest's expressions.
+func usedParams(q protocol.Screening) protocol.Params {
+	return protocol.Params(lex.MergeParams(string(q.Question().Params), "", protocol.Expressions(q)))
 }
 
 func (b *backtestSource) Period(q *protocol.Period, result *protocol.Result) error {

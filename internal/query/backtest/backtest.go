@@ -3,8 +3,8 @@
 // Run works in four steps:
 //
 //  1. Find the trading day of each date (calendar.go).
-//  2. Run the screen at each date but the last, for its holdings and for the sort keys of all its
-//     matches (screens.go, weights.go).
+//  2. Run the screen at each date but the last for its holdings, and as one panel for the sort keys
+//     of all its matches (screens.go, weights.go).
 //  3. Read the prices of those subjects, and find each purchase and sale (prices.go, trades.go).
 //  4. Compute the returns of each period (portfolio.go, ranks.go) and each day (days.go), and
 //     their statistics (statistics.go, figures.go).
@@ -22,6 +22,8 @@ import (
 type Source interface {
 	// Backtest fills r for one date after the other, and calls each after every one.
 	Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each func() error) error
+	// Panel does the same for each batch.
+	Panel(q *protocol.Panel, batch *protocol.PanelBatch, each func() error) error
 	Period(q *protocol.Period, r *protocol.Result) error
 	// Order returns the indexes of values, none of which is missing, by ascending value and then by
 	// index. The result is valid until the next call.
@@ -72,10 +74,11 @@ type holding struct {
 // missing.
 type match struct{ key, earned float64 }
 
-// subject is a subject whose prices are needed, and where.
+// subject is a subject of the screen, with the places that need its prices.
 type subject struct {
 	key               string
 	holdings, matches []slot
+	unranked          protocol.Optional[int32] // the latest period in which it lacks the first sort key
 }
 
 // slot locates a holding or a match.

@@ -44,6 +44,23 @@ func (m *market) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each f
 	return nil
 }
 
+// Panel splits each date into batches of two rows.
+func (m *market) Panel(q *protocol.Panel, b *protocol.PanelBatch, each func() error) error {
+	for i, date := range q.Dates {
+		for names := range slices.Chunk(slices.Sorted(maps.Keys(m.keys[i])), 2) {
+			*b = protocol.PanelBatch{Keys: names, Columns: make([]protocol.PanelValues, 1)}
+			for k, name := range names {
+				b.Subjects, b.Times, b.Columns[0].Numbers = append(b.Subjects, uint32(k)), append(b.Times, date), append(b.Columns[0].Numbers, m.keys[i][name])
+			}
+			if err := each(); err != nil {
+				return err
+			}
+		}
+	}
+	*b = protocol.PanelBatch{Columns: make([]protocol.PanelValues, 1)}
+	return each()
+}
+
 func (m *market) Period(q *protocol.Period, r *protocol.Result) error {
 	*r = protocol.Result{IDs: q.IDs}
 	for _, key := range q.Subjects {
@@ -296,5 +313,12 @@ func TestHoldingsFollowTheirWeights(t *testing.T) {
 		p := m.run(t, q)
 		expect(t, p.Periods, "held 2 2", "return -0.5 0.75", "turnover 0.5 0.25")
 		expect(t, p.Holdings, "subject a b unpriced a b unpriced", "weight 0.75 0.25 0 0.75 0.25 0")
+	}
+}
+
+func TestThePanelHasOnlyTheColumnsThatItNeeds(t *testing.T) {
+	columns := []protocol.ScreenColumn{{As: "a`b", Of: "1"}, {As: "score", Of: "`a``b` + 1"}, {As: "next", Of: "ahead(score, 1d)"}}
+	if got := mentioned(columns, "", "-score"); !slices.Equal(got, columns[:2]) {
+		t.Errorf("got %v", got)
 	}
 }

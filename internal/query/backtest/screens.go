@@ -3,6 +3,7 @@ package backtest
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -16,18 +17,13 @@ func (r *run) screen() protocol.Backtest {
 	return q
 }
 
-// eachDate runs a screen, and calls visit with the result of each period.
-func (r *run) eachDate(q *protocol.Backtest, visit func(period int32, result *protocol.ScreenResult) error) error {
-	var result protocol.ScreenResult
-	period := int32(-1)
-	return r.source.Backtest(q, &result, func() error {
-		if r.positions += len(result.Rows); r.positions > r.maxValues {
-			return protocol.Errorf(protocol.CodeTooLarge, "the backtest has more than %d holdings and matches over all its dates; "+
-				"use fewer dates or a narrower condition", r.maxValues)
-		}
-		period++
-		return visit(period, &result)
-	})
+// count adds holdings or matches, and rejects too many.
+func (r *run) count(positions int) error {
+	if r.positions += positions; r.positions > r.maxValues {
+		return protocol.Errorf(protocol.CodeTooLarge, "the backtest has more than %d holdings and matches over all its dates; "+
+			"use fewer dates or a narrower condition", r.maxValues)
+	}
+	return nil
 }
 
 // subjectOf returns the index of a subject, which it adds if it is new.
@@ -47,10 +43,11 @@ func (r *run) findHoldings() error {
 		q.Columns = append(q.Columns, protocol.ScreenColumn{As: "weight of holding", Of: r.q.Weight})
 	}
 	var found [][]protocol.Notice
-	err := r.eachDate(&q, func(period int32, result *protocol.ScreenResult) error {
-		p := &r.periods[period]
+	result := new(protocol.ScreenResult)
+	err := r.source.Backtest(&q, result, func() error {
+		p := &r.periods[len(found)]
 		p.total, r.applied, found = result.Total, result.Applied, append(found, slices.Clone(result.Notices))
-		if err := r.reserve(len(result.Rows) * holdingBytes); err != nil {
+		if err := cmp.Or(r.count(len(result.Rows)), r.reserve(len(result.Rows)*holdingBytes)); err != nil {
 			return err
 		}
 		p.holdings = make([]holding, 0, len(result.Rows))
@@ -66,51 +63,91 @@ func (r *run) findHoldings() error {
 	return err
 }
 
-// findMatches gets the first sort key of every subject that satisfies the condition, page by page.
+// findMatches gets the first sort key of every subject that satisfies the condition.
 func (r *run) findMatches() error {
 	if len(r.q.Sort) == 0 {
 		return nil
 	}
-	q := r.screen()
-	q.Columns = append(q.Columns, protocol.ScreenColumn{As: "sort key", Of: q.Sort[0].Of})
-	q.Sort, q.TopPer, q.Limit, q.Notices = nil, protocol.TopPer{}, protocol.MaxLimit, false
-	largest := slices.MaxFunc(r.periods, func(a, b period) int { return cmp.Compare(a.total, b.total) }).total
-	for q.Offset = 0; q.Offset == 0 || q.Offset < largest; q.Offset += protocol.MaxLimit {
-		if err := r.eachDate(&q, r.addMatches); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (r *run) addMatches(period int32, result *protocol.ScreenResult) error {
-	keys, p := &result.Columns[len(result.Columns)-1], &r.periods[period]
-	r.dropUnranked(p, result.Rows, keys)
-	if keys.Type == protocol.ValueText {
-		if r.q.Quantiles != 0 {
+	var batch protocol.PanelBatch
+	var subjects []int32 // by key of the batch
+	q, period := r.panel(), int32(0)
+	return r.source.Panel(q, &batch, func() error {
+		keys := &batch.Columns[len(batch.Columns)-1]
+		if keys.Type == protocol.ValueNumber || keys.Type == protocol.ValueDate {
+			r.quantiles = cmp.Or(r.q.Quantiles, protocol.DefaultQuantiles)
+		} else if r.q.Quantiles != 0 {
 			return badRequest("quantiles: the first sort key is a text, expected a number or a date")
 		}
+		if err := cmp.Or(r.count(len(batch.Times)), r.reserve(len(keys.Numbers)*matchBytes)); err != nil {
+			return err
+		}
+		subjects = subjects[:0]
+		for _, key := range batch.Keys {
+			subjects = append(subjects, r.subjectOf(key))
+		}
+		for row, at := range batch.Times {
+			for q.Dates[period] < at {
+				period++
+			}
+			r.addMatch(period, &r.subjects[subjects[batch.Subjects[row]]], keys, row)
+			if row+1 == len(batch.Times) || batch.Times[row+1] != at {
+				r.dropUnranked(period)
+			}
+		}
 		return nil
-	}
-	r.quantiles = cmp.Or(r.q.Quantiles, protocol.DefaultQuantiles)
-	for i, key := range keys.Numbers {
-		if !protocol.IsMissing(key) {
-			n := r.subjectOf(result.Rows[i].Subject)
-			r.subjects[n].matches = append(r.subjects[n].matches, slot{period, int32(len(p.matches))})
-			p.matches = append(p.matches, match{key, protocol.Missing})
+	})
+}
+
+// panel returns the request for the matches. Its last column is the first sort key.
+func (r *run) panel() *protocol.Panel {
+	b := r.screen()
+	q := &protocol.Panel{Screen: b.Screen, Dates: b.Dates, Known: b.Known, Lag: b.Lag}
+	q.Columns = append(mentioned(q.Columns, q.Where, q.Among, q.Sort[0].Of), protocol.ScreenColumn{As: "sort key", Of: q.Sort[0].Of})
+	q.Sort, q.TopPer, q.Offset, q.Limit, q.Notices = nil, protocol.TopPer{}, 0, 0, false
+	return q
+}
+
+// mentioned returns the columns whose names occur in some expressions, or in such a column. The
+// others need not be computed for every match.
+func mentioned(columns []protocol.ScreenColumn, expressions ...string) (kept []protocol.ScreenColumn) {
+	found := make([]bool, len(columns))
+	for next := 0; next < len(expressions); next++ {
+		for i, c := range columns {
+			if !found[i] && strings.Contains(expressions[next], strings.ReplaceAll(c.As, "`", "``")) {
+				found[i], expressions = true, append(expressions, c.Of)
+			}
 		}
 	}
-	return r.reserve(len(keys.Numbers) * matchBytes)
+	for i, c := range columns {
+		if found[i] {
+			kept = append(kept, c)
+		}
+	}
+	return kept
+}
+
+func (r *run) addMatch(period int32, s *subject, keys *protocol.PanelValues, row int) {
+	var ranked bool
+	switch p := &r.periods[period]; {
+	case keys.Type == protocol.ValueText:
+		ranked = keys.Texts[row] != ""
+	case keys.Type == protocol.ValueSet:
+		ranked = len(keys.Sets[row].Texts) > 0
+	case !protocol.IsMissing(keys.Numbers[row]):
+		if p.matches == nil {
+			p.matches = make([]match, 0, p.total)
+		}
+		s.matches = append(s.matches, slot{period, int32(len(p.matches))})
+		p.matches, ranked = append(p.matches, match{keys.Numbers[row], protocol.Missing}), true
+	}
+	if !ranked {
+		s.unranked = protocol.Some(period)
+	}
 }
 
 // dropUnranked removes the holdings that lack the first sort key. A screen lists them last, in an
 // order that says nothing about them.
-func (r *run) dropUnranked(p *period, rows []protocol.ScreenRow, keys *protocol.ScreenValues) {
-	unranked := map[string]bool{}
-	for i := range rows {
-		if text := keys.Type == protocol.ValueText; text && keys.Texts[i] == "" || !text && protocol.IsMissing(keys.Numbers[i]) {
-			unranked[rows[i].Subject] = true
-		}
-	}
-	p.holdings = slices.DeleteFunc(p.holdings, func(h holding) bool { return unranked[r.subjects[h.subject].key] })
+func (r *run) dropUnranked(period int32) {
+	p := &r.periods[period]
+	p.holdings = slices.DeleteFunc(p.holdings, func(h holding) bool { return r.subjects[h.subject].unranked == protocol.Some(period) })
 }
