@@ -52,7 +52,7 @@ export PATH := $(SERVERS):$(PATH):$(SEAWEED)/bin
 .DEFAULT_GOAL := help
 .PHONY: help build program man test docs-test python-test python-frames console console-test console-pictures slowest race invariants \
 	histories torture soak upgrade torture-mutants simulation simulation-mutants fuzz lint lint-python lint-console vulncheck \
-	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-trading bench-steady bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
+	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-trading bench-research bench-steady bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
 	race-concurrent lint-workflows demo-sharded nats-server seaweedfs
 
 help: ## list the targets
@@ -222,6 +222,11 @@ bench-large: program nats-server ## the benchmarks on large data; writes docs/be
 bench-trading: AGAINST ?= 42ef8975
 bench-trading: program ## the trading day against release 0.2.0 and the peers; rewrites its table (ONLY=trading-sse tries one)
 	$(COMPARE) $(if $(ONLY),,-only trading) $(if $(PARTIAL),,-json docs/benchmarks-trading.json) $(ARGS); \
+		status=$$?; go run ./docs/pictures && exit $$status
+
+bench-research: export PYTHONPATH = $(CURDIR)/clients/python
+bench-research: program ## panels, joins and backtests against polars, and a panel at scale; rewrites their table (ONLY=research-join tries one)
+	$(COMPARE) $(if $(ONLY),,-only research) $(if $(PARTIAL),,-json docs/benchmarks-research.json) $(ARGS); \
 		status=$$?; go run ./docs/pictures && exit $$status
 
 bench-steady: program ## the memory of 50,000 watches under ticks for ten minutes; rewrites its table (ARGS='-time 1m' only tries it)

@@ -25,6 +25,7 @@ type benchmark struct {
 	pinned bool
 	// alone leaves out Options.Against: release 0.1.0 cannot run the benchmark, or not in time.
 	alone bool
+	large bool // it has the rounds of the large suite without being part of it
 	quick bool // part of a run with Options.Quick
 }
 

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,13 +24,14 @@ const (
 // dailyData is what the benchmarks of a run share of it.
 type dailyData struct {
 	files    map[dailySpec]dailyFile
-	imported map[int]string // data directories by days, of which each node gets a copy
-	nodes    map[int]*node  // by days
+	imported map[dailySpec]string // data directories
+	nodes    map[int]*node        // by days
 }
 
 // dailySpec identifies a file of daily prices.
 type dailySpec struct {
 	days      int
+	subjects  int  // 0 = dailySubjects
 	bySubject bool // instead of by date
 	nextDay   bool // it has only the day that follows those days
 }
@@ -51,7 +53,7 @@ func (t *trial) dailyFile(spec dailySpec) (dailyFile, error) {
 		return file, nil
 	}
 	_, next := dailyDates(spec.days)
-	o := generator.DailyOptions{Subjects: t.scaled(dailySubjects), Days: spec.days + 1, Seed: 1, ByDate: !spec.bySubject,
+	o := generator.DailyOptions{Subjects: t.scaled(cmp.Or(spec.subjects, dailySubjects)), Days: spec.days + 1, Seed: 1, ByDate: !spec.bySubject,
 		Range: protocol.Range{To: protocol.At(next - 1)}}
 	if spec.nextDay {
 		o.Range = protocol.Range{From: protocol.At(next)}
@@ -69,7 +71,7 @@ func (t *trial) dailyFile(spec dailySpec) (dailyFile, error) {
 		return dailyFile{}, err
 	}
 	if t.daily.files == nil {
-		t.daily = dailyData{map[dailySpec]dailyFile{}, map[int]string{}, map[int]*node{}}
+		t.daily = dailyData{map[dailySpec]dailyFile{}, map[dailySpec]string{}, map[int]*node{}}
 	}
 	t.daily.files[spec] = dailyFile{path, lines - 1}
 	return t.daily.files[spec], nil
@@ -80,29 +82,34 @@ func importDaily(flag, destination, file string) []string {
 	return []string{"import", flag, destination, "-create", "-table", dailyTable, "-cadence", "day", file}
 }
 
+// dailyDir returns a data directory with daily prices, and their number. Each is imported once.
+func (t *trial) dailyDir(ctx context.Context, spec dailySpec) (dir string, reports int, err error) {
+	file, err := t.dailyFile(spec)
+	if err == nil && t.daily.imported[spec] == "" {
+		dir = t.newDir("daily")
+		if _, err = t.command(ctx, nil, importDaily("-db", dir, file.path)...); err == nil {
+			t.daily.imported[spec] = dir
+		}
+	}
+	return t.daily.imported[spec], file.reports, err
+}
+
 // startDaily starts a node with a history of some days, and waits until it is idle. ends and set
 // are those of startNode.
 func (t *trial) startDaily(ctx context.Context, ends *[]func() error, days int, set ...string) (*node, error) {
-	file, err := t.dailyFile(dailySpec{days: days})
+	imported, reports, err := t.dailyDir(ctx, dailySpec{days: days})
 	if err != nil {
 		return nil, err
 	}
-	if t.daily.imported[days] == "" {
-		dir := t.newDir("daily")
-		if _, err := t.command(ctx, nil, importDaily("-db", dir, file.path)...); err != nil {
-			return nil, err
-		}
-		t.daily.imported[days] = dir
-	}
 	dir := t.newDir("node")
-	if err := os.CopyFS(dir, os.DirFS(t.daily.imported[days])); err != nil {
+	if err := os.CopyFS(dir, os.DirFS(imported)); err != nil {
 		return nil, err
 	}
 	n, err := t.startNode(ctx, ends, dir, set...)
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(n.expectReports(ctx, file.reports), n.awaitIdle(ctx)); err != nil {
+	if err := errors.Join(n.expectReports(ctx, reports), n.awaitIdle(ctx)); err != nil {
 		return nil, err
 	}
 	settleDisk()

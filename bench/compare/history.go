@@ -41,14 +41,23 @@ func sizeSample(bytes float64) *sample {
 	return &sample{Outcome: &bench.Outcome{Latency: bench.NewLatency()}, size: bytes}
 }
 
+// importPrices returns a data directory with the real prices, for one node at a time that only reads.
+func (l *lab) importPrices(ctx context.Context) (string, error) {
+	file, err := l.pricesFile()
+	if err != nil || l.prices != "" {
+		return l.prices, err
+	}
+	dir := l.newDir("prices")
+	if _, err = l.command(ctx, nil, append(importDaily("-db", dir, file), "-subject", "symbol", "-date", "date")...); err == nil {
+		l.prices = dir
+	}
+	return l.prices, err
+}
+
 // pricesInNode measures history_bytes of a node that has loaded the prices.
 func pricesInNode(ctx context.Context, t *trial) (meter, error) {
-	file, err := t.pricesFile()
+	dir, err := t.importPrices(ctx)
 	if err != nil {
-		return nil, err
-	}
-	dir := t.newDir("prices")
-	if _, err := t.command(ctx, nil, append(importDaily("-db", dir, file), "-subject", "symbol", "-date", "date")...); err != nil {
 		return nil, err
 	}
 	if t.node, err = t.startNode(ctx, &t.ends, dir); err != nil {

@@ -26,6 +26,7 @@ type lab struct {
 	imported  map[marketSize]string // data directories, of which each node gets a copy
 	nodes     map[nodeSpec]*node
 	daily     dailyData
+	prices    string // the data directory of the real prices
 	trading   *tradingNode
 	stores    map[*store]*storeServer
 	databases map[*database]*shell

@@ -46,6 +46,7 @@ def open_polars() -> Engine:
 
 
 def main() -> None:
+    sys.tracebacklimit = 0  # only the start of an error is reported
     run = {"duckdb": open_duckdb, "polars": open_polars}[sys.argv[1]]()
     for line in sys.stdin:
         if not line.strip():

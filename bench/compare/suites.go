@@ -34,7 +34,7 @@ var largeSuite = slices.Concat(
 )
 
 // namedOnly are the benchmarks that only Options.Only selects.
-var namedOnly = append(slices.Clone(tradingSuite), steadyBenchmark)
+var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite)
 
 // IDs returns the names of all benchmarks.
 func IDs() []string { return names(slices.Concat(standardSuite, largeSuite, namedOnly)) }
@@ -97,6 +97,8 @@ func resolve(only, known []string) (wanted, notes []string, err error) {
 			wanted = append(wanted, name)
 		case name == tradingGroup:
 			wanted = append(wanted, names(tradingSuite)...)
+		case name == researchGroup:
+			wanted = append(wanted, names(researchSuite)...)
 		case successors[name] != nil:
 			wanted = append(wanted, successors[name]...)
 			notes = append(notes, fmt.Sprintf("%s is now %s.", given, strings.Join(successors[name], ", ")))

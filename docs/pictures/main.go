@@ -104,5 +104,5 @@ func tables(repository fs.FS, standard, large *report) (parts map[string]string,
 		}
 	}
 	parts["large"] += "\n" + peers(large)
-	return parts, tradingTables(repository, parts)
+	return parts, groupTables(repository, parts)
 }

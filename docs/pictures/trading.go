@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// tradingTables adds the tables of the trading day to parts. Each has a report of its own, which
-// the make target of its name writes.
-func tradingTables(repository fs.FS, parts map[string]string) error {
-	for name, format := range map[string]func(*report) (string, error){"trading": tradingTable, "steady": steadyTable} {
+// groupTables adds the tables of the trading day and of research to parts. Each has a report of its
+// own, which the make target of its name writes.
+func groupTables(repository fs.FS, parts map[string]string) error {
+	for name, format := range map[string]func(*report) (string, error){"trading": tradingTable, "steady": steadyTable, "research": researchTable} {
 		path := "docs/benchmarks-" + name + ".json"
 		r, err := loadReport(repository, path)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -26,6 +26,11 @@ func tradingTables(repository fs.FS, parts map[string]string) error {
 		}
 	}
 	return nil
+}
+
+func researchTable(r *report) (string, error) {
+	ratios, err := valueTable(r.Contests, true)
+	return strings.Join([]string{ratios, hardware(r, r.Contests), peers(r)}, "\n"), err
 }
 
 // pushRatio returns the headline figure of the trading day.
