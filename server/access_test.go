@@ -136,6 +136,10 @@ func TestEveryOperationAsksForItsRoles(t *testing.T) {
 			if op == protocol.OpHello {
 				continue
 			}
+			p := p
+			if op == protocol.OpPanel { // it has several responses
+				p, _ = as(t, n, tokens[role])
+			}
 			r := p.ask(op, op.Operation().Request())
 			if (r.h.Code == protocol.CodeForbidden) == may || r.h.Code == protocol.CodeUnauthenticated {
 				t.Errorf("%s by %s is answered %v: %v", op, role, r.h.Code, r.err)

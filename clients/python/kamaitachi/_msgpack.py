@@ -166,10 +166,6 @@ def _array(data: bytes, at: int, n: int, depth: int) -> Tuple[List[Any], int]:
         raise ProtocolError(f"malformed message: more than {MAX_DEPTH} nested arrays")
     elements = []
     for _ in range(n):
-        if 0 <= (size := data[at] - 0xA0) < 32 and (raw := data[at + 1 : at + 1 + size]).isascii() and len(raw) == size:
-            elements.append(raw.decode())  # long lists are mostly of keys, which this spares two calls
-            at += 1 + size
-            continue
         element, at = _unpack(data, at, depth + 1)
         elements.append(element)
     return elements, at
