@@ -135,6 +135,8 @@ def _list(of: _Type) -> _Type:
     def read(wire: Any) -> List[Any]:
         if type(wire) is not list:
             raise _malformed("a list", wire)
+        if of.read is _read_str and set(map(type, wire)) == {str}:
+            return wire
         return [of.default() if value is None else of.read(value) for value in wire]
 
     return _Type(write, read, list)

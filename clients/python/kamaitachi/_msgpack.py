@@ -159,13 +159,30 @@ def _text(data: bytes, at: int, n: int) -> Tuple[Any, int]:
         return raw, end
 
 
+_MANY = 64
+_ASCII, _FIXSTR = bytes(range(0x80)), bytes(range(0xA0, 0xC0))
+_TO_SEPARATORS, _TO_LENGTHS = bytes.maketrans(_FIXSTR, b"\xa0" * 32), bytes.maketrans(_FIXSTR, bytes(range(32)))
+
+
+def _short_texts(data: bytes, at: int, n: int) -> Tuple[List[Any], int]:
+    """Reads n short ASCII strings that another one follows, such as keys, without a loop; or else reads nothing.
+
+    It splits at the bytes that can begin such a string, and then checks that these give the lengths of the parts."""
+    texts = data[at + 1 : at + 1 + 32 * n].translate(_TO_SEPARATORS).decode("latin-1").split("\xa0", n)[:-1]
+    lengths = list(map(len, texts))
+    end = at + len(texts) + sum(lengths)
+    return (texts, end) if list(data[at:end].translate(_TO_LENGTHS, _ASCII)) == lengths else ([], at)
+
+
 def _array(data: bytes, at: int, n: int, depth: int) -> Tuple[List[Any], int]:
     if n > len(data) - at:
         raise IndexError
     if depth == MAX_DEPTH:
         raise ProtocolError(f"malformed message: more than {MAX_DEPTH} nested arrays")
-    elements = []
-    for _ in range(n):
+    elements: List[Any] = []
+    if n >= _MANY and 0xA0 <= data[at] < 0xC0:
+        elements, at = _short_texts(data, at, n - 1)
+    for _ in range(n - len(elements)):
         element, at = _unpack(data, at, depth + 1)
         elements.append(element)
     return elements, at

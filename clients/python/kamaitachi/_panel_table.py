@@ -18,13 +18,28 @@ _LISTS = {_TEXT: "texts", _SET: "sets"}
 _MAX_NANOSECOND_TIME = (1 << 63) // 10**9
 
 
-def _array(code: str, raw: Any) -> Any:
-    """Returns little-endian numbers as an array of the standard library."""
+def _array(code: str, parts: List[bytes], most: int) -> Any:
+    """Returns the first little-endian numbers as an array of the standard library."""
     values = array.array(code)
-    values.frombytes(raw)
+    for raw in parts:
+        values.frombytes(raw[: values.itemsize * (most - len(values))])
     if sys.byteorder == "big":
         values.byteswap()
     return values
+
+
+def _joined(parts: List[bytes], dtype: str) -> Any:
+    """Returns raw numbers as a new NumPy array."""
+    import numpy
+
+    return numpy.concatenate([numpy.frombuffer(raw, dtype) for raw in parts])
+
+
+class _Numbering(Dict[str, int]):
+    """Numbers subjects in the order in which they are first looked up."""
+
+    def __missing__(self, key: str) -> int:
+        return self.setdefault(key, len(self))
 
 
 class Panel(Table):
@@ -37,17 +52,16 @@ class Panel(Table):
 
     def __init__(self, days: bool) -> None:
         self._days, self._rows = days, 0
-        self._keys: Dict[str, int] = {}  # the number of each subject
-        self._last_keys: List[str] = []
+        self._keys = _Numbering()
         self._subjects: List[Tuple[array.array[int], bytes]] = []  # by batch: the number of each key, and the key of each row
-        self._times = bytearray()
-        self._values: Dict[str, Tuple[int, Any]] = {}  # the type, and raw numbers or a list
+        self._times: List[bytes] = []  # by batch
+        self._values: Dict[str, Tuple[int, Any]] = {}  # the type, and the values or the raw numbers of each batch
 
     def _add(self, batch: Dict[str, Any], applied: int) -> Panel:
         """Appends a PanelBatch."""
         rows, keys, columns = len(batch["times"]) // 8, batch["keys"], batch["columns"]
         if not self._subjects:
-            self._values = {c["name"]: (c["type"], [] if c["type"] in _LISTS else bytearray()) for c in columns}
+            self._values = {c["name"]: (c["type"], []) for c in columns}
             for name in {"subject", "date"} & self._values.keys():
                 raise ValueError(f"every panel has a column {name!r}: omit yours, or give it another name")
         if [(c["name"], c["type"]) for c in columns] != [(name, kind) for name, (kind, _) in self._values.items()]:
@@ -58,14 +72,11 @@ class Panel(Table):
             more = column[_LISTS.get(kind, "numbers")]
             if kind > _CONDITION or len(more) != (rows if kind in _LISTS else 8 * rows):
                 raise _wrong(f"column {column['name']!r} does not have a value of type {kind} for each of {rows} rows")
-            values += more
-        if self._subjects and keys == self._last_keys:
-            numbers = self._subjects[-1][0]
-        else:
-            numbers = array.array("I", [self._keys.setdefault(key, len(self._keys)) for key in keys])
+            values += more if kind in _LISTS else [more]
+        numbers = array.array("I", list(map(self._keys.__getitem__, keys)))
         self._subjects.append((numbers, batch["subjects"]))
-        self._times += batch["times"]
-        self._rows, self._last_keys, self.applied, self.notices = self._rows + rows, keys, applied, notices_of(batch)
+        self._times.append(batch["times"])
+        self._rows, self.applied, self.notices = self._rows + rows, applied, notices_of(batch)
         self.more, self.done, self.total = bool(batch["more"]), batch["done"], batch["total"]
         return self
 
@@ -78,18 +89,18 @@ class Panel(Table):
         kind, values = self._values[name]
         if kind in _LISTS:
             return _screened({"type": kind, "numbers": (), _LISTS[kind]: values[:rows]})
-        numbers = Numbers("number", _array("d", memoryview(values)[: 8 * rows]))
+        numbers = Numbers("number", _array("d", values, rows))
         return numbers if kind == _NUMBER else _screened({"type": kind, "numbers": numbers.items})
 
     def _head(self, rows: int) -> Dict[str, Column]:
         keys = list(self._keys)
         subjects: List[str] = []
         for numbers, raw in self._subjects:
-            indexes = _array("I", raw[: 4 * (rows - len(subjects))])
+            indexes = _array("I", [raw], rows - len(subjects))
             if indexes and max(indexes) >= len(numbers):
                 raise _wrong("a subject is not among the keys of its batch")
             subjects += [keys[numbers[i]] for i in indexes]
-        times = [time - time % DAY if self._days else time for time in _array("q", self._times[: 8 * rows])]
+        times = [time - time % DAY if self._days else time for time in _array("q", self._times, rows)]
         return {"subject": texts(subjects), "date": _times(times), **{name: self._column(name, rows) for name in self._values}}
 
     @cached_property
@@ -110,7 +121,7 @@ class Panel(Table):
             subjects = [numpy.asarray(numbers).take(numpy.frombuffer(raw, "<u4")) for numbers, raw in self._subjects]
         except IndexError:
             raise _wrong("a subject is not among the keys of its batch") from None
-        times = numpy.frombuffer(self._times, "<i8")
+        times = _joined(self._times, "<i8")
         return numpy.concatenate(subjects), (times // DAY).astype("int32") if self._days else times
 
     def to_pandas(self) -> Any:
@@ -130,11 +141,11 @@ class Panel(Table):
             if kind in _LISTS:
                 columns[name] = self._column(name, self._rows).pandas(pandas)
                 continue
-            numbers = numpy.frombuffer(values, "<f8")
+            numbers = _joined(values, "<f8")
             if kind == _CONDITION:
                 columns[name] = pandas.arrays.BooleanArray(numbers == 1, numpy.isnan(numbers))
-            else:  # unlike the other frames this one is mutable, so it shares no memory
-                columns[name] = moments(numbers * DAY) if kind == _DATE else numbers.copy()
+            else:
+                columns[name] = moments(numbers * DAY) if kind == _DATE else numbers
         return pandas.DataFrame(columns, copy=False)
 
     def to_arrow(self) -> Any:
@@ -148,14 +159,13 @@ class Panel(Table):
             if kind in _LISTS:
                 columns[name] = self._column(name, self._rows).arrow(pyarrow)
                 continue
-            numbers = numpy.frombuffer(values, "<f8")
+            numbers = _joined(values, "<f8")
             buffers = [pyarrow.py_buffer(numpy.packbits(numbers == numbers, bitorder="little")), pyarrow.py_buffer(numbers)]
             column = pyarrow.Array.from_buffers(pyarrow.float64(), self._rows, buffers)
             columns[name] = column if kind == _NUMBER else column.cast("int32").cast("date32" if kind == _DATE else "bool")
         return pyarrow.table(columns)
 
     def to_polars(self) -> Any:
-        import numpy
         import polars
 
         subjects, times = self._index()
@@ -166,6 +176,6 @@ class Panel(Table):
             if kind in _LISTS:
                 columns.append(polars.Series(name, *self._column(name, self._rows).polars(polars)))
                 continue
-            column = polars.Series(name, numpy.frombuffer(values, "<f8"), nan_to_null=True)
+            column = polars.Series(name, _joined(values, "<f8"), nan_to_null=True)
             columns.append(column if kind == _NUMBER else column.cast(polars.Int32).cast(polars.Date if kind == _DATE else polars.Boolean))
         return polars.DataFrame(columns)

@@ -26,6 +26,7 @@ VERSION = 1
 MAX_HELLO_FRAME = 16_384
 DEFAULT_MAX_REPLY = 67_108_864
 _PREFIX = 4
+_LARGE = 1 << 18
 _LONGEST_ID = 10  # bytes with which a reply begins: its array, and the greatest id
 
 # Flags of a request.
@@ -79,6 +80,8 @@ class Session:
     _parts: Dict[int, Tuple[int, List[Reply]]] = field(default_factory=dict)  # how many replies answer a request, and those that came
     _skip: int = 0  # bytes that are left of a reply over the limit
     _in: bytearray = field(default_factory=bytearray)
+    _pieces: List[bytes] = field(default_factory=list)  # of a large body, which is copied once instead of growing in _in
+    _missing: int = 0  # bytes of that body
 
     def hello(self) -> bytes:
         """Returns the first frame."""
@@ -120,7 +123,9 @@ class Session:
         """The id of the newest request."""
         return self._last
 
-    def request(self, operation: int, payload: bytes, milliseconds: int, demands: Demands, replies: int = 1, continues: bool = False) -> bytes:
+    def request(
+        self, operation: int, payload: bytes, milliseconds: int, demands: Demands, replies: int = 1, continues: bool = False
+    ) -> bytes:
         """Returns the frame of a request. milliseconds is how long the client will wait; 0 = for ever.
         A frame that continues the previous one has its id."""
         self._last += not continues
@@ -145,8 +150,14 @@ class Session:
             skipped = min(self._skip, len(data))
             self._skip -= skipped
             data = data[skipped:]
-        self._in += data
         replies: List[Reply] = []
+        if self._missing:
+            self._pieces.append(data[: self._missing])
+            data, self._missing = data[self._missing :], max(0, self._missing - len(data))
+            if not self._missing:
+                body, self._pieces = b"".join(self._pieces), []
+                replies += self._whole(_reply(unpack(body)))
+        self._in += data
         at = 0
         while len(self._in) - at >= _PREFIX:
             size = self._size(at)
@@ -159,8 +170,10 @@ class Session:
                 continue
             end = at + _PREFIX + size
             if end > len(self._in):
+                if size >= _LARGE:
+                    self._pieces, self._missing, at = [bytes(self._in[at + _PREFIX :])], end - len(self._in), len(self._in)
                 break
-            replies += self._whole(_reply(unpack(bytes(memoryview(self._in)[at + _PREFIX : end]))))
+            replies += self._whole(_reply(unpack(bytes(self._in[at + _PREFIX : end]))))
             at = end
         if at:
             del self._in[:at]

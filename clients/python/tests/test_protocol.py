@@ -98,6 +98,13 @@ class HostileBytes(unittest.TestCase):
                 unpack(data)
         unpack(deep(MAX_DEPTH))
 
+    def test_a_long_list_of_keys_may_have_any_other_value(self) -> None:
+        for other in ("k", "", "x" * 31, "x" * 32, "à", "股票", 5, None, ["a"], b"\xa1a"):
+            for at in (0, 1, 50, 98, 99):
+                keys: Any = [f"k{i}" for i in range(100)]
+                keys[at] = other
+                self.assertEqual(unpack(pack([keys, 1, "a"])), [keys, 1, "a"])
+
     def test_a_frame_over_the_limit_is_refused_by_its_length_alone(self) -> None:
         session = Session(Identity(max_reply=1000))
         with self.assertRaisesRegex(ProtocolError, "16385"):
