@@ -174,6 +174,15 @@ func TestARankInsideAWindowWaitsForAllNodes(t *testing.T) {
 	}
 }
 
+func TestAWatchWithRanksInsideWindowsFollowsFormerMembers(t *testing.T) {
+	e := openMarket(t, 3, 4)
+	for where, shared := range map[string]bool{"mean(pct(indicator_1), 2q) > 0": true, "pct(mean(indicator_1, 2q)) > 0": false} {
+		if scope, err := e.Tracker().Scope(&protocol.Screen{Topic: marketTopic, Where: where}); err != nil || scope.Shared != shared || scope.Separable {
+			t.Errorf("%s: %+v, %v", where, scope, err)
+		}
+	}
+}
+
 func BenchmarkPanel(b *testing.B) {
 	const subjects, days = 1_400, 500
 	e := &target{Engine: openDaily(b, subjects, days, false, engine.Options{})}

@@ -37,6 +37,7 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 	reads.Add(&more)
 	slot, _ := catalog.Find(q.Table) // Reads has found it
 	scope.Tables, scope.Shared = reads.Tables, len(reads.Subjects)+len(reads.Formulas) > 0
+	scope.Shared = scope.Shared || reads.Sections && q.Topic != "" // former members count on their days
 	scope.Separable, scope.Covers = s.Separable(slot, q), t.covers(q.Topic, q.Subjects)
 	return scope, nil
 }

@@ -15,6 +15,7 @@ type Reads struct {
 	// Formulas are those with functions of the universe that it names itself. The other fields
 	// include what they read.
 	Formulas []*Formula
+	Sections bool // it reads the universes of other days
 }
 
 // AddTables adds tables.
@@ -23,6 +24,7 @@ func (r *Reads) AddTables(slots ...int) { r.Tables = appendNew(r.Tables, slots..
 // Add adds other reads.
 func (r *Reads) Add(other *Reads) {
 	r.addData(other)
+	r.Sections = r.Sections || other.Sections
 	r.Formulas = appendNew(r.Formulas, other.Formulas...)
 }
 
@@ -34,7 +36,7 @@ func (r *Reads) addData(other *Reads) {
 // AddInputs adds the inputs of a program, and the split ratios that apply to them.
 func (r *Reads) AddInputs(c *Catalog, in expr.Inputs) {
 	r.AddTables(in.Tables...)
-	r.Subjects = appendNew(r.Subjects, in.Subjects...)
+	r.Subjects, r.Sections = appendNew(r.Subjects, in.Subjects...), r.Sections || in.Sections
 	for _, read := range in.Columns {
 		if c.IsFormula(read.Table, read.Column) {
 			r.AddFormula(c, c.Formula(read.Table, read.Column))
