@@ -146,6 +146,7 @@ func TestWrongPanelsAreRejected(t *testing.T) {
 	}
 	for want, change := range map[string]func(*protocol.Panel){
 		"panel_cost":     func(q *protocol.Panel) { q.Where = "mean(close, 500d) > 1" },
+		"for each of":    func(q *protocol.Panel) { q.Columns[0].Of = "mean(days(report_date, at), 20d)" }, // it cannot slide
 		"use from and":   func(q *protocol.Panel) { q.At = protocol.At(0) },
 		"takes no sort":  func(q *protocol.Panel) { q.Limit = 5 },
 		"as many of":     func(q *protocol.Panel) { q.RowTimes = []int64{1} },

@@ -177,6 +177,7 @@ func transcriptQueries(s *sharded) []namedQuery {
 		{"explanation", &protocol.Explain{Screen: protocol.Screen{Table: "px", Where: "rank(close) < 3", Among: "close > 0"}, Subject: other}},
 		{"history of a formula of the universe", &protocol.Recent{View: protocol.View{Table: "px", IDs: []string{"place"}}, Subjects: []string{own}, Limit: 1}},
 		{"notices of windows and series", &protocol.Screen{Table: "finance", Where: "sum(px.close, 1y) > ttm(eps)", Notices: true}},
+		{"ranks inside a window", &protocol.Screen{Table: "px", Where: "sum(rank(close), 2d) < 6"}},
 	}
 }
 
@@ -204,6 +205,8 @@ func TestMessagesBetweenShardsAreThoseOfTheirVersion(t *testing.T) {
 		err = e.ExecuteScreen(t.Context(), prepared, &protocol.ScreenChange{Numbers: []float64{15}}, &page, nil)
 	}
 	note("prepared screen", err)
+	_, err = oracletest.PanelRows(e, panelOf("close"))
+	note("panel", err)
 	checkTranscript(t, fmt.Sprintf("testdata/reads-%d.txt", engine.ExchangeVersion), got.String(), *recordTranscript)
 	got.Reset()
 	_, err = e.AllImports(t.Context())

@@ -60,20 +60,6 @@ func (p *Program) Slow() int { return p.slow }
 // Bytes returns about how much memory the program takes.
 func (p *Program) Bytes() int { return p.bytes }
 
-// Columns returns the columns of a table that are read of the reports which count, and not of those
-// of earlier periods.
-func (p *Program) Columns(table int) (columns []int) {
-	for _, pass := range p.outerLists() {
-		for i := range pass.list {
-			in := &pass.list[i]
-			if in.code == codeColumn && in.place == (Place{Table: table}) && !slices.Contains(columns, in.operand) {
-				columns = append(columns, in.operand)
-			}
-		}
-	}
-	return columns
-}
-
 // AcrossUniverse reports whether a value depends on other subjects than its own.
 func (p *Program) AcrossUniverse() bool { return len(p.aggregates)+len(p.sections) > 0 }
 
@@ -92,6 +78,7 @@ type compiler struct {
 	typesOf  map[*node]Type   // see typeOf
 	usesOf   map[*node]tableUses
 	costs    map[*node]float64 // of the outermost functions over time, for one subject
+	gains    map[*node]float64 // the part of those costs, over all uses, that goes if the function slides
 }
 
 // context is from where an expression is looked at.
@@ -134,7 +121,7 @@ func Compile(catalog Catalog, items []Item) (*Program, error) {
 func begin(catalog Catalog, items []Item) (c *compiler, shown []Item, err error) {
 	own, _ := catalog.Table("")
 	c = &compiler{catalog: catalog, own: own, items: items, program: &Program{}, measures: map[int]measured{},
-		usesOf: map[*node]tableUses{}, costs: map[*node]float64{}}
+		usesOf: map[*node]tableUses{}, costs: map[*node]float64{}, gains: map[*node]float64{}}
 	for i := range items {
 		c.offsets = append(c.offsets, c.program.constants)
 		c.program.constants += len(items[i].Tree.constants)

@@ -112,9 +112,8 @@ func (c *compiler) cost(n *node, at context, g grid) (total float64, err error) 
 		total += of
 	}
 	if total *= float64(times); outermost {
-		if c.costs[n] = total; c.clockOf(n).Daily && !n.last {
-			c.program.slidingGain += max(total-total/slidingDates-c.measure(n).work, 0)
-		}
+		c.costs[n] = total
+		c.gains[n] += max(total-total/slidingDates-c.measure(n).work, 0)
 	}
 	return total, nil
 }

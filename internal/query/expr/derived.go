@@ -73,7 +73,9 @@ func (c *compiler) derive(n *node, at context) (v value, err error) {
 	if d.addInputs(d.code); v.typ != Number && v.typ != Date || d.inputs.Attributes {
 		return c.overPeriods(n, at)
 	}
-	d.inputs.Slides = d.slides()
+	if d.inputs.Slides = d.slides(); d.inputs.Slides {
+		c.program.slidingGain, c.gains[n] = c.program.slidingGain+c.gains[n], 0
+	}
 	d.planTicks()
 	v.id = c.addDerived(d, v.id, at)
 	return v, nil

@@ -55,7 +55,7 @@ func (c *compiler) section(n *node, at context) (value, error) {
 // alone compiles a node as the only result of a program that takes the same constants.
 func (c *compiler) alone(n *node) (_ *Program, err error) {
 	own := *c
-	own.program, own.deriving, own.walks = &Program{constants: c.program.constants}, false, nil
+	own.program, own.deriving, own.walks, own.gains = &Program{constants: c.program.constants}, false, nil, map[*node]float64{}
 	for range own.measure(n).universe + 1 {
 		own.program.passes = append(own.program.passes, new(code))
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
@@ -11,9 +12,21 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// checkScreen rejects a screen that costs too much, before it runs.
-func (s *Session) checkScreen(p *screenProgram, dates int) error {
-	return s.checkCost(s.cost(p), s.size(), dates, s.reporting)
+// checkScreen rejects a screen that costs too much, before it runs. A single one has no dates.
+func (s *Session) checkScreen(p *screenProgram, dates []int64) error {
+	return s.checkCost(s.costAlong(p, dates), s.size(), max(len(dates), 1), s.reporting)
+}
+
+// costAlong is cost at one of many dates. Along ascending ends of days, a window that slides is
+// read once, and then costs the days between the dates.
+func (s *Session) costAlong(p *screenProgram, dates []int64) float64 {
+	single, n := s.cost(p), len(dates)
+	if n < minTile || !slices.IsSorted(dates) || slices.ContainsFunc(dates, func(at int64) bool { return at != endOfDay(dayOf(at)) }) {
+		return single
+	}
+	sliding := p.picks.SlidingCost() + p.shows.SlidingCost() + s.narrowing.slidingCost()
+	gap := max((dayOf(dates[n-1])-dayOf(dates[0]))/int64(n-1), 1)
+	return min(single, sliding*float64(gap)+single/float64(n))
 }
 
 // cost returns the cost of a screen for one subject and date.

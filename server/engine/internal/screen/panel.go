@@ -79,7 +79,10 @@ func (s *Session) beginPanel(q *protocol.Panel) (*panel, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, p.program, err = s.compile(&q.Screen, names, 0); err != nil { // the dates have a limit of their own
+	if p.program, err = s.program(&q.Screen, names); err != nil {
+		return nil, err
+	}
+	if err := s.compileOptions(&q.Screen, names); err != nil {
 		return nil, err
 	}
 	p.machines = p.program.machines.Get().(*screenMachines)
@@ -114,13 +117,13 @@ func (p *panel) openDate(i int) error {
 	return err
 }
 
-// checkUniverse checks the cost of the open universe at so many dates, if it is the largest so far.
-func (p *panel) checkUniverse(dates int) error {
+// checkUniverse checks the cost of the open universe at some dates, if it is the largest so far.
+func (p *panel) checkUniverse(dates []int64) error {
 	if p.size() <= p.largest {
 		return nil
 	}
 	p.largest = p.size()
-	return p.checkRows(p.program.picks.SlidingCost()+p.program.shows.SlidingCost()+p.narrowing.slidingCost(), p.reporting()*dates)
+	return p.checkRows(p.costAlong(p.program, dates), p.reporting()*len(dates))
 }
 
 func (p *panel) checkRows(each float64, rows int) error {

@@ -40,10 +40,11 @@ func (p *panel) checkJoin(q *protocol.Panel) error {
 	if p.separable() {
 		return p.checkRows(p.cost(p.program), len(q.RowTimes))
 	}
-	dates := 0
+	var dates []int64
 	for times := range slices.Chunk(q.RowTimes, p.joinLength()) {
-		dates += len(slices.Compact(slices.Sorted(slices.Values(times))))
+		dates = append(dates, slices.Compact(slices.Sorted(slices.Values(times)))...)
 	}
+	slices.Sort(dates)
 	return p.checkUniverse(dates)
 }
 

@@ -38,7 +38,7 @@ func (p Plan) explain(q *protocol.Explain, e *explaining) error {
 	if !known {
 		return protocol.Errorf(protocol.CodeNotFound, "unknown subject %q%s", q.Subject, suggest.Hint(q.Subject, p.Root.KeysNear(q.Subject)))
 	}
-	group, program, err := p.compile(&q.Screen, names, 1)
+	group, program, err := p.compile(&q.Screen, names, nil)
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func (p Plan) days(r *panel, q *protocol.Panel) error {
 		if err := r.openDate(i); err != nil {
 			return err
 		}
-		if err := r.checkUniverse(len(dates)); err != nil {
+		if err := r.checkUniverse(dates); err != nil {
 			return err
 		}
 		if err := p.panelDate(r, q.Notices && i == len(dates)-1); err != nil {

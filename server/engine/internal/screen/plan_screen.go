@@ -17,7 +17,7 @@ func (p Plan) Screen(q *protocol.Screen, r *protocol.ScreenResult) (err error) {
 	if err != nil {
 		return err
 	}
-	group, program, err := p.compile(q, names, 1)
+	group, program, err := p.compile(q, names, nil)
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult
 	if err != nil {
 		return err
 	}
-	group, program, err := p.compile(&first, names, len(q.Dates))
+	group, program, err := p.compile(&first, names, q.Dates)
 	if err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult
 		}
 		if p.size() > largest { // the pool had fewer subjects at the first date
 			largest = p.size()
-			if err := p.checkScreen(program, len(q.Dates)); err != nil {
+			if err := p.checkScreen(program, q.Dates); err != nil {
 				return err
 			}
 		}

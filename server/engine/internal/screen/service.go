@@ -157,9 +157,9 @@ func (s *Session) End() {
 	}
 }
 
-// compile returns the program of a screen, unless that costs too much at so many dates, and what
+// compile returns the program of a screen, unless that costs too much at its dates, and what
 // top_per groups by.
-func (s *Session) compile(q *protocol.Screen, names screenCatalog, dates int) (*expr.GroupKey, *screenProgram, error) {
+func (s *Session) compile(q *protocol.Screen, names screenCatalog, dates []int64) (*expr.GroupKey, *screenProgram, error) {
 	p, err := s.program(q, names)
 	if err == nil {
 		err = s.compileOptions(q, names)
