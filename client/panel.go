@@ -13,8 +13,8 @@ import (
 // The batch is reused for the next one. An error ends the batches, and means that they are
 // incomplete; the panel is retried only before its first batch.
 //
-// The node computes no faster than the loop reads, and stops when the loop ends. Only ctx bounds the
-// whole panel: Timeouts.Request bounds the time for which the node may be silent.
+// The node computes no faster than the loop reads, and stops when the loop ends. Only ctx bounds
+// the whole panel: Timeouts.Request bounds the time for which the node may be silent.
 func (c *Client) Panel(ctx context.Context, q *protocol.Panel, opts ...CallOption) iter.Seq2[*protocol.PanelBatch, error] {
 	return func(yield func(*protocol.PanelBatch, error) bool) {
 		var batch protocol.PanelBatch

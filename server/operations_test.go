@@ -38,7 +38,8 @@ func TestEveryOperationIsAnswered(t *testing.T) {
 			continue
 		}
 		if o.Kind == protocol.KindListing || o.Kind == protocol.KindWrite {
-			if _, err := n.Call(t.Context(), operation.Call{Op: op, Request: o.Request(), Response: o.Reply()}); errors.Is(err, protocol.ErrUnsupported) {
+			c := operation.Call{Op: op, Request: o.Request(), Response: o.Reply(), Each: func() error { return nil }}
+			if _, err := n.Call(t.Context(), c); errors.Is(err, protocol.ErrUnsupported) {
 				t.Errorf("%s has no handler in the engine: %v", op, err)
 			}
 		} else if hd.answer == nil {

@@ -25,7 +25,7 @@ type panelStream struct {
 	body []byte // of the last frame
 }
 
-// minPanelSilence is three heartbeats. Timeouts.Request bounds a node's silence, but not below this.
+// minPanelSilence is three heartbeats. Timeouts.Request bounds a node's silence, down to this.
 const minPanelSilence = 3 * time.Second
 
 // panel is Do for a PANEL. It is routed and retried like any read until its first batch, and never
