@@ -38,10 +38,10 @@ func (l *lab) pricesFile() (string, error) {
 }
 
 func sizeSample(bytes float64) *sample {
-	return &sample{Outcome: &bench.Outcome{Latency: bench.NewLatency()}, size: bytes}
+	return &sample{Outcome: &bench.Outcome{Requests: 1, Latency: bench.NewLatency()}, size: bytes}
 }
 
-// importPrices returns a data directory with the real prices, for one node at a time that only reads.
+// importPrices returns a data directory with the real prices, for one reading node at a time.
 func (l *lab) importPrices(ctx context.Context) (string, error) {
 	file, err := l.pricesFile()
 	if err != nil || l.prices != "" {
