@@ -41,8 +41,8 @@ func PanelRows(p Paneler, q *protocol.Panel) (rows []PanelRow, err error) {
 	return rows, err
 }
 
-// CheckPanels is the body of a rapid.Check that each row of a panel, or of an as-of join, equals the
-// screen of its time. The market has restatements, gaps, splits, and a topic and tags that change.
+// CheckPanels is the body of a rapid.Check that each row of a panel, or of an as-of join, equals
+// the screen of its time. The market has restatements, gaps, splits, and changing topics and tags.
 func CheckPanels(t *rapid.T, target Paneler) {
 	closeAfter(t, target)
 	seed := uint64(0)

@@ -6,11 +6,15 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
 // Panel calls each with the batches of a panel that follow those which are delivered, and returns
 // how far it came. Only the coordinator has any.
 func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.PanelBatch, each func() error) (Progress, error) {
+	if each == nil {
+		return delivered, validate.BadRequest("a panel has several responses, so its call needs Each")
+	}
 	r, err := p.beginPanel(q)
 	if err != nil {
 		return delivered, err

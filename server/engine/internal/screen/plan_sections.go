@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
 
@@ -24,47 +23,53 @@ func (p Plan) sections(u *universe, m *expr.Machine, constants []expr.Constant) 
 			f.Counts(&u.sweep.sectionOf(runs[i].ID).lacking)
 		}
 	})
-	for i := 0; err == nil && i < len(runs); i++ {
-		err = p.section(u, &runs[i], constants)
+	for _, formulas := range [...]bool{false, true} { // they differ in their universe
+		if err == nil {
+			err = p.sectionScreens(u, runs, formulas, constants)
+		}
 	}
 	return err
 }
 
-// section runs a section as a screen at many dates, in a session of its own.
-func (p Plan) section(u *universe, run *expr.SectionRun, constants []expr.Constant) error {
-	results := u.sweep.sectionOf(run.ID)
-	dates, err := results.takeLacking()
+// sectionScreens runs some sections as one screen at many dates, in a session of its own.
+func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, formulas bool, constants []expr.Constant) error {
+	dates, due, err := u.takeLacking(runs, formulas)
 	if len(dates) == 0 || err != nil {
 		return err
 	}
-	p.Session = u.beginSection(run, dates)
-	defer u.service.endSection(p.Session)
-	var reads model.Reads
-	reads.AddInputs(u.Root.Catalog(), run.Inputs())
+	p.Session = u.beginSections(dates, formulas)
+	defer u.service.endSections(p.Session)
 	for i, date := range dates {
 		p.timeline.moveTo(i)
 		if err := p.openScope(date, u.table(u.own).filter); err != nil {
 			return err
 		}
 		if i == 0 {
-			p.charge((run.SlidingCost() + p.narrowing.slidingCost()) * float64(p.reporting()*len(dates)))
+			p.chargeSections(due)
 		}
 		if err := p.options(); err != nil {
 			return err
 		}
-		if err := p.formulas(&p.universe, &reads); err != nil {
-			return err
-		}
-		p.sameDay = p.table(run.Table)
-		if err := p.functions(&p.universe, run.Machine, constants); err != nil {
-			return err
-		}
-		if err := p.storeSection(run.Machine, results.days[sectionDate{date.at, date.known}]); err != nil {
-			return err
+		for _, task := range due[date] {
+			if err := p.section(task, constants); err != nil {
+				return err
+			}
 		}
 	}
 	u.acrossCost = p.acrossCost
 	return nil
+}
+
+// section computes a section on the open date.
+func (p Plan) section(task sectionTask, constants []expr.Constant) error {
+	if err := p.formulas(&p.universe, task.reads); err != nil {
+		return err
+	}
+	p.sameDay = p.table(task.Table)
+	if err := p.functions(&p.universe, task.Machine, constants); err != nil {
+		return err
+	}
+	return p.storeSection(task.Machine, task.day)
 }
 
 // localFunctions is Plan.functions for a formula that reads no split table. It has no exchange, so

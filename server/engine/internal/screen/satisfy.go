@@ -68,7 +68,7 @@ func (s *Session) appendPassed(dst []uint32, m *expr.Machine) ([]uint32, error) 
 // there.
 func (u *universe) ofCondition(p *Condition, numbers []uint32) {
 	at := p.At
-	u.own, u.at, u.err, u.spare, u.question = p.Slot, at, nil, quickSpare, nil
+	u.own, u.at, u.err, u.spare, u.question, u.narrowed = p.Slot, at, nil, quickSpare, nil, false
 	u.known, u.ownKnown = p.Known, p.Known
 	u.past, u.moment = p.Subjects.Past, p.Subjects.Day
 	switch {

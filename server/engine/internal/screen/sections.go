@@ -7,6 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -72,57 +73,83 @@ func (s *section) dropUnused(memory *sweepMemory) {
 	}
 }
 
-// takeLacking returns the dates that lack values, in ascending order. Other shards may have added
-// some.
-func (s *section) takeLacking() (dates []queryDate, err error) {
-	for _, key := range slices.Collect(maps.Keys(s.lacking)) {
-		in := partial.NewReader([]byte(key))
-		d := s.demand(sectionDate{in.Int64(), in.Int64()})
-		dates, err = append(dates, queryDate{d.at, d.known, d.known}), cmp.Or(err, in.Close())
+// sectionTask is a section that is to be computed for a day.
+type sectionTask struct {
+	*expr.SectionRun
+	reads *model.Reads
+	day   *sectionDay
+}
+
+// takeLacking returns the ascending dates that the sections of formulas, or the others, lack on any
+// shard, and what is due at each.
+func (u *universe) takeLacking(runs []expr.SectionRun, formulas bool) (dates []queryDate, due map[queryDate][]sectionTask, err error) {
+	for i := range runs {
+		s := u.sweep.sectionOf(runs[i].ID)
+		if runs[i].Formula != formulas || len(s.lacking) == 0 {
+			continue
+		}
+		reads := new(model.Reads)
+		reads.AddInputs(u.Root.Catalog(), runs[i].Inputs())
+		for _, key := range slices.Collect(maps.Keys(s.lacking)) {
+			in := partial.NewReader([]byte(key))
+			d := s.demand(sectionDate{in.Int64(), in.Int64()})
+			date := queryDate{d.at, d.known, d.known}
+			put(&due, date, append(due[date], sectionTask{&runs[i], reads, d}))
+			err = cmp.Or(err, in.Close())
+		}
+		clear(s.lacking)
 	}
-	clear(s.lacking)
-	slices.SortFunc(dates, func(a, b queryDate) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.known, b.known)) })
-	return dates, err
+	ascending := func(a, b queryDate) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.known, b.known)) }
+	return slices.SortedFunc(maps.Keys(due), ascending), due, err
+}
+
+// chargeSections charges all tasks by the size of the open universe.
+func (s *Session) chargeSections(due map[queryDate][]sectionTask) {
+	cost := s.narrowing.slidingCost() * float64(len(due))
+	for _, tasks := range due {
+		for _, task := range tasks {
+			cost += task.SlidingCost()
+		}
+	}
+	s.charge(cost * float64(s.reporting()))
 }
 
 // Section implements expr.SectionSource. Steps that lie between windows need not have been
 // demanded, and are missing.
 func (s *stepBlock) Section(run *expr.SectionRun, dst []float64) []float64 {
 	u := s.universe
-	all, daily, demands := u.sweep.sectionOf(run.ID), u.rules(s.table).daily, dst == nil
+	all, daily := u.sweep.sectionOf(run.ID), u.rules(s.table).daily
 	limits := sectionDate{limitOf(u.at), limitOf(u.knownIn(run.Table))}
 	if run.Hindsight {
 		limits = sectionDate{series.Latest, series.Latest}
 	}
-	if demands {
-		s.spanned = sized(s.spanned, s.len)
-		dst = s.spanned
-	}
-	s.Values(expr.ReportDate, dst)
-	for _, p := range s.pieces {
-		values := dst[p.row:][:p.length]
-		for i, day := range values {
+	allMissing(dst)
+	for k := range s.pieces {
+		p := &s.pieces[k]
+		for i, day := range u.sweep.daysOf(u, s.table, &p.stepRun) {
 			end := endOfDay(int64(day))
 			date := sectionDate{min(limits.at, end), limits.known}
 			if daily {
 				date.known = min(date.known, end)
 			}
-			recent := &all.recent[uint64(int64(day))%uint64(len(all.recent))]
-			if d := *recent; demands && (d == nil || d.sectionDate != date || !d.used) {
-				*recent = all.demand(date)
-			} else if d == nil || d.sectionDate != date {
-				*recent = all.days[date]
+			recent := &all.recent[uint32(day)%uint32(len(all.recent))]
+			d := *recent
+			if d == nil || d.sectionDate != date {
+				d = all.days[date]
+				*recent = d
 			}
-			if values[i] = protocol.Missing; !demands && *recent != nil && (*recent).values != nil {
-				values[i] = (*recent).values[p.subject]
+			if dst == nil && (d == nil || !d.used) {
+				all.demand(date)
+			} else if dst != nil && d != nil && d.values != nil {
+				dst[int(p.row)+i] = d.values[p.subject]
 			}
 		}
 	}
 	return dst
 }
 
-// beginSection returns a session for the screens of a section of u. Service.endSection must follow.
-func (u *universe) beginSection(run *expr.SectionRun, dates []queryDate) *Session {
+// beginSections returns a session for the screens of u's sections. Service.endSections must follow.
+func (u *universe) beginSections(dates []queryDate, formulas bool) *Session {
 	s, ok := u.service.sessions.Get().(*Session)
 	if !ok {
 		s = u.service.NewSession()
@@ -132,7 +159,7 @@ func (u *universe) beginSection(run *expr.SectionRun, dates []queryDate) *Sessio
 		view.Share = new(Share)
 	}
 	s.Start(u.ctx, view)
-	if s.own = u.own; !run.Formula {
+	if s.own = u.own; !formulas {
 		s.scope, s.narrowing.age = u.scope, u.scope.age
 		s.narrowing.fresh.adopt(u.scope.fresh)
 		s.narrowing.among.adopt(u.scope.among)
@@ -142,7 +169,7 @@ func (u *universe) beginSection(run *expr.SectionRun, dates []queryDate) *Sessio
 	return s
 }
 
-func (s *Service) endSection(session *Session) {
+func (s *Service) endSections(session *Session) {
 	session.End()
 	s.sessions.Put(session)
 }
@@ -189,7 +216,8 @@ func (s *subjectBlock) keepSameDay(d *datedTable) {
 // storeSection finishes the run of a section, and keeps its results.
 func (u *universe) storeSection(m *expr.Machine, day *sectionDay) error {
 	if day.values == nil {
-		day.values = u.noValues()
+		shift := 8 * int(u.day&31) // so that a subject's days lie in different sets of the processor's cache
+		day.values = allMissing(make([]float64, shift+int(u.Root.SubjectLimit()))[shift:])
 		u.sweep.memory.sections += valueBytes * len(day.values)
 		u.fail(u.sweep.memory.hold())
 	}

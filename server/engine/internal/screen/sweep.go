@@ -29,8 +29,9 @@ type sweep struct {
 	inner map[any]*sweep
 	// rows numbers the subjects densely, if the first block of the tile was a list. Otherwise a
 	// subject's row is its number.
-	rows  map[uint32]uint32
-	bytes int // of the tile
+	rows     map[uint32]uint32
+	numbered bool // a row is in use
+	bytes    int  // of the tile
 
 	slider *slider
 	held   *subjectBlock
@@ -110,7 +111,7 @@ func (s *sweep) endTile() {
 		inner.endTile()
 	}
 	s.memory.tiles -= s.bytes
-	s.columns, s.rows, s.bytes = nil, nil, 0
+	s.columns, s.rows, s.numbered, s.bytes = nil, nil, false, 0
 }
 
 func (s *sweep) release() {
@@ -182,9 +183,10 @@ func (s *subjectBlock) sweptColumn(key sweptKey, inputs *expr.Inputs) *sweptColu
 	if c := w.columns[key]; c != nil {
 		return c
 	}
-	if w.columns == nil && s.chunk < 0 && !u.paged {
+	if !w.numbered && s.chunk < 0 && !u.paged {
 		w.rows = map[uint32]uint32{}
 	}
+	w.numbered = true
 	if inputs == nil {
 		if inputs = (&expr.Inputs{Tables: []int{key.slot}, Slides: true}); key.column >= 0 {
 			inputs.Columns = []expr.Column{{Table: key.slot, Column: key.column}}
@@ -204,7 +206,7 @@ func (s *subjectBlock) sweptColumn(key sweptKey, inputs *expr.Inputs) *sweptColu
 }
 
 func (s *sweep) rowOf(number uint32) uint32 {
-	if s.rows == nil {
+	if s.numbered = true; s.rows == nil {
 		return number
 	}
 	row, ok := s.rows[number]

@@ -22,6 +22,9 @@ type track struct {
 	filings, late, splits expr.Bits
 	hasFilings, hasLate   bool
 	splitColumn           int // of splits, plus 1
+
+	days     []int32 // of the reports from firstDay on
+	firstDay int32   // a position
 }
 
 // positionRun is adjacent positions of a series.
@@ -54,7 +57,7 @@ type tableTracks struct {
 func (t *tableTracks) endTile() {
 	for _, of := range t.rows {
 		if of != nil {
-			*of = track{reports: of.reports[:0], current: of.current[:0]}
+			*of = track{reports: of.reports[:0], current: of.current[:0], days: of.days[:0]}
 		}
 	}
 }
@@ -178,6 +181,25 @@ func (s *sweep) locateRegular(t *track, d *datedTable, of series.Cursor, all *ta
 		t.current[k], all.ends[k], added = uint8(t.count-1), endOfDay(dayOf(all.dates[i])), i
 	}
 	return true
+}
+
+// daysOf returns the days of a run's reports. The windows of a tile mostly read the same ones.
+func (s *sweep) daysOf(u *universe, d *datedTable, r *stepRun) []int32 {
+	t := s.trackOf(d.slot, r.subject)
+	if r.position < t.firstDay || r.position > t.firstDay+int32(len(t.days)) || len(t.days) > 2*maxTile {
+		t.firstDay, t.days = r.position, t.days[:0]
+	}
+	have, from := len(t.days), int(r.position-t.firstDay)
+	if more := from + int(r.length) - have; more > 0 {
+		all, before := s.tracks[d.slot], cap(t.days)
+		all.dates, t.days = sized(all.dates, more), grown(t.days, more)
+		u.withSeries(d, r.subject, func(of series.Cursor) { of.Dates(all.dates, int(t.firstDay)+have) })
+		for i, date := range all.dates {
+			t.days[have+i] = int32(dayOf(date))
+		}
+		s.take(u, 4*(cap(t.days)-before))
+	}
+	return t.days[from:][:r.length]
 }
 
 // appearances returns the dates k at which a report appears that is dated up to bound(k - 1).

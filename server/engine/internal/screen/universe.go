@@ -234,7 +234,8 @@ func (u *universe) Block(i int) (expr.Block, error) {
 		s.first = from
 		s.members = expr.FirstBits(s.len)
 	}
-	if !u.paged {
+	reported := u.narrowed && u.chunked && len(u.masks) > 0 && u.sweeping() // an option has checked it
+	if !u.paged && !reported {
 		s.dropUnreported()
 	}
 	if u.sameDay != nil {

@@ -109,7 +109,7 @@ func (w *walker) walkRegular() bool {
 		end = w.of.Search(w.beforeWindow(w.of.Date(oldest)))
 	}
 	// The report after the last step may be of the same day, and take its place.
-	if oldest-newest > rows*(end-oldest-skip+1) || !w.of.Regular(newest, min(end+1, w.of.Len())) {
+	if oldest-newest > rows*max(end-oldest-skip+1, 2) || !w.of.Regular(newest, min(end+1, w.of.Len())) {
 		return false
 	}
 	if newest+skip >= end {
