@@ -90,7 +90,7 @@ func panelFormulas() *protocol.Write {
 
 var panelFormula = regexp.MustCompile("reach|place|steady")
 
-var panelPhrases = []string{"{D}", "{D}", "{D}", "{Q}", "{A}", "px.reach", "px.place", "px.steady", "mean(px.place, 5d, 1)",
+var panelPhrases = []string{"{D}", "{D}", "{D}", "{Q}", "{A}", "sum(of({key}, px.close), 3d, 1)", "px.reach", "px.place", "px.steady", "mean(px.place, 5d, 1)",
 	"{fold}(pct({D}{by}), {days})", "{fold}(rank(px.close) + {D}, {months})", "rank(sum(rank(ago(pct({D}), {back})), 3d, 1))",
 	"mean(rank({Q}), {quarters})", "ahead(rank({D}), {back})", "streak(rank(px.volume) < 3, 1d)", "yoy(median({D}))"}
 

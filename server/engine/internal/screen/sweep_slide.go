@@ -70,7 +70,7 @@ func (s *sweep) slide(u *universe, c *sweptColumn, number uint32, compute func(*
 		breaks = union(breaks, t.restated)
 		for _, key := range in.Subjects {
 			if other, ok := u.Root.Find(key); ok {
-				breaks = union(breaks, s.lateReports(u, c.slot, other))
+				breaks = union(breaks, union(s.lateReports(u, c.slot, other), s.splitDates(u, c, other)))
 			}
 		}
 	}
