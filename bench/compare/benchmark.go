@@ -19,13 +19,14 @@ type benchmark struct {
 	// parts splits each round into this many shorter ones; 0 = 1. The speed of a shared machine
 	// changes within seconds, and short rounds in alternation are affected alike.
 	parts int
+	// rounds is the default of Options.Rounds; 0 = that of the suite.
+	rounds int
 	// once is the default of Options.Time for a benchmark that has a single, long round.
 	once time.Duration
 	// pinned gives the load generator one core and the servers another.
 	pinned bool
 	// alone leaves out Options.Against: release 0.1.0 cannot run the benchmark, or not in time.
 	alone bool
-	large bool // it has the rounds of the large suite without being part of it
 	quick bool // part of a run with Options.Quick
 }
 

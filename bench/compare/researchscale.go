@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -16,10 +15,11 @@ const (
 )
 
 var (
-	panelTimeBenchmark = &benchmark{name: "research-scale", what: "a panel of 5,000 subjects x 20 factors x 2,500 days", alone: true, large: true,
+	panelTimeBenchmark = &benchmark{name: "research-scale", what: "a panel of 5,000 subjects x 20 factors x 2,500 days", alone: true, rounds: 1,
 		cached: nothingCached, sides: panelSides(panelTime),
-		ratios: []ratio{{key: "time", of: wallTime, peers: []string{shortPanel}, floor: 13}, {key: "cpu", of: serverCPU, peers: []string{shortPanel}}}}
-	panelMemoryBenchmark = &benchmark{name: "research-memory", what: "the node's working memory for that panel", alone: true, once: time.Second,
+		ratios: []ratio{{key: "time", of: wallTime, peers: []string{shortPanel}, floor: 13},
+			{key: "cpu", of: serverCPU, peers: []string{shortPanel}, floor: 13}}}
+	panelMemoryBenchmark = &benchmark{name: "research-memory", what: "the node's working memory for that panel", alone: true, rounds: 1,
 		cached: nothingCached, sides: panelSides(panelMemory),
 		ratios: []ratio{{key: "heap", of: size, peers: []string{shortPanel}, floor: 2}}}
 )

@@ -37,7 +37,7 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	}
 	for _, b := range benchmarks {
 		start := time.Now()
-		rounds, each := o.rounds(b.large || slices.Contains(largeSuite, b)), o.Time
+		rounds, each := cmp.Or(o.Rounds, b.rounds, o.rounds(slices.Contains(largeSuite, b))), o.Time
 		if b.once != 0 {
 			rounds, each = 1, cmp.Or(givenTime, b.once)
 		}
