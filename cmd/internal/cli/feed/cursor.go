@@ -3,6 +3,7 @@ package feed
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/client"
@@ -84,6 +85,20 @@ func (f *Feeder) load(ctx context.Context) (*storedFeed, error) {
 	}
 	f.known.Store(new(s.cursor))
 	return s, nil
+}
+
+// update loads the record for a write that expects its cursor, and starts over if another write
+// has moved that in between.
+func (f *Feeder) update(ctx context.Context, write func(*storedFeed) error) error {
+	for {
+		stored, err := f.load(ctx)
+		if err != nil {
+			return err
+		}
+		if err := write(stored); !errors.Is(err, protocol.ErrCursorMismatch) {
+			return err
+		}
+	}
 }
 
 // admits returns why a feed with this table and slot cannot take the place of the stored one.

@@ -19,6 +19,11 @@ func (s stopError) Unwrap() error { return s.error }
 
 func stopf(format string, args ...any) error { return stopError{fmt.Errorf(format, args...)} }
 
+func isStop(err error) bool {
+	_, stops := errors.AsType[stopError](err)
+	return stops
+}
+
 // retryError is an error after which a new session starts, whatever its cause is.
 type retryError struct{ error }
 
@@ -39,8 +44,7 @@ var permanentErrors = []error{
 }
 
 func isPermanent(err error) bool {
-	_, stops := errors.AsType[stopError](err)
-	return stops || sqldb.IsRejection(err) || slices.ContainsFunc(permanentErrors, func(kind error) bool { return errors.Is(err, kind) })
+	return isStop(err) || sqldb.IsRejection(err) || slices.ContainsFunc(permanentErrors, func(kind error) bool { return errors.Is(err, kind) })
 }
 
 // tableError says why a table cannot be replicated as it is defined now.

@@ -104,16 +104,19 @@ func (f *Feeder) recordFailure(ctx context.Context, failure error) {
 	f.status.fail(failure)
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	stored, err := f.load(ctx)
-	// The write is also a heartbeat, for which a standby would wait.
-	if err == nil && stored.Name != "" && (!f.o.configured() || stored.cursor.Owner == f.owner || stored.cursor.Released) {
+	err := f.update(ctx, func(stored *storedFeed) error {
+		// The write is also a heartbeat, for which a standby would wait.
+		if stored.Name == "" || f.o.configured() && stored.cursor.Owner != f.owner && !stored.cursor.Released {
+			return nil
+		}
 		w := &protocol.FeedWrite{Name: stored.Name, Expected: stored.Cursor, Cursor: stored.Cursor, Put: protocol.Put{Table: stored.Table},
 			Status: f.status.report(f.o.Heartbeat)}
 		if f.session == 0 {
 			w.Status.SlotBytes = stored.SlotBytes // this feeder has not measured it
 		}
-		_, err = f.o.Client.Feed(ctx, w)
-	}
+		_, err := f.o.Client.Feed(ctx, w)
+		return err
+	})
 	if err != nil {
 		f.o.Log.Warn("the error is not stored in the feed's status", "error", err)
 	}

@@ -104,7 +104,7 @@ func (s *stream) handleRow(ctx context.Context, relation uint32, before, after *
 		if errors.Is(err, errInvisible) {
 			return s.skipInvisible(ctx, f)
 		}
-		if _, bad := errors.AsType[stopError](err); bad || errors.Is(err, errRewound) {
+		if isStop(err) || errors.Is(err, errRewound) {
 			return s.abandon(ctx, f, err)
 		} else if err != nil {
 			return err

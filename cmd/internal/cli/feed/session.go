@@ -25,35 +25,30 @@ type session struct {
 
 // claim takes over the feed. A feeder claims only after it has checked its source, so that a
 // misconfigured one does not displace a working one.
-func (f *Feeder) claim(ctx context.Context, table string) (*session, error) {
-	for {
-		stored, err := f.load(ctx)
-		if err != nil {
-			return nil, err
-		}
+func (f *Feeder) claim(ctx context.Context, table string) (s *session, err error) {
+	err = f.update(ctx, func(stored *storedFeed) error { // the previous feeder may still be writing
 		if stored.heldByOther(f) {
-			return nil, errTakenOver
+			return errTakenOver
 		}
 		if err := stored.admits(table, f.o.Slot); err != nil {
-			return nil, err
+			return err
 		}
 		if old := stored.slot(); old != "" && old != f.o.Slot {
 			f.o.Log.Warn("the feed comes from a backup, and leaves its slot behind", "reason", foreignSlot(old))
 		}
-		s := &session{Feeder: f, table: table, expected: stored.Cursor}
+		s = &session{Feeder: f, table: table, expected: stored.Cursor}
 		next := stored.cursor
 		next.Owner, next.Cluster, next.Session = f.owner, stored.cluster, max(next.Session, f.session)+1
 		if next.Released = false; f.session == 0 {
 			f.bad = badRows{unknown: next.Skipped}
 		}
-		err = s.move(ctx, &protocol.FeedWrite{Source: f.o.String()}, next)
+		err := s.move(ctx, &protocol.FeedWrite{Source: f.o.String()}, next)
 		if err == nil {
 			f.session = next.Session
 		}
-		if !errors.Is(err, protocol.ErrCursorMismatch) { // otherwise the previous feeder is still writing
-			return s, err
-		}
-	}
+		return err
+	})
+	return s, err
 }
 
 // checkClaim returns why claim would fail.
@@ -113,7 +108,8 @@ func (s *session) advance(ctx context.Context, w *protocol.FeedWrite, next curso
 func (s *session) requireCopy(ctx context.Context, reason error) error {
 	next := s.cursor
 	next.Position, next.Setup = "", ""
-	if err := s.move(ctx, &protocol.FeedWrite{}, next); err != nil {
+	// A canceled write may be applied, and then a new session would copy instead of stopping.
+	if err := s.move(ctx, &protocol.FeedWrite{}, next); err != nil && (ctx.Err() == nil || !isStop(reason)) {
 		return err
 	}
 	return reason

@@ -65,11 +65,13 @@ func (g *Group) release(ctx context.Context) {
 		if !f.o.configured() || f.session == 0 {
 			continue
 		}
-		stored, err := f.load(ctx)
-		if err == nil && stored.cursor.Owner == f.owner {
+		err := f.update(ctx, func(stored *storedFeed) error { // a canceled write may still be applied
+			if stored.cursor.Owner != f.owner {
+				return nil
+			}
 			stored.cursor.Released = true
-			err = (&session{Feeder: f, table: stored.Table, expected: stored.Cursor}).move(ctx, &protocol.FeedWrite{}, stored.cursor)
-		}
+			return (&session{Feeder: f, table: stored.Table, expected: stored.Cursor}).move(ctx, &protocol.FeedWrite{}, stored.cursor)
+		})
 		if err != nil && !errors.Is(err, errFenced) {
 			f.o.Log.Warn("a standby takes over only after three heartbeats", "error", err)
 		}

@@ -46,7 +46,9 @@ func (t *team) run(ctx context.Context, work func(context.Context) error) (err e
 		err = work(ctx)
 	}
 	t.cancel(err)
-	t.background.Wait()
+	if t.background.Wait(); isStop(err) { // a new session might not meet its cause again
+		return err
+	}
 	return context.Cause(ctx)
 }
 

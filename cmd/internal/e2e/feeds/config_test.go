@@ -167,7 +167,8 @@ func TestConfiguredFeedsRunUnattended(t *testing.T) {
 
 	first.stop()
 	second.says("streaming").says("bad row")
-	w.run(0, words("feed status"), "degraded")
+	// The feed is "failing" between the write that lists its bad rows and the next one.
+	w.cluster.Within("the feed is degraded", func() bool { return strings.Contains(w.run(0, words("feed status")), "degraded") })
 	third := start().says("standing by")
 	w.changeMarket("UPDATE prices SET close = 7")
 	w.metric(`feed_skipped_rows{feed="prices"}`, func(v float64) bool { return v == 0 })
