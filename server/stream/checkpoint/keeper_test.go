@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
@@ -94,8 +96,12 @@ func newBucket(t *testing.T) Bucket {
 }
 
 func newNode(t *testing.T, b Bucket, shard, shards int) *node {
+	return newNodeOn(t, nil, b, shard, shards)
+}
+
+func newNodeOn(t *testing.T, fsys vfs.FS, b Bucket, shard, shards int) *node {
 	dir, share := t.TempDir(), protocol.NewShare(shard, shards)
-	st, err := state.Open(dir, store.Options{CacheBytes: 1 << 20, MemTableBytes: 1 << 20, Logger: quiet}, engine.Options{NoSync: true})
+	st, err := state.Open(dir, store.Options{FS: fsys, CacheBytes: 1 << 20, MemTableBytes: 1 << 20, Logger: quiet}, engine.Options{NoSync: true})
 	must(t, err)
 	t.Cleanup(func() { must(t, st.Close()) })
 	must(t, errors.Join(st.Adopt(cluster), st.SetShare(share)))

@@ -20,6 +20,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/stream"
 )
@@ -33,11 +35,24 @@ type testHost struct {
 func (t *testHost) Allow(context.Context, uint64) error { return t.gate }
 func (t *testHost) Status() stream.Status               { return t.status }
 
+// uncompacted is a disk on which compactions wait until the test ends, so that a data file of one
+// checkpoint is also in the next.
+type uncompacted struct {
+	vfs.FS
+	ended <-chan struct{}
+}
+
+func (u uncompacted) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	if category == "pebble-compaction" {
+		<-u.ended
+	}
+	return u.FS.Create(name, category)
+}
+
 // sharing returns a node that saves the shared format, and has a data file with rows up to index 3.
 func sharing(t *testing.T, b Bucket, shard, shards int) *node {
-	n := newNode(t, b, shard, shards).advance(3)
+	n := newNodeOn(t, uncompacted{vfs.Default, t.Context().Done()}, b, shard, shards).advance(3)
 	must(t, n.state.SetMember()) // flushes
-	settle(t, filepath.Dir(n.scratch), 50*time.Millisecond)
 	n.Attach(&n.log)
 	return n
 }
