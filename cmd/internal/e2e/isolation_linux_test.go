@@ -208,10 +208,10 @@ func TestLongQueriesEndOnEveryFront(t *testing.T) {
 			})
 		}
 		t.Run(front+"/deadline", func(t *testing.T) {
-			before := c.canceled(t)
+			before, sdk := c.canceled(t), connectAs(t, addrs["native"], c.reader)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			err := connectAs(t, addrs["native"], c.reader).Screen(ctx, verySlow(), new(protocol.ScreenResult))
+			err := sdk.Screen(ctx, verySlow(), new(protocol.ScreenResult))
 			if c.awaitNoneLong(t); err == nil || c.canceled(t) == before {
 				t.Errorf("the query has run to its end: %v", err)
 			}
