@@ -129,8 +129,9 @@ func checkMarket(w *world, keys string) *feeder {
 }
 
 func TestInitGivesALiveCopy(t *testing.T) {
-	w := postgres(t, marketSchema+"; CREATE ROLE guest LOGIN PASSWORD '"+dbtest.Password+"'; GRANT SELECT ON ALL TABLES IN SCHEMA public TO guest")
-	w.url, w.db.Address = strings.Replace(w.url, "admin", "guest", 1), strings.Replace(w.db.Address, "admin", "guest", 1)
+	w := postgres(t, marketSchema)
+	guest := w.reader("")
+	w.url, w.db.Address = strings.Replace(w.url, "admin", guest, 1), strings.Replace(w.db.Address, "admin", guest, 1)
 	checkMarket(w, "")
 }
 

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
 )
 
 const (
@@ -83,10 +81,11 @@ func TestGeneratedColumnsStayWritable(t *testing.T) {
 }
 
 func TestDryRunMakesEveryCheck(t *testing.T) {
-	w := postgres(t, reportsTable+"; CREATE ROLE dry LOGIN PASSWORD '"+dbtest.Password+"'; GRANT SELECT ON reports TO dry")
-	dry := "feed " + strings.Replace(w.url, "admin", "dry", 1) + feedReports + "-ignore id -dry-run"
+	w := postgres(t, reportsTable)
+	role := w.reader("")
+	dry := "feed " + strings.Replace(w.url, "admin", role, 1) + feedReports + "-ignore id -dry-run"
 	w.run(1, words(dry), "REPLICATION")
-	w.db.Exec("ALTER ROLE dry REPLICATION; ALTER TABLE reports ENABLE ROW LEVEL SECURITY")
+	w.db.Exec("ALTER ROLE " + role + " REPLICATION; ALTER TABLE reports ENABLE ROW LEVEL SECURITY")
 	w.run(1, words(dry), "row-level security")
 	w.db.Exec("ALTER TABLE reports DISABLE ROW LEVEL SECURITY")
 	w.run(1, words(dry), "as the owner of the table")

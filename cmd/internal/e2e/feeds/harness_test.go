@@ -81,6 +81,14 @@ func postgres(t *testing.T, schema string) *world {
 	return w
 }
 
+// reader creates a user who may read all tables. Roles belong to the shared server, so it is named
+// after the database.
+func (w *world) reader(attributes string) (role string) {
+	role = w.db.Name + "_reader"
+	w.db.Exec(fmt.Sprintf("CREATE ROLE %s LOGIN %s PASSWORD '%s'; GRANT SELECT ON ALL TABLES IN SCHEMA public TO %[1]s", role, attributes, dbtest.Password))
+	return role
+}
+
 func (w *world) command(args ...string) *exec.Cmd {
 	c := exec.CommandContext(w.Context(), cmp.Or(w.program, clustertest.Program(w)), append(slices.Clip(args), "-addr", w.addr)...)
 	c.Env = append(os.Environ(), "PGPASSWORD="+dbtest.Password, "MYSQL_PWD="+dbtest.Password, "HOME="+w.cluster.Dir)

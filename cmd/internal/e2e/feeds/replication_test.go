@@ -117,8 +117,7 @@ func TestDroppedSlotCopiesAgain(t *testing.T) {
 
 func TestSourcesThatCannotBeReplicatedAreRejected(t *testing.T) {
 	w := postgres(t, reportsTable+`; ALTER TABLE reports REPLICA IDENTITY DEFAULT; CREATE VIEW viewed AS SELECT * FROM reports;
-		ALTER TABLE reports ADD twice numeric GENERATED ALWAYS AS (v * 2) STORED;
-		CREATE ROLE reader LOGIN REPLICATION PASSWORD '`+dbtest.Password+`'; GRANT SELECT ON reports TO reader`)
+		ALTER TABLE reports ADD twice numeric GENERATED ALWAYS AS (v * 2) STORED`)
 	feed := "feed " + w.url + " -table fin -create "
 	w.run(1, words(feed+"-from reports -ignore id"), "the column twice is generated")
 	w.run(1, words(feed+"-from viewed -ignore id"), "public.viewed is not a table", "-poll")
@@ -129,7 +128,7 @@ func TestSourcesThatCannotBeReplicatedAreRejected(t *testing.T) {
 	w.db.Exec(out[strings.Index(out, "ALTER TABLE"):])
 
 	// The printed statements are all that a user without ownership needs.
-	w.url = strings.Replace(w.url, "admin", "reader", 1)
+	w.url = strings.Replace(w.url, "admin", w.reader("REPLICATION"), 1)
 	out = w.run(1, words("feed "+w.url+" -table fin -create -from reports -ignore id,twice"), "as the owner of the table")
 	w.db.Exec(out[strings.Index(out, "CREATE PUBLICATION"):])
 	w.feed("-ignore", "id,twice").says("streaming")
