@@ -28,22 +28,17 @@ func (r *reducer) reduce(w *window, x, y []float64, windows []Window, dst []floa
 		return
 	}
 	windows = r.onePerRow(windows)
-	switch {
-	case w.fn == fnStreak:
+	if w.fn == fnStreak {
 		streaks(x, windows, dst)
 		return
-	case w.isDeviation():
-		y = x
-	case w.row.reducer.timed:
-		for i := len(r.times); i < len(x); i++ {
-			r.times = append(r.times, float64(-i))
-		}
-		y = r.times
 	}
+	y = r.second(w, x, y)
 	for by := w.row.reducer; len(windows) > 0; {
-		if w.isDeviation() && r.deviations(w, x, windows, dst) {
-			windows = windows[lanes:]
-			continue
+		if w.isDeviation() {
+			if done := r.deviations(w, x, windows, dst); done > 0 {
+				windows = windows[done:]
+				continue
+			}
 		}
 		chain := windows[:chainLength(windows)]
 		if windows = windows[len(chain):]; len(chain) == 1 || by.rounds && isShort(chain) {
@@ -52,6 +47,20 @@ func (r *reducer) reduce(w *window, x, y []float64, windows []Window, dst []floa
 			by.slide(r, w, x, y, chain, dst)
 		}
 	}
+}
+
+// second returns the second argument of a reducer: y, unless the function implies one.
+func (r *reducer) second(w *window, x, y []float64) []float64 {
+	if w.isDeviation() {
+		return x
+	}
+	if !w.row.reducer.timed {
+		return y
+	}
+	for len(r.times) < len(x) {
+		r.times = append(r.times, float64(-len(r.times)))
+	}
+	return r.times
 }
 
 // each computes every window from its own values.

@@ -170,22 +170,26 @@ func (r *reducer) exactMoments(w *window, x, y []float64) float64 {
 }
 
 // deviations computes stdev or stdevp for the first windows together, one in each lane, if they are
-// long, equally long and overlap no other. It reports whether it has.
-func (r *reducer) deviations(w *window, x []float64, windows []Window, dst []float64) bool {
-	if len(windows) < lanes {
-		return false
+// long, equally long and overlap no other. It returns their number.
+func (r *reducer) deviations(w *window, x []float64, windows []Window, dst []float64) (n int) {
+	first := x[windows[0].From:windows[0].To]
+	if len(first) < max(longWindow, w.need) {
+		return 0
 	}
-	var of [lanes][]float64
-	for i := range of {
-		of[i] = x[windows[i].From:windows[i].To]
-		overlaps := i+1 < len(windows) && windows[i+1].From < windows[i].To
-		if overlaps || len(of[i]) != len(of[0]) || len(of[i]) < max(longWindow, w.need) {
-			return false
+	of := [lanes][]float64{first, first, first, first}
+	for ; n < min(lanes, len(windows)); n++ {
+		values := x[windows[n].From:windows[n].To]
+		if len(values) != len(first) || n+1 < len(windows) && windows[n+1].From < windows[n].To {
+			break
 		}
+		of[n] = values
+	}
+	if n == 0 {
+		return 0
 	}
 	var sums, sumsOfSquares [lanes]float64
 	done := squareVectors(&of, &sums, &sumsOfSquares)
-	for i, values := range of {
+	for i, values := range of[:n] {
 		total, squares := sums[i], sumsOfSquares[i]
 		for _, v := range values[done:] {
 			v -= values[0]
@@ -197,7 +201,7 @@ func (r *reducer) deviations(w *window, x []float64, windows []Window, dst []flo
 		}
 		dst[windows[i].Row] = result
 	}
-	return true
+	return n
 }
 
 // laneTotals is the totals of consecutive windows, one in each lane.

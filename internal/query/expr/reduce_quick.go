@@ -16,10 +16,10 @@ const narrowBits = 12
 // lanes is the number of values in a vector.
 const lanes = 4
 
-// splitSums is the state of narrowSum in each lane of a vector.
+// splitSums is the state of narrowSum after its vectors.
 type splitSums struct {
-	high, low [lanes]float64
-	above     [lanes]uint64 // its upper half is that of the largest distance from the least bits
+	high, low float64
+	above     uint64 // its upper half is that of the largest distance from the least bits
 }
 
 // narrowSum is quickSum for positive values of similar size, such as prices. It splits each value
@@ -35,11 +35,10 @@ func narrowSum(s *sum, x []float64) bool {
 	var v splitSums
 	n := len(x)
 	x = x[splitVectors(x, least, splitter, &v):]
-	if max(v.above[0], v.above[1], v.above[2], v.above[3]) >= 2*narrowBits*binade {
+	if v.above >= 2*narrowBits*binade {
 		return false
 	}
-	high0, high1 := v.high[0]+v.high[1], v.high[2]+v.high[3]
-	low0, low1 := v.low[0]+v.low[1], v.low[2]+v.low[3]
+	high0, high1, low0, low1 := v.high, 0.0, v.low, 0.0
 	for ; len(x) >= 2; x = x[2:] {
 		a, b := x[0], x[1]
 		if max(math.Float64bits(a)-least, math.Float64bits(b)-least) >= 2*narrowBits*binade {

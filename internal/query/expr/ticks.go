@@ -164,7 +164,7 @@ func (m *Machine) resume(d *derived, state *derivedState, b *Block) []float64 {
 		})
 	}
 	newest := memory.newest[:b.Len]
-	if in := &w.args.list[0]; len(w.args.list) == 1 && in.code == codeColumn && in.place == (Place{Table: w.walk.Table}) {
+	if in := w.column(); in != nil && in.place == (Place{Table: w.walk.Table}) {
 		newest = b.Numbers(in.place, in.operand, newest)
 	} else {
 		m.window(d.resumption.newest, &f.windows[0], b.Source, newest)

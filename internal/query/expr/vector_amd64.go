@@ -25,7 +25,7 @@ func arithmeticVectors(in *instruction, dst, a, b []float64) int {
 
 // splitVectors is the loop of narrowSum.
 func splitVectors(x []float64, least uint64, splitter float64, dst *splitSums) int {
-	n := len(x) &^ 3
+	n := len(x) &^ 7
 	if !cpu.X86.HasAVX2 || n == 0 {
 		return 0
 	}

@@ -42,6 +42,17 @@ TEXT ·multiplyAVX2(SB), NOSPLIT, $0-32
 	ARITHMETIC(VMULPD)
 	RET
 
+// SPLIT adds the upper and the lower parts of four values to high and low.
+#define SPLIT(at, high, low) \
+	VMOVUPD at(SI), Y0; \
+	VPSUBQ  Y8, Y0, Y1; \
+	VPMAXUD Y1, Y6, Y6; \
+	VADDPD  Y9, Y0, Y2; \
+	VSUBPD  Y9, Y2, Y2; \
+	VSUBPD  Y2, Y0, Y0; \
+	VADDPD  Y2, high, high; \
+	VADDPD  Y0, low, low
+
 // func splitAVX2(x *float64, n int, least uint64, splitter float64, dst *splitSums)
 TEXT ·splitAVX2(SB), NOSPLIT, $0-40
 	MOVQ         x+0(FP), SI
@@ -54,22 +65,26 @@ TEXT ·splitAVX2(SB), NOSPLIT, $0-40
 	VPXOR        Y4, Y4, Y4
 	VPXOR        Y5, Y5, Y5
 	VPXOR        Y6, Y6, Y6
+	VPXOR        Y10, Y10, Y10
+	VPXOR        Y11, Y11, Y11
 
 next:
-	VMOVUPD (SI), Y0
-	VPSUBQ  Y8, Y0, Y1
-	VPMAXUD Y1, Y6, Y6
-	VADDPD  Y9, Y0, Y2
-	VSUBPD  Y9, Y2, Y2
-	VSUBPD  Y2, Y0, Y0
-	VADDPD  Y2, Y4, Y4
-	VADDPD  Y0, Y5, Y5
-	ADDQ    $32, SI
-	SUBQ    $4, CX
-	JNZ     next
-	VMOVUPD Y4, splitSums_high(DX)
-	VMOVUPD Y5, splitSums_low(DX)
-	VMOVDQU Y6, splitSums_above(DX)
+	SPLIT(0, Y4, Y5)
+	SPLIT(32, Y10, Y11)
+	ADDQ         $64, SI
+	SUBQ         $8, CX
+	JNZ          next
+	VADDPD       Y10, Y4, Y4
+	VADDPD       Y11, Y5, Y5
+	VHADDPD      Y5, Y4, Y4
+	VEXTRACTF128 $1, Y4, X0
+	VADDPD       X0, X4, X4
+	VMOVUPD      X4, splitSums_high(DX)
+	VEXTRACTI128 $1, Y6, X0
+	VPMAXUD      X0, X6, X6
+	VPSRLDQ      $8, X6, X0
+	VPMAXUD      X0, X6, X6
+	VMOVQ        X6, splitSums_above(DX)
 	VZEROUPPER
 	RET
 

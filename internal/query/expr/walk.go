@@ -36,6 +36,7 @@ type Walk struct {
 	// A step is so many reports, or calendar days of a daily table, or else so many months.
 	Reports, Days, Months int
 	Skip, Count           int
+	Least                 int // a window of fewer steps may be left out
 	// Whole requires of a Dated walk a report on or before the day that precedes the window.
 	Whole bool
 	// Last is the span of a walk that counts from the row's own day instead of from step 0.
@@ -79,6 +80,16 @@ type Steps interface {
 	// Column fills dst with what Source.Numbers returns for all blocks, and makes the rows missing
 	// that are not members.
 	Column(at Place, column int, dst []float64)
+}
+
+// StoredSteps is Steps that can lend the values of a window instead of copying them. Steps need not
+// be one.
+type StoredSteps interface {
+	// Stored reports whether Borrow can read a column.
+	Stored(at Place, column int) bool
+	// Borrow returns the values of the steps of a window, with those of Window.More. They are
+	// read-only, and valid until the next call. spare has room for them.
+	Borrow(window, column int, spare []float64) []float64
 }
 
 // Window is the steps [From, To) of one row, newest first. It is not empty. The windows of a

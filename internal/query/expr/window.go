@@ -88,6 +88,7 @@ func (m *Machine) window(w *window, state *windowState, rows Walker, dst []float
 
 func (m *Machine) beginWalk(w *window, state *windowState) {
 	state.walk = w.walk
+	state.walk.Least = w.need
 	state.walk.Vectors = len(w.args.windows) + len(m.values) + 1 // the reducer has one too
 }
 
@@ -95,11 +96,40 @@ func (m *Machine) beginWalk(w *window, state *windowState) {
 func (m *Machine) walk(w *window, state *windowState, rows Walker, wanted []bool, dst []float64) {
 	for first := 0; first < len(dst); {
 		var steps Steps
-		if steps, first = rows.Walk(&state.walk, first, wanted); len(steps.Windows()) > 0 {
+		if steps, first = rows.Walk(&state.walk, first, wanted); len(steps.Windows()) > 0 && !m.reduceStored(w, steps, dst) {
 			m.arguments(w, state, steps)
 			m.reducer.reduce(w, m.values[0], m.values[1], steps.Windows(), dst)
 		}
 	}
+}
+
+// column returns the only instruction of a window whose argument is an indicator, or else nil.
+func (w *window) column() *instruction {
+	if list := w.args.list; len(list) == 1 && list[0].code == codeColumn && len(w.args.kept) == 1 {
+		return &list[0]
+	}
+	return nil
+}
+
+// reduceStored reduces the windows of an indicator where the source has them, and reports whether
+// it could. Deviations gain more from being computed together, and a window of one step may stand
+// for several rows.
+func (m *Machine) reduceStored(w *window, steps Steps, dst []float64) bool {
+	in := w.column()
+	source, ok := steps.(StoredSteps)
+	suits := w.fn == fnAgo && w.nth == 0 || w.row != nil && !w.isDeviation() && (w.walk.Count > 1 || w.walk.Kind == Dated)
+	if !ok || in == nil || !suits || !source.Stored(in.place, in.operand) {
+		return false
+	}
+	m.values[0] = sized(m.values[0], steps.Len())
+	for i, of := range steps.Windows() {
+		if x := source.Borrow(i, in.operand, m.values[0]); w.fn == fnAgo {
+			copy(dst[of.Row:], x[:1+of.More])
+		} else if len(x) >= w.need {
+			dst[of.Row] = w.row.reducer.direct(&m.reducer, w, x, m.reducer.second(w, x, nil))
+		}
+	}
+	return true
 }
 
 // arguments evaluates the arguments of a window for all steps. Nested windows come first, and are
@@ -116,8 +146,8 @@ func (m *Machine) arguments(w *window, state *windowState, steps Steps) {
 	for i := range w.args.kept {
 		m.values[i] = sized(m.values[i], n)
 	}
-	if list := w.args.list; len(list) == 1 && list[0].code == codeColumn && len(w.args.kept) == 1 {
-		steps.Column(list[0].place, list[0].operand, m.values[0]) // it needs no registers
+	if in := w.column(); in != nil {
+		steps.Column(in.place, in.operand, m.values[0]) // it needs no registers
 		return
 	}
 	for number := 0; number*BlockSize < n; number++ {

@@ -27,6 +27,11 @@ type walker struct {
 	wanted []bool
 	out    steps
 
+	// plain says that the view of a step follows from that of its row alone, and views is the last
+	// such pair.
+	plain bool
+	views struct{ row, step int32 }
+
 	subject  uint32
 	group    int32
 	of       series.Cursor // the subject's series in out.table
@@ -51,6 +56,7 @@ type startSpan struct{ row, position, length, view int32 }
 // begin starts a batch.
 func (w *walker) begin(from *steps, spec *expr.Walk, wanted []bool) {
 	w.universe, w.from, w.spec, w.wanted = from.universe, from, spec, wanted
+	w.plain, w.views.row = !spec.OtherFlows && spec.Last.N == 0, -1
 	w.out.reset(w.universe, nil)
 	if spec.Table != expr.NoTable {
 		w.out.table = w.table(spec.Table)
@@ -181,7 +187,7 @@ func (w *walker) walkTracks() {
 	for _, s := range w.spans {
 		for i := range s.length {
 			if w.wanted == nil || w.wanted[s.row+i] {
-				w.addStart(start{row: s.row + i, position: s.position + i, view: s.view, count: int32(w.spec.Count)})
+				w.addStart(s.row+i, s.position+i, s.view)
 			}
 		}
 	}
@@ -189,13 +195,18 @@ func (w *walker) walkTracks() {
 		w.eachTrack(w.starts, true, w.walkAxis)
 		return
 	}
+	if len(w.starts) >= minIndexedStarts && w.rules(w.out.table).daily {
+		w.searches, w.regular = worthChecking, w.of.Regular(0, w.of.Len())
+	}
 	w.eachTrack(w.starts, w.spec.Count > 1, w.walkTrack)
 }
 
 // addStart adds step 0 of a row, unless it belongs to no period. Steps in months get their slot
 // here.
-func (w *walker) addStart(s start) {
-	rules := w.rules(w.out.table)
+func (w *walker) addStart(row, position, view int32) {
+	w.starts = append(w.starts, start{})
+	s, rules := &w.starts[len(w.starts)-1], w.rules(w.out.table)
+	s.row, s.position, s.view, s.count = row, position, view, int32(w.spec.Count)
 	s.report = w.of.Report(int(s.position))
 	months, inSeries := rules.months(s.report.Type())
 	if s.track.series = int64(s.report.Type()); inSeries {
@@ -213,16 +224,17 @@ func (w *walker) addStart(s start) {
 		s.track.phase, s.slot = since%days, -since/days
 	case rules.daily:
 		month, dayOfMonth := expr.MonthAndDay(day)
-		s.track.variant, s.track.phase, s.slot = dayOfMonth, month%step, -month/step
+		s.slot = -int64(int32(month) / int32(step)) // a division of 64 bits takes several times as long
+		s.track.variant, s.track.phase = dayOfMonth, month+s.slot*step
 	default:
 		calendar := w.calendarOf(w.seen(s.view), w.of, w.subject, s.report.Date)
 		p := w.calendars.days.of(calendar, s.report.Date)
 		if !p.ok {
+			w.starts = w.starts[:len(w.starts)-1]
 			return
 		}
 		s.track.variant, s.track.phase, s.slot = int64(calendar.YearEnd)<<8|int64(s.months), p.period%step, -p.period/step
 	}
-	w.starts = append(w.starts, s)
 }
 
 // eachTrack calls walk with the starts of each track. Windows of one step need no sorting.
@@ -249,6 +261,7 @@ const maxSteps = 1 << 22
 // walkTrack adds the steps of the starts of one track.
 func (w *walker) walkTrack(starts []start) {
 	d, out, skip := w.seen(starts[0].view), &w.out, int64(w.spec.Skip)
+	indexed := w.indexes(d)
 	var firstSlot int64
 	var firstRow int32
 	for i := range starts {
@@ -261,7 +274,10 @@ func (w *walker) walkTrack(starts []start) {
 		}
 		for end := from + int64(s.count); int64(len(w.slots)) < end; {
 			position := s.position
-			if step := int(firstSlot + int64(len(w.slots)) - s.slot); step > 0 {
+			slot := firstSlot + int64(len(w.slots))
+			if step := int(slot - s.slot); step > 0 && indexed && step*w.spec.Months <= maxMonths {
+				position = int32(w.indexed(expr.DayInMonth(s.track.phase-slot*int64(w.spec.Months), s.track.variant)))
+			} else if step > 0 {
 				position = int32(w.find(d, s, step))
 			}
 			if position == pastHistory {
@@ -313,11 +329,7 @@ func (w *walker) find(d *datedTable, s *start, step int) int {
 			return pastHistory
 		}
 		month := s.track.phase - s.slot*int64(w.spec.Months) // of step 0; see addStart
-		day := expr.DayInMonth(month-int64(months), s.track.variant)
-		if w.regular && len(w.starts) >= minIndexedStarts && w.spec.Months <= quarterMonths && d.From == series.Earliest {
-			return w.indexed(day)
-		}
-		return w.onOrBefore(d, s.report, day)
+		return w.onOrBefore(d, s.report, expr.DayInMonth(month-int64(months), s.track.variant))
 	}
 	if position := w.earlier(d, w.of, w.subject, s.report, months); position != noReport {
 		return position

@@ -9,13 +9,15 @@ import (
 // maxDaysEarlier is how much older than a day a report may be to stand for it.
 const maxDaysEarlier = 10
 
+// worthChecking is the number of searches after which a series is checked for regularity.
+const worthChecking = 16
+
 // onOrBefore returns the position of the last report up to a day in the series of r, noReport if it
 // is too old, or pastHistory.
 func (w *walker) onOrBefore(d *datedTable, r series.Report, day int64) int {
 	if w.near = w.of.SearchNear(min(d.To, endOfDay(day)), w.near); w.near == w.of.Len() {
 		return pastHistory
 	}
-	const worthChecking = 16
 	if w.searches++; w.searches == worthChecking {
 		w.regular = w.of.Regular(0, w.of.Len())
 	}
@@ -40,6 +42,11 @@ type dayIndex struct {
 // minIndexedStarts is the number of rows from which their steps of months hit most days.
 const minIndexedStarts = 20
 
+// indexes reports whether the steps of the current starts are found through the dayIndex.
+func (w *walker) indexes(d *datedTable) bool {
+	return w.regular && len(w.starts) >= minIndexedStarts && w.spec.Months > 0 && w.spec.Months <= quarterMonths && d.From == series.Earliest
+}
+
 // indexed is onOrBefore for a day before a step 0 in a regular series.
 func (w *walker) indexed(day int64) int {
 	x := &w.index
@@ -56,14 +63,16 @@ func (w *walker) indexed(day int64) int {
 		}
 		w.dates[0] = sized(w.dates[0], min(regularStretch, w.of.Len()-x.next))
 		w.of.Dates(w.dates[0], x.next)
+		positions, next := x.positions, x.next
 		for _, date := range w.dates[0] {
-			for age := x.newest - int64(len(x.positions)) - dayOf(date); age >= 0; age-- {
-				if x.positions = append(x.positions, int32(x.next)); age > maxDaysEarlier {
-					x.positions[len(x.positions)-1] = noReport
+			for age := x.newest - int64(len(positions)) - dayOf(date); age >= 0; age-- {
+				if positions = append(positions, int32(next)); age > maxDaysEarlier {
+					positions[len(positions)-1] = noReport
 				}
 			}
-			x.next++
+			next++
 		}
+		x.positions, x.next = positions, next
 	}
 	return int(x.positions[max(x.newest-day, 0)]) // it is negative only after a failed load
 }
@@ -112,7 +121,8 @@ func (w *walker) walkRegular() bool {
 	if oldest-newest > rows*max(end-oldest-skip+1, 2) || !w.of.Regular(newest, min(end+1, w.of.Len())) {
 		return false
 	}
-	if newest+skip >= end {
+	least := max(spec.Least, 1)
+	if newest+skip+least > end {
 		return true
 	}
 	offset := int32(out.rows - newest - skip) // of a row from its position
@@ -121,7 +131,8 @@ func (w *walker) walkRegular() bool {
 		if dated {
 			w.addDated(s, offset, end)
 		} else {
-			out.addCounted(s.row, s.position+int32(skip)+offset, s.length, int32(spec.Count))
+			first := s.position + int32(skip)
+			out.addCounted(s.row, first+offset, min(s.length, int32(end-least+1)-first), int32(spec.Count))
 		}
 	}
 	w.checkSteps()
@@ -132,11 +143,11 @@ func (w *walker) walkRegular() bool {
 // one on, and end with the last step at the latest.
 func (s *steps) addCounted(row, from, rows, count int32) {
 	first, end := len(s.windows), int32(s.rows)
-	if rows = min(rows, end-from); rows <= 0 {
+	if rows <= 0 {
 		return
 	}
-	if count == 1 {
-		s.windows = append(s.windows, expr.Window{Row: row, From: from, To: from + 1, More: rows - 1})
+	if count == 1 || rows == 1 {
+		s.windows = append(s.windows, expr.Window{Row: row, From: from, To: min(from+count, end), More: rows - 1})
 		return
 	}
 	s.windows = grown(s.windows, int(rows))

@@ -24,25 +24,45 @@ type entry struct {
 
 // findStarts fills k.spans with step 0 of the rows of a group.
 func (w *walker) findStarts(runs []stepRun, row int32) {
+	if p := w.from.current; p != nil && w.plain && !w.spec.Aged && !w.spec.SameSpan { // a subject of the query
+		if position := p.rows[w.group]; position != noReport {
+			w.spans = append(w.spans, startSpan{row, position, 1, w.plainView(runs[0].view)})
+		}
+		return
+	}
 	if w.from.table != w.out.table {
 		w.entry = entry{since: series.Latest}
 		w.eachMoment(runs, row, w.enter)
 		return
 	}
-	for _, r := range runs {
-		outer := &w.from.views[r.view]
-		v := stepView{to: outer.to, known: outer.known, entered: outer.entered, asked: outer.asked}
-		byRow := w.spec.OtherFlows || w.spec.Last.N > 0
-		for i := int32(0); r.position != noReport && byRow && i < r.length; i++ {
+	for k := range runs {
+		r := &runs[k]
+		for i := int32(0); r.position != noReport && !w.plain && i < r.length; i++ {
+			outer := &w.from.views[r.view]
+			v := outer.inherited()
 			v.origin = w.of.Date(int(r.position + i))
 			v.end = w.from.momentOf(outer, v.origin).day
 			w.spans = append(w.spans, startSpan{row + i, r.position + i, 1, w.out.viewOf(&v)})
 		}
-		if r.position != noReport && !byRow {
-			w.spans = append(w.spans, startSpan{row, r.position, r.length, w.out.viewOf(&v)})
+		if r.position != noReport && w.plain {
+			w.spans = append(w.spans, startSpan{row, r.position, r.length, w.plainView(r.view)})
 		}
 		row += r.length
 	}
+}
+
+// inherited returns the part of a row's view that its steps keep.
+func (v *stepView) inherited() stepView {
+	return stepView{to: v.to, known: v.known, entered: v.entered, asked: v.asked}
+}
+
+// plainView returns the view of the steps of a plain walk from that of their row.
+func (w *walker) plainView(ofRow int32) int32 {
+	if w.views.row != ofRow {
+		v := w.from.views[ofRow].inherited()
+		w.views.row, w.views.step = ofRow, w.out.viewOf(&v)
+	}
+	return w.views.step
 }
 
 // eachMoment calls visit for each row of a group with the moment at which it reads other tables.

@@ -24,7 +24,7 @@ type trackKey struct {
 	phase   int64 // the offset within a step
 }
 
-func compareStarts(a, b start) int {
+func compareStarts(a, b *start) int {
 	switch { // cmp.Or would compare all fields
 	case a.view != b.view:
 		return cmp.Compare(a.view, b.view)
@@ -38,11 +38,21 @@ func compareStarts(a, b start) int {
 	return cmp.Or(cmp.Compare(a.slot, b.slot), cmp.Compare(a.position, b.position))
 }
 
+// inOrder is slices.IsSortedFunc without its copies.
+func inOrder(starts []start) bool {
+	for i := 1; i < len(starts); i++ {
+		if compareStarts(&starts[i-1], &starts[i]) > 0 {
+			return false
+		}
+	}
+	return true
+}
+
 // sortStarts orders starts by track and slot. Those of a daily table mostly arrive in the order of
 // their slots, and differ only in the day of the month or in the phase, so that a counting sort by
 // those leaves nothing to do.
 func (w *walker) sortStarts(starts []start) {
-	if slices.IsSortedFunc(starts, compareStarts) {
+	if inOrder(starts) {
 		return
 	}
 	const buckets = 32 * yearMonths
@@ -60,7 +70,7 @@ func (w *walker) sortStarts(starts []start) {
 		starts[*at] = w.dealt[i]
 		*at++
 	}
-	if !slices.IsSortedFunc(starts, compareStarts) {
-		slices.SortFunc(starts, compareStarts)
+	if !inOrder(starts) {
+		slices.SortFunc(starts, func(a, b start) int { return compareStarts(&a, &b) })
 	}
 }

@@ -35,6 +35,43 @@ func (s *stepBlock) readColumn(p *stepPiece, of series.Cursor, column int, dst [
 	s.universe.decodedRanges().Column(of, s.table.slot, p.subject, dst, column, int(p.position))
 }
 
+// Stored implements expr.StoredSteps.
+func (s *steps) Stored(at expr.Place, column int) bool {
+	if len(s.windows) != len(s.runs) || s.rows < minPrefetched*len(s.runs) || at != (expr.Place{Table: at.Table}) {
+		return false
+	}
+	row := int32(0)
+	for i, w := range s.windows {
+		r := &s.runs[i]
+		if row += r.length; r.position == noReport || w.From != row-r.length || w.To+w.More != row {
+			return false
+		}
+	}
+	if _, adjusted := s.universe.splitsOf(s.table.slot, column); adjusted {
+		return false
+	}
+	s.prefetchColumn(column)
+	return true
+}
+
+// Borrow implements expr.StoredSteps.
+func (s *steps) Borrow(window, column int, spare []float64) (values []float64) {
+	r := &s.runs[window]
+	of := s.universe.openSeries(s.table, r.subject)
+	if !of.Exists() {
+		return allMissing(spare[:r.length])
+	}
+	if !of.Flat() {
+		values = s.universe.decodedRanges().Range(of, s.table.slot, r.subject, column, int(r.position), int(r.length))
+	}
+	if values == nil {
+		values = spare[:r.length]
+		of.Column(values, column, int(r.position))
+	}
+	of.Release()
+	return values
+}
+
 // minPrefetched is the length from which the values of a run are prefetched.
 const minPrefetched = 16
 

@@ -98,6 +98,10 @@ func (p *packed) word(i int) uint64 {
 // decode stores the words of n reports, starting with report from, in dst[0], dst[stride] and so
 // on.
 func (p *packed) decode(dst []uint64, stride, from, n int) {
+	if p.exceptions == 0 && stride == 1 {
+		done := p.decodeVectors(dst[:n], from)
+		dst, from, n = dst[done:], from+done, n-done
+	}
 	if n == 0 {
 		return
 	}
@@ -119,8 +123,6 @@ func (p *packed) decode(dst []uint64, stride, from, n int) {
 		for i := range n {
 			dst[i*stride] = p.word(from + i)
 		}
-	case p.exceptions == 0 && stride == 1:
-		p.decodeDecimals(dst, from)
 	default:
 		codes, scale, regular := p.codes(from+n-1), powers[p.exponent], mask+1-uint64(p.exceptions)
 		for at := 0; at < len(dst); at, bit = at+stride, bit+width {
@@ -130,16 +132,6 @@ func (p *packed) decode(dst []uint64, stride, from, n int) {
 				dst[at] = p.exception(mask - code)
 			}
 		}
-	}
-}
-
-// decodeDecimals is decode for a window over prices: adjacent words without exceptions.
-func (p *packed) decodeDecimals(dst []uint64, from int) {
-	codes, scale := p.codes(from+len(dst)-1), powers[p.exponent]
-	width, mask, base, step := uint(p.width), p.mask(), p.base, int64(p.step)
-	done := p.decodeVectors(dst, codes, from)
-	for i, bit := done, uint(from+done)*width; i < len(dst); i, bit = i+1, bit+width {
-		dst[i] = decimal(base+step*int64(codeAt(codes, bit)&mask), scale)
 	}
 }
 

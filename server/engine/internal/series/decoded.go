@@ -67,18 +67,18 @@ func (d *Decoded) Has(s *Series, slot int, subject uint32, column int) bool {
 	return false
 }
 
-// Column is Cursor.Column for the series of a subject in the table with a slot.
-func (d *Decoded) Column(of Cursor, slot int, subject uint32, dst []float64, column, from int) {
+// Range returns n values of a column of a subject's series in the table with a slot, or nil if it
+// does not keep them. They are read-only, and valid until the next call.
+func (d *Decoded) Range(of Cursor, slot int, subject uint32, column, from, n int) []float64 {
 	var c *decodedColumn
-	if !of.Flat() && (len(dst) >= minDecoded || d.Has(of.s, slot, subject, column)) {
+	if !of.Flat() && (n >= minDecoded || d.Has(of.s, slot, subject, column)) {
 		c = d.column(slot, column)
 	}
-	if c == nil || len(dst) > decodedLength-decodedMargin {
-		of.Column(dst, column, from)
-		return
+	if c == nil || n > decodedLength-decodedMargin {
+		return nil
 	}
 	r, values := &c.ranges[subject%decodedSubjects], &c.values[subject%decodedSubjects]
-	first, end := int32(from), int32(from+len(dst))
+	first, end := int32(from), int32(from+n)
 	if r.of != of.s || first > r.end || end < r.from || first < r.base || end > r.base+decodedLength {
 		*r = decodedRange{of: of.s, base: first - decodedMargin, from: first, end: first}
 	}
@@ -90,8 +90,15 @@ func (d *Decoded) Column(of Cursor, slot int, subject uint32, dst []float64, col
 		of.Column(values[r.end-r.base:end-r.base], column, int(r.end))
 		r.end = end
 	}
-	copy(dst, values[first-r.base:])
 	if of.r.err != nil { // the values of a block that failed to load are meaningless
 		r.of = nil
+	}
+	return values[first-r.base:][:n]
+}
+
+// Column is Cursor.Column through Range.
+func (d *Decoded) Column(of Cursor, slot int, subject uint32, dst []float64, column, from int) {
+	if copy(dst, d.Range(of, slot, subject, column, from, len(dst))) == 0 {
+		of.Column(dst, column, from)
 	}
 }

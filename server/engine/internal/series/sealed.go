@@ -14,7 +14,11 @@ type view struct {
 	of *directory
 	*block
 	loaded []byte // the data of an evicted block; nil until it is needed
+	last   int    // the index of the report that was decoded last, which a search often asks for again
+	report Report
 }
+
+func (v *view) show(d *directory, b *block) { v.of, v.block, v.loaded, v.last = d, b, nil, 0 }
 
 // locate makes the block with position i, which is beyond the head, the reader's view. It returns
 // the index of the report within the block.
@@ -22,7 +26,7 @@ func (c Cursor) locate(i int) (*view, int) {
 	v, d := &c.r.view, c.s.sealed
 	i -= int(c.s.count - d.count)
 	if v.of != d || uint(i-int(v.start)) >= uint(v.count) {
-		*v = view{of: d, block: &d.blocks[d.indexAt(i)]}
+		v.show(d, &d.blocks[d.indexAt(i)])
 	}
 	return v, i - int(v.start)
 }
@@ -106,7 +110,10 @@ func (c Cursor) sealedReport(i int) Report {
 	if c.frequent() {
 		return c.unpackReports(i)
 	}
-	return Report{int64(c.r.word(dateColumn, at)), int64(c.r.word(declareColumn, at)), c.r.word(metaColumn, at)}
+	if v.last != at {
+		v.last, v.report = at, Report{int64(c.r.word(dateColumn, at)), int64(c.r.word(declareColumn, at)), c.r.word(metaColumn, at)}
+	}
+	return v.report
 }
 
 func (c Cursor) sealedValue(i, column int) float64 {
@@ -151,7 +158,7 @@ func (c Cursor) sealedSearch(to int64, hint int) int {
 		return start + searchReports(c.r.unpacked.reports.all[start:][:b.count], to)
 	}
 	if v := &c.r.view; v.of != d || v.block != b {
-		*v = view{of: d, block: b}
+		v.show(d, b)
 	}
 	var dates packed
 	c.r.open(&dates, dateColumn)

@@ -2,7 +2,5 @@
 
 package series
 
-import "unsafe"
-
 // decodeVectors leaves all words to the portable loop.
-func (*packed) decodeVectors([]uint64, unsafe.Pointer, int) int { return 0 }
+func (*packed) decodeVectors([]uint64, int) int { return 0 }

@@ -14,7 +14,9 @@ import (
 func prefetchBytes(data []byte, from, end int) {
 	if end = min(end, len(data)); from < end {
 		const lineBytes = 8 * lineWords
-		prefetch.Strided((*uint64)(unsafe.Pointer(&data[from&^7])), lineWords, (end-from+lineBytes-1)/lineBytes+1)
+		from &^= 7
+		first := unsafe.Pointer(&data[from])
+		prefetch.Strided((*uint64)(first), lineWords, (int(uintptr(first)%lineBytes)+end-from+lineBytes-1)/lineBytes)
 	}
 }
 
@@ -86,7 +88,9 @@ func PrefetchColumn(extents []Extent, column int) {
 				case codes:
 					var p packed
 					p.open(b.data, k)
-					prefetchBytes(b.data, int(p.offset), int(p.offset)+int(b.count)*int(p.width)/8)
+					start := e.Series.headLen() + int(b.start)
+					from, end := max(int(e.From)-start, 0), min(int(e.End)-start, int(b.count))
+					prefetchBytes(b.data, int(p.offset)+from*int(p.width)/8, int(p.offset)+end*int(p.width)/8+blockPadding)
 				default:
 					prefetchBytes(b.data, k*columnHeader, (k+1)*columnHeader)
 				}
