@@ -60,17 +60,16 @@ func (s *sample) compute(a *aggregate, values, seconds []float64, groups []int32
 
 // order makes the sorted entries of all present values, and counts them by group.
 func (s *sample) order(values []float64, groups []int32, count int) {
-	s.entries = s.entries[:0]
+	entries, n := sized(s.entries, len(values)), 0
 	s.tallies = slices.Grow(s.tallies[:0], count)[:count]
 	clear(s.tallies)
 	for i, x := range values {
 		if x == x && groups[i] >= 0 {
-			key := math.Float64bits(x + 0) // a negative zero equals zero
-			key ^= uint64(int64(key)>>63) | 1<<63
-			s.entries = append(s.entries, entry{key: key, place: int32(i), group: groups[i]})
+			entries[n], n = entry{key: uint64(orderKey(x)) ^ 1<<63, place: int32(i), group: groups[i]}, n+1
 			s.tallies[groups[i]].size++
 		}
 	}
+	s.entries = entries[:n]
 	s.sort()
 }
 
@@ -97,8 +96,8 @@ func (s *sample) sort() {
 		return
 	}
 	clear(s.digits[:])
-	for i := range s.entries {
-		key := s.entries[i].key >> firstDigit
+	for _, e := range s.entries {
+		key := e.key >> firstDigit
 		s.digits[0][key%digitValues]++
 		s.digits[1][key>>digitBits%digitValues]++
 		s.digits[2][key>>(2*digitBits)%digitValues]++
@@ -119,14 +118,14 @@ func (s *sample) pass(counts *[digitValues]int32, shift int) {
 		return
 	}
 	at := int32(0)
-	for i, n := range counts {
-		counts[i], at = at, at+n
+	for i := 0; i < digitValues; i += 4 { // there are often more counts than entries
+		c := (*[4]int32)(counts[i:])
+		c[0], c[1], c[2], c[3], at = at, at+c[0], at+c[0]+c[1], at+c[0]+c[1]+c[2], at+c[0]+c[1]+c[2]+c[3]
 	}
-	for i := range s.entries {
-		e := &s.entries[i]
-		next := &counts[e.key>>shift%digitValues]
-		s.spare[*next] = *e
-		*next++
+	spare := s.spare
+	for _, e := range s.entries {
+		next := &counts[e.key>>(shift&63)%digitValues]
+		spare[*next], *next = e, *next+1
 	}
 	s.entries, s.spare = s.spare, s.entries
 }
@@ -155,18 +154,17 @@ func (s *sample) insert() {
 // values share the smaller number, or in midpct the mean one.
 func (s *sample) rank(a *aggregate, values, _ []float64, groups []int32, count int) {
 	s.order(values, groups, count)
-	last := len(s.entries) - 1
-	for i := range s.entries {
-		e := &s.entries[i]
-		if a.fn.id == fnRank && !a.order {
-			e = &s.entries[last-i]
-		}
-		t := &s.tallies[e.group]
+	fn, tallies := a.fn.id, s.tallies
+	if fn == fnRank && !a.order {
+		slices.Reverse(s.entries)
+	}
+	for _, e := range s.entries {
+		t := &tallies[e.group]
 		if t.seen == 0 || t.last != e.key {
 			t.first, t.last = t.seen, e.key
 		}
 		t.seen++
-		switch a.fn.id {
+		switch fn {
 		case fnPct:
 			values[e.place] = float64(t.first) / float64(max(t.size-1, 1))
 		case fnNtile:
@@ -175,7 +173,7 @@ func (s *sample) rank(a *aggregate, values, _ []float64, groups []int32, count i
 			values[e.place] = float64(t.first + 1)
 		}
 	}
-	if a.fn.id != fnMidPct {
+	if fn != fnMidPct {
 		return
 	}
 	for _, e := range slices.Backward(s.entries) { // first is now the largest rank of equal values

@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -132,6 +133,29 @@ func TestSelectNthEqualsSorting(t *testing.T) {
 			if got := selectNth(slices.Clone(x), k); got != want {
 				t.Fatalf("%s: value %d is %v, want %v", name, k, got, want)
 			}
+		}
+	}
+}
+
+// BenchmarkSliding reports the time for one row of a block of consecutive windows.
+func BenchmarkSliding(b *testing.B) {
+	rnd := rand.New(rand.NewPCG(1, 2))
+	x, y, dst := make([]float64, 1<<16), make([]float64, 1<<16), make([]float64, BlockSize)
+	for i := range x {
+		x[i], y[i] = 100+rnd.NormFloat64(), rnd.Float64()
+	}
+	for _, fn := range []string{"mean", "max", "stdev", "corr", "wma", "ema", "median", "pct"} {
+		for _, length := range []int32{10, 250} {
+			b.Run(fmt.Sprint(fn, "/", length), func(b *testing.B) {
+				var r reducer
+				w, steps := windowOf(fn, int(length), 0.1), BlockSize+length
+				chain := chainOf(steps, length, func() int32 { return 1 })[:BlockSize]
+				for b.Loop() {
+					from := rnd.IntN(len(x) - int(steps)) // so that branches are not learned
+					r.reduce(w, x[from:][:steps], y[from:][:steps], chain, dst)
+				}
+				b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*BlockSize), "ns/row")
+			})
 		}
 	}
 }
