@@ -71,22 +71,22 @@ type valueGroups struct {
 
 // of returns the group of a key, or -1 if that is missing. texts is nil unless it has packed the
 // key.
-func (g *valueGroups) of(key float64, texts *packed) int32 {
+func (v *valueGroups) of(key float64, texts *packed) int32 {
 	if key != key {
 		return -1
 	}
 	word := math.Float64bits(key + 0) // a negative zero equals zero
-	n, ok := g.numbers[word]
+	n, ok := v.numbers[word]
 	if ok {
 		return n
 	}
-	if n = int32(len(g.names)); n == 0 {
-		g.numbers = map[uint64]int32{}
+	if n = int32(len(v.names)); n == 0 {
+		v.numbers = map[uint64]int32{}
 	}
-	if g.numbers[word] = n; texts != nil {
-		g.names = append(g.names, texts.sets[int(key)][0])
+	if v.numbers[word] = n; texts != nil {
+		v.names = append(v.names, texts.sets[int(key)][0])
 	} else {
-		g.names = append(g.names, string(binary.LittleEndian.AppendUint64(nil, word)))
+		v.names = append(v.names, string(binary.LittleEndian.AppendUint64(nil, word)))
 	}
 	return n
 }

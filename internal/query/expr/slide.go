@@ -257,7 +257,7 @@ func (r *reducer) slideSmoothing(w *window, x, a []float64, chain []Window, dst 
 	if w.fn != fnSmooth {
 		a = nil
 	}
-	// oldest is the last value before the step seen. All values from the step equal on are the same.
+	// oldest is the last value before the step seen. All values from the step equal on match it.
 	oldest, seen, equal := missing, chain[0].From, int32(0)
 	for present := int32(0); len(chain) > 0; {
 		windows := chain[:sharing(chain, chain[0].To-1)]

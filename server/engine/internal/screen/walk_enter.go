@@ -52,8 +52,8 @@ func (w *walker) findStarts(runs []stepRun, row int32) {
 }
 
 // inherited returns the part of a row's view that its steps keep.
-func (v *stepView) inherited() stepView {
-	return stepView{to: v.to, known: v.known, entered: v.entered, asked: v.asked}
+func (s *stepView) inherited() stepView {
+	return stepView{to: s.to, known: s.known, entered: s.entered, asked: s.asked}
 }
 
 // plainView returns the view of the steps of a plain walk from that of their row.
