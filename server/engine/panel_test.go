@@ -145,15 +145,16 @@ func TestWrongPanelsAreRejected(t *testing.T) {
 		t.Fatal(len(rows), err)
 	}
 	for want, change := range map[string]func(*protocol.Panel){
-		"panel_cost":     func(q *protocol.Panel) { q.Where = "mean(close, 500d) > 1" },
-		"for each of":    func(q *protocol.Panel) { q.Columns[0].Of = "mean(days(report_date, at), 20d)" }, // it cannot slide
-		"use from and":   func(q *protocol.Panel) { q.At = protocol.At(0) },
-		"takes no sort":  func(q *protocol.Panel) { q.Limit = 5 },
-		"as many of":     func(q *protocol.Panel) { q.RowTimes = []int64{1} },
-		"only one of":    func(q *protocol.Panel) { q.Dates, q.From = []int64{1}, protocol.At(0) },
-		"a day after":    func(q *protocol.Panel) { q.From, q.To = protocol.At(protocol.SecondsPerDay), protocol.At(0) },
-		"ascending":      func(q *protocol.Panel) { q.Dates = []int64{2, 1} },
-		"the years 1 to": func(q *protocol.Panel) { q.Dates = []int64{math.MaxInt64} },
+		"panel_cost":      func(q *protocol.Panel) { q.Where = "mean(close, 500d) > 1" },
+		"for each of":     func(q *protocol.Panel) { q.Columns[0].Of = "mean(days(report_date, at), 20d)" }, // it cannot slide
+		"the panel costs": func(q *protocol.Panel) { q.Columns[0].Of = "avedev(close, 50d)" },
+		"use from and":    func(q *protocol.Panel) { q.At = protocol.At(0) },
+		"takes no sort":   func(q *protocol.Panel) { q.Limit = 5 },
+		"as many of":      func(q *protocol.Panel) { q.RowTimes = []int64{1} },
+		"only one of":     func(q *protocol.Panel) { q.Dates, q.From = []int64{1}, protocol.At(0) },
+		"a day after":     func(q *protocol.Panel) { q.From, q.To = protocol.At(protocol.SecondsPerDay), protocol.At(0) },
+		"ascending":       func(q *protocol.Panel) { q.Dates = []int64{2, 1} },
+		"the years 1 to":  func(q *protocol.Panel) { q.Dates = []int64{math.MaxInt64} },
 	} {
 		q := panelOf("close")
 		change(q)

@@ -73,7 +73,7 @@ func (c *compiler) derive(n *node, at context) (v value, err error) {
 	if d.addInputs(d.code); v.typ != Number && v.typ != Date || d.inputs.Attributes {
 		return c.overPeriods(n, at)
 	}
-	if d.inputs.Slides = d.slides(); d.inputs.Slides {
+	if d.inputs.Slides = d.slides(); d.inputs.Slides && !d.rereads() {
 		c.program.slidingGain, c.gains[n] = c.program.slidingGain+c.gains[n], 0
 	}
 	d.planTicks()

@@ -27,6 +27,14 @@ func (d *derived) slides() bool {
 	return ok && walks
 }
 
+// rereads reports whether some reducer reads all of each window, however much they overlap.
+func (d *derived) rereads() (some bool) {
+	d.each(func(in *instruction) {
+		some = some || in.window != nil && in.window.row != nil && in.window.row.reducer.slide == nil
+	})
+	return some
+}
+
 // sweep computes a derived column through a Sweeper.
 func (m *Machine) sweep(d *derived, state *derivedState, through Sweeper, dst []float64) []float64 {
 	return through.Sweep(state.id, &d.inputs, dst, func(from *Block) []float64 { return m.evaluate(d, state, 0, from) })
