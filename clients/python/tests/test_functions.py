@@ -67,7 +67,8 @@ ACROSS = {
 class Functions(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        prices = pd.read_csv(PRICES, parse_dates=["date"], dtype={"volume": float}).rename(columns={"symbol": "subject", "date": "report_date"})
+        prices = pd.read_csv(PRICES, parse_dates=["date"], dtype={"volume": float})
+        prices = prices.rename(columns={"symbol": "subject", "date": "report_date"})
         prices = prices[prices.subject.isin(prices.subject.unique()[::20])]
         cls.prices = prices.set_index("report_date").sort_index()
         node = Node().await_ready()

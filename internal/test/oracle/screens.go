@@ -119,6 +119,7 @@ func (s *screened) parse(c *check) {
 	top := s.q.TopPer
 	c.badIf((top.By == "") != (top.Limit == 0) || top.Limit < 0 || top.Limit > protocol.MaxLimit, "top_per %+v", top)
 	if top.By != "" {
+		c.badIf(top.By != "category" && top.By != "status" && !strings.HasPrefix(top.By, "tag("), "top_per by %s", top.By)
 		s.read(c, "count(by = "+top.By+")")
 	}
 }

@@ -54,6 +54,8 @@ func CheckPanels(t *rapid.T, target Paneler) {
 	for _, w := range append(m.setup(pick(t, "idle subjects", []int{0, 0, 300})), m.memberships(), panelFormulas()) {
 		s.write(w)
 	}
+	s.ask(&protocol.Screen{Table: "px", Topic: "index", At: m.moment(), // the model checks the universes of earlier days
+		Columns: []protocol.ScreenColumn{{As: "x", Of: `sum(rank(close, by = tag("industry")), 30d, 1)`}}})
 	for range 6 {
 		s.write(m.change())
 		q := m.panel()
