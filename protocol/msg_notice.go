@@ -28,6 +28,7 @@ const (
 	NoticeUnadjustedPrice   = "unadjusted_price"    // a price of a backtest moves as at a split
 	NoticeZeroPrice         = "zero_price"          // the prices of a subject in a backtest end with 0
 	NoticeFeedStopped       = "feed_stopped"        // the feed of a table is failing, or its feeder is not running
+	NoticeUnknownSubjects   = "unknown_subjects"    // a panel names subjects that do not exist
 )
 
 // WantsNotices reports whether a query requests notices. Only rankings can.

@@ -50,7 +50,7 @@ func (o Options) Memory() (Memory, error) {
 	}
 	m.Heap = o.MemoryBytes - m.OffHeap
 	m.Store = o.Store.MemoryBytes()
-	m.Working = m.Heap/workingShare + m.OffHeap/indexShare
+	m.Working = max(m.Heap, 0)/workingShare + m.OffHeap/indexShare
 	m.Engine = m.Heap - m.Store - m.Working
 	if m.Engine <= 0 {
 		return m, fmt.Errorf("%w: MemoryBytes is %d, of which %d are for off-heap caches, %d for the store's cache and memtables and %d "+

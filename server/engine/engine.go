@@ -164,7 +164,7 @@ func Open(st *store.Store, o Options) (*Engine, error) {
 	shared.Shapes.SetBlockRows(o.blockRows)
 	e.pager = series.NewPager(o.Blocks, &shared.Shapes, e.readSeries)
 	e.derived = derived.NewManager(o.viewLimits(), &e.root, e.settle, e.pager, &shared.Shapes)
-	e.screens = screen.NewService(o.columnBytes(), cmp.Or(o.ScreenCost, DefaultScreenCost), cmp.Or(o.PanelCost, DefaultPanelCost), e.maxValues)
+	e.screens = screen.NewService(o.columnBytes(), cmp.Or(o.ScreenCost, DefaultScreenCost), o.panelCost(), e.maxValues)
 	e.derived.Evaluate, e.queries = e.screens.EvaluateView, e.newScheduler(&o)
 	e.writer = write.New(write.Config{
 		Root: &e.root, Publish: e.publish, Now: e.now, Dictionaries: shared, Pager: e.pager, Derived: e.derived, Versions: e.versions,

@@ -17,6 +17,15 @@ const DefaultScreenCost = 1_000_000_000
 // DefaultPanelCost is the default of Options.PanelCost.
 const DefaultPanelCost = 20_000_000_000
 
+// panelCost returns the limit of panels. A backtest runs one, so the default must not reject what a
+// higher ScreenCost allows.
+func (o *Options) panelCost() int64 {
+	if o.PanelCost == 0 || o.PanelCost == DefaultPanelCost {
+		return max(DefaultPanelCost, o.ScreenCost)
+	}
+	return o.PanelCost
+}
+
 // DefaultColumnBytes is the default of Options.ColumnBytes.
 const DefaultColumnBytes = 64 << 20
 

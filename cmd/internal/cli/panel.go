@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -46,13 +47,19 @@ func panelCommand(l link) *cobra.Command {
 		momentVar(f, &q.To, "to", times.Upper, "the last `date` (default: the table's last)")
 		f.StringVar(&dates.at, "dates", "", "these `dates` instead of the table's days, comma separated, or a range such as 2015-01..2024-12")
 		f.Func("every", "the end of each `step` instead of the table's days: day, week (Sundays) or month", func(v string) (err error) {
-			dates.every, err = protocol.ParseEvery(v)
+			dates.every, dates.trading, err = times.ParseStep(v) // trading days are the default
 			return err
 		})
 		choices(f, "every", "day", "week", "month")
 		dates.defineKnownAt(f, &q.Screen)
 		join.flags(f)
 		return func(ctx context.Context, args []string) error {
+			if file := command.First(args); strings.ContainsAny(file, "<>") || strings.Contains(file, " = ") {
+				return usageError("%q looks like a condition, but stands for the output file; pass a condition with -where", file)
+			}
+			if dates.trading && dates.at != "" {
+				return usageError("-every trading-day takes its range from -from and -to, not from -dates")
+			}
 			if err := out.choose(command.First(args), l.Out); err != nil {
 				return err
 			}

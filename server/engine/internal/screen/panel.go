@@ -27,7 +27,9 @@ type panel struct {
 	frame    []protocol.ScreenValues // the columns of the current date, block after block
 	length   int                     // of the frame
 	matches  []match
+	joined   []match // the rows of a join at the current date; other subjects are no matches
 	notices  []protocol.Notice
+	emptied  []int64 // the days on which fresh has removed all subjects
 	out      batcher
 }
 
@@ -193,14 +195,18 @@ func (p *panel) findMatches(audited bool) error {
 		if p.where {
 			passed = results.Passed(0)
 		}
-		if audited {
-			p.audit.add(&p.block, results.Members, passed)
-		}
 		for word, left := range passed {
 			for ; left != 0; left &= left - 1 {
 				i := word*64 + bits.TrailingZeros64(left)
-				p.matches = append(p.matches, matchOf(p.ordinals[p.block.number(i)], block*expr.BlockSize+i))
+				if ordinal := p.ordinals[p.block.number(i)]; p.joined == nil || has(p.joined, ordinal) {
+					p.matches = append(p.matches, matchOf(ordinal, block*expr.BlockSize+i))
+				} else {
+					passed[word] &^= left & -left
+				}
 			}
+		}
+		if audited {
+			p.audit.add(&p.block, results.Members, passed)
 		}
 		return nil
 	})

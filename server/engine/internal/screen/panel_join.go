@@ -89,9 +89,14 @@ func find(sorted []match, ordinal uint32) (m match, ok bool) {
 	return 0, false
 }
 
+func has(sorted []match, ordinal uint32) bool {
+	_, ok := find(sorted, ordinal)
+	return ok
+}
+
 // narrow reduces the open universe to the subjects of a date's rows, if the others do not matter.
 func (j *joining) narrow(date int) {
-	if !j.separable() {
+	if j.joined = j.rows[date]; !j.separable() {
 		return
 	}
 	all, wanted := j.Root.AllSubjects(), j.wanted[:0]
@@ -103,7 +108,7 @@ func (j *joining) narrow(date int) {
 		}
 	} else {
 		for _, n := range j.members {
-			if _, ok := find(j.rows[date], j.ordinals[n]); ok {
+			if has(j.joined, j.ordinals[n]) {
 				wanted = append(wanted, n)
 			}
 		}

@@ -29,7 +29,7 @@ func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.Panel
 		err = p.days(r, q)
 	}
 	if err == nil {
-		batch.Notices = r.notices
+		batch.Notices = r.allNotices(q)
 		err = r.out.flush(false)
 	}
 	return r.out.delivered, err
@@ -60,11 +60,28 @@ func (p Plan) days(r *panel, q *protocol.Panel) error {
 		if err := p.panelDate(r, q.Notices && i == len(dates)-1); err != nil {
 			return err
 		}
+		if err := p.noteEmptied(r); err != nil {
+			return err
+		}
 		if err := r.addMatches(dates[i], i); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// noteEmptied notes the open date if fresh has removed all its subjects.
+func (p Plan) noteEmptied(r *panel) error {
+	fresh := &p.narrowing.fresh
+	if fresh.program == nil || !r.dated.Notices {
+		return nil
+	}
+	seen, kept := len(fresh.seen) > 0, len(fresh.kept) > 0
+	err := p.collect("fresh", func(f *partial.Fold) { f.Any(&seen, &kept) })
+	if seen && !kept {
+		r.emptied = append(r.emptied, p.day)
+	}
+	return err
 }
 
 // join adds the rows of an as-of join. It takes as many at a time as fit into its memory, evaluates
