@@ -148,6 +148,7 @@ func TestWrongPanelsAreRejected(t *testing.T) {
 		"panel_cost":      func(q *protocol.Panel) { q.Where = "mean(close, 500d) > 1" },
 		"for each of":     func(q *protocol.Panel) { q.Columns[0].Of = "mean(days(report_date, at), 20d)" }, // it cannot slide
 		"the panel costs": func(q *protocol.Panel) { q.Columns[0].Of = "avedev(close, 50d)" },
+		"is allowed by":   func(q *protocol.Panel) { q.Columns[0].Of = "avedev(close, 10d)" }, // it would pass if it slid
 		"use from and":    func(q *protocol.Panel) { q.At = protocol.At(0) },
 		"takes no sort":   func(q *protocol.Panel) { q.Limit = 5 },
 		"as many of":      func(q *protocol.Panel) { q.RowTimes = []int64{1} },

@@ -30,7 +30,7 @@ func (d *derived) slides() bool {
 // rereads reports whether some reducer reads all of each window, however much they overlap.
 func (d *derived) rereads() (some bool) {
 	d.each(func(in *instruction) {
-		some = some || in.window != nil && in.window.row != nil && in.window.row.reducer.slide == nil
+		some = some || in.window != nil && in.window.fn == fnAvedev
 	})
 	return some
 }
