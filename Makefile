@@ -53,7 +53,7 @@ export PATH := $(SERVERS):$(PATH):$(SEAWEED)/bin
 .PHONY: help build program man test docs-test python-test python-frames console console-test console-pictures slowest race invariants \
 	histories torture soak upgrade torture-mutants simulation simulation-mutants fuzz lint lint-python lint-console vulncheck \
 	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-trading bench-research bench-steady bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
-	race-concurrent lint-workflows demo-sharded nats-server seaweedfs
+	race-concurrent lint-workflows demo-live demo-sharded nats-server seaweedfs
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -251,6 +251,9 @@ pictures: ## the pictures, the benchmark table and the ratios in the READMEs, fr
 
 demo: program ## run the four scenarios on real filings in a cluster, then kill its master (ARGS=-keep or -tls)
 	bin/kamaitachi demo $(ARGS)
+
+demo-live: program ## serve a fictional market with moving prices, and print the console's URL
+	bin/kamaitachi demo -live $(ARGS)
 
 demo-sharded: program nats-server ## split a table over four shards on JetStream, then destroy and recover one (ARGS=-keep)
 	bin/kamaitachi demo -shards 4 $(ARGS)

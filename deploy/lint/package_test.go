@@ -116,6 +116,7 @@ func TestPackageInstallsAndStarts(t *testing.T) {
 		t.Errorf("the sample's largest company by revenue is not Walmart:\n%s", ranking)
 	}
 	stop()
+	checkLiveDemo(t, installed)
 	run(t, "dpkg", append(dpkg, "--remove", "kamaitachi")...)
 	if _, err := os.Stat(root + "/etc/kamaitachi/node.ini"); err != nil {
 		t.Errorf("removing the package takes the configuration along: %v", err)

@@ -16,6 +16,7 @@ import (
 func demoCommand(s Streams) *cobra.Command {
 	return command.New(demoText, 0, func(f *pflag.FlagSet) command.Run {
 		o := demo.Options{Name: s.Program, Env: s.Env, Out: s.Out, Err: s.Err}
+		f.BoolVar(&o.Live, "live", false, "instead, serve a fictional market with moving prices and print the console's URL")
 		f.BoolVar(&o.Keep, "keep", false, "keep everything running and print commands to try")
 		f.BoolVar(&o.TLS, "tls", false, "encrypt every port, with temporary certificates")
 		f.IntVar(&o.Nodes, "nodes", demo.ClusterNodes, "`number` of nodes: 3 with an etcd and a gateway, or 1")
@@ -24,6 +25,11 @@ func demoCommand(s Streams) *cobra.Command {
 		f.DurationVar(&o.Time, "time", 0, fmt.Sprintf("maximum `time` per scenario and transport (default %s; with -requests, no limit)",
 			demo.DefaultTime))
 		return func(ctx context.Context, _ []string) (err error) {
+			for _, name := range []string{"nodes", "shards", "requests", "time"} {
+				if o.Live && f.Changed(name) {
+					return usageError("-live runs one node until Ctrl-C; omit -%s", name)
+				}
+			}
 			if o.Requests < 1 {
 				return usageError("-requests %d: want at least 1", o.Requests)
 			}

@@ -23,10 +23,12 @@ var gatewayText = command.Text{
 `}
 
 var demoText = command.Text{
-	Name: "demo", Args: "[flags]", Short: "start a cluster with real company reports, benchmark it, and kill its master",
+	Name: "demo", Args: "[flags]", Short: "serve a fictional market with -live, or benchmark a cluster and kill its master",
 	Long: "Starts nodes on free ports with data in a temporary directory, loads reports of US companies, ranks them, benchmarks the " +
-		"four\nscenarios, and kills the master of a cluster to show that reads continue.",
+		"four\nscenarios, and kills the master of a cluster to show that reads continue.\n\n" +
+		"With -live, one node serves a fictional market until Ctrl-C: filings, daily prices, sectors, formulas such as pe, and ticks.",
 	Examples: `
+  kamaitachi demo -live                                      # a live screener and backtests in the console
   kamaitachi demo                                            # three nodes, an etcd and a gateway; the master is killed
   kamaitachi demo -nodes 1 -keep                             # one node, which keeps running
   kamaitachi demo -tls                                       # the same over TLS, on every port

@@ -57,3 +57,11 @@ func TestDemoEndsItsLoadsByTime(t *testing.T) {
 		}
 	}
 }
+
+// deploy/lint runs the live demo itself, from the installed package.
+func TestLiveDemoRejectsFlagsWithoutEffect(t *testing.T) {
+	t.Parallel()
+	if status, _, errs := run(t, "demo", "-live", "-shards", "2"); status != 2 || !strings.Contains(errs, "omit -shards") {
+		t.Errorf("exit status %d: %s", status, errs)
+	}
+}

@@ -39,6 +39,7 @@ var wallClocks = []Exception{
 	{"internal/data/check/check.go", "the month of a report date, which is data"},
 	{"internal/data/dataset/cells/zones.go", "dates of reports, which are data"},
 	{"internal/data/dataset/generator/daily.go", "trading days, which are data"},
+	{"internal/data/dataset/generator/live.go", "trading days, which are data"},
 	{"internal/data/dataset/sqldb/values.go", "dates of reports, which are data"},
 	{"cmd/internal/cli/feed/copy.go", "the time of the last comparison, which outlives the process"},
 	{"cmd/internal/cli/feed/poll.go", "the time of the last comparison, which outlives the process"},

@@ -1,6 +1,6 @@
 // Package demo shows the product on one machine: it starts a node or a cluster on free ports, ranks
 // real company reports, measures the four scenarios, and kills the master of the cluster to show
-// that reads go on.
+// that reads go on. Options.Live serves a fictional market with moving prices instead.
 package demo
 
 import (
@@ -37,6 +37,7 @@ type Options struct {
 
 	Nodes    int  // 1, or ClusterNodes with an etcd and a gateway
 	Shards   int  // 2 to MaxShards: show a split table instead, ignoring Nodes, Requests and Time
+	Live     bool // serve a fictional market until ctx ends; of the other choices only TLS applies
 	Requests int  // of each scenario and transport
 	Keep     bool // keep everything running until ctx ends, and print commands to try
 	TLS      bool // encrypt every port, with certificates made for this
@@ -56,12 +57,23 @@ func Run(ctx context.Context, o Options) error {
 	}
 	defer os.RemoveAll(dir)
 	d := &demo{Options: o, dir: dir}
+	if o.Live {
+		if err := d.dropSettings(); err != nil {
+			return err
+		}
+	}
 	if o.TLS {
 		forget, err := d.certify()
 		if err != nil {
 			return err
 		}
 		defer forget()
+	}
+	if o.Live {
+		if err = d.runLive(ctx); ctx.Err() != nil {
+			err = nil // Ctrl-C is its normal end, also during a write
+		}
+		return errors.Join(err, d.stop())
 	}
 	err = d.start(ctx)
 	if err == nil {

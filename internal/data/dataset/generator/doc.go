@@ -9,4 +9,6 @@
 // arithmetic that IEEE 754 defines exactly is used. A seed therefore gives the same bytes on every
 // machine, and a subject does not depend on the size of the market. Memory holds one subject,
 // or about 150 bytes for each subject if prices are ordered by date.
+//
+// Live builds on both: a small market that reaches up to the present, and then ticks.
 package generator
