@@ -45,9 +45,7 @@ nfpms:
     mtime: "{{ .Env.DATE }}"
     dependencies: [systemd]
     contents:
-      - {src: deploy/package/kamaitachi.service, dst: /usr/lib/systemd/system/kamaitachi.service, file_info: {mode: 0644}}
-      - {src: deploy/package/kamaitachi-gateway.service, dst: /usr/lib/systemd/system/kamaitachi-gateway.service, file_info: {mode: 0644}}
-      - {src: deploy/package/kamaitachi-feed@.service, dst: /usr/lib/systemd/system/kamaitachi-feed@.service, file_info: {mode: 0644}}
+      - {src: internal/sys/units/kamaitachi*, dst: /usr/lib/systemd/system/, file_info: {mode: 0644}}
       - {src: deploy/package/sysusers.conf, dst: /usr/lib/sysusers.d/kamaitachi.conf, file_info: {mode: 0644}}
       - {src: deploy/package/node.ini, dst: /etc/kamaitachi/node.ini, type: config|noreplace, file_info: {mode: 0644}}
       - {src: deploy/package/gateway.ini, dst: /etc/kamaitachi/gateway.ini, type: config|noreplace, file_info: {mode: 0644}}

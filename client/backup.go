@@ -30,6 +30,17 @@ func (c *Client) BackupShare(ctx context.Context, index uint64, w io.Writer, pro
 	return err
 }
 
+// ConfirmBackup tells one node that a backup of the cluster with this id has been stored and
+// verified. The node keeps the time, as the statistic backup_time; Via names it. For a node before
+// 0.3.0 the error wraps protocol.ErrUnsupported.
+func (c *Client) ConfirmBackup(ctx context.Context, cluster string, opts ...CallOption) error {
+	if cluster == "" {
+		return protocol.Errorf(protocol.CodeBadRequest, "the cluster id of the backup is empty")
+	}
+	_, err := answered(c.t.Session(protocol.OpBackup, merge(opts)).Call(ctx, &protocol.Backup{Verified: cluster}, &protocol.BackupPart{}))
+	return err
+}
+
 func (c *Client) backup(ctx context.Context, q protocol.Backup, w io.Writer, progress func(done, total uint64), opts []CallOption) (applied uint64, err error) {
 	var part protocol.BackupPart
 	session := c.t.Session(protocol.OpBackup, merge(opts))

@@ -18,7 +18,7 @@ import (
 var rolesOf = map[string]string{
 	"health": "", "livez": "", "readyz": "",
 	"breakers": "monitor", "breakers_monitor": "monitor", "monitor_status": "monitor", "metrics": "monitor",
-	"openapi": "read write admin monitor peer", "whoami": "read write admin monitor peer", "export": "read", "sample": "admin",
+	"openapi": "read write admin monitor peer backup", "whoami": "read write admin monitor peer backup", "export": "read", "sample": "admin",
 }
 
 // guardedServer serves a model for users with one role each, and returns their tokens.
@@ -37,7 +37,7 @@ func guardedServerWith(t *testing.T, b Backend, log io.Writer, o Options) (url s
 		}
 		tokens[n.Name] = token
 	}
-	for name := range strings.SplitSeq(protocol.AnyRole.String(), ",") {
+	for name := range strings.SplitSeq(protocol.AllRoles.String(), ",") {
 		role, err := protocol.ParseRoles(name)
 		if err != nil {
 			t.Fatal(err)
@@ -99,7 +99,7 @@ func TestEveryEndpointAsksForItsRoles(t *testing.T) {
 				t.Errorf("%s without credentials: %d %s", r.operation, got.status, got.body)
 			}
 		}
-		for role := range strings.SplitSeq(protocol.AnyRole.String(), ",") {
+		for role := range strings.SplitSeq(protocol.AllRoles.String(), ",") {
 			got := ask(t, r.method, path, "{}", "Authorization: Bearer "+tokens[role])
 			may := allowed == "" || strings.Contains(" "+allowed+" ", " "+role+" ")
 			if (got.status == 403) == may || got.status == 401 {

@@ -59,7 +59,7 @@ var routes = withPaths([]route{
 	{operation: "sample", group: groupDefault, envelope: dataA, handle: (*exchange).loadSample, method: "POST", path: "/api/v1/sample",
 		roles: protocol.RoleAdmin},
 	{operation: "whoami", group: groupDefault, envelope: dataA, handle: (*exchange).whoami, method: "GET", path: "/api/v1/whoami",
-		roles: protocol.AnyRole},
+		roles: protocol.AllRoles},
 
 	{operation: "health", group: groupDefault, envelope: bare, handle: (*exchange).health, method: "GET", path: "/health"},
 	{operation: "livez", group: unlimited, envelope: bare, handle: (*exchange).livez, method: "GET", path: "/livez", probe: true},
@@ -79,7 +79,7 @@ var routes = withPaths([]route{
 	{operation: "metrics", group: unlimited, envelope: bare, handle: (*exchange).metrics, method: "GET", path: "/metrics",
 		roles: protocol.RoleMonitor},
 	{operation: "openapi", group: groupDefault, envelope: bare, handle: (*exchange).openapi, method: "GET", path: "/openapi.json",
-		roles: protocol.AnyRole},
+		roles: protocol.AllRoles},
 })
 
 // withPaths adds the endpoints of queries, and methods and paths from the table of operations. The

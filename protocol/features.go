@@ -22,7 +22,7 @@ import (
 var features = []string{FeatureRepeats, FeatureCredentials, FeatureNumbers, FeatureJSON, FeatureBundles, FeatureJoin, FeatureCounts,
 	FeatureOptions, FeatureNotices, FeatureSettings, FeatureFormulas, FeatureUndo, FeatureWatch, FeatureSearch,
 	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel, FeatureTableImports, FeatureParams, FeatureCursors,
-	FeaturePanel, FeatureWeights}
+	FeaturePanel, FeatureWeights, FeatureBackupTime}
 
 // FeatureSet is a set of the features that this version knows. Its value is not part of the
 // protocol.

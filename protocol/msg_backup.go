@@ -4,6 +4,9 @@ package protocol
 // the rest of the smallest frame that a node must take.
 const MaxBackupPart = 512 << 10
 
+// FeatureBackupTime is the feature of HELLO for Backup.Verified.
+const FeatureBackupTime = "backup_time"
+
 // Backup asks for a part of a backup: the bytes of an archive (package server/archive) of all that
 // a node holds at one index. Parts are asked for in order.
 type Backup struct {
@@ -15,6 +18,10 @@ type Backup struct {
 	// at one index, which the response carries instead of a part. At begins a backup of that data.
 	Hold bool   `wire:"hold,feature=shards"`
 	At   uint64 `wire:"at,feature=shards"`
+
+	// Verified reports that a backup of the cluster with this id was stored and verified. The node
+	// records the time, and sends no part. It excludes the other fields.
+	Verified string `wire:"verified,feature=backup_time"`
 }
 
 // BackupPart answers Backup.

@@ -173,10 +173,10 @@ func message[T any, P interface {
 
 // operations is the table, by number.
 var operations = [MaxOp + 1]Operation{
-	OpHello: {Name: "HELLO", Kind: KindSession, Roles: AnyRole,
+	OpHello: {Name: "HELLO", Kind: KindSession, Roles: AllRoles,
 		Request: message[Hello], Reply: message[Welcome],
 		Route: RouteConnection, Gateway: GatewayAnswers, Early: true},
-	OpPing: {Name: "PING", Kind: KindNode, Roles: AnyRole,
+	OpPing: {Name: "PING", Kind: KindNode, Roles: AllRoles,
 		Request: message[Empty], Reply: message[Empty], Gateway: GatewayAnswers, Early: true,
 		Method: "Ping"},
 
@@ -310,14 +310,14 @@ var operations = [MaxOp + 1]Operation{
 		Request: message[Empty], Reply: message[Empty], Cost: CostWorker,
 		Gateway: GatewayAnswers, Early: true, Method: "ResetCounters",
 		HTTP: []string{"POST /kamaitachi/api/data/v1/cache/reset"}},
-	OpCluster: {Name: "CLUSTER", Kind: KindNode, Roles: AnyRole,
+	OpCluster: {Name: "CLUSTER", Kind: KindNode, Roles: AllRoles,
 		Request: message[Empty], Reply: message[ClusterStatus], Cost: CostWorker,
 		Early: true, Method: "ClusterStatus", Commands: []string{"status"}},
 	OpAdmin: {Name: "ADMIN"},
 	OpRemoveMember: {Name: "REMOVE_MEMBER", Kind: KindNode, Roles: RoleAdmin,
 		Request: message[RemoveMember], Reply: message[Empty],
 		Route: RouteMaster, Cost: CostWaits, Early: true, Method: "RemoveMember", Commands: []string{"member remove"}},
-	OpBackup: {Name: "BACKUP", Kind: KindNode, Roles: RoleAdmin,
+	OpBackup: {Name: "BACKUP", Kind: KindNode, Roles: RoleAdmin | RoleBackup,
 		Request: message[Backup], Reply: message[BackupPart], Cost: CostWaits,
 		Gateway: GatewayRefuses, Method: "Backup", Commands: []string{"backup"}},
 	OpRestore: {Name: "RESTORE", Kind: KindNode, Roles: RoleAdmin,

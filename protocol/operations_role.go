@@ -13,12 +13,15 @@ const (
 	RoleAdmin                    // tables, members, counters, backups and profiles
 	RoleMonitor                  // figures and the state of nodes, and no data
 	RolePeer                     // a gateway or node: whatever it passes on for its clients
+	RoleBackup                   // taking backups, and nothing else
 
-	// AnyRole is all of them.
+	// AnyRole is all of them except RoleBackup: its value is part of earlier releases.
 	AnyRole = RoleRead | RoleWrite | RoleAdmin | RoleMonitor | RolePeer
+	// AllRoles is all of them.
+	AllRoles = AnyRole | RoleBackup
 )
 
-var roleNames = [...]string{"read", "write", "admin", "monitor", "peer"}
+var roleNames = [...]string{"read", "write", "admin", "monitor", "peer", "backup"}
 
 // String returns the names of the roles, with commas between them, as a users file has them.
 func (r Role) String() string {
@@ -42,7 +45,7 @@ next:
 				continue next
 			}
 		}
-		return 0, Errorf(CodeBadRequest, "role %.40q is not known; expected %s, comma-separated", name, AnyRole)
+		return 0, Errorf(CodeBadRequest, "role %.40q is not known; expected %s, comma-separated", name, AllRoles)
 	}
 	return all, nil
 }

@@ -32,7 +32,7 @@ func TestTheSecurityPageSaysWhoMayAskEachOperation(t *testing.T) {
 			continue
 		}
 		takes := Role(0)
-		for role := RoleRead; role <= RolePeer; role <<= 1 {
+		for role := RoleRead; role <= AllRoles; role <<= 1 {
 			if o.Takes(role) {
 				takes |= role
 			}
@@ -44,7 +44,7 @@ func TestTheSecurityPageSaysWhoMayAskEachOperation(t *testing.T) {
 }
 
 func TestRolesAreReadAsTheyAreWritten(t *testing.T) {
-	for r := Role(1); r <= AnyRole; r++ {
+	for r := Role(1); r <= AllRoles; r++ {
 		if again, err := ParseRoles(r.String()); err != nil || again != r {
 			t.Errorf("%s is read as %s, %v", r, again, err)
 		}

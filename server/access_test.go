@@ -18,8 +18,8 @@ import (
 // rolesOf says of every operation which roles may ask it. The table of operations must say the
 // same, and so must a node.
 var rolesOf = map[protocol.Op]string{
-	protocol.OpHello: "read write admin monitor peer",
-	protocol.OpPing:  "read write admin monitor peer",
+	protocol.OpHello: "read write admin monitor peer backup",
+	protocol.OpPing:  "read write admin monitor peer backup",
 
 	protocol.OpSnapshot:       "read peer",
 	protocol.OpPeriod:         "read peer",
@@ -65,9 +65,9 @@ var rolesOf = map[protocol.Op]string{
 	protocol.OpStats:         "read monitor peer",
 	protocol.OpRequests:      "admin peer",
 	protocol.OpResetCounters: "admin peer",
-	protocol.OpCluster:       "read write admin monitor peer",
+	protocol.OpCluster:       "read write admin monitor peer backup",
 	protocol.OpRemoveMember:  "admin peer",
-	protocol.OpBackup:        "admin",
+	protocol.OpBackup:        "admin backup",
 	protocol.OpRestore:       "admin",
 	protocol.OpShard:         "peer",
 }
@@ -107,7 +107,7 @@ func as(t testing.TB, n *Node, credentials string) (*peer, reply) {
 }
 
 func TestEveryOperationAsksForItsRoles(t *testing.T) {
-	roles := strings.Split(protocol.AnyRole.String(), ",")
+	roles := strings.Split(protocol.AllRoles.String(), ",")
 	var lines []string
 	for _, role := range roles {
 		lines = append(lines, role+" "+role)

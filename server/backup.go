@@ -13,6 +13,7 @@ import (
 func (n *Node) openBackups(st *state.State) {
 	n.sender, n.receiver = n.o.sender, backup.NewReceiver(n.o.Dir, restoring{n, st}, n.o.Logger)
 	n.closers = append(n.closers, n.receiver.Close)
+	n.loadBackupTime()
 }
 
 // restoring is the node as what is replaced by a backup.
@@ -72,8 +73,11 @@ func (n *Node) Backup(ctx context.Context, q *protocol.Backup, part *protocol.Ba
 	if err := n.checkBackup(q); err != nil {
 		return 0, err
 	}
+	*part = protocol.BackupPart{Data: part.Data[:0]}
+	if q.Verified != "" {
+		return n.engine.Applied(), n.recordBackupTime(q.Verified)
+	}
 	if q.Hold || q.At != 0 {
-		*part = protocol.BackupPart{Data: part.Data[:0]}
 		if index, err := n.member.hold(ctx, q); err != nil || q.Hold {
 			return index, err
 		}
@@ -84,6 +88,10 @@ func (n *Node) Backup(ctx context.Context, q *protocol.Backup, part *protocol.Ba
 // checkBackup rejects a request that does not fit the node's share.
 func (n *Node) checkBackup(q *protocol.Backup) error {
 	switch {
+	case q.Verified != "":
+		if *q != (protocol.Backup{Verified: q.Verified}) {
+			return protocol.Errorf(protocol.CodeBadRequest, "verified excludes the other fields")
+		}
 	case q.Hold && (q.At != 0 || q.Session != 0):
 		return protocol.Errorf(protocol.CodeBadRequest, "hold excludes at and session")
 	case n.share.Split() && !q.Hold && q.At == 0 && q.Session == 0:

@@ -48,6 +48,8 @@ type Node struct {
 	receiver  *backup.Receiver
 	started   time.Time
 
+	backupTime atomic.Int64 // of the last verified backup, in Unix seconds; 0 = none
+
 	shutdown sync.Mutex  // one Shutdown at a time
 	closed   atomic.Bool // nothing is served any more
 	unready  atomic.Bool // queries are not answered yet

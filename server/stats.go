@@ -67,6 +67,7 @@ func (n *Node) appendStats(s protocol.StatList) protocol.StatList {
 		stat("log_entries", log.Entries),
 		stat("log_writes", log.Writes),
 		stat("log_queued", log.Queued),
+		stat("backup_time", n.backupTime.Load()),
 	)
 	if n.o.Program != "" {
 		s = append(s, protocol.Stat{Name: "version", Text: n.o.Program})

@@ -39,7 +39,7 @@ type Verified struct {
 func Verify(dir, snapshot string) (Verified, error) {
 	var v Verified
 	var err error
-	v.Store, err = store.Verify(dir, LogDir, disk.BallastName, backup.ScratchName, shards.PeersFile)
+	v.Store, err = store.Verify(dir, LogDir, disk.BallastName, backup.ScratchName, shards.PeersFile, backupTimeFile)
 	if err != nil && !errors.Is(err, store.ErrDamaged) {
 		return v, err
 	}

@@ -4,8 +4,8 @@ set -e
 case "$1" in
 remove | 0)
 	if [ -z "$DPKG_ROOT" ] && [ -d /run/systemd/system ]; then
-		systemctl stop 'kamaitachi-feed@*.service'
-		systemctl disable --now kamaitachi.service kamaitachi-gateway.service
+		systemctl stop 'kamaitachi-feed@*.service' kamaitachi-backup.service
+		systemctl disable --now kamaitachi.service kamaitachi-gateway.service kamaitachi-feeder.service kamaitachi-backup.timer
 	fi
 	;;
 esac

@@ -26,8 +26,8 @@ func userCommand(s Streams) *cobra.Command {
 
 func userAddCommand(s Streams) *cobra.Command {
 	return command.New(userAddText, 2, func(f *pflag.FlagSet) command.Run {
-		roles := f.String("role", protocol.RoleRead.String(), "`roles` of the user, comma separated: "+protocol.AnyRole.String())
-		choices(f, "role", strings.Split(protocol.AnyRole.String(), ",")...)
+		roles := f.String("role", protocol.RoleRead.String(), "`roles` of the user, comma separated: "+protocol.AllRoles.String())
+		choices(f, "role", strings.Split(protocol.AllRoles.String(), ",")...)
 		var tables []string
 		listVar(f, &tables, "tables", "`tables` that the read and write roles apply to, comma separated (default: all)")
 		t := tokenFlags(f)

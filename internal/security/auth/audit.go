@@ -128,6 +128,9 @@ func describe(m protocol.Message) []any {
 		if m.Session != 0 {
 			return nil // a further part
 		}
+		if m.Verified != "" {
+			return []any{"what", "verified"}
+		}
 	case *protocol.Restore:
 		if m.Session != 0 && m.Step != protocol.RestoreCommit {
 			return nil

@@ -110,6 +110,7 @@ var declared = []Metric{
 	{Stat: "scrub_bytes", Name: "scrub_bytes_total", Kind: Counter, Help: "Bytes verified against their checksums."},
 	{Stat: "scrub_found", Name: "scrub_found_total", Kind: Counter, Help: "Damaged files found, including repaired ones."},
 	{Stat: "damaged", Name: "data_damaged", Help: "1 if store files are damaged and not yet replaced."},
+	{Stat: "backup_time", Name: "backup_timestamp_seconds", Help: "Time of the last verified backup with -keep; 0 = none."},
 	{Stat: "disk_reads", Name: "store_reads_total", Kind: Counter, Help: "Reads of reports from the store on disk."},
 
 	// connections of the native protocol

@@ -33,6 +33,7 @@ var wallClocks = []Exception{
 	{"internal/cluster/transport/conn_handshake.go", "a deadline in the past, which ends a handshake at once"},
 	{"server/backup/send.go", "the time of a backup, for people"},
 	{"server/stream/checkpoint/stage.go", "the name of a staged backup, which other nodes read"},
+	{"server/backuptime.go", "the time of a backup, for monitoring"},
 	{"server/backup/file.go", "the name of a directory, for people"},
 	{"cmd/internal/cli/sink.go", "the stamp of an import, which is data"},
 	{"internal/data/times/times.go", "the year of a report date, which is data"},

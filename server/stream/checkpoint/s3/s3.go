@@ -195,6 +195,13 @@ func (b *bucket) Delete(ctx context.Context, name string) error {
 	return err
 }
 
+// AbortUploads discards the parts of unfinished uploads of an object, which no listing shows.
+func (b *bucket) AbortUploads(ctx context.Context, name string) error {
+	return b.explain("abort the upload of", name, b.retry(ctx, func(c *minio.Client) error {
+		return c.RemoveIncompleteUpload(ctx, b.name, b.prefix+name)
+	}))
+}
+
 // dialer returns connections that fail when they stall. A deadline for a whole request would limit
 // the size of objects.
 func dialer(timeout time.Duration) func(ctx context.Context, network, address string) (net.Conn, error) {
