@@ -19,7 +19,7 @@ func TestShapesOfTheDocumentation(t *testing.T) {
 	}
 	var got strings.Builder
 	used := map[string]bool{}
-	command := regexp.MustCompile(`(?m)^bin/kamaitachi (import docs/testdata/.*) -addr localhost:7080$`)
+	command := regexp.MustCompile(`(?m)^bin/kamaitachi (import docs/testdata/.*)$`)
 	for _, m := range command.FindAllStringSubmatch(string(page), -1) {
 		args := shellWords(m[1])
 		used[filepath.Base(args[1])] = true
