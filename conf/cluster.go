@@ -1,6 +1,7 @@
 package conf
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -82,6 +83,8 @@ type Cluster struct {
 	Zone  string   // "" = none
 	Log   ClusterLog
 
+	Discovery string // DiscoveryEtcd or DiscoveryFixed
+
 	Driver        string // the key log: LogRaft or LogJetStream
 	Shards, Shard int
 
@@ -148,8 +151,11 @@ func (c *Cluster) placeKeys() []Key {
 		{Name: "id", Default: "", Doc: "ID of the cluster that a new node joins. Empty = the one registered in etcd under the name. A " +
 			"node with data uses its stored ID.",
 			setting: textSetting{&c.ID, false, "32 hexadecimal digits, or empty"}},
+		{Name: "discovery", Default: DiscoveryEtcd, Doc: "How nodes, gateways and commands find the nodes: in etcd, or among `peers`. " +
+			"A [fixed cluster](operations.md#fixed-peers) ignores `[etcd]` and `server.bootstrap`.",
+			setting: choiceSetting[string]{&c.Discovery, []string{DiscoveryEtcd, DiscoveryFixed}}},
 		{Name: "peers", Default: "", Doc: "Comma-separated replication addresses of nodes that a new node contacts to join, in addition " +
-			"to those in etcd.",
+			"to those in etcd. With `discovery = fixed`: those of all nodes, including this one.",
 			setting: addrsSetting{p: &c.Peers, none: true}},
 		{Name: "zone", Default: "", Doc: "Location of the program, shown in lists of nodes; informational only. Empty = unknown.",
 			setting: textSetting{&c.Zone, false, "a name"}},
@@ -158,7 +164,9 @@ func (c *Cluster) placeKeys() []Key {
 
 // Validate checks every value, the form of name and id, and that the shard exists.
 func (c *Cluster) Validate() error {
-	if err := checkBounds("cluster", c.keys()); err != nil {
+	checked := *c
+	checked.Discovery = cmp.Or(c.Discovery, DiscoveryEtcd) // a program may fill the struct itself
+	if err := checkBounds("cluster", checked.keys()); err != nil {
 		return err
 	}
 	if len(c.Name) > maxClusterName || strings.ContainsAny(c.Name, "/ ") {

@@ -139,7 +139,7 @@ func (c *Config) Validate() error {
 			return c.locate(err)
 		}
 	}
-	if err := c.validateLog(); err != nil {
+	if err := cmp.Or(c.validateLog(), c.validateDiscovery()); err != nil {
 		return c.locate(err)
 	}
 	return c.locate(c.validateAccess())

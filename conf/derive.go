@@ -31,6 +31,7 @@ func (c *Config) derive() {
 		}
 	}
 	c.deriveDataDir()
+	c.deriveExpect()
 }
 
 // given returns the source of a key's value, and reports whether it is other than a built-in file.

@@ -19,7 +19,7 @@ var serviceLinkName = regexp.MustCompile(`_(SERVICE_HOST|SERVICE_PORT(_[A-Z0-9_]
 
 // askersVariables are for commands like `kamaitachi query`: how to reach a node. They belong to no
 // key.
-var askersVariables = []string{"KAMAITACHI_ADDR", credentials.Variable, "KAMAITACHI_TLS_SKIP_VERIFY"}
+var askersVariables = []string{"KAMAITACHI_ADDR", "KAMAITACHI_URLS", credentials.Variable, "KAMAITACHI_TLS_SKIP_VERIFY"}
 
 // env reads the values of the environment. A variable for an unknown key causes a warning and not
 // an error, because other programs set such names too. Variables that Kubernetes and Docker set for

@@ -36,7 +36,7 @@ func TestEveryKeyIsReloadedOrNamed(t *testing.T) {
 	for i := range keys {
 		next := Default()
 		k := &next.keys()[i]
-		for _, value := range []string{"true", "false", "7s", "3", "1GiB", "off", "debug", "text", "slave", "a:1", "/x", "127.0.0.2", "1.3", "x", "5", LogJetStream} {
+		for _, value := range []string{"true", "false", "7s", "3", "1GiB", "off", "debug", "text", "slave", "a:1", "/x", "127.0.0.2", "1.3", "x", "5", LogJetStream, DiscoveryFixed} {
 			if value != k.text() && k.set(value) && k.text() != keys[i].text() {
 				break
 			}

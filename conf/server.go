@@ -58,8 +58,8 @@ func (s *Server) keys() []Key {
 		{Name: "admin_port", Default: "off", Doc: "Port for profiling (pprof) and administration.",
 			setting: portSetting{&s.AdminPort}},
 		{Name: "expect", Default: "1", Doc: "Number of voters that must have joined before writes are accepted. A standalone node has " +
-			"one.",
-			setting: countSetting{&s.Expect, 1, 9}},
+			"one. With fixed peers, the default is their number.",
+			setting: countSetting{&s.Expect, 1, maxVoters}},
 		{Name: "service_name", Default: "kamaitachi", Doc: "Name of the program in lists of nodes.",
 			setting: textSetting{&s.ServiceName, true, "a name"}},
 		{Name: "service_addr", Default: "", Doc: "HTTP address advertised to others; its host also applies to the other ports. Empty = " +

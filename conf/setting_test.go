@@ -178,7 +178,7 @@ func change(t *testing.T, k Key) {
 	t.Helper()
 	was := k.text()
 	for i := range 10 {
-		for _, text := range []string{strconv.Itoa(7 + i), strconv.FormatBool(i%2 == 0), "master", "debug", "json", "1.3", LogJetStream} {
+		for _, text := range []string{strconv.Itoa(7 + i), strconv.FormatBool(i%2 == 0), "master", "debug", "json", "1.3", LogJetStream, DiscoveryFixed} {
 			if k.set(text) && k.text() != was {
 				return
 			}

@@ -31,6 +31,8 @@ type Cluster struct {
 	// by it would have and its own, which cluster it is of and whether it is to form that. It may
 	// wait for what it needs to know. Default: ClusterID and Bootstrap of RaftOptions say it.
 	Admit func(cluster, node string) (id string, bootstrap bool, err error)
+	// AdmitSeed replaces Admit on a node that has restored or standalone data. Default: Admit.
+	AdmitSeed func(cluster, node string) (id string, bootstrap bool, err error)
 
 	// Token is that of a user with the role peer, if the nodes have users. With it a node gets the
 	// pages of another member's cursors.
@@ -79,13 +81,17 @@ func (o *Options) openLog(st *state.State) (replica.Log, error) {
 	defer opened()
 	ro.FS = fsys
 	ro.Dir, ro.Machine, ro.Log, ro.Logger, ro.Ports, ro.TLS = dir, st, o.Log, o.Logger, o.Ports, o.TLS
-	if o.Cluster.Admit != nil && (!st.Member() || st.Applied() == 0 && replica.NeverJoined(fsys, dir)) {
+	admit := o.Cluster.Admit
+	if o.Cluster.AdmitSeed != nil && st.Applied() > 0 {
+		admit = o.Cluster.AdmitSeed
+	}
+	if admit != nil && (!st.Member() || st.Applied() == 0 && replica.NeverJoined(fsys, dir)) {
 		cluster, node := st.Identity()
 		if st.Member() { // the id is that of an existing cluster, and must not be given to a new one
 			cluster = newClusterID()
 		}
 		var err error
-		if ro.ClusterID, ro.Bootstrap, err = o.Cluster.Admit(cluster, node); err != nil {
+		if ro.ClusterID, ro.Bootstrap, err = admit(cluster, node); err != nil {
 			return nil, fmt.Errorf("open the node in %s: %w", o.Dir, err)
 		}
 	}

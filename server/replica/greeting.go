@@ -32,6 +32,7 @@ const (
 	purposeRaft    = 1 // the library's own protocol
 	purposeControl = 2 // see control.go
 	purposeCopy    = 3 // see mend.go
+	purposeRoster  = 4 // see internal/cluster/roster
 )
 
 // Statuses of an answer.

@@ -185,7 +185,7 @@ func (r *Raft) listen() error {
 	s := &stream{
 		listener: sockets.Wrap(listener, slots, r.o.Logger), slots: slots, most: most, dialer: r.o.Dialer,
 		cluster: r.cluster, node: r.node, secret: r.o.Secret, unproven: r.o.AcceptUnproven, tls: r.o.TLS,
-		serve: r.servePeer, met: r.peers.met, isMemberAt: r.isMemberAt,
+		serve: r.servePeer, met: r.peers.met, isMemberAt: r.isMemberAt, describe: r.o.Describe,
 		accepted: make(chan net.Conn), ended: make(chan struct{}), conns: map[net.Conn]struct{}{},
 		ports: r.o.Ports, log: r.o.Logger, lines: throttle.New(r.o.Logger),
 	}

@@ -74,6 +74,9 @@ type RaftOptions struct {
 	// AcceptUnproven lets in nodes of versions without proof while a cluster is upgraded. They may
 	// neither join nor tell that a node is removed.
 	AcceptUnproven bool
+	// Describe returns the response to a request for the node's description, which anybody may send
+	// to the port. Default: such requests are rejected.
+	Describe func(challenge string) []byte
 	// Bootstrap forms a cluster of this node alone if there is no log yet. The data of a standalone
 	// node are kept.
 	Bootstrap bool

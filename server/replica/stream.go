@@ -49,8 +49,9 @@ type stream struct {
 	serve      func(net.Conn, greeting) // handles a connection that is not the library's
 	met        func(g greeting)         // called with the greeting of every peer
 	isMemberAt func(address, node string) bool
-	accepted   chan net.Conn // for the library
-	ended      chan struct{} // closed by Close
+	describe   func(challenge string) []byte // nil = the peers are not fixed
+	accepted   chan net.Conn                 // for the library
+	ended      chan struct{}                 // closed by Close
 	closeOnce  sync.Once
 	wg         sync.WaitGroup
 	mu         sync.Mutex
@@ -183,6 +184,10 @@ func (s *stream) welcome(nc net.Conn) (greeting, error) {
 	}
 	if err != nil {
 		return g, err
+	}
+	if g.word == purposeRoster && s.describe != nil {
+		s.lastWords(nc, s.describe(g.native))
+		return g, io.EOF // nothing follows
 	}
 	status := s.judge(&g)
 	if status == statusWelcome && g.version == provenVersion {

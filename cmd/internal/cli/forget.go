@@ -43,6 +43,9 @@ func forgetCommand(s Streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if v.Config.FixedPeers() {
+				return errors.New("there is nothing to forget: with discovery = fixed, only the nodes' data directories record the cluster")
+			}
 			r, err := discovery.Open(v.Config, slog.New(slog.DiscardHandler))
 			if err != nil {
 				return err

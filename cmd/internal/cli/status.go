@@ -45,7 +45,7 @@ func (w *where) asker(s Streams) (*clusterview.Asker, error) {
 	}
 	c, err := conf.Load(w.config, conf.LoadOptions{Env: s.Env, Set: w.set, Builtin: conf.MasterFile})
 	if err != nil {
-		return nil, fmt.Errorf("load the configuration for etcd: %w", err)
+		return nil, fmt.Errorf("load the configuration of the cluster: %w", err)
 	}
 	return &clusterview.Asker{Addresses: w.addresses, Config: c, Timeout: w.timeout}, nil
 }
@@ -58,7 +58,7 @@ func (w *where) flags(f *pflag.FlagSet) {
 		w.addresses = append(w.addresses, slices.DeleteFunc(credentials.List(list), func(a string) bool { return a == "" })...)
 		return nil
 	})
-	f.StringVar(&w.config, "config", "", "configuration `file` with the etcd endpoints "+
+	f.StringVar(&w.config, "config", "", "configuration `file` with the etcd endpoints or the fixed peers "+
 		"(default: conf/"+conf.MasterFile+", or a built-in one)")
 	f.Var(&w.set, "set", "override a key: `section.key=value`; may be repeated")
 	accessFlags(f)

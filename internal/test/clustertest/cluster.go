@@ -26,6 +26,8 @@ type Options struct {
 	Masters int
 	// Alone makes every node standalone, so that no etcd is needed.
 	Alone bool
+	// Fixed lists the first Nodes nodes as fixed peers, so that no etcd is needed.
+	Fixed bool
 	// Args are further arguments of every node.
 	Args []string
 	// LogLevel of the nodes. Default "info".
@@ -40,6 +42,7 @@ type Options struct {
 type Cluster struct {
 	Nodes []*Node
 	Dir   string
+	Peers []string // replication addresses, with Options.Fixed
 
 	t        testing.TB
 	o        Options
@@ -74,7 +77,10 @@ func New(t testing.TB, o Options) *Cluster {
 	}
 	c := &Cluster{Dir: o.Dir, t: t, o: o, program: o.Program}
 	for range o.Nodes {
-		c.Add()
+		if n := c.Add(); o.Fixed {
+			n.Replication = testport.Address(t)
+			c.Peers = append(c.Peers, n.Replication)
+		}
 	}
 	t.Cleanup(c.end)
 	return c
@@ -84,7 +90,9 @@ func New(t testing.TB, o Options) *Cluster {
 func Start(t testing.TB, o Options) *Cluster {
 	t.Helper()
 	c := New(t, o)
-	c.StartEtcd()
+	if !o.Fixed {
+		c.StartEtcd()
+	}
 	c.StartAll()
 	c.AwaitReady()
 	return c
@@ -167,6 +175,15 @@ func (c *Cluster) Etcd() string {
 		return "127.0.0.1:1"
 	}
 	return c.endpoint
+}
+
+// Discovery returns the flags with which a program finds the nodes.
+func (c *Cluster) Discovery() []string {
+	args := []string{"-set", "etcd.endpoints=" + c.Etcd()}
+	if c.o.Fixed {
+		args = append(args, "-set", "cluster.discovery=fixed", "-set", "cluster.peers="+strings.Join(c.Peers, ","))
+	}
+	return args
 }
 
 // StartAll starts all stopped nodes at once, and waits until they listen.

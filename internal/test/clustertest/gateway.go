@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Gateway is a gateway process in front of a cluster. It finds the nodes in etcd.
+// Gateway is a gateway process in front of a cluster.
 type Gateway struct {
 	HTTP, Native string // host:port, from the first start on
 	Log          string // file with its standard error
@@ -39,9 +39,10 @@ func (c *Cluster) StartGatewayOf(program, name string) *Gateway {
 // Start starts a gateway that was killed, at the same ports.
 func (g *Gateway) Start() {
 	g.c.t.Helper()
-	p, err := launch(g.program, g.Log, nil, "gateway", "-set", "server.port="+g.c.port(g.HTTP), "-set", "server.native_port="+g.c.port(g.Native),
-		"-set", "ratelimit.default=0", "-set", "etcd.endpoints="+g.c.Etcd(), "-set", "etcd.timeout=1s", "-set", "log.level="+g.c.o.LogLevel,
-		"-set", "etcd.last_known="+filepath.Join(g.c.Dir, g.name+"_nodes.json"))
+	args := []string{"gateway", "-set", "server.port=" + g.c.port(g.HTTP), "-set", "server.native_port=" + g.c.port(g.Native),
+		"-set", "ratelimit.default=0", "-set", "etcd.timeout=1s", "-set", "log.level=" + g.c.o.LogLevel,
+		"-set", "etcd.last_known=" + filepath.Join(g.c.Dir, g.name+"_nodes.json")}
+	p, err := launch(g.program, g.Log, nil, append(args, g.c.Discovery()...)...)
 	if err != nil {
 		g.c.t.Fatal(err)
 	}

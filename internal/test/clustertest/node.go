@@ -91,12 +91,12 @@ func (n *Node) settle(http, native, replication string) {
 
 // arguments returns the arguments of the program, with the previous ports.
 func (n *Node) arguments() []string {
-	args := []string{"node", "-db", n.Dir}
+	args := append([]string{"node", "-db", n.Dir}, n.c.Discovery()...)
 	for _, pair := range []string{
 		"server.mode=" + n.c.modeOf(n), "server.port=" + n.c.port(n.HTTP), "server.native_port=" + n.c.port(n.Native),
 		"server.replication_port=" + n.c.port(n.Replication), "server.service_name=" + n.Name, "ratelimit.default=0",
 		fmt.Sprint("server.expect=", n.c.o.Expect), fmt.Sprint("server.bootstrap=", n.c.modeOf(n) == "master"),
-		"etcd.endpoints=" + n.c.Etcd(), "etcd.ttl=2s", "etcd.timeout=1s", "log.level=" + n.c.o.LogLevel,
+		"etcd.ttl=2s", "etcd.timeout=1s", "log.level=" + n.c.o.LogLevel,
 	} {
 		args = append(args, "-set", pair)
 	}

@@ -175,7 +175,7 @@ func (r *round) remove(name, id string) {
 	defer func() { r.t.Logf("%s is removed: %s", name, strings.TrimSpace(string(out))) }()
 	r.Within("the cluster removes "+name, func() (removed bool) {
 		var err error
-		out, err = exec.Command(clustertest.Program(r.t), "member", "remove", id, "-set", "etcd.endpoints="+r.Etcd()).CombinedOutput()
+		out, err = exec.Command(clustertest.Program(r.t), append([]string{"member", "remove", id}, r.Discovery()...)...).CombinedOutput()
 		if err != nil {
 			time.Sleep(calm)
 		}

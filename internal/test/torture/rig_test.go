@@ -53,6 +53,7 @@ type rigOptions struct {
 	sameDisk bool                      // the nodes have no disks of their own, and those no faults
 	pause    time.Duration             // of readers between two queries; default readPause
 	nonVoter bool                      // the cluster has a member without a vote, besides its voters
+	fixed    bool                      // the nodes are fixed peers, without etcd
 }
 
 // voters is the number of nodes with a vote.
@@ -61,7 +62,7 @@ const voters = 3
 // newRig starts a cluster whose nodes take snapshots often and keep little of their log.
 func newRig(t testing.TB, rng *rand.Rand, o rigOptions) *rig {
 	t.Helper()
-	c := clustertest.New(t, clustertest.Options{Nodes: voters, Program: o.program, Args: []string{
+	c := clustertest.New(t, clustertest.Options{Nodes: voters, Program: o.program, Fixed: o.fixed, Args: []string{
 		"-set", "cluster.snapshot_entries=1500", "-set", "cluster.trailing_entries=300", "-set", "cache.snapshot_interval=1s",
 		"-set", "cache.reply_bytes=32MiB", // three copies of it must fit on a small disk
 		"-set", "server.admin_port=0"}})
@@ -82,7 +83,12 @@ func newRig(t testing.TB, rng *rand.Rand, o rigOptions) *rig {
 	}
 	r := &rig{Cluster: c, nonVoter: nonVoter, disks: disks, t: t, readPause: cmp.Or(o.pause, readPause), network: newNetwork(t, c.Nodes), ledger: newLedger(), floors: map[string]*atomic.Uint64{},
 		held: map[int]usage{}, places: map[int]map[string]int{}, read: map[string]int{}, masters: map[uint64]string{}}
-	c.StartEtcd()
+	for i := range c.Peers {
+		c.Peers[i] = r.network.proxies[i].Addr().String()
+	}
+	if !o.fixed {
+		c.StartEtcd()
+	}
 	c.StartAll()
 	c.AwaitReady()
 	r.network.learn(t)

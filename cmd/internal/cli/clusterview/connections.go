@@ -1,10 +1,12 @@
 package clusterview
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 )
 
@@ -23,6 +25,17 @@ func (a *Asker) Options(addr, name string) client.Options {
 		o.TLS.On = o.TLS.On || strings.HasPrefix(given, credentials.SecureScheme)
 	}
 	return o
+}
+
+// Certificates returns the TLS settings for the other ports of nodes, which use TLS if the native
+// one does; nil = none.
+func (a *Asker) Certificates() (*certs.Store, error) {
+	native, o := a.Options("", "").TLS, certs.Environment()
+	if !native.On && native.CAFile == "" && o == (certs.Options{}) {
+		return nil, nil
+	}
+	o.CA, o.Cert, o.Key = cmp.Or(o.CA, native.CAFile), cmp.Or(o.Cert, native.CertFile), cmp.Or(o.Key, native.KeyFile)
+	return certs.Open(o)
 }
 
 // connect returns a client of a node, and a function to be called when it is not needed any more.

@@ -6,18 +6,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"log/slog"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/conf"
-	"github.com/kamaitachi/kamaitachi/internal/cluster/discovery"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/registry"
-	"github.com/kamaitachi/kamaitachi/internal/cluster/shards"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/roster"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -45,6 +41,8 @@ type View struct {
 	asked      []string // addresses
 	mixed      error    // the nodes belong to several clusters; nil = to one
 	leads      string   // id of the master according to the nodes that answered; "" = none
+
+	peers []roster.Response // nil = the nodes are not fixed peers
 }
 
 // Etcd describes whether etcd answers.
@@ -67,7 +65,7 @@ type Node struct {
 	Replication string `json:"replication,omitempty"`
 	Zone        string `json:"zone,omitempty"`
 	Version     string `json:"version,omitempty"`
-	Listed      bool   `json:"listed"` // in etcd
+	Listed      bool   `json:"listed"` // in etcd, or a fixed peer that responds
 	Applied     uint64 `json:"applied"`
 	Lag         uint64 `json:"lag"`
 	Shard       *int   `json:"shard,omitempty"` // nil on the built-in log
@@ -84,6 +82,7 @@ const (
 	CatchingUp  = "catching up"
 	Repairing   = "repairing" // its log was damaged, or its rows differ: it does not answer
 	Unreachable = "unreachable"
+	Waiting     = "waiting" // a fixed peer that has no cluster yet
 )
 
 // Asker queries the nodes of a cluster. It must not be copied once it has.
@@ -106,45 +105,8 @@ type reply struct {
 	feeds   []Feed
 }
 
-// defaultAddresses are those of the shipped configurations.
-var defaultAddresses = []string{"127.0.0.1:7080", "127.0.0.1:7081", "127.0.0.1:7082"}
-
-// guesses returns the addresses to try without etcd: the node of the configuration, the nodes that
-// it or a gateway beside it knew last, and those of the shipped configurations.
-func (a *Asker) guesses() []string {
-	var ask []string
-	if s := &a.Config.Server; s.NativePort.On() {
-		ask = append(ask, s.NativePort.Addr(s.Host()))
-	}
-	files := []string{a.Config.Etcd.LastKnown, filepath.Join(a.Config.Server.DataDir, shards.PeersFile)}
-	gateway, err := conf.Load(existing(filepath.Join(conf.Dir, conf.GatewayFile)), conf.LoadOptions{Builtin: conf.GatewayFile})
-	if err == nil { // this command does not report a wrong gateway configuration
-		files = append(files, gateway.Etcd.LastKnown)
-	}
-	for _, file := range files {
-		c := *a.Config
-		c.Etcd.LastKnown = file
-		r, err := discovery.Open(&c, slog.New(slog.DiscardHandler))
-		if err != nil {
-			continue
-		}
-		for _, n := range r.LastKnown() {
-			ask = append(ask, n.Native)
-		}
-		_ = r.Close() // it has made no connection
-	}
-	return append(ask, defaultAddresses...)
-}
-
-// existing returns path if the file exists, and "" otherwise.
-func existing(path string) string {
-	if _, err := os.Stat(path); err != nil {
-		return ""
-	}
-	return path
-}
-
-// View queries etcd and every node that etcd or another node names. It fails only if ctx ends.
+// View queries every node that etcd, the configuration or another node names. It fails only if ctx
+// ends or a certificate is unreadable.
 func (a *Asker) View(ctx context.Context) (*View, error) {
 	v := &View{Nodes: []Node{}}
 	var records []registry.Record
@@ -154,13 +116,9 @@ func (a *Asker) View(ctx context.Context) (*View, error) {
 		ask = append(ask, addr)
 	}
 	if len(ask) == 0 {
-		v.Name = a.Config.Cluster.Name
-		records, v.Etcd = a.list(ctx)
-		for _, r := range records {
-			ask = append(ask, r.Native)
-		}
-		if !v.Etcd.Reachable {
-			ask = a.guesses()
+		var err error
+		if records, ask, err = a.discover(ctx, v); err != nil {
+			return nil, err
 		}
 	}
 	asked := map[string]bool{"": true}
@@ -190,23 +148,8 @@ func (a *Asker) View(ctx context.Context) (*View, error) {
 	}
 	slices.Sort(v.asked)
 	v.take(all, records)
+	v.notePeers()
 	return v, ctx.Err()
-}
-
-// list returns the nodes that etcd lists.
-func (a *Asker) list(ctx context.Context) ([]registry.Record, *Etcd) {
-	state := &Etcd{Endpoints: a.Config.Etcd.Endpoints}
-	r, err := discovery.Open(a.Config, slog.New(slog.DiscardHandler))
-	if err == nil {
-		defer r.Close()
-		var records []registry.Record
-		if records, err = r.List(ctx); err == nil {
-			state.Reachable = true
-			return records, state
-		}
-	}
-	state.Error = err.Error()
-	return nil, state
 }
 
 // askAll queries, in parallel, the nodes that were not queried before. refused is the error of one

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/clusterview"
-	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -175,13 +174,11 @@ func (c *collector) web(addr string) (*web, error) {
 		return w, nil
 	}
 	transport, at := &http.Transport{}, "http://"+addr
-	native, o := c.asker.Options(addr, "").TLS, certs.Environment()
-	if native.On || o != (certs.Options{}) {
-		o.CA, o.Cert, o.Key = cmp.Or(o.CA, native.CAFile), cmp.Or(o.Cert, native.CertFile), cmp.Or(o.Key, native.KeyFile)
-		store, err := certs.Open(o)
-		if err != nil {
-			return nil, err
-		}
+	store, err := c.asker.Certificates()
+	if err != nil {
+		return nil, err
+	}
+	if store != nil {
 		transport.TLSClientConfig, at = store.Client(addr), "https://"+addr
 	}
 	c.webs[addr] = &web{http.Client{Transport: transport, Timeout: c.asker.Timeout}, at}

@@ -17,6 +17,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/cluster/breaker"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/discovery"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/registry"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/roster"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
 	"github.com/kamaitachi/kamaitachi/internal/net/netloop"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
@@ -96,7 +97,12 @@ func (r *running) open(c *conf.Config, a access, env []string, log *slog.Logger)
 	if o.Client.Credentials.Token, err = daemon.Token(c); err != nil {
 		return err
 	}
-	if len(c.Gateway.Nodes) == 0 {
+	switch {
+	case len(c.Gateway.Nodes) > 0:
+	case c.FixedPeers():
+		o.Client.Discovery = discovery.OfPeers(&roster.Roster{Peers: c.Cluster.Peers, TLS: a.tls}, log)
+		o.WaitsFor = "one of the peers " + strings.Join(c.Cluster.Peers, ", ")
+	default:
 		if r.etcd, err = discovery.Open(c, log); err != nil {
 			return err
 		}

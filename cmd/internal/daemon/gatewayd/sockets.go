@@ -28,7 +28,9 @@ func Descriptors(c *conf.Config, limit int) (*daemon.Ports, error) {
 func divide(o *gateway.Options, c *conf.Config, b *sockets.Budget, log *slog.Logger) (*daemon.Ports, error) {
 	p := daemon.NewPorts(c, b)
 	nodes, each := len(c.Gateway.Nodes), c.Gateway.Connections+connsBeside
-	if nodes == 0 {
+	if nodes == 0 && c.FixedPeers() {
+		nodes, each = len(c.Cluster.Peers), each+1 // one asks for the node's address
+	} else if nodes == 0 {
 		nodes = b.Scale(8, daemon.KnownNodes*each, registry.MaxNodes*each) / each
 		o.Client.Discovery = atMost{nodes, o.Client.Discovery, log}
 		b.Reserve("etcd", daemon.EtcdFiles(c))

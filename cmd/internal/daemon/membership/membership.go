@@ -1,5 +1,5 @@
 // Package membership makes a node a member of a cluster: it finds out the cluster, joins it, and
-// lists the node in etcd.
+// lists the node in etcd or describes it to its fixed peers.
 package membership
 
 import (
@@ -19,7 +19,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/throttle"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/discovery"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/registry"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/roster"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
+	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 	"github.com/kamaitachi/kamaitachi/server"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 )
@@ -29,9 +31,11 @@ import (
 type Membership struct {
 	c        *conf.Config
 	log      *slog.Logger
-	registry *registry.Registry
+	registry *registry.Registry // nil with fixed peers
+	roster   *roster.Node       // nil with etcd
 	version  string
 	began    time.Time
+	founded  bool // this process has formed the cluster
 
 	node   *server.Node
 	http   string // address of the JSON endpoints, as others dial it; "": none
@@ -56,12 +60,14 @@ const (
 )
 
 // Open returns the membership of a node that is not open yet.
-func Open(c *conf.Config, version string, log *slog.Logger) (*Membership, error) {
-	r, err := discovery.Open(c, log)
-	if err != nil {
+func Open(c *conf.Config, version string, tls *certs.Store, log *slog.Logger) (m *Membership, err error) {
+	m = &Membership{c: c, log: log, version: version, began: time.Now(), stop: func() {}}
+	if c.FixedPeers() {
+		m.roster = &roster.Node{Roster: roster.Roster{Peers: c.Cluster.Peers, TLS: tls}}
+	} else if m.registry, err = discovery.Open(c, log); err != nil {
 		return nil, err
 	}
-	return &Membership{c: c, log: log, registry: r, version: version, began: time.Now(), stop: func() {}}, nil
+	return m, nil
 }
 
 // Options returns the cluster options of the node. Opening the node ends with ctx.
@@ -71,7 +77,7 @@ func (m *Membership) Options(ctx context.Context) (*server.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &server.Cluster{
+	o := &server.Cluster{
 		RaftOptions: replica.RaftOptions{
 			Listen: s.ReplicationPort.Addr(s.Bind), Advertise: cmp.Or(s.ReplicationAddr, s.ReplicationPort.Addr(host)),
 			Native: s.NativePort.Addr(host), Expect: s.Expect, Learner: !s.Voter, Prefer: s.Mode == conf.Master,
@@ -80,23 +86,31 @@ func (m *Membership) Options(ctx context.Context) (*server.Cluster, error) {
 			CompareEvery: m.c.Cluster.CompareEvery,
 			Secret:       secret, AcceptUnproven: m.c.Cluster.AcceptUnproven,
 		},
-		Admit: func(cluster, node string) (string, bool, error) { return m.admit(ctx, cluster, node) },
-	}, nil
+		Admit: func(cluster, node string) (string, bool, error) {
+			return m.admit(ctx, awaitsEtcd, func() (string, bool, error) { return m.ask(ctx, cluster, node) })
+		},
+	}
+	if m.roster != nil {
+		m.useRoster(ctx, o)
+	}
+	return o, nil
 }
 
-// admit finds out which cluster a node without a log joins. It retries until it knows or ctx ends.
-func (m *Membership) admit(ctx context.Context, cluster, node string) (id string, bootstrap bool, err error) {
+// admit finds out which cluster a node without a log joins. It repeats the attempt while its error
+// is temporary, until ctx ends.
+func (m *Membership) admit(ctx context.Context, temporary func(error) bool, attempt func() (string, bool, error)) (id string, bootstrap bool, err error) {
 	t := newThrottledLog(m.log)
 	for {
-		id, bootstrap, err = m.ask(ctx, cluster, node)
+		id, bootstrap, err = attempt()
 		switch {
 		case ctx.Err() != nil:
 			return "", false, ctx.Err()
 		case err == nil:
 			m.waits.Store(nil)
+			m.founded = bootstrap
 			m.log.Info("the node has determined its cluster", "cluster", id, "founds_it", bootstrap)
 			return id, bootstrap, nil
-		case !errors.Is(err, registry.ErrUnavailable) && !errors.Is(err, registry.ErrNotFounded):
+		case !temporary(err):
 			return "", false, err
 		}
 		waits := fmt.Errorf("%w: %w", errNoCluster, err)
@@ -123,47 +137,6 @@ func (m *Membership) Waits() error {
 // errNoCluster is the reason why a first start waits.
 var errNoCluster = errors.New("the node has no cluster data yet and waits to learn which cluster to join")
 
-// ask makes one attempt to find out the cluster.
-func (m *Membership) ask(ctx context.Context, cluster, node string) (id string, bootstrap bool, err error) {
-	if !m.c.Server.Bootstrap {
-		if m.c.Cluster.ID != "" {
-			return m.c.Cluster.ID, false, nil
-		}
-		founding, err := m.registry.Founded(ctx)
-		if err != nil {
-			return "", false, fmt.Errorf("cluster %q has no known master: %w", m.c.Cluster.Name, err)
-		}
-		return founding.ClusterID, false, nil
-	}
-	if m.c.Cluster.ID != "" {
-		cluster = m.c.Cluster.ID
-	}
-	if id, err := m.listedCluster(ctx); id != "" || err != nil {
-		return id, false, err
-	}
-	founding, own, err := m.registry.Claim(ctx, cluster, node)
-	if err == nil && !own {
-		m.log.Info("the cluster already exists; joining it", "name", m.c.Cluster.Name, "cluster", founding.ClusterID,
-			"by", founding.Node, "key", m.registry.FoundingKey())
-	}
-	return founding.ClusterID, own, err
-}
-
-// listedCluster returns the cluster id of a node that etcd lists; "" if there is none. An etcd that
-// was set up anew may list nodes before it has a founding record.
-func (m *Membership) listedCluster(ctx context.Context) (cluster string, err error) {
-	records, err := m.registry.List(ctx)
-	if err != nil {
-		return "", err
-	}
-	for _, r := range records {
-		if r.ClusterID != "" {
-			return r.ClusterID, nil
-		}
-	}
-	return "", nil
-}
-
 // Begin lists the node in etcd, has it join its cluster, and keeps its record up to date until
 // Leave. http and admin are the addresses of those ports; "": the port is off.
 func (m *Membership) Begin(n *server.Node, http, admin string) error {
@@ -177,13 +150,16 @@ func (m *Membership) Begin(n *server.Node, http, admin string) error {
 			*front.to = net.JoinHostPort(host, port)
 		}
 	}
-	listed, err := m.registry.Register(m.record())
-	if err != nil {
-		return err
-	}
-	m.listed.Store(listed)
 	ctx, stop := context.WithCancel(context.Background())
 	m.stop = stop
+	if m.registry != nil {
+		listed, err := m.registry.Register(m.record())
+		if err != nil {
+			return err
+		}
+		m.listed.Store(listed)
+		m.wg.Go(func() { m.claim(ctx) })
+	}
 	if n.OnStream() {
 		remembered := m.recallPeers()
 		m.wg.Go(func() { m.watchPeers(ctx, remembered) })
@@ -191,7 +167,6 @@ func (m *Membership) Begin(n *server.Node, http, admin string) error {
 		m.wg.Go(func() { m.join(ctx) })
 	}
 	m.wg.Go(func() { m.follow(ctx) })
-	m.wg.Go(func() { m.claim(ctx) })
 	return nil
 }
 
@@ -210,16 +185,17 @@ func (m *Membership) record() registry.Record {
 	return r
 }
 
-// follow keeps the node's record in etcd up to date.
+// follow keeps the node's record up to date.
 func (m *Membership) follow(ctx context.Context) {
 	last := registry.Record{}
 	for pause.For(ctx, watchEvery) == nil {
 		now := m.record()
-		if now == last {
-			continue
-		}
-		if err := m.listed.Load().Update(now); err != nil {
-			m.log.Warn("cannot update the node's record in etcd", "error", err)
+		if m.roster != nil {
+			m.describe(now)
+		} else if now != last {
+			if err := m.listed.Load().Update(now); err != nil {
+				m.log.Warn("cannot update the node's record in etcd", "error", err)
+			}
 		}
 		m.served.Store(now.Native != "")
 		if last.Role != "" && last.Role != now.Role {
@@ -243,7 +219,7 @@ func (m *Membership) join(ctx context.Context) {
 		} else if ctx.Err() == nil {
 			t.warn("the node has not joined its cluster yet; it keeps trying", err, "asked", addresses,
 				"if_that_cluster_is_lost", "stop its nodes and save the data of each with `kamaitachi backup -db DIR FILE`; only then "+
-					"run `kamaitachi member forget-cluster`, move their data directories away, restore the newest backup on "+
+					"run `kamaitachi member forget-cluster` if it uses etcd, move their data directories away, restore the newest backup on "+
 					"one node and start them again (docs/recovery.md, Recover from the loss of a majority)")
 		}
 		if pause.For(ctx, retryEvery) != nil {
@@ -270,6 +246,9 @@ func (m *Membership) addresses(ctx context.Context) []string {
 	for _, peer := range m.c.Cluster.Peers {
 		add(peer)
 	}
+	if m.registry == nil {
+		return all
+	}
 	if records, err := m.registry.List(ctx); err == nil { // without etcd the other sources must do
 		for _, r := range records {
 			if r.ClusterID == m.node.ClusterID() {
@@ -280,39 +259,23 @@ func (m *Membership) addresses(ctx context.Context) []string {
 	return all
 }
 
-// claim registers the cluster under its name in etcd, and repeats that periodically and whenever
-// the node is listed again. An etcd that was set up anew must not let a second cluster take the
-// name.
-func (m *Membership) claim(ctx context.Context) {
-	told, listed := false, false
-	for next := time.Now(); pause.For(ctx, watchEvery) == nil; {
-		before := listed
-		listed = m.listed.Load().Held()
-		if time.Now().Before(next) && (before || !listed) || m.node.Applied() == 0 {
-			continue // a node without data has no cluster to claim; an operator may give that up
-		}
-		next = time.Now().Add(claimEvery)
-		founding, _, err := m.registry.Claim(ctx, m.node.ClusterID(), m.node.NodeID())
-		if err == nil && founding.ClusterID != m.node.ClusterID() && !told {
-			m.log.Error("another cluster uses this name in etcd: change cluster.name or etcd.prefix of one of them",
-				"name", m.c.Cluster.Name, "cluster", m.node.ClusterID(), "other", founding.ClusterID, "key", m.registry.FoundingKey())
-			told = true
-		}
-	}
-}
-
 // Reasons of Check.
 var (
-	errUnlisted = errors.New("etcd does not list the node yet")
-	errUnserved = errors.New("etcd lists the node, but without its client addresses until it is ready")
+	errUnlisted    = errors.New("etcd does not list the node yet")
+	errUndescribed = errors.New("the node gives its peers no client addresses until it is ready")
+	errUnserved    = errors.New("etcd lists the node, but without its client addresses until it is ready")
 )
 
-// Check returns nil once etcd has listed the node, else why the node is not ready. If etcd is
+// Check returns nil once clients can find the node, else why the node is not ready. If etcd is
 // unreachable, the node becomes ready without it after two timeouts.
 func (m *Membership) Check() error {
 	listed := m.listed.Load()
 	switch {
 	case m.found.Load():
+	case m.roster != nil && m.served.Load():
+		m.found.Store(true)
+	case m.roster != nil:
+		return errUndescribed
 	case listed == nil:
 		return errUnlisted
 	case m.served.Load() && listed.Current():
@@ -343,6 +306,9 @@ func (m *Membership) Leave() {
 // Close closes the connection to etcd.
 func (m *Membership) Close() {
 	m.Leave()
+	if m.registry == nil {
+		return
+	}
 	if err := m.registry.Close(); err != nil {
 		m.log.Debug("closing the connection to etcd failed", "error", err)
 	}

@@ -45,7 +45,7 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 	defer stop(nil)
 	var m *membership.Membership
 	if c.Server.Mode != conf.Standalone {
-		if m, err = membership.Open(c, s.Version, log); err != nil {
+		if m, err = membership.Open(c, s.Version, o.TLS, log); err != nil {
 			return err
 		}
 		defer m.Close()
