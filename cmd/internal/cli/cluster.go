@@ -41,7 +41,7 @@ func clusterCommand(s Streams) *cobra.Command {
 			}
 		})
 	}
-	return command.Group(clusterText,
+	return command.Group(clusterText, clusterInitCommand(s),
 		sub("up", "start the processes that "+
 			"are not running", func(ctx context.Context, c *localcluster.Cluster, _ *clusterFlags) error { return c.Up(ctx) }),
 		sub("down", "stop the running processes", func(ctx context.Context, c *localcluster.Cluster, _ *clusterFlags) error { return c.Down(ctx) }),

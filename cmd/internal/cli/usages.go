@@ -298,9 +298,9 @@ var userRemoveText = command.Text{
 	Examples: userExamples}
 
 var certText = command.Text{
-	Name: "cert", Args: "[flags] NAME...", Short: "create test certificates for TLS, signed by a local CA",
+	Name: "cert", Args: "[flags] NAME...", Short: "create certificates for TLS, signed by a local CA",
 	Long: "Writes NAME.pem and NAME.key for each NAME, signed by a local certificate authority, ca.pem, which is created if it is " +
-		"missing.\nThey are for testing: in production, use certificates from a managed CA.",
+		"missing.\nKeep ca.key private: it can sign a certificate for any node.",
 	Examples: `
   kamaitachi cert etcd node                                  # for this machine
   kamaitachi cert -hosts etcd.example,10.0.0.7 etcd
@@ -346,7 +346,7 @@ var verifyText = command.Text{
 `}
 
 var clusterText = command.Text{
-	Name: "cluster", Args: "COMMAND", Short: "start, stop and restart a cluster on this machine",
+	Name: "cluster", Args: "COMMAND", Short: "run a cluster on this machine, or set one up for several hosts",
 	Long: "Runs a whole cluster on this machine. The files DIR/conf/*.ini, or else the built-in ones, set the ports; data is in " +
 		"DIR/data,\nlogs are in DIR/logs.",
 	Examples: clusterExamples}

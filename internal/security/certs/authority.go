@@ -18,8 +18,7 @@ import (
 	"time"
 )
 
-// Authority issues certificates for tests and demonstrations. Whoever has its key can pass for any
-// of them.
+// Authority issues certificates for one cluster. Whoever has its key can pass for any node.
 type Authority struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
@@ -63,7 +62,7 @@ func newAuthority(dir, certFile, keyFile string) (*Authority, error) {
 	}
 	now := time.Now()
 	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: "kamaitachi test authority"}, NotBefore: now.Add(-startEarly), NotAfter: now.Add(authorityLife),
+		Subject: pkix.Name{CommonName: "kamaitachi authority"}, NotBefore: now.Add(-startEarly), NotAfter: now.Add(authorityLife),
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 	}
 	a := &Authority{cert: template}
