@@ -89,18 +89,25 @@ python-frames: program ## test the Python client with pandas, Arrow, Polars, TA-
 		tests.test_packaging tests.test_panels tests.test_functions
 
 TS_MODULES := clients/typescript/node_modules/.package-lock.json
-$(TS_MODULES): clients/typescript/package-lock.json
-	cd clients/typescript && npm ci --no-audit --no-fund --ignore-scripts
+%/node_modules/.package-lock.json: %/package-lock.json
+	cd $* && npm ci --no-audit --no-fund --ignore-scripts
 
-.PHONY: typescript typescript-test lint-typescript
+.PHONY: typescript typescript-test lint-typescript example example-test
 typescript: $(TS_MODULES) ## generate the types of the TypeScript client from OpenAPI; they are committed
 	cd clients/typescript && npm run generate
 
 typescript-test: $(TS_MODULES) ## test the packed TypeScript client against a cluster; needs Node.js and nginx
 	scripts/leftovers.sh go test -count=1 -run TypeScript ./cmd/internal/e2e/api -typescript
 
-lint-typescript: $(TS_MODULES) ## ESLint and tsc on the TypeScript client
+lint-typescript: example ## ESLint and tsc on the TypeScript client and examples/screener
 	cd clients/typescript && npm run lint
+	cd examples/screener && ../../clients/typescript/node_modules/.bin/eslint --max-warnings 0
+
+example: $(TS_MODULES) examples/screener/node_modules/.package-lock.json ## compile examples/screener with tsc
+	cd examples/screener && npm run build
+
+example-test: example ## test examples/screener in a browser, on three nodes; needs chromium and PostgreSQL (SCREENSHOT=/tmp/page.png)
+	scripts/leftovers.sh go test -vet=off -count=1 -v -timeout $(TIMEOUT) -run ScreenerExample ./cmd/internal/e2e/api -example
 
 console: ## bundle console/src; the built files are committed
 	cd console && go run .

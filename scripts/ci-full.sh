@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 
 readonly fuzz_slices=6
 readonly parts=(tests-server tests-commands tests-libraries race-engine race-server race-commands race-libraries invariants
-	histories-{1..4} upgrade feeds torture simulation python release $(seq -f fuzz-%g $fuzz_slices))
+	histories-{1..4} upgrade feeds example torture simulation python release $(seq -f fuzz-%g $fuzz_slices))
 readonly budget=$((30 * 60))
 
 readonly not_libraries='/kamaitachi/(server|cmd)(/|$)'
@@ -30,6 +30,7 @@ part() {
 	histories-*) make histories CHECKS=250 ;; # each draws its own
 	upgrade) make upgrade ;;
 	feeds) scripts/feed-tests.sh ;;
+	example) PATH="$PATH:$linters/bin" make example-test ;; # Node.js may come with the linters
 	torture) make -k soak torture ROUNDS=20 ;;
 	simulation) make simulation MINUTES=10 ;;
 	python) make python-frames ;;
