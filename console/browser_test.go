@@ -47,11 +47,18 @@ var program = sync.OnceValues(func() (string, error) {
 // run carries out a command of kamaitachi.
 func run(t *testing.T, input string, args ...string) string {
 	t.Helper()
+	return runWith(t, nil, input, args...)
+}
+
+// runWith is run with more environment variables.
+func runWith(t *testing.T, env []string, input string, args ...string) string {
+	t.Helper()
 	path, err := program()
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := exec.Command(path, args...)
+	c.Env = append(os.Environ(), env...)
 	c.Stdin = strings.NewReader(input)
 	var said bytes.Buffer
 	c.Stderr = &said

@@ -160,7 +160,7 @@ func (n node) testPhone(t *testing.T) {
 		for _, hash := range []string{"#/cluster", link("kind=ranking&topic=us_listed&ids=operating_revenue,assets&field=assets&limit=60&at=2016-03-31"),
 			link("kind=screen&topic=us_listed&where=eps_basic > 5&columns=eps_basic")} {
 			p.fresh(hash)
-			p.do(chromedp.WaitVisible(".chart canvas, .rows tr[data-row]"))
+			p.do(chromedp.WaitVisible(".chart .canvas, .rows tr[data-row]"))
 			p.choose("", language)
 			var wide []string
 			p.do(chromedp.Evaluate(fmt.Sprintf(`document.documentElement.scrollWidth <= %d ? [] : [...document.querySelectorAll("body *")]

@@ -29,9 +29,17 @@ var libraries = []struct{ name, file, from string }{
 	{"preact", "preact", "preact/dist/preact.mjs"},
 	{"preact/hooks", "preact-hooks", "preact/hooks/dist/hooks.mjs"},
 	{"eventsource-parser", "eventsource-parser", "eventsource-parser/dist/index.js"},
-	{"uplot", "uplot", "uplot/dist/uPlot.esm.js"},
+	{"lightweight-charts", "lightweight-charts", "lightweight-charts/dist/lightweight-charts.production.mjs"},
 	{"@tanstack/virtual-core", "virtual-core", "@tanstack/virtual-core/dist/esm/index.js"},
 }
+
+// chartNotices are the notices that lightweight-charts requires, but that its packages lack.
+const chartNotices = `
+TradingView Lightweight Charts™
+Copyright (c) 2026 TradingView, Inc. https://www.tradingview.com/
+It contains fancy-canvas, Copyright (c) 2019 TradingView, Inc, under the MIT License as printed above,
+and parts of tslib, Copyright (c) Microsoft Corporation, under the BSD Zero Clause License.
+`
 
 func main() {
 	log.SetFlags(0)
@@ -149,7 +157,7 @@ func takeLibraries() error {
 		}
 		fmt.Fprintf(&licences, "\n%s\n\n%s\n", l.name, strings.TrimSpace(string(text)))
 	}
-	if err := os.WriteFile("lib/licences.txt", []byte(licences.String()), 0o644); err != nil {
+	if err := os.WriteFile("lib/licences.txt", []byte(licences.String()+chartNotices), 0o644); err != nil {
 		return err
 	}
 	return takeAxe()

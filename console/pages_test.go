@@ -20,9 +20,10 @@ func (n node) testSubjectPage(p *page) {
 	p.says(".subject h1", "Apple Inc. us:AAPL")
 	p.says("[data-figure=revenue_ttm]", "218.1B")
 	p.says(".statement [data-field=operating_revenue] td", "78.35B")
-	p.until(`document.querySelectorAll(".chart canvas").length === 4`)
+	p.until(`document.querySelectorAll(".chart:has(canvas)").length === 4`)
 	p.do(chromedp.Click(".statement input:not(:checked)"))
-	p.until(`document.querySelectorAll(".chart canvas").length === 5`)
+	p.until(`document.querySelectorAll(".chart:has(canvas)").length === 5`)
+	p.says(".quote", "") // the sample has no prices
 	p.accessible("a subject's page")
 
 	p.do(chromedp.Focus(".search input"), chromedp.KeyEvent("zyx"+kb.Enter))
@@ -79,6 +80,9 @@ func (n node) testData(p *page) {
 	if ask(p.t, n.http+"/api/v1/screen", `{"table":"px"}`, &left); left.Total != 0 {
 		p.t.Errorf("%d subjects still have prices", left.Total)
 	}
+	p.visit(screener("columns=assets&limit=1"))
+	p.click("Columns")
+	p.has(all(".options .group", "textContent"), "Formulas|Indicators|Attributes") // not the empty table
 	p.do(chromedp.Evaluate(aFeed, nil))
 	p.visit("#/data")
 	p.has(all(".feeds td", "textContent"), "pg|finance|postgres://db/app|failing no <b>slot</b>|2 min|4 KiB|never")

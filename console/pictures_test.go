@@ -20,20 +20,26 @@ func TestPictures(t *testing.T) {
 		return // they are taken on demand
 	}
 	c := startCluster(t)
-	p := browse(t, c.gateway.http, "")
-	p.click("Load the sample data")
-	p.click("Large and profitable")
-	p.until(`document.querySelectorAll(".chip .bars").length === 3 && document.querySelector("svg.line") !== null`)
-	p.do(chromedp.Click(".chip.where + .chip.where button"), chromedp.WaitVisible(".histogram"))
+	p := browse(t, startDemo(t), "")
+	p.until(`document.querySelector(".rows .name") !== null`)
+	subject := value[string](p, `document.querySelector(".rows .name").hash`)
+	p.click("Cheap and growing")
+	p.until(`document.querySelectorAll(".chip .bars").length === 2 && document.querySelector("svg.line") !== null`)
+	p.press(`[data-row="1"] .star`)
+	p.until(`document.querySelectorAll(".rows .arrow").length > 20`)
 	p.take("screener")
 
-	run(t, run(t, "", "generate", "-subjects", "300"), "import", "-addr", c.gateway.native, "-")
-	run(t, run(t, "", "generate", "-daily", "-subjects", "300", "-days", "750"), "import", "-addr", c.gateway.native, "-create", "-table", "px", "-cadence", "day", "-")
-	p.visit(screener("topic=stock_a_listing_pool&where=profit_margin > 5%25 and income_ttm > 1e9&sort=income_growth desc&tab=backtest&delay=0&benchmark=" +
-		c.gateway.alwaysTraded(t, 750)))
-	p.do(chromedp.WaitVisible(".performance canvas"))
+	p.click("Backtest")
+	p.do(chromedp.WaitVisible(".performance .canvas"))
 	p.take("backtest")
 
+	p.visit(subject)
+	p.do(chromedp.WaitVisible(".prices"), chromedp.WaitVisible(".tiles"))
+	p.take("subject")
+
+	p.do(chromedp.Navigate(c.gateway.http + "/console/"))
+	p.click("Load the sample data")
+	p.do(chromedp.WaitVisible(".rows"))
 	p.visit("#/cluster")
 	c.work(t, 12*time.Second) // the lines need some samples
 	p.take("cluster")

@@ -315,7 +315,7 @@ func (n node) testNonsense(t *testing.T) {
 
 func (n node) testCluster(t *testing.T) {
 	p := n.open(t, "#/cluster")
-	p.until(`document.querySelectorAll(".chart canvas").length === 4 && document.querySelector(".nodes li") !== null`)
+	p.until(`document.querySelectorAll(".chart:has(canvas)").length === 4 && document.querySelector(".nodes li") !== null`)
 	p.numbersAreAnswers()
 	p.click("Reset counters")
 	p.do(chromedp.WaitVisible(`[role=status]`))
@@ -360,7 +360,7 @@ func TestUsersSeeWhatTheyMay(t *testing.T) {
 		return value[string](p, `[...document.querySelectorAll("button, nav a, h2")].map(b => (b.tagName === "H2" ? b.firstChild : b).textContent.trim()).join("|")`)
 	}
 	signIn("right password ä")
-	if got := buttons(); got != "Screener|Explorer|Catalog|Data|Cluster|Sign out alice|Nodes|Imports|Caches" {
+	if got := buttons(); got != "Screener|Watchlists|Explorer|Catalog|Data|Cluster|Sign out alice|Nodes|Imports|Caches" {
 		t.Errorf("a reader sees %s", got)
 	}
 	for _, c := range [][3]string{
@@ -377,12 +377,11 @@ func TestUsersSeeWhatTheyMay(t *testing.T) {
 		t.Errorf("after a reload there is %s", got)
 	}
 	for _, c := range []struct{ token, sees string }{
-		{token, "Screener|Explorer|Catalog|Data|Cluster|Sign out root|Nodes|Slow and large requests|Imports|Caches|Circuit breakers|Operations at this address|Reset counters"},
+		{token, "Screener|Watchlists|Explorer|Catalog|Data|Cluster|Sign out root|Nodes|Slow and large requests|Imports|Caches|Circuit breakers|Operations at this address|Reset counters"},
 		{monitor, "Data|Cluster|Sign out watch|Nodes|Caches|Circuit breakers|Operations at this address"},
 	} {
 		p.do(chromedp.Click("header button"))
-		p.click("Token")
-		p.do(chromedp.SetValue("[name=token]", c.token), chromedp.Click("button.main"))
+		p.signIn(c.token)
 		if got := buttons(); got != c.sees {
 			t.Errorf("it sees %s, want %s", got, c.sees)
 		}

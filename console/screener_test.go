@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -229,9 +228,10 @@ func (n node) testBacktest(p *page) {
 	run(p.t, run(p.t, "", "generate", "-daily", "-subjects", "40", "-days", "200"), "import", "-addr", n.native, "-create", "-table", "px", "-cadence", "day", "-")
 	p.visit(screener("table=px&columns=momentum = close / ago(close, 1m) - 1&sort=momentum desc"))
 	p.click("Backtest")
-	p.do(chromedp.WaitVisible(".performance canvas"))
+	p.do(chromedp.WaitVisible(".performance .canvas"))
 	p.until(`document.querySelector("[data-figure=unbought]") !== null`) // the sort key needs a month of prices
 	p.write("[name=hold]", "5")
+	p.write("[name=weight]", "close")
 	benchmark := n.alwaysTraded(p.t, 200)
 	p.write("[name=benchmark]", benchmark)
 	p.do(chromedp.SetValue("[name=delay]", "0"))
@@ -243,7 +243,7 @@ func (n node) testBacktest(p *page) {
 	}
 	dates := value[string](p, `document.querySelector("[name=start]").value + ".." + document.querySelector("[name=end]").value`)
 	ask(p.t, n.http+"/api/v1/backtest", fmt.Sprintf(`{"table":"px","sort":[{"of":"close / ago(close, 1m) - 1"}],"limit":5,"at":%q,"known_at":"at",
-		"price":"px.adj_close","cost":0.001,"delay":0,"benchmark":%q}`, dates, benchmark), &want)
+		"price":"px.adj_close","cost":0.001,"delay":0,"weight":"close","benchmark":%q}`, dates, benchmark), &want)
 	if len(want.Data) < 6 {
 		p.t.Fatalf("%s has %d periods", dates, len(want.Data))
 	}
@@ -252,12 +252,18 @@ func (n node) testBacktest(p *page) {
 	for _, s := range want.Summary[2:] {
 		quantiles = append(quantiles, percent(s["annualized_return"]))
 	}
-	p.says("[data-figure=total_return]", percent(want.Summary[0]["total_return"]))
+	for _, name := range strings.Fields(`total_return annualized_return volatility turnover rank_ic max_daily_drawdown sharpe sortino
+		excess_return beta information_ratio top_minus_bottom rank_ic_t`) {
+		shown := value[cell](p, fmt.Sprintf(`(e => ({Text: e.textContent, Title: e.title}))(document.querySelector("[data-figure=%s]"))`, name))
+		if why := shown.shows(json.Number(fmt.Sprint(want.Summary[0][name]))); why != "" {
+			p.t.Errorf("%s: %s", name, why)
+		}
+	}
 	p.says("[data-figure=max_drawdown]", percent(want.Summary[0]["max_drawdown"]))
 	p.says("[data-figure=equity]", fmt.Sprintf("%.2f", 1+want.Summary[0]["total_return"].(float64)))
 	p.says("[data-figure=benchmark]", fmt.Sprintf("%.2f", 1+want.Summary[1]["total_return"].(float64)))
 	p.has(all("[data-quantile] b", "textContent"), strings.Join(quantiles, "|"))
-	p.has(`String(document.querySelectorAll(".performance canvas").length)`, "2")
+	p.has(`String(document.querySelectorAll(".performance .canvas").length)`, "2")
 	p.accessible("a back-test")
 	p.write("[name=buckets]", "50") // more than there are subjects
 	p.do(chromedp.SetValue("[name=zero]", "loss"))
@@ -266,19 +272,35 @@ func (n node) testBacktest(p *page) {
 	p.until(`[...document.querySelectorAll("[data-quantile] b")].some(b => b.textContent === "–")`)
 }
 
-// testScreenerOnPhone checks that no page is wider than the window, and that the screener shows
-// its first values without scrolling.
+// The window of a phone, without the bars of its browser.
+const phoneWidth, phoneHeight = 390, 664
+
+// twoValues selects the first two values of a result on a phone.
+const twoValues = `[data-row="0"] .sorted.number, [data-row="0"] .sorted + .number`
+
+// onFirstScreen waits until so many elements match, each whole and visible without scrolling.
+func (p *page) onFirstScreen(selector string, count int) {
+	p.t.Helper()
+	p.has(fmt.Sprintf(`[document.documentElement.scrollWidth <= %d, ...[...document.querySelectorAll(%q)].map(e => {
+		const b = e.getBoundingClientRect(), frame = e.closest(".rows, main").getBoundingClientRect()
+		return b.width > 0 && e.scrollWidth <= e.clientWidth && b.right <= frame.right && b.bottom + scrollY <= %d || JSON.stringify(b)
+	})].join()`, phoneWidth, selector, phoneHeight), "true"+strings.Repeat(",true", count))
+}
+
+// testScreenerOnPhone uses a screen with long titles, many filters and notices.
 func (n node) testScreenerOnPhone(p *page) {
-	p.resize(390, 844)
+	p.resize(phoneWidth, phoneHeight)
 	for _, language := range []string{"en", "zh"} {
 		p.choose("", language)
-		for _, c := range [][2]string{{screener("topic=us_listed&columns=assets, revenue_ttm, net_margin&sort=revenue_ttm desc&where=net_margin > 1%25"), "td.sorted"},
-			{"#/subject?key=us:AAPL", ".statement"}, {"#/catalog", ".indicators"}, {"#/data", ".imports .sheet"}} {
+		p.visit(screener("topic=us_listed&columns=cash_flow_op, return_on_equity&sort=return_on_equity desc&" +
+			"where=net_margin > 1%25 and operating_revenue > 1e9 and assets > 1e9 and equity > 1e9"))
+		p.do(chromedp.WaitVisible("summary.warn"), chromedp.WaitVisible("input[name=known]"))
+		p.onFirstScreen(twoValues, 2)
+		for _, c := range [][2]string{{"#/subject?key=us:AAPL", ".statement"}, {"#/catalog", ".indicators"}, {"#/data", ".imports .sheet"}} {
 			p.visit(c[0])
 			p.do(chromedp.WaitVisible(c[1]))
-			box := value[[]float64](p, fmt.Sprintf(`(b => [document.documentElement.scrollWidth, b.right, b.bottom])(document.querySelector(%q).getBoundingClientRect())`, c[1]))
-			if slices.Max(box[:2]) > 390 || c[1] == "td.sorted" && box[2] > 844 {
-				p.t.Errorf("%s in %s: the page's width, and the right and bottom of %s, are %v", c[0], language, c[1], box)
+			if width := value[int](p, "document.documentElement.scrollWidth"); width > phoneWidth {
+				p.t.Errorf("%s in %s is %d pixels wide", c[0], language, width)
 			}
 		}
 	}

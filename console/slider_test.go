@@ -107,7 +107,7 @@ func (n node) testWhy(t *testing.T) {
 		p.do(chromedp.WaitVisible("input[type=range]"), chromedp.Focus("input[name="+c.slider+"]"), chromedp.KeyEvent(kb.ArrowRight))
 		p.until(`document.querySelector(".rows th:nth-child(2)").textContent === "±"`)
 		p.click("us:AAPL")
-		p.do(chromedp.WaitVisible(".why canvas"))
+		p.do(chromedp.WaitVisible(".why .canvas"))
 		if got := value[string](p, `document.querySelector("[data-figure=reason]").textContent`); got != c.reason {
 			t.Errorf("the reason is %q, want %q", got, c.reason)
 		}

@@ -1,6 +1,6 @@
 // The charts of the cluster: what it did in the last minutes.
 import { h } from "preact"
-import { Chart } from "./chart.jsx"
+import { Chart } from "./chart.tsx"
 import { bytes, duration, number } from "./format.js"
 import { between, quantile, rate, sum } from "./samples.js"
 import { t } from "./words.js"

@@ -3,8 +3,8 @@ import { h } from "preact"
 import { useEffect, useState } from "preact/hooks"
 import { get } from "./api.js"
 import { Export } from "./export.tsx"
-import { indicatorsOf } from "./fields.ts"
-import { useLoaded } from "./hooks.ts"
+import { indicatorsOf, qualified, readable } from "./fields.ts"
+import { useLoaded, useNarrow } from "./hooks.ts"
 import { Notices } from "./notices.tsx"
 import { Choice, Field, Trouble } from "./parts.jsx"
 import { Performance, type Returns } from "./performance.tsx"
@@ -13,7 +13,7 @@ import type { Change, Query, Table } from "./types.ts"
 import { Command } from "./welcome.tsx"
 import { t } from "./words.js"
 
-const defaults = { price: "", start: "", end: "", every: "month", delay: "1", hold: "20", cost: "0.1", buckets: "5", benchmark: "", zero: "ignore" }
+const defaults = { price: "", start: "", end: "", every: "month", delay: "1", hold: "20", weight: "", cost: "0.1", buckets: "5", benchmark: "", zero: "ignore" }
 
 // Test has the settings of a backtest as they are typed. Their names differ from those of a query, with which they share a link.
 export type Test = typeof defaults
@@ -29,7 +29,7 @@ interface Price {
 // pricesOf lists the indicators that can be prices, likeliest first.
 function pricesOf(catalog: Table[]): Price[] {
   const rank = (p: Price) => (p.table.cadence === "day" ? 0 : 3) + (/^adj.*close$/i.test(p.id) ? 0 : /^(close|price)$/i.test(p.id) ? 1 : 2)
-  return catalog.flatMap(table => indicatorsOf(table).map(({ id }) => ({ table, id, of: `${nameOf(table.name)}.${nameOf(id)}` })))
+  return readable(catalog).flatMap(table => indicatorsOf(table).map(({ id }) => ({ table, id, of: qualified(table, id) })))
     .filter(p => rank(p) < 5 || p.table.cadence === "month").sort((a, b) => rank(a) - rank(b))
 }
 
@@ -46,7 +46,7 @@ async function rangeOf({ table, id }: Price, signal: AbortSignal): Promise<Parti
 function requestOf(q: Query, test: Test) {
   const screen = screenOf({ ...q, at: "", known: "", limit: test.hold })
   const body = { ...screen, at: `${test.start}..${test.end}`, every: test.every, known_at: "at", delay: Number(test.delay), price: test.price, cost: Number(test.cost) / 100, quantiles: Number(test.buckets) }
-  return { path: "api/v2/backtest", body: { ...body, ...test.benchmark && { benchmark: test.benchmark }, ...test.zero === "loss" && { zero_is_loss: true } } }
+  return { path: "api/v2/backtest", body: { ...body, ...test.weight && { weight: test.weight }, ...test.benchmark && { benchmark: test.benchmark }, ...test.zero === "loss" && { zero_is_loss: true } } }
 }
 
 interface Props {
@@ -60,15 +60,16 @@ interface Props {
 }
 
 export function Backtest({ q, change, catalog, test, setTest, theme, hash }: Props) {
-  const prices = pricesOf(catalog)
+  const prices = pricesOf(catalog), narrow = useNarrow()
   const opening = useLoaded(async signal => {
     if (!test.price && prices.length) setTest({ ...test, price: prices[0].of, ...await rangeOf(prices[0], signal) })
   }, [])
   const request = test.price && test.start && test.end ? requestOf(q, test) : null
   const { value, error, busy, reload } = useLoaded<Returns | null>(async signal => request && get(request.path, { body: { ...request.body, notices: true }, signal }), [JSON.stringify(request)])
   if (prices.length === 0 && !test.price) return <NoPrices />
+  const settings = <Settings test={test} prices={prices} run={next => { setTest(next); reload() }} />
   return <section class="backtest" aria-busy={busy}>
-    <Settings test={test} prices={prices} run={next => { setTest(next); reload() }} />
+    {narrow ? <details key={JSON.stringify(test)} open={!!error || !request && !opening.busy}><summary>{t("Settings")} <span class="dim">{test.start} – {test.end}</span></summary>{settings}</details> : settings}
     <Trouble error={error ?? opening.error} />
     {busy && <p class="dim" role="status">{t("Computing…")}</p>}
     {value && !busy && <Notices notices={value.notices} q={q} change={change} ownDates />}
@@ -89,12 +90,13 @@ function Settings({ test, prices, run }: { test: Test; prices: Price[]; run: (te
     <Field name="Price"><input {...bind("price")} list="prices" required spellcheck={false} /></Field>
     <Field name="From"><input {...bind("start")} type="date" required /></Field>
     <Field name="To"><input {...bind("end")} type="date" required /></Field>
-    <Field name="Rebalance"><Choice value={typed.every} change={(every: string) => setTyped({ ...typed, every })} options={[["month", t("monthly")], ["week", t("weekly")], ["day", t("daily")]]} /></Field>
+    <Field name="Rebalance"><Choice value={typed.every} change={(every: string) => setTyped({ ...typed, every })} options={[["month", t("monthly")], ["week", t("weekly")], ["trading-day", t("trading days")], ["day", t("daily")]]} /></Field>
     <Field name="Trade at"><Choice name="delay" value={typed.delay} change={(delay: string) => setTyped(now => ({ ...now, delay }))} options={[["1", t("the next price")], ["0", t("that day's price")]]} /></Field>
     <Field name="Holdings"><input {...bind("hold")} type="number" min={1} max={10000} required /></Field>
+    <Field name="Weight"><input {...bind("weight")} placeholder={t("equal")} spellcheck={false} /></Field>
     <Field name="Cost per trade, %"><input {...bind("cost")} type="number" min={0} step="any" required /></Field>
     <Field name="Quantiles"><input {...bind("buckets")} type="number" min={2} required /></Field>
-    <Field name="Benchmark"><input {...bind("benchmark")} placeholder="us:QQQ" spellcheck={false} /></Field>
+    <Field name="Benchmark"><input {...bind("benchmark")} placeholder={t("Subject")} spellcheck={false} /></Field>
     <Field name="A last price of 0"><Choice name="zero" value={typed.zero} change={(zero: string) => setTyped(now => ({ ...now, zero }))} options={[["ignore", t("is ignored")], ["loss", t("is a total loss")]]} /></Field>
     <button class="main">{t("Compute")}</button>
     <datalist id="prices">{prices.map(p => <option key={p.of} value={p.of} />)}</datalist>

@@ -33,8 +33,21 @@ export const screenerWords = {
   "A last price of 0": "最后价格为 0", "is ignored": "忽略", "is a total loss": "视为全部损失", "number of shares": "股数",
   "A quantile that was empty in a period has no return. Fewer quantiles may help.": "某一期为空的分位组没有收益。可尝试减少分位组数。",
   "Nothing was held: on these dates no match had both the first sort key and a price.": "没有持仓：这些日期没有同时具备第一排序键和价格的匹配项。",
-  "Equal weights, using only what was known on each date. This checks a screen; it does not simulate trading.": "等权持有，只使用各日期已知的数据。回测用于检验筛选条件，并非交易模拟。",
+  "Each date uses only what was known then. This checks a screen; it does not simulate trading.": "只使用各日期已知的数据。回测用于检验筛选条件，并非交易模拟。",
   "{0} periods": "{0} 期", "Periods": "各期", "Turnover": "换手率", "Return": "收益", "Equity": "净值", "{0} holdings lacked a price": "{0} 个持仓缺少价格",
+  "Settings": "设置", "Weight": "权重", "equal": "等权", "trading days": "每个交易日", "Sharpe ratio": "夏普比率", "Sortino ratio": "索提诺比率", "Beta": "贝塔",
+  "Excess return": "超额收益", "Excess return per year": "年化超额收益", "Information ratio": "信息比率", "Drawdown at period ends": "期末最大回撤",
+  "Top minus bottom quantile": "最高组减最低组", "Top minus bottom, per period": "每期最高组减最低组", "t-statistic of the IC": "IC 的 t 值",
+
+  "Open": "开盘", "High": "最高", "Low": "最低", "Volume": "成交量", "Change in %": "涨跌幅", "Net change": "涨跌额", "Date": "日期", "rose": "上涨", "fell": "下跌",
+  "Range": "区间", "1M": "1月", "3M": "3月", "6M": "6月", "1Y": "1年", "5Y": "5年", "All": "全部", "Kind of chart": "图表类型", "Candles": "K 线", "Line": "折线",
+  "Prices from {0} to {1}": "{0} 至 {1} 的价格", "F": "财", "Filed on {0} for {1}": "{0} 公告，报告期 {1}", "Licences": "许可证",
+
+  "Watchlists": "自选股", "My watchlist": "我的自选", "Keep {0} in {1}": "将 {0} 加入{1}", "The list that stars add to": "星标加入的分组", "New list": "新建分组",
+  "Rename": "重命名", "Add by name or code": "按名称或代码添加", "Delete the list {0}?": "删除分组 {0}？", "A list has this name already.": "已有同名分组。", "has no price": "没有价格",
+  "This list is empty. Add a subject above, or press its star in the screener or on its page.": "此分组为空。可在上方添加标的，或在选股器和标的页面点击星标。",
+  "The browser's storage is blocked or full. Your changes last only until this page is closed.": "浏览器存储已禁用或已满，所做更改仅保留到本页关闭。",
+  "Some of the stored watchlists cannot be read. Your next change copies the original to {0} in the browser's storage.": "部分自选股数据无法读取。下次更改时，原始数据会复制到浏览器存储的 {0}。",
 
   "It has no reports.": "此标的没有报告。", "Charts": "图表", "quarter": "季报", "annual": "年报", "Latest report": "最新报告", "reported": "报告值", "as first declared": "首次公告值",
   "Tick a row to chart it.": "勾选一行即可绘图。", "Only the latest {0} are loaded.": "仅加载了最近 {0} 份。", "Earlier periods": "更早的报告期", "Restatements": "重述",

@@ -51,7 +51,7 @@ export function Explorer({ hash, theme, user }) {
   useEffect(() => {
     const ready = async () => {
       try {
-        const found = await know(), first = await filled(q, found, await topicsOf(q.table, found))
+        const found = await know(user), first = await filled(q, found, await topicsOf(q.table, found))
         setKnown(found)
         setQ(first)
         if (first.ids || first.columns || first.by) run(first, found.catalog)

@@ -5,19 +5,36 @@ import { formatNumber } from "./numbers.ts"
 import { columnsOf, expressionsOf, inQuotes, nameOf } from "./query.js"
 import { entryOf, styleOf } from "./styles.ts"
 import { callOf, unquoted } from "./syntax.ts"
-import type { Known, Query, Style, Subject, Table, Value } from "./types.ts"
+import type { Known, Query, Style, Subject, Table, User, Value } from "./types.ts"
 import { fill, languageNow, t } from "./words.js"
 import { chineseTitles } from "./titles.ts"
 
+// catalogOf fetches the tables, and marks those that the user may not read.
+export async function catalogOf({ tables }: User, signal?: AbortSignal): Promise<Table[]> {
+  const all: Table[] = (await get("api/v2/tables", { signal })).data
+  return all.map(table => ({ ...table, forbidden: tables.length > 0 && !tables.some(ref => isCalled(table, ref)) }))
+}
+
+export const readable = (catalog: Table[]) => catalog.filter(table => !table.forbidden)
+
+const isCalled = (table: Table, ref: string) => table.name === ref || String(table.number) === ref
+
+// markUnused finds the tables without reports, as the built-in one often is. A table that fails
+// to answer counts as used, and a query that reads it shows the error.
+const markUnused = (catalog: Table[], signal?: AbortSignal) => Promise.all(catalog.map(table => table.forbidden || catalog.length === 1 ? table
+  : get("api/v2/screen", { body: { table: table.name, limit: 1 }, signal }).then(({ total }) => ({ ...table, unused: total === 0 }), () => table)))
+
 // know fetches the tables, the topics, and the kinds of the tags of some subjects.
-export async function know(signal?: AbortSignal): Promise<Known> {
-  const [catalog, topics, subjects] = await Promise.all(["tables", "values?of=topic", "subjects?limit=100"].map(path => get(`api/v2/${path}`, { signal })))
+export async function know(user: User, signal?: AbortSignal): Promise<Known> {
+  const [catalog, topics, subjects] = await Promise.all([
+    catalogOf(user, signal).then(all => markUnused(all, signal)), get("api/v2/values?of=topic", { signal }), get("api/v2/subjects?limit=100", { signal }),
+  ])
   const tags = [...new Set<string>(subjects.data.flatMap((s: Subject) => Object.keys(s.tags ?? {})))].sort()
-  return { catalog: catalog.data, topics: topics.data, tags, empty: subjects.data.length === 0 }
+  return { catalog, topics: topics.data, tags, empty: subjects.data.length === 0 }
 }
 
 // tableOf returns a table by its name or number, or else the first.
-export const tableOf = (ref: string, catalog: Table[]) => catalog.find(c => c.name === ref || String(c.number) === ref) ?? catalog[0]
+export const tableOf = (ref: string, catalog: Table[]) => catalog.find(c => isCalled(c, ref)) ?? catalog[0]
 
 export const indicatorsOf = (table: Table) => table.indicators.filter(i => !i.retired)
 
@@ -46,28 +63,40 @@ export interface Scope {
   catalog: Table[]
 }
 
-// fieldsOf lists the fields that a query can use.
+// qualified returns the name by which other tables read an indicator or a formula.
+export const qualified = (table: Table, id: string) => `${nameOf(table.name)}.${nameOf(id)}`
+
+// fieldsOf lists the fields that a query can use: those of its table, and of all others that the user may read.
 export function fieldsOf(scope: Scope, tags: string[]): Field[] {
   const table = tableOf(scope.q.table, scope.catalog)
-  const fieldOfEntry = ({ id }: { id: string }) => describe(nameOf(id), scope)
-  const grouped = (group: string, fields: Field[]) => fields.map(f => ({ ...f, group }))
-  return [
-    ...grouped(t("Columns of this screen"), columnsOf(scope.q.columns).filter(c => c.as).map(c => describe(c.as!, scope))),
-    ...grouped(t("Formulas"), (table.formulas ?? []).map(fieldOfEntry)),
-    ...grouped(t("Indicators"), indicatorsOf(table).map(fieldOfEntry)),
-    ...grouped(t("Attributes"), [...tags.map(kind => describe(`tag(${inQuotes(kind)})`, scope)), ...attributes()]),
+  const grouped = (group: string, expressions: string[]) => expressions.map(of => ({ ...describe(of, scope), group }))
+  const stored = [
+    ...grouped(t("Formulas"), (table.formulas ?? []).map(f => nameOf(f.id))),
+    ...grouped(t("Indicators"), indicatorsOf(table).map(i => nameOf(i.id))),
+    ...readable(scope.catalog).filter(other => other !== table && !other.unused)
+      .flatMap(other => grouped(`${t("Table")} ${other.name}`, [...other.formulas ?? [], ...indicatorsOf(other)].map(e => qualified(other, e.id)))),
+    ...grouped(t("Attributes"), tags.map(kind => `tag(${inQuotes(kind)})`)), ...attributes().map(a => ({ ...a, group: t("Attributes") })),
   ]
+  const named = columnsOf(scope.q.columns).filter(c => c.as && !(c.as === columnName(c.of) && stored.some(f => f.of === c.of)))
+  return [...grouped(t("Columns of this screen"), named.map(c => c.as!)), ...stored]
+}
+
+// columnName makes a name of the words of an expression.
+export function columnName(expression: string): string {
+  const words = expression.match(/[\p{L}_][\p{L}\p{N}_]*|(?<=`)\d+/gu) ?? ["column"], name = words.join("_").replace(/^\d/, "_$&").slice(0, 40)
+  return words.length > 1 ? name : `${name}_2` // one word is the name of what it computes from
 }
 
 // describe returns the field of an expression or of a column's name.
 export function describe(expression: string, { q, catalog }: Scope): Field {
   const names = { catalog, table: tableOf(q.table, catalog), columns: columnsOf(expressionsOf(q)[0]) }
   const of = expression.trim(), name = unquoted(of), column = names.columns.find(c => c.as === name), inner = column?.of ?? of
-  const call = callOf(inner), entry = entryOf(inner, names)?.entry, attribute = entry ? undefined : attributes().find(a => a.of === inner)
+  const call = callOf(inner), { entry, table } = entryOf(inner, names) ?? {}, attribute = entry ? undefined : attributes().find(a => a.of === inner)
   const tag = call?.name === "tag" ? call.args[0].slice(1, -1).replaceAll('""', '"') : undefined
   const summed = call?.name === "ttm" && entryOf(call.args[0], names)?.entry
-  const title = entry ? titleOf(entry) : summed ? fill(t("{0}, twelve months"), titleOf(summed)) : attribute?.title ?? tag ?? unquoted(inner)
-  const generated = !column || name === "sorted_by" || summed && name.includes(summed.id) // otherwise the user chose the name
+  const ambiguous = entry && table !== names.table && catalog.some(other => other !== table && !other.unused && other.indicators.some(i => i.id === entry.id))
+  const title = entry ? titleOf(entry) + (ambiguous ? `, ${table!.name}` : "") : summed ? fill(t("{0}, twelve months"), titleOf(summed)) : attribute?.title ?? tag ?? unquoted(inner)
+  const generated = !column || name === "sorted_by" || summed && name.includes(summed.id) || (entry || tag) && name === columnName(inner) // otherwise the user chose the name
   return { of, title: generated ? title : name, type: attribute?.type ?? (tag ? "set" : "number"), ...styleOf(of, names) }
 }
 

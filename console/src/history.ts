@@ -28,12 +28,12 @@ export async function reportsOf(subject: string, table: string, ids: string[], m
   return (await get("api/v2/recent", { body: { table, subjects: [subject], ids, limit: maxReports, ...more }, signal })).data[0]?.data ?? []
 }
 
-// historyOf fetches a subject's reports. ref names the table as the user may.
-export async function historyOf(subject: string, table: Table, ref: string, signal: AbortSignal): Promise<History> {
+// historyOf fetches a subject's reports.
+export async function historyOf(subject: string, table: Table, signal: AbortSignal): Promise<History> {
   const indicators = indicatorsOf(table)
   const formulas = (table.formulas ?? []).map(f => ({ ...f, ...styleOf(f.id, { catalog: [table], table, columns: [] }) }))
   const [declared, computed] = await Promise.all([
-    reportsOf(subject, ref, indicators.map(i => i.id), { superseded: true }, signal), reportsOf(subject, ref, formulas.map(f => f.id), {}, signal),
+    reportsOf(subject, table.name, indicators.map(i => i.id), { superseded: true }, signal), reportsOf(subject, table.name, formulas.map(f => f.id), {}, signal),
   ])
   const latest = new Map<string, Report>(), restatements: Restatement[] = []
   for (const now of [...declared].sort((a, b) => a.declare_date.localeCompare(b.declare_date))) {

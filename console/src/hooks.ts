@@ -51,15 +51,17 @@ export function useAction() {
   return { ...state, act }
 }
 
-const phone = matchMedia("(max-width: 640px)")
+// useMedia reports whether a media query matches.
+export function useMedia(query: string) {
+  const [matches, setMatches] = useState(() => matchMedia(query).matches)
+  useEffect(() => {
+    const media = matchMedia(query), changed = () => setMatches(media.matches)
+    changed()
+    media.addEventListener("change", changed)
+    return () => media.removeEventListener("change", changed)
+  }, [query])
+  return matches
+}
 
 // useNarrow reports whether the window is as narrow as a phone.
-export function useNarrow() {
-  const [narrow, setNarrow] = useState(phone.matches)
-  useEffect(() => {
-    const changed = () => setNarrow(phone.matches)
-    phone.addEventListener("change", changed)
-    return () => phone.removeEventListener("change", changed)
-  }, [])
-  return narrow
-}
+export const useNarrow = () => useMedia("(max-width: 640px)")

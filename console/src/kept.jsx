@@ -1,6 +1,8 @@
 // The queries that somebody keeps. They stay in the browser: the server knows nothing of them.
 import { h } from "preact"
 import { useState } from "preact/hooks"
+import { Unsaved } from "./parts.jsx"
+import { local } from "./storage.ts"
 import { t } from "./words.js"
 
 const key = "queries"
@@ -8,7 +10,7 @@ const key = "queries"
 // kept returns the queries, {name, link}. What another program has written there is none.
 function kept() {
   try {
-    return JSON.parse(localStorage.getItem(key) || "[]").filter(k => typeof k.name === "string" && /^#\/(explorer|screener)\?/.test(k.link))
+    return JSON.parse(local.get(key) || "[]").filter(k => typeof k.name === "string" && /^#\/(explorer|screener)\?/.test(k.link))
   } catch {
     return []
   }
@@ -18,7 +20,7 @@ export function Kept({ link }) {
   const [all, setAll] = useState(kept)
   const [name, setName] = useState("")
   const put = next => {
-    localStorage.setItem(key, JSON.stringify(next))
+    local.set(key, JSON.stringify(next))
     setAll(next)
   }
   const keep = event => {
@@ -34,5 +36,6 @@ export function Kept({ link }) {
       <input value={name} required pattern=".*\S.*" aria-label={t("Name of the query")} placeholder={t("Name of the query")} onInput={e => setName(e.currentTarget.value)} />
       <button>{t("Keep")}</button>
     </form>
+    {local.isUnsaved(key) && <Unsaved />}
   </section>
 }

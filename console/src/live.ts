@@ -1,15 +1,31 @@
-// A screen that follows writes.
+// Screens that follow writes.
 import { useEffect, useState } from "preact/hooks"
 import { client } from "./api.js"
 import { rowsOf, screenOf, toHash } from "./query.js"
-import type { Answer, Entry, Query, Row } from "./types.ts"
+import type { Answer, Query, Row } from "./types.ts"
 
-// follow calls show with each page of a watch, until it is aborted or fails for good.
-async function follow(q: Query, signal: AbortSignal, show: (answer: Answer) => void, onRetry: () => void) {
-  const updated = new WeakMap<Entry, number>()
-  for await (const page of client().watch(screenOf(q), { signal, onRetry, retryFor: Infinity })) {
-    for (const c of page.changes ?? []) if (c.row ?? c.data) updated.set(page.data[c.to!], page.applied_index)
-    show({ q, total: page.total, universe: page.universe, rows: rowsOf(q, page).map((row: Row, i: number) => ({ ...row, updated: updated.get(page.data[i]) })) })
+// ticksOf compares a row with its previous version, if it had one.
+function ticksOf(row: Row, old?: Row): Row["ticks"] {
+  if (!old) return {}
+  let ticks = old.ticks
+  for (const [name, now] of Object.entries(row.data)) {
+    const was = old.data[name]
+    if (String(now) === String(was)) continue
+    ticks = { ...ticks }
+    if (typeof now === "number" && typeof was === "number") ticks[name] = now > was ? "rose" : "fell"
+    else delete ticks[name]
+  }
+  return ticks
+}
+
+// follow calls show with the pages of all queries whenever one changes, until it is aborted or fails for good.
+async function follow(queries: Query[], signal: AbortSignal, show: (answers: Answer[]) => void, onRetry: () => void) {
+  const answers: Answer[] = [], watches = Object.fromEntries(queries.map((q, i) => [i, { screen: screenOf(q) }]))
+  for await (const page of client().watchAll(watches, { signal, onRetry, retryFor: Infinity })) {
+    if (page.error) throw page.error
+    const i = Number(page.watch), q = queries[i], old = answers[i] && new Map(answers[i].rows.map(row => [row.subject, row]))
+    answers[i] = { q, total: page.total, universe: page.universe, rows: rowsOf(q, page).map((row: Row) => ({ ...row, ticks: old && ticksOf(row, old.get(row.subject)) })) }
+    if (queries.every((_, n) => answers[n])) show([...answers])
   }
 }
 
@@ -25,22 +41,24 @@ function useVisible() {
 
 export interface Live {
   state: "off" | "connecting" | "live" | "failed"
-  answer?: Answer
+  answers: Answer[] // one per query, or none yet
   error?: Error
 }
 
-// useLive watches a complete screen, or nothing if q is null. A hidden tab disconnects, because a
-// browser has only six connections to a server.
-export function useLive(q: Query | null): Live {
-  const [live, setLive] = useState<Live>({ state: "off" })
-  const visible = useVisible()
+// useLive watches complete screens over one connection. After they change, the previous answers stay,
+// and are not current, until the new ones arrive. A hidden tab disconnects, because a browser has only
+// six connections to a server.
+export function useLive(queries: Query[]): Live & { current: boolean } {
+  const [live, setLive] = useState<Live>({ state: queries.length ? "connecting" : "off", answers: [] })
+  const visible = useVisible(), identity = queries.map(q => toHash(q)).join()
   useEffect(() => {
-    setLive({ state: q ? "connecting" : "off" })
-    if (!q || !visible) return
-    const stop = new AbortController()
-    follow(q, stop.signal, answer => setLive({ state: "live", answer }), () => setLive(last => ({ ...last, state: "connecting" })))
+    if (queries.length === 0) return setLive({ state: "off", answers: [] })
+    const stop = new AbortController(), connecting = () => setLive(({ answers }) => ({ state: "connecting", answers }))
+    connecting()
+    if (!visible) return
+    follow(queries, stop.signal, answers => setLive({ state: "live", answers }), connecting)
       .catch(error => stop.signal.aborted || setLive(last => ({ ...last, state: "failed", error })))
     return () => stop.abort()
-  }, [q && toHash(q), visible])
-  return live
+  }, [identity, visible])
+  return { ...live, current: live.answers.map(a => toHash(a.q)).join() === identity }
 }

@@ -9,7 +9,10 @@ import { Explorer } from "./explorer.jsx"
 import { Choice, Field, Tabs, Trouble } from "./parts.jsx"
 import { Screener } from "./screener.tsx"
 import { Search } from "./search.tsx"
+import { UnsavedLists } from "./star.tsx"
+import { local } from "./storage.ts"
 import { SubjectPage } from "./subject.tsx"
+import { Watchlists } from "./watchlists.tsx"
 import { languageNow, speak, t } from "./words.js"
 
 const readers = ["read", "peer"]
@@ -17,6 +20,7 @@ const readers = ["read", "peer"]
 // A part without a name is not in the menu. One that does not follow links itself starts anew at each.
 const parts = [
   { path: "screener", name: "Screener", roles: readers, show: Screener },
+  { path: "watchlists", name: "Watchlists", roles: readers, show: Watchlists },
   { path: "explorer", name: "Explorer", roles: readers, show: Explorer, followsLinks: true },
   { path: "catalog", name: "Catalog", roles: [...readers, "admin"], show: Catalog },
   { path: "data", name: "Data", roles: [...readers, "write", "admin", "monitor"], show: Data },
@@ -40,7 +44,7 @@ function App() {
   const [error, setError] = useState(null)
   const [asked, setAsked] = useState(!usersAreAsked || hasCredentials())
   const [, redraw] = useState(0)
-  const [theme, setTheme] = useState(localStorage.getItem("theme") || "")
+  const [theme, setTheme] = useState(local.get("theme") || "")
   const [hash, visits] = useHash()
   const enter = useCallback(async () => {
     setAsked(true)
@@ -57,7 +61,7 @@ function App() {
   }, [])
   useEffect(() => { if (asked) enter() }, [])
   const paint = next => {
-    localStorage.setItem("theme", next)
+    local.set("theme", next)
     document.documentElement.dataset.theme = next
     setTheme(next)
   }
@@ -83,11 +87,13 @@ function App() {
       </span>
     </header>
     <main>
+      <UnsavedLists />
       {user && !part && <p>{t("Your roles allow nothing that is shown here.")}</p>}
       {part && <part.show key={part.followsLinks ? part.path : visits} user={user} theme={theme} hash={hash} />}
       {!user && !asked && <SignIn enter={enter} error={error} />}
       {!user && asked && <Trouble error={error} />}
     </main>
+    <footer><a href="https://www.tradingview.com/" rel="noreferrer">TradingView Lightweight Charts™</a> © 2026 TradingView, Inc. · <a href="licences.txt">{t("Licences")}</a></footer>
   </div>
 }
 
@@ -110,5 +116,5 @@ function SignIn({ enter, error }) {
 }
 
 speak(languageNow())
-document.documentElement.dataset.theme = localStorage.getItem("theme") || ""
+document.documentElement.dataset.theme = local.get("theme") || ""
 render(<App />, document.body)

@@ -1,11 +1,12 @@
 // The screen that a table opens on: a ranking of comparable values, in columns that most subjects have.
 import { get } from "./api.js"
-import { indicatorsOf, tableOf } from "./fields.ts"
+import { indicatorsOf, readable, tableOf } from "./fields.ts"
 import { empty, inQuotes, nameOf, screenOf } from "./query.js"
 import { remediesOf } from "./remedies.ts"
-import type { Known, Notice, Query, Table, Topic, User } from "./types.ts"
+import type { Known, Notice, Query, Table, Topic } from "./types.ts"
 
-const maxColumns = 6, maxFormulas = 16, maxIndicators = 32
+const maxColumns = 6, maxFormulas = 16, maxIndicators = 256
+const batchSize = 32 // candidates that one request counts
 
 // topicsOf returns the topics whose subjects have reports in a table, each with their number.
 export async function topicsOf(table: string | undefined, { catalog, topics }: Known): Promise<Topic[]> {
@@ -33,7 +34,8 @@ function candidates(table: Table): Candidate[][] {
   const indicators = indicatorsOf(table).slice(0, maxIndicators), taken = new Set([...table.indicators, ...table.formulas ?? []].map(e => e.id))
   const summable = indicators.filter(i => (i.kind === "flow" || i.kind === "ytd") && (table.cadence ?? "quarter") === "quarter" && nameOf(i.id) === i.id)
   const comparable = indicators.map(i => summable.includes(i) && !taken.has(`${i.id}_ttm`) ? { name: `${i.id}_ttm`, of: `ttm(${i.id})` } : plain(i))
-  return [(table.formulas ?? []).slice(0, maxFormulas).map(plain), comparable, summable.map(plain)].filter(group => group.length > 0)
+  return [(table.formulas ?? []).slice(0, maxFormulas).map(plain), comparable, summable.map(plain)]
+    .flatMap(group => Array.from({ length: Math.ceil(group.length / batchSize) }, (_, i) => group.slice(i * batchSize, (i + 1) * batchSize)))
 }
 
 // populated returns the candidates that at least half as many subjects have as the most common one.
@@ -64,9 +66,9 @@ export async function openingOf(ref: string, known: Known, topic?: string): Prom
 }
 
 // firstOpening returns the first screen of the first table that has values and that the user may read.
-export async function firstOpening(known: Known, user: User): Promise<Query | null> {
-  for (const ref of user.tables.length ? user.tables : known.catalog.map(c => c.name)) {
-    const q = await openingOf(ref, known)
+export async function firstOpening(known: Known): Promise<Query | null> {
+  for (const { name } of readable(known.catalog)) {
+    const q = await openingOf(name, known)
     if (q) return q
   }
   return null

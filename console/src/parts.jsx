@@ -22,6 +22,8 @@ export const Tabs = ({ value, options, change, label }) =>
 export const Trouble = ({ error }) => error
   ? <p class="trouble" role="alert">{error.status === 0 ? t("The server does not answer") : error.message}</p> : null
 
+export const Unsaved = () => <p class="notice unsaved" role="alert">{t("The browser's storage is blocked or full. Your changes last only until this page is closed.")}</p>
+
 // copy puts a text on the clipboard, also where the page came without TLS.
 async function copy(text) {
   if (navigator.clipboard) return navigator.clipboard.writeText(text)

@@ -1,12 +1,15 @@
-// The returns of a back-test: headline numbers, the equity curve, the drawdown and the quantiles.
+// The returns of a backtest: statistics, the equity curve, the drawdown and the quantiles.
 import { Fragment, h } from "preact"
-import { Chart } from "./chart.jsx"
+import { Chart, type Line } from "./chart.tsx"
 import { brief, display } from "./fields.ts"
+import { Marked } from "./marks.tsx"
+import { timeOf } from "./plot.ts"
 import { Sheet } from "./sheet.tsx"
-import type { Notice } from "./types.ts"
+import type { Notice, Style } from "./types.ts"
 import { fill, t } from "./words.js"
 
 type Metric = "total_return" | "annualized_return" | "volatility" | "max_drawdown" | "turnover" | "rank_ic"
+  | "max_daily_drawdown" | "sharpe" | "sortino" | "excess_return" | "beta" | "information_ratio" | "top_minus_bottom" | "rank_ic_t"
 type Summary = { series: string } & Partial<Record<Metric, number | null>>
 
 interface Period {
@@ -19,25 +22,44 @@ interface Period {
   equity: number
   drawdown: number
   benchmark?: number | null
+  excess_return?: number | null
+  top_minus_bottom?: number | null
+  rank_ic?: number | null
+}
+
+interface Day {
+  day: string
+  equity: number
+  drawdown: number
+  benchmark_equity?: number | null
 }
 
 export interface Returns {
   summary: Summary[]
   data: Period[]
+  days?: Day[] // absent if an older node answered
   holdings: { from: string; subject: string; name: string; note: string }[] // those that lacked a price
   notices?: Notice[]
 }
 
-const percent = { format: "#,##0.0%" }
+const percent = { format: "#,##0.0%" }, gain = { ...percent, signed: true }, ratio = { format: "#,##0.00" }, correlation = { format: "0.000" }
 
-function Headline({ portfolio, benchmark }: { portfolio: Summary; benchmark?: Summary }) {
-  const metrics: [Metric, string][] = [["total_return", t("Total return")], ["annualized_return", t("Return per year")], ["volatility", t("Volatility")],
-    ["max_drawdown", t("Maximum drawdown")], ["turnover", t("Turnover per period")], ["rank_ic", t("Rank IC")]]
-  return <dl class="tiles">{metrics.map(([metric, name]) => <div key={metric}>
-    <dt>{name}</dt><dd data-figure={metric} title={String(portfolio[metric] ?? "")}>{display(portfolio[metric], metric === "rank_ic" ? { format: "0.000" } : percent) || "–"}</dd>
-    {typeof benchmark?.[metric] === "number" && <dd class="dim">{t("Benchmark")} {display(benchmark[metric], percent)}</dd>}
-  </div>)}</dl>
-}
+type Statistic = [Metric, string, Style]
+
+const headline = (): Statistic[] => [
+  ["total_return", t("Total return"), gain], ["annualized_return", t("Return per year"), gain], ["sharpe", t("Sharpe ratio"), ratio],
+  ["max_daily_drawdown", t("Maximum drawdown"), percent], ["volatility", t("Volatility"), percent], ["sortino", t("Sortino ratio"), ratio],
+]
+const relative = (): Statistic[] => [["excess_return", t("Excess return per year"), gain], ["beta", t("Beta"), ratio], ["information_ratio", t("Information ratio"), ratio]]
+const further = (): Statistic[] => [
+  ["max_drawdown", t("Drawdown at period ends"), percent], ["turnover", t("Turnover per period"), percent], ["top_minus_bottom", t("Top minus bottom, per period"), percent],
+  ["rank_ic", t("Rank IC"), correlation], ["rank_ic_t", t("t-statistic of the IC"), ratio],
+]
+
+const Statistics = ({ kind, list, of, benchmark }: { kind: string; list: Statistic[]; of: Summary; benchmark?: Summary }) => <dl class={kind}>{list.map(([metric, name, style]) => <div key={metric}>
+  <dt>{name}</dt><dd data-figure={metric} title={String(of[metric] ?? "")}><Marked value={of[metric] ?? "–"} style={style} /></dd>
+  {typeof benchmark?.[metric] === "number" && <dd class="dim">{t("Benchmark")} {display(benchmark[metric], style)}</dd>}
+</div>)}</dl>
 
 // Quantiles draws the yearly return of each bucket of the first sort key, as bars from a common zero.
 function Quantiles({ buckets }: { buckets: Summary[] }) {
@@ -54,38 +76,41 @@ function Quantiles({ buckets }: { buckets: Summary[] }) {
   </figure>
 }
 
-// compounded returns the value of 1 before the first period and after each. It is unknown after a period without a return.
-function compounded(returns: (number | null | undefined)[]): (number | null)[] {
+// periodEnds returns the equity before the first period and after each. The benchmark's is unknown after a period without a return.
+function periodEnds(periods: Period[]): Day[] {
   let value: number | null = 1
-  return [1, ...returns.map(r => value = value === null || typeof r !== "number" ? null : value * (1 + r))]
+  const compound = (r: Period["benchmark"]) => value = value === null || typeof r !== "number" ? null : value * (1 + r)
+  return [{ day: periods[0].from, equity: 1, drawdown: 0, benchmark_equity: 1 }, ...periods.map(p => ({ ...p, day: p.to, benchmark_equity: compound(p.benchmark) }))]
 }
 
-export function Performance({ returns: { summary, data, holdings }, theme }: { returns: Returns; theme: string }) {
-  const series = (name: string) => summary.find(s => s.series === name), benchmark = series("benchmark")
-  const times = [data[0].from, ...data.map(p => p.to)].map(day => Date.parse(day) / 1000)
-  const growth = (v: number) => display(v, { format: "#,##0.00" }), share = (v: number) => display(v, percent)
-  const curves = [{ name: t("Portfolio"), figure: "equity", values: [1, ...data.map(p => p.equity)] as (number | null)[], show: growth }]
-  if (benchmark) curves.push({ name: t("Benchmark"), figure: "benchmark", values: compounded(data.map(p => p.benchmark)), show: growth })
+export function Performance({ returns: { summary, data, days, holdings }, theme }: { returns: Returns; theme: string }) {
+  const series = (name: string) => summary.find(s => s.series === name), portfolio = series("portfolio")!, benchmark = series("benchmark")
+  const points = days?.length ? days : periodEnds(data), times = points.map(p => timeOf(p.day))
+  const growth = (v: number) => display(v, ratio), share = (v?: number | null) => display(v, percent)
+  const curves: Line[] = [{ name: t("Portfolio"), figure: "equity", values: points.map(p => p.equity), show: growth }]
+  if (benchmark) curves.push({ name: t("Benchmark"), figure: "benchmark", values: points.map(p => p.benchmark_equity ?? null), show: growth, tone: 6 })
   const unbought = data.filter(p => p.matches > 0 && p.held === 0)
   const gap = benchmark && data.find(p => typeof p.benchmark !== "number")
   const notes = new Map([["not_bought", t("not bought")], ["sold_late", t("sold late")], ["sold_last", t("sold at its last price")]])
   return <>
+    <Statistics kind="tiles" list={headline()} of={portfolio} benchmark={benchmark} />
     {gap && <p class="warn">{fill(t("The benchmark had no price after {0}, so its curve ends there."), gap.from)}</p>}
     {data.every(p => p.held === 0) ? <p class="notice">{t("Nothing was held: on these dates no match had both the first sort key and a price.")}</p> : unbought.length > 0 && <p class="warn" data-figure="unbought">
       {fill(t("Nothing was bought on {0} of the dates, such as {1}: no match had both the first sort key and a price."), unbought.length, unbought[0].from)}</p>}
-    <Headline portfolio={series("portfolio")!} benchmark={benchmark} />
     <div class="performance">
       <div class="card">
-        <Chart title={t("Equity: the value of 1")} times={times} lines={curves} days theme={theme} height={220} fitted axis={(v: number) => brief(v)} />
+        <Chart title={t("Equity: the value of 1")} times={times} lines={curves} days theme={theme} height={250} fitted axis={(v: number) => brief(v)} />
         <Chart title={t("Drawdown")} times={times} days theme={theme} height={110} axis={(v: number) => brief(v, percent)}
-          lines={[{ name: t("Portfolio"), figure: "drawdown", values: [0, ...data.map(p => -Math.abs(p.drawdown))], show: share, area: true, tone: 5 }]} />
+          lines={[{ name: t("Portfolio"), figure: "drawdown", values: points.map(p => -Math.abs(p.drawdown)), show: share, area: true, tone: "fall" }]} />
       </div>
+      <Statistics kind="card statistics" list={[...benchmark ? relative() : [], ...further()]} of={portfolio} />
       <Quantiles buckets={summary.filter(s => /^q\d+$/.test(s.series))} />
     </div>
-    <p class="dim">{t("Equal weights, using only what was known on each date. This checks a screen; it does not simulate trading.")}</p>
+    <p class="dim">{t("Each date uses only what was known then. This checks a screen; it does not simulate trading.")}</p>
     <details><summary>{fill(t("{0} periods"), data.length)}</summary>
-      <Sheet name={t("Periods")} text={2} columns={[t("From"), t("To"), t("Holdings"), t("Turnover"), t("Return"), t("Equity"), t("Drawdown")]}
-        rows={data.map(p => [p.from, p.to, display(p.held), share(p.turnover), share(p.return), growth(p.equity), share(p.drawdown)])} />
+      <Sheet name={t("Periods")} text={2} columns={[t("From"), t("To"), t("Holdings"), t("Turnover"), t("Return"), t("Equity"), t("Drawdown"), t("Rank IC"), t("Top minus bottom quantile"), ...benchmark ? [t("Excess return")] : []]}
+        rows={data.map(p => [p.from, p.to, display(p.held), share(p.turnover), <Marked value={p.return} style={gain} />, growth(p.equity), share(p.drawdown),
+          display(p.rank_ic, correlation), share(p.top_minus_bottom), ...benchmark ? [<Marked value={p.excess_return} style={gain} />] : []])} />
     </details>
     {holdings.length > 0 && <details><summary>{fill(t("{0} holdings lacked a price"), holdings.length)}</summary>
       <Sheet name={t("Holdings")} columns={[t("From"), t("Subject"), t("Name"), t("State")]} rows={holdings.map(x => [x.from, x.subject, x.name, notes.get(x.note) ?? x.note])} />

@@ -1,7 +1,7 @@
 // A searchable list of fields, and the column picker that is made of it.
 import { Fragment, h } from "preact"
 import { useState } from "preact/hooks"
-import { fieldsOf, type Field, type Scope } from "./fields.ts"
+import { columnName, fieldsOf, type Field, type Scope } from "./fields.ts"
 import { Popover } from "./popover.tsx"
 import { columnsOf, columnsText, keysOf } from "./query.js"
 import type { Change, Query } from "./types.ts"
@@ -45,13 +45,13 @@ export function FieldList({ fields, pick, checked, custom }: ListProps) {
 
 const hasColumn = (q: Query, of: string) => columnsOf(q.columns).some(c => c.as === of || c.of === of)
 
-// withColumn returns the columns of a query with one more, unless it has it. An expression gets a name made of its words.
+// withColumn returns the columns of a query with one more, unless it has it.
 export function withColumn(q: Query, expression: string): string {
   const columns = columnsOf(q.columns), [added] = columnsOf(expression)
   if (!added || hasColumn(q, added.as ?? added.of)) return q.columns
   if (added.as || /^([\p{L}_][\p{L}\p{N}_]*|`[^`]+`)$/u.test(added.of)) return columnsText([...columns, added])
-  const words = added.of.match(/[\p{L}_][\p{L}\p{N}_]*/gu) ?? ["column"], base = words.join("_").slice(0, 40)
-  let as = words.length > 1 ? base : `${base}_2` // one word is the name of what it computes from
+  const base = columnName(added.of)
+  let as = base
   for (let n = 2; hasColumn(q, as); n++) as = `${base}_${n}`
   return columnsText([...columns, { as, of: added.of }])
 }

@@ -3,7 +3,7 @@ import { Fragment, h } from "preact"
 import { useState } from "preact/hooks"
 import { get } from "./api.js"
 import { conditionOf } from "./conditions.ts"
-import { tableOf, titleOf, type Scope } from "./fields.ts"
+import { readable, tableOf, titleOf, type Scope } from "./fields.ts"
 import { useAction } from "./hooks.ts"
 import { Kept } from "./kept.jsx"
 import { Trouble } from "./parts.jsx"
@@ -44,7 +44,7 @@ interface Props {
 const maxShown = 4 // presets that have a button of their own
 
 export function Presets({ scope: { q, catalog }, user, open, overview, saved }: Props) {
-  const all = catalog.flatMap(table => (table.screens ?? []).map(screen => ({ screen, query: queryOf(screen, table) })))
+  const all = readable(catalog).flatMap(table => (table.screens ?? []).map(screen => ({ screen, query: queryOf(screen, table) })))
   const isOpen = (query: Query) => toHash(screenQuery(query)) === toHash(screenQuery(q)), current = all.find(p => isOpen(p.query))?.screen
   const unused = [current?.offset && "offset", current?.universe_at && "universe_at"].filter(Boolean)
   const button = ({ screen, query }: typeof all[number], close?: () => void) =>

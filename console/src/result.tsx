@@ -2,11 +2,13 @@
 import { Fragment, h, type ComponentChildren } from "preact"
 import { useEffect, useState } from "preact/hooks"
 import { timeless } from "./answer.ts"
-import { describe, display, tableOf } from "./fields.ts"
+import { describe, display, tableOf, type Field } from "./fields.ts"
 import { useNarrow } from "./hooks.ts"
+import { Marked } from "./marks.tsx"
 import { Notices } from "./notices.tsx"
 import { byExpressions, columnsOf, expressionsOf, hasRanks, keysOf, plain, sortedBy, subjectLink, valuesOf } from "./query.js"
 import { Line, lineOf, useLines } from "./spark.jsx"
+import { Star } from "./star.tsx"
 import { Table as Grid } from "./table.jsx"
 import { Left, moveColumn, TimeSlider, Why } from "./time.jsx"
 import type { Answer, Change, Query, Row, Table, Value } from "./types.ts"
@@ -21,6 +23,7 @@ interface Column {
   cell?: (row: Row) => ComponentChildren
   number?: boolean
   width?: number
+  extra?: number // width beside the text
   order?: string // "asc" or "desc" if the result is sorted by it
   sort?: () => void
 }
@@ -31,6 +34,8 @@ interface Props {
   theme: string
   catalog: Table[]
   titled?: boolean // headers have titles in place of names, and columns keep their order
+  unranked?: boolean // a plain list, without ranks and sliders
+  fields?: Record<string, Partial<Field>> // replace what the catalog says about columns
 }
 
 // sorting makes a column sortable: a click sorts by it, and a second one reverses the order.
@@ -44,36 +49,41 @@ function sorting(q: Query, name: string, first: string, move: Change): Pick<Colu
   return { order, sort: () => move({ [q.kind === "groups" ? "ranked" : "sort"]: `${of} ${next}` }) }
 }
 
-function valueColumns({ answer: { q }, move, catalog, titled }: Props): Column[] {
+function valueColumns({ answer: { q }, move, catalog, titled, fields }: Props): Column[] {
   const names: string[] = valuesOf(q).filter((name: string) => q.kind === "groups" || name !== "name" && name !== "subject")
   return names.map(name => {
-    const field = describe(name, { q, catalog }), expression = columnsOf(expressionsOf(q)[0]).find(c => c.as === name)?.of
+    const field = { ...describe(name, { q, catalog }), ...fields?.[name], ...name === "year" && { format: "0" } }, expression = columnsOf(expressionsOf(q)[0]).find(c => c.as === name)?.of
     return {
       id: name, title: titled ? field.title : name, hint: expression ?? (titled ? name : field.title), number: field.unit || field.format ? true : undefined,
-      of: row => row.data[name], text: v => name === "year" ? String(v ?? "") : display(v, field), ...sorting(q, name, field.type === "text" ? "asc" : "desc", move),
+      of: row => row.data[name], text: v => display(v, field), cell: row => <Marked value={row.data[name]} style={field} tick={row.ticks?.[name]} />,
+      extra: field.signed ? 0.5 : 0, ...sorting(q, name, field.type === "text" ? "asc" : "desc", move),
     }
   })
 }
 
-// subjectColumns has the key, which explains the rank, and the name, which leads to the subject's page. A phone has both in one cell.
-function subjectColumns({ answer: { q }, move }: Props, narrow: boolean, choose: (row: Row) => void): Column[] {
-  const key = (row: Row) => <button type="button" class="link key" title={t("Why")} onClick={() => choose(row)}>{row.subject}</button>
+// subjectColumns has the star, the key, which explains the rank, and the name, which leads to the subject's page.
+// A phone has them in one cell with the rank, which leaves room for two values.
+function subjectColumns({ answer: { q }, move, unranked }: Props, narrow: boolean, choose: (row: Row) => void): Column[] {
+  const key = (row: Row) => <button type="button" class="link key" data-rank={unranked ? null : row.rank} title={t("Why")} onClick={() => choose(row)}>{row.subject}</button>
   const name = (row: Row) => <a class="name" href={subjectLink(row.subject, q.table)}>{row.name || row.subject}</a>
-  if (narrow) return [{ title: t("Name"), of: row => row.name, width: 15.5, cell: row => <>{name(row)}{key(row)}</>, ...sorting(q, "name", "asc", move) }]
-  return [{ title: t("Subject"), of: row => row.subject, cell: key, ...sorting(q, byExpressions(q) ? "subject" : "subject_key", "asc", move) }, { title: t("Name"), of: row => row.name, cell: name, ...sorting(q, "name", "asc", move) }]
+  if (narrow) return [{ title: t("Name"), of: row => row.name, width: 17.5, cell: row => <><Star subject={row.subject} />{name(row)}{key(row)}</>, ...sorting(q, "name", "asc", move) }]
+  return [
+    { title: t("Subject"), of: row => row.subject, extra: 3, cell: row => <><Star subject={row.subject} />{key(row)}</>, ...sorting(q, byExpressions(q) ? "subject" : "subject_key", "asc", move) },
+    { title: t("Name"), of: row => row.name, cell: name, ...sorting(q, "name", "asc", move) },
+  ]
 }
 
 function columnsFor(props: Props, narrow: boolean, choose: (row: Row) => void, lines: Map<string, number[]> | null): Column[] {
   const { q, before, rows } = props.answer, values = valueColumns(props), subject = subjectColumns(props, narrow, choose)
   const report = (title: string, name: string): Column => ({ title, of: row => row.report?.[name] ?? "" })
-  const rank: Column = { title: "#", of: row => row.rank, text: v => String(v ?? ""), number: true, width: String(rows.length).length + (narrow ? 1.5 : 3) }
+  const rank: Column[] = narrow || props.unranked ? [] : [{ title: "#", of: row => row.rank, text: v => String(v ?? ""), number: true, width: String(rows.length).length + 3 }]
   if (q.kind === "groups") return [{ title: t("Group"), of: row => row.group }, ...values]
-  if (q.kind === "selection" && q.dated) return [report(t("Period end"), "end_date"), rank, ...subject, ...values]
+  if (q.kind === "selection" && q.dated) return [report(t("Period end"), "end_date"), ...rank, ...subject, ...values]
   if (hasRanks(q)) {
     const dates = ["report_date", "end_date"], by = sortedBy(q)
     const position = ({ id }: Column) => id === by && (narrow || !props.titled) ? 0 : !dates.includes(id!) ? 2 : narrow || props.titled ? 3 : 1
     const line: Column[] = lines && !narrow ? [{ title: t("Trend"), of: () => "", width: 12.5, cell: row => <Line values={lines.get(row.subject)} /> }] : []
-    return [rank, ...before ? [{ ...moveColumn(before), width: narrow ? 7 : 10 }] : [], ...subject, ...line, ...values.sort((a, b) => position(a) - position(b))]
+    return [...rank, ...before ? [{ ...moveColumn(before), width: narrow ? 7 : 10 }] : [], ...subject, ...line, ...values.sort((a, b) => position(a) - position(b))]
   }
   const details = [report(t("Fiscal"), "period"), ...q.kind === "recent" ? [report(t("Type"), "report_type")] : [], report(t("Declared"), "declare_date")]
   return [...subject, report(t("Period end"), "end_date"), ...narrow ? [...values, ...details] : [...details, ...values]]
@@ -88,7 +98,7 @@ export function Result(props: Props) {
   const row = chosen && (rows.find(r => r.subject === chosen.subject) ?? chosen)
   return <>
     {hasRanks(q) && rows.length > 0 && rows.every(r => r.rank === null) && <p class="notice" data-figure="unranked">{t("No row has a value of")} {sortedBy(q)}.</p>}
-    {hasRanks(q) && <TimeSlider q={q} rows={rows} move={move} />}
+    {hasRanks(q) && !props.unranked && <TimeSlider q={q} rows={rows} catalog={catalog} move={move} />}
     <Notices notices={answer.notices} q={q} change={move} />
     {before && <Left answer={answer} choose={choose} />}
     {row && <Why answer={answer} row={row} theme={theme} catalog={catalog} indicators={table.indicators.map(i => i.id)} close={() => choose(null)} />}

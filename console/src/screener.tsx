@@ -5,18 +5,22 @@ import { useAnswer } from "./answer.ts"
 import { Backtest, testFromHash, type Test } from "./backtest.tsx"
 import { useCheck } from "./check.js"
 import { Chips } from "./chips.tsx"
+import { tablesRead } from "./dates.ts"
 import { Export, Same } from "./export.tsx"
-import { display, indicatorsOf, know, tableOf, type Scope } from "./fields.ts"
+import { display, indicatorsOf, know, readable, tableOf, type Scope } from "./fields.ts"
 import { Expressions, Input } from "./form.jsx"
 import { useAction, useLoaded } from "./hooks.ts"
 import { useLive, type Live } from "./live.ts"
+import { stateName } from "./marks.tsx"
 import { firstOpening, openingOf, topicsOf } from "./opening.ts"
 import { Choice, Tabs, Trouble } from "./parts.jsx"
 import { ColumnPicker } from "./picker.tsx"
 import { Popover } from "./popover.tsx"
 import { Presets } from "./presets.tsx"
+import { marketsOf } from "./prices.ts"
 import { complete, empty, fromHash, requestOf, toHash } from "./query.js"
 import { Result } from "./result.tsx"
+import { ListChoice } from "./star.tsx"
 import type { Answer, Change, Known, PageProps, Query, User } from "./types.ts"
 import { Welcome } from "./welcome.tsx"
 import { fill, t } from "./words.js"
@@ -30,8 +34,8 @@ let left: { user: User; hash: string } | null = null
 export function Screener({ user, theme, hash }: PageProps) {
   const link = hash.includes("?") ? hash : left?.user === user ? left.hash : ""
   const { value, error, reload } = useLoaded(async signal => {
-    const known = await know(signal)
-    return { known, q: known.empty ? null : link ? { ...fromHash(link) as Query, kind: "screen" } : await firstOpening(known, user) }
+    const known = await know(user, signal)
+    return { known, q: known.empty ? null : link ? { ...fromHash(link) as Query, kind: "screen" } : await firstOpening(known) }
   }, [])
   if (!value) return <Trouble error={error} />
   if (!value.q) return <Welcome user={user} filled={reload} />
@@ -53,7 +57,7 @@ function Workspace({ first, link, user, theme, ...props }: Props) {
   const [asked, setAsked] = useState(first) // q, after a pause in typing
   const [tab, setTab] = useState(given.get("tab") === "backtest" ? "backtest" : "results")
   const [test, setTest] = useState<Test>(() => testFromHash(given))
-  const [live, setLive] = useState(given.has("live") && !first.at && !first.known)
+  const [live, setLive] = useState(link ? given.has("live") && !first.at && !first.known : marketsOf(tablesRead(first, known.catalog)).length > 0)
   const [written, setWritten] = useState(false)
   const { act, error } = useAction(), typing = useRef<ReturnType<typeof setTimeout> | undefined>(undefined)
   const open = (next: Query, pause = 0) => {
@@ -79,8 +83,8 @@ function Workspace({ first, link, user, theme, ...props }: Props) {
   return <div class="screener">
     <h1 class="unseen">{t("Screener")}</h1>
     <div class="bar top">
-      <Universe q={q} known={known} user={user} table={overview} topic={topic => q.where ? change({ topic, subjects: "" }) : overview(q.table, topic)} />
-      <Presets scope={scope} user={user} open={open} overview={() => overview(q.table, q.topic)} saved={() => act(async () => setKnown(await know()))} />
+      <Universe q={q} known={known} table={overview} topic={topic => q.where ? change({ topic, subjects: "" }) : overview(q.table, topic)} />
+      <Presets scope={scope} user={user} open={open} overview={() => overview(q.table, q.topic)} saved={() => act(async () => setKnown(await know(user)))} />
     </div>
     <div class="bar filters">
       <Chips scope={scope} tags={known.tags} change={change} />
@@ -93,12 +97,12 @@ function Workspace({ first, link, user, theme, ...props }: Props) {
   </div>
 }
 
-function Universe({ q, known, user, table, topic }: { q: Query; known: Known; user: User; table: (ref: string) => void; topic: (name: string) => void }) {
+function Universe({ q, known, table, topic }: { q: Query; known: Known; table: (ref: string) => void; topic: (name: string) => void }) {
   const topics = useLoaded(() => topicsOf(q.table, known), [q.table]).value ?? [], current = tableOf(q.table, known.catalog)
-  const refs = user.tables.length ? user.tables : known.catalog.filter(c => c === current || indicatorsOf(c).length > 0).map(c => c.name)
+  const refs = readable(known.catalog).filter(c => c === current || indicatorsOf(c).length > 0).map(c => c.name)
   const listed = topics.some(v => v.value === q.topic) || !q.topic ? [] : [[q.topic, q.topic]]
   return <div class="universe">
-    {refs.length > 1 && <Choice aria-label={t("Table")} value={refs.find(ref => tableOf(ref, known.catalog) === current)} change={table} options={refs.map(ref => [ref, tableOf(ref, known.catalog).name])} />}
+    {refs.length > 1 && <Choice aria-label={t("Table")} value={current.name} change={table} options={refs.map(ref => [ref, ref])} />}
     <Choice aria-label={t("Topic")} value={q.topic} change={topic} options={[["", t("all subjects")], ...listed, ...topics.map(v => [v.value, `${v.value} (${display(v.subjects)})`])]} />
   </div>
 }
@@ -132,12 +136,12 @@ interface ResultsProps {
 }
 
 function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash }: ResultsProps) {
-  const query: Query = complete(asked, null), { answer, run } = useAnswer(), watched = useLive(live ? query : null)
+  const query: Query = complete(asked, null), { answer, run } = useAnswer(), watched = useLive(live ? [query] : [])
   useEffect(() => { run(query) }, [toHash(query), live])
   // The last good table stays, dimmed, while a screen that is being typed has an error.
   const good = useRef<Answer | null>(null)
   if (answer && !answer.error) good.current = answer
-  const shown = watched.answer ? { ...watched.answer, notices: answer?.notices } : good.current
+  const shown = live && watched.current ? { ...watched.answers[0], notices: answer?.notices } : good.current
   const more = shown && shown.rows.length >= Number(query.limit || 10) && shown.rows.length < Math.min(shown.total ?? 0, maxRows)
   return <section class="answer">
     <div class="bar">
@@ -145,6 +149,7 @@ function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash }
       {shown && <span role="status" class="count"><strong data-figure="total">{display(shown.total)}</strong> {fill(t("of {0} match"), display(shown.universe))}</span>}
       <span class="right">
         <LiveSwitch on={live} state={watched.state} change={goLive} />
+        <ListChoice />
         <ColumnPicker scope={scope} tags={tags} change={change} />
         <Popover label={t("Export")} name={t("Export")} kind="menu">{() => <div class="editor"><Export request={requestOf(query)} name="screen" hash={hash} /><Same q={query} /></div>}</Popover>
       </span>
@@ -161,5 +166,5 @@ function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash }
 const LiveSwitch = ({ on, state, change }: { on: boolean; state: Live["state"]; change: (on: boolean) => void }) =>
   <label class="switch" data-live={state} title={t("Update the result as data is written")}>
     <input type="checkbox" role="switch" checked={on} onChange={e => change(e.currentTarget.checked)} />
-    {state === "connecting" ? t("Connecting…") : state === "failed" ? t("Stopped") : t("Live")}
+    {stateName(state)}
   </label>

@@ -1,4 +1,4 @@
-// The search box of the header: subjects by code, name or pinyin initials, as one types.
+// A search box: subjects by code, name or pinyin initials, as one types.
 import { h } from "preact"
 import { useEffect, useRef, useState } from "preact/hooks"
 import { get } from "./api.js"
@@ -14,7 +14,8 @@ export async function findSubjects(text: string, signal: AbortSignal): Promise<S
   return (await get(`api/v2/subjects?${new URLSearchParams({ q: Array.from(text).slice(0, maxTyped).join(""), limit: "8" })}`, { signal })).data
 }
 
-export function Search() {
+// Search opens the page of the chosen subject, unless pick takes it. id is that of the list of matches.
+export function Search({ id = "matches", label = t("Search by name or code"), pick }: { id?: string; label?: string; pick?: (subject: string) => void }) {
   const [typed, setTyped] = useState("")
   const [focused, setFocused] = useState(false)
   const [active, setActive] = useState(0)
@@ -24,6 +25,7 @@ export function Search() {
   const found = value?.found ?? [], current = value?.text === text, open = focused && text !== ""
   const go = ({ subject }: Subject) => {
     setTyped("")
+    if (pick) return pick(subject)
     input.current?.blur()
     location.hash = subjectLink(subject, "")
   }
@@ -34,7 +36,7 @@ export function Search() {
   }, [entered, current])
   useEffect(() => {
     const slash = (event: KeyboardEvent) => {
-      if (event.key !== "/" || (event.target as HTMLElement).closest("input, textarea, select")) return
+      if (pick || event.key !== "/" || (event.target as HTMLElement).closest("input, textarea, select")) return
       event.preventDefault()
       input.current?.focus()
     }
@@ -51,11 +53,11 @@ export function Search() {
   }
   const listed = open && found.length > 0
   return <div class="search" role="search">
-    <input ref={input} type="text" role="combobox" aria-expanded={listed} aria-controls="matches" aria-autocomplete="list" aria-activedescendant={listed ? `match-${active}` : undefined}
-      aria-label={t("Search by name or code")} placeholder={t("Search by name or code")} autocomplete="off" spellcheck={false} value={typed} onKeyDown={key}
+    <input ref={input} type="text" role="combobox" aria-expanded={listed} aria-controls={id} aria-autocomplete="list" aria-activedescendant={listed ? `${id}-${active}` : undefined}
+      aria-label={label} placeholder={label} autocomplete="off" spellcheck={false} value={typed} onKeyDown={key}
       onInput={e => { setTyped(e.currentTarget.value); setActive(0); setEntered(false) }} onFocus={() => setFocused(true)} onBlur={() => setFocused(false)} />
-    <ul id="matches" class="popover" role="listbox" aria-label={t("Subjects")} hidden={!listed}>
-      {listed && found.map((s, i) => <li key={s.subject} id={`match-${i}`} class="option" role="option" aria-selected={i === active} onMouseDown={e => e.preventDefault()} onClick={() => go(s)}>
+    <ul id={id} class="popover" role="listbox" aria-label={t("Subjects")} hidden={!listed}>
+      {listed && found.map((s, i) => <li key={s.subject} id={`${id}-${i}`} class="option" role="option" aria-selected={i === active} onMouseDown={e => e.preventDefault()} onClick={() => go(s)}>
         <span>{s.name || s.subject}</span><code>{s.subject}</code>
       </li>)}
     </ul>

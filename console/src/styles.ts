@@ -20,8 +20,9 @@ export function entryOf(expression: string, { catalog, table }: Names) {
   return find(unquoted(expression), table) ?? find(unquoted(expression.slice(dot + 1).replace(/\s+within\s+\w+$/, "")), other)
 }
 
-const displays = new Map(functions.map(f => [f.name, f.display])).set("", "first") // brackets have no name
+const displays = new Map(functions.map(f => [f.name, f.display]))
 const fraction = { format: "0.0%" }
+const changes = ["change", "yoy", "qoq", "cagr"]
 const neutral = /^(-?\d[\d.e+-]*%?|missing|\d+[mqyd]|\w+\s*=.*)$/s // literals, and the arguments that are no operands
 
 // termsOf splits a sum at its top-level signs.
@@ -44,18 +45,21 @@ export function styleOf(expression: string, names: Names, seen = new Map<object,
   const found = entryOf(of, names), column = names.columns.find(c => c.as === unquoted(of))
   if (found) {
     const { entry, table } = found, { unit, format } = entry
-    return "expression" in entry && !unit && !format ? defined(entry, entry.expression, { ...names, table, columns: [] }) : { unit, format }
+    const computed = "expression" in entry ? defined(entry, entry.expression, { ...names, table, columns: [] }) : {}
+    return unit || format ? { ...computed, unit, format } : computed
   }
   if (column) return defined(column, column.of, names)
   if (/[<>=]/.test(mask)) return {}
   const terms = termsOf(of), call = callOf(of)
-  if (terms.length === 2 && /-\s*1$/.test(mask) && masked(terms[0]).includes("/")) return fraction // a return: now / then - 1
+  if (terms.length === 2 && /-\s*1$/.test(mask) && masked(terms[0]).includes("/")) return { ...fraction, signed: true } // a return: now / then - 1
   if (terms.length > 1) return shared(terms)
   if (of.startsWith("-")) return styleOf(of.slice(1), names, seen)
   if (!call) return {}
+  if (!call.name) return styleOf(call.args[0], names, seen) // brackets
+  const signed = changes.includes(call.name) // stdev or abs of a change is none
   switch (displays.get(call.name)) {
-    case "percent": return fraction
-    case "first": return styleOf(call.args[0], names, seen)
+    case "percent": return { ...fraction, signed }
+    case "first": return { ...styleOf(call.args[0], names, seen), signed }
     case "rest": return shared(call.args.slice(1))
     case "all": return shared(call.args)
     default: return {}

@@ -1,13 +1,19 @@
-// A subject's page: its attributes, charts, reports and restatements.
+// A subject's page: its price, attributes, charts, reports and restatements.
 import { Fragment, h } from "preact"
 import { useState } from "preact/hooks"
-import { get } from "./api.js"
-import { Chart } from "./chart.jsx"
-import { brief, display, indicatorsOf, tableOf, titleOf } from "./fields.ts"
+import { Chart } from "./chart.tsx"
+import { brief, catalogOf, display, indicatorsOf, readable, tableOf, titleOf } from "./fields.ts"
 import { historyOf, maxReports, periodOf, reportsOf, type History, type Report, type Restatement } from "./history.ts"
 import { useLoaded } from "./hooks.ts"
+import { useLive } from "./live.ts"
+import { Marked } from "./marks.tsx"
 import { Tabs, Trouble } from "./parts.jsx"
+import { timeOf } from "./plot.ts"
+import { marketsOf } from "./prices.ts"
+import { empty, nameOf } from "./query.js"
+import { Quote } from "./quote.tsx"
 import { Sheet } from "./sheet.tsx"
+import { ListChoice, Star } from "./star.tsx"
 import { lookUp } from "./subjects.jsx"
 import type { Formula, Indicator, PageProps, Subject, Table, User } from "./types.ts"
 import { fill, t } from "./words.js"
@@ -16,33 +22,34 @@ const firstCharts = 4, periodsPerStep = 12
 
 // locate returns a subject, and the tables in which it has reports.
 async function locate(key: string, user: User, signal: AbortSignal) {
-  const [subject, { data: catalog }]: [Subject | undefined, { data: Table[] }] = await Promise.all([lookUp(key, signal), get("api/v2/tables", { signal })])
-  const refs = user.tables.length ? user.tables : catalog.map(c => c.name)
-  const found = await Promise.all(refs.map(ref => reportsOf(key, ref, indicatorsOf(tableOf(ref, catalog)).slice(0, 1).map(i => i.id), { limit: 1 }, signal)))
-  return { subject, catalog, refs: refs.filter((_, i) => found[i].length > 0) }
+  const [subject, all]: [Subject | undefined, Table[]] = await Promise.all([lookUp(key, signal), catalogOf(user, signal).then(readable)])
+  const found = await Promise.all(all.map(table => reportsOf(key, table.name, indicatorsOf(table).slice(0, 1).map(i => i.id), { limit: 1 }, signal)))
+  return { subject, tables: all.filter((_, i) => found[i].length > 0) }
 }
 
 export function SubjectPage({ user, theme, hash }: PageProps) {
   const given = new URLSearchParams(hash.split("?")[1]), key = given.get("key") ?? ""
   const [chosen, choose] = useState(given.get("table") ?? "")
-  const { value, error } = useLoaded(async signal => key ? locate(key, user, signal) : { subject: undefined, catalog: [], refs: [] }, [key])
+  const { value, error } = useLoaded(async signal => key ? locate(key, user, signal) : { subject: undefined, tables: [] }, [key])
   if (!value) return <Trouble error={error} />
-  const { subject, catalog, refs } = value, ref = refs.find(r => tableOf(r, catalog) === tableOf(chosen, catalog)) ?? refs[0]
+  const { subject, tables } = value, table = tableOf(chosen, tables), [market] = marketsOf(tables)
   if (!subject) return <p class="notice" role="alert">{t("There is no subject")} “{key}”</p>
   const labels = [subject.category, subject.listing_date && `${t("Listed")} ${subject.listing_date}`, ...subject.topics ?? [],
     ...Object.entries(subject.tags ?? {}).map(([kind, texts]) => `${kind}: ${texts.join(", ")}`)].filter(Boolean)
   return <div class="document subject">
     <div class="bar">
       <h1>{subject.name || key} <small>{key}</small></h1>
+      <Star subject={key} /><ListChoice />
       <ul class="labels">{labels.map(label => <li key={label}>{label}</li>)}</ul>
-      {refs.length > 1 && <span class="right"><Tabs label={t("Table")} value={ref} change={choose} options={refs.map(r => [r, tableOf(r, catalog).name])} /></span>}
     </div>
-    {ref ? <Reports key={ref} subject={key} table={tableOf(ref, catalog)} name={ref} theme={theme} /> : <p class="dim">{t("It has no reports.")}</p>}
+    {market && <Quote subject={key} market={market} tables={tables} theme={theme} />}
+    {tables.length > 1 && <div><Tabs label={t("Table")} value={table.name} change={choose} options={tables.map(({ name }) => [name, name])} /></div>}
+    {table ? <Reports key={table.name} subject={key} table={table} theme={theme} /> : <p class="dim">{t("It has no reports.")}</p>}
   </div>
 }
 
-function Reports({ subject, table, name, theme }: { subject: string; table: Table; name: string; theme: string }) {
-  const { value: history, error } = useLoaded(signal => historyOf(subject, table, name, signal), [])
+function Reports({ subject, table, theme }: { subject: string; table: Table; theme: string }) {
+  const { value: history, error } = useLoaded(signal => historyOf(subject, table, signal), [])
   const [chosenType, setType] = useState<string | null>(null)
   const [chosenCharts, setCharts] = useState<string[] | null>(null)
   if (!history) return <Trouble error={error} />
@@ -53,7 +60,7 @@ function Reports({ subject, table, name, theme }: { subject: string; table: Tabl
   const charts = chosenCharts ?? [...fields].sort((a, b) => points(b.id) - points(a.id)).filter(isFirstVariant).slice(0, firstCharts).map(f => f.id)
   const toggle = (id: string) => setCharts(charts.includes(id) ? charts.filter(other => other !== id) : [...charts, id])
   return <>
-    <Latest history={history} />
+    <Latest subject={subject} table={table} history={history} />
     {types.length > 1 && <div><Tabs label={t("Report type")} value={type} change={setType} options={types.map(x => [x, typeName(x)])} /></div>}
     <section class="charts" aria-label={t("Charts")}>
       {fields.filter(f => charts.includes(f.id)).map(f => <Series key={f.id + type} field={f} reports={reports} history={history} daily={table.cadence === "day"} theme={theme} />)}
@@ -69,13 +76,17 @@ const isFirstVariant = (f: Indicator, i: number, all: Indicator[]) => !f.title |
 const typeName = (type: string) => type === "quarter" ? t("quarter") : type === "annual" ? t("annual") : type
 
 // Latest shows the formulas, which are comparable across report types, or else the first indicators, as of the latest report.
-function Latest({ history: { fields, reports: [report] } }: { history: History }) {
-  const known = fields.filter(f => report[f.id] !== undefined), formulas = known.filter(f => "expression" in f)
+// Those of a daily table are live, so that they agree with the price above them.
+function Latest({ subject, table, history: { fields, reports: [report] } }: { subject: string; table: Table; history: History }) {
+  const known = fields.filter(f => report[f.id] !== undefined), formulas = known.filter(f => "expression" in f), shown = (formulas.length ? formulas : known).slice(0, 6)
+  const columns = [...shown.map(f => nameOf(f.id)), "report_date", "declare_date"].join()
+  const live = useLive(table.cadence === "day" ? [{ ...empty, kind: "screen", table: table.name, subjects: subject, columns }] : []), values = live.answers[0]?.rows[0]?.data ?? report
   return <section>
-    <h2>{t("Latest report")} <small>{report.end_date}{report.declare_date && `, ${t("declared")} ${report.declare_date}`}</small></h2>
-    <dl class="tiles">{(formulas.length ? formulas : known).slice(0, 6).map(f => <div key={f.id}>
-      <dt>{titleOf(f)}</dt><dd data-figure={f.id} title={String(report[f.id])}>{display(report[f.id], f)}</dd>
+    <h2>{t("Latest report")} <small>{values.report_date ?? report.end_date}{values.declare_date && `, ${t("declared")} ${values.declare_date}`}</small></h2>
+    <dl class="tiles">{shown.map(f => <div key={f.id}>
+      <dt>{titleOf(f)}</dt><dd data-figure={f.id} title={String(values[f.id] ?? "")}><Marked value={values[f.id] ?? "–"} style={f} /></dd>
     </div>)}</dl>
+    <Trouble error={live.error} />
   </section>
 }
 
@@ -83,9 +94,9 @@ const restatementOf = (history: History, report: Report, id: string) => history.
 
 function Series({ field, reports, history, daily, theme }: { field: Indicator | Formula; reports: Report[]; history: History; daily: boolean; theme: string }) {
   const oldest = [...reports].reverse(), show = (v: number) => display(v, field)
-  const first = oldest.map(r => restatementOf(history, r, field.id)?.was[field.id] ?? null)
-  const lines = [{ name: t("reported"), values: oldest.map(r => r[field.id] ?? null), show, bars: !daily }, ...first.some(v => v !== null) ? [{ name: t("as first declared"), values: first, show, points: true, tone: 3 }] : []]
-  return <div class="card"><Chart title={titleOf(field)} times={oldest.map(r => Date.parse(r.end_date) / 1000)} lines={lines} days fitted={daily} theme={theme} axis={(v: number) => brief(v, field)} /></div>
+  const first = oldest.map(r => restatementOf(history, r, field.id)?.was[field.id] as number ?? null)
+  const lines = [{ name: t("reported"), values: oldest.map(r => r[field.id] as number ?? null), show, bars: !daily }, ...first.some(v => v !== null) ? [{ name: t("as first declared"), values: first, show, points: true, tone: 3 }] : []]
+  return <div class="card"><Chart title={titleOf(field)} times={oldest.map(r => timeOf(r.end_date))} lines={lines} days fitted={daily} theme={theme} axis={(v: number) => brief(v, field)} /></div>
 }
 
 interface StatementProps {

@@ -29,3 +29,9 @@ export function callOf(expression: string): { name: string; args: string[] } | n
 
 // unquoted returns a name without its backquotes.
 export const unquoted = (name: string) => /^`.*`$/s.test(name) ? name.slice(1, -1).replaceAll("``", "`") : name
+
+const namePattern = "(?:`[^`]*`)+|[\\p{L}_][\\p{L}\\p{N}_]*"
+const tokens = new RegExp(`"[^"]*"|'[^']*'|[$\\d][\\p{L}\\p{N}_]*|\\w+\\s*\\(|(?:(${namePattern})\\s*\\.\\s*)?(${namePattern})`, "gu")
+
+// namesIn returns the names in expressions, each with its table if it has one. It skips texts, numbers, parameters and functions.
+export const namesIn = (text: string) => [...text.matchAll(tokens)].filter(m => m[2]).map(([, table = "", name]) => ({ qualifier: unquoted(table), name: unquoted(name) }))

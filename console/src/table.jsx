@@ -31,12 +31,12 @@ const textOf = (column, row) => (column.text || text)(column.of(row))
 const headingOf = column => /^(.+?)(?:, |，)(.+)$/.exec(column.id && !column.title.includes("(") ? column.title : "")?.slice(1) || [column.title]
 
 // widthOf returns the width of a column, by its title and a part of its rows. A long title wraps.
-function widthOf(column, rows, narrow) {
+function widthOf(column, rows, narrow, number) {
   if (column.width) return column.width
   const [title, detail = ""] = headingOf(column)
-  let widest = Math.min(Math.max(characters(title) * (column.order ? 0.95 : 0.85), characters(detail) * 0.8), narrow ? 10.5 : title.includes(" ") ? 14 : 30) + (column.order ? 1.5 : 0)
+  let widest = Math.min(Math.max(characters(title) * (column.order ? 0.95 : 0.85), characters(detail) * 0.8), narrow ? 9.5 : title.includes(" ") ? 14 : 30) + (column.order ? 1.5 : 0)
   for (const row of rows.slice(0, 300)) widest = Math.max(widest, characters(textOf(column, row)))
-  return Math.min(Math.max(widest, 3), 26) + (narrow ? 1.5 : 3)
+  return Math.min(Math.max(widest, 3), narrow && !number ? 10 : 26) + (narrow ? 2 : 3) + (column.extra || 0)
 }
 
 function Header({ column, number }) {
@@ -57,14 +57,17 @@ export function Table({ columns, rows, chosen, name, see, about, narrow }) {
   const items = virtual.getVirtualItems()
   const above = items.length ? items[0].start : 0
   const below = items.length ? virtual.getTotalSize() - items[items.length - 1].end : 0
-  const widths = columns.map(c => widthOf(c, rows, narrow))
   const numeric = columns.map(c => c.number || rows.slice(0, 50).some(row => typeof c.of(row) === "number"))
+  const widths = columns.map((c, i) => widthOf(c, rows, narrow, numeric[i]))
   const first = items[0]?.index, last = items[items.length - 1]?.index
-  useEffect(() => {
-    if (first === undefined) return
-    const timer = setTimeout(() => see(rows.slice(first, last + 1)), 100)
-    return () => clearTimeout(timer)
-  }, [first, last, rows])
+  // Scrolling postpones see. New rows do not, because those of a live result may never rest.
+  const look = useRef(), timer = useRef(0)
+  look.current = () => {
+    timer.current = 0
+    if (first !== undefined) see(rows.slice(first, last + 1))
+  }
+  useEffect(() => () => { timer.current = clearTimeout(timer.current) }, [first, last])
+  useEffect(() => { timer.current ||= setTimeout(() => look.current(), 100) }, [first, last, rows])
   const gap = height => height > 0 && <tr class="gap" aria-hidden="true"><td colSpan={columns.length} style={{ height: `${height}px` }} /></tr>
   return <div class="rows" ref={element} tabIndex={0} role="region" aria-label={name}>
     <table aria-rowcount={rows.length + 1} style={{ minWidth: `${widths.reduce((a, b) => a + b, 0)}ch` }}>
@@ -74,7 +77,7 @@ export function Table({ columns, rows, chosen, name, see, about, narrow }) {
         {gap(above)}
         {items.map(({ index }) => {
           const row = rows[index]
-          return <tr key={row.updated ? `${row.subject} ${row.updated}` : index} data-row={index} aria-rowindex={index + 2} class={row === chosen ? "chosen" : row.updated ? "updated" : ""}>
+          return <tr key={row.subject && !row.report ? row.subject : index} data-row={index} aria-rowindex={index + 2} class={row === chosen ? "chosen" : row.ticks ? "updated" : ""}>
             {columns.map((c, i) => <Cell key={i} column={c} row={row} number={numeric[i]} />)}
           </tr>
         })}

@@ -2,7 +2,8 @@
 import { h } from "preact"
 import { useEffect, useState } from "preact/hooks"
 import { get } from "./api.js"
-import { Chart } from "./chart.jsx"
+import { Chart } from "./chart.tsx"
+import { useDates } from "./dates.ts"
 import { brief, describe, display } from "./fields.ts"
 import { text } from "./format.js"
 import { Trouble } from "./parts.jsx"
@@ -10,42 +11,10 @@ import { hasRanks, plain, requestOf, screenOf, subjectLink, valuesOf } from "./q
 import { ofOneType } from "./spark.jsx"
 import { t } from "./words.js"
 
-// monthEnds returns the last days of every so many months from one date to the first that is not before another.
-function monthEnds(from, to, months) {
-  const days = []
-  const [year, month] = from.split("-").map(Number)
-  for (let m = Math.ceil(month / months) * months; ; m += months) {
-    const day = new Date(Date.UTC(year, m, 0)).toISOString().slice(0, 10)
-    days.push(day)
-    if (day >= to) return days
-  }
-}
-
-// useDates asks for the dates of the reports of the first subjects of a table, and of their declarations.
-function useDates(q, rows) {
-  const [dates, setDates] = useState(null)
-  const about = JSON.stringify([q.table, q.topic, q.subjects])
-  useEffect(() => {
-    if (rows.length === 0 || dates?.about === about) return
-    const find = async () => {
-      const subjects = rows.slice(0, 20).map(row => row.subject).join(",")
-      const body = { ids: "report_date", subjects, superseded: true, limit: 1000, ...(q.table ? { table: q.table } : {}) }
-      const reports = (await get("api/v2/recent", { body })).data.flatMap(entry => entry.data)
-      const ends = reports.map(r => r.end_date).sort(), declared = reports.map(r => r.declare_date).filter(Boolean).sort()
-      setDates({
-        about, at: ends.length ? [...monthEnds(ends[0], ends[ends.length - 1], 3), ""] : [""],
-        known: declared.length ? [...monthEnds(declared[0], declared[declared.length - 1], 1), ""] : [],
-      })
-    }
-    find().catch(() => setDates(null)) // the answer itself says what is wrong
-  }, [about, rows])
-  return dates
-}
-
 // TimeSlider moves a query through time.
-export function TimeSlider({ q, rows, move }) {
-  const dates = useDates(q, rows)
-  if (!dates) return rows.length > 0 ? <div class="time" /> : null // keeps the table from jumping
+export function TimeSlider({ q, rows, catalog, move }) {
+  const { value: dates, error } = useDates(q, rows, catalog)
+  if (!dates) return <div class="time"><Trouble error={error} /></div> // keeps the table from jumping
   const slider = (name, field, days, months, last) => {
     const at = q[field] ? days.findIndex(day => day >= q[field]) : -1
     return <label>
@@ -56,7 +25,7 @@ export function TimeSlider({ q, rows, move }) {
   }
   return <div class="time" role="group" aria-label={t("Move through time")}>
     {slider("Reports up to", "at", dates.at, 3, "newest")}
-    {dates.known.length > 0 ? slider("Known at", "known", dates.known, 1, "now") : <span class="dim">{t("These reports have no dates of declaration.")}</span>}
+    {dates.known ? slider("Known at", "known", dates.known, 1, "now") : <span class="dim">{t("These reports have no dates of declaration.")}</span>}
   </div>
 }
 
@@ -145,7 +114,7 @@ export function Why({ answer, row, catalog, indicators, theme, close }) {
     }
     ask().catch(error => open && setFound({ error }))
     return () => { open = false }
-  }, [answer, row])
+  }, [answer.q, answer.before, row.data]) // not for the other rows of a live result
   const report = part => part?.report_date ? `${part.report_date}${part.declare_date ? `, ${t("declared")} ${part.declare_date}` : ""}` : ""
   const styleOf = expression => describe(expression, { q: answer.q, catalog })
   const cell = part => <td class="number" title={part?.value}>{display(part?.value, part && styleOf(part.expression))}</td>

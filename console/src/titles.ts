@@ -13,5 +13,7 @@ export const chineseTitles = new Map(Object.entries({
   "operating margin, twelve months": "营业利润率，近十二个月", "revenue growth, year on year": "营收增长，同比", "return on equity, twelve months": "净资产收益率，近十二个月",
   "current ratio": "流动比率", "operating income, twelve months": "营业收益，近十二个月", "net profit, twelve months": "净利润，近十二个月",
   "net profit margin, twelve months": "净利率，近十二个月", "growth of operating income, year on year": "营业收益增长，同比",
+  "open": "开盘价", "high": "最高价", "low": "最低价", "close": "收盘价", "volume": "成交量", "price": "价格", "change": "涨跌幅", "market cap": "总市值", "P/E": "市盈率",
+  "return, one year": "涨跌幅，近一年", "revenue": "营业收入", "earnings per share": "每股收益", "shares outstanding": "总股本", "cheap and growing": "低估值成长", "top gainers": "涨幅榜",
   "large and profitable": "大型高盈利", "fast growth": "高速增长", "cash generators": "现金流充沛",
 }))

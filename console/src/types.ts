@@ -19,6 +19,7 @@ export interface PageProps {
 export interface Style {
   unit?: string
   format?: string
+  signed?: boolean // the number is a change, so its sign means a rise or a fall
 }
 
 export type Indicator = Partial<Schemas["Indicator"]> & { id: string } // also a formula
@@ -27,7 +28,11 @@ export type Formula = Omit<Schemas["Formula"], "delete"> & { expression: string 
 
 export type SavedScreen = Schemas["SavedScreen"]
 
-export type Table = Omit<Schemas["Table"], "formulas"> & { formulas?: Formula[] }
+export type Table = Omit<Schemas["Table"], "formulas"> & {
+  formulas?: Formula[]
+  forbidden?: boolean // to this user
+  unused?: boolean // no subject has a report
+}
 
 export type Topic = Schemas["ValueCount"]
 
@@ -44,6 +49,8 @@ export type Subject = Schemas["FullSubject"]
 // Entry is a row of a ranking or a screen, as the server sends it.
 export type Entry = Schemas["ScreenRow"]
 
+export type Tick = "rose" | "fell"
+
 // Row is a row of a result, as tables show it.
 export interface Row {
   subject: string
@@ -52,7 +59,7 @@ export interface Row {
   group?: string
   report?: Record<string, string>
   data: Record<string, Value>
-  updated?: number // the index of the write that last changed it in a live result
+  ticks?: Record<string, Tick> // in a live result, set once a write has changed the row: how each number last moved
 }
 
 export type Notice = Schemas["Notice"]

@@ -1,5 +1,6 @@
 // The languages of the page. A text is written in English where it is used, and its Chinese stands here or in chinese.ts.
 import { screenerWords } from "./chinese.ts"
+import { local } from "./storage.ts"
 
 const chinese = {
   ...screenerWords,
@@ -50,7 +51,7 @@ const chinese = {
   "These reports have no dates of declaration.": "这些报告没有公告日。", "Figures": "数据",
 }
 
-let language = localStorage.getItem("language") || (navigator.language.startsWith("zh") ? "zh" : "en")
+let language = local.get("language") || (navigator.language.startsWith("zh") ? "zh" : "en")
 
 // languageNow returns the code of the language of the page.
 export const languageNow = () => language
@@ -58,7 +59,7 @@ export const languageNow = () => language
 // speak changes the language of the page.
 export function speak(code) {
   language = code
-  localStorage.setItem("language", code)
+  local.set("language", code)
   document.documentElement.lang = code
 }
 

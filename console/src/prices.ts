@@ -1,0 +1,74 @@
+// Tables of prices, which are recognised by their cadence and the IDs of their indicators.
+import { get } from "./api.js"
+import { indicatorsOf, readable, type Field } from "./fields.ts"
+import { reportsOf, type Report } from "./history.ts"
+import { empty, nameOf } from "./query.js"
+import type { Indicator, Query, Style, Table, Value } from "./types.ts"
+import { t } from "./words.js"
+
+export interface Market {
+  table: Table
+  close: Indicator
+  open?: Indicator
+  high?: Indicator
+  low?: Indicator
+  volume?: Indicator
+}
+
+// marketsOf returns the tables of prices that the user may read, daily ones first.
+export function marketsOf(catalog: Table[]): Market[] {
+  return ["day", "month"].flatMap(cadence => readable(catalog).filter(table => table.cadence === cadence)).flatMap(table => {
+    const find = (ids: string) => indicatorsOf(table).find(i => new RegExp(`^(${ids})(_?price|价)?$`, "i").test(i.id))
+    const close = find("close|收盘") ?? find("price|last"), adjusted = find("adj.*close"), volume = find("volume|vol|成交量")
+    if (close) return [{ table, close, volume, open: find("open|开盘"), high: find("high|最高"), low: find("low|最低") }]
+    return adjusted ? [{ table, close: adjusted, volume }] : [] // it would not fit into unadjusted candles
+  })
+}
+
+const idsOf = (m: Market) => [m.close, m.volume, m.open, m.high, m.low].flatMap(i => i ? [i.id] : [])
+
+// quotesOf returns the screen of the latest prices of some subjects. The server computes the changes, so they allow for splits.
+export function quotesOf(market: Market, subjects: string[]): Query {
+  const [close, ...others] = idsOf(market).map(nameOf), step = market.table.cadence === "day" ? "1d" : "1m"
+  const columns = [close, `quote_return = ${close} / ago(${close}, ${step}) - 1`, `quote_change = change(${close}, ${step})`, ...others, "report_date"]
+  return { ...empty, kind: "screen", table: market.table.name, subjects: subjects.join(), columns: columns.join(", "), limit: String(subjects.length) }
+}
+
+// priceStyle returns the format of the catalog, or else one with enough decimals for a price.
+export const priceStyle = ({ close }: Market, price: number): Style => ({ format: close.format || (price >= 1 ? "#,##0.00" : price >= 0.01 ? "0.0000" : "0.00000000") })
+
+// quoteFields describes the columns of quotesOf, for prices from the given one upwards.
+export function quoteFields(market: Market, price: number): Record<string, Partial<Field>> {
+  const style = priceStyle(market, price), named = (i: Indicator | undefined, title: string, more = style) => i && { [i.id]: { ...more, title } }
+  return {
+    ...named(market.close, t("Price")), ...named(market.open, t("Open")), ...named(market.high, t("High")), ...named(market.low, t("Low")), ...named(market.volume, t("Volume"), {}),
+    quote_return: { title: t("Change in %"), format: "0.00%", signed: true }, quote_change: { ...style, title: t("Net change"), signed: true }, report_date: { title: t("Date") },
+  }
+}
+
+export interface Bar {
+  day: string
+  close: number
+  open?: number
+  high?: number
+  low?: number
+  volume?: number
+}
+
+// barOf returns the prices of a row. As in a backtest, a value up to 0 is none.
+export function barOf(market: Market, day: Value, row: Record<string, Value>): Bar | undefined {
+  const value = (i?: Indicator) => i && Number(row[i.id]) > 0 ? Number(row[i.id]) : undefined, close = value(market.close)
+  return close ? { day: String(day), close, open: value(market.open), high: value(market.high), low: value(market.low), volume: value(market.volume) } : undefined
+}
+
+// barsOf fetches all prices of a subject, oldest first and one per day.
+export async function barsOf(market: Market, subject: string, signal: AbortSignal): Promise<Bar[]> {
+  const rows: Report[] = (await get("api/v2/period", { body: { table: market.table.name, subjects: [subject], ids: idsOf(market) }, signal })).data[0]?.data ?? []
+  return [...new Map(rows.reverse().flatMap(row => barOf(market, row.end_date, row) ?? []).map(bar => [bar.day, bar])).values()]
+}
+
+// filingsOf fetches the declarations of a subject in the quarterly ones of some tables, restatements included.
+export async function filingsOf(tables: Table[], subject: string, signal: AbortSignal): Promise<Report[]> {
+  const found = await Promise.all(tables.filter(table => !table.cadence).map(table => reportsOf(subject, table.name, ["report_date"], { superseded: true }, signal)))
+  return found.flat().filter(r => r.declare_date).sort((a, b) => a.declare_date.localeCompare(b.declare_date))
+}
