@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/backupset"
 	"github.com/kamaitachi/kamaitachi/internal/data/filekind"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
@@ -35,65 +37,48 @@ func restoreTimeout(bytes int64) time.Duration {
 func backupCommand(s Streams) *cobra.Command {
 	return command.New(backupText, 1, func(f *pflag.FlagSet) command.Run {
 		var from backupOrigin
+		var schedule backupSchedule
 		from.flags(f, s)
+		schedule.flags(f)
 		return func(ctx context.Context, args []string) error {
 			path := command.First(args)
 			if path == "" {
 				return usageError("specify the file or directory of the backup")
 			}
-			if err := from.check(); err != nil {
+			if err := cmp.Or(from.check(path), schedule.check(f.Changed)); err != nil {
 				return err
 			}
-			save := backupRunning
-			if from.db != "" || from.checkpoints != "" {
-				save = backupStopped
+			if schedule.keep > 0 || schedule.list {
+				return schedule.run(ctx, &from, path, s)
 			}
-			began := time.Now()
-			m, err := save(ctx, &from, path, s)
-			if errors.Is(err, backup.ErrNotEmpty) {
-				return fmt.Errorf("%w: choose another name; backups are never overwritten", err)
-			}
-			if err != nil {
-				return err
-			}
-			fmt.Fprintf(s.Out, "%s: backup of cluster %s at index %d in %.1f s; kamaitachi verify "+
-				"%s checks it\n", path, m.Cluster, m.Applied,
-				time.Since(began).Seconds(), path)
-			return nil
+			return backupTo(ctx, &from, path, s)
 		}
 	})
 }
 
-// backupRunning writes a backup of one of the nodes of -addr.
-func backupRunning(ctx context.Context, from *backupOrigin, path string, s Streams) (backup.Meta, error) {
-	o := client.Options{Addresses: credentials.List(from.addr), Name: "kamaitachi backup", Timeouts: client.Timeouts{Request: backupTimeout}}
-	c, err := client.Connect(ctx, o)
+// backupTo writes one backup to a new file, directory or object.
+func backupTo(ctx context.Context, from *backupOrigin, location string, s Streams) (err error) {
+	take := func(path string) (backup.Meta, error) {
+		if from.db != "" || from.checkpoints != "" {
+			return backupStopped(ctx, from, path, s)
+		}
+		return (&runningBackup{from: from, streams: s}).take(ctx, path)
+	}
+	began, m := time.Now(), backup.Meta{}
+	if backupset.InS3(location) {
+		m, err = backupset.Upload(ctx, location, from.s3.open, take)
+	} else {
+		m, err = take(location)
+	}
+	if errors.Is(err, backup.ErrNotEmpty) {
+		return fmt.Errorf("%w: choose another name; backups are never overwritten", err)
+	}
 	if err != nil {
-		return backup.Meta{}, err
+		return err
 	}
-	defer c.Close()
-	// Without a status the backup below reports the cause. A shard rejects it.
-	if status, err := c.ClusterStatus(ctx); err == nil && status.Shards > 1 {
-		return backupShards(ctx, from, o, status, path, s)
-	}
-	show, finish := byteProgress(s.Err, "backup")
-	in, out := io.Pipe()
-	asked := make(chan error, 1)
-	go func() {
-		_, err := c.Backup(ctx, out, show)
-		out.CloseWithError(err)
-		asked <- err
-	}()
-	m, err := backup.Write(path, in)
-	in.CloseWithError(err) // unblocks a writer
-	finish()
-	if cause := <-asked; cause != nil {
-		err = askNode(from.addr, cause) // the reason why the file is incomplete
-	}
-	if errors.Is(err, protocol.ErrUnavailable) {
-		err = fmt.Errorf("%w; if the node cannot become ready, stop it and use kamaitachi backup -db DIR", err)
-	}
-	return m, err
+	fmt.Fprintf(s.Out, "%s: backup of cluster %s at index %d in %.1f s; kamaitachi verify %[1]s checks it\n", location, m.Cluster, m.Applied,
+		time.Since(began).Seconds())
+	return nil
 }
 
 // askNode adds the probable reason to the error of an address that does not support backups.
@@ -133,25 +118,30 @@ func restoreCommand(s Streams) *cobra.Command {
 			", unless -db or -force is given)")
 		force := f.Bool("force", false, "replace existing data; -db keeps the old directory under another name, -addr keeps nothing: run kamaitachi backup first")
 		accessFlags(f)
+		var s3 s3Flags
+		s3.define(f, s)
 		return func(ctx context.Context, args []string) error {
-			path := command.First(args)
+			location := command.First(args)
 			if !f.Changed("db") && !f.Changed("addr") && !*force { // the environment never chooses data to overwrite
 				*addr = nodeAddress(s)
 			}
 			switch {
-			case path == "":
+			case location == "":
 				return usageError("specify the backup to restore")
 			case (*db == "") == (*addr == ""):
 				return usageError("specify exactly one destination: -db or -addr")
-			case *db != "":
-				return restoreDir(path, *db, *force, s)
 			}
-			return restoreCluster(ctx, path, *addr, *force, s)
+			return backupset.Read(ctx, location, s3.open, func(path string) error {
+				if *db != "" {
+					return restoreDir(location, path, *db, *force, s)
+				}
+				return restoreCluster(ctx, location, path, *addr, *force, s)
+			})
 		}
 	})
 }
 
-func restoreDir(path, db string, force bool, s Streams) error {
+func restoreDir(location, path, db string, force bool, s Streams) error {
 	if err := filekind.CheckDataDir(db); err != nil {
 		return err
 	}
@@ -165,12 +155,12 @@ func restoreDir(path, db string, force bool, s Streams) error {
 	if kept != "" {
 		fmt.Fprintf(s.Out, "the previous contents of %s are now in %s\n", db, kept)
 	}
-	fmt.Fprintf(s.Out, "%s: restored into %s: %d reports of %d subjects in %d tables, at index %d, as a new cluster %s\n", path, db, report.Reports,
+	fmt.Fprintf(s.Out, "%s: restored into %s: %d reports of %d subjects in %d tables, at index %d, as a new cluster %s\n", location, db, report.Reports,
 		report.Subjects, report.Tables, report.Applied, report.ClusterID)
 	return nil
 }
 
-func restoreCluster(ctx context.Context, path, addr string, force bool, s Streams) error {
+func restoreCluster(ctx context.Context, location, path, addr string, force bool, s Streams) error {
 	r, size, err := backup.Open(path)
 	if err != nil {
 		return err
@@ -189,6 +179,6 @@ func restoreCluster(ctx context.Context, path, addr string, force bool, s Stream
 	if err != nil {
 		return askNode(addr, err)
 	}
-	fmt.Fprintf(s.Out, "%s: restored into the cluster of %s in %.1f s, at index %d\n", path, shownAddress(addr), time.Since(began).Seconds(), applied)
+	fmt.Fprintf(s.Out, "%s: restored into the cluster of %s in %.1f s, at index %d\n", location, shownAddress(addr), time.Since(began).Seconds(), applied)
 	return nil
 }

@@ -8,20 +8,18 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/rescue"
-	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/backup"
 )
 
 // shardedBackup is a backup of a cluster with several shards, which needs one node of each.
 type shardedBackup struct {
-	options client.Options // for the addresses that the user gave
-	nodes   [][]string     // the addresses of the ready nodes, by shard
+	*runningBackup
+	nodes [][]string // the addresses of the ready nodes, by shard
 
 	mu          sync.Mutex
 	done, total []uint64 // bytes, by shard
@@ -32,9 +30,9 @@ type shardedBackup struct {
 var logFailures = []error{protocol.ErrUnavailable, protocol.ErrUnknownOutcome, protocol.ErrDiskFull}
 
 // backupShards writes an ordinary backup of the cluster that status describes.
-func backupShards(ctx context.Context, from *backupOrigin, o client.Options, status *protocol.ClusterStatus, path string, s Streams) (backup.Meta, error) {
-	shards := min(status.Shards, protocol.MaxShards)
-	b := &shardedBackup{options: o, nodes: make([][]string, shards), done: make([]uint64, shards), total: make([]uint64, shards)}
+func (r *runningBackup) backupShards(ctx context.Context, status *protocol.ClusterStatus, path string) (backup.Meta, error) {
+	s, shards := r.streams, min(status.Shards, protocol.MaxShards)
+	b := &shardedBackup{runningBackup: r, nodes: make([][]string, shards), done: make([]uint64, shards), total: make([]uint64, shards)}
 	for _, n := range status.Nodes {
 		if n.Native != "" && n.Shard >= 0 && n.Shard < shards {
 			b.nodes[n.Shard] = append(b.nodes[n.Shard], n.Native)
@@ -47,7 +45,7 @@ func backupShards(ctx context.Context, from *backupOrigin, o client.Options, sta
 	index, err := b.hold(ctx)
 	if slices.ContainsFunc(logFailures, func(failure error) bool { return errors.Is(err, failure) }) && ctx.Err() == nil {
 		fmt.Fprintf(s.Err, "warning: the log cannot fix an index for the backup, so each shard is read at its own: %v\n", err)
-		return from.saveShares(ctx, path, s, func(to *rescue.Shares) error { return b.collect(ctx, to, s.Err) })
+		return r.from.saveShares(ctx, path, s, func(to *rescue.Shares) error { return b.collect(ctx, to, s.Err) })
 	} else if err != nil {
 		return backup.Meta{}, err
 	}
@@ -121,22 +119,6 @@ func (s *shardedBackup) pull(addr string, shard int, index uint64) backup.Pull {
 			return c.BackupShare(ctx, index, w, func(done, total uint64) { s.progress(shard, done, total) })
 		})
 	}
-}
-
-// with connects to a node, with the credentials and the TLS of the given addresses.
-func (s *shardedBackup) with(ctx context.Context, addr string, call func(*client.Client) error) error {
-	o := s.options
-	if token, ambient := credentials.Find("", o.Addresses); !ambient {
-		o.Credentials.Token = token
-	}
-	o.TLS.On = slices.ContainsFunc(o.Addresses, func(given string) bool { return strings.HasPrefix(given, credentials.SecureScheme) })
-	o.Addresses = []string{addr}
-	c, err := client.Connect(ctx, o)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	return call(c)
 }
 
 // progress shows the sum of all transfers.

@@ -12,10 +12,9 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/backupset"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/rescue"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/daemon"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/daemon/noded"
-	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/internal/data/filekind"
 	"github.com/kamaitachi/kamaitachi/server/backup"
 	"github.com/kamaitachi/kamaitachi/server/store"
@@ -24,9 +23,9 @@ import (
 // backupOrigin has the flags that say what a backup reads.
 type backupOrigin struct {
 	origin
-	checkpoints, cluster, config string
-	set                          list
-	inconsistent, incomplete     bool
+	checkpoints, cluster     string
+	s3                       s3Flags
+	inconsistent, incomplete bool
 }
 
 func (b *backupOrigin) flags(f *pflag.FlagSet, s Streams) {
@@ -35,20 +34,19 @@ func (b *backupOrigin) flags(f *pflag.FlagSet, s Streams) {
 	f.StringVar(&b.checkpoints, "checkpoints", "", "read the checkpoints at this `location`, a directory or s3://BUCKET/PREFIX; with -db, "+
 		"only those that are newer")
 	f.StringVar(&b.cluster, "cluster-id", "", "with -checkpoints: the `id` of the cluster, if the location has several")
-	f.StringVar(&b.config, "config", "", "with -checkpoints: a node's configuration `file`, for the S3 server and its credentials")
-	f.Var(&b.set, "set", "with -checkpoints: override a key: `section.key=value`; may be repeated")
+	b.s3.define(f, s)
 	f.BoolVar(&b.inconsistent, "allow-inconsistent", false, "merge shards that are at different indexes")
 	f.BoolVar(&b.incomplete, "allow-missing-shards", false, "with -db or -checkpoints: leave out the reports of shards of which there is no copy")
 }
 
-func (b *backupOrigin) check() error {
+func (b *backupOrigin) check(destination string) error {
 	switch {
 	case b.given("checkpoints") && b.checkpoints == "":
 		return usageError("-checkpoints is empty: specify the value of checkpoint.location")
 	case b.given("checkpoints") && b.given("addr"):
 		return usageError("specify only one source: -checkpoints or -addr")
-	case !b.given("checkpoints") && slices.ContainsFunc([]string{"cluster-id", "config", "set"}, b.given):
-		return usageError("-cluster-id, -config and -set require -checkpoints")
+	case !b.given("checkpoints") && (b.given("cluster-id") || !backupset.InS3(destination) && (b.given("config") || b.given("set"))):
+		return usageError("-cluster-id, -config and -set require -checkpoints; the last two also apply to a backup in S3")
 	case b.incomplete && !b.given("checkpoints") && !b.given("db"):
 		return usageError("-allow-missing-shards requires -db or -checkpoints")
 	}
@@ -71,7 +69,7 @@ func backupStopped(ctx context.Context, from *backupOrigin, path string, s Strea
 				return err
 			}
 		}
-		return from.addCheckpoints(ctx, to, s)
+		return from.addCheckpoints(ctx, to)
 	})
 	if whole {
 		fmt.Fprintf(s.Out, "warning   only %s is read: it is not a shard, and has all data of its node\n", from.db)
@@ -96,7 +94,7 @@ func backupDir(ctx context.Context, from *origin, path string, s Streams) (backu
 	return m, errors.Join(err, c.Close())
 }
 
-func (b *backupOrigin) addCheckpoints(ctx context.Context, to *rescue.Shares, s Streams) error {
+func (b *backupOrigin) addCheckpoints(ctx context.Context, to *rescue.Shares) error {
 	if b.checkpoints == "" {
 		return nil
 	}
@@ -107,12 +105,7 @@ func (b *backupOrigin) addCheckpoints(ctx context.Context, to *rescue.Shares, s 
 		}
 		root = "./"
 	}
-	set := append(slices.Clone(b.set), "server.mode=master", "cluster.log=jetstream", "checkpoint.location="+b.checkpoints)
-	c, err := conf.Load(b.config, conf.LoadOptions{Env: s.Env, Set: set})
-	if err != nil {
-		return fmt.Errorf("load the configuration for the checkpoints: %w", err)
-	}
-	bucket, err := noded.OpenBucket(c)
+	bucket, err := b.s3.open(b.checkpoints)
 	if err != nil {
 		return err
 	}

@@ -116,6 +116,7 @@ func printView(v *clusterview.View, w io.Writer, format string) error {
 		}
 		fmt.Fprintf(w, "etcd     %s %s\n", strings.Join(v.Etcd.Endpoints, ","), answers)
 	}
+	printLastBackup(w, v)
 	fmt.Fprintln(w)
 	if err := viewGrid(v).printTable(w); err != nil {
 		return err

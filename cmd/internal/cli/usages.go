@@ -309,8 +309,9 @@ var certText = command.Text{
 
 var backupText = command.Text{
 	Name: "backup", Args: "[flags] PATH", Short: "back up all data of a running or stopped node",
-	Long: "Writes all tables, subjects, attributes and reports (every declaration) at one index, with checksums. PATH is a new file, or " +
-		"a\ndirectory if it exists as one or ends with a slash. Writes continue during the backup.\n\nWith -db it reads the directory " +
+	Long: "Writes all tables, subjects, attributes and reports (every declaration) at one index, with checksums. PATH is a new file,\n" +
+		"s3://BUCKET/KEY, or a directory if it exists as one or ends with a slash. Writes continue during the backup.\n\nWith -keep, PATH " +
+		"holds many backups. The oldest are removed only after the new one is verified. See docs/backup.md.\n\nWith -db it reads the directory " +
 		"of a stopped node, including the entries that are only in its Raft log, and prints what it\nincluded. It needs no cluster and " +
 		"does not change the directory. A temporary copy of the store is created beside PATH.\n\nWith several shards it reads one " +
 		"node of each, and merges their data beside PATH. The backup restores into any cluster.\nIt needs no NATS, and also reads " +
@@ -319,6 +320,8 @@ var backupText = command.Text{
 	Examples: `
   kamaitachi backup monday.kama                        # from the node on this machine
   kamaitachi backup -addr 10.0.0.7:7080 /backups/monday/
+  kamaitachi backup -keep 14 s3://bucket/backups       # for a timer
+  kamaitachi backup -list s3://bucket/backups
   kamaitachi backup -db data/slave1 survivor.kama      # from a stopped node
   kamaitachi backup -db shard0 -db shard1 all.kama     # from stopped shards
   kamaitachi backup -checkpoints s3://bucket/kamaitachi -config node.ini all.kama
@@ -335,11 +338,12 @@ var restoreText = command.Text{
 	Examples: `
   kamaitachi restore -db data/master monday.kama
   kamaitachi restore -addr localhost:7080 monday.kama
+  kamaitachi restore -addr localhost:7080 s3://bucket/monday.kama
 `}
 
 var verifyText = command.Text{
 	Name: "verify", Args: "-db DIR | PATH", Short: "check a data directory or a backup",
-	Long: "Reads every file in the data directory of a stopped node, or in the backup at PATH, and lists any damage.",
+	Long: "Reads every file in the data directory of a stopped node, or in the backup at PATH or s3://BUCKET/KEY, and lists any damage.",
 	Examples: `
   kamaitachi verify -db data/master                          # a stopped node
   kamaitachi verify monday.kama

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/backupset"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/daemon"
 	"github.com/kamaitachi/kamaitachi/internal/data/filekind"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
@@ -21,6 +22,8 @@ import (
 func verifyCommand(s Streams) *cobra.Command {
 	return command.New(verifyText, 1, func(f *pflag.FlagSet) command.Run {
 		dir := f.String("db", "", "data `directory` of a stopped node")
+		var s3 s3Flags
+		s3.define(f, s)
 		return func(ctx context.Context, args []string) error {
 			if *dir == "" {
 				*dir = command.First(args)
@@ -28,21 +31,26 @@ func verifyCommand(s Streams) *cobra.Command {
 			if *dir == "" {
 				return usageError("-db DIR is required")
 			}
-			if err := filekind.CheckDataDir(*dir); err != nil {
-				return err
-			}
-			if backup.Is(*dir) {
-				return verifyBackup(*dir, s)
-			}
-			v, err := server.Verify(*dir, daemon.SnapshotBeside(*dir))
-			printVerified(s.Out, &v.Store)
-			printLog(s.Out, &v.Log)
-			if err == nil || v.Count > 0 {
-				printProblems(s.Out, &v)
-			}
-			return err
+			return backupset.Read(ctx, *dir, s3.open, func(path string) error { return verifyPath(path, s) })
 		}
 	})
+}
+
+// verifyPath reads a data directory or a backup.
+func verifyPath(path string, s Streams) error {
+	if err := filekind.CheckDataDir(path); err != nil {
+		return err
+	}
+	if backup.Is(path) {
+		return verifyBackup(path, s)
+	}
+	v, err := server.Verify(path, daemon.SnapshotBeside(path))
+	printVerified(s.Out, &v.Store)
+	printLog(s.Out, &v.Log)
+	if err == nil || v.Count > 0 {
+		printProblems(s.Out, &v)
+	}
+	return err
 }
 
 // printLog prints what was read of the log of a cluster node. A standalone node has none.

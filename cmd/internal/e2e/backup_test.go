@@ -50,6 +50,7 @@ func TestBackupUnderLoadIsRestoredIntoAnEmptyCluster(t *testing.T) {
 		}
 		must(t, "backup", "-addr", n.Native, path)
 	}
+	must(t, "backup", "-addr", from.Slaves()[0].Native, "-keep", "1", t.TempDir())
 	stop()
 	writers.Wait()
 	said := must(t, "verify", path)
@@ -181,4 +182,39 @@ func TestRestoreIntoARunningNodeAnswersFromTheBackup(t *testing.T) {
 	if code, _, errs := run(t, "restore", "-db", dir, "-force", path); code != 1 || !strings.Contains(errs, "it is in use by a running node") {
 		t.Errorf("restoring under a running node: status %d, %s", code, errs)
 	}
+}
+
+func TestScheduledBackupsWhileNodesFail(t *testing.T) {
+	t.Parallel()
+	c, dir := clustertest.Start(t, clustertest.Options{}), t.TempDir()
+	first, second, last := c.Slaves()[0], c.Slaves()[1], c.Master()
+	addr := first.Native + "," + second.Native + "," + last.Native
+	keep := []string{"backup", "-addr", addr, "-keep", "1", dir}
+	must(t, keep...)
+	recorded := first.Stats()["backup_time"]
+	first.Kill()
+	put(t, c.Client(), "33:1", 7)
+	if code, out, errs := run(t, keep...); code != 0 || !strings.Contains(out, ": removed") || !strings.Contains(errs, first.Native) {
+		t.Fatalf("without the first node: status %d, %s%s", code, out, errs)
+	}
+	kept, before := must(t, "backup", "-list", dir), second.Stats()["backup_time"]
+
+	last.Kill()
+	if code, _, errs := run(t, keep...); code != 1 || !strings.Contains(errs, "may be stale") || second.Stats()["backup_time"] != before {
+		t.Errorf("of a minority: status %d, %s", code, errs)
+	}
+	if code, _, errs := run(t, "backup", "-addr", addr, dir+"/rescued.kama"); code != 0 || !strings.Contains(errs, "may be stale") {
+		t.Errorf("a single backup of a minority: status %d, %s", code, errs)
+	}
+	restored := filepath.Join(t.TempDir(), "data")
+	must(t, "restore", "-db", restored, strings.TrimSpace(kept))
+	if got := valueIn(t, restored, "33:1"); got != 7 {
+		t.Errorf("the backup has %v, want 7", got)
+	}
+
+	if said := must(t, "verify", "-db", first.Dir); strings.Contains(said, "LAST-BACKUP") {
+		t.Errorf("verify does not know the file:\n%s", said)
+	}
+	first.Start()
+	c.Within("the time survives a restart", func() bool { return first.Stats()["backup_time"] == recorded && recorded != 0.0 })
 }

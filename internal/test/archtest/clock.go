@@ -34,6 +34,7 @@ var wallClocks = []Exception{
 	{"server/backup/send.go", "the time of a backup, for people"},
 	{"server/stream/checkpoint/stage.go", "the name of a staged backup, which other nodes read"},
 	{"server/backuptime.go", "the time of a backup, for monitoring"},
+	{"cmd/internal/cli/statusbackup.go", "the time of a backup, for people"},
 	{"server/backup/file.go", "the name of a directory, for people"},
 	{"cmd/internal/cli/sink.go", "the stamp of an import, which is data"},
 	{"internal/data/times/times.go", "the year of a report date, which is data"},

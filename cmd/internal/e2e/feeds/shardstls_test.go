@@ -9,7 +9,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os/exec"
-	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/nats-io/nats.go"
@@ -102,20 +102,26 @@ func TestFeedMirrorAndRestoreOnShardsWithTLS(t *testing.T) {
 	w.run(0, w.confirmed("verify fin"), "24 reports equal, 0 missing")
 	f.stop()
 
-	running, saved := filepath.Join(t.TempDir(), "running.kama"), filepath.Join(t.TempDir(), "checkpoints.kama")
-	w.run(0, []string{"backup", running})
+	const backups, saved = s3test.Location + "-backups", s3test.Location + "-backups/checkpoints.kama"
+	keep := append(words("backup -keep 1 "+backups), s3...)
+	first, _, _ := strings.Cut(w.run(0, keep), ": verified")
+	w.run(0, keep, first+": removed")
+	running := strings.TrimSpace(w.run(0, append(words("backup -list "+backups), s3...)))
+	w.run(1, append(words("backup "+running), s3...), "never overwritten")
+	w.onAllNodes("knows of the backup", func(stats map[string]float64) bool { return stats["backup_time"] > 0 })
 	w.onAllNodes("has a current checkpoint", func(stats map[string]float64) bool { return stats["checkpoint_index"] == stats["applied_index"] })
 	for _, n := range w.cluster.Nodes {
 		n.Kill()
 	}
-	backup := exec.CommandContext(t.Context(), clustertest.Program(t), append([]string{"backup", saved, "-checkpoints", s3test.Location}, s3...)...)
-	if out, err := backup.CombinedOutput(); err != nil {
-		t.Fatalf("%v:\n%s", err, out)
+	for _, args := range [][]string{{"backup", saved, "-checkpoints", s3test.Location}, {"verify", saved}} {
+		if out, err := exec.CommandContext(t.Context(), clustertest.Program(t), append(args, s3...)...).CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v:\n%s", args[0], err, out)
+		}
 	}
 
 	w = encryptedShards(t, db, 3, files, s3)
 	for _, path := range []string{running, saved} {
-		w.run(0, []string{"restore", "-force", path}, "restored into")
+		w.run(0, append(words("restore -force "+path), s3...), "restored into")
 		w.eventually(w.difference)
 		w.run(0, mirror, "24 unchanged", "removed 0 of 24")
 	}
