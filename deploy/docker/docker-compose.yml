@@ -63,6 +63,26 @@ services:
     ports: ["127.0.0.1:9000:9000", "127.0.0.1:9100:9100"]
     volumes: ["gateway:/var/lib/kamaitachi", /tmp]
 
+  # The image has neither cron nor a shell, so the command repeats by itself.
+  backup:
+    <<: *program
+    command: [backup, -keep, "14", -every, 24h, /var/lib/kamaitachi/backups]
+    read_only: true
+    environment: {KAMAITACHI_ADDR: "node3:7080,node2:7080,node1:7080"}
+    volumes: ["backups:/var/lib/kamaitachi", /tmp]
+
+  # A feeder and its standby. They need a database and feeds.ini, so they start only with --profile feed.
+  feeder:
+    <<: *program
+    profiles: [feed]
+    command: [feed, -config, /etc/kamaitachi/feeds.ini]
+    deploy: {replicas: 2}
+    read_only: true
+    environment: {KAMAITACHI_ADDR: "node1:7080,node2:7080,node3:7080", PGPASSWORD: "${PGPASSWORD:-}", MYSQL_PWD: "${MYSQL_PWD:-}"}
+    volumes:
+      - {type: bind, source: ./feeds.ini, target: /etc/kamaitachi/feeds.ini, read_only: true, bind: {create_host_path: false}}
+      - /tmp
+
   etcd:
     image: quay.io/coreos/etcd:v3.6.5
     restart: unless-stopped
@@ -93,4 +113,4 @@ services:
 secrets:
   cluster: {environment: KAMAITACHI_SECRET}
 
-volumes: {node1: {}, node2: {}, node3: {}, gateway: {}, etcd: {}, prometheus: {}, grafana: {}}
+volumes: {node1: {}, node2: {}, node3: {}, gateway: {}, backups: {}, etcd: {}, prometheus: {}, grafana: {}}

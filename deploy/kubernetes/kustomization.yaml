@@ -5,6 +5,7 @@ namespace: kamaitachi
 labels:
   - pairs: {app.kubernetes.io/part-of: kamaitachi}
 resources: [namespace.yaml, nodes.yaml, gateways.yaml, etcd.yaml]
+# components: [feeder, backup] # each needs files of its own
 images:
   - {name: kamaitachi, newName: kamaitachi, newTag: latest} # where your cluster finds the image of deploy/docker/Dockerfile
 configMapGenerator:

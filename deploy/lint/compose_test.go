@@ -11,7 +11,8 @@ import (
 // composeProject loads the Compose file as `docker compose config` does.
 func composeProject(t *testing.T) *types.Project {
 	t.Helper()
-	o, err := cli.NewProjectOptions([]string{"../docker/docker-compose.yml"}, cli.WithEnv([]string{"KAMAITACHI_SECRET=" + strings.Repeat("0", 64)}))
+	o, err := cli.NewProjectOptions([]string{"../docker/docker-compose.yml"}, cli.WithEnv([]string{"KAMAITACHI_SECRET=" + strings.Repeat("0", 64)}),
+		cli.WithProfiles([]string{"feed"}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,6 +32,9 @@ func TestComposeFileHoldsUp(t *testing.T) {
 			if !strings.Contains(s.Image, ":") {
 				t.Errorf("%s: the version of %s is not said", name, s.Image)
 			}
+			continue
+		}
+		if isJob(s.Command) {
 			continue
 		}
 		ours++

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	apps "k8s.io/api/apps/v1"
+	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
 	policy "k8s.io/api/policy/v1"
 	strict "sigs.k8s.io/yaml"
@@ -27,8 +28,8 @@ type kustomization struct {
 }
 
 type generator struct {
-	Name  string
-	Files []string
+	Name        string
+	Files, Envs []string
 }
 
 // objects decodes all objects of the manifests, strictly: an unknown field is an error.
@@ -54,6 +55,7 @@ func decode(t *testing.T, file string, text []byte) any {
 	object := map[string]any{
 		"v1 Namespace": &core.Namespace{}, "v1 Service": &core.Service{}, "apps/v1 StatefulSet": &apps.StatefulSet{},
 		"apps/v1 Deployment": &apps.Deployment{}, "policy/v1 PodDisruptionBudget": &policy.PodDisruptionBudget{},
+		"batch/v1 CronJob": &batch.CronJob{}, "v1 PersistentVolumeClaim": &core.PersistentVolumeClaim{},
 	}[head.APIVersion+" "+head.Kind]
 	if err != nil || object == nil {
 		t.Fatalf("%s: %+v: %v", file, head, errors.Join(err, errors.New("an unknown kind")))
@@ -138,7 +140,7 @@ func checkPods(t *testing.T, k *kustomization, p *core.PodTemplateSpec, claims [
 		}
 	}
 	for _, probe := range []*core.Probe{c.ReadinessProbe, c.LivenessProbe} {
-		if probe == nil || named(p, probe.HTTPGet.Port.StrVal) == 0 {
+		if len(c.Ports) > 0 && (probe == nil || named(p, probe.HTTPGet.Port.StrVal) == 0) {
 			t.Errorf("%s: a probe is missing, or asks a port that is not there", c.Name)
 		}
 	}

@@ -127,12 +127,14 @@ func TestPackageInstallsAndStarts(t *testing.T) {
 // anything that it says of ours is a fault.
 func checkUnits(t *testing.T, root string) {
 	t.Helper()
-	for _, unit := range []string{"kamaitachi.service", "kamaitachi-gateway.service", "kamaitachi-feed@.service"} {
+	dir := t.TempDir() // where the timer finds its service
+	for _, unit := range []string{"kamaitachi.service", "kamaitachi-gateway.service", "kamaitachi-feed@.service", "kamaitachi-feeder.service",
+		"kamaitachi-backup.service", "kamaitachi-backup.timer"} {
 		text, err := os.ReadFile(root + "/usr/lib/systemd/system/" + unit)
 		if err != nil {
 			t.Fatal(err)
 		}
-		copied := filepath.Join(t.TempDir(), unit) // whose program exists
+		copied := filepath.Join(dir, unit) // whose program exists
 		text = bytes.ReplaceAll(text, []byte("/usr/bin/kamaitachi"), []byte(root+"/usr/bin/kamaitachi"))
 		if err := os.WriteFile(copied, text, 0o600); err != nil {
 			t.Fatal(err)

@@ -64,14 +64,18 @@ func workloads(t *testing.T) (nodes *apps.StatefulSet, gateways *apps.Deployment
 
 func TestPodsCanWriteTemporaryFiles(t *testing.T) {
 	nodes, gateways := workloads(t)
-	for _, pod := range []core.PodSpec{nodes.Spec.Template.Spec, gateways.Spec.Template.Spec} {
-		c := pod.Containers[0]
-		i := slices.IndexFunc(c.VolumeMounts, func(m core.VolumeMount) bool { return m.MountPath == "/tmp" && !m.ReadOnly })
-		if i < 0 || !slices.ContainsFunc(pod.Volumes, func(v core.Volume) bool {
-			return v.Name == c.VolumeMounts[i].Name && v.EmptyDir != nil && v.EmptyDir.Medium != core.StorageMediumMemory
-		}) {
-			t.Errorf("%s has no emptyDir on disk at /tmp", c.Name)
-		}
+	checkTemporaryFiles(t, nodes.Spec.Template.Spec)
+	checkTemporaryFiles(t, gateways.Spec.Template.Spec)
+}
+
+func checkTemporaryFiles(t *testing.T, pod core.PodSpec) {
+	t.Helper()
+	c := pod.Containers[0]
+	i := slices.IndexFunc(c.VolumeMounts, func(m core.VolumeMount) bool { return m.MountPath == "/tmp" && !m.ReadOnly })
+	if i < 0 || !slices.ContainsFunc(pod.Volumes, func(v core.Volume) bool {
+		return v.Name == c.VolumeMounts[i].Name && v.EmptyDir != nil && v.EmptyDir.Medium != core.StorageMediumMemory
+	}) {
+		t.Errorf("%s has no emptyDir on disk at /tmp", c.Name)
 	}
 }
 

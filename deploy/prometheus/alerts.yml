@@ -71,6 +71,12 @@ groups:
         expr: kamaitachi_rows_differ == 1
         labels: {severity: critical}
         annotations: {summary: "the rows of {{ $labels.instance }} differ from those of other nodes"}
+      # The time is 0 until the first backup, so this also fires if there never was one. max ignores a node that has missed one.
+      - alert: KamaitachiBackupOld
+        expr: time() - max by (job) (kamaitachi_backup_timestamp_seconds) > 26 * 3600
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "no backup has been verified in the last 26 hours"}
       # Nodes compute these, so they also fire for a feeder that has died. min ignores a node that is behind.
       - alert: KamaitachiFeedStopped
         expr: min by (feed) (kamaitachi_feed_failing + kamaitachi_feed_silent) > 0

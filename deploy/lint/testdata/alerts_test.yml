@@ -88,3 +88,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations: {summary: "a shard has no ready node, so requests that need it fail"}
+  # No backup for 30 hours, and then one, which node b misses.
+  - interval: 5m
+    input_series:
+      - {series: 'kamaitachi_backup_timestamp_seconds{job="kamaitachi",instance="a"}', values: 0x359 108000x360}
+      - {series: 'kamaitachi_backup_timestamp_seconds{job="kamaitachi",instance="b"}', values: 0x720}
+    alert_rule_test:
+      - eval_time: 29h
+        alertname: KamaitachiBackupOld
+        exp_alerts: &old
+          - exp_labels: {job: kamaitachi, severity: warning}
+            exp_annotations: {summary: "no backup has been verified in the last 26 hours"}
+      - {eval_time: 31h, alertname: KamaitachiBackupOld, exp_alerts: []}
+      - {eval_time: 56h, alertname: KamaitachiBackupOld, exp_alerts: []}
+      - {eval_time: 58h, alertname: KamaitachiBackupOld, exp_alerts: *old}
