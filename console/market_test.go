@@ -123,6 +123,8 @@ func (m market) testKnownAt(p *page) {
 	p.says("[data-figure=total]", "0")
 	p.do(chromedp.SendKeys("input[name=known]", kb.ArrowRight))
 	p.has(shownKeys, "x:A")
+	p.do(chromedp.KeyEvent(strings.Repeat(kb.ArrowLeft, 4))) // without waiting for the answers
+	p.has(all(".time output", "textContent"), "newest|2023-06-30")
 	p.visit(link("kind=ranking&table=px&subjects=x:A&ids=pe"))
 	p.has(all(".explorer input[type=range][name=known]", "dataset.first"), "2023-04-30")
 }

@@ -30,6 +30,7 @@ interface Column {
 
 interface Props {
   answer: Answer
+  asked?: Query // the latest query, whose dates the sliders show before its answer arrives
   move: Change
   theme: string
   catalog: Table[]
@@ -98,7 +99,7 @@ export function Result(props: Props) {
   const row = chosen && (rows.find(r => r.subject === chosen.subject) ?? chosen)
   return <>
     {hasRanks(q) && rows.length > 0 && rows.every(r => r.rank === null) && <p class="notice" data-figure="unranked">{t("No row has a value of")} {sortedBy(q)}.</p>}
-    {hasRanks(q) && !props.unranked && <TimeSlider q={q} rows={rows} catalog={catalog} move={move} />}
+    {hasRanks(q) && !props.unranked && <TimeSlider q={q} moment={props.asked ?? q} rows={rows} catalog={catalog} move={move} />}
     <Notices notices={answer.notices} q={q} change={move} />
     {before && <Left answer={answer} choose={choose} />}
     {row && <Why answer={answer} row={row} theme={theme} catalog={catalog} indicators={table.indicators.map(i => i.id)} close={() => choose(null)} />}

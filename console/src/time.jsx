@@ -12,14 +12,14 @@ import { ofOneType } from "./spark.jsx"
 import { t } from "./words.js"
 
 // TimeSlider moves a query through time.
-export function TimeSlider({ q, rows, catalog, move }) {
+export function TimeSlider({ q, moment, rows, catalog, move }) {
   const { value: dates, error } = useDates(q, rows, catalog)
   if (!dates) return <div class="time"><Trouble error={error} /></div> // keeps the table from jumping
   const slider = (name, field, days, months, last) => {
-    const at = q[field] ? days.findIndex(day => day >= q[field]) : -1
+    const at = moment[field] ? days.findIndex(day => day >= moment[field]) : -1
     return <label>
-      <span>{t(name)} <output>{q[field] || t(last)}</output></span>
-      <input type="range" name={field} data-first={days[0]} data-months={months} min={0} max={days.length - 1} value={at < 0 ? days.length - 1 : at} aria-valuetext={q[field] || t(last)}
+      <span>{t(name)} <output>{moment[field] || t(last)}</output></span>
+      <input type="range" name={field} data-first={days[0]} data-months={months} min={0} max={days.length - 1} value={at < 0 ? days.length - 1 : at} aria-valuetext={moment[field] || t(last)}
         onInput={e => move({ [field]: days[e.currentTarget.value] })} />
     </label>
   }
