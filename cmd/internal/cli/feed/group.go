@@ -34,6 +34,7 @@ type Group struct {
 	lead     *Feeder   // the first one, which has the options that all share
 	log      *slog.Logger
 	absentAt time.Time // when a table was last missing or replaced
+	stoodBy  bool      // for another feeder, which may still be connected to the slot
 }
 
 // Groups divides feeders into groups. A feed and the one that it references must have the same

@@ -150,6 +150,7 @@ func (g *Group) replicate(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	r.evictPredecessor(ctx)
 	err = r.run(ctx, r.follow)
 	closeConn(r.conn)
 	mustCopy := slices.ContainsFunc(r.sessions, func(s *session) bool { return s.cursor.Position == "" })

@@ -40,12 +40,25 @@ func (g *Group) awaitTurn(ctx context.Context) error {
 			g.log.Info("standing by: another feeder is running")
 			g.stepDown()
 		}
-		at, waits = 0, true
+		at, waits, g.stoodBy = 0, true, true
 		if err := pause.For(ctx, min(f.o.Heartbeat, time.Second)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// evictPredecessor ends the replication of the feeder whose feeds a standby has claimed. If that
+// feeder hangs or its host is gone, the source would keep the slot busy until wal_sender_timeout.
+func (r *replicator) evictPredecessor(ctx context.Context) {
+	if !r.stoodBy || !r.ownsPublication {
+		return
+	}
+	_, err := r.control.query(ctx, "SELECT pg_terminate_backend(pid) FROM pg_replication_slots JOIN pg_stat_activity ON pid = active_pid "+
+		"WHERE slot_name = $1 AND usename = session_user", r.slot)
+	if r.stoodBy = err != nil; err != nil {
+		r.log.Warn("cannot disconnect the previous feeder; the slot may stay busy until wal_sender_timeout", "error", err)
+	}
 }
 
 // stepDown forgets what the feeders knew as owners.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -185,6 +186,26 @@ func TestConfiguredFeedsRunUnattended(t *testing.T) {
 		w.run(0, words("feed drop "+name), "stays for")
 	}
 	w.run(0, w.confirmed("drop companies"), "dropped the replication slot")
+}
+
+// To the source, a suspended feeder looks like one whose host has lost power.
+func TestAStandbyReplacesAFeederThatKeepsItsConnection(t *testing.T) {
+	w := postgres(t, marketSchema+"; DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET wal_sender_timeout = 0', current_database()); END $$")
+	config := w.configure("")
+	first := w.launch("-config", config, "-heartbeat", "1s").says("streaming")
+	second := w.launch("-config", config, "-heartbeat", "1s").says("standing by")
+	signal := func(s syscall.Signal) {
+		if err := first.cmd.Process.Signal(s); err != nil {
+			t.Fatal(err)
+		}
+	}
+	signal(syscall.SIGSTOP)
+	w.changeMarket("UPDATE prices SET close = 8")
+	signal(syscall.SIGCONT)
+	first.says("standing by")
+	if w.changeMarket("UPDATE prices SET close = 9"); second.copies() != 0 {
+		t.Error("the standby copied again")
+	}
 }
 
 // Each price is committed before the revenue that equals it, so the two advance in turns.
