@@ -15,6 +15,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/cluster/registry"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/roster"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
+	"github.com/kamaitachi/kamaitachi/internal/security/tlsconn"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -153,7 +154,7 @@ func (a *Asker) View(ctx context.Context) (*View, error) {
 }
 
 // askAll queries, in parallel, the nodes that were not queried before. refused is the error of one
-// that wants other credentials.
+// that wants other credentials or TLS settings.
 func (a *Asker) askAll(ctx context.Context, addresses []string, asked map[string]bool) (answers []reply, refused error) {
 	var (
 		mu     sync.Mutex
@@ -171,7 +172,7 @@ func (a *Asker) askAll(ctx context.Context, addresses []string, asked map[string
 			switch {
 			case err == nil:
 				answers = append(answers, r)
-			case errors.Is(err, protocol.ErrUnauthenticated):
+			case errors.Is(err, protocol.ErrUnauthenticated), errors.Is(err, tlsconn.ErrRefused):
 				refused = err
 			} // any other: if another node names it, it is shown as unreachable
 		})

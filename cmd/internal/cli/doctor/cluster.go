@@ -79,7 +79,7 @@ func (s subject) nodes(nodes []clusterview.Node) {
 		name := cmp.Or(n.Name, n.Native, n.ID)
 		if n.State == clusterview.Unreachable && n.Vote != "none" {
 			s.problem("nodes", "check that it is running, and read the end of its log; if it is lost for good: kamaitachi member remove "+n.ID,
-				"%s does not respond at %s", name, n.Native)
+				"%s does not respond at %s", name, cmp.Or(n.Native, n.Replication))
 		}
 		for _, warning := range n.Warnings {
 			found, cure, _ := strings.Cut(warning, "; ")

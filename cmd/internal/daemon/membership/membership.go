@@ -163,7 +163,7 @@ func (m *Membership) Begin(n *server.Node, http, admin string) error {
 	if n.OnStream() {
 		remembered := m.recallPeers()
 		m.wg.Go(func() { m.watchPeers(ctx, remembered) })
-	} else {
+	} else if !m.founded {
 		m.wg.Go(func() { m.join(ctx) })
 	}
 	m.wg.Go(func() { m.follow(ctx) })

@@ -71,7 +71,7 @@ func TestClusterInitStartsOnThreeLoopbackAddresses(t *testing.T) {
 	must(t, sh(steps[4]+" && kamaitachi verify my*/127.0.80.3/backups/*.kama"))
 	for line, want := range map[string]string{
 		app + write: "role", app + "KAMAITACHI_TOKEN= kamaitachi export -": "credentials",
-		app + "KAMAITACHI_TLS_CA_FILE= kamaitachi export -": "certificate",
+		app + "KAMAITACHI_TLS_CA_FILE= kamaitachi status": "certificate",
 	} {
 		// Only a running node can give the reason.
 		line = strings.Replace(line, app, app+"KAMAITACHI_ADDR=${KAMAITACHI_ADDR##*,}; ", 1)
