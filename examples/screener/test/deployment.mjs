@@ -1,7 +1,7 @@
 // Follows docs/production.md on this machine. TestScreenerExample in cmd/internal/e2e/api provides PostgreSQL and the environment.
 import assert from "node:assert/strict"
 import { execSync, spawn } from "node:child_process"
-import { symlinkSync } from "node:fs"
+import { readFileSync, symlinkSync } from "node:fs"
 import { setTimeout } from "node:timers/promises"
 import { fileURLToPath } from "node:url"
 
@@ -53,6 +53,8 @@ export async function deploy() {
   const feed = host => `set -a; . cluster/${host}/feeder.env; exec kamaitachi feed -config cluster/${host}/feeds.ini`
   const feeder = await start(feed(hosts[0]), /streaming/), standby = await start(feed(hosts[1]), /standing by/)
   sh('. cluster/admin.env; kamaitachi shell < "$EXAMPLE/formulas.txt"')
+  const [screen] = /^kamaitachi screen .*/m.exec(readFileSync(new URL("../../../docs/production.md", import.meta.url), "utf8"))
+  await eventually(() => assert.match(sh(`. cluster/admin.env; ${screen}`), /close +change +pe\n\w/))
 
   const master = () => eventually(() => {
     const status = sh(". cluster/admin.env; kamaitachi status")
