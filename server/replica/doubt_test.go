@@ -1,6 +1,7 @@
 package replica_test
 
 import (
+	"context"
 	"errors"
 	"path/filepath"
 	"testing"
@@ -102,5 +103,13 @@ func TestRestoreMayTakeLongerThanTheLease(t *testing.T) {
 	c.same()
 	if got := slave.value("s"); got != 1 {
 		t.Errorf("the slave has value %v, and the backup 1", got)
+	}
+	// A linearizable read needs no write after the restore.
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	for _, n := range c.nodes {
+		if err := n.Barrier(ctx); err != nil {
+			t.Error(err)
+		}
 	}
 }

@@ -68,7 +68,9 @@ func (r *Raft) Install(ctx context.Context, dir string) (uint64, error) {
 	err = r.endInstall(r.lib().Restore(&raft.SnapshotMeta{Version: raft.SnapshotVersionMax, Size: size}, in, timeout))
 	switch {
 	case err == nil:
-		return r.o.Machine.Applied(), nil
+		index := r.o.Machine.Applied()
+		r.markAgain()
+		return index, nil
 	case errors.Is(err, ErrLeadershipLost):
 		return 0, err
 	case errors.Is(err, raft.ErrNotLeader):

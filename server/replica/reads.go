@@ -130,3 +130,11 @@ func (r *Raft) mark() {
 		r.marking.Store(false)
 	}
 }
+
+// markAgain applies an entry after a restore. Like an election, a restore commits an entry of the
+// library that no machine sees, so reads would wait for its index until the next write.
+func (r *Raft) markAgain() {
+	if r.lib().Apply((&protocol.Entry{}).AppendTo(nil), r.o.Election).Error() != nil {
+		r.marked.Store(0) // if this node still leads, mark repeats it
+	}
+}
