@@ -2,6 +2,8 @@ package sockets
 
 import (
 	"bufio"
+	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"net"
 	"os"
@@ -14,7 +16,7 @@ import (
 // is none, or if the system does not say: only Linux does, and only of processes that the user may
 // look at.
 func Holder(addr string) int {
-	_, port, err := net.SplitHostPort(addr)
+	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
 		return 0
 	}
@@ -23,7 +25,7 @@ func Holder(addr string) int {
 		return 0
 	}
 	for _, file := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
-		if inode := listening(file, number); inode != "" {
+		if inode := listening(file, net.ParseIP(host), number); inode != "" {
 			if pid := ownerOf("socket:[" + inode + "]"); pid != 0 {
 				return pid
 			}
@@ -33,8 +35,8 @@ func Holder(addr string) int {
 }
 
 // listening returns the inode of the socket that listens at a port, from a socket table of Linux
-// (proc_net_tcp(5)).
-func listening(file string, port int) string {
+// (proc_net_tcp(5)). A nil ip matches any address.
+func listening(file string, ip net.IP, port int) string {
 	f, err := os.Open(file)
 	if err != nil {
 		return ""
@@ -44,11 +46,25 @@ func listening(file string, port int) string {
 	suffix := fmt.Sprintf(":%04X", port)
 	for lines := bufio.NewScanner(f); lines.Scan(); {
 		words := strings.Fields(lines.Text())
-		if len(words) > inode && words[state] == listen && strings.HasSuffix(words[localAddress], suffix) {
+		if len(words) <= inode || words[state] != listen {
+			continue
+		}
+		if bound, ok := strings.CutSuffix(words[localAddress], suffix); ok && overlaps(bound, ip) {
 			return words[inode]
 		}
 	}
 	return ""
+}
+
+// overlaps reports whether an address of the table, which has 32-bit words in the machine's byte
+// order, conflicts with ip.
+func overlaps(digits string, ip net.IP) bool {
+	raw, _ := hex.DecodeString(digits) // the kernel wrote them
+	var bound net.IP
+	for ; len(raw) >= 4; raw = raw[4:] {
+		bound = binary.NativeEndian.AppendUint32(bound, binary.BigEndian.Uint32(raw))
+	}
+	return ip == nil || ip.IsUnspecified() || bound.IsUnspecified() || bound.Equal(ip)
 }
 
 // ownerOf returns the id of the process that has a file open, or 0.
