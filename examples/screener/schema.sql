@@ -2,7 +2,8 @@ CREATE TABLE companies (
     id     integer GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     ticker text NOT NULL UNIQUE,
     name   text NOT NULL,
-    sector text NOT NULL
+    sector text NOT NULL,
+    fiscal_year_end smallint NOT NULL DEFAULT 12 -- a month; it tells which quarter a filing covers
 );
 
 -- A row covers one quarter. A restatement is another row with a later filed_at.

@@ -185,7 +185,7 @@ func (p *proposal) commonLink() *sqldb.Key {
 func (p *proposal) lines(source string) []string {
 	lines := []string{"; kamaitachi feed -config THIS-FILE", "; Review it, and start with -dry-run. docs/feed-config.md lists the keys."}
 	if len(p.advice.Statements) > 0 {
-		lines = append(lines, ";", "; First run at the source:")
+		lines = append(lines, ";", "; First run at the source, as a superuser or the owner:")
 	}
 	for _, statement := range p.advice.Statements {
 		lines = append(lines, ";   "+statement)

@@ -163,7 +163,8 @@ func (p *proposal) subjects(link *sqldb.Key) []*section {
 	for _, c := range t.columns {
 		switch {
 		case slices.Contains(s.used, c.Name):
-		case slices.Contains([]string{"name", "status", "category", "topics", "listing_date"}, c.Name):
+		case slices.Contains([]string{"name", "status", "category", "topics", "listing_date"}, c.Name),
+			c.Name == "fiscal_year_end" && t.isValue(c):
 			s.used = append(s.used, c.Name)
 		case (isText(c) || c.Kind == sqldb.List || c.Kind == sqldb.Set) && protocol.CheckName(c.Name) == nil:
 			s.tags = append(s.tags, c.Name)
