@@ -128,6 +128,8 @@ func restoreCommand(s Streams) *cobra.Command {
 			switch {
 			case location == "":
 				return usageError("specify the backup to restore")
+			case *db == "" && *addr == "" && *force && nodeAddress(s) != "":
+				return usageError("-force ignores %s, so specify the destination: -db or -addr", addrVariable)
 			case (*db == "") == (*addr == ""):
 				return usageError("specify exactly one destination: -db or -addr")
 			}
