@@ -57,6 +57,12 @@ test("feeds.ini is what feed init prints", () => {
   assert.equal(sh('sed "s/$PGHOST:$PGPORT/db/" feeds.ini'), sh('cat "$EXAMPLE/feeds.ini"'))
 })
 
+test("the end of a fiscal year reaches the cluster", async () => {
+  sql("UPDATE companies SET fiscal_year_end = 6 WHERE id = 2")
+  const subjects = '. cluster/app.env; curl -sSf --cacert cluster/ca.pem --oauth2-bearer "$KAMAITACHI_TOKEN" "${KAMAITACHI_URLS%%,*}/api/v2/subjects"'
+  await eventually(() => assert.match(sh(subjects), /"fiscal_year_end": *6/))
+})
+
 test("an UPDATE reorders the page and the watchlist", async t => {
   await open(t)
   await showsRanking()

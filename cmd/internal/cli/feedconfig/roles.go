@@ -164,7 +164,7 @@ func (p *proposal) subjects(link *sqldb.Key) []*section {
 		switch {
 		case slices.Contains(s.used, c.Name):
 		case slices.Contains([]string{"name", "status", "category", "topics", "listing_date"}, c.Name),
-			c.Name == "fiscal_year_end" && t.isValue(c):
+			c.Name == "fiscal_year_end" && c.Kind.IsNumber():
 			s.used = append(s.used, c.Name)
 		case (isText(c) || c.Kind == sqldb.List || c.Kind == sqldb.Set) && protocol.CheckName(c.Name) == nil:
 			s.tags = append(s.tags, c.Name)
