@@ -102,7 +102,8 @@ func (m market) testOtherTables(p *page) {
 	p.press("button.add")
 	p.press(`[data-field="finance.eps"]`)
 	p.do(chromedp.WaitVisible(".histogram"))
-	p.write("[name=value0]", "5")
+	p.do(chromedp.KeyEvent("5")) // it replaces the proposed median
+	p.has(all("[name=value0]", "value"), "5")
 	p.click("Apply")
 	p.has(shownKeys, "x:A")
 	p.do(chromedp.WaitVisible("input[name=known]"))

@@ -1,6 +1,6 @@
 // The editor of one filter: a field, an operator and values.
 import { h } from "preact"
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks"
+import { useLayoutEffect, useRef, useState } from "preact/hooks"
 import { get } from "./api.js"
 import { arity, filtersOf, filterText, literalOf, typedOf, valueOf, type Filter } from "./conditions.ts"
 import { brief, describe, fieldsOf, isPercent, type Field, type Scope } from "./fields.ts"
@@ -69,8 +69,12 @@ function Comparison({ scope, field, filter, back, apply }: { scope: Scope; field
   const { value: distribution, error } = useDistribution(scope.q, field), suggestions = useSuggestions(scope, field)
   const first = useRef<HTMLInputElement>(null)
   useLayoutEffect(() => first.current?.focus(), [])
-  useEffect(() => { // start at the median, unless something was typed meanwhile
-    if (distribution) setTyped(now => now[0] ? now : [typedFor(rounded(distribution.quantiles[2])), now[1]])
+  useLayoutEffect(() => { // start at the median, unless something was typed meanwhile; typing replaces it
+    const input = first.current
+    if (!distribution || !input || input.value) return
+    const median = input.value = typedFor(rounded(distribution.quantiles[2]))
+    input.setSelectionRange(0, median.length)
+    setTyped(now => [median, now[1]])
   }, [distribution])
   const literals = typed.slice(0, arity(op)).map(text => literalOf(text, field.type, percent)), values = literals.map(l => l === null ? NaN : Number(valueOf(l)))
   const set = (i: number, text: string) => setTyped(typed.map((old, at) => at === i ? text : old))
