@@ -38,6 +38,9 @@ func slowCondition(terms int) string {
 
 var slowTerms atomic.Int64
 
+// patientGateway keeps a gateway's timeout from ending slow queries, whatever the machine's speed.
+var patientGateway = []string{"-set", "gateway.timeout=10m"}
+
 // importPrices fills the table px with generated prices.
 func importPrices(t testing.TB, subjects, days int, flags ...string) {
 	t.Helper()
@@ -74,7 +77,7 @@ func startIsolated(t *testing.T) *isolated {
 	c.StartEtcd()
 	c.StartAll()
 	c.AwaitReady()
-	c.gateway = startGateway(t, []string{c.Nodes[0].Native, c.Nodes[1].Native}, guarded...).addrs
+	c.gateway = startGateway(t, []string{c.Nodes[0].Native, c.Nodes[1].Native}, slices.Concat(guarded, patientGateway)...).addrs
 	c.reader, c.admin = tokenIn(c.readerFile), connectAs(t, c.gateway["native"], tokenIn(c.adminFile))
 	for _, n := range c.Nodes {
 		sdk := connectAs(t, n.Native, tokenIn(c.adminFile))

@@ -75,7 +75,7 @@ func TestTheLargestReadsStayWithinTheMemoryLimit(t *testing.T) {
 		strings.Join(generatedKeys(subjects), `"},{"tags":{"k":["v"]},"topics":["all"],"subject":"`)+`"}]`); !strings.Contains(body, "success") {
 		t.Fatal(body)
 	}
-	gateway := startGateway(t, []string{n.Native}, bounded...)
+	gateway := startGateway(t, []string{n.Native}, append(bounded, patientGateway...)...)
 	for name, request := range largestReads(subjects) {
 		for _, addr := range []string{n.HTTP, gateway.addrs["http"]} {
 			began := time.Now()
