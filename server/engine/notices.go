@@ -14,8 +14,9 @@ func (p *plan) answerWithNotices(q protocol.Query, c *protocol.Change, sc *scrat
 	// The audit finds the returned subjects by key, which a result for encoding only may lack.
 	encodeOnly := r.EncodeOnly
 	r.EncodeOnly = false
+	sc.dayRefs = sc.dayRefs[:0] // a ranking of no dates does not set them
 	err = p.answerResolved(q, c, sc, r)
-	if r.EncodeOnly = encodeOnly; err != nil || p.Empty {
+	if r.EncodeOnly = encodeOnly; err != nil {
 		return err
 	}
 	r.Notices, err = p.notices(&audited, r.Subjects, sc, nil)

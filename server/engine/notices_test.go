@@ -218,3 +218,22 @@ func TestNoticeOfTruncatedResults(t *testing.T) {
 		{rankedBy("indicator_1", protocol.Snapshot{Ranking: protocol.Ranking{Limit: protocol.All}}), "truncated 3"},
 	})
 }
+
+// A feed that fails before its first row is the reason why a ranking is empty.
+func TestAnEmptyRankingNamesItsStoppedFeed(t *testing.T) {
+	e := open().(*target)
+	defer e.Close()
+	for _, w := range []*protocol.Write{
+		{Tables: &protocol.PutTables{Tables: []protocol.Table{{Number: 1, Name: "px", DefaultReportType: "day", Indicators: []protocol.Indicator{{ID: "close"}}}}}},
+		{Feed: &protocol.FeedWrite{Name: "px", Cursor: "1", Put: protocol.Put{Table: "px"}, Status: protocol.FeedStatus{Error: "no access"}}},
+	} {
+		if _, err := e.Apply(w); err != nil {
+			t.Fatal(err)
+		}
+	}
+	view := protocol.View{Table: "px", IDs: []string{"close"}}
+	checkNotices(t, e.Engine, []noticeCase{
+		{&protocol.Snapshot{View: view, Subjects: []string{"a"}}, "feed_stopped*"},
+		{&protocol.Snapshot{View: view, Subjects: []string{"a"}, Where: "close > 0"}, "feed_stopped*"},
+	})
+}

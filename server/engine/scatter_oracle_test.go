@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
@@ -40,7 +41,13 @@ type sharded struct {
 	turn   atomic.Uint32
 }
 
+// stoppedClock makes notices that give an age equal on all engines.
+type stoppedClock time.Time
+
+func (s stoppedClock) Now() time.Time { return time.Time(s) }
+
 func (l layout) open() *sharded {
+	l.options.Clock = stoppedClock(time.Now())
 	s := &sharded{layout: l}
 	for shard := range l.shards {
 		t := &target{fs: vfs.NewMem(), options: l.options, ordered: l.chunks}
@@ -54,7 +61,7 @@ func (l layout) open() *sharded {
 		s.shares = append(s.shares, t)
 	}
 	if !l.racing {
-		s.twin = bounded(engine.Options{MaxValues: l.options.MaxValues})().(*target)
+		s.twin = bounded(engine.Options{MaxValues: l.options.MaxValues, Clock: l.options.Clock})().(*target)
 	}
 	s.link()
 	return s
