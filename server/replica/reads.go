@@ -134,7 +134,7 @@ func (r *Raft) mark() {
 // markAgain applies an entry after a restore. Like an election, a restore commits an entry of the
 // library that no machine sees, so reads would wait for its index until the next write.
 func (r *Raft) markAgain() {
-	if r.lib().Apply((&protocol.Entry{}).AppendTo(nil), r.o.Election).Error() != nil {
+	if err := r.lib().Apply((&protocol.Entry{}).AppendTo(nil), r.o.Election).Error(); err != nil {
 		r.marked.Store(0) // if this node still leads, mark repeats it
 	}
 }
