@@ -50,6 +50,8 @@ func TestManualWorksAsWritten(t *testing.T) {
 	c := newCheckout(t)
 	if *only != "" {
 		c.run(t, "make build")
+	} else {
+		c.run(t, "make program") // in place of the README's go install, which needs the network
 	}
 	for _, p := range pages {
 		if *only != "" && !slices.Contains(strings.Split(*only, ","), p.path) {
