@@ -76,7 +76,7 @@ func NewLive(now time.Time) (l *Live, subjects *protocol.PutSubjects, history []
 	return l, subjects, history
 }
 
-func dayOf(t time.Time) int64 { return t.Unix() - t.Unix()%protocol.SecondsPerDay }
+func dayOf(t time.Time) int64 { return protocol.DayStart(t.Unix()) }
 
 // Tick returns the next writes: trades of some companies, which replace their rows of the day. The
 // first tick of a UTC day instead quotes every company, and publishes the filings that are due.
