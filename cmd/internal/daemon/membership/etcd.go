@@ -42,7 +42,7 @@ func (m *Membership) ask(ctx context.Context, cluster, node string) (id string, 
 }
 
 // listedCluster returns the cluster id of a node that etcd lists; "" if there is none. An etcd that
-// was set up anew may list nodes before it has a founding record.
+// was recreated may list nodes before it has a founding record.
 func (m *Membership) listedCluster(ctx context.Context) (cluster string, err error) {
 	records, err := m.registry.List(ctx)
 	if err != nil {
@@ -57,7 +57,7 @@ func (m *Membership) listedCluster(ctx context.Context) (cluster string, err err
 }
 
 // claim registers the cluster under its name in etcd, and repeats that periodically and whenever
-// the node is listed again. An etcd that was set up anew must not let a second cluster take the
+// the node is listed again. An etcd that was recreated must not let a second cluster take the
 // name.
 func (m *Membership) claim(ctx context.Context) {
 	told, listed := false, false
