@@ -110,6 +110,7 @@ func TestInstallEnablesTheServicesOfAHost(t *testing.T) {
 			"basename -a etc/systemd/system/*.wants/* | sort | xargs":             unit + " kamaitachi.service",
 			"cd etc/kamaitachi; stat -c %a node.key cluster.secret *.env | xargs": "640 640 600",
 			"grep :$(stat -c %g etc/kamaitachi/users): etc/group | cut -d: -f1":   "kamaitachi",
+			"cd etc/kamaitachi; find * -perm /007 | xargs":                        "ca.pem node.ini",
 			"tail -qn1 etc/kamaitachi/*~":                                         "edit",
 		} {
 			if got := sh(t, root, line); got != want {

@@ -29,7 +29,8 @@ for file in *; do
 	# A copy would hide the package's unit, and its upgrades.
 	*.service | *.timer) [ -e "$root/usr/lib/systemd/system/$file" ] || install -C -m 644 "./$file" "$root/etc/systemd/system" ;;
 	*.env) install -C --backup=numbered -m 600 "./$file" "$config" ;;
-	*.pem | node.ini) install -C --backup=numbered -m 644 "./$file" "$config" ;;
+	# Other PEM files may hold a private key.
+	ca.pem | node.ini) install -C --backup=numbered -m 644 "./$file" "$config" ;;
 	*) install -C --backup=numbered -m 640 -g "${group:-kamaitachi}" "./$file" "$config" ;;
 	esac
 done
