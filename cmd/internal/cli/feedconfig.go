@@ -13,7 +13,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/feed"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/feedconfig"
-	"github.com/kamaitachi/kamaitachi/conf/maps"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
@@ -110,7 +109,7 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 			set.Lookup(k.Name).Changed = false // they are for the source's replicated feeds
 		}
 	}
-	if one.mapping != "" && !filepath.IsAbs(one.mapping) && !slices.Contains(maps.Names(), one.mapping) {
+	if feedconfig.IsRelativeMapping(one.mapping) {
 		one.mapping = filepath.Join(filepath.Dir(f.config), one.mapping)
 	}
 	if o.Yes = o.Yes || f.options.Yes; o.ID != "" {

@@ -7,13 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 	"unicode"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/feedconfig"
-	"github.com/kamaitachi/kamaitachi/conf/maps"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -79,7 +77,7 @@ func (c *cluster) readFeeds() error {
 	}
 	for _, feed := range feeds {
 		for _, k := range feed.Keys {
-			if k.Name != "map" || k.Value == "" || filepath.IsAbs(k.Value) || slices.Contains(maps.Names(), k.Value) {
+			if k.Name != "map" || !feedconfig.IsRelativeMapping(k.Value) {
 				continue
 			}
 			if filepath.Dir(k.Value) != "." {

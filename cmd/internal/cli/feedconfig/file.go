@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"gopkg.in/ini.v1"
 
+	"github.com/kamaitachi/kamaitachi/conf/maps"
 	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -36,6 +38,12 @@ type Feed struct {
 type Key struct {
 	Name, Value string
 	Inherited   bool // from the source
+}
+
+// IsRelativeMapping reports whether a value of the key map is a path from the directory of the
+// configuration file, rather than an absolute path or the name of a built-in mapping.
+func IsRelativeMapping(value string) bool {
+	return value != "" && !filepath.IsAbs(value) && !slices.Contains(maps.Names(), value)
 }
 
 // Read returns the feeds of a file, which has at least one.
