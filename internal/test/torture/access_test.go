@@ -42,6 +42,8 @@ func TestUsersAndCertificatesChangeUnderLoad(t *testing.T) {
 	var clients sync.WaitGroup
 	var stop atomic.Bool
 	var served atomic.Int64
+	defer clients.Wait()
+	defer stop.Store(true)
 	for i := range 4 {
 		clients.Go(func() {
 			for !stop.Load() {

@@ -171,6 +171,7 @@ type load struct {
 func (r *rig) load(rng *rand.Rand) *load {
 	ctx, stop := context.WithCancel(context.Background())
 	l := &load{r: r, stop: stop}
+	r.t.Cleanup(l.end) // after a fatal error, clients must stop before their connections and the test
 	for _, w := range r.writers {
 		l.wg.Go(func() { w.run(ctx, r.t) })
 	}

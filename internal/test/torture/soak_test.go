@@ -54,6 +54,8 @@ func TestSoak(t *testing.T) {
 	slice := min(time.Minute, *soakFor/soakSlices)
 	slices := int(*soakFor / slice)
 	ctx, stop := context.WithCancel(t.Context())
+	defer s.wg.Wait()
+	defer stop()
 	s.begin(ctx)
 	var all []sample
 	for i := range slices {
