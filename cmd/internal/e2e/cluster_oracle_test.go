@@ -104,7 +104,7 @@ func (c *clustered) open(t testport.T) (err error) {
 	if err := c.await("all vote and answer", c.whole); err != nil {
 		return err
 	}
-	c.client, err = client.Connect(context.Background(), client.Options{Addresses: addresses, Timeouts: oracleTimeouts,
+	c.client, err = client.Connect(context.Background(), client.Options{Addresses: addresses,
 		Pool:    client.Pool{Backoff: 50 * time.Millisecond, MaxBackoff: 50 * time.Millisecond},
 		Breaker: client.Breaker{Pause: 50 * time.Millisecond},
 		Retry:   client.Retry{Max: 10, Share: -1, MaxBackoff: 50 * time.Millisecond}})

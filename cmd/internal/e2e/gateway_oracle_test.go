@@ -18,6 +18,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/jsontarget"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -60,7 +61,7 @@ func (g *guarded) open() (err error) {
 	}
 	straight := g.client
 	g.client, err = client.Connect(ctx, client.Options{Addresses: []string{g.gateway.Addr().String()}, Retry: client.Retry{Max: 10, Share: -1},
-		Timeouts: oracleTimeouts})
+		Timeouts: client.Timeouts{Request: raceflag.Stretch(10 * time.Second)}})
 	if err != nil {
 		g.client = nil
 	}

@@ -83,7 +83,7 @@ func preparerOf(node *wired, cutEvery int) oracletest.Preparer {
 	}
 	var err error
 	w.client, err = client.Connect(context.Background(), client.Options{
-		Addresses: []string{w.addr}, Dial: w.dial, Timeouts: oracleTimeouts,
+		Addresses: []string{w.addr}, Dial: w.dial,
 		Pool: client.Pool{Backoff: 1, MaxBackoff: time.Millisecond}, Retry: client.Retry{Max: 10}})
 	if err != nil {
 		panic(fmt.Sprintf("open a client: %v", err))

@@ -57,8 +57,7 @@ func openGuardedShards(nats *natstest.Cluster, shards int, guard *auth.Guard, to
 		addresses = append(addresses, s.start(shard, shardedSecret).Addr().String())
 	}
 	var err error
-	if s.client, err = client.Connect(context.Background(), client.Options{Addresses: addresses, Timeouts: oracleTimeouts,
-		Credentials: client.Credentials{Token: token}}); err != nil {
+	if s.client, err = client.Connect(context.Background(), client.Options{Addresses: addresses, Credentials: client.Credentials{Token: token}}); err != nil {
 		panic(fmt.Sprintf("connect to the shards: %v", err))
 	}
 	return s

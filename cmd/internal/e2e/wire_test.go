@@ -17,7 +17,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
-	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
 )
@@ -31,10 +30,6 @@ func TestMain(m *testing.M) {
 	}
 	os.Exit(clustertest.Main(m))
 }
-
-// oracleTimeouts are the SDK's defaults, stretched under the race detector: histories read up to
-// 10,000 reports at once, beside other parallel tests.
-var oracleTimeouts = client.Timeouts{Request: raceflag.Stretch(10 * time.Second)}
 
 // wired is a node asked through the SDK over TCP.
 type wired struct {
@@ -91,7 +86,7 @@ func (w *wired) open() error {
 		}
 	}
 	w.addr = addr
-	w.client, err = client.Connect(context.Background(), client.Options{Addresses: []string{addr}, Timeouts: oracleTimeouts})
+	w.client, err = client.Connect(context.Background(), client.Options{Addresses: []string{addr}})
 	return err
 }
 
