@@ -263,6 +263,54 @@ func TestNodesThatWereNotReadyAreAskedOnceTheyAre(t *testing.T) {
 	}
 }
 
+func TestAReadTriesEveryNodeWhileTheyAreUnavailable(t *testing.T) {
+	const count = 12
+	for _, tc := range []struct {
+		name     string
+		max      int
+		how      []client.CallOption
+		detail   string
+		starting int // nodes, which are the first that the read tries
+		tries    int
+	}{
+		{name: "one is ready", starting: count - 1, tries: count},
+		{name: "read your writes", how: []client.CallOption{client.AtLeast(1)}, starting: count - 1, tries: count},
+		{name: "none is ready", starting: count, tries: count},
+		{name: "a shard is missing", detail: protocol.ShardUnavailable, starting: count, tries: 3},
+		{name: "without retries", max: -1, starting: count, tries: 1},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			var mu sync.Mutex
+			var tried []int
+			nodes, members := several(t, count, func(i int) func(*peer, request) {
+				return func(p *peer, q request) {
+					mu.Lock()
+					defer mu.Unlock()
+					if q.Op == protocol.OpRecent {
+						if tried = append(tried, i); slices.Index(tried, i) < tc.starting {
+							p.send(replyFrame(q.ID, protocol.CodeUnavailable, 0, &protocol.Error{Message: "starting", Detail: tc.detail}))
+							return
+						}
+					}
+					answers(i)(p, q)
+				}
+			})
+			o := clusterOptions(members)
+			o.Retry.Max, o.Timeouts.Try = tc.max, -1 // without hedges, which would add tries
+			var want error
+			if tc.starting == count {
+				want = protocol.ErrUnavailable
+			}
+			err := whole(t, o, nodes).Recent(background(), recent("x"), &protocol.Result{}, tc.how...)
+			mu.Lock()
+			defer mu.Unlock()
+			if !errors.Is(err, want) || len(tried) != tc.tries {
+				t.Errorf("error %v after the nodes %v; want %v after %d", err, tried, want, tc.tries)
+			}
+		})
+	}
+}
+
 func TestTheRetryBudgetEndsRepetitions(t *testing.T) {
 	nodes, members := several(t, 2, func(int) func(*peer, request) {
 		return func(p *peer, q request) { p.refuse(q, protocol.CodeOverloaded, "later") }

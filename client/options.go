@@ -95,7 +95,9 @@ type Timeouts struct {
 type Retry struct {
 	// Max is how often a call is repeated after a lost connection or a retryable answer. A call
 	// that every node refuses as overloaded, be it a read or a write, is repeated when the last one
-	// expects to have room, unless the deadline comes before that. Default 2; negative: never.
+	// expects to have room, unless the deadline comes before that. A read that finds its node
+	// unavailable continues beyond Max while there are nodes that it has not tried. Default 2;
+	// negative: never.
 	Max int
 	// Share is the share of all calls that may be repeated, or sent to a second node while the
 	// first has not answered, besides 10 a second and 1,000 at once. Default 0.1, at most 1;

@@ -255,9 +255,9 @@ class Call(Generic[T]):
             return 0.0 if len(self._tried) < len(self.cluster.nodes) else None
         if isinstance(fault, UnreachableError) and fault.unsent:
             return self._await_master() if self._wants_master and self._others else self._reach(fault)
-        if self._retries >= self.patience.retries or (self._unclear(fault) and not self._repeatable):
+        if self._unclear(fault) and not self._repeatable:
             return None
-        pause = self._repetition(fault)
+        pause = self._repetition(fault) if self._retries < self.patience.retries else self._failover(fault)
         if pause is None:
             return None
         if not fault.unsent and not self.cluster.budget.take():
@@ -265,6 +265,13 @@ class Call(Generic[T]):
             return None
         self._retries += 1
         return pause
+
+    def _failover(self, fault: Error) -> Optional[float]:
+        """Lets a read that has used its retries continue with an untried node, because more nodes may restart together than
+        the retries cover. A missing shard affects all nodes alike."""
+        if self.patience.retries <= 0 or self._wants_master or not isinstance(fault, UnavailableError) or fault.detail == "shard":
+            return None
+        return 0.0 if any(not node.resting and node not in self._tried for node in self.cluster.nodes) else None
 
     def _repetition(self, fault: Error) -> Optional[float]:
         """Returns the pause before a try that counts as a repetition."""

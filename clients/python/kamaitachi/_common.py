@@ -112,7 +112,8 @@ class Common:
       the system trusts, False without TLS, and None what the addresses and the environment say.
       ``server_name`` is the name that certificates must have, if that is not the host.
     - ``timeout``: seconds that a call may take in all; None = no end. ``connect_timeout`` is how long it tries to
-      reach a node, ``retries`` how often it is repeated after other faults.
+      reach a node, ``retries`` how often it is repeated after other faults. Unless that is 0, a read that finds its node
+      unavailable continues while there are nodes that it has not tried.
     - ``connections`` to each node, which all calls share; ``max_reply`` is the greatest answer in bytes.
     - ``cluster_id`` refuses nodes of other clusters; ``name`` is that of the program in the nodes' logs.
     """

@@ -62,6 +62,17 @@ class Steps(unittest.TestCase):
         error = self.ends(kamaitachi.UnavailableError, kamaitachi.UnavailableError("starting"))  # after two repetitions
         self.assertFalse(error.uncertain)
 
+    def test_a_read_tries_every_node_while_they_are_unavailable(self) -> None:
+        nodes = [f"node{i}:1" for i in range(12)]
+        for retries, detail, tries in (2, "", len(nodes)), (2, "shard", 3), (0, "", 1):
+            with self.subTest(retries=retries, detail=detail):
+                self.begin(read(), nodes)
+                self.call.patience = Patience(retries=retries)
+                fault = kamaitachi.UnavailableError("starting")
+                fault.detail = detail
+                self.assertEqual(len({self.at, *(self.fails(fault) for _ in range(tries - 1))}), tries)
+                self.ends(kamaitachi.UnavailableError, fault)
+
     def test_what_a_node_refuses_for_good_is_not_asked_again(self) -> None:
         for fault in (kamaitachi.NotFoundError("x"), kamaitachi.ForbiddenError("x"), kamaitachi.InternalError("x")):
             self.begin(read(), THREE)

@@ -19,6 +19,7 @@ type history struct {
 	refused   *protocol.Error   // the latest "not master"; nil = none
 	shard     *protocol.Error   // the latest "shard unavailable"; nil = none
 	nodes     [maxAvoided]*node // the latest, for choosing others
+	skipped   []*node           // all that were unavailable for a read
 	node      *node             // of the last try; nil = none was chosen
 	next      *node             // named by the last try; nil = none
 	conn      *conn             // of the last try; nil = there was none
@@ -76,6 +77,7 @@ func (c *Client) retryOf(call *call, fault *Error, past *history) (pause time.Du
 	}
 	pauses := backoff{c.o.Retry.Backoff, c.o.Retry.MaxBackoff}
 	others := c.others(call, past)
+	skipped := past.skip(call, fault, refused)
 	switch {
 	case call.parts != nil && call.parts.taken:
 		return 0, false // the caller has a part of the answer
@@ -97,6 +99,8 @@ func (c *Client) retryOf(call *call, fault *Error, past *history) (pause time.Du
 		return c.awaitMaster(call, past)
 	case refused != nil && refused.Code == protocol.CodeOverloaded && !c.elsewhere(call, past):
 		return c.awaitRoom(fault, refused, pauses, past)
+	case skipped && c.o.Retry.Max > 0 && past.retries >= c.o.Retry.Max && c.untried(call, past):
+		// More nodes may restart together than Retry.Max covers.
 	case past.retries >= c.o.Retry.Max || call.op.Writes() && uncertain(fault) && !past.repeatable:
 		return 0, false
 	case refused != nil && refused.Detail == protocol.ShardUnavailable && !c.budget.halfFull():
@@ -147,8 +151,30 @@ func (c *Client) afford(fault *Error) bool {
 
 // elsewhere reports whether the call can be made at a node that was not asked yet.
 func (c *Client) elsewhere(call *call, past *history) bool {
-	return call.via == "" && !call.op.NeedsMaster() && call.flags&protocol.FlagLinearizable == 0 &&
+	return call.anyNode() &&
 		slices.ContainsFunc(c.topology.Load().nodes, func(n *node) bool { return n.ready() && !slices.Contains(past.nodes[:], n) })
+}
+
+// anyNode reports whether every node can serve the call.
+func (c *call) anyNode() bool {
+	return c.via == "" && !c.op.NeedsMaster() && c.flags&protocol.FlagLinearizable == 0
+}
+
+// untried reports whether routing would choose a node that the call has not tried. Unlike
+// elsewhere, it excludes the nodes that other calls have just found unavailable.
+func (c *Client) untried(call *call, past *history) bool {
+	return slices.ContainsFunc(c.topology.Load().nodes, func(n *node) bool { return n.grade(call, past) < tried })
+}
+
+// skip records that the node of a read's last try is unavailable, if the fault says so. It returns
+// true once for each node, which bounds the tries. A missing shard affects all nodes alike.
+func (h *history) skip(call *call, fault *Error, refused *protocol.Error) bool {
+	if !call.anyNode() || !notDone(fault, refused) || refused != nil && refused.Detail == protocol.ShardUnavailable ||
+		slices.Contains(h.skipped, h.node) {
+		return false
+	}
+	h.skipped = append(h.skipped, h.node)
+	return true
 }
 
 // waitsForMaster reports whether an election may be all that a call needs: a write that was not

@@ -188,4 +188,6 @@ func (t *topology) nth(call *call, past *history, g grade, i int) *node {
 }
 
 // has reports whether the node was tried.
-func (h *history) has(n *node) bool { return h.tries > 0 && slices.Contains(h.nodes[:], n) }
+func (h *history) has(n *node) bool {
+	return h.tries > 0 && (slices.Contains(h.nodes[:], n) || slices.Contains(h.skipped, n))
+}
