@@ -235,7 +235,7 @@ func (s *shownCluster) wrongBreakers() (all []string) {
 	}
 	for _, row := range s.Breakers {
 		b := answer[row[0]]
-		want := []string{row[0], b.State, b.ChangedAt, fmt.Sprintf("%.0f %%", 100*b.Failed)}
+		want := []string{row[0], b.State, b.ChangedAt, fmt.Sprintf("%.0f %%", math.Round(100*b.Failed))} // ties round up
 		if !slices.Equal(row[1:], want) {
 			all = append(all, fmt.Sprintf("circuit breaker %q is shown as %q", want, row[1:]))
 		}
