@@ -110,8 +110,7 @@ func TestAFullStreamRecovers(t *testing.T) {
 			for _, n := range nodes {
 				wait.Until(t, "there is room", func() bool { return w.stat(n, "stream_full")+w.stat(n, "stream_unusable") == 0 })
 			}
-			index, err := nodes[0].Put(t.Context(), bulky())
-			w.must(err)
+			index := w.mustPut(nodes[0], bulky())
 			empty := w.serverOptions()
 			empty.Stream.Shard, empty.Stream.Shards, empty.Stream.Checkpoints.Bucket = 1, 2, b
 			if n := w.serve(empty)[0]; n.Applied() < index || w.stat(n, "stream_first_index") <= 1 {
@@ -121,19 +120,60 @@ func TestAFullStreamRecovers(t *testing.T) {
 	}
 }
 
+func (w *world) mustPut(n *server.Node, p *protocol.Put) uint64 {
+	w.Helper()
+	index, err := n.Put(w.Context(), p)
+	w.must(err)
+	return index
+}
+
+func (w *world) awaitCheckpoints(nodes []*server.Node, index uint64) {
+	w.Helper()
+	for _, n := range nodes {
+		wait.Until(w, fmt.Sprint("a checkpoint includes record ", index), func() bool { return w.stat(n, "checkpoint_index") >= float64(index) })
+	}
+}
+
+// wantRoom checks that a stream of one mebibyte gains room, and that each shard keeps a second
+// usable checkpoint.
+func (w *world) wantRoom(n *server.Node, b *switched) {
+	w.Helper()
+	wait.Until(w, "a fifth is free", func() bool { return n.Barrier(w.Context()) == nil && w.stat(n, "stream_bytes") < 0.8*mebibyte })
+	if sole, _ := filepath.Glob(filepath.Join(b.dir, "*", "*", "*.verified")); len(sole) > 0 || w.stat(n, "stream_limit_bytes") != mebibyte {
+		w.Fatalf("sole checkpoints %q, limit %v", sole, w.stat(n, "stream_limit_bytes"))
+	}
+}
+
 func TestAStreamIsTrimmedBeforeItIsFull(t *testing.T) {
 	w := trial(t)
 	w.driver.MaxBytes = mebibyte
 	b := w.newBucket()
-	n := w.serveWithBucket(b, 4*time.Second)[0]
-	for range 25 {
-		_, err := n.Put(t.Context(), bulky())
-		w.must(err)
-		wait.Until(t, "a fifth is free", func() bool { return n.Barrier(t.Context()) == nil && w.stat(n, "stream_bytes") < 0.8*mebibyte })
+	nodes := w.serveWithBucket(b, 4*time.Second)
+	var written []uint64
+	for i := range 25 {
+		written = append(written, w.mustPut(nodes[0], bulky()))
+		if i >= 2 { // three writes exceed a quarter of the limit
+			w.awaitCheckpoints(nodes, written[i-2])
+		}
+		w.wantRoom(nodes[0], b)
 	}
-	if sole, _ := filepath.Glob(filepath.Join(b.dir, "*", "*", "*.verified")); len(sole) > 0 || w.stat(n, "stream_limit_bytes") != mebibyte {
-		t.Errorf("sole checkpoints %q, limit %v", sole, w.stat(n, "stream_limit_bytes"))
+}
+
+// The records after the second newest checkpoint must stay, and another checkpoint needs a record.
+func TestABurstThatOutrunsCheckpointsIsTrimmedAfterTheNextWrite(t *testing.T) {
+	w := trial(t)
+	w.driver.MaxBytes = mebibyte
+	b := w.newBucket()
+	b.down.Store(true)
+	nodes := w.serveWithBucket(b, 4*time.Second)
+	var last uint64
+	for range 9 { // 85 % of the limit
+		last = w.mustPut(nodes[0], bulky())
 	}
+	b.down.Store(false)
+	w.awaitCheckpoints(nodes, last)
+	w.mustPut(nodes[0], put("s", 1).Put)
+	w.wantRoom(nodes[0], b)
 }
 
 func TestWritesWaitForAQuickTrim(t *testing.T) {
@@ -221,9 +261,7 @@ func TestIncrementalCheckpointsWaitForAllNodes(t *testing.T) {
 	})
 	for _, incremental := range []bool{false, true} {
 		old.Store(!incremental)
-		index, err := nodes[0].Put(t.Context(), put("s", 1).Put)
-		w.must(err)
-		wait.Until(t, "a checkpoint", func() bool { return w.stat(nodes[0], "checkpoint_index") >= float64(index) })
+		w.awaitCheckpoints(nodes[:1], w.mustPut(nodes[0], put("s", 1).Put))
 		if shared, _ := filepath.Glob(filepath.Join(b.dir, "*", "files", "*", "*")); len(shared) > 0 != incremental {
 			t.Errorf("all nodes are new: %v; shared files: %q", incremental, shared)
 		}
