@@ -90,6 +90,8 @@ type Rounding struct {
 	Margins []float64
 	// Undecided is set if a comparison, and with it the response, depends on such an error.
 	Undecided bool
+	// MayExceedSteps is set if the query may also be rejected for the limit of steps.
+	MayExceedSteps bool
 }
 
 // Recording returns a view of the model whose responses to screens are recorded in r.

@@ -160,6 +160,9 @@ func (s *screened) read(c *check, text string) *screen.Expression {
 		c.bad("%v", err)
 		return nil
 	}
+	if s.model.rounding != nil && x.MayExceedSteps() {
+		s.model.rounding.MayExceedSteps = true
+	}
 	for _, name := range x.Names() {
 		if !s.knows(&name) {
 			c.bad("unknown %+v", name)

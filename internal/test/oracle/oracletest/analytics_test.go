@@ -35,13 +35,53 @@ func (s skewed) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
 	return err
 }
 
-func TestWindowsMayBeOffByOnePartInABillion(t *testing.T) {
+func smallMarket(t *testing.T) modelTarget {
+	t.Helper()
 	m, model := newMarket(1, 4, 30), modelTarget{oracle.New()}
 	for _, w := range m.setup(0) {
 		if _, err := model.Apply(w); err != nil {
 			t.Fatal(err)
 		}
 	}
+	return model
+}
+
+// rejecting is a model that rejects every screen.
+type rejecting struct {
+	modelTarget
+	reason string
+}
+
+func (r rejecting) Screen(*protocol.Screen, *protocol.ScreenResult) error {
+	return protocol.Errorf(protocol.CodeBadRequest, "%s", r.reason)
+}
+
+func TestOnlyLongNestedWindowsMayBeRejectedForTheirSteps(t *testing.T) {
+	const long = "sum(pct(max(max(finance.revenue, last 400d), 2y), last 20d), 3q, 1)"
+	model := smallMarket(t)
+	limited := rejecting{model, "found 1285011 steps for each subject"}
+	for i, test := range []struct {
+		of     string
+		target Reader
+		agrees bool
+	}{
+		{long, limited, true},
+		{long, model, true},
+		{long, rejecting{model, "another reason"}, false},
+		{"1 + sum(max(close, last 1024d), last 1025d)", skewed{model, 2}, false},
+		{"max(max(close, last 1024d), last 1025d)", limited, true},
+		{"max(max(close, last 1024d), last 1024d)", limited, false},
+		{"max(close, last 2000d) + ago(max(close, last 2000d), 2000d)", limited, false},
+	} {
+		q := &protocol.Screen{Table: "px", Columns: []protocol.ScreenColumn{{As: "x", Of: test.of}}}
+		if diff := Compare(model.Model, test.target, q); (diff == "") != test.agrees {
+			t.Errorf("case %d, %s: difference %q", i, test.of, diff)
+		}
+	}
+}
+
+func TestWindowsMayBeOffByOnePartInABillion(t *testing.T) {
+	model := smallMarket(t)
 	for _, test := range []struct {
 		of              string
 		factor          float64

@@ -141,11 +141,6 @@ func (m *market) expand(phrase string, depth int) string {
 // expression returns an expression for a screen of a table, whose name it mostly leaves out.
 func (m *market) expression(phrase, table string) string {
 	text := m.expand(phrase, among(m, 1, 2, 3, 3))
-	// Two of these inside any third long window exceed the limit of steps, which the model does not
-	// have. The innermost comes first in the text, and stays.
-	if before, after, found := strings.Cut(text, "last 400d"); found {
-		text = before + "last 400d" + strings.ReplaceAll(after, "last 400d", "last 20d")
-	}
 	if m.oneIn(5) {
 		return text
 	}

@@ -1,7 +1,9 @@
 package oracletest
 
 import (
+	"errors"
 	"math"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -9,10 +11,14 @@ import (
 
 // CompareRounded is Compare, in which a number may differ by the margin that the model gives for
 // it. If the model's response depends on rounding, such as a threshold within a margin, decided is
-// false and only errors are compared.
+// false and only errors are compared. It is also false if the target rejects a query for the limit
+// of steps, and the model allows that.
 func CompareRounded(model *oracle.Model, target Reader, query Query) (diff string, decided bool) {
 	var rounding oracle.Rounding
 	want, got := Ask(model.Recording(&rounding), query, nil), Ask(target, query, usedResult())
+	if rounding.MayExceedSteps && errors.Is(got.Err, protocol.ErrBadRequest) && strings.Contains(got.Err.Error(), "steps for each subject") {
+		return "", false
+	}
 	if rounding.Undecided {
 		return oracle.DiffErrors(want.Err, got.Err), false
 	}
