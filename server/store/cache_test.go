@@ -53,6 +53,8 @@ func TestAScanStaysWithinALimitedCache(t *testing.T) {
 		}
 	})
 	must(t, s.flush())
+	// A background compaction would replace the files, and evict their blocks from the cache.
+	must(t, s.db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
 	scan := func() int64 {
 		must(t, s.EachSeries(1, func(string, protocol.Stamp, []protocol.Report) error { return nil }))
 		return s.cache.Size()
