@@ -7,7 +7,8 @@
 // pages: a node evaluates the query (Evaluator), and a gateway watches it on a node.
 //
 // Feeds whose queries differ only in their list of subjects or their parameters have one plan. A
-// page is a list of immutable rows, which the feeds of a plan share along with their JSON.
+// page is a list of immutable rows, which the feeds of a plan share along with their JSON and their
+// native encoding.
 //
 // Nothing is queued. A Watcher remembers only the page that its client has, and its front calls
 // Next when the client can take an event. That is the difference from the current page, however

@@ -64,7 +64,7 @@ func (e *Event) Append(dst []byte, f Format, encode func(d *Diff, dst []byte) []
 
 // AppendNative is Append for the native protocol.
 func (e *Event) AppendNative(dst []byte) []byte {
-	return e.appendWith(dst, Native, func(d *differ, dst []byte) []byte { return d.messageOf(e).AppendTo(dst) })
+	return e.appendWith(dst, Native, func(d *differ, dst []byte) []byte { return d.appendNative(dst, e) })
 }
 
 // Encoded is Append for an encoder of messages, which may keep its argument.
@@ -104,6 +104,7 @@ type differ struct {
 	positions []int32 // a hash table of old positions plus 1, by key
 	matched   []reorder.Change
 	sent      []*Row
+	cells     []int // of each row in sent: the offset of its next cell
 	message   protocol.WatchEvent
 	encoded   []byte
 }

@@ -31,6 +31,7 @@ const (
 	listedBytes = 32      // a subject in a list, and its entry in the plan
 	memberBytes = 128     // a subject in a plan
 	rowBytes    = 288     // a row without its values
+	nativeBytes = 32      // the fields of a row for its native encoding
 	valueBytes  = 24
 	textFactor  = 2 // a text is held decoded and encoded
 	copyShare   = 3 // a copy of a page takes this fraction of its rows
@@ -47,7 +48,7 @@ func (p *page) use(delta int32) (own, whole int) {
 	const pointer = 8
 	for _, r := range p.rows {
 		if whole += r.bytes; r.refs.Add(delta) == max(delta, 0) {
-			own += r.bytes
+			own += r.bytes + nativeBytes + len(r.native.encoded)
 		}
 	}
 	return own + pointer*len(p.rows) + p.copies*whole/copyShare, whole

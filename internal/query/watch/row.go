@@ -58,14 +58,16 @@ func sized[T any](list []T, n int) []T { return slices.Grow(list[:0], n)[:n] }
 // Row is an immutable row of any number of pages. It borrows nothing, so that a row which rarely
 // changes does not keep a whole result alive.
 type Row struct {
-	subject *protocol.ScreenRow // shared with the subject's earlier rows
-	hash    uint32              // of its key
-	refs    atomic.Int32        // pages in use that have it; its bytes count while there are any
-	bytes   int
-	json    atomic.Pointer[Values]
-	numbers []float64  // by column
-	texts   [][]string // by column, of texts and sets; nil = there are none
-	layout  *layout
+	subject  *protocol.ScreenRow // shared with the subject's earlier rows
+	hash     uint32              // of its key
+	refs     atomic.Int32        // pages in use that have it; its bytes count while there are any
+	bytes    int                 // without native, which copies of a page lack
+	checksum uint64              // of native, so that a comparison of different rows reads no values
+	native   nativeRow
+	json     atomic.Pointer[Values]
+	numbers  []float64  // by column
+	texts    [][]string // by column, of texts and sets; nil = there are none
+	layout   *layout
 }
 
 var keySeed = maphash.MakeSeed()
@@ -77,7 +79,8 @@ func (l *layout) rowOf(r *protocol.ScreenResult, i int, known *Row) *Row {
 	if alike && known.layout.equal(l) && known.hasValues(r, i) {
 		return known
 	}
-	row := &Row{layout: l, numbers: make([]float64, len(l.columns))}
+	row := &Row{layout: l, numbers: make([]float64, len(l.columns)), native: encodeRow(r, i)}
+	row.checksum = maphash.String(keySeed, row.native.encoded)
 	if s := &r.Rows[i]; alike {
 		row.subject, row.hash = known.subject, known.hash
 	} else {
@@ -145,12 +148,9 @@ func (r *Row) SameSubject(other *Row) bool {
 	return r.subject == other.subject || r.hash == other.hash && *r.subject == *other.subject
 }
 
+// equal compares two rows with the same columns.
 func (r *Row) equal(other *Row) bool {
-	same := r.SameSubject(other)
-	for k := 0; same && r != other && k < len(r.numbers); k++ {
-		same = r.SameValue(other, k)
-	}
-	return same
+	return r == other || r.checksum == other.checksum && r.native.encoded == other.native.encoded
 }
 
 // Subject returns the key and attributes of the row, which must not be changed.
