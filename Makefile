@@ -52,7 +52,7 @@ export PATH := $(SERVERS):$(PATH):$(SEAWEED)/bin
 .DEFAULT_GOAL := help
 .PHONY: help build program man test docs-test python-test python-frames console console-test console-pictures slowest race invariants \
 	histories torture soak upgrade torture-mutants simulation simulation-mutants fuzz lint lint-python lint-console vulncheck \
-	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-trading bench-research bench-steady bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
+	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-trading bench-research bench-past bench-readme bench-steady bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
 	race-concurrent lint-workflows demo-live demo-sharded nats-server seaweedfs windows-test arm-test
 
 help: ## list the targets
@@ -242,6 +242,15 @@ bench-research: export PYTHONPATH = $(CURDIR)/clients/python
 bench-research: program ## panels, joins and backtests against polars, and a panel at scale; rewrites their table (ONLY=research-join tries one)
 	$(COMPARE) $(if $(ONLY),,-only research) $(if $(PARTIAL),,-json docs/benchmarks-research.json) $(ARGS); \
 		status=$$?; go run ./docs/pictures && exit $$status
+
+bench-past: AGAINST ?= e88370de
+bench-past: export PYTHONPATH = $(CURDIR)/clients/python
+bench-past: program ## past dates, panels, push, start and disk against polars and release 0.3.0; rewrites their rows (ONLY=start tries one)
+	$(COMPARE) $(if $(ONLY),,-only past) $(if $(PARTIAL),,-json docs/benchmarks-past.json) $(ARGS); \
+		status=$$?; go run ./docs/pictures && exit $$status
+
+bench-readme: ## only the rows of the README's speed table, which must come from one machine
+	$(MAKE) bench AGAINST='$(or $(AGAINST),42ef8975)' MERGE=docs/benchmarks.json ONLY=ranking,ranking-computed,writes,screen-newest,screen-past-new
 
 bench-steady: program ## the memory of 50,000 watches under ticks for ten minutes; rewrites its table (ARGS='-time 1m' only tries it)
 	bin/kamaitachi bench compare -only trading-steady $(or $(ARGS),-json docs/benchmarks-steady.json); \

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -12,6 +13,13 @@ const otherSuffix = " (other build)"
 // againstKey is the key of the ratio between the two builds.
 const againstKey = "against"
 
+// The releases against which floors are set. A floor keeps its release, so that small losses do not
+// add up.
+const (
+	baseRelease = "0.2.0"
+	release030  = "0.3.0"
+)
+
 // openOther opens the lab of Options.Against, which closes with l, and returns that build's
 // version.
 func (l *lab) openOther(ctx context.Context) (version string, err error) {
@@ -21,30 +29,50 @@ func (l *lab) openOther(ctx context.Context) (version string, err error) {
 	if l.other, err = openLab(l.o); err != nil {
 		return "", err
 	}
-	l.other.markets = l.markets
+	l.other.markets, l.other.daily.files = l.markets, l.daily.files
 	l.closers = append(l.closers, l.other.close)
 	version, _, _ = strings.Cut(version, "\n")
+	l.other.release, _, _ = strings.Cut(strings.TrimPrefix(version, "kamaitachi "), " ")
 	return version, nil
 }
 
 // planned returns the benchmark as a run measures it: the subject is followed by its twin of the
 // other build, and the ratio of the two is added. With Options.Floors, nothing else remains.
 func (b *benchmark) planned(l *lab) *benchmark {
-	if b.alone || l.other == nil && b.floor == 0 {
-		return b
-	}
-	twin := otherBuild{b.sides[0]}
-	builds := ratio{key: againstKey, of: b.ratios[0].of, peers: []string{twin.label()}, floor: b.floor}
-	if b.floor != 0 {
-		builds.of = serverCPU
-	}
 	p := *b
-	p.sides, p.ratios = []side{b.sides[0], twin}, []ratio{builds}
-	if !l.o.Floors {
-		p.sides, p.ratios = append(p.sides, b.sides[1:]...), slices.Concat(b.ratios, p.ratios)
+	p.ratios = slices.Clone(b.ratios)
+	if !b.alone && (l.other != nil || b.hasFloor()) {
+		twin := otherBuild{b.sides[0]}
+		builds := b.ratioTo(l.other)
+		builds.key, builds.peers = againstKey, []string{twin.label()}
+		p.sides, p.ratios = []side{b.sides[0], twin}, []ratio{builds}
+		if !l.o.Floors {
+			p.sides, p.ratios = append(p.sides, b.sides[1:]...), slices.Concat(b.ratios, p.ratios)
+		}
+	}
+	for i := range p.ratios {
+		r := &p.ratios[i]
+		if release := cmp.Or(r.release, baseRelease); r.key == againstKey && r.floor != 0 && l.other != nil && l.other.release != release {
+			r.floor, r.aim = 0, 0
+			r.unjudged = "not judged: the floor is against release " + release + ", and the other build is " + l.other.release
+		}
 	}
 	return &p
 }
+
+// ratioTo selects the metric and the targets of the ratio to another build, which may be nil.
+func (b *benchmark) ratioTo(other *lab) ratio {
+	switch {
+	case b.builds.release != "" && (b.floor == 0 || other != nil && other.release == b.builds.release):
+		return b.builds
+	case b.floor != 0:
+		return ratio{of: serverCPU, floor: b.floor}
+	}
+	return ratio{of: b.ratios[0].of}
+}
+
+// hasFloor reports whether Options.Floors can run the benchmark.
+func (b *benchmark) hasFloor() bool { return b.floor != 0 || b.builds.floor != 0 }
 
 // otherBuild is a side whose programs are those of Options.Against. The load generator stays that
 // of this build.
@@ -60,5 +88,5 @@ func (o otherBuild) open(ctx context.Context, t *trial) (meter, error) {
 	options.Program = options.Against
 	t.other.o, t.other.core = &options, t.core
 	t.ends = append(t.ends, t.other.endTrial)
-	return o.side.open(ctx, &trial{lab: t.other, half: t.half}) // open loops share one rate
+	return o.side.open(ctx, &trial{lab: t.other, half: t.half, screened: t.screened}) // open loops share one rate
 }

@@ -14,8 +14,10 @@ type benchmark struct {
 	cached string // what each side has computed before a request arrives
 	sides  []side // the first one is the subject: this build, in the situation of interest
 	ratios []ratio
-	// floor limits the subject's CPU time, as a multiple of that of Options.Against; 0 = no limit.
+	// floor limits the subject's CPU time, as a multiple of that of baseRelease; 0 = no limit.
 	floor float64
+	// builds is the ratio to a later release, without key and peers; zero = none.
+	builds ratio
 	// parts splits each round into this many shorter ones; 0 = 1. The speed of a shared machine
 	// changes within seconds, and short rounds in alternation are affected alike.
 	parts int
@@ -30,7 +32,7 @@ type benchmark struct {
 	quick bool // part of a run with Options.Quick
 }
 
-// Floors of the standard suite: CPU time as a multiple of that of another build.
+// Floors of the standard suite: CPU time as a multiple of that of baseRelease.
 const (
 	readFloor   = 1.1
 	screenFloor = 1.2
@@ -44,6 +46,8 @@ type ratio struct {
 	peers      []string // labels of sides; the one that makes the subject look worst counts
 	inverse    bool     // the peer's value is divided by the subject's: "30 x cheaper"
 	floor, aim float64  // 0 = none
+	release    string   // of the other build, for which floor and aim hold; "" = baseRelease
+	unjudged   string   // why this run has removed floor and aim
 }
 
 // atMost reports whether lower values of the ratio are better.
@@ -118,7 +122,7 @@ type trial struct {
 	replySize float64
 	opened    bench.Load         // of the side that was opened last
 	half      *halfLoad          // of the sides that are open loops
-	screened  map[int64][]string // the results of past screens, by date
+	screened  map[int64][]string // the results on which sides must agree, by date
 	earlier   *sample            // of steadyBenchmark
 }
 

@@ -105,3 +105,26 @@ func equalRows(got, want []string) error {
 	}
 	return nil
 }
+
+// screenCells returns the subjects and the numbers of a result, row by row.
+func screenCells(r *protocol.ScreenResult) (all []string) {
+	for i := range r.Rows {
+		all = append(all, r.Rows[i].Subject)
+		for _, column := range r.Columns {
+			all = append(all, valueText(column.Numbers[i]))
+		}
+	}
+	return all
+}
+
+// agree checks that a result equals that of the first side that was asked about the same date.
+func (t *trial) agree(date int64, result []string) error {
+	if len(result) == 0 {
+		return errNoRows
+	}
+	if other, ok := t.screened[date]; ok {
+		return equalRows(result, other)
+	}
+	t.screened[date] = result
+	return nil
+}

@@ -70,9 +70,6 @@ func (t *trial) dailyFile(spec dailySpec) (dailyFile, error) {
 	if err != nil {
 		return dailyFile{}, err
 	}
-	if t.daily.files == nil {
-		t.daily = dailyData{map[dailySpec]dailyFile{}, map[dailySpec]string{}, map[int]*node{}}
-	}
 	t.daily.files[spec] = dailyFile{path, lines - 1}
 	return t.daily.files[spec], nil
 }

@@ -53,8 +53,10 @@ var databases = []*database{
 		statement: inSQL("(select * from reports where " + visible +
 			" qualify row_number() over (partition by subject order by day desc, known desc) = 1) as then_"),
 	},
-	{name: "polars", start: python("polars"), setup: polarsSetup, statement: inPolars},
+	polarsDatabase,
 }
+
+var polarsDatabase = &database{name: "polars", start: python("polars"), setup: polarsSetup, statement: inPolars}
 
 func python(name string) func(context.Context, *lab) (*shell, error) {
 	return func(ctx context.Context, l *lab) (*shell, error) { return l.startPython(ctx, name) }

@@ -118,7 +118,6 @@ func limitedScreens(ctx context.Context, t *trial) (meter, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.screened = map[int64][]string{}
 	return t.firstScreens(ctx, n)
 }
 
@@ -152,27 +151,11 @@ func (t *trial) firstScreens(ctx context.Context, n *node) (meter, error) {
 			}
 			after, _ := cpuOf([]int{n.PID()})
 			o.Elapsed, o.ServerCPU = o.Elapsed+time.Since(began), o.ServerCPU+after-before
-			if err := t.compareScreen(q.At.Seconds, &r); err != nil {
+			if err := t.agree(q.At.Seconds, screenCells(&r)); err != nil {
 				return nil, err
 			}
 		}
 		round++
 		return &sample{Outcome: o}, nil
 	}, n.sdk.Screen(ctx, &q, &r) // compiles the screen, and reads only the newest reports
-}
-
-// compareScreen checks that a result equals the other side's for the same date.
-func (t *trial) compareScreen(date int64, r *protocol.ScreenResult) error {
-	if len(r.Rows) == 0 {
-		return errNoRows
-	}
-	var rows []string
-	for i := range r.Rows {
-		rows = append(rows, r.Rows[i].Subject, valueText(r.Columns[0].Numbers[i]))
-	}
-	if other, ok := t.screened[date]; ok {
-		return equalRows(rows, other)
-	}
-	t.screened[date] = rows
-	return nil
 }

@@ -13,15 +13,22 @@ import (
 // command and the nodes together.
 var importBenchmarks = []*benchmark{
 	importBenchmark("import-offline", "CSV into a data directory", importOffline, 3),
-	importBenchmark("import-cluster", "CSV into three nodes", importCluster, 1.5),
+	importBenchmark("import-cluster", "CSV into three nodes", importCluster, 1.5,
+		ratio{key: "replica", of: replicaCPU, peers: []string{"SQLite"}}),
 }
 
-func importBenchmark(name, what string, open func(context.Context, *trial) (meter, error), aim float64) *benchmark {
+// replicaFigure is the CPU time per report that one copy of the data takes: that of the command,
+// which parses the file, and the mean of the nodes.
+const replicaFigure = "replica_cpu_us"
+
+var replicaCPU = metric{name: "CPU per replica", take: func(s *sample) float64 { return s.figures[replicaFigure][0] }}
+
+func importBenchmark(name, what string, open func(context.Context, *trial) (meter, error), aim float64, more ...ratio) *benchmark {
 	return &benchmark{
 		name: name, what: what, floor: writeFloor,
 		cached: nothingCached,
 		sides:  []side{sideFunc{subject, open}, sideFunc{"SQLite", importSQLite}},
-		ratios: []ratio{{key: "sqlite", of: throughput, peers: []string{"SQLite"}, aim: aim}},
+		ratios: append([]ratio{{key: "sqlite", of: throughput, peers: []string{"SQLite"}, aim: aim}}, more...),
 	}
 }
 
@@ -86,10 +93,14 @@ func importCluster(_ context.Context, t *trial) (meter, error) {
 		if err != nil {
 			return nil, err
 		}
+		before, _ := cpuOf(c.pids) // 0 where the system does not provide it
 		s, err := t.command(ctx, c.pids, "import", "-addr", c.first.Addrs["native"], file)
 		if err != nil {
 			return nil, err
 		}
+		after, _ := cpuOf(c.pids)
+		otherReplicas := (after - before) * (clusterNodes - 1) / clusterNodes
+		s.note(replicaFigure, float64((s.ServerCPU-otherReplicas).Microseconds())/float64(reports))
 		return s, c.first.expectReports(ctx, reports)
 	})
 }
@@ -110,6 +121,7 @@ func importSQLite(ctx context.Context, t *trial) (meter, error) {
 		if err != nil {
 			return nil, err
 		}
+		s.note(replicaFigure, s.CPUMicros()/float64(reports))
 		count, err := t.output(ctx, program, path, "select count(*) from reports")
 		if err != nil {
 			return nil, err

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strconv"
@@ -65,6 +66,7 @@ func (b *benchmark) judge(r *ratio, ours *entrant, byLabel map[string]*entrant) 
 	}
 	if best.Verdict == Shown {
 		best.Verdict, best.Why = best.verdict()
+		best.Why = cmp.Or(best.Why, r.unjudged)
 	}
 	if len(each) == 1 {
 		each = nil

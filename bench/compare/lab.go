@@ -19,7 +19,8 @@ import (
 // lab starts the servers of one build and its peers, and keeps those that benchmarks share.
 type lab struct {
 	o         *Options
-	other     *lab // of Options.Against, or nil
+	other     *lab   // of Options.Against, or nil
+	release   string // the version of the build; set only in the lab of Options.Against
 	dir       string
 	made      int                   // directories so far, for the name of the next
 	markets   map[marketSize]string // CSV files
@@ -47,7 +48,8 @@ func openLab(o *Options) (*lab, error) {
 		return nil, err
 	}
 	return &lab{o: o, dir: dir, markets: map[marketSize]string{}, imported: map[marketSize]string{}, nodes: map[nodeSpec]*node{},
-		stores: map[*store]*storeServer{}, databases: map[*database]*shell{}}, nil
+		stores: map[*store]*storeServer{}, databases: map[*database]*shell{},
+		daily: dailyData{map[dailySpec]dailyFile{}, map[dailySpec]string{}, map[int]*node{}}}, nil
 }
 
 // logf logs the progress of the run.

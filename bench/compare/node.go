@@ -34,6 +34,7 @@ type node struct {
 	sdk    *client.Client
 	market *bench.Market // nil until askMarket
 	decks  map[bench.Scenario]*bench.Deck
+	dates  dateSource
 }
 
 // marketNode returns the node of a spec, which is started on first use. set is that of startNode.
@@ -81,7 +82,12 @@ func (l *lab) importMarket(ctx context.Context, m marketSize) (string, error) {
 // startNode starts a node over a data directory, which may be new, with configuration values of the
 // form section.key=value. It adds the node's stop function to ends, usually &l.ends.
 func (l *lab) startNode(ctx context.Context, ends *[]func() error, dir string, set ...string) (*node, error) {
-	p, err := l.start(ctx, ends, child.NodeArgs(dir, set...)...)
+	return l.runNode(ctx, ends, child.NodeArgs(dir, set...))
+}
+
+// runNode is startNode for a whole command line.
+func (l *lab) runNode(ctx context.Context, ends *[]func() error, args []string) (*node, error) {
+	p, err := l.start(ctx, ends, args...)
 	if err != nil {
 		return nil, err
 	}

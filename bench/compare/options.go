@@ -12,7 +12,7 @@ import (
 // Options select the benchmarks and their duration. With only Program set, a run measures the
 // standard suite.
 type Options struct {
-	Only      []string      // names of benchmarks or their codes in release 0.1.0, or the group "trading" or "research"; in any case
+	Only      []string      // names of benchmarks or their codes in release 0.1.0, or the group "trading", "research" or "past"; in any case
 	Quick     bool          // only the four scenarios and HTTP, with shorter rounds
 	Floors    bool          // only the benchmarks that have a floor against Against, without peers, with shorter rounds
 	LargeRows bool          // the large suite instead of the standard one
@@ -29,7 +29,7 @@ type Options struct {
 	Large, Values, Restart, Passing int
 
 	Program   string // path of kamaitachi, for nodes and built-in peers. Required
-	Against   string // path of another kamaitachi, against which the floors are judged
+	Against   string // path of another kamaitachi; the floors against its release are judged
 	Redis     string // path of redis-server; default the one on PATH
 	Valkey    string // path of valkey-server; default the one on PATH
 	Tarantool string // path of tarantool; default the one on PATH

@@ -89,7 +89,7 @@ func (l *lab) measure(ctx context.Context, b *benchmark, rounds int, each time.D
 		defer func() { err = errors.Join(err, unpin()) }()
 	}
 	defer func() { err = errors.Join(err, l.endTrial()) }()
-	t := &trial{lab: l, half: new(halfLoad)}
+	t := &trial{lab: l, half: new(halfLoad), screened: map[int64][]string{}}
 	entrants := make([]*entrant, len(b.sides))
 	for i, s := range b.sides {
 		l.logf("%s: preparing %s", b.name, s.label())

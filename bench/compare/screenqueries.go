@@ -15,12 +15,12 @@ import (
 // comparisons, optional further conditions, and the top 20 by a quotient. Names in braces are
 // constants that change with each request.
 type query struct {
-	past   bool   // at screenDay, as known then
-	moving bool   // with past: at a new date in each request
-	more   string // further conditions
-	from   string // what SQL selects from; "" = the newest report of each subject
-	sql    string // more, in SQL
-	polars string // a LazyFrame of the reports that satisfy more
+	past   bool     // at screenDay, as known then
+	dates  dateSpan // with past: at a new date of this span in each request
+	more   string   // further conditions
+	from   string   // what SQL selects from; "" = the newest report of each subject
+	sql    string   // more, in SQL
+	polars string   // a LazyFrame of the reports that satisfy more
 }
 
 const (
@@ -31,10 +31,26 @@ const (
 	screenDays  = 577    // around screenDay; on each, some reports are known and some are not yet
 )
 
+const (
+	polarsKnown = "reports.lazy().filter(c.day <= {day}, c.known <= {day})"
+	// polarsPeriods follows a frame with one report for each quarter. The frame is sorted, so
+	// shifts replace the join and the window.
+	polarsPeriods = ".with_columns(ago=c.indicator_050.shift(4), ttm=c.operating_income + c.operating_income.shift(1) + " +
+		"c.operating_income.shift(2) + c.operating_income.shift(3))" +
+		".filter(last & (c.number.shift(4) == c.number) & (c.quarter.shift(4) == c.quarter - 4))" +
+		".filter(c.ago != 0, (c.indicator_050 - c.ago) / c.ago.abs() > {growth}, c.ttm > {x})"
+)
+
+var (
+	marketDates = dateSpan{first: screenDay - screenDays/2, days: screenDays}
+	// periodDates are the days from screenDay on, when five quarters are known, as yoy needs.
+	periodDates = dateSpan{first: screenDay, days: screenDays / 2}
+)
+
 var (
 	newestScreen  = query{polars: "newest.lazy()"}
-	pastScreen    = query{past: true, polars: "reports.lazy().filter(c.day <= {day}, c.known <= {day}).filter(last)"}
-	newDateScreen = query{past: true, moving: true, polars: pastScreen.polars}
+	pastScreen    = query{past: true, polars: polarsKnown + ".filter(last)"}
+	newDateScreen = query{past: true, dates: marketDates, polars: pastScreen.polars}
 	periodScreen  = query{
 		more: " and yoy(indicator_050) > {growth} and ttm(operating_income) > {x}",
 		from: "newest join (select subject as its, quarter as then_, indicator_050 as ago from latest) as before " +
@@ -42,12 +58,10 @@ var (
 		sql: " and (indicator_050 - ago) / abs(nullif(ago, 0)) > {growth} and (select case when count(l.operating_income) = 4 then " +
 			"sum(l.operating_income) end from latest as l where l.subject = newest.subject and " +
 			"l.quarter between newest.quarter - 3 and newest.quarter) > {x}",
-		// The frame is sorted, so shifts replace the join and the window.
-		polars: "latest.lazy().with_columns(ago=c.indicator_050.shift(4), ttm=c.operating_income + c.operating_income.shift(1) + " +
-			"c.operating_income.shift(2) + c.operating_income.shift(3))" +
-			".filter(last & (c.number.shift(4) == c.number) & (c.quarter.shift(4) == c.quarter - 4))" +
-			".filter(c.ago != 0, (c.indicator_050 - c.ago) / c.ago.abs() > {growth}, c.ttm > {x})",
+		polars: "latest.lazy()" + polarsPeriods,
 	}
+	newDatePeriodScreen = query{past: true, dates: periodDates, more: periodScreen.more,
+		polars: polarsKnown + ".filter(last | c.quarter.ne_missing(c.quarter.shift(-1)))" + polarsPeriods}
 	groupScreen = query{
 		more: ` and pct(indicator_050, by = tag("concept")) < {part}`,
 		from: "(select *, percent_rank() over (partition by concept, indicator_050 is null order by indicator_050) as part from newest) as ranked",
@@ -57,16 +71,20 @@ var (
 	}
 )
 
-// at returns the time of request n, in seconds since 1970. A run has more requests than the market
-// has days, so each pass over the days is one second later than the last. A node caches columns by
-// the exact time, so it misses. Reports are declared at midnight, so peers need only the day.
+// moving reports whether each request has a new date.
+func (q *query) moving() bool { return q.dates.days > 0 }
+
+// at returns the time of request n of a peer or a check, in seconds since 1970.
 func (q *query) at(n int64) int64 {
-	if !q.moving {
-		return screenDay * protocol.SecondsPerDay
+	if q.moving() {
+		return q.dates.checkTime(n)
 	}
-	const stride = 223 // coprime to screenDays, so that a few requests span all of them
-	day := screenDay - screenDays/2 + n*stride%screenDays
-	return day*protocol.SecondsPerDay + 1 + n/screenDays
+	return screenDay * protocol.SecondsPerDay
+}
+
+// build is the screenBuilder of the query.
+func (q *query) build(rnd *rand.Rand, at int64) *protocol.Screen {
+	return q.screen(constants(rnd, at), at)
 }
 
 // constants returns new values for the names in braces, for a request at a time.

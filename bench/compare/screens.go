@@ -14,12 +14,28 @@ import (
 // screenBenchmarks run the same screens in a node and in databases. The databases have their data
 // in memory, with the indexes and tables of newest reports that their users would keep.
 var screenBenchmarks = []*benchmark{
-	screenBenchmark("screen-newest", "3 conditions, top 20 by a ratio", "ours: columns; peer: newest reports", &newestScreen),
-	screenBenchmark("screen-past", "at a past date, as known then", "ours: columns at that one date; peer: nothing", &pastScreen),
+	repeatedScreenBenchmark("screen-newest", "3 conditions, top 20 by a ratio", "ours: columns; peer: newest reports", &newestScreen),
+	repeatedScreenBenchmark("screen-past", "at a past date, as known then", "ours: columns at that one date; peer: sorted reports", &pastScreen),
 	screenBenchmark("screen-periods", "with yoy and ttm", "ours: columns, yoy and ttm; peer: latest report of each quarter", &periodScreen),
 	screenBenchmark("screen-groups", "with pct by group", "ours: columns and pct; peer: newest reports", &groupScreen),
-	// This comes last, because it fills the column cache of the shared node.
-	screenBenchmark("screen-past-new", "at a new past date each time, as known then", nothingCached, &newDateScreen),
+	// This comes last, because it can fill the column cache of the shared node.
+	newDateBenchmark(),
+}
+
+// repeatedScreenBenchmark is a screen that must not pay for the time index.
+func repeatedScreenBenchmark(name, what, cached string, q *query) *benchmark {
+	b := screenBenchmark(name, what, cached, q)
+	b.builds = ratio{release: release030, of: serverCPU, floor: screenFloor, aim: 1}
+	return b
+}
+
+func newDateBenchmark() *benchmark {
+	b := screenBenchmark("screen-past-new", "at a new past date each time, as known then", "ours: time index; peer: sorted reports", &newDateScreen)
+	best, polars := b.ratios[0], againstPolars
+	best.aim = 0
+	polars.floor, polars.aim = 0.25, 0.05
+	b.ratios = []ratio{best, polars}
+	return b
 }
 
 func screenBenchmark(name, what, cached string, q *query) *benchmark {
@@ -52,26 +68,34 @@ func (q *query) openNode(ctx context.Context, t *trial) (meter, error) {
 	if _, err := t.command(ctx, nil, "catalog", "set", "-addr", n.Addrs["native"], "operating_income=flow"); err != nil {
 		return nil, err
 	}
-	var sent atomic.Int64
-	// A caller with the step screenDays stays on one day, where a cache hit is most likely.
-	newCaller := func(step int64) caller {
-		rnd := newRand()
-		var r protocol.ScreenResult
-		return func(ctx context.Context) error {
-			at := q.at(sent.Add(step))
-			err := n.sdk.Screen(ctx, q.screen(constants(rnd, at), at), &r)
-			if err == nil && len(r.Rows) == 0 {
-				return errNoRows
-			}
-			return err
-		}
-	}
-	if q.moving {
-		if err := expectMisses(ctx, func() (float64, error) { return n.stat(ctx, columnsMetric) }, newCaller(screenDays)); err != nil {
+	if q.moving() {
+		if err := n.checkDateCache(ctx, marketDates, n.screener(newDateScreen.build)); err != nil {
 			return nil, err
 		}
 	}
-	return t.callersMeter(ctx, screeners, t.o.Time, []int{n.PID()}, func() caller { return newCaller(1) })
+	return t.callersMeter(ctx, screeners, t.o.Time, []int{n.PID()}, func() caller {
+		send := n.screener(q.build)
+		if q.moving() {
+			return n.atNewDates(q.dates, send)
+		}
+		return func(ctx context.Context) error { return send(ctx, q.at(0)) }
+	})
+}
+
+// screenBuilder returns a screen at a time, with random constants.
+type screenBuilder func(rnd *rand.Rand, at int64) *protocol.Screen
+
+// screener returns a caller that sends screens with new constants.
+func (n *node) screener(build screenBuilder) datedCaller {
+	rnd := newRand()
+	var r protocol.ScreenResult
+	return func(ctx context.Context, at int64) error {
+		err := n.sdk.Screen(ctx, build(rnd, at), &r)
+		if err == nil && len(r.Rows) == 0 {
+			return errNoRows
+		}
+		return err
+	}
 }
 
 // queried is a database that runs a screen.
@@ -110,9 +134,9 @@ const checkedScreens = 3
 
 // check compares the subjects, their order and their values with the node's.
 func (q queried) check(ctx context.Context, n *node, s *shell) error {
-	for seed := range uint64(checkedScreens) {
-		at := q.query.at(int64(seed))
-		c := constants(rand.New(rand.NewPCG(seed, 1)), at)
+	for seed := range int64(checkedScreens) {
+		at := q.query.at(seed)
+		c := constants(seededRand(seed), at)
 		if err := compareScreen(ctx, n, q.query.screen(c, at), s, q.database.statement(q.query, c)); err != nil {
 			return err
 		}
@@ -126,21 +150,15 @@ func compareScreen(ctx context.Context, n *node, q *protocol.Screen, s *shell, s
 	if err := n.sdk.Screen(ctx, q, &r); err != nil {
 		return err
 	}
-	var want, got []string
-	for i := range r.Rows {
-		want = append(want, r.Rows[i].Subject)
-		for _, column := range r.Columns {
-			want = append(want, valueText(column.Numbers[i]))
-		}
-	}
 	rows, err := s.ask(statement)
 	if err != nil {
 		return err
 	}
+	var got []string
 	for _, row := range rows {
 		got = append(got, strings.Split(row, "|")...)
 	}
-	if err := equalRows(got, want); err != nil {
+	if err := equalRows(got, screenCells(&r)); err != nil {
 		return fmt.Errorf("%w, for %s", err, statement)
 	}
 	return nil

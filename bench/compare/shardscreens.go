@@ -82,10 +82,7 @@ func (t *trial) screensMeter(ctx context.Context, c *cluster, goroutines int, ne
 	if err := c.first.sdk.Screen(ctx, next(), &first); err != nil {
 		return nil, err
 	}
-	if t.screened == nil {
-		t.screened = map[int64][]string{}
-	}
-	if err := t.compareScreen(0, &first); err != nil {
+	if err := t.agree(0, screenCells(&first)); err != nil {
 		return nil, err
 	}
 	return t.callersMeter(ctx, goroutines, t.o.Time, c.pids, func() caller { return c.screener(next) })

@@ -34,7 +34,7 @@ var largeSuite = slices.Concat(
 )
 
 // namedOnly are the benchmarks that only Options.Only selects.
-var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite)
+var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite, pastSuite)
 
 // IDs returns the names of all benchmarks.
 func IDs() []string { return names(slices.Concat(standardSuite, largeSuite, namedOnly)) }
@@ -79,10 +79,10 @@ func (o *Options) selected(standard, large []*benchmark) (run []*benchmark, note
 	case o.Full:
 		run = all
 	default:
-		run = slices.DeleteFunc(slices.Clone(standard), func(b *benchmark) bool { return o.Quick && !b.quick || o.Floors && b.floor == 0 })
+		run = slices.DeleteFunc(slices.Clone(standard), func(b *benchmark) bool { return o.Quick && !b.quick || o.Floors && !b.hasFloor() })
 	}
 	for _, b := range run {
-		if o.Floors && b.floor == 0 {
+		if o.Floors && !b.hasFloor() {
 			return nil, nil, fmt.Errorf("%s has no floor against another build; run it without -floors", b.name)
 		}
 	}
@@ -99,6 +99,8 @@ func resolve(only, known []string) (wanted, notes []string, err error) {
 			wanted = append(wanted, names(tradingSuite)...)
 		case name == researchGroup:
 			wanted = append(wanted, names(researchSuite)...)
+		case name == pastGroup:
+			wanted = append(wanted, pastNames...)
 		case successors[name] != nil:
 			wanted = append(wanted, successors[name]...)
 			notes = append(notes, fmt.Sprintf("%s is now %s.", given, strings.Join(successors[name], ", ")))

@@ -15,6 +15,7 @@ func TestBenchmarksAreConsistent(t *testing.T) {
 		t.Errorf("a name is used twice: %v", ids)
 	}
 	for _, b := range slices.Concat(standardSuite, largeSuite, namedOnly) {
+		b = b.planned(&lab{o: &Options{}})
 		var labels []string
 		for _, s := range b.sides {
 			if slices.Contains(labels, s.label()) {
@@ -47,7 +48,7 @@ func TestFloorsCompareTheCPUOfTwoBuilds(t *testing.T) {
 	}
 	got := map[string]float64{}
 	for _, b := range run {
-		p := b.planned(&lab{o: &o, other: &lab{}})
+		p := b.planned(&lab{o: &o, other: &lab{release: baseRelease}})
 		if len(p.sides) != 2 || len(p.ratios) != 1 || p.ratios[0].of.name != serverCPU.name {
 			t.Errorf("%s has %d sides and the ratios %+v", b.name, len(p.sides), p.ratios)
 		}
@@ -58,6 +59,44 @@ func TestFloorsCompareTheCPUOfTwoBuilds(t *testing.T) {
 		"import-cluster": 1.2, "screen-past-new": 1.2}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestFloorsAreJudgedOnlyAgainstTheirRelease(t *testing.T) {
+	for release, want := range map[string]map[string]float64{
+		"0.2.0": {"ranking": 1.1, "trading-tick": 0.7, "screen-past": 1.2},
+		"0.3.0": {"screen-past": 1.2, "trading-latency": 0.5, "start": 0.65},
+		"0.4.0": {},
+	} {
+		o := Options{Only: []string{"ranking", "trading-tick", "screen-past", "trading-latency", "start"}}
+		run, _, err := o.selected(standardSuite, largeSuite)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, b := range run {
+			ratios := b.planned(&lab{o: &o, other: &lab{release: release}}).ratios
+			r := ratios[slices.IndexFunc(ratios, func(r ratio) bool { return r.key == againstKey })]
+			if r.floor != want[b.name] || (r.unjudged == "") != (r.floor != 0) {
+				t.Errorf("%s against %s: floor %v (%s), want %v", b.name, release, r.floor, r.unjudged, want[b.name])
+			}
+		}
+	}
+}
+
+func TestPastGroupNamesExistingBenchmarks(t *testing.T) {
+	o := Options{Only: []string{pastGroup}}
+	if run, _, err := o.selected(standardSuite, largeSuite); err != nil || len(run) != len(pastNames) {
+		t.Errorf("got %v, %v; want %v", names(run), err, pastNames)
+	}
+}
+
+func TestWidePanelHasAHundredDistinctFactors(t *testing.T) {
+	distinct := map[string]bool{}
+	for _, column := range wideFactors() {
+		distinct[column.Of] = true
+	}
+	if len(distinct) != 100 {
+		t.Errorf("got %d", len(distinct))
 	}
 }
 

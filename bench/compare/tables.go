@@ -72,6 +72,9 @@ func (r *Report) reasons() (texts []string) {
 	benchmarks := map[string][]string{}
 	r.lines(func(c *ContestResult, l *LineResult) {
 		text := fmt.Sprintf("%s: %s", l.Verdict, l.Why)
+		if l.Verdict == Shown {
+			text = l.Why
+		}
 		if l.Why == "" || slices.Contains(benchmarks[text], c.ID) {
 			return
 		}

@@ -33,7 +33,8 @@ const (
 	seriesSuffix    = "_over_time"
 )
 
-var printedFigures = []string{deliveredFigure, bareFigure, perCoreFigure, heapFigure, rssFigure, heapFigure + perWatch, rssFigure + perWatch}
+var printedFigures = []string{deliveredFigure, bareFigure, perCoreFigure, heapFigure, rssFigure, heapFigure + perWatch, rssFigure + perWatch,
+	writeFigure, replicaFigure}
 
 var (
 	otherLabels   = []string{subject + otherSuffix}
@@ -63,6 +64,7 @@ var tradingSuite = []*benchmark{
 		name: "trading-latency", what: "the same at half load", cached: sinceTick,
 		sides:  []side{openLoop{liveRankings{}}, openLoop{liveRankings{quiet: true}}},
 		ratios: []ratio{{key: "quiet", of: p99, peers: []string{quietLabel}, aim: 1.5}},
+		builds: ratio{release: release030, of: p99, floor: 0.5},
 	},
 	polledBenchmark("trading-http", "1,000 lists a tick, as rankings over HTTP", false, 1.6),
 	polledBenchmark("trading-screens", "the same as screens", true, 2),
@@ -105,7 +107,7 @@ var tradingSuite = []*benchmark{
 		name: "trading-publish", what: "20,000 lists watched on 50 native connections, per event", cached: readyEvents, alone: true,
 		sides: []side{watchLoad{lists: manyLists, conns: sharedConns, stream: nativeStream},
 			publish{redisStore, manyLists}, publish{valkeyStore, manyLists}},
-		ratios: []ratio{{key: "publish", of: serverCPU, peers: publishLabels, floor: 10, aim: 2}},
+		ratios: []ratio{{key: "publish", of: serverCPU, peers: publishLabels, floor: 3.3, aim: 2}},
 	},
 	{
 		name: "trading-burst", what: "60 ticks without a pause and their compactions, per row", cached: nothingCached, alone: true,

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/bench/compare"
 	"github.com/kamaitachi/kamaitachi/internal/term/benchfmt"
@@ -14,12 +13,9 @@ import (
 type run struct{ version, date, machine string }
 
 func runOf(r *compare.Report, b *compare.ContestResult) run {
-	when, version := r.When.Format(time.RFC3339), r.Version
-	if b.Remeasured != "" { // "TIME, version VERSION[ against OTHER]: COMMAND"
-		head, _, _ := strings.Cut(b.Remeasured, ": ")
-		head, _, _ = strings.Cut(head, " against ")
-		when, version, _ = strings.Cut(head, ", version ")
-	}
+	head, _, _ := strings.Cut(origin(r, b), ": ")
+	head, _, _ = strings.Cut(head, " against ")
+	when, version, _ := strings.Cut(head, ", version ")
 	date, _, _ := strings.Cut(when, "T")
 	return run{version, date, describeMachine(b.Machine)}
 }

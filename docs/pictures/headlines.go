@@ -29,7 +29,7 @@ const headlineSubjects = 5_000
 // headlineRows are the rows of the README's table.
 var headlineRows = []headline{
 	{"screen-newest/best", translated{"Screen 5,000 stocks, with our columns cached", "筛选 5,000 只股票，我方的列已缓存"}},
-	{"screen-past-new/best", translated{"Screen them at a new past date, with nothing cached", "在新的历史日期上筛选，没有缓存"}},
+	{"screen-past-new/best", translated{"Screen them at a new past date each time", "每次在新的历史日期上筛选"}},
 	{"ranking-computed/best", translated{"Rank 50 stocks, against a script in the peer", "给 50 只股票排名，对方用脚本计算"}},
 	{"ranking/get", translated{"Rank 50 stocks, against a precomputed response", "给 50 只股票排名，对方返回现成结果"}},
 	{"writes/etcd", translated{"Write durably to three nodes", "持久化写入三个节点"}},
@@ -40,8 +40,12 @@ var headlineLosses = []headline{
 	{"ranking/get", translated{"Computing a ranking takes more CPU than a %s of a stored result.", "计算一次排名比用 %s 读取现成结果更耗 CPU。"}},
 	{"trading-publish/publish", translated{"Computing and pushing a watchlist takes more CPU than a %s of a ready message.",
 		"计算并推送一个自选股列表比用 %s 发送现成消息更耗 CPU。"}},
-	{"screen-past-new/best", translated{"The first screen at a past date takes more CPU than in %s.", "在某个历史日期上的首次筛选比 %s 更耗 CPU。"}},
+	{"screen-past-new/best", translated{"A screen at a new past date takes more CPU than in %s.", "在新的历史日期上筛选比 %s 更耗 CPU。"}},
+	{"screen-past-first/polars", translated{"The first past screen after a node's start takes more CPU than in %s.",
+		"节点启动后的首次历史筛选比 %s 更耗 CPU。"}},
 	{"research-panel/polars", translated{"A panel of factors takes more CPU than in %s.", "计算因子面板比 %s 更耗 CPU。"}},
+	{"research-ranks/polars", translated{"A panel with ranks inside windows takes more CPU than in %s.", "计算窗口内含排名的面板比 %s 更耗 CPU。"}},
+	{"research-join/polars", translated{"An as-of join takes more CPU than in %s.", "按时点连接（as-of join）比 %s 更耗 CPU。"}},
 	{"research-backtest/polars", translated{"A backtest takes more CPU than in %s.", "回测比 %s 更耗 CPU。"}},
 	{"import-cluster/sqlite", translated{"An import into three nodes is slower than into one %s file.", "导入三个节点比导入单个 %s 文件慢。"}},
 }
@@ -73,7 +77,7 @@ func headlineTable(r *compare.Report, lang language) (string, error) {
 			first = b
 		}
 		if b.Machine.CPU != first.Machine.CPU || b.Machine.Cores != first.Machine.Cores {
-			return "", fmt.Errorf("%s and %s are from different machines; measure both on one", first.ID, b.ID)
+			return "", fmt.Errorf("%s and %s are from different machines; make bench-readme measures both on one", first.ID, b.ID)
 		}
 		t.Row(row.text[lang], perCoreSecond(side(b, subject)), l.Peer+": "+perCoreSecond(side(b, l.Peer)))
 	}

@@ -22,10 +22,11 @@ const (
 	tradingReport  = "docs/benchmarks-trading.json"
 	steadyReport   = "docs/benchmarks-steady.json"
 	researchReport = "docs/benchmarks-research.json"
+	pastReport     = "docs/benchmarks-past.json"
 	benchmarksPage = "docs/benchmarks.md"
 )
 
-var reportPaths = []string{standardReport, largeReport, tradingReport, steadyReport, researchReport}
+var reportPaths = []string{standardReport, largeReport, tradingReport, steadyReport, researchReport, pastReport}
 
 func main() {
 	files, err := generate(os.DirFS("."))
@@ -46,6 +47,11 @@ func generate(repository fs.FS) (files map[string]string, err error) {
 	for _, path := range reportPaths {
 		if reports[path], err = loadReport(repository, path); err != nil {
 			return nil, err
+		}
+	}
+	for _, path := range reportPaths {
+		if path != pastReport {
+			moveShared(reports[pastReport], reports[path])
 		}
 		all = append(all, reports[path].Contests...)
 	}
@@ -105,6 +111,7 @@ func benchmarkSections(reports map[string]*compare.Report) (sections, error) {
 		return text
 	}
 	standard, large, trading, research := reports[standardReport], reports[largeReport], reports[tradingReport], reports[researchReport]
+	past := reports[pastReport]
 	sharded, unsharded := bySharding(large.Contests)
 	s := sections{
 		"table":     check(resultTable(standard, standard.Contests)) + peers(standard),
@@ -114,6 +121,7 @@ func benchmarkSections(reports map[string]*compare.Report) (sections, error) {
 		"events":    eventTable(trading.Contests),
 		"steady":    check(steadyTable(reports[steadyReport])),
 		"research":  check(resultTable(research, research.Contests)) + peers(research),
+		"past":      check(resultTable(past, past.Contests)) + peers(past),
 		"large":     check(resultTable(large, unsharded)) + peers(large),
 		"shards":    check(resultTable(large, sharded)),
 	}

@@ -112,6 +112,7 @@ func TestLargeRowsShowTheirValuesAndTheirOwnHardware(t *testing.T) {
 
 func TestHeadlinesAreRatesOfOneMachine(t *testing.T) {
 	r := load(t, os.DirFS("../.."), standardReport)
+	moveShared(load(t, os.DirFS("../.."), pastReport), r)
 	b, l, err := results(r.Contests).find("screen-past-new/best")
 	if err != nil {
 		t.Fatal(err)
@@ -140,8 +141,22 @@ func TestLossesFollowTheReports(t *testing.T) {
 	}
 	for peerOverOurs, listed := range map[float64]bool{0.5: true, 2: false} {
 		l.Figure.Median = peerOverOurs
-		if got, err := losses(all, english); err != nil || strings.Contains(got, "first screen at a past date") != listed {
+		l.Verdict, l.Why = compare.Failed, "misses the floor by 50.0 %"
+		if got, err := losses(all, english); err != nil || strings.Contains(got, "screen at a new past date") != listed {
 			t.Errorf("the peer takes %v times our CPU: %v\n%s", peerOverOurs, err, got)
 		}
+	}
+}
+
+func TestLaterMeasurementOfASharedBenchmarkCounts(t *testing.T) {
+	home := load(t, reportFiles(head+`{"id": "a"}, {"id": "b", "remeasured": "2026-01-01T00:00:00Z, version newest: command"}]}`), standardReport)
+	past := load(t, reportFiles(head+`{"id": "a"}, {"id": "b"}, {"id": "own"}]}`), pastReport)
+	past.When, past.Version = past.When.AddDate(1, 0, 0), "newer"
+	moveShared(past, home)
+	if a, b := runOf(home, home.Contests[0]), runOf(home, home.Contests[1]); a.version != "newer" || b.version != "newest" {
+		t.Errorf("got %v and %v", a, b)
+	}
+	if len(past.Contests) != 1 || past.Contests[0].ID != "own" {
+		t.Errorf("%d benchmarks remain", len(past.Contests))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/bench"
 	"github.com/kamaitachi/kamaitachi/bench/compare"
@@ -35,6 +36,34 @@ func loadReport(repository fs.FS, path string) (*compare.Report, error) {
 	return r, nil
 }
 
+// moveShared removes from a report the benchmarks that belong to the report home, which keeps the
+// later of the two measurements. The documents thus have one value for each benchmark.
+func moveShared(from, home *compare.Report) {
+	for i, old := range home.Contests {
+		j := slices.IndexFunc(from.Contests, func(b *compare.ContestResult) bool { return b.ID == old.ID })
+		if j < 0 {
+			continue
+		}
+		b := from.Contests[j]
+		b.Remeasured = origin(from, b)
+		if b.Remeasured > origin(home, old) {
+			home.Contests[i] = b
+		}
+		from.Contests = slices.Delete(from.Contests, j, j+1)
+	}
+}
+
+// origin returns "TIME, version VERSION[ against OTHER]: COMMAND" for a benchmark of a report.
+// Origins sort by time.
+func origin(r *compare.Report, b *compare.ContestResult) string {
+	return cmp.Or(b.Remeasured, fmt.Sprintf("%s, version %s: %s", r.When.Format(time.RFC3339), r.Version, r.Command))
+}
+
+// valid reports whether a ratio can be trusted. A missed floor is a valid measurement.
+func valid(l *compare.LineResult) bool {
+	return l.Figure.Rounds > 0 && (l.Verdict != compare.Failed || strings.HasPrefix(l.Why, "misses the floor"))
+}
+
 // results are benchmarks of one or more reports.
 type results []*compare.ContestResult
 
@@ -47,7 +76,7 @@ func (r results) find(id string) (*compare.ContestResult, *compare.LineResult, e
 			continue
 		}
 		for _, l := range b.Lines {
-			if strings.HasPrefix(l.ID+"/", id+"/") && (l.Figure.Rounds == 0 || l.Verdict == compare.Failed) {
+			if strings.HasPrefix(l.ID+"/", id+"/") && !valid(l) {
 				return nil, nil, fmt.Errorf("the reports have no valid measurement of %s", l.ID)
 			}
 		}

@@ -14,6 +14,7 @@ import (
 var metrics = map[string]func(*compare.SideResult) string{
 	"CPU":                 func(s *compare.SideResult) string { return benchfmt.Micros(s.ServerCPU.Median) },
 	"CPU with the client": func(s *compare.SideResult) string { return benchfmt.Micros(s.ServerCPU.Median + s.ClientCPU.Median) },
+	"CPU per replica":     func(s *compare.SideResult) string { return benchfmt.Micros(median(s, "replica_cpu_us")) },
 	"throughput":          func(s *compare.SideResult) string { return benchfmt.Rate(s.QPS.Median) },
 	"wall time":           func(s *compare.SideResult) string { return benchfmt.Micros(1e6 / s.QPS.Median) },
 	"p50":                 func(s *compare.SideResult) string { return benchfmt.Millis(s.P50.Median) },
@@ -75,7 +76,7 @@ func shownRatios(b *compare.ContestResult) []*compare.LineResult {
 	if len(shown) == 0 && len(b.Lines) > 0 {
 		return b.Lines[:1]
 	}
-	return shown
+	return slices.CompactFunc(shown, func(a, b *compare.LineResult) bool { return a.Metric == b.Metric && a.Peer == b.Peer })
 }
 
 // measure names the metric, with an arrow in the better direction.

@@ -31,7 +31,7 @@ const noEffect = "deprecated: has no effect"
 
 func (c *compareFlags) define(f *pflag.FlagSet) {
 	f.StringVar(&c.only, "only", "", "run only these `benchmarks`, comma separated: "+strings.Join(compare.IDs(), ", ")+
-		"; trading selects all trading-* except trading-steady, and research all research-*")
+		"; trading selects all trading-* except trading-steady, research all research-*, and past those of make bench-past")
 	f.BoolVar(&c.Quick, "quick", false, "run only the four scenarios and HTTP, with shorter rounds")
 	f.BoolVar(&c.Floors, "floors", false, "run only the benchmarks that have a floor, without peers; needs -against")
 	f.BoolVar(&c.LargeRows, "large-rows", false, fmt.Sprintf("run the large suite instead, with %d rounds by default",
@@ -46,12 +46,12 @@ func (c *compareFlags) define(f *pflag.FlagSet) {
 	f.IntVar(&c.Values, "values", compare.DefaultValues, noEffect)
 	f.IntVar(&c.Restart, "restart-values", compare.DefaultRestart, noEffect)
 	f.IntVar(&c.Passing, "passing", compare.DefaultPassing, noEffect)
-	f.StringVar(&c.Against, "against", "", "`path` of another build of kamaitachi: measure it too, and judge the floors against it")
+	f.StringVar(&c.Against, "against", "", "`path` of another build of kamaitachi: measure it too, and judge the floors against its release")
 	f.StringVar(&c.Redis, "redis", "", "`path` of redis-server (default: the one on PATH)")
 	f.StringVar(&c.Valkey, "valkey", "", "`path` of valkey-server (default: the one on PATH)")
 	f.StringVar(&c.Tarantool, "tarantool", "", "`path` of tarantool (default: the one on PATH)")
 	f.StringVar(&c.Python, "python", "", "`path` of a Python with polars and duckdb (default: the first python3 on PATH that has them)")
-	f.StringVar(&c.Prices, "prices", compare.DefaultPrices, "`directory` with us_prices.csv.gz, for the benchmark history-size")
+	f.StringVar(&c.Prices, "prices", compare.DefaultPrices, "`directory` with us_prices.csv.gz, for history-size, panel-wide and research-*")
 	f.StringVar(&c.merge, "merge", "", "replace the measured benchmarks in this existing JSON report `file`, and keep its others")
 	f.StringVar(&c.Dir, "dir", "", "keep data in this `directory` during the run (default: the system's temporary directory)")
 	f.StringVar(&c.md, "o", "", "write the report as Markdown to this `file`")

@@ -73,7 +73,7 @@ func requireAllSides(t *testing.T, benchmarks []string) {
 func TestBenchComparePeersAgreeWithTheNode(t *testing.T) {
 	t.Parallel()
 	requireAllSides(t, []string{"ranking-computed", "ranking-connections", "gateway-native", "gateway-http", "import-offline",
-		"screen-newest", "screen-past", "screen-periods", "screen-groups", "screen-past-new"})
+		"screen-newest", "screen-past", "screen-periods", "screen-groups", "screen-past-new", "screen-past-periods"})
 }
 
 func TestBenchCompareChecksTheListsOfTheTradingDay(t *testing.T) {
@@ -89,7 +89,12 @@ func TestBenchCompareRunsEveryBenchmark(t *testing.T) {
 func TestBenchCompareNamesMissingPeersAndOldCodes(t *testing.T) {
 	t.Parallel()
 	none := filepath.Join(t.TempDir(), "none")
-	r, said := compareTiny(t, "-only", "P6", "-redis", none, "-valkey", none, "-against", kamaitachi(t))
+	release := filepath.Join(t.TempDir(), "release") // this build, with the version that the floor is against
+	script := "#!/bin/sh\nif [ \"$1\" = version ]; then echo kamaitachi 0.2.0; exit; fi\nexec '" + kamaitachi(t) + "' \"$@\"\n"
+	if err := os.WriteFile(release, []byte(script), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	r, said := compareTiny(t, "-only", "P6", "-redis", none, "-valkey", none, "-against", release)
 	lines := r.Contests[0].Lines
 	if l := lines[0]; l.ID != "recent/get" || l.Verdict != compare.NotMeasured || !strings.Contains(l.Why, "Redis is not installed") {
 		t.Errorf("the ratio against missing peers is %+v", l)

@@ -1,0 +1,66 @@
+package compare
+
+import "slices"
+
+// pastGroup selects pastNames in Options.Only.
+const pastGroup = "past"
+
+// pastNames are what `make bench-past` runs: pastSuite, and the related benchmarks of other suites.
+var pastNames = slices.Concat(names(pastSuite), []string{"screen-newest", "screen-past", "screen-past-new", "trading-latency",
+	"trading-publish", "research-panel", "research-ranks", "research-backtest"})
+
+var againstPolars = ratio{key: "polars", of: serverCPU, peers: []string{polarsDatabase.name}}
+
+// pastSuite measures reads at past dates, and what a long history costs at a start and on disk.
+var pastSuite = []*benchmark{
+	{
+		name: "screen-past-periods", what: "at a new past date each time, with yoy and ttm",
+		cached: "ours: time index, yoy and ttm per report; peer: sorted reports",
+		sides:  []side{sideFunc{subject, newDatePeriodScreen.openNode}, queried{polarsDatabase, &newDatePeriodScreen}},
+		ratios: []ratio{againstPolars},
+		builds: ratio{release: release030, of: serverCPU, floor: 0.12, aim: 0.02},
+	},
+	{
+		name: "screen-past-sample", what: "the same on real filings, over HTTP with notices",
+		cached: "time index, yoy and ttm per report",
+		sides:  []side{sideFunc{subject, openSampleScreens}},
+		builds: ratio{release: release030, of: serverCPU, floor: 0.3, aim: 0.05},
+	},
+	{
+		name: "screen-past-corrected", what: "at a new past date, just after 20 corrections",
+		cached: "the time index from before the write",
+		sides:  []side{sideFunc{subject, openCorrectedScreens}},
+		builds: ratio{release: release030, of: serverCPU, floor: 1.3, aim: 0.2},
+	},
+	{
+		name: "screen-past-first", what: "the first past screen after a start",
+		cached: "ours: nothing; peer: sorted reports",
+		sides:  []side{sideFunc{subject, openFirstScreen}, queried{polarsDatabase, &pastScreen}},
+		ratios: []ratio{againstPolars},
+		builds: ratio{release: release030, of: serverCPU, floor: 5, aim: 1},
+	},
+	{
+		name: "screen-past-daily", what: "at a new date in 2,000 subjects x 2,500 days, without windows",
+		cached: nothingCached,
+		sides:  []side{sideFunc{subject, openDailyScreens}},
+		builds: ratio{release: release030, of: serverCPU, floor: 0.6, aim: 0.3},
+	},
+	{
+		name: "start", what: "a node with 2,000 subjects x 2,500 days, until it is ready", rounds: DefaultLargeRounds,
+		cached: "the disk is in the page cache",
+		sides:  []side{sideFunc{subject, openStarts}},
+		builds: ratio{release: release030, of: wallTime, floor: 0.65, aim: 0.3},
+	},
+	{
+		name: "disk-size", what: "its data directory after an import by date, per report", rounds: 1,
+		cached: nothingCached,
+		sides:  []side{sideFunc{subject, openDiskSize}},
+		builds: ratio{release: release030, of: size, floor: 0.85, aim: 0.6},
+	},
+	{
+		name: "panel-wide", what: "one panel of 100 factors, 40 with ranks inside windows", rounds: DefaultLargeRounds, alone: true,
+		cached: nothingCached,
+		sides:  []side{widePanels{subject, 100}, widePanels{tenPanels, 10}},
+		ratios: []ratio{{key: "ten", of: serverCPU, peers: []string{tenPanels}, floor: 1.1, aim: 0.7}},
+	},
+}
