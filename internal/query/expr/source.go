@@ -83,27 +83,6 @@ type Block struct {
 	Sweep   Sweeper // nil = functions over time are computed for this date alone
 }
 
-// Bits has a bit for each subject of a block.
-type Bits [BlockSize / 64]uint64
-
-// FirstBits returns the bits of the first n subjects.
-func FirstBits(n int) (b Bits) {
-	for i := range b {
-		if left := n - i*64; left >= 64 {
-			b[i] = ^uint64(0)
-		} else if left > 0 {
-			b[i] = 1<<left - 1
-		}
-	}
-	return b
-}
-
-// Has reports whether the bit of a subject is set.
-func (b *Bits) Has(i int) bool { return b[uint(i)/64%uint(len(b))]>>(uint(i)%64)&1 != 0 }
-
-// Set sets the bit of a subject.
-func (b *Bits) Set(i int) { b[uint(i)/64%uint(len(b))] |= 1 << (uint(i) % 64) }
-
 // Truth is a condition of each subject of a block: true, false, or neither where it is unknown.
 type Truth struct{ True, False Bits }
 

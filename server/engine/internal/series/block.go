@@ -101,6 +101,9 @@ func (d *directory) indexAt(position int) int {
 // paged reports whether some blocks of the series are evicted.
 func (s *Series) paged() bool { return s != nil && s.sealed != nil && s.sealed.evicted > 0 }
 
+// Whole reports whether s, which may be nil, has all its reports on the heap.
+func (s *Series) Whole() bool { return s != nil && !s.paged() }
+
 // HasBlock reports whether s, which may be nil, has the block with an id, on the heap or not.
 func (s *Series) HasBlock(id uint64) bool {
 	return s != nil && s.sealed != nil && slices.ContainsFunc(s.sealed.blocks, func(b block) bool { return b.id == id })

@@ -1,0 +1,227 @@
+package timeindex
+
+import (
+	"math/bits"
+	"strings"
+	"sync"
+	"sync/atomic"
+)
+
+// Cache holds the parts of all indexes within a limit. It is safe for concurrent use.
+//
+// A part costs several queries to build, so a new part displaces only parts that are idle. If the
+// queries need more than the limit, some parts stay and the others are never built.
+type Cache struct {
+	limit int
+	grown func()
+	bytes atomic.Int64 // changed under mu
+
+	mu    sync.Mutex
+	sets  map[key]*partSet
+	now   uint64      // counts the points in time that queries have read
+	swept uint64      // when dropIdle ran last
+	lose  func() bool // see DropOnLookup; nil outside of tests
+}
+
+// Durations, in units of Cache.now.
+const (
+	idleAfter     = 128
+	sweepInterval = idleAfter / 4
+)
+
+type kind uint8
+
+const (
+	orderKind kind = iota
+	columnKind
+	resultsKind
+	splitsKind
+)
+
+// name identifies a partSet within a root.
+type name struct {
+	kind            kind
+	slot, column    int
+	function, types string // see Function
+}
+
+// key identifies a partSet among all roots.
+type key struct {
+	name
+	epoch, catalog uint64
+	yearEnds       uint64 // only of results
+}
+
+// partSet is one kind of part for all chunks of a table. It is the unit of eviction.
+type partSet struct {
+	key   key
+	parts []atomic.Pointer[part] // by chunk
+
+	// Cache.mu guards these fields.
+	bytes   int
+	used    uint64
+	dropped bool
+}
+
+type part struct {
+	value any
+	bytes int
+}
+
+// The approximate sizes of a partSet and of a part, without their slices.
+const (
+	setBytes  = 320
+	partBytes = 128
+)
+
+// load returns the part of a chunk, or nil. The set may be nil.
+func load[T any](s *partSet, chunk int) *T {
+	if s != nil {
+		if p := s.parts[chunk].Load(); p != nil {
+			return p.value.(*T)
+		}
+	}
+	return nil
+}
+
+// NewCache returns a cache of at most limit bytes. It calls grown, without a lock, after it has
+// taken more memory.
+func NewCache(limit int, grown func()) *Cache {
+	return &Cache{limit: limit, grown: grown, sets: map[key]*partSet{}}
+}
+
+// Bytes returns the memory of all parts.
+func (c *Cache) Bytes() int { return int(c.bytes.Load()) }
+
+// find returns the set of a key if it has room for so many chunks, or else nil.
+func (c *Cache) find(k *key, chunks int) *partSet {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if k.kind == orderKind {
+		c.now++
+	}
+	if c.lose != nil {
+		c.dropIf(func(*partSet) bool { return c.lose() })
+	}
+	s := c.sets[*k]
+	if s == nil || len(s.parts) < chunks {
+		return nil
+	}
+	s.used = c.now
+	return s
+}
+
+// create is find, except that it adds a set if the limit allows that.
+func (c *Cache) create(k key, chunks int) *partSet {
+	defer c.grown()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if s := c.sets[k]; s != nil && len(s.parts) >= chunks {
+		return s
+	} else if s != nil {
+		c.drop(s)
+	}
+	chunks = 1 << bits.Len(uint(chunks)) // new subjects rarely need a new set
+	bytes := setBytes + len(k.function) + len(k.types) + 8*chunks
+	if !c.makeRoom(k.kind, bytes) {
+		return nil
+	}
+	k.types = strings.Clone(k.types)
+	s := &partSet{key: k, parts: make([]atomic.Pointer[part], chunks), used: c.now}
+	c.sets[k] = s
+	c.count(s, bytes)
+	return s
+}
+
+// admits reports whether put would now keep a part of a size. If not, it frees the part that the
+// chunk has, which is outdated. The set may be nil.
+func (c *Cache) admits(s *partSet, chunk, bytes int) bool {
+	if s == nil {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.makeRoom(s.key.kind, s.growth(chunk, bytes)) {
+		return !s.dropped
+	}
+	if old := s.parts[chunk].Swap(nil); old != nil {
+		c.count(s, -old.bytes-partBytes)
+	}
+	return false
+}
+
+// put replaces the part of a chunk, if the limit allows that.
+func (c *Cache) put(s *partSet, chunk int, value any, bytes int) {
+	defer c.grown()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if growth := s.growth(chunk, bytes); c.makeRoom(s.key.kind, growth) && !s.dropped {
+		s.parts[chunk].Store(&part{value, bytes})
+		c.count(s, growth)
+	}
+}
+
+func (c *Cache) count(s *partSet, bytes int) {
+	s.bytes += bytes
+	c.bytes.Add(int64(bytes))
+}
+
+// growth returns the memory that the set gains if a chunk gets a part of a size.
+func (p *partSet) growth(chunk, bytes int) int {
+	if old := p.parts[chunk].Load(); old != nil {
+		return bytes - old.bytes
+	}
+	return bytes + partBytes
+}
+
+// makeRoom reports whether a part may take more memory. The last eighth is reserved for orders, on
+// which the other parts depend.
+func (c *Cache) makeRoom(of kind, bytes int) bool {
+	limit := c.limit
+	if of != orderKind {
+		limit -= limit / 8
+	}
+	if c.Bytes()+bytes > limit && c.now-c.swept >= sweepInterval {
+		c.dropIdle()
+	}
+	return c.Bytes()+bytes <= limit
+}
+
+func (c *Cache) dropIdle() {
+	c.swept = c.now
+	c.dropIf(func(s *partSet) bool { return c.now-s.used >= idleAfter })
+}
+
+func (c *Cache) dropIf(choose func(*partSet) bool) {
+	for _, s := range c.sets {
+		if choose(s) {
+			c.drop(s)
+		}
+	}
+}
+
+func (c *Cache) drop(s *partSet) {
+	delete(c.sets, s.key)
+	s.dropped = true
+	c.count(s, -s.bytes)
+	for i := range s.parts {
+		s.parts[i].Store(nil)
+	}
+}
+
+// Age tells the cache that its memory is wanted elsewhere. Two calls drop every part that no query
+// has used between them.
+func (c *Cache) Age() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.now += idleAfter / 2
+	c.dropIdle()
+}
+
+// DropOnLookup makes each lookup drop the parts for which choose returns true, so that tests lose
+// parts in the middle of queries. choose is called under a lock.
+func (c *Cache) DropOnLookup(choose func() bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.lose = choose
+}

@@ -1,0 +1,94 @@
+package timeindex
+
+import (
+	"math"
+
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+)
+
+// Budget limits the work of a query that runs on an event loop.
+type Budget interface {
+	// Spend reports whether the query may read so many series. Otherwise it fails the query.
+	Spend(series int) bool
+}
+
+// buildCost is more than any limited Budget has.
+const buildCost = math.MaxInt16
+
+// Reader is one query's access to a Cache. The zero value covers no table.
+type Reader struct {
+	cache   *Cache
+	root    *model.Root
+	history *series.Reader
+	budget  Budget
+	sets    []*partSet // that were looked up since Forget
+}
+
+// Start begins a query on a root.
+func (r *Reader) Start(c *Cache, rt *model.Root, history *series.Reader, budget Budget) {
+	r.cache, r.root, r.history, r.budget = c, rt, history, budget
+}
+
+// Forget makes the reader look up its parts again. A query calls it at each date, so that they do
+// not become idle.
+func (r *Reader) Forget() {
+	clear(r.sets)
+	r.sets = r.sets[:0]
+}
+
+// End releases the root.
+func (r *Reader) End() {
+	r.Forget()
+	r.Start(nil, nil, nil, nil)
+}
+
+const (
+	// maxMeanReports excludes daily data in a table of another cadence.
+	maxMeanReports = 1024
+	// minColumns is how many columns must fit beside the order for an index to be of use.
+	minColumns = 4
+)
+
+// Covers reports whether a table is small enough for an index.
+func (r *Reader) Covers(t *model.Table) bool {
+	return r.cache != nil && t.ReportCount() <= maxMeanReports*t.SeriesCount() &&
+		t.ReportCount()*(entryBytes+8*minColumns) < r.cache.limit
+}
+
+// set returns the parts of a name, or nil.
+func (r *Reader) set(n name, create bool) *partSet {
+	for _, s := range r.sets {
+		if s.key.name == n {
+			return s
+		}
+	}
+	k := key{name: n, epoch: r.root.Epoch(), catalog: r.root.Catalog().Version()}
+	if n.kind == resultsKind {
+		k.yearEnds = r.root.YearEndVersion()
+	}
+	s := r.cache.find(&k, r.root.ChunkCount())
+	if s == nil && create {
+		s = r.cache.create(k, r.root.ChunkCount())
+	}
+	if s != nil {
+		r.sets = append(r.sets, s)
+	}
+	return s
+}
+
+// mayBuild reports whether the cache has room for a part, and the query has time to build it.
+func (r *Reader) mayBuild(s *partSet, chunk, bytes int) bool {
+	return r.history.Err() == nil && r.cache.admits(s, chunk, bytes) && r.budget.Spend(buildCost)
+}
+
+// withSeries calls read with the series of a row, if it has one and no load has failed.
+func (r *Reader) withSeries(slot, chunk, row int, read func(of series.Cursor)) {
+	if r.history.Err() != nil {
+		return
+	}
+	if of, err := r.root.OpenSeries(r.history, slot, uint32(chunk<<model.ChunkBits|row)); err == nil && of.Exists() {
+		read(of)
+		of.Release()
+	}
+}
