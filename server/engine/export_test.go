@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"math/rand/v2"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
@@ -9,8 +10,17 @@ import (
 // IndexAll lets the first ranking of any topic build a sorted index, and an as-of view if need be.
 func (e *Engine) IndexAll() { e.derived.BuildEagerly() }
 
-// ScreenChunks lets every screen read chunks, and so derived columns, however few subjects it asks.
-func (e *Engine) ScreenChunks() { e.screens.AlwaysUseChunks() }
+// ScreenChunks lets every screen read chunks, and so derived columns and the time index, however
+// few subjects it asks. The index caches every function that it can, and loses parts at random.
+func (e *Engine) ScreenChunks() {
+	e.screens.AlwaysUseChunks()
+	e.screens.AlwaysAdmitResults()
+	rnd := rand.New(rand.NewPCG(1, 2))
+	e.screens.TimeIndex().DropOnLookup(func() bool { return rnd.IntN(100) == 0 })
+}
+
+// TimeIndexBytes returns the memory of the time index.
+func (e *Engine) TimeIndexBytes() int { return e.screens.TimeIndex().Bytes() }
 
 // WithBlockRows returns options with which a block of history has so many reports.
 func (o Options) WithBlockRows(rows int) Options {

@@ -235,8 +235,10 @@ func TestColumnsThatAreOnlyShownTakeNoRoomInTheCache(t *testing.T) {
 	q := protocol.Screen{Where: "indicator_1 > 0", At: protocol.At(300 * protocol.SecondsPerDay),
 		Columns: []protocol.ScreenColumn{{Of: "indicator_2"}, {As: "grown", Of: "yoy(indicator_3)"}}}
 	var r protocol.ScreenResult
-	if err := e.Screen(t.Context(), &q, &r); err != nil || len(r.Rows) == 0 {
-		t.Fatal(len(r.Rows), err)
+	for range 2 { // a date is cached from its second use
+		if err := e.Screen(t.Context(), &q, &r); err != nil || len(r.Rows) == 0 {
+			t.Fatal(len(r.Rows), err)
+		}
 	}
 	if got := e.DerivedColumns(); got != 2 {
 		t.Errorf("%d columns are cached, want those of the report date and of the condition", got)

@@ -23,6 +23,7 @@ func TestScreensAreThoseOfTheOracle(t *testing.T) {
 		"few columns":            asTarget(ordered(engine.Options{ColumnBytes: 7_000}, nil)),
 		"derived columns":        screeningChunks(engine.Options{}),
 		"few of them":            screeningChunks(engine.Options{ColumnBytes: 7_000}),
+		"a part of the index":    screeningChunks(engine.Options{ColumnBytes: 40_000}),
 		"of series off the heap": screeningChunks(engine.Options{HistoryBytes: 700, HeapBytes: 1 << 30, Blocks: newForgetful(3)}),
 		"as-of views":            asTarget(ordered(engine.Options{}, nil)),
 		"little memory":          asTarget(ordered(engine.Options{HistoryBytes: 700, HeapBytes: 1 << 30, Blocks: newForgetful(3)}, nil)),

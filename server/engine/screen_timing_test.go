@@ -70,7 +70,30 @@ func BenchmarkScreen(b *testing.B) {
 	run("newest", three, func(*protocol.Screen) {})
 	run("at a date, known then", three, func(q *protocol.Screen) { q.At, q.KnownAt = at, at })
 	run("over periods", three+" and yoy(w4) > 0.01 and ttm(w5) > 1e6", func(*protocol.Screen) {})
+	requests := int64(0)
+	newDate := func(q *protocol.Screen) {
+		requests++
+		q.At = protocol.At(quarterEnd(quarters-1) - requests*223%250*protocol.SecondsPerDay - requests/250 - 1)
+		q.KnownAt = q.At
+	}
+	run("at a new date", three, newDate)
+	run("over periods at a new date", three+" and yoy(w4) > 0.01 and ttm(w5) > 1e6", newDate)
 	run("across the universe", three+` and pct(w4, by = tag("industry")) < 0.7`, func(*protocol.Screen) {})
+}
+
+// BenchmarkNewDay screens daily prices without windows, at a new time in each request.
+func BenchmarkNewDay(b *testing.B) {
+	const subjects, days = 2000, 600
+	e := openDaily(b, subjects, days, false, engine.Options{})
+	var r protocol.ScreenResult
+	b.ReportAllocs()
+	for i := int64(0); b.Loop(); i++ {
+		at := protocol.At((i*223%577+1)*protocol.SecondsPerDay + i/577)
+		q := protocol.Screen{Table: "px", Where: "close > 1", Sort: []protocol.ScreenKey{{Of: "close"}}, Limit: 20, At: at, KnownAt: at}
+		if err := e.Screen(b.Context(), &q, &r); err != nil {
+			b.Fatal(err)
+		}
+	}
 }
 
 // BenchmarkBacktest asks for the best 20 at 120 month ends over 5,000 subjects, as it was known at

@@ -42,7 +42,7 @@ func (b *Block) End() {
 		b.subjects.end()
 	}
 	for _, p := range b.reports {
-		p.table, p.shown = nil, nil
+		p.reset()
 	}
 }
 
@@ -74,6 +74,12 @@ func (b *Block) AppendNumbers(dst []uint32, some expr.Bits) []uint32 {
 // KeepReported removes the members that have no current report in the table of a slot.
 func (b *Block) KeepReported(slot int) {
 	current := b.Current(slot)
+	if current.shown == nil {
+		for word := range b.Members {
+			b.Members[word] &= current.indexed[word] | current.searched[word]
+		}
+		return
+	}
 	for i := range b.Len {
 		if b.Members.Has(i) && !current.has(b, i) {
 			b.Members[i/64] &^= 1 << (i % 64)
@@ -88,7 +94,7 @@ func (b *Block) Numbers(at expr.Place, column int, dst []float64) []float64 {
 	case adjusted || at.Flow != expr.AsFiled:
 		b.compute(p, column, at.Flow, dst)
 	case p.shown == nil:
-		b.ofSeries(p, column, dst)
+		b.stored(p, column, dst)
 	default:
 		for i := range b.Len {
 			dst[i] = protocol.Missing
@@ -114,7 +120,7 @@ func (b *Block) compute(p *Reports, column int, flow expr.Reading, dst []float64
 		if !of.Exists() {
 			continue
 		}
-		row := int(p.rows[i])
+		row := p.position(i)
 		if p.shown != nil {
 			row = b.lookIn(of, p, nil, i)
 		}
@@ -125,15 +131,27 @@ func (b *Block) compute(p *Reports, column int, flow expr.Reading, dst []float64
 	}
 }
 
-// ofSeries copies a column of the reports that are looked for in the series.
-func (b *Block) ofSeries(p *Reports, column int, dst []float64) {
-	for i := range dst {
-		dst[i] = protocol.Missing
-		if p.rows[i] < 0 {
-			continue
-		}
+// stored fills dst with a stored column of reports that are not shown.
+func (b *Block) stored(p *Reports, column int, dst []float64) {
+	if !p.section.Valid() || !p.section.Column(column, dst) {
+		b.readEach(p, p.indexed.And(b.Members), column, AllMissing(dst))
+	}
+	b.readSearched(p, column, dst)
+}
+
+// readSearched stores the values of the reports that were found in their series.
+func (b *Block) readSearched(p *Reports, column int, dst []float64) {
+	if p.searched != (expr.Bits{}) {
+		p.batch.Column(dst, column)
+		b.readEach(p, p.unbatched, column, dst)
+	}
+}
+
+// readEach stores the values of some rows. It opens the series of each row, which may load it.
+func (b *Block) readEach(p *Reports, rows expr.Bits, column int, dst []float64) {
+	for i := range rows.Rows {
 		if of := p.table.open(b.Number(i)); of.Exists() {
-			dst[i] = of.Value(int(p.rows[i]), column)
+			dst[i] = of.Value(p.position(i), column)
 			of.Release()
 		}
 	}

@@ -11,10 +11,13 @@
 //     one block of steps.
 //   - Table.AppendCurrent and Table.WithSeries return single reports.
 //
+// A Block of a chunk finds the past reports of a quarterly or monthly table in the time index
+// (indexed.go). Otherwise it searches each series once, and reads the columns in batches.
+//
 // Invariants:
 //
 //   - The package knows nothing of universes, cached columns or notices. It calls its user only
-//     through Views and Sections, at most once for a table or for a block's column.
+//     through Views, Sections and a budget, at most once for a table or for a block's column.
 //   - Reads return no errors. The first error stays in the Reader, and no later value is valid.
 //     Callers check Reader.Failure before they keep or return values.
 //   - A Reader and a Block keep their memory for the next query, so a warm read does not allocate.

@@ -11,6 +11,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
 // Point is the point in time at which a query reads.
@@ -60,6 +61,7 @@ type Reader struct {
 	attributesAt int64
 
 	tables    []*Table
+	index     timeindex.Reader
 	calendars calendars
 	splits    splitCache
 	decoded   *series.Decoded // nil until it is needed
@@ -76,6 +78,7 @@ func (r *Reader) Start(ctx context.Context, rt *model.Root, history *series.Read
 func (r *Reader) MoveTo(p Point) {
 	r.Point, r.err = p, nil
 	r.closeTables()
+	r.index.Forget()
 }
 
 func (r *Reader) closeTables() {
@@ -94,6 +97,7 @@ func (r *Reader) End() Work {
 	r.past, r.work = false, Work{}
 	r.calendars.root, r.calendars.of = nil, visibleReports{}
 	r.splits.end()
+	r.index.End()
 	r.releaseDecoded()
 	return work
 }

@@ -4,15 +4,32 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
 // Reports is the reports of a block's subjects at a place.
 type Reports struct {
 	place expr.Place
 	table *Table
-	shown *model.Table                  // has the reports; nil = they are those that follow
-	rows  [expr.BlockSize]int32         // of the series; -1 = there is none
-	heads [expr.BlockSize]series.Report // of those that there are
+	shown *model.Table // has the reports; nil = the other fields have them
+
+	looked    bool      // the series have been searched
+	indexed   expr.Bits // the rows whose reports are in the section
+	searched  expr.Bits // the rows whose reports were found in their series
+	unbatched expr.Bits // those of searched that the batch lacks
+
+	section timeindex.Section
+	rows    [expr.BlockSize]int32         // of searched: the positions in the series
+	heads   [expr.BlockSize]series.Report // of searched
+	batch   series.Batch
+}
+
+// reset releases the data of the previous place.
+func (r *Reports) reset() {
+	r.table, r.shown, r.looked = nil, nil, false
+	r.indexed, r.searched, r.unbatched = expr.Bits{}, expr.Bits{}, expr.Bits{}
+	r.section.Reset()
+	r.batch.Reset()
 }
 
 // Current returns the current reports in the table of a slot. They are valid until Begin.
@@ -20,7 +37,16 @@ func (b *Block) Current(slot int) *Reports { return b.place(expr.Place{Table: sl
 
 // place returns the reports at a place, whatever age they have.
 func (b *Block) place(at expr.Place) *Reports {
-	at.Within, at.Flow = expr.Span{}, expr.AsFiled
+	p := b.seek(at)
+	if p.shown == nil && !p.looked {
+		b.look(p)
+	}
+	return p
+}
+
+// seek is place without any search in a series.
+func (b *Block) seek(at expr.Place) *Reports {
+	at = expr.Place{Table: at.Table, Earlier: at.Earlier}
 	for _, p := range b.reports[:b.used] {
 		if p.place == at {
 			return p
@@ -31,12 +57,13 @@ func (b *Block) place(at expr.Place) *Reports {
 	}
 	p := b.reports[b.used]
 	b.used++
-	p.place, p.table, p.shown = at, b.reader.Table(at.Table), nil
+	p.reset()
+	p.place, p.table = at, b.reader.Table(at.Table)
 	if at.Earlier == 0 {
 		p.shown = p.table.Shown
 	}
-	if p.shown == nil {
-		b.look(p)
+	if at.Earlier == 0 && b.Chunk >= 0 && p.table.seek(&p.section, b.Chunk, true) {
+		p.indexed = p.section.Reported
 	}
 	return p
 }
@@ -44,7 +71,7 @@ func (b *Block) place(at expr.Place) *Reports {
 // has reports whether a subject has a report.
 func (r *Reports) has(b *Block, i int) bool {
 	if r.shown == nil {
-		return r.rows[i] >= 0
+		return r.indexed.Has(i) || r.searched.Has(i)
 	}
 	c, row := r.shown.ChunkOf(b.Number(i))
 	return c != nil && c.Date(row) != series.NoDate
@@ -53,7 +80,7 @@ func (r *Reports) has(b *Block, i int) bool {
 // Report returns the report of row i of the block, if it has one.
 func (r *Reports) Report(b *Block, i int) (_ series.Report, ok bool) {
 	if r.shown == nil {
-		return r.heads[i], r.rows[i] >= 0
+		return r.head(i), r.has(b, i)
 	}
 	c, row := r.shown.ChunkOf(b.Number(i))
 	if c == nil || c.Date(row) == series.NoDate {
@@ -62,32 +89,80 @@ func (r *Reports) Report(b *Block, i int) (_ series.Report, ok bool) {
 	return c.Summary(row).Newest, true
 }
 
-// look looks for the reports at a place in the series of all members.
+// head returns the report of a row that has one, unless the reports are shown.
+func (r *Reports) head(i int) series.Report {
+	if r.indexed.Has(i) {
+		return r.section.Report(i)
+	}
+	return r.heads[i]
+}
+
+// position returns the position of a row's report in its series, or noReport if it has none or the
+// reports are shown.
+func (r *Reports) position(i int) int {
+	switch {
+	case r.indexed.Has(i):
+		return r.section.Position(i)
+	case r.searched.Has(i):
+		return int(r.rows[i])
+	}
+	return noReport
+}
+
+// look searches the series of those members whose reports the time index lacks.
 func (b *Block) look(p *Reports) {
 	var from *Reports // where the place counts from
 	if at := p.place; at.Earlier != 0 {
 		at.Earlier = 0
 		from = b.place(at)
 	}
-	prefetched := from != nil
-	for i := range b.Len {
-		p.rows[i] = -1
-		if !b.Members.Has(i) {
+	p.looked = true
+	batched, rows := from != nil, b.Members
+	if p.section.Valid() {
+		rows = rows.And(p.section.Changed)
+	}
+	for i := range rows.Rows {
+		if p.searched.Has(i) {
 			continue
 		}
 		of := p.table.open(b.Number(i))
 		if !of.Exists() {
 			continue
 		}
-		if row := b.lookIn(of, p, from, i); row >= 0 {
-			p.rows[i], p.heads[i] = int32(row), of.Report(row)
-			if !prefetched { // the first result tells where the others are likely to be
-				b.prefetchSearch(p.table, i+1)
-				prefetched = true
+		position := b.lookIn(of, p, from, i)
+		if position != noReport {
+			p.set(i, position, of.Report(position))
+			if !p.batch.Add(i, of, position) {
+				p.unbatched.Set(i)
 			}
 		}
 		of.Release()
+		// A result tells where the others are likely to be, unless its subject was delisted before.
+		if !batched && (position > 0 || p.table.To == series.Latest) {
+			b.lookAfter(p, &rows, i)
+			batched = true
+		}
 	}
+}
+
+// set stores the report that was found for a row.
+func (r *Reports) set(i, position int, head series.Report) {
+	r.rows[i], r.heads[i] = int32(position), head
+	r.searched.Set(i)
+}
+
+// lookAfter finds those current reports of the rows after one row that a batch can find.
+func (b *Block) lookAfter(p *Reports, rows *expr.Bits, after int) {
+	var resident [expr.BlockSize]*series.Series
+	var theirRows [expr.BlockSize]uint8
+	d, n := p.table, 0
+	for i := range rows.Rows {
+		if of, _ := d.Base.Resident(b.Number(i)); of != nil && i > after {
+			resident[n], theirRows[n] = of, uint8(i)
+			n++
+		}
+	}
+	p.batch.Find(&series.Search{Series: resident[:n], Rows: theirRows[:n], From: d.From, To: d.To, Filter: &d.Filter, Near: b.near}, p.set)
 }
 
 // lookIn returns the row of a series that a place stands for, or -1.
@@ -110,7 +185,7 @@ func (b *Block) Positions(at expr.Place, dst []float64) []float64 {
 	for i := range dst {
 		position := noReport
 		if p.shown == nil {
-			position = int(p.rows[i])
+			position = p.position(i)
 		} else if b.Members.Has(i) && p.has(b, i) {
 			if of := p.table.open(b.Number(i)); of.Exists() {
 				position = b.lookIn(of, p, nil, i)
@@ -123,19 +198,4 @@ func (b *Block) Positions(at expr.Place, dst []float64) []float64 {
 		b.DropAbsent(at, dst)
 	}
 	return dst
-}
-
-// prefetchSearch prefetches what the search for the members' latest reports in a table reads.
-func (b *Block) prefetchSearch(d *Table, first int) {
-	var buffer [expr.BlockSize]*series.Series
-	all := buffer[:0]
-	for i := first; i < b.Len; i++ {
-		if !b.Members.Has(i) {
-			continue
-		}
-		if of, _ := d.Base.Resident(b.Number(i)); of != nil {
-			all = append(all, of)
-		}
-	}
-	series.PrefetchSearch(all, d.To, b.near)
 }

@@ -48,6 +48,14 @@ func (t *Table) WithSeries(number uint32, read func(of series.Cursor)) {
 
 // AppendCurrent appends the current reports of those subjects that have one in a table.
 func (t *Table) AppendCurrent(dst []Current, numbers []uint32) []Current {
+	if len(numbers) >= minIndexedRun && t.Indexable() {
+		return t.appendIndexed(dst, numbers)
+	}
+	return t.appendEach(dst, numbers)
+}
+
+// appendEach is AppendCurrent without the time index.
+func (t *Table) appendEach(dst []Current, numbers []uint32) []Current {
 	near := series.NoHint
 	for _, n := range numbers {
 		if t.Shown != nil {

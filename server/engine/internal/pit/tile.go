@@ -194,21 +194,10 @@ func (t *Tile) SplitDates(r *Reader, track *Track, column int) expr.Bits {
 // findSplits returns the dates that first see the day of a split, or any report of that day, which
 // may correct its ratio.
 func (t *Tile) findSplits(track *Track, column int, of series.Cursor) (dates expr.Bits) {
-	var buffer [expr.BlockSize]float64
-	first := of.Search(EndOfDay(DayOf(t.dates[len(t.dates)-1].At)))
-	for ; first < of.Len() && of.Shape().Index(column) >= 0; first += len(buffer) {
-		ratios := buffer[:min(len(buffer), of.Len()-first)]
-		of.Column(ratios, column, first)
-		for i, ratio := range ratios {
-			if !(ratio > 0) || ratio == 1 {
-				continue
-			}
-			start := protocol.DayStart(of.Date(first + i))
-			dates.Set(t.appears(track, start, series.Earliest))
-			for row := of.Search(EndOfDay(DayOf(start))); row < of.Len() && of.Date(row) >= start; row++ {
-				dates.Set(t.appears(track, start, of.Report(row).KnownFrom()))
-			}
-		}
+	for position := range of.SplitReports(column, of.Search(EndOfDay(DayOf(t.dates[len(t.dates)-1].At)))) {
+		r := of.Report(position)
+		dates.Set(t.appears(track, protocol.DayStart(r.Date), series.Earliest))
+		dates.Set(t.appears(track, protocol.DayStart(r.Date), r.KnownFrom()))
 	}
 	return dates
 }

@@ -26,7 +26,7 @@ type entry struct {
 // findStarts fills w.spans with step 0 of the rows of a group.
 func (w *walker) findStarts(runs []stepRun, row int32) {
 	if p := w.from.current; p != nil && w.plain && !w.spec.Aged && !w.spec.SameSpan { // a subject of the query
-		if position := p.rows[w.group]; position != noReport {
+		if position := int32(p.position(int(w.group))); position != noReport {
 			w.spans = append(w.spans, startSpan{row, position, 1, w.plainView(runs[0].view)})
 		}
 		return
@@ -136,7 +136,7 @@ func (w *walker) findEntry(m moment) {
 	e, d := &w.entry, w.out.table.limited(m.to, m.known, &w.spare)
 	e.moment, e.to, e.known, e.since = m, m.to, m.known, series.Latest
 	if p := w.from.current; p != nil && w.spec.Last.N == 0 {
-		e.position, e.report = int(p.rows[w.group]), p.heads[w.group]
+		e.position, e.report = p.position(int(w.group)), p.head(int(w.group))
 	} else if e.position = w.latest(d, d.From); e.position != noReport {
 		e.report = w.of.Report(e.position)
 	}

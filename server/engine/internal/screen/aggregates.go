@@ -49,7 +49,7 @@ func (u *universe) Aggregate(id string, values []float64) bool {
 
 // uncached returns false: the values are to be computed.
 func (u *universe) uncached(values []float64) bool {
-	u.budget.spend(len(values))
+	u.budget.Spend(len(values))
 	return false
 }
 

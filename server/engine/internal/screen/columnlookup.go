@@ -11,10 +11,11 @@ import (
 // columnLookup finds the derived columns that hold at the point of a reader, and remembers them for
 // the following blocks.
 type columnLookup struct {
-	cache   *columnCache
-	reader  *pit.Reader
-	members *memberSet
-	dates   *schedule
+	cache     *columnCache
+	reader    *pit.Reader
+	members   *memberSet
+	dates     *schedule
+	admission admission
 
 	used        []derivedUse
 	inputTables []inputTable // of used
@@ -70,6 +71,7 @@ func (cl *columnLookup) column(d *pit.Table, id derivedID, inputs *expr.Inputs) 
 
 // forget ends the use of the derived columns that were looked up.
 func (cl *columnLookup) forget() {
+	cl.admission.tables = cl.admission.tables[:0]
 	clear(cl.used)
 	clear(cl.inputTables)
 	cl.used, cl.inputTables = cl.used[:0], cl.inputTables[:0]

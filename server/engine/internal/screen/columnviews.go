@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
 // columnViews has the columns of a chunk that screens have read: one value behind the other, where
@@ -85,10 +86,14 @@ func (c *columnView) complete(values []float64) {
 // chunkShare is columnCache.share outside of tests.
 const chunkShare = 4
 
-// columnCache bounds the column views of all chunks and of all derived columns. Eviction is CLOCK.
+// columnCache bounds the column views of all chunks and of all derived columns, together with the
+// time index. Eviction of views is CLOCK, and each turn of the hand ages the index.
 type columnCache struct {
 	limit int // views
 	share int // a universe is read by chunks where at least one in share of their subjects belongs to it
+
+	index *timeindex.Cache
+	seen  sightings
 
 	mu      sync.Mutex
 	kept    []*columnView
@@ -96,11 +101,56 @@ type columnCache struct {
 	derived derivedColumns
 }
 
-// bytes returns the memory that views take, with what finds them.
+const viewBytes = int(unsafe.Sizeof(columnView{}))
+
+// init gives a new cache its limit. The index may take three quarters of it.
+func (c *columnCache) init(bytes int64) {
+	c.share, c.limit = chunkShare, max(int(bytes/int64(viewBytes)), 0)
+	c.index = timeindex.NewCache(c.limit*3/4*viewBytes, c.shrink)
+}
+
+// room returns how many views fit beside the index.
+func (c *columnCache) room() int { return c.limit - (c.index.Bytes()+viewBytes-1)/viewBytes }
+
+// shrink evicts the views whose memory the index has taken.
+func (c *columnCache) shrink() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for len(c.kept) > c.room() {
+		place, _ := c.evict()
+		c.remove(place)
+	}
+}
+
+// evict makes a view that was not used recently unreachable, and returns its place in kept. turned
+// says that the hand has completed a turn.
+func (c *columnCache) evict() (place int, turned bool) {
+	for ; ; c.hand++ {
+		if c.hand >= len(c.kept) {
+			c.hand, turned = 0, true
+		}
+		if old := c.kept[c.hand]; !old.used.Swap(false) || old.at.Load() != old {
+			old.at.CompareAndSwap(old, nil)
+			c.hand++
+			return old.place, turned
+		}
+	}
+}
+
+// remove closes a place of kept.
+func (c *columnCache) remove(place int) {
+	last := len(c.kept) - 1
+	c.kept[place] = c.kept[last]
+	c.kept[place].place = place
+	c.kept[last] = nil
+	c.kept = c.kept[:last]
+}
+
+// bytes returns the memory of the index and of the views, with what finds them.
 func (c *columnCache) bytes() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return len(c.kept)*int(unsafe.Sizeof(columnView{})) + c.derived.size*int(unsafe.Sizeof(uintptr(0)))
+	return c.index.Bytes() + len(c.kept)*viewBytes + c.derived.size*int(unsafe.Sizeof(uintptr(0)))
 }
 
 // column returns a column of the newest reports of a chunk, or nil where there is no room for
@@ -133,19 +183,15 @@ func (c *columnCache) put(v, before *columnView) {
 		c.kept[v.place] = v
 		return
 	}
-	if len(c.kept) < c.limit {
+	if len(c.kept) < c.room() {
 		v.place = len(c.kept)
 		c.kept = append(c.kept, v)
 		return
 	}
-	for {
-		v.place = c.hand
-		c.hand = (c.hand + 1) % len(c.kept)
-		if old := c.kept[v.place]; !old.used.Swap(false) || old.at.Load() != old {
-			old.at.CompareAndSwap(old, nil)
-			c.kept[v.place] = v
-			return
-		}
+	place, turned := c.evict()
+	v.place, c.kept[place] = place, v
+	if turned {
+		c.index.Age()
 	}
 }
 

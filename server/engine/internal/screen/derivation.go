@@ -1,18 +1,24 @@
 package screen
 
 import (
+	"unsafe"
+
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 )
 
 // A block reads a derived column in three steps:
 //
 //  1. Find the view of each chunk for the root of the query. After a write, that is a copy of the
 //     previous view in which the changed rows are pending.
-//  2. Compute pending rows: all of a chunk, or those of a list's members.
-//  3. Store them in the views.
+//  2. Compute pending rows: all of a chunk, or those of a list's members. The time index may have
+//     some of them from other dates.
+//  3. Store them in the views, and in the time index.
+//
+// At the first use of a date, a column that the time index caches gets no views (admission.go).
 //
 // A row is written once, under the mutex of its column, before its pending bit is cleared. Readers
 // check the bit and take no lock. Queries that miss a row at the same time both compute it instead
@@ -20,10 +26,11 @@ import (
 
 // derivation is the rows of a derived column that are being computed for a block.
 type derivation struct {
-	block  subjectBlock // has those rows as its members
-	seen   expr.Block   // the same, as expressions see it
-	begun  bool         // block has the subjects of its parent
-	column *derivedColumn
+	block  subjectBlock   // has those rows as its members
+	seen   expr.Block     // the same, as expressions see it
+	begun  bool           // block has the subjects of its parent
+	column *derivedColumn // nil = only the time index takes the rows
+	recall timeindex.Recall
 	views  []*columnView // of each member of a list, or the one of a chunk
 	dst    []float64     // the other values of a list
 	values [model.ChunkRows]float64
@@ -86,41 +93,93 @@ const rowsPerSpare = 32
 
 // derived returns a derived column of the block, or the block from which the rest of it is to be
 // computed for StoreDerived. Both are nil if the column is not cached, or the block is a chunk
-// without reports. Only a list needs dst.
+// without reports. A chunk needs dst only for a column with inputs.
 func (s *subjectBlock) derived(d *pit.Table, id derivedID, inputs *expr.Inputs, dst []float64) ([]float64, *subjectBlock) {
-	u := s.universe
+	if s.derivation == nil {
+		s.derivation = new(derivation)
+	}
+	u, w := s.universe, s.derivation
+	if inputs != nil && s.direct(d) && s.recall(d, id, inputs, s.Members, dst) {
+		w.column = nil
+		return s.deriveUnrecalled()
+	}
 	c := u.derived.column(d, id, inputs)
 	if c.derivedColumn == nil {
 		return nil, nil
 	}
-	if s.derivation == nil {
-		s.derivation = new(derivation)
-	}
-	w, pending := s.derivation, expr.Bits{}
+	values, pending := dst, expr.Bits{}
 	if s.Chunk < 0 {
 		pending = s.gather(c, dst)
 	} else if v := u.derived.view(c, s.Chunk); v != nil {
-		pending, dst, w.views = v.pendingRows(), v.use(), append(w.views[:0], v)
+		pending, values, w.views = v.pendingRows(), v.use(), append(w.views[:0], v)
 	} else {
 		return nil, nil
 	}
-	rows := count(&pending)
-	if rows == 0 {
-		return dst, nil
+	if pending == (expr.Bits{}) {
+		return values, nil
 	}
-	if s.Chunk < 0 && !u.budget.spend(rows/rowsPerSpare) || s.Chunk >= 0 && !u.budget.spend(rows) {
+	w.column, w.dst = c.derivedColumn, values
+	if s.recall(d, id, inputs, pending, dst) {
+		return s.deriveUnrecalled()
+	}
+	rows := count(&pending)
+	cost := rows
+	if s.Chunk < 0 {
+		cost /= rowsPerSpare
+	} else if inputs == nil && s.indexHas(d, id) {
+		cost = 0
+	}
+	if !u.budget.Spend(cost) {
 		return nil, nil
 	}
 	if inputs != nil && inputs.Formula {
 		u.formulaValues += rows
 	}
+	return nil, s.derive(pending, c.live)
+}
+
+// indexHas reports whether the time index has a stored column, or the metadata of the reports.
+func (s *subjectBlock) indexHas(d *pit.Table, id derivedID) bool {
+	if id.id != "" || id.column < 0 {
+		return s.Indexed(d.Slot)
+	}
+	return s.IndexedNumbers(d.Slot, id.column, s.derivation.values[:])
+}
+
+// derive returns the block from which some rows are computed.
+func (s *subjectBlock) derive(pending expr.Bits, live bool) *subjectBlock {
+	w := s.derivation
 	b := &w.block
 	if !w.begun || b.Members != pending { // otherwise the reports that it has found are still of use
-		b.begin(u, s.Chunk, s.List)
+		b.begin(s.universe, s.Chunk, s.List)
 		b.deriving, b.Members, w.begun = true, pending, true
 	}
-	w.column, w.dst, b.live = c.derivedColumn, dst, c.live
-	return nil, b
+	b.live = live
+	return b
+}
+
+// recall looks up some rows of a column in the time index, and reports whether that caches it.
+func (s *subjectBlock) recall(d *pit.Table, id derivedID, inputs *expr.Inputs, rows expr.Bits, dst []float64) bool {
+	call, lookup := &s.derivation.recall, &s.universe.derived
+	call.Reset()
+	if s.Chunk < 0 || inputs == nil || !pit.PerReport(inputs) || !d.Indexable() {
+		return false
+	}
+	lookup.inputs = appendTypes(lookup.inputs[:0], d)
+	f := timeindex.Function{ID: id.id, Column: id.column, Types: unsafe.String(unsafe.SliceData(lookup.inputs), len(lookup.inputs)),
+		Admit: lookup.admission.admitsResults(id)}
+	return s.Recall(call, f, inputs, rows, dst)
+}
+
+// deriveUnrecalled is the end of derived for a column that recall has found.
+func (s *subjectBlock) deriveUnrecalled() ([]float64, *subjectBlock) {
+	switch pending := s.derivation.recall.Pending; {
+	case pending == expr.Bits{}:
+		return s.StoreDerived(nil), nil
+	case s.universe.budget.Spend(count(&pending)):
+		return nil, s.derive(pending, false)
+	}
+	return nil, nil
 }
 
 // gather copies the cached values of a list's members, and returns the rows that are pending.
@@ -155,6 +214,9 @@ func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([
 	}
 	s.derivation.seen = from.seen()
 	s.derivation.seen.Ticking = from.live && d.Base.Ticking()
+	if call := &s.derivation.recall; call.Active() && call.Uncacheable == (expr.Bits{}) {
+		s.derivation.seen.Sweep = nil // the time index keeps the values for the following dates
+	}
 	return nil, &s.derivation.seen
 }
 
@@ -171,6 +233,12 @@ func (s *subjectBlock) StoreDerived(values []float64) []float64 {
 	w := s.derivation
 	if s.universe.reader.Failure() != nil {
 		return values // the query fails, whatever they are
+	}
+	if w.recall.Active() {
+		values = w.recall.Store(values)
+	}
+	if w.column == nil {
+		return values
 	}
 	w.column.mu.Lock()
 	defer w.column.mu.Unlock()
@@ -192,6 +260,7 @@ func (s *subjectBlock) StoreDerived(values []float64) []float64 {
 func (d *derivation) end() {
 	if d != nil {
 		d.block.end()
+		d.recall.Reset()
 		clear(d.views[:cap(d.views)])
 		d.column, d.dst, d.begun = nil, nil, false
 	}

@@ -130,14 +130,9 @@ func (c *columnCache) drop(d *derivedColumn) {
 	c.derived.size -= derivedFixed + len(d.views)
 	for i := range d.views {
 		v := d.views[i].Swap(nil)
-		if v == nil || v.place >= len(c.kept) || c.kept[v.place] != v {
-			continue
+		if v != nil && v.place < len(c.kept) && c.kept[v.place] == v {
+			c.remove(v.place)
 		}
-		last := len(c.kept) - 1
-		c.kept[v.place] = c.kept[last]
-		c.kept[v.place].place = v.place
-		c.kept[last] = nil
-		c.kept = c.kept[:last]
 	}
 }
 

@@ -174,7 +174,7 @@ func (u *universe) acrossChunk(c *acrossColumn, chunk int) []float64 {
 
 // computeAcross evaluates a formula that reads no split table over its own universe.
 func (u *universe) computeAcross(f *model.Formula) []float64 {
-	if !u.budget.spend(quickSpare+1) || u.reader.Err() != nil {
+	if !u.budget.Spend(quickSpare+1) || u.reader.Err() != nil {
 		return noValues(u.Root)
 	}
 	own := u.openFormula(f, nil)

@@ -10,7 +10,7 @@ import (
 // sections computes the functions of the universe that stand inside a program's functions over
 // time, on all days that the steps of any shard will read and that it lacks.
 func (p Plan) sections(u *universe, m *expr.Machine, constants []expr.Constant) error {
-	if !u.budget.spend(quickSpare + 1) {
+	if !u.budget.Spend(quickSpare + 1) {
 		return u.reader.Err()
 	}
 	u.dates.needSweep()

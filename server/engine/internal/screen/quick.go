@@ -35,8 +35,8 @@ func (b *budget) checkQuick(p *screenProgram) error {
 	return nil
 }
 
-// spend notes that values are computed which were not cached. It reports whether that may go on.
-func (b *budget) spend(values int) bool {
+// Spend notes that values are computed which were not cached. It reports whether that may go on.
+func (b *budget) Spend(values int) bool {
 	if !b.view.Quick {
 		return true
 	}

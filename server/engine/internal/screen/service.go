@@ -3,11 +3,11 @@ package screen
 import (
 	"sync"
 	"sync/atomic"
-	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
@@ -49,7 +49,7 @@ func (s *Service) countWork(formulas int, read pit.Work) {
 // above their costs and results above maxValues.
 func NewService(columnBytes, screenCost, panelCost int64, maxValues int) *Service {
 	s := &Service{screenCost: screenCost, panelCost: panelCost, maxValues: maxValues}
-	s.columns.share, s.columns.limit = chunkShare, max(int(columnBytes/int64(unsafe.Sizeof(columnView{}))), 0)
+	s.columns.init(columnBytes)
 	return s
 }
 
@@ -58,6 +58,12 @@ func (s *Service) CachedBytes() int { return s.columns.bytes() }
 
 // AlwaysUseChunks makes screens read chunks however few subjects they have. It is for tests.
 func (s *Service) AlwaysUseChunks() { s.columns.share = model.ChunkRows }
+
+// TimeIndex returns the cache of time indexes. It is for tests.
+func (s *Service) TimeIndex() *timeindex.Cache { return s.columns.index }
+
+// AlwaysAdmitResults makes the time index cache a function from its first use. It is for tests.
+func (s *Service) AlwaysAdmitResults() { s.columns.seen.admitResults = true }
 
 // CacheCounts returns the number of cached views, how many of them belong to no derived column, and
 // the number of derived columns.

@@ -40,9 +40,19 @@ func (s *subjectBlock) end() {
 	s.derivation.end()
 }
 
+// direct reports whether the block reads a table from the time index, without the cache by date
+// and without the sweep.
+func (s *subjectBlock) direct(d *pit.Table) bool {
+	return s.Chunk >= 0 && s.universe.derived.admission.direct(d) && s.Indexed(d.Slot)
+}
+
 // dropUnreported takes subjects out of members that have no report which counts.
 func (s *subjectBlock) dropUnreported() {
 	own := s.universe.reader.OwnTable()
+	if s.direct(own) {
+		s.KeepReported(own.Slot)
+		return
+	}
 	if s.atDate(own) {
 		reported := expr.Present(s.headsAt(own, expr.ReportDate))
 		s.Keep(&reported)
@@ -83,6 +93,9 @@ func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float
 	}
 	d := s.universe.reader.Table(at.Table)
 	_, adjusted := s.universe.reader.SplitsOf(at.Table, column)
+	if at.Earlier == 0 && !adjusted && s.direct(d) && s.IndexedNumbers(d.Slot, column, dst) {
+		return s.dropOld(d, dst, at.Within, dst)
+	}
 	if s.universe.dates.sweep != nil && at.Earlier == 0 && (adjusted || !s.atDate(d)) {
 		if values := s.swept(d, column, dst); values != nil {
 			return s.dropOld(d, values, at.Within, dst)
@@ -149,7 +162,7 @@ func (s *subjectBlock) ofChunk(c *model.Chunk, column int, dst []float64) []floa
 	}
 	view, cached := s.universe.service.columns.column(c, place)
 	if !cached {
-		s.universe.budget.spend(copySpare)
+		s.universe.budget.Spend(copySpare)
 	}
 	if view != nil {
 		return view[:len(dst)]
@@ -160,6 +173,9 @@ func (s *subjectBlock) ofChunk(c *model.Chunk, column int, dst []float64) []floa
 
 // headsOf is pit.Block.Heads, from a cache or from the sweep if it can be.
 func (s *subjectBlock) headsOf(d *pit.Table, a expr.Attribute, dst []float64) []float64 {
+	if s.direct(d) {
+		return s.Heads(d.Slot, a, dst)
+	}
 	if s.atDate(d) {
 		if values := s.headsAt(d, a); values != nil {
 			return values
@@ -193,7 +209,7 @@ const costPerSpare = 512
 // Walk implements expr.Walker.
 func (s *subjectBlock) Walk(w *expr.Walk, first int, wanted []bool) (expr.Steps, int) {
 	if first == 0 {
-		s.universe.budget.spend(int(min(w.Cost*float64(count(&s.Members))/costPerSpare, quickSpare+1)))
+		s.universe.budget.Spend(int(min(w.Cost*float64(count(&s.Members))/costPerSpare, quickSpare+1)))
 	}
 	return s.Block.Walk(w, first, wanted)
 }

@@ -45,7 +45,8 @@ func (u *universe) init(s *Service) {
 	u.service = s
 	u.dates = schedule{service: s, reader: &u.reader}
 	u.budget = budget{service: s, view: &u.View, reader: &u.reader, members: &u.members, dates: &u.dates}
-	u.derived = columnLookup{cache: &s.columns, reader: &u.reader, members: &u.members, dates: &u.dates}
+	u.derived = columnLookup{cache: &s.columns, reader: &u.reader, members: &u.members, dates: &u.dates,
+		admission: admission{seen: &s.columns.seen, dates: &u.dates}}
 	u.across = acrossColumns{cache: &s.columns, reader: &u.reader, dates: &u.dates}
 	u.groups = groupLookup{cache: &s.columns, reader: &u.reader}
 }
@@ -53,6 +54,7 @@ func (u *universe) init(s *Service) {
 func (u *universe) start(ctx context.Context, view View) {
 	u.ctx, u.View = ctx, view
 	u.reader.Start(ctx, view.Root, view.History, u)
+	u.reader.UseIndex(u.service.columns.index, &u.budget)
 	u.members.root, u.members.share, u.members.owned = view.Root, u.service.columns.share, nil
 	if view.Share != nil {
 		u.members.owned = &u.service.owned
@@ -115,6 +117,7 @@ func (u *universe) end() {
 	u.members.end()
 	u.block.end()
 	u.derived.forget()
+	u.derived.admission.end(u.reader.Err() == nil)
 	u.groups.end()
 	u.service.countWork(u.formulaValues, u.reader.End())
 	u.across.list, u.budget.charged, u.formulaValues = nil, 0, 0

@@ -70,6 +70,12 @@ func (p *packed) open(data []byte, k int) {
 	p.width, p.exponent, p.exceptions, p.data = h[16], h[17], h[18], data
 }
 
+// codeAddress returns where the code of report i begins in column k of a block's data.
+func codeAddress(data []byte, k, i int) *byte {
+	h := (*[columnHeader]byte)(data[k*columnHeader:])
+	return &data[int(binary.LittleEndian.Uint32(h[12:]))+i*int(h[16])>>3]
+}
+
 var noCodes [blockPadding]byte
 
 // constant selects a column in which every report has the same word.

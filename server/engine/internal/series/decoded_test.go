@@ -21,7 +21,6 @@ func TestDecodedRangesAreThoseOfTheCursor(t *testing.T) {
 		c := m.reader.Open(all[subject])
 		got := make([]float64, min(rnd.IntN(1+rnd.IntN(400)), days-from))
 		want := make([]float64, len(got))
-		PrefetchSearch(all, c.Date(from), rnd.IntN(2*days)-1)
 		PrefetchColumn([]Extent{{c.s, int32(from), int32(from + max(len(got), 1))}}, column)
 		d.Column(c, 0, uint32(subject*decodedSubjects), got, column, from)
 		if c.Column(want, column, from); !slices.Equal(bitsOf(got), bitsOf(want)) {

@@ -132,6 +132,9 @@ func (d *directory) searchBlocks(to int64, near int) int {
 			return k
 		}
 	}
+	if last := len(d.blocks) - 1; near == last && d.blocks[last].oldest > to { // a recent listing
+		return len(d.blocks)
+	}
 	return sort.Search(len(d.blocks), func(k int) bool { return d.blocks[k].oldest <= to })
 }
 
@@ -162,11 +165,8 @@ func (c Cursor) sealedSearch(to int64, hint int) int {
 	}
 	var dates packed
 	c.r.open(&dates, dateColumn)
-	at := hint - start
-	if at > 0 && at < int(b.count) && int64(dates.word(at)) <= to && int64(dates.word(at-1)) > to {
-		return hint
-	}
-	return start + 1 + sort.Search(int(b.count)-1, func(i int) bool { return int64(dates.word(i+1)) <= to })
+	at, _ := dates.searchDates(int(b.count), to, hint-start)
+	return start + at
 }
 
 // gather stores one field of the positions [from, end) in dst[0], dst[stride] and so on.

@@ -25,40 +25,6 @@ func (s *Series) nearBlock(position int) int {
 	return min(max(position-s.headLen(), 0)/maxBlockRows, len(s.sealed.blocks)-1)
 }
 
-// PrefetchSearch prefetches what Search reads in each series, if its result is near a position.
-func PrefetchSearch(all []*Series, to int64, near int) {
-	prefetch.Each(all)
-	sealed := false
-	for _, s := range all {
-		if s.sealed != nil {
-			sealed = true
-			prefetch.Strided((*uint64)(unsafe.Pointer(s.sealed)), lineWords, 1)
-		} else if at := near * int(s.stride); at >= 0 && at < len(s.words) {
-			prefetch.Strided(&s.words[at], int(s.stride), 2)
-		}
-	}
-	if !sealed {
-		return
-	}
-	const blockLines = 6 // of the directory: those of the block and of the next ones
-	for _, s := range all {
-		if s.sealed != nil {
-			prefetch.Strided((*uint64)(unsafe.Pointer(&s.sealed.blocks[s.nearBlock(near)])), lineWords, blockLines)
-		}
-	}
-	for _, s := range all {
-		if s.sealed == nil {
-			continue
-		}
-		blocks := s.sealed.blocks[s.nearBlock(near):]
-		for i := range min(len(blocks), 2) {
-			if b := &blocks[i]; b.oldest <= to && to < b.first.Date {
-				prefetchBytes(b.data, 0, int(s.stride)*columnHeader+maxBlockRows) // the dates come first
-			}
-		}
-	}
-}
-
 // Extent is the positions [From, End) of a series.
 type Extent struct {
 	Series    *Series

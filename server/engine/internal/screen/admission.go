@@ -1,0 +1,82 @@
+package screen
+
+import (
+	"hash/maphash"
+	"slices"
+	"sync/atomic"
+
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
+)
+
+// Most past dates are read once, and so are many functions. So what the time index supplies enters
+// the cache by date only at the second use of that date, and a function enters the index only at
+// its second use.
+
+// sightings remembers the hashes of recent dates and functions. A hash that is overwritten delays
+// an admission by one use.
+type sightings struct {
+	slots        [4096]atomic.Uint64
+	admitResults bool // see Service.AlwaysAdmitResults
+}
+
+func (s *sightings) slot(hash uint64) *atomic.Uint64 { return &s.slots[hash%uint64(len(s.slots))] }
+
+var sightingSeed = maphash.MakeSeed()
+
+// admission decides what one query adds to the caches.
+type admission struct {
+	seen   *sightings
+	dates  *schedule
+	unseen []uint64    // become sightings when the query has succeeded
+	tables []tableDate // of the current date
+}
+
+// tableDate is the decision on one table. It holds for all blocks of a date.
+type tableDate struct {
+	slot   int
+	direct bool
+}
+
+// maxUnseen limits what one query can displace in the sightings.
+const maxUnseen = 1024
+
+// repeated reports whether an earlier query has used what a hash stands for.
+func (a *admission) repeated(hash uint64) bool {
+	if a.seen.slot(hash).Load() == hash {
+		return true
+	}
+	if len(a.unseen) < maxUnseen && !slices.Contains(a.unseen, hash) {
+		a.unseen = append(a.unseen, hash)
+	}
+	return false
+}
+
+// direct reports whether a table is read from the time index without the cache by date.
+func (a *admission) direct(d *pit.Table) bool {
+	if d.Shown != nil {
+		return false
+	}
+	for _, t := range a.tables {
+		if t.slot == d.Slot {
+			return t.direct
+		}
+	}
+	direct := d.Indexable() && !(a.dates.caches() && a.repeated(maphash.Comparable(sightingSeed, [...]int64{int64(d.Slot), d.To, d.Filter.Known})))
+	a.tables = append(a.tables, tableDate{d.Slot, direct})
+	return direct
+}
+
+// admitsResults reports whether the time index should cache the results of a function.
+func (a *admission) admitsResults(id derivedID) bool {
+	return a.dates.manyDates || a.seen.admitResults || a.repeated(maphash.String(sightingSeed, id.id)+uint64(id.column))
+}
+
+// end ends a query. A failed query does not count as a use, because a worker may repeat it.
+func (a *admission) end(succeeded bool) {
+	if succeeded {
+		for _, hash := range a.unseen {
+			a.seen.slot(hash).Store(hash)
+		}
+	}
+	a.unseen = a.unseen[:0]
+}
