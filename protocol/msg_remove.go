@@ -71,7 +71,8 @@ type Rename struct {
 	Origin Origin `wire:",inline"`
 	// Join merges From into the existing subject To (docs/semantics.md, rule 27). It fails if both
 	// have a report of the same identity.
-	Join bool `wire:"join,feature=join"`
+	Join  bool  `wire:"join,feature=join"`
+	Fence Fence `wire:"fence,feature=fence"` // a dry run ignores it
 }
 
 // Op returns OpRename.

@@ -128,6 +128,7 @@ func (p *PutSubjects) WriteOrigin() *Origin { return &p.Origin }
 type PutTables struct {
 	Tables []Table `wire:"tables,max=MaxTables"`
 	Origin Origin  `wire:",inline"`
+	Fence  Fence   `wire:"fence,feature=fence"`
 }
 
 // Op returns OpPutTables.

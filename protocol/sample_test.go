@@ -208,6 +208,8 @@ func requestSamples() []sample {
 			Origin: sampleOrigin(8)}},
 		{name: "rename_join", op: OpRename, empty: fresh[Rename], message: &Rename{From: "33:00000001", To: "33:00000002",
 			Origin: sampleOrigin(9), Join: true}},
+		{name: "rename_fenced", op: OpRename, empty: fresh[Rename], message: &Rename{From: "A", To: "B",
+			Origin: sampleOrigin(9), Fence: Fence{Feed: "pg", Cursor: "0/16B3748"}}},
 		{name: "feed", op: OpFeed, empty: fresh[FeedWrite], message: &FeedWrite{Name: "pg", Expected: "0/16B3748", Cursor: "0/16B3800",
 			Put:      Put{Table: "finance", IDs: []string{"eps"}, Reports: []Report{{Subject: "us:A", ReportDate: 1703980800, Values: []float64{1.5}}}},
 			Removals: []Removal{{Subject: "us:A", ReportDate: 1703980800, DeclareDate: At(1711843200), After: 1}},

@@ -116,6 +116,7 @@ func (n *Node) remove(ctx context.Context, w *protocol.Write) (protocol.Removed,
 	if err := n.member.catchUp(ctx); err != nil {
 		return protocol.Removed{}, err
 	}
+	removeFence(w) // other shards may be too old for it
 	return n.engine.PreviewAll(ctx, w)
 }
 
@@ -139,6 +140,9 @@ func (n *Node) write(ctx context.Context, w *protocol.Write) (uint64, error) {
 	}
 	if w.Tables != nil {
 		w.Tables = withoutImpliedFlags(w.Tables, n.engine.Catalog().Tables)
+	}
+	if err := n.gateFence(ctx, w); err != nil {
+		return w.Answer(0, err)
 	}
 	index, err := n.submitInSteps(ctx, w)
 	if err == nil {

@@ -63,17 +63,22 @@ type versionGate interface {
 
 var _, _ versionGate = (*replica.Raft)(nil), (*stream.Log)(nil)
 
+// gateContext limits the wait for a version gate that a write can do without.
+func gateContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	timeout := gateTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		timeout = min(timeout, time.Until(deadline)/2) // the write itself needs the rest
+	}
+	return context.WithTimeout(ctx, timeout)
+}
+
 func (n *Node) stepLog(ctx context.Context, w *protocol.Write) logstep.Log {
 	gate, replicated := n.log.(versionGate)
 	allowed := func(otherwise string) bool {
 		if !replicated {
 			return true
 		}
-		timeout := gateTimeout
-		if deadline, ok := ctx.Deadline(); ok {
-			timeout = min(timeout, time.Until(deadline)/2) // the write itself needs the rest
-		}
-		asking, cancel := context.WithTimeout(ctx, timeout)
+		asking, cancel := gateContext(ctx)
 		defer cancel()
 		err := gate.AllowSteps(asking)
 		if err != nil {

@@ -15,7 +15,8 @@ const (
 
 // size estimates the memory of a write in bytes.
 func size(w *protocol.Write) int {
-	n := sizeWrite
+	fence := w.Fence()
+	n := sizeWrite + len(fence.Feed) + len(fence.Cursor)
 	if w.Put != nil {
 		n += putSize(w.Put)
 	}

@@ -30,6 +30,7 @@ var writeKinds = withLanguageKinds([]writeKind{
 	// Level 9 is the language of release 0.3.0.
 	{"deleting in steps, or keeping imports for each table", logstep.Is},
 	{"a saved screen with parameters", savesParams},
+	{"a fenced rename or change of the catalog", func(w *protocol.Write) bool { return w.Fence().Given() }},
 })
 
 // withLanguageKinds inserts a kind for each release of the expression language, at its write level.

@@ -13,6 +13,9 @@ import (
 // A new write level fails this test until levelOfStore is known to detect its data.
 func TestARestoreRequiresOnlyTheLevelOfItsData(t *testing.T) {
 	for want := uint64(baseLevel); want <= replica.MaxWriteLevel(); want++ {
+		if want == replica.WriteLevel(&protocol.Write{Rename: &protocol.Rename{Fence: protocol.Fence{Feed: "pg"}}}) {
+			continue // a fence is not stored
+		}
 		dir := t.TempDir()
 		st, err := store.Open(dir, store.Options{})
 		if err != nil {

@@ -276,13 +276,14 @@ TABLE = Message(
     "number u32, name str, default_report_type str, indicators [Indicator], series str, cadence u8, keep str, report_types [str],"
     " amendments u8, splits str, formulas [Formula], screens [SavedScreen], placement u8",
 )
-PUT_TABLES = Message("PutTables", "tables [Table], client bin, sequence u64")
+FENCE = Message("Fence", "feed str, cursor str")
+PUT_TABLES = Message("PutTables", "tables [Table], client bin, sequence u64, fence Fence")
 REMOVE = Message(
     "Remove",
     "kind u8, table str, subjects [str], range Range, types [str], declared Range, undeclared u8, indicator str, import bin,"
     " dry u8, client bin, sequence u64, keep str, undo u8",
 )
-RENAME = Message("Rename", "from str, to str, dry u8, client bin, sequence u64, join u8")
+RENAME = Message("Rename", "from str, to str, dry u8, client bin, sequence u64, join u8, fence Fence")
 REMOVED = Message(
     "Removed",
     "reports i64, values i64, subjects i64, indicators i64, tables i64, left i64, repeated u8, newest instant, cutoff instant,"

@@ -155,6 +155,9 @@ func (d *draft) write(w *protocol.Write) error {
 	if logstep.Is(w) && !d.preview { // a dry run comes from a client
 		return d.step(w.Remove)
 	}
+	if err := checkFence(d.next, w.Fence()); err != nil {
+		return err
+	}
 	if d.next.Share() != nil {
 		return d.writeShare(w)
 	}

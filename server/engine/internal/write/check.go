@@ -12,6 +12,9 @@ import (
 
 // Check returns why a new write would be refused at a root, or nil.
 func Check(rt *model.Root, w *protocol.Write) error {
+	if err := checkFence(rt, w.Fence()); err != nil {
+		return err
+	}
 	switch {
 	case w.Put != nil:
 		_, err := checkPut(rt.Catalog(), w.Put)

@@ -81,14 +81,35 @@ func checkCursor(rt *model.Root, w *protocol.FeedWrite) error {
 		// Permissions are by table, so the table also protects the record.
 		return validate.BadRequest("feed %q belongs to table %q, not to %q; use another name, or drop the feed", w.Name, f.Table, w.Put.Table)
 	case w.Expected != f.Cursor && (!w.Drop || w.Expected != ""):
-		e := protocol.Errorf(protocol.CodeCursorMismatch, "feed %q: the stored cursor is %q, not %.1024q; another feeder has this name, or "+
-			"the feed was dropped or restored from a backup", w.Name, f.Cursor, w.Expected)
-		e.Detail = f.Cursor
-		return e
+		return cursorMismatch(w.Name, f.Cursor, w.Expected)
 	case !exists && len(rt.Feeds()) >= protocol.MaxFeeds:
 		return validate.BadRequest("there are %d feeds, which is the maximum; drop one", protocol.MaxFeeds)
 	}
 	return nil
+}
+
+// checkFence compares the fence of a write with the record of its feed.
+func checkFence(rt *model.Root, fence protocol.Fence) error {
+	if !fence.Given() {
+		return nil
+	}
+	if err := checkName("feed", fence.Feed); err != nil {
+		return err
+	}
+	if fence.Cursor == "" {
+		return validate.BadRequest("a fence requires the cursor of feed %q", fence.Feed)
+	}
+	if f, _ := rt.Feed(fence.Feed); f.Cursor != fence.Cursor {
+		return cursorMismatch(fence.Feed, f.Cursor, fence.Cursor)
+	}
+	return nil
+}
+
+func cursorMismatch(feed, stored, expected string) error {
+	e := protocol.Errorf(protocol.CodeCursorMismatch, "feed %q: the stored cursor is %q, not %.1024q; another feeder has this name, or "+
+		"the feed was dropped or restored from a backup", feed, stored, expected)
+	e.Detail = stored
+	return e
 }
 
 // feedTable returns the name of a table, or ref itself if there is no such table yet.
