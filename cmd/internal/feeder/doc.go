@@ -32,6 +32,8 @@
 //     setup (source, columns and mapping) whose fingerprint the cursor holds.
 //   - PostgreSQL is told a position only after every feed has stored it. A slot that is ahead of
 //     the cursor has therefore discarded changes, and forces a new copy.
+//   - Every write expects the feed's cursor, so a feeder that has lost its claim changes nothing.
+//   - Only a reading of the source lowers a feed's lag. A new session or feeder does not.
 //   - A cursor names the cluster that its slot belongs to. Another cluster that restores the record
 //     neither uses nor drops that slot, unless the user names it.
 //   - A transaction that is written in parts moves the cursor with its last part. Replaying it from

@@ -37,9 +37,10 @@ type group struct {
 	feeds    []*pipeline.Feed // those with an ID column are first
 	lead     *pipeline.Feed   // the first feed, which has the options that all share
 	source   source.Source
+	reach    func(context.Context) error // tests the route to the source
 	log      *slog.Logger
 	absentAt time.Time // when a table was last missing or replaced
-	standbys int       // how often it has waited for another feeder
+	standbys int       // how often the slot may have been left to a dead connection
 }
 
 // groupsOf divides feeds into groups. A feed and the feed that it references must have the same
@@ -65,6 +66,7 @@ func groupsOf(feeds []*pipeline.Feed, log *slog.Logger) (groups []*group) {
 		groups = append(groups, byKey[key])
 	}
 	for _, g := range groups {
+		g.reach = g.lead.Database.Reach
 		if g.lead.Poll > 0 {
 			g.source = polling.New(g.feeds)
 		} else {
@@ -78,7 +80,7 @@ func groupsOf(feeds []*pipeline.Feed, log *slog.Logger) (groups []*group) {
 func (g *group) run(ctx context.Context) error {
 	defer g.release(context.WithoutCancel(ctx))
 	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
-		began, advances := time.Now(), g.advances()
+		began, advances, claims := time.Now(), g.advances(), g.claims()
 		err := g.follow(ctx)
 		if g.advances() > advances || time.Since(began) > 2*maxBackoff {
 			backoff = minBackoff
@@ -101,6 +103,7 @@ func (g *group) run(ctx context.Context) error {
 		default:
 			g.log.Warn("the feed is interrupted", "error", err, "retry", backoff)
 			g.recordFailure(ctx, err)
+			g.handOver(ctx, err, claims)
 		}
 		if pause.For(ctx, backoff/2+mathrand.N(backoff/2)) != nil || ctx.Err() != nil { //nolint:gosec // jitter
 			g.log.Info("stopped")
@@ -121,7 +124,7 @@ func (g *group) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return g.source.Follow(ctx, &team{group: g})
+	return g.whileReachable(ctx, func(ctx context.Context) error { return g.source.Follow(ctx, &team{group: g}) })
 }
 
 // awaitsTable reports whether an error comes from a table that is being replaced. One that the feed

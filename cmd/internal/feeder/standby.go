@@ -15,6 +15,9 @@ func (g *group) awaitTurn(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if stored.State.Released && stored.Failing {
+			g.standbys++ // its feeder may have lost the source, which then still holds the slot
+		}
 		if at++; !f.Record.HeldByOther(stored) {
 			continue
 		}

@@ -40,6 +40,8 @@ func Retry(err error) error { return retryError{err} }
 var (
 	// ErrRestart ends a session that is out of date. It is not a failure.
 	ErrRestart = errors.New("starting over")
+	// ErrUnreachable ends the sessions of all feeds of a source, and lets a standby take over.
+	ErrUnreachable = errors.New("the source does not respond")
 	// ErrFenced ends a feeder that no longer owns its feed.
 	ErrFenced = errors.New("this feeder no longer owns the feed")
 	// ErrTakenOver is the ErrFenced after which a standby waits for its turn.

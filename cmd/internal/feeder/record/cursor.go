@@ -18,7 +18,7 @@ type Cursor struct {
 	Cluster string `json:"cluster,omitempty"`
 	// Session grows with each claim, so that a delayed write of an earlier session is rejected.
 	Session  int64 `json:"session"`
-	Released bool  `json:"released,omitempty"` // the owner has stopped
+	Released bool  `json:"released,omitempty"` // the owner has stopped, or has lost the source
 
 	Definition string   `json:"definition,omitempty"` // the digest of that of the last copy
 	Columns    string   `json:"columns,omitempty"`    // the digest of the names that it used

@@ -39,6 +39,7 @@ func (r *Record) Claim(ctx context.Context, table string, tolerated []string) (w
 		if old := stored.Slot(); old != "" && old != d.Slot {
 			r.o.Log.Warn("the feed comes from a backup, and leaves its slot behind", "reason", ForeignSlot(old))
 		}
+		r.inheritLag(stored)
 		w = r.writer(table, stored.Cursor)
 		next := stored.State
 		next.Owner, next.Cluster, next.Released = r.owner, stored.Cluster, false
@@ -53,6 +54,19 @@ func (r *Record) Claim(ctx context.Context, table string, tolerated []string) (w
 	})
 	return w, err
 }
+
+// inheritLag continues the lag that another feeder has stored. A new feeder is no proof that the
+// table is current.
+func (r *Record) inheritLag(s *Stored) {
+	if s.Name == "" || r.Claimed() && s.State.Owner == r.owner {
+		return
+	}
+	lag := time.Duration(max(0, s.Now-s.Heartbeat))*time.Second + time.Duration(s.LagMillis)*time.Millisecond
+	r.Status.SetBehind(new(time.Now().Add(-lag)))
+}
+
+// Session returns the number of this feeder's last claim; 0 = none.
+func (r *Record) Session() int64 { return r.session }
 
 // Claimed reports whether this feeder has claimed the feed since it started or stepped down.
 func (r *Record) Claimed() bool { return r.session > 0 }
@@ -108,6 +122,7 @@ func (r *Record) StoreFailure(ctx context.Context, failure error) {
 		if stored.Name == "" || r.o.Definition.Configured() && stored.State.Owner != r.owner && !stored.State.Released {
 			return nil
 		}
+		r.inheritLag(stored)
 		w := &protocol.FeedWrite{Status: r.Status.report(r.o.Heartbeat)}
 		if r.session == 0 {
 			w.Status.SlotBytes = stored.SlotBytes // this feeder has not measured it

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -28,9 +29,22 @@ type Options struct {
 	Cluster
 }
 
+// Client is the part of client.Client that a Record uses. Each of its writes can be fenced.
+type Client interface {
+	Feed(context.Context, *protocol.FeedWrite, ...client.CallOption) (uint64, error)
+	Rename(context.Context, *protocol.Rename, ...client.CallOption) (protocol.Removed, error)
+	PutTables(context.Context, *protocol.PutTables, ...client.CallOption) (uint64, error)
+
+	Feeds(context.Context, *protocol.FeedList, ...client.CallOption) error
+	Subjects(context.Context, *protocol.ListSubjects, *protocol.SubjectList, ...client.CallOption) error
+	Period(context.Context, *protocol.Period, *protocol.Result, ...client.CallOption) error
+	ClusterStatus(context.Context, ...client.CallOption) (*protocol.ClusterStatus, error)
+	Nodes() []client.NodeStatus
+}
+
 // Cluster is the connection of a feeder.
 type Cluster struct {
-	Client *client.Client
+	Client Client
 	// Retry runs a request, and repeats it while the cluster is overloaded.
 	Retry func(context.Context, func() error) error
 }
@@ -43,6 +57,8 @@ type Record struct {
 	owner   string // the ID of this feeder
 	session int64  // of its last claim; 0 = none yet
 	known   atomic.Pointer[Cursor]
+
+	unfenced sync.Once // warns of a cluster that accepts no fence
 }
 
 // New returns the access of a new feeder. It sends no request.

@@ -12,13 +12,19 @@ import (
 
 // Status is what a feeder reports with its writes and in its metrics.
 type Status struct {
-	failure     atomic.Pointer[string]    // nil = the feed makes progress
-	behindSince atomic.Pointer[time.Time] // from which changes may be missing; nil = none is
+	failure     atomic.Pointer[string]  // nil = the feed makes progress
+	behind      atomic.Pointer[horizon] // nil = no change is missing
 	slotBytes   atomic.Int64
 	lastSuccess atomic.Int64 // Unix seconds
 
 	puts, removals, subjects, rejected atomic.Int64
 	advances, copies, failures         atomic.Int64
+}
+
+// horizon is the time from which changes may be missing.
+type horizon struct {
+	since time.Time
+	grace time.Duration // until the next proof is due; a younger horizon is no lag
 }
 
 func (s *Status) fail(err error) {
@@ -42,23 +48,38 @@ func (s *Status) Advances() int64 { return s.advances.Load() }
 func (s *Status) SetSlotBytes(n int64) { s.slotBytes.Store(n) }
 
 // SetBehind notes from when changes may be missing; nil = none is.
-func (s *Status) SetBehind(since *time.Time) { s.behindSince.Store(since) }
+func (s *Status) SetBehind(since *time.Time) {
+	if since == nil {
+		s.behind.Store(nil)
+		return
+	}
+	s.behind.Store(&horizon{since: *since})
+}
+
+// Confirm notes a proof that the table has all changes up to a time. The lag is the age of the
+// newest proof, or 0 while that age is within grace.
+func (s *Status) Confirm(asOf time.Time, grace time.Duration) {
+	if old := s.behind.Load(); old == nil || asOf.After(old.since) {
+		s.behind.Store(&horizon{since: asOf, grace: grace})
+	}
+}
 
 // Resume ends the state "failing" with the next write.
 func (s *Status) Resume() { s.failure.Store(nil) }
 
 // FallBehind notes that changes may be missing from a time on, unless earlier ones are.
-func (s *Status) FallBehind(since time.Time) { s.behindSince.CompareAndSwap(nil, &since) }
+func (s *Status) FallBehind(since time.Time) { s.behind.CompareAndSwap(nil, &horizon{since: since}) }
 
-func (s *Status) lagMillis() int64 {
-	if since := s.behindSince.Load(); since != nil {
-		return max(0, time.Since(*since).Milliseconds())
+// Lag returns how far the table may be behind its source.
+func (s *Status) Lag() time.Duration {
+	if h := s.behind.Load(); h != nil && time.Since(h.since) > h.grace {
+		return time.Since(h.since)
 	}
 	return 0
 }
 
 func (s *Status) report(heartbeat time.Duration) protocol.FeedStatus {
-	r := protocol.FeedStatus{LagMillis: s.lagMillis(), SlotBytes: s.slotBytes.Load(), Interval: int64(math.Ceil(heartbeat.Seconds()))}
+	r := protocol.FeedStatus{LagMillis: s.Lag().Milliseconds(), SlotBytes: s.slotBytes.Load(), Interval: int64(math.Ceil(heartbeat.Seconds()))}
 	if text := s.failure.Load(); text != nil {
 		r.Error = *text
 	}
@@ -94,7 +115,7 @@ func (r *Record) Register(registry *prometheus.Registry) {
 		counter("rows_rejected_total", "Invalid rows of the source.", &s.rejected),
 		counter("copies_total", "Completed copies and full comparisons.", &s.copies),
 		counter("errors_total", "Errors that interrupted the feed.", &s.failures),
-		gauge("lag_seconds", "How far the table is behind its source.", func() float64 { return float64(s.lagMillis()) / 1000 }),
+		gauge("lag_seconds", "How far the table is behind its source.", func() float64 { return s.Lag().Seconds() }),
 		gauge("slot_bytes", "Log that the source retains for the feed.", func() float64 { return float64(s.slotBytes.Load()) }),
 		gauge("last_success_timestamp_seconds", "Time of the last write without an error; 0 = never.",
 			func() float64 { return float64(s.lastSuccess.Load()) }))

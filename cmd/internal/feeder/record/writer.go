@@ -14,8 +14,8 @@ import (
 )
 
 // Writer sends every write of a feeder: data, cursors, status, renames and changes of the catalog.
-// All but the last two expect the stored cursor, so they fail once another feeder has claimed the
-// feed. Only the goroutine of the session may use Cursor, Advance, RequireCopy and Explain.
+// All expect the stored cursor, so they fail once another feeder has claimed the feed.
+// Only the goroutine of the session may use Cursor, Advance, RequireCopy and Explain.
 type Writer struct {
 	// Cursor is the stored cursor. A change to it is stored with the next cursor made from it.
 	Cursor Cursor
@@ -25,6 +25,7 @@ type Writer struct {
 	mutex     sync.RWMutex // writes that keep the cursor share it
 	expected  string
 	lastWrite atomic.Pointer[time.Time] // the claim is the first
+	lagging   atomic.Bool               // the last write reported a lag of a second or more
 	explained string                    // why the status says that the feed is degraded
 }
 
@@ -80,6 +81,7 @@ func (w *Writer) send(ctx context.Context, req *protocol.FeedWrite, cursor strin
 	err := w.record.o.Retry(ctx, func() error { return w.submit(ctx, req, cursor) })
 	if err == nil {
 		w.lastWrite.Store(new(time.Now()))
+		w.lagging.Store(status.LagMillis >= time.Second.Milliseconds())
 		w.record.Status.count(req)
 	}
 	return err
@@ -101,13 +103,43 @@ func (w *Writer) Heartbeat(ctx context.Context) error {
 	return w.write(ctx, &protocol.FeedWrite{})
 }
 
+// ReportRecovery stores the status if the stored lag has ended, so that readers need not wait for
+// the next heartbeat.
+func (w *Writer) ReportRecovery(ctx context.Context) error {
+	if !w.lagging.Load() || w.record.Status.Lag() > 0 {
+		return nil
+	}
+	return w.write(ctx, &protocol.FeedWrite{})
+}
+
+// fenced sends a request that expects the writer's cursor. Nodes and gateways before release 0.4.0
+// accept no fence, so there a separate write checks the cursor before each attempt.
+func (w *Writer) fenced(ctx context.Context, request func(protocol.Fence) error) error {
+	w.mutex.RLock()
+	defer w.mutex.RUnlock()
+	r := w.record
+	return r.o.Retry(ctx, func() error {
+		rejection := request(protocol.Fence{Feed: r.o.Name, Cursor: w.expected})
+		if !errors.Is(rejection, protocol.ErrUnsupported) {
+			return rejection
+		}
+		if err := w.send(ctx, &protocol.FeedWrite{}, w.expected); err != nil {
+			return err
+		}
+		if err := request(protocol.Fence{}); err != nil {
+			return err
+		}
+		r.unfenced.Do(func() {
+			r.o.Log.Warn("renames and catalog changes are not fenced until all nodes and gateways are upgraded", "reason", rejection)
+		})
+		return nil
+	})
+}
+
 // Rename changes the key of a subject.
 func (w *Writer) Rename(ctx context.Context, from, to string) error {
-	if err := w.write(ctx, &protocol.FeedWrite{}); err != nil { // a rename has no cursor that would fence it
-		return err
-	}
-	err := w.record.o.Retry(ctx, func() error {
-		_, err := w.record.o.Client.Rename(ctx, &protocol.Rename{From: from, To: to})
+	err := w.fenced(ctx, func(fence protocol.Fence) error {
+		_, err := w.record.o.Client.Rename(ctx, &protocol.Rename{From: from, To: to, Fence: fence})
 		return err
 	})
 	if errors.Is(err, protocol.ErrBadRequest) && protocol.CheckName(to) == nil {
@@ -122,8 +154,10 @@ func (w *Writer) Rename(ctx context.Context, from, to string) error {
 
 // PutTables implements importer.Sink.
 func (w *Writer) PutTables(ctx context.Context, req *protocol.PutTables) error {
-	return w.record.o.Retry(ctx, func() error {
-		_, err := w.record.o.Client.PutTables(ctx, req)
+	return w.fenced(ctx, func(fence protocol.Fence) error {
+		own := *req
+		own.Fence = fence
+		_, err := w.record.o.Client.PutTables(ctx, &own)
 		return err
 	})
 }

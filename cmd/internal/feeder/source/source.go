@@ -32,6 +32,6 @@ type Supervisor interface {
 
 	// TableReplaced notes that a table was replaced, and may still lack its keys or rows.
 	TableReplaced()
-	// Standbys returns how often this feeder has stood by for another feeder.
+	// Standbys returns how often this feeder has stood by, or has lost the source.
 	Standbys() int
 }

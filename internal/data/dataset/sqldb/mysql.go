@@ -92,7 +92,7 @@ func clientOptions() (map[string]string, error) {
 	return file.Section("client").KeysHash(), nil
 }
 
-func (d *Database) readMySQL(ctx context.Context, q Query) (*Rows, error) {
+func (d *Database) connectMySQL(ctx context.Context) (driver.Conn, error) {
 	config, err := d.mysqlConfig()
 	if err != nil {
 		return nil, err
@@ -104,7 +104,13 @@ func (d *Database) readMySQL(ctx context.Context, q Query) (*Rows, error) {
 	conn, err := connector.Connect(ctx)
 	if e, ok := errors.AsType[*mysql.MySQLError](err); ok && string(e.SQLState[:]) == "28000" {
 		return nil, fmt.Errorf("%w; set the password in MYSQL_PWD or ~/.my.cnf", err)
-	} else if err != nil {
+	}
+	return conn, err
+}
+
+func (d *Database) readMySQL(ctx context.Context, q Query) (*Rows, error) {
+	conn, err := d.connectMySQL(ctx)
+	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)

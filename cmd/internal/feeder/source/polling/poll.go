@@ -105,6 +105,9 @@ func (s *Source) Follow(ctx context.Context, supervisor source.Supervisor) (err 
 			}
 			p.due = time.Now().Add(p.feed.Poll)
 			p.feed.Record.Status.SetBehind(new(p.due)) // lag counts from when a poll is due
+			if err := p.session.ReportRecovery(ctx); err != nil {
+				return err
+			}
 		}
 	})
 }

@@ -23,10 +23,8 @@ func (s *stream) handle(ctx context.Context, message pglogrepl.Message) error {
 		s.current, s.xid = record.Commit{LSN: m.FinalLSN, Time: m.CommitTime.UnixMicro()}, m.Xid
 		for _, f := range s.followers {
 			f.batch.SetDay(protocol.DayStart(m.CommitTime.Unix()))
-			if s.flushAt.IsZero() {
-				f.feed.Record.Status.SetBehind(&m.CommitTime)
-			}
 		}
+		s.evidence.commit = m.CommitTime
 	case *pglogrepl.CommitMessage:
 		return s.handleCommit(ctx, m.TransactionEndLSN)
 	case *pglogrepl.RelationMessage:

@@ -30,6 +30,7 @@ type stream struct {
 	followers []*follower
 	byTable   map[uint32][]*follower // partitions have none: they send their rows as the table's
 	audit     *audit                 // nil = none is running
+	evidence  evidence
 
 	current  record.Commit // zero = no transaction is open
 	xid      uint32        // of current
@@ -89,6 +90,7 @@ func (r *replicator) stream(ctx context.Context, timeline int32) error {
 			r.supervisor.Go(func() error { return f.countUnlogged(ctx) })
 		}
 	}
+	r.supervisor.Go(func() error { return s.evidence.collect(ctx, r.control, r.slot, r.lead.Heartbeat) })
 	r.holdsSlot = true
 	r.log.Info("streaming", "position", s.received)
 	defer context.AfterFunc(ctx, func() { _ = r.conn.Conn().SetReadDeadline(time.Now()) })()
@@ -106,7 +108,15 @@ func (s *stream) step(ctx context.Context) error {
 			return err
 		}
 	}
+	if !now.Before(s.evidence.due) {
+		if err := s.prove(ctx); err != nil {
+			return err
+		}
+	}
 	due := s.reportAt
+	if s.evidence.due.Before(due) {
+		due = s.evidence.due
+	}
 	if !s.flushAt.IsZero() {
 		due = s.flushAt
 	}
@@ -123,7 +133,7 @@ func (s *stream) step(ctx context.Context) error {
 	default:
 		return nil
 	}
-	s.heard = now
+	s.heard, s.evidence.unanswered = now, 0
 	switch m := message.(type) {
 	case *pgproto3.CopyData:
 		return s.handleData(ctx, m.Data)
@@ -156,12 +166,6 @@ func (s *stream) report(ctx context.Context, all, periodic bool) error {
 	if err := s.flush(ctx, all); err != nil {
 		return err
 	}
-	stored := s.received
-	for _, f := range s.followers {
-		if stored = min(stored, f.stored); s.current.LSN == 0 {
-			f.feed.Record.Status.SetBehind(nil)
-		}
-	}
 	if periodic {
 		for _, f := range s.followers {
 			if err := f.reportUnlogged(ctx); err != nil {
@@ -173,8 +177,17 @@ func (s *stream) report(ctx context.Context, all, periodic bool) error {
 		}
 		s.reportAt = time.Now().Add(min(s.lead.Heartbeat, maxReportInterval))
 	}
-	// The reply proves that the source is alive, and tells how far it has read.
-	return pglogrepl.SendStandbyStatusUpdate(ctx, s.conn, pglogrepl.StandbyStatusUpdate{WALWritePosition: stored, ReplyRequested: periodic})
+	return s.acknowledge(ctx, periodic)
+}
+
+// acknowledge sends the position that all feeds have stored. A reply tells how far the source has
+// read its log.
+func (s *stream) acknowledge(ctx context.Context, reply bool) error {
+	stored := s.received
+	for _, f := range s.followers {
+		stored = min(stored, f.stored)
+	}
+	return pglogrepl.SendStandbyStatusUpdate(ctx, s.conn, pglogrepl.StandbyStatusUpdate{WALWritePosition: stored, ReplyRequested: reply})
 }
 
 // reach notes that the source has sent everything before a position.
@@ -205,6 +218,7 @@ func (s *stream) handleData(ctx context.Context, data []byte) error {
 			return err
 		}
 		if s.current.LSN == 0 {
+			s.evidence.keepalive = keepalive.ServerTime
 			err = s.reach(ctx, keepalive.ServerWALEnd)
 		}
 		if err != nil || !keepalive.ReplyRequested {
