@@ -28,6 +28,9 @@ type nodeSpec struct {
 	trading bool // it is that of the trading day
 }
 
+// patientQueue lets the callers of slow screens wait for each other. A rejection fails the run.
+const patientQueue = "limits.max_queue_age=10s"
+
 // node is a running node.
 type node struct {
 	*child.Process

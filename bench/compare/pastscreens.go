@@ -26,7 +26,7 @@ func sampleScreen(rnd *rand.Rand, at int64) string {
 }
 
 func openSampleScreens(ctx context.Context, t *trial) (meter, error) {
-	n, err := t.runNode(ctx, &t.ends, append(child.NodeArgs(t.newDir("sample")), "-sample"))
+	n, err := t.runNode(ctx, &t.ends, append(child.NodeArgs(t.newDir("sample"), patientQueue), "-sample"))
 	if err != nil {
 		return nil, err
 	}

@@ -26,10 +26,11 @@ func (o ours) label() string { return cmp.Or(o.name, subject) }
 // node returns one of the nodes of the side.
 func (o ours) node(ctx context.Context, t *trial, process int) (*node, error) {
 	spec := nodeSpec{market: marketSize{subjects: t.o.Subjects}, process: process, written: o.written, pinned: t.core != nil}
+	var set []string
 	if o.wide {
-		spec.market = t.wideMarket()
+		spec.market, set = t.wideMarket(), []string{patientQueue}
 	}
-	n, err := t.marketNode(ctx, spec)
+	n, err := t.marketNode(ctx, spec, set...)
 	t.node = cmp.Or(t.node, n)
 	return n, err
 }
