@@ -25,6 +25,19 @@ func (s *Series) nearBlock(position int) int {
 	return min(max(position-s.headLen(), 0)/maxBlockRows, len(s.sealed.blocks)-1)
 }
 
+// PrefetchReports prefetches the metadata of all reports in the head of s, which may be nil.
+func (s *Series) PrefetchReports() { s.PrefetchValues(declareField) }
+
+// PrefetchValues prefetches a column of all reports in the head of s, which may be nil.
+func (s *Series) PrefetchValues(column int) {
+	if s == nil {
+		return
+	}
+	if offset := s.shape.offset(column); offset >= 0 {
+		prefetch.Strided(&s.words[offset], int(s.stride), s.headLen())
+	}
+}
+
 // Extent is the positions [From, End) of a series.
 type Extent struct {
 	Series    *Series

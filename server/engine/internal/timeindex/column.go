@@ -44,19 +44,18 @@ func (s *Section) transpose(set *partSet, number int) *column {
 	c := &column{version: o.version, values: make([]float64, len(o.links)), lacks: s.Changed}
 	c.values[0] = protocol.Missing
 	var values []float64
-	for row, e := range &o.newest {
+	r.eachSeries(s.slot, s.chunk, func(next *series.Series) { next.PrefetchValues(number) }, func(row int, of series.Cursor) {
 		if s.Changed.Has(row) {
-			continue
+			return
 		}
-		r.withSeries(s.slot, s.chunk, row, func(of series.Cursor) {
-			values = buffers.Sized(values, of.Len())
-			of.Column(values, number, 0)
-			for _, v := range values {
-				c.values[e] = v
-				e = o.links[e].previous
-			}
-		})
-	}
+		values = buffers.Sized(values, of.Len())
+		of.Column(values, number, 0)
+		e := o.newest[row]
+		for _, v := range values {
+			c.values[e] = v
+			e = o.links[e].previous
+		}
+	})
 	if r.history.Err() != nil {
 		return nil
 	}

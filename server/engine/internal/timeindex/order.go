@@ -68,18 +68,16 @@ func (r *Reader) buildOrder(set *partSet, slot, chunk int) *order {
 	if !r.mayBuild(set, chunk, orderBytes+(count+1)*maxEntryBytes) {
 		return nil
 	}
-	reports := make([]series.Report, 0, count)
-	for row := range model.ChunkRows {
-		r.withSeries(slot, chunk, row, func(of series.Cursor) {
-			for position := of.Len() - 1; position >= 0; position-- {
-				reports = append(reports, of.Report(position))
-			}
-		})
-	}
+	r.reports = slices.Grow(r.reports[:0], count)
+	r.eachSeries(slot, chunk, (*series.Series).PrefetchReports, func(_ int, of series.Cursor) {
+		for position := of.Len() - 1; position >= 0; position-- {
+			r.reports = append(r.reports, of.Report(position))
+		}
+	})
 	if r.history.Err() != nil {
 		return nil
 	}
-	o := newOrder(c, reports)
+	o := newOrder(c, r.reports)
 	r.cache.put(set, chunk, o, o.bytes())
 	return o
 }

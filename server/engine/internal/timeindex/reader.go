@@ -22,7 +22,8 @@ type Reader struct {
 	root    *model.Root
 	history *series.Reader
 	budget  Budget
-	sets    []*partSet // that were looked up since Forget
+	sets    []*partSet      // that were looked up since Forget
+	reports []series.Report // scratch of buildOrder
 }
 
 // Start begins a query on a root.
@@ -40,7 +41,7 @@ func (r *Reader) Forget() {
 // End releases the root.
 func (r *Reader) End() {
 	r.Forget()
-	r.Start(nil, nil, nil, nil)
+	*r = Reader{sets: r.sets}
 }
 
 const (
@@ -82,13 +83,18 @@ func (r *Reader) mayBuild(s *partSet, chunk, bytes int) bool {
 	return r.history.Err() == nil && r.cache.admits(s, chunk, bytes) && r.budget.Spend(buildCost)
 }
 
-// withSeries calls read with the series of a row, if it has one and no load has failed.
-func (r *Reader) withSeries(slot, chunk, row int, read func(of series.Cursor)) {
-	if r.history.Err() != nil {
-		return
-	}
-	if of, err := r.root.OpenSeries(r.history, slot, uint32(chunk<<model.ChunkBits|row)); err == nil && of.Exists() {
-		read(of)
-		of.Release()
+// eachSeries calls read with each series of a chunk, until a load fails. It passes the series on
+// the heap, or nil, to prefetch a few rows earlier.
+func (r *Reader) eachSeries(slot, chunk int, prefetch func(*series.Series), read func(row int, of series.Cursor)) {
+	const ahead = 4
+	c := r.root.Table(slot).Chunk(chunk)
+	for row := 0; row < model.ChunkRows && r.history.Err() == nil; row++ {
+		if row+ahead < model.ChunkRows {
+			prefetch(c.Resident(row + ahead))
+		}
+		if of, err := r.root.OpenSeries(r.history, slot, uint32(chunk<<model.ChunkBits|row)); err == nil && of.Exists() {
+			read(row, of)
+			of.Release()
+		}
 	}
 }
