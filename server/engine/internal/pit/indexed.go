@@ -15,8 +15,7 @@ func (r *Reader) UseIndex(c *timeindex.Cache, budget timeindex.Budget) {
 // Indexable reports whether chunks of the table are read through the time index, if that has room.
 // An index of a daily table would be several times as large as its encoded history.
 func (t *Table) Indexable() bool {
-	past := t.To != series.Latest || t.Filter.HasKnown
-	return t.Shown == nil && past && t.From == series.Earliest && !t.Empty && !t.Filter.Superseded &&
+	return t.Past() && t.From == series.Earliest && !t.Empty && !t.Filter.Superseded &&
 		t.reader.index.Covers(t.Base) && !t.Rules().Daily
 }
 

@@ -29,6 +29,9 @@ type Current struct {
 	series.Report
 }
 
+// Past reports whether the current reports must be searched for, because a time hides some reports.
+func (t *Table) Past() bool { return t.Shown == nil && (t.To != series.Latest || t.Filter.HasKnown) }
+
 // open returns the series of a subject, if it has one and the query has not failed. The caller
 // releases it.
 func (t *Table) open(number uint32) series.Cursor {

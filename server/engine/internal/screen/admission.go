@@ -8,9 +8,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
-// Most past dates are read once, and so are many functions. So what the time index supplies enters
-// the cache by date only at the second use of that date, and a function enters the index only at
-// its second use.
+// Most past dates are read once, and so are many functions. So stored columns and the results in
+// the time index enter the cache by date only at the second use of that date, and a function enters
+// the index only at its second use.
 
 // sightings remembers the hashes of recent dates and functions. A hash that is overwritten delays
 // an admission by one use.
@@ -51,9 +51,10 @@ func (a *admission) repeated(hash uint64) bool {
 	return false
 }
 
-// direct reports whether a table is read from the time index without the cache by date.
+// direct reports whether a table is read without the cache by date: from the time index, or a daily
+// table in batches. A sweep reads daily tables faster than that.
 func (a *admission) direct(d *pit.Table) bool {
-	if d.Shown != nil {
+	if !d.Past() {
 		return false
 	}
 	for _, t := range a.tables {
@@ -61,7 +62,10 @@ func (a *admission) direct(d *pit.Table) bool {
 			return t.direct
 		}
 	}
-	direct := d.Indexable() && !(a.dates.caches() && a.repeated(maphash.Comparable(sightingSeed, [...]int64{int64(d.Slot), d.To, d.Filter.Known})))
+	direct := d.Indexable() || d.Rules().Daily && a.dates.sweep == nil
+	if direct && a.dates.caches() {
+		direct = !a.repeated(maphash.Comparable(sightingSeed, [...]int64{int64(d.Slot), d.To, d.Filter.Known}))
+	}
 	a.tables = append(a.tables, tableDate{d.Slot, direct})
 	return direct
 }

@@ -36,7 +36,7 @@ func unpackReport(value float64) series.Report {
 
 // AppendCurrent implements notices.Cache with the derived column, for a universe of chunks.
 func (u *universe) AppendCurrent(dst []pit.Current, d *pit.Table, numbers []uint32) []pit.Current {
-	if u.derived.admission.direct(d) {
+	if u.derived.admission.direct(d) && d.Indexable() {
 		return d.AppendCurrent(dst, numbers)
 	}
 	u.members.chunked = true // the page has been dealt as a list since, and only chunks create columns

@@ -99,7 +99,7 @@ func (s *subjectBlock) derived(d *pit.Table, id derivedID, inputs *expr.Inputs, 
 		s.derivation = new(derivation)
 	}
 	u, w := s.universe, s.derivation
-	if inputs != nil && s.direct(d) && s.recall(d, id, inputs, s.Members, dst) {
+	if inputs != nil && u.derived.admission.direct(d) && s.recall(d, id, inputs, s.Members, dst) {
 		w.column = nil
 		return s.deriveUnrecalled()
 	}

@@ -40,10 +40,15 @@ func (s *subjectBlock) end() {
 	s.derivation.end()
 }
 
-// direct reports whether the block reads a table from the time index, without the cache by date
-// and without the sweep.
+// direct reports whether the block reads a table without the cache by date and without the sweep.
 func (s *subjectBlock) direct(d *pit.Table) bool {
-	return s.Chunk >= 0 && s.universe.derived.admission.direct(d) && s.Indexed(d.Slot)
+	if s.Chunk < 0 || !s.universe.derived.admission.direct(d) {
+		return false
+	}
+	if d.Rules().Daily {
+		return s.universe.budget.Spend(count(&s.Members))
+	}
+	return s.Indexed(d.Slot)
 }
 
 // dropUnreported takes subjects out of members that have no report which counts.
@@ -93,8 +98,13 @@ func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float
 	}
 	d := s.universe.reader.Table(at.Table)
 	_, adjusted := s.universe.reader.SplitsOf(at.Table, column)
-	if at.Earlier == 0 && !adjusted && s.direct(d) && s.IndexedNumbers(d.Slot, column, dst) {
-		return s.dropOld(d, dst, at.Within, dst)
+	if at.Earlier == 0 && !adjusted && s.direct(d) {
+		if d.Rules().Daily {
+			return s.Block.Numbers(at, column, dst)
+		}
+		if s.IndexedNumbers(d.Slot, column, dst) {
+			return s.dropOld(d, dst, at.Within, dst)
+		}
 	}
 	if s.universe.dates.sweep != nil && at.Earlier == 0 && (adjusted || !s.atDate(d)) {
 		if values := s.swept(d, column, dst); values != nil {
