@@ -34,7 +34,7 @@ func (f *file) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	o := dataset.SourceOptions{Create: f.o.Create}
+	o := dataset.SourceOptions{Create: f.o.Create, Live: !f.o.Mirror && !f.o.DryRun}
 	if o.Mapping, err = f.reading(); err != nil {
 		return err
 	}

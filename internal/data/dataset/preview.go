@@ -30,8 +30,21 @@ func (s *scanner) sample() []byte {
 		if s.err != nil || len(text) >= maxSampleBytes {
 			return text
 		}
+		if s.live {
+			return s.buffered()
+		}
 		s.load()
 	}
+}
+
+// buffered returns the whole lines that are read and not consumed.
+func (s *scanner) buffered() []byte {
+	text := s.buf[s.start:s.end]
+	end := bytes.LastIndexByte(text, lineFeed)
+	if end < 0 && s.lines == 0 { // the kind of line end is not known yet
+		end = bytes.LastIndexByte(text, carriageRet)
+	}
+	return text[:end+1]
 }
 
 // preview returns the rows of the sample that are not blank, as split by a separator. An invalid
@@ -101,6 +114,9 @@ func (t *tableSource) preview() (rows []Row) {
 	t.table = r
 	var row Row
 	for size := 0; size < sampleBytes || len(r.held) < sampleLines; size++ {
+		if t.lines != nil && t.lines.wouldWait() {
+			break
+		}
 		if err := r.Table.Next(&row); err != nil {
 			r.held, rows = append(r.held, heldRow{Row{Line: row.Line}, err}), append(rows, Row{Line: row.Line})
 			if !isRowError(err) {

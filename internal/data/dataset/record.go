@@ -109,6 +109,8 @@ type SourceOptions struct {
 	AssumeUTC bool
 	// Waits says that a read may wait for another program, so that rows are read one by one.
 	Waits bool
+	// Live says that the rows of a stream are needed as they arrive, since it may stay open.
+	Live bool
 	// OnRead is called from time to time while a source reads ahead, with the number of rows until
 	// then. May be nil.
 	OnRead func(rows int)

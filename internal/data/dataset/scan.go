@@ -49,6 +49,8 @@ type scanner struct {
 
 	apostrophe bool // the last record may contain one
 
+	live bool // the sample is what has arrived: see Sampled
+
 	lenient     bool // see newTextScanner
 	translateCR bool // lines end with CR, which load replaces with LF
 	afterCR     bool // the last byte that was read is a CR
@@ -58,7 +60,11 @@ type scanner struct {
 // r is not text.
 func newScanner(r io.Reader) (*scanner, error) {
 	s := &scanner{r: r, buf: make([]byte, scanBuffer), maxFields: MaxColumns, sep: sep}
-	for s.end < filekind.HeadBytes && s.err == nil {
+	needed := filekind.HeadBytes
+	if in, ok := r.(Sampled); ok && in.SampleBytes() > 0 {
+		s.live, needed = true, in.SampleBytes()
+	}
+	for s.end < needed && s.err == nil {
 		s.load()
 	}
 	if s.err != nil && s.err != io.EOF && s.end < len(byteOrder) {

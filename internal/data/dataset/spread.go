@@ -24,6 +24,10 @@ func (t *tableSource) nextCell(rec *Record) error {
 		}
 		t.cellTypes = t.row.Types
 		v, err := t.numbers.Value(cells.TypeAt(t.cellTypes, s.field), text)
+		if err != nil && t.late.teach(t) {
+			t.cell--
+			continue
+		}
 		if err != nil {
 			return t.badField(t.row.Line, t.row.Fields, t.row.Fields[s.field], &action{column: s.name}, err)
 		}

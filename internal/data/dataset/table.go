@@ -36,6 +36,8 @@ type tableSource struct {
 	row   Row
 	cell  int // of a.spread: the next one of the row
 	waits bool
+	lines *lineTable // the table, if it can gain columns
+	late  *lateSample
 }
 
 // NewTable returns a source of the reports of a table, whose columns are canonical or as o.Mapping
@@ -54,6 +56,10 @@ func NewTable(t Table, o SourceOptions) (Source, error) {
 	}
 	s := &tableSource{Assembler: &Assembler{assembler: assembler{file: o.name()}}, table: t, waits: o.Waits}
 	s.csv, _ = t.(*csvTable)
+	s.lines, _ = t.(*lineTable)
+	if s.lines != nil || s.csv != nil && s.csv.scan.live {
+		s.late = &lateSample{}
+	}
 	rows := s.preview()
 	if order := levelsOf(rows, o.Mapping); order != "" {
 		unstacked, m, err := stack(s, rows, order, o.Mapping)
@@ -163,7 +169,11 @@ func (t *tableSource) Next(rec *Record) error {
 		return err
 	}
 	t.cellTypes = t.row.Types
-	return t.Assemble(t.row.Line, t.row.Fields, rec)
+	err := t.Assemble(t.row.Line, t.row.Fields, rec)
+	if err != nil && t.late.teach(t) {
+		return t.Assemble(t.row.Line, t.row.Fields, rec)
+	}
+	return err
 }
 
 // nextRow reads a row and gives it as many fields as there are columns.
@@ -171,6 +181,14 @@ func (t *tableSource) nextRow() error {
 	if err := t.read(); err != nil {
 		return t.unreadable(err)
 	}
+	if t.lines != nil && len(t.row.Fields) > t.width {
+		wider, err := t.lines.widen(t.Assembler, &t.row)
+		if err != nil {
+			return err
+		}
+		t.Assembler, t.late.learned = wider, 0
+	}
+	t.late.add(&t.row)
 	width := t.width
 	if len(t.row.Fields) == width {
 		return nil

@@ -66,6 +66,9 @@ func Open(ctx context.Context, path string, stdin io.Reader, o dataset.SourceOpt
 		o.Names = beside(path)
 	}
 	o.Waits = f.at == nil
+	if o.Live && f.isStream(stdin) {
+		f.follow(ctx, o)
+	}
 	src, err := f.source(ctx, &o)
 	if err != nil {
 		return nil, errors.Join(f.withNote(err), f.close())
@@ -107,6 +110,9 @@ func (f *file) source(ctx context.Context, o *dataset.SourceOptions) (dataset.So
 		}
 		if o.Mapping.Empty() {
 			return dataset.NewNDJSON(f, *o)
+		}
+		if f.sample > 0 {
+			return dataset.NewLines(f, jsonrows.NewLines(), *o)
 		}
 		kind = dataset.FormatJSON
 	case dataset.FormatSQLite:

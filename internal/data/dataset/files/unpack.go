@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/bzip2"
 	"fmt"
 	"io"
@@ -46,6 +47,10 @@ type file struct {
 	decoded bool          // see decode
 	last    byte          // that Read has returned
 	closers []func() error
+
+	pipe    *pipe // nil unless the file is followed (live.go)
+	arrived int   // bytes of the pipe that serve as its sample; 0 = it is read like a file
+	sample  int   // their length in UTF-8
 }
 
 // open opens a path.
@@ -116,7 +121,7 @@ func (f *file) close() (err error) {
 
 // head returns the first bytes of the content.
 func (f *file) head() ([]byte, error) {
-	head, err := f.r.Peek(headBytes)
+	head, err := f.r.Peek(min(headBytes, cmp.Or(f.arrived, headBytes)))
 	if len(head) > 0 || err == io.EOF {
 		return head, nil
 	}

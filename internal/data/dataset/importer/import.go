@@ -232,6 +232,9 @@ func newImporter(ctx context.Context, src dataset.Source, sink Sink, o Options) 
 
 // read reads the source to its end.
 func (i *importer) read() error {
+	if pipe, ok := i.src.(interface{ OnWait(flush func() error) }); ok {
+		pipe.OnWait(i.drain)
+	}
 	next, stop := dataset.ReadAhead(i.src)
 	defer stop()
 	for {

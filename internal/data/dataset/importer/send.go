@@ -21,6 +21,19 @@ func (i *importer) flushRead() error {
 	return i.flush()
 }
 
+// drain writes all rows that were read, while the source waits for input. It waits for the outcome,
+// so that a failure ends the import even if no further row arrives.
+func (i *importer) drain() error {
+	if len(i.current.put.Reports)+i.current.described > 0 {
+		if err := i.flushRead(); err != nil {
+			return err
+		}
+	}
+	err := i.releaseWindow()
+	i.inFlight.Wait()
+	return cmp.Or(err, i.failed())
+}
+
 // flush hands the current batch over and takes an empty one.
 func (i *importer) flush() (err error) {
 	if err := i.create(); err != nil {
