@@ -45,7 +45,7 @@ func duplicateOf(node string, at raft.ServerAddress) error {
 
 // holder is a process that responds with a node's id.
 type holder struct {
-	native string
+	node, native string
 	// Nodes of release 0.1.0 report neither of these.
 	instance []byte
 	address  string
@@ -53,29 +53,35 @@ type holder struct {
 
 // probe returns the process at an address if it has the node's id, or nil.
 func (r *Raft) probe(address raft.ServerAddress, node string) *holder {
+	if h := r.holderAt(address); h != nil && h.node == node {
+		return h
+	}
+	return nil
+}
+
+// holderAt returns the process of this cluster at an address, or nil.
+func (r *Raft) holderAt(address raft.ServerAddress) *holder {
 	nc, g, err := r.stream.dialPeer(string(address), purposeControl, probeTimeout)
 	if err != nil {
 		return nil
 	}
 	l := &line{nc: nc}
 	defer nc.Close()
-	if g.node.String() != node {
-		return nil
-	}
 	word, answer, err := r.control.exchange(l, string(address), time.Now().Add(probeTimeout), askHolder, nil)
 	switch {
 	case err != nil:
 		return nil
 	case word != answerOK || len(answer) < idBytes:
-		return &holder{native: g.native}
+		return &holder{node: g.node.String(), native: g.native}
 	}
-	return &holder{native: g.native, instance: answer[:idBytes], address: string(answer[idBytes:])}
+	return &holder{node: g.node.String(), native: g.native, instance: answer[:idBytes], address: string(answer[idBytes:])}
 }
 
 // checkMove returns nil if a member may move to another address: no other process holds its id.
 // The old address may also be another name of the new one.
 func (r *Raft) checkMove(ctx context.Context, s raft.Server, to string) error {
 	node, since := string(s.ID), ack{term: r.lib().CurrentTerm(), epoch: r.acks.begin()}
+	s.Address = r.book.find(s.ID, s.Address)
 	old := r.probe(s.Address, node)
 	switch {
 	case old == nil && r.acks.has(s.ID, since): // too busy for a new connection, but running

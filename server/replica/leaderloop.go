@@ -28,6 +28,7 @@ func (r *Raft) leaderLoop() {
 			r.mendStep()
 			r.checkStalled()
 			r.catchUp()
+			r.locateWhenDue()
 			r.joinAgain()
 			r.releaseWriters()
 			if r.leads() {
@@ -143,7 +144,8 @@ func (r *Raft) lookAfterOthers() {
 	started := r.workers.spawn(func() {
 		defer r.changing.Store(false)
 		r.correctAddress(servers)
-		r.promote(servers)
+		r.recordMoves()
+		r.promote(r.members())
 	})
 	if !started {
 		r.changing.Store(false)
@@ -163,7 +165,7 @@ func (r *Raft) poll(servers raft.Configuration) {
 		}
 		ask := func() {
 			defer func() { done <- struct{}{} }()
-			answer, err := r.control.ask(ctx, string(s.Address), askReport, []byte(*r.stream.native.Load()))
+			answer, err := r.control.ask(ctx, string(r.book.find(s.ID, s.Address)), askReport, []byte(*r.stream.native.Load()))
 			if err != nil {
 				return // the previous report stands until it is too old
 			}

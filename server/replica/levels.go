@@ -125,7 +125,7 @@ func (r *Raft) exchangeLevels(ctx context.Context, s raft.Server, required, enab
 	ctx, cancel := context.WithTimeout(ctx, levelsTimeout)
 	defer cancel()
 	request := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(node[:], required), enabled)
-	answer, err := r.control.ask(ctx, string(s.Address), askLevels, request)
+	answer, err := r.control.ask(ctx, string(r.book.find(s.ID, s.Address)), askLevels, request)
 	if e, ok := errors.AsType[*protocol.Error](err); ok && strings.HasSuffix(e.Message, fmt.Sprintf("question %d is not known here", askLevels)) {
 		return 0, nil // the response of release 0.1.0, which has no error codes here
 	}

@@ -49,17 +49,17 @@ func (r *Raft) Join(ctx context.Context, node, address string) error {
 	if err := r.awaitMark(ctx); err != nil { // then it knows every removal
 		return err
 	}
-	members := r.members()
-	for _, s := range members.Servers {
+	if err := r.vacate(ctx, raft.ServerAddress(address), raft.ServerID(node)); err != nil {
+		return err
+	}
+	for _, s := range r.members().Servers {
 		switch {
 		case string(s.ID) == node && string(s.Address) == address:
+			r.book.note(s, s.Address)
 			return nil
-		case string(s.ID) != node && string(s.Address) == address:
-			return fmt.Errorf("%w: %s is the address of node %s; remove that first if it will not come back", ErrMember, address, s.ID)
+		case string(s.ID) == node:
+			return r.move(ctx, s, address)
 		}
-	}
-	if i := slices.IndexFunc(members.Servers, func(s raft.Server) bool { return string(s.ID) == node }); i >= 0 {
-		return r.move(ctx, members.Servers[i], address)
 	}
 	if err := r.refuseRemoved(who, address); err != nil {
 		return err
@@ -74,13 +74,20 @@ func (r *Raft) move(ctx context.Context, s raft.Server, to string) error {
 	if err := r.checkMove(ctx, s, to); err != nil {
 		return err
 	}
+	return r.readdress(ctx, s, func() raft.Future {
+		return r.addSupporting(ctx, raft.Server{ID: s.ID, Address: raft.ServerAddress(to)})
+	})
+}
+
+// readdress makes a change of a member's address, while replication to the old address is stopped.
+func (r *Raft) readdress(ctx context.Context, s raft.Server, begin func() raft.Future) error {
 	return r.change(ctx, func() raft.Future {
 		if !slices.Contains(r.members().Servers, s) { // adding would bring back a removed member
 			return failedFuture{fmt.Errorf("node %s was changed or removed concurrently", s.ID)}
 		}
 		var moved raft.Future
 		r.commits.moving.during(s, func() {
-			moved = r.addSupporting(ctx, raft.Server{ID: s.ID, Address: raft.ServerAddress(to)})
+			moved = begin()
 			_ = moved.Error() // waits; change reports it
 		})
 		return moved
@@ -200,20 +207,6 @@ func (r *Raft) isMember() bool {
 	}
 }
 
-// isMemberAt reports whether the node is the member with that address. A node that lost its data
-// has the address of its former self, but must not confirm what that one has acknowledged.
-func (r *Raft) isMemberAt(address, node string) bool {
-	if r.lib() == nil {
-		return false // for a moment at start
-	}
-	for _, s := range r.members().Servers {
-		if string(s.Address) == address {
-			return string(s.ID) == node
-		}
-	}
-	return true // it has moved here, and the configuration will follow
-}
-
 // change changes the configuration and waits until a majority has it.
 func (r *Raft) change(ctx context.Context, begin func() raft.Future) error {
 	done := make(chan error, 1)
@@ -291,7 +284,14 @@ func (r *Raft) correctAddress(servers raft.Configuration) {
 		if string(s.ID) == r.node.String() && string(s.Address) != r.Addr() {
 			if err := r.rival(servers); err != nil {
 				r.stopDuplicate(err)
-			} else if err := r.setVoter(s.ID, raft.ServerAddress(r.Addr())); err != nil {
+				return
+			}
+			own := raft.ServerAddress(r.Addr())
+			err := r.vacate(r.ctx, own, s.ID)
+			if err == nil {
+				err = r.setVoter(s.ID, own)
+			}
+			if err != nil {
 				r.lines.Warn("address", "the other nodes do not know this one's address yet", "error", err)
 			}
 		}

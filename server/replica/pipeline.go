@@ -77,7 +77,7 @@ func (p *pipeline) Close() error {
 // AppendEntriesPipeline implements raft.Transport with a pipeline whose sender never waits for the
 // reader.
 func (k keptTransport) AppendEntriesPipeline(id raft.ServerID, address raft.ServerAddress) (raft.AppendPipeline, error) {
-	p, err := k.NetworkTransport.AppendEntriesPipeline(id, address)
+	p, err := k.NetworkTransport.AppendEntriesPipeline(id, k.target(id, address))
 	if err != nil {
 		return nil, err
 	}

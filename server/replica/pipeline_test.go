@@ -39,7 +39,8 @@ func refusing(t *testing.T) keptTransport {
 			}
 		}
 	}()
-	return keptTransport{NetworkTransport: transport, commits: &commits{}, acks: &acks{}}
+	return keptTransport{NetworkTransport: transport, commits: &commits{}, acks: &acks{},
+		target: func(_ raft.ServerID, address raft.ServerAddress) raft.ServerAddress { return address }}
 }
 
 // See hashicorp/raft issue 612 and pipeline.go.

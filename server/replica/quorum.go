@@ -91,7 +91,7 @@ func (k keptTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 		return errMoving
 	}
 	sent := ack{term: args.Term, epoch: k.acks.current()}
-	err := k.NetworkTransport.AppendEntries(id, target, args, resp)
+	err := k.NetworkTransport.AppendEntries(id, k.target(id, target), args, resp)
 	if err == nil && resp.Success && resp.Term == sent.term {
 		k.acks.record(id, sent)
 	}

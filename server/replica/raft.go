@@ -89,6 +89,7 @@ type Raft struct {
 	verify    sharing[uint64]
 	ahead     sharing[uint64] // on a slave: the index that the master names
 	peers     peers
+	book      addressBook
 	acks      acks
 	stall     stall
 	duplicate atomic.Bool // another process holds the id
@@ -117,6 +118,7 @@ type Raft struct {
 	snapping atomic.Bool
 	changing atomic.Bool
 	joining  atomic.Bool
+	locating atomic.Bool
 	deciding sync.Mutex    // held by who changes the members upon what they are
 	ledSince time.Time     // owned by leaderLoop; zero: this node does not lead
 	heard    time.Time     // owned by leaderLoop: when there was a master, or when joinAgain asked for one
@@ -185,7 +187,7 @@ func (r *Raft) listen() error {
 	s := &stream{
 		listener: sockets.Wrap(listener, slots, r.o.Logger), slots: slots, most: most, dialer: r.o.Dialer,
 		cluster: r.cluster, node: r.node, secret: r.o.Secret, unproven: r.o.AcceptUnproven, tls: r.o.TLS,
-		serve: r.servePeer, met: r.peers.met, isMemberAt: r.isMemberAt, describe: r.o.Describe,
+		serve: r.servePeer, met: r.peers.met, describe: r.o.Describe,
 		accepted: make(chan net.Conn), ended: make(chan struct{}), conns: map[net.Conn]struct{}{},
 		ports: r.o.Ports, log: r.o.Logger, lines: throttle.New(r.o.Logger),
 	}
@@ -201,13 +203,16 @@ func (r *Raft) listen() error {
 	r.stream = s
 	r.transport = keptTransport{disk: r.o.Log.Disk, commits: &r.commits, acks: &r.acks, beats: new(sync.RWMutex), NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: s, MaxPool: transportPool, Timeout: transportTimeout, Logger: hclogger(r.o.Logger),
-	})}
+	}), target: r.book.target}
 	return nil
 }
 
 // begin forms a cluster if needed, and starts the library.
 func (r *Raft) begin() error {
 	if err := r.checkNotCopied(); err != nil {
+		return err
+	}
+	if err := r.sealVote(); err != nil {
 		return err
 	}
 	state, err := raft.HasExistingState(r.logs, r.files, r.snaps)

@@ -48,6 +48,9 @@ type RaftOptions struct {
 	Listen string
 	// Advertise is the address that other nodes are told. Default: the address listened at.
 	Advertise string
+	// Peers are the current addresses of the nodes, at which members that have moved are looked for
+	// while there is no master. Default: only a master learns of a move.
+	Peers []string
 	// MaxPeers bounds the incoming connections of other nodes; further ones wait. Default 1,024.
 	MaxPeers int
 	// Dialer makes the connections to other nodes. Default: an unlimited sockets.Dialer.

@@ -100,7 +100,7 @@ func (r *Raft) joinAgain() {
 		return
 	}
 	r.heard = time.Now()
-	others := r.otherAddresses()
+	others := slices.Concat(r.o.Peers, r.otherAddresses())
 	started := r.workers.spawn(func() {
 		defer r.joining.Store(false)
 		if err := r.rival(r.members()); err != nil {

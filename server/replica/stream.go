@@ -36,32 +36,31 @@ const (
 // stream is the replication port. It exchanges greetings, passes the library's connections to the
 // library, and serves the others itself.
 type stream struct {
-	listener   *sockets.Listener
-	slots      *sockets.Slots // of conns
-	most       int            // connections that are served
-	dialer     Dialer
-	advertise  string
-	cluster    id
-	node       id
-	secret     []byte // that peers must know; none = it is not asked for
-	unproven   bool   // peers of older versions are let in without it
-	tls        *certs.Store
-	native     atomic.Pointer[string]
-	serve      func(net.Conn, greeting) // handles a connection that is not the library's
-	met        func(g greeting)         // called with the greeting of every peer
-	isMemberAt func(address, node string) bool
-	describe   func(challenge string) []byte // nil = the peers are not fixed
-	accepted   chan net.Conn                 // for the library
-	ended      chan struct{}                 // closed by Close
-	closeOnce  sync.Once
-	wg         sync.WaitGroup
-	mu         sync.Mutex
-	conns      map[net.Conn]struct{} // incoming connections that are open
-	greeting   []net.Conn            // of conns, those that are not welcomed yet, the oldest first
-	ports      *sniff.Ports          // named to clients of other protocols
-	log        *slog.Logger
-	lines      *throttle.Log
-	closed     bool
+	listener  *sockets.Listener
+	slots     *sockets.Slots // of conns
+	most      int            // connections that are served
+	dialer    Dialer
+	advertise string
+	cluster   id
+	node      id
+	secret    []byte // that peers must know; none = it is not asked for
+	unproven  bool   // peers of older versions are let in without it
+	tls       *certs.Store
+	native    atomic.Pointer[string]
+	serve     func(net.Conn, greeting)      // handles a connection that is not the library's
+	met       func(g greeting)              // called with the greeting of every peer
+	describe  func(challenge string) []byte // nil = the peers are not fixed
+	accepted  chan net.Conn                 // for the library
+	ended     chan struct{}                 // closed by Close
+	closeOnce sync.Once
+	wg        sync.WaitGroup
+	mu        sync.Mutex
+	conns     map[net.Conn]struct{} // incoming connections that are open
+	greeting  []net.Conn            // of conns, those that are not welcomed yet, the oldest first
+	ports     *sniff.Ports          // named to clients of other protocols
+	log       *slog.Logger
+	lines     *throttle.Log
+	closed    bool
 }
 
 var _ raft.StreamLayer = (*stream)(nil)
@@ -296,9 +295,6 @@ func (s *stream) meet(address string, purpose byte, timeout time.Duration, prove
 	if g, err = greet(nc, address, purpose); err != nil {
 		return nil, g, err
 	}
-	if purpose == purposeRaft && !s.isMemberAt(address, g.node.String()) {
-		return nil, g, fmt.Errorf("%s now belongs to node %s, not to the member that was there: %w", address, g.node, ErrMember)
-	}
 	s.met(g)
 	return nc, g, nc.SetDeadline(time.Time{})
 }
@@ -335,11 +331,6 @@ func httpReason(nc net.Conn, err error) error {
 		return errors.New(reason)
 	}
 	return err
-}
-
-// Dial implements raft.StreamLayer.
-func (s *stream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	return s.dial(string(address), purposeRaft, timeout)
 }
 
 // Accept implements raft.StreamLayer.
@@ -388,7 +379,8 @@ type keptTransport struct {
 	disk    *disk.Disk // nil: not watched
 	commits *commits
 	acks    *acks
-	beats   *sync.RWMutex // held for reading while a heartbeat is handled
+	target  func(raft.ServerID, raft.ServerAddress) raft.ServerAddress // see target.go
+	beats   *sync.RWMutex                                              // held for reading while a heartbeat is handled
 }
 
 // Close does nothing; see end.

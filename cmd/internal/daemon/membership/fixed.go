@@ -28,6 +28,7 @@ type fixedPeers struct {
 
 func (f *fixedPeers) configure(ctx context.Context, o *server.Cluster) {
 	f.roster.Secret, o.Describe = o.Secret, f.roster.Describe
+	o.Peers = f.c.Cluster.Peers
 	admit := func(state roster.State) func(cluster, node string) (string, bool, error) {
 		return func(cluster, node string) (string, bool, error) {
 			f.roster.Publish(roster.Description{
