@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/discovery"
@@ -45,6 +46,37 @@ func (a *Asker) askPeers(ctx context.Context, v *View) (records []registry.Recor
 		}
 	}
 	return records, nil
+}
+
+// nameWait bounds the wait for names, since a firewall may hide the replication ports.
+const nameWait = time.Second
+
+// nameMembers asks the running members that no directory has listed for their names and HTTP
+// addresses. Only fixed peers respond.
+func (a *Asker) nameMembers(ctx context.Context, v *View) (err error) {
+	var peers roster.Roster
+	var unlisted []*Node
+	for i := range v.Nodes {
+		if n := &v.Nodes[i]; !n.Listed && n.Replication != "" && n.State != Unreachable {
+			peers.Peers = append(peers.Peers, n.Replication)
+			unlisted = append(unlisted, n)
+		}
+	}
+	if len(unlisted) == 0 {
+		return nil
+	}
+	if peers.TLS, err = a.Certificates(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(a.Timeout, nameWait))
+	defer cancel()
+	for i, r := range peers.Ask(ctx) {
+		if n := unlisted[i]; r.ID == n.ID {
+			n.Name, n.HTTP, n.Zone, n.Version, n.Listed = r.Name, r.HTTP, r.Zone, r.Version, true
+		}
+	}
+	v.sortNodes()
+	return nil
 }
 
 // notePeers adds what fixed peers wait for, and why others do not respond.

@@ -149,6 +149,9 @@ func (a *Asker) View(ctx context.Context) (*View, error) {
 	}
 	slices.Sort(v.asked)
 	v.take(all, records)
+	if err := a.nameMembers(ctx, v); err != nil {
+		return nil, err
+	}
 	v.notePeers()
 	return v, ctx.Err()
 }
@@ -229,10 +232,14 @@ func (v *View) take(all []reply, records []registry.Record) {
 	if best != nil && best.Log != "" {
 		v.takeStream(best, all, records)
 	}
+	v.sortNodes()
+	v.noteClusters(all, records)
+}
+
+func (v *View) sortNodes() {
 	slices.SortStableFunc(v.Nodes, func(a, b Node) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Native, b.Native), cmp.Compare(a.ID, b.ID))
 	})
-	v.noteClusters(all, records)
 }
 
 // better reports whether status a takes precedence over b.

@@ -68,6 +68,10 @@ func TestOneNodeSeedsItsPeersAndSurvivesThem(t *testing.T) {
 	status(" voter ", 3)
 	hasData(first.Native)
 	hasData(c.StartGateway().Native)
+	c.Within("status -addr shows the HTTP addresses", func() bool {
+		out, _ := program(t, "status", "-o", "json", "-addr", first.Native).Output()
+		return strings.Contains(string(out), seed.HTTP) && strings.Count(string(out), `"listed": true`) == 3
+	})
 
 	// Two empty nodes are a majority, but form no cluster while the third is down or has data.
 	for _, n := range c.Nodes {
