@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
+	"github.com/kamaitachi/kamaitachi/internal/security/certs"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -21,8 +22,12 @@ func serveMetrics(r *request) (response, error) {
 	for _, at := range r.env.endpoints {
 		timed = at.timings.Timed(timed, "http", at.operation)
 	}
+	var loaded []metric.Certificate
+	for _, e := range certs.Expiries(r.env.options.TLS) {
+		loaded = append(loaded, metric.Certificate(e))
+	}
 	var text bytes.Buffer
-	err = metric.Write(&text, s.Figures, s.Nodes != nil, timed)
+	err = metric.Write(&text, s.Figures, s.Nodes != nil, timed, loaded...)
 	return typed("text/plain; version=0.0.4; charset=utf-8", text.Bytes()), err
 }
 

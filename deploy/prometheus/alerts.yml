@@ -130,3 +130,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} has few file descriptors left"}
+      - alert: KamaitachiCertificateExpiring
+        expr: kamaitachi_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "the certificate {{ $labels.subject }} in {{ $labels.file }} on {{ $labels.instance }} has {{ $value | humanizeDuration }} left"}

@@ -61,9 +61,10 @@ func TestAlertsAndDashboardUseMetricsThatExist(t *testing.T) {
 	}
 	names := regexp.MustCompile(`\b(?:kamaitachi|process|go)_[a-z_]+\b`).FindAllString(all, -1)
 	slices.Sort(names)
-	onJetStream := regexp.MustCompile(`^kamaitachi_(stream|shard|checkpoint)_`) // the tests in jetstream/ look for these
+	// The tests in jetstream/ and TestNodeAndGatewaySpeakTLS look for these.
+	elsewhere := regexp.MustCompile(`^kamaitachi_(stream|shard|checkpoint|certificate)_`)
 	for _, name := range slices.Compact(names) {
-		if p.count(name) == 0 && !onJetStream.MatchString(name) {
+		if p.count(name) == 0 && !elsewhere.MatchString(name) {
 			t.Errorf("alerts or dashboard ask for %s, which neither a node nor a gateway has", name)
 		}
 	}

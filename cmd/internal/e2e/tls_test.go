@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -52,6 +53,9 @@ func TestNodeAndGatewaySpeakTLS(t *testing.T) {
 	authorities.AppendCertsFromPEM(read(t, file("ca.pem")))
 	web := &http.Client{Transport: &http.Transport{DisableKeepAlives: true,
 		TLSClientConfig: &tls.Config{RootCAs: authorities, Certificates: []tls.Certificate{pair}}}}
+	for _, p := range []*process{node, g} {
+		reportsExpiry(t, web, p, file("node.pem"), file("ca.pem"))
+	}
 	for _, at := range []string{node.addrs["http"] + "/api/v1/tables", g.addrs["http"] + "/api/v1/tables", node.addrs["admin"] + "/debug/pprof/cmdline"} {
 		for scheme, want := range map[string]int{"https": http.StatusOK, "http": http.StatusBadRequest} {
 			answer, err := web.Get(scheme + "://" + at)
@@ -64,6 +68,21 @@ func TestNodeAndGatewaySpeakTLS(t *testing.T) {
 			if answer.StatusCode != want {
 				t.Errorf("%s://%s is answered %s %s", scheme, at, answer.Status, text)
 			}
+		}
+	}
+}
+
+func reportsExpiry(t *testing.T, web *http.Client, p *process, files ...string) {
+	t.Helper()
+	response, err := web.Get("https://" + p.addrs["http"] + "/metrics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	text, _ := io.ReadAll(response.Body)
+	for _, file := range files {
+		if n := strings.Count(string(text), "\nkamaitachi_certificate_expiry_timestamp_seconds{file="+strconv.Quote(file)); n != 1 {
+			t.Errorf("/metrics has the expiry of %s %d times", file, n)
 		}
 	}
 }

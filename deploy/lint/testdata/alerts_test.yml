@@ -102,3 +102,16 @@ tests:
       - {eval_time: 31h, alertname: KamaitachiBackupOld, exp_alerts: []}
       - {eval_time: 56h, alertname: KamaitachiBackupOld, exp_alerts: []}
       - {eval_time: 58h, alertname: KamaitachiBackupOld, exp_alerts: *old}
+  # A certificate that expires on day 15, and is renewed after 30 hours.
+  - interval: 5m
+    input_series:
+      - {series: 'kamaitachi_certificate_expiry_timestamp_seconds{instance="a",file="a.pem",subject="CN=a",serial="1"}', values: 1296000x359 stale}
+      - {series: 'kamaitachi_certificate_expiry_timestamp_seconds{instance="a",file="a.pem",subject="CN=a",serial="2"}', values: _x360 9000000x24}
+    alert_rule_test:
+      - {eval_time: 23h, alertname: KamaitachiCertificateExpiring, exp_alerts: []}
+      - eval_time: 25h
+        alertname: KamaitachiCertificateExpiring
+        exp_alerts:
+          - exp_labels: {instance: a, file: a.pem, subject: CN=a, serial: "1", severity: warning}
+            exp_annotations: {summary: "the certificate CN=a in a.pem on a has 13d 23h 0m 0s left"}
+      - {eval_time: 31h, alertname: KamaitachiCertificateExpiring, exp_alerts: []}

@@ -5,9 +5,11 @@ package certs
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
+	"sync/atomic"
 	"time"
 )
 
@@ -35,39 +37,60 @@ func (f *Files) list() (files []string) {
 // Client returns the configuration of a side that connects. Its own certificate is read again at
 // each handshake; where that fails the last good one counts.
 func Client(f Files) (*tls.Config, error) {
-	o := &tls.Config{MinVersion: tls.VersionTLS12}
-	var err error
-	if o.RootCAs, err = readAuthorities(f.CA); err != nil || f.Cert == "" {
-		return o, err
-	}
-	first, err := readPair(f.Cert, f.Key)
+	pool, authorities, err := readAuthorities(f.CA)
 	if err != nil {
 		return nil, err
 	}
-	o.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-		if now, err := readPair(f.Cert, f.Key); err == nil {
-			return now, nil
+	o := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: pool}
+	c := &client{files: f, authorities: authorities}
+	if f.Cert != "" {
+		first, err := readPair(f.Cert, f.Key)
+		if err != nil {
+			return nil, err
 		}
-		return first, nil
+		c.last.Store(first)
+		o.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return c.certificate(), nil }
 	}
+	clients.Store(f, c)
 	return o, nil
 }
 
+// client has the certificates of a configuration that Client has returned.
+type client struct {
+	files       Files
+	authorities []Expiry
+	last        atomic.Pointer[tls.Certificate]
+}
+
+// certificate returns the certificate in the files, or else the last good one.
+func (c *client) certificate() *tls.Certificate {
+	if now, err := readPair(c.files.Cert, c.files.Key); err == nil {
+		c.last.Store(now)
+	}
+	return c.last.Load()
+}
+
 // readAuthorities reads the certificates of authorities; nil = those that the system trusts, for
-// the file "".
-func readAuthorities(file string) (*x509.CertPool, error) {
+// the file "". Like CertPool.AppendCertsFromPEM, it skips invalid blocks.
+func readAuthorities(file string) (pool *x509.CertPool, loaded []Expiry, err error) {
 	if file == "" {
-		return nil, nil
+		return nil, nil, nil
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrCertificate, err)
+		return nil, nil, fmt.Errorf("%w: %w", ErrCertificate, err)
 	}
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("%w: %s contains no CA certificate; expected PEM", ErrCertificate, file)
+	pool = x509.NewCertPool()
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if c, err := x509.ParseCertificate(block.Bytes); err == nil && block.Type == "CERTIFICATE" && len(block.Headers) == 0 {
+			pool.AddCert(c)
+			loaded = append(loaded, expiryOf(file, c))
+		}
 	}
-	return pool, nil
+	if len(loaded) == 0 {
+		return nil, nil, fmt.Errorf("%w: %s contains no CA certificate; expected PEM", ErrCertificate, file)
+	}
+	return pool, loaded, nil
 }
 
 // readPair reads a certificate with its key, and refuses one that does not hold now.

@@ -43,7 +43,10 @@ type Store struct {
 }
 
 // configs are made of the files as they were read together.
-type configs struct{ server, client *tls.Config }
+type configs struct {
+	server, client *tls.Config
+	expiries       []Expiry
+}
 
 const (
 	// lookEvery is the time between two looks at the files.
@@ -164,12 +167,14 @@ func (s *Store) read() error {
 		client: &tls.Config{MinVersion: s.o.MinVersion, DynamicRecordSizingDisabled: true, ServerName: s.o.ServerName, InsecureSkipVerify: s.o.SkipVerify},
 	}
 	var err error
-	if next.client.RootCAs, err = readAuthorities(s.o.CA); err != nil {
+	if next.client.RootCAs, next.expiries, err = readAuthorities(s.o.CA); err != nil {
 		return err
 	}
-	if next.server.ClientCAs, err = readAuthorities(s.o.ClientCA); err != nil {
+	var ofClients []Expiry
+	if next.server.ClientCAs, ofClients, err = readAuthorities(s.o.ClientCA); err != nil {
 		return err
 	}
+	next.expiries = append(next.expiries, ofClients...)
 	if s.o.ClientCA != "" {
 		next.server.ClientAuth = tls.RequireAndVerifyClientCert
 	}
@@ -181,6 +186,7 @@ func (s *Store) read() error {
 		if until := own.Leaf.NotAfter; time.Until(until) < expiresSoon {
 			s.log.Warn("a certificate expires soon; renew it", "file", s.o.Cert, "until", until)
 		}
+		next.expiries = append(next.expiries, chainOf(s.o.Cert, own)...)
 		next.server.Certificates = []tls.Certificate{*own}
 		// The server says why it refuses a certificate; crypto/tls would show it none of another
 		// authority.

@@ -25,6 +25,12 @@ type Timed struct {
 	*Histogram
 }
 
+// Certificate is a certificate that the process has loaded.
+type Certificate struct {
+	File, Subject, Serial string
+	NotAfter              int64 // Unix seconds
+}
+
 // DurationName is the name of the histograms of requests.
 const DurationName = Prefix + "request_duration_seconds"
 
@@ -46,7 +52,7 @@ type families map[string]*dto.MetricFamily
 // a gateway it leaves out the sums of the nodes' numbers, which the nodes have themselves. Stats
 // that are texts become labels of kamaitachi_info. What the table lacks is in /stats alone; tests
 // of nodes and gateways hold that it lacks nothing.
-func Write(w io.Writer, stats protocol.StatList, gateway bool, requests []Timed) error {
+func Write(w io.Writer, stats protocol.StatList, gateway bool, requests []Timed, certificates ...Certificate) error {
 	all := families{}
 	info := map[string]string{}
 	for _, s := range stats {
@@ -66,6 +72,11 @@ func Write(w io.Writer, stats protocol.StatList, gateway bool, requests []Timed)
 			f.Metric = append(f.Metric, &dto.Metric{Histogram: r.proto(), Label: []*dto.LabelPair{
 				{Name: ptr("operation"), Value: &r.Operation}, {Name: ptr("outcome"), Value: &r.Outcome}, {Name: ptr("protocol"), Value: &r.Protocol}}})
 		}
+	}
+	for _, c := range certificates {
+		f := all.of(Prefix+"certificate_expiry_timestamp_seconds", "Time at which a loaded certificate expires.", dto.MetricType_GAUGE)
+		f.Metric = append(f.Metric, &dto.Metric{Gauge: &dto.Gauge{Value: ptr(float64(c.NotAfter))}, Label: []*dto.LabelPair{
+			{Name: ptr("file"), Value: &c.File}, {Name: ptr("serial"), Value: &c.Serial}, {Name: ptr("subject"), Value: &c.Subject}}})
 	}
 	all.one("info", "Information about the process, as labels.", info)
 	all.one("build_info", "Build information of the program.", map[string]string{

@@ -20,6 +20,7 @@ var wallClocks = []Exception{
 	{"server/stream/append.go", "the stamp of a record, which is data"},
 	{"server/stream/apply.go", "the age of a record that another process appended"},
 	{"server/membership_stream.go", "the time of a checkpoint, which outlives the process"},
+	{"internal/security/certs/expiry.go", "the expiry of a certificate, which is a date"},
 	{"cmd/internal/cli/doctor/stream.go", "the age of a checkpoint that another process saved"},
 	{"protocol/value.go", "dates of reports, which are data"},
 	{"protocol/msg_backtest.go", "dates of reports, which are data"},
