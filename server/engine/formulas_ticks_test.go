@@ -164,13 +164,18 @@ func TestAFormulaViewFollowsTicksWhileItIsUsed(t *testing.T) {
 	d := openTradingDay(t, 300, 20, liveFormulas, engine.Options{})
 	e := d.engines[0]
 	d.work(e.Reader, d.tick, 300, 300)
-	for i := range 3 {
-		d.tick()
+	const followed = 4 // the tick after a query, and three more
+	for i := range followed {
+		for range i + 1 {
+			d.tick()
+		}
 		if ranking, _ := d.list(30); compareList(t, e, e.NewLists(), ranking) != 1 {
 			t.Fatalf("tick %d: the direct path has not answered", i)
 		}
 	}
-	d.tick()
+	for range followed {
+		d.tick()
+	}
 	if got := d.work(e.Reader, d.tick); got != (screen.Work{}) {
 		t.Errorf("a tick has computed %+v for a view that is not used", got)
 	}
@@ -178,6 +183,31 @@ func TestAFormulaViewFollowsTicksWhileItIsUsed(t *testing.T) {
 	d.today++
 	if got := d.work(e.Reader, d.tick); got != (screen.Work{}) {
 		t.Errorf("the first prices of a day have computed %+v", got)
+	}
+}
+
+// The lists are all descending, and their keys have ties. One key rarely changes, so its ranks move
+// while those of the others are rebuilt.
+func TestListsBuildNoRanksAfterATick(t *testing.T) {
+	d := openTradingDay(t, 300, 3, []string{liveFormulas[0], "floored = if(close > 190, close, 0)"}, engine.Options{}, engine.Options{OrderBytes: -1})
+	e, plain := d.engines[0], d.engines[1]
+	e.IndexAll()
+	d.odd = true
+	d.work(e.Reader, d.tick, 300, 300)
+	var built uint64
+	for round := range 6 {
+		for i := range 30 {
+			ranking, q := d.list(50)
+			ranking.Field = d.columns[i%len(d.columns)]
+			if !bytes.Equal(d.read(e.Reader, ranking, q), d.read(plain.Reader, ranking, q)) {
+				t.Fatalf("round %d: a list by %s differs from that without views", round, ranking.Field)
+			}
+			if i == 1 && round > 0 && e.Stats().OrdersBuilt != built {
+				t.Fatalf("round %d: the first lists have built %d views", round, e.Stats().OrdersBuilt-built)
+			}
+		}
+		built = e.Stats().OrdersBuilt
+		d.put(0, d.subjects-round%2*100, d.today, d.today, 1)
 	}
 }
 

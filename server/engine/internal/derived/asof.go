@@ -23,6 +23,7 @@ type AsOfView struct {
 	// Of a formula view (formulas.go).
 	formulas *viewFormulas
 	ranks    rankColumns
+	idle     int // like unasked, which in a formula view does not count ticks
 }
 
 // asOfTypes is the maximum number of report types that an as-of view may be restricted to.

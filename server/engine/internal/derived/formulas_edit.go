@@ -43,6 +43,10 @@ func (v *viewFormulas) countRewritten(from, to *Root, changed []uint32) (count i
 // maxAdvanceCost bounds what a write computes for one view, in the unit of screen_cost.
 const maxAdvanceCost = 20_000_000
 
+// maxIdleTicks is how many ticks of all subjects a view follows while no query uses it. They cost
+// about what lists lose until a dropped view is back, during which they hold up the event loops.
+const maxIdleTicks = 3
+
 // advanceFormulas returns a formula view at a later root, at which only the changed subjects may
 // differ. It returns nil if the view must be built again, or is not worth keeping up to date. Its
 // indexes and rank columns are left to the caller.
@@ -51,10 +55,14 @@ func (m *Manager) advanceFormulas(a *AsOfView, from, to *Root, changed []uint32,
 		return a
 	}
 	next := *a
-	if next.unasked += len(changed); a.use.take(markForApply) {
-		next.unasked = a.formulas.countRewritten(from, to, changed) // ticks are cheap, so a view in use follows any number
+	next.idle += len(changed)
+	if a.use.take(markForApply) {
+		next.unasked, next.idle = 0, 0
 	}
-	if a.key.shared || next.unasked > maxUnaskedChanges(to.Table(a.key.slot).SeriesCount()) {
+	next.unasked += a.formulas.countRewritten(from, to, changed)
+	subjects := to.Table(a.key.slot).SeriesCount()
+	limit := maxUnaskedChanges(subjects)
+	if a.key.shared || next.unasked > limit || next.idle > max(limit, maxIdleTicks*subjects) {
 		return nil
 	}
 	if to.FormulaCost(a.key.slot, a.formulas.columns, len(changed), 0) > maxAdvanceCost {
@@ -95,10 +103,45 @@ func (d *derivedEdit) formulas(m *Manager, p *AsOfView) *AsOfView {
 	}
 	changed := p.formulas.changedIn(d.Change)
 	next := m.advanceFormulas(p, d.base, d.next, changed, d.reader)
-	if next == nil || next == p || p.indexes.len() == 0 {
+	if next == nil || next == p {
+		return next
+	}
+	next.ranks = m.rebuildRanks(p, TableRef{d.next, p.key.slot, next.Table}, changed)
+	if p.indexes.len() == 0 {
 		return next
 	}
 	return d.withIndexes(p, next, changed)
+}
+
+// rebuildRanks returns the rank columns of a view, with new ones in place of those in which many
+// subjects change. Moving these would take milliseconds, during which no list could use any ranks.
+func (m *Manager) rebuildRanks(p *AsOfView, to TableRef, changed []uint32) rankColumns {
+	many := max(mostMoved, int(to.Root.SubjectLimit())/changeShare)
+	if p.ranks.len() == 0 || len(changed) <= many {
+		return p.ranks
+	}
+	sc := m.sessions.Get().(*Session)
+	if to.Root.SubjectLimit() <= pooledRanks {
+		defer m.sessions.Put(sc)
+	}
+	columns := slices.Clone(p.ranks.all())
+	for i, c := range columns {
+		if countMoves(p.Table, to.Table, c.key.column, changed) > many {
+			columns[i] = &rankColumn{key: c.key, ranks: *ranksOf(to, c.key, sc)}
+		}
+	}
+	return newRankColumns(newDerivedSet(columns))
+}
+
+// countMoves returns how many of the changed subjects have another sort key in a column.
+func countMoves(from, to *model.Table, column int, changed []uint32) (count int) {
+	for _, n := range changed {
+		was, had := from.Latest(n).Key(column)
+		if is, has := to.Latest(n).Key(column); was != is || had != has {
+			count++
+		}
+	}
+	return count
 }
 
 // hasFormulaRanks reports whether a formula view has a rank column.
@@ -113,8 +156,12 @@ func (m *Manager) moveFormulaRanks(base, next *Root, c *Change) {
 			continue
 		}
 		before := base.asOfViews.find(&p.key)
+		kept := keep(p.ranks.all(), func(r *rankColumn) bool { return before.ranks.find(&r.key) == r })
+		if len(kept) == 0 {
+			continue // all were rebuilt
+		}
 		for _, n := range p.formulas.changedIn(c) {
-			m.moving = moveIn(p.ranks.all(), p.key.slot, n, before.Table.Latest(n), p.Table.Latest(n), m.moving)
+			m.moving = moveIn(kept, p.key.slot, n, before.Table.Latest(n), p.Table.Latest(n), m.moving)
 		}
 	}
 	clear(m.moving[:cap(m.moving)])

@@ -228,7 +228,7 @@ func (m *Manager) PageByRanks(at TableRef, in *AsOfView, order *Order, list []ui
 	}
 	key := rankKey{p.Slot, p.Column, rank.Ascending}
 	c := ranks.find(&key)
-	if c != nil && p.Direction == rank.Descending && c.ranks.Ties() {
+	if p.Direction == rank.Descending && (c == nil || c.ranks.Ties()) {
 		key.direction = rank.Descending
 		c = ranks.find(&key)
 	}
