@@ -24,6 +24,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/invariants"
 	"github.com/kamaitachi/kamaitachi/internal/query/cursor"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
+	"github.com/kamaitachi/kamaitachi/internal/sys/priority"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -123,6 +124,7 @@ type Engine struct {
 	root        atomic.Pointer[derived.Root]
 	kept        keptRoots
 	cursors     cursor.Store
+	bursts      priority.Bursts // of large writes; guarded by applying
 	scratch     sync.Pool
 	versions    *versions.Table
 	derived     *derived.Manager

@@ -181,7 +181,7 @@ func (e *Engine) applyRun(entries []protocol.Entry) (outcomes [][]error, err err
 		}
 	}
 	e.tracker.applying = entries
-	outcomes, err = e.writer.Apply(entries)
+	outcomes, err = e.commit(entries)
 	e.tracker.applying = nil
 	e.writer.Restore()
 	for _, w := range last {

@@ -34,6 +34,34 @@ func (e *Engine) ApplyAll(entries []protocol.Entry) (outcomes [][]error, err err
 	return outcomes, err
 }
 
+// burstReports is the number of reports from which a commit computes for milliseconds, and is worth
+// a thread of its own.
+const burstReports = 512
+
+// commit applies entries in one batch; applying is held. A large batch gives way to event loops.
+func (e *Engine) commit(entries []protocol.Entry) ([][]error, error) {
+	if countReports(entries) < burstReports {
+		return e.writer.Apply(entries)
+	}
+	var outcomes [][]error
+	var err error
+	e.bursts.Run(func() { outcomes, err = e.writer.Apply(entries) })
+	return outcomes, err
+}
+
+func countReports(entries []protocol.Entry) (n int) {
+	for i := range entries {
+		for _, w := range entries[i].Writes {
+			if w.Put != nil {
+				n += len(w.Put.Reports)
+			} else if w.Feed != nil {
+				n += len(w.Feed.Put.Reports) + len(w.Feed.Removals)
+			}
+		}
+	}
+	return n
+}
+
 // Check reports whether a write would be refused now, so that a bad one never enters the log. Apply
 // checks again, since the catalog may have grown in between.
 //

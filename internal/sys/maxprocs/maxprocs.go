@@ -31,18 +31,26 @@ const RaisedFactor = 4
 // whenever goroutines wait for a place. It does so in the background, until stop returns. With a
 // single processor they stay for good, since any goroutine holds up the event loop there.
 func Adapt() (stop func()) {
+	adapting.Add(1)
 	if Processors == 1 {
 		set(true)
-		return func() {}
+		return sync.OnceFunc(func() { adapting.Add(-1) })
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { process.run(ctx) })
-	return func() {
+	return sync.OnceFunc(func() {
+		adapting.Add(-1)
 		cancel()
 		running.Wait()
-	}
+	})
 }
+
+// adapting counts the calls of Adapt that have not been stopped.
+var adapting atomic.Int32
+
+// Adapting reports whether Adapt is in effect, as it is while a node or gateway serves requests.
+func Adapting() bool { return adapting.Load() > 0 }
 
 // Need reports that goroutines compute beside the event loops. It does not wait, and does nothing
 // without Adapt.

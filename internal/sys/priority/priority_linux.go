@@ -1,8 +1,6 @@
 package priority
 
 import (
-	"errors"
-	"maps"
 	"os"
 	"runtime"
 	"strconv"
@@ -28,49 +26,43 @@ const (
 	// 1 ms (one run each).
 	workerSlice = time.Millisecond
 	otherSlice  = 100 * time.Microsecond // the shortest that there is
+	// burstSlice bounds how long an event loop that has just run waits behind a burst.
+	burstSlice = 2 * otherSlice
 )
 
 // lowest is the lowest priority that there is.
 const lowest = 19
 
-// threads is what the package knows of the threads of the process.
-var threads struct {
-	sync.Mutex              // held while threads are changed
-	background map[int]bool // by id; nil = there was none yet
-}
+// shortened is done when the other threads have otherSlice, before the first thread is lowered.
+var shortened sync.Once
 
 // Background makes the goroutine's thread, which ends with the goroutine, give way to others of the
 // process.
-func Background() {
+func Background() { lower(workerSlice) }
+
+func lowerForBurst() { lower(burstSlice) }
+
+func lower(slice time.Duration) {
 	runtime.LockOSThread()
-	threads.Lock()
-	defer threads.Unlock()
-	if threads.background == nil {
-		threads.background = map[int]bool{}
-		changeOthers(func(a *unix.SchedAttr) { a.Runtime = uint64(otherSlice) })
-	}
-	threads.background[unix.Gettid()] = true
+	shortened.Do(func() { changeAll(func(a *unix.SchedAttr) { a.Runtime = uint64(otherSlice) }) })
 	change(0, func(a *unix.SchedAttr) {
 		// Batch: it does not take the processor from others when it wakes.
-		a.Policy, a.Nice, a.Runtime = unix.SCHED_BATCH, min(a.Nice+workerNice, lowest), uint64(workerSlice)
+		a.Policy, a.Nice, a.Runtime = unix.SCHED_BATCH, min(a.Nice+workerNice, lowest), uint64(slice)
 	})
 }
 
-// mostPasses bounds how often changeOthers lists the threads.
+// mostPasses bounds how often changeAll lists the threads.
 const mostPasses = 4
 
-// changeOthers changes the attributes of all but Background threads. Those that start later inherit
-// them. A listing misses threads while others start or end, so it is repeated until it changes
-// none. A thread that is being made just then may still be missed.
-func changeOthers(edit func(*unix.SchedAttr)) {
-	maps.DeleteFunc(threads.background, func(id int, _ bool) bool { // ids are used again
-		return errors.Is(unix.Tgkill(os.Getpid(), id, 0), unix.ESRCH)
-	})
+// changeAll changes the attributes of all threads. Those that start later inherit them. A listing
+// misses threads while others start or end, so it is repeated until it changes none. A thread that
+// is being made just then may still be missed.
+func changeAll(edit func(*unix.SchedAttr)) {
 	for pass, changed := 0, true; changed && pass < mostPasses; pass++ {
 		changed = false
 		entries, _ := os.ReadDir("/proc/self/task") // without /proc no thread changes
 		for _, entry := range entries {
-			if id, err := strconv.Atoi(entry.Name()); err == nil && !threads.background[id] && change(id, edit) {
+			if id, err := strconv.Atoi(entry.Name()); err == nil && change(id, edit) {
 				changed = true
 			}
 		}

@@ -54,3 +54,18 @@ func TestBackgroundThreadsGiveWayToOthers(t *testing.T) {
 		t.Errorf("a worker has a slice of %d ns, want %v", worker.slice, workerSlice)
 	}
 }
+
+func TestABurstLowersOnlyItsOwnThread(t *testing.T) {
+	before := thread(t, func() {})()
+	for range 3 {
+		runLowered(func() {
+			a, err := unix.SchedGetAttr(0, 0)
+			if err != nil || a.Policy != unix.SCHED_BATCH || a.Nice != min(before.nice+workerNice, lowest) {
+				t.Errorf("a burst has %+v, %v; other threads have %+v", a, err, before)
+			}
+		})
+	}
+	if after := thread(t, func() {})(); after.policy != before.policy || after.nice != before.nice {
+		t.Errorf("a thread has %+v after bursts, want %+v", after, before)
+	}
+}
