@@ -73,8 +73,12 @@ func (r *runner) evaluateBatch(ctx context.Context, feeds []*followed, scope *im
 		return errReplan
 	}
 	b.locate(feeds[0].plan, result)
-	for _, f := range feeds {
-		r.publish(f, b.pageOf(f.subjects), result.Applied)
+	r.round.due = slices.Grow(r.round.due, len(feeds))
+	for group := range slices.Chunk(feeds, prefetchedFeeds) {
+		prefetchFeeds(group)
+		for _, f := range group {
+			r.publish(f, b.pageOf(f.subjects), result.Applied)
+		}
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/reorder"
+	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -119,6 +120,7 @@ func (d *differ) compare(e *Event) {
 	if e.old == nil {
 		return
 	}
+	prefetch.Each(d.Rows)
 	d.Old, d.positions = e.old.rows, sized(d.positions, 8<<bits.Len(uint(len(e.old.rows))))
 	clear(d.positions)
 	for i, r := range d.Old {
@@ -129,6 +131,7 @@ func (d *differ) compare(e *Event) {
 		from := int(*d.positionOf(r)) - 1
 		d.matched[i] = reorder.Change{From: from, Changed: from >= 0 && !r.equal(d.Old[from])}
 	}
+	prefetchEncodings(d.Rows)
 	d.Changes = d.order.Changes(d.matched, len(d.Old))
 }
 

@@ -3,6 +3,7 @@ package watch
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 
 	"github.com/vmihailenco/msgpack/v5/msgpcode"
 
@@ -129,22 +130,34 @@ func (d *differ) appendColumn(dst []byte, c *protocol.ScreenValues) []byte {
 		dst = appendArray(dst, 0)
 	}
 	dst = appendArray(dst, len(d.sent))
-	cells := d.cells[:len(d.sent)]
+	if emptyLists == 0 {
+		return appendNumbers(dst, d.sent, d.cells)
+	}
 	for i, r := range d.sent {
-		switch cell := r.native.encoded[cells[i]:]; {
-		case emptyLists > 0:
-			size := cellSizeBytes + int(binary.LittleEndian.Uint32([]byte(cell[:cellSizeBytes])))
-			dst = append(dst, cell[cellSizeBytes:size]...)
-			cells[i] += size
-		case cell[0] == msgpcode.Nil:
-			dst = append(dst, cell[0])
-			cells[i]++
-		default:
-			dst = append(dst, cell[:numberBytes]...)
-			cells[i] += numberBytes
-		}
+		cell := r.native.encoded[d.cells[i]:]
+		size := cellSizeBytes + int(binary.LittleEndian.Uint32([]byte(cell[:cellSizeBytes])))
+		dst = append(dst, cell[cellSizeBytes:size]...)
+		d.cells[i] += size
 	}
 	return dst
+}
+
+// appendNumbers appends the cell of each row at its offset, and advances the offsets. A load and a
+// store cost less than the call that append makes.
+func appendNumbers(dst []byte, rows []*Row, offsets []int) []byte {
+	end := len(dst)
+	dst = slices.Grow(dst, numberBytes*len(rows))[:end+numberBytes*len(rows)]
+	for i, r := range rows {
+		cell, out, size := r.native.encoded[offsets[i]:], dst[end:end+numberBytes], 1
+		out[0] = cell[0]
+		if cell[0] != msgpcode.Nil {
+			binary.LittleEndian.PutUint64(out[1:], binary.LittleEndian.Uint64([]byte(cell[1:numberBytes])))
+			size = numberBytes
+		}
+		offsets[i] += size
+		end += size
+	}
+	return dst[:end]
 }
 
 // appendChange appends a protocol.RowChange.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -46,6 +47,7 @@ func (p *page) equal(other *page) bool {
 // and that of all its rows.
 func (p *page) use(delta int32) (own, whole int) {
 	const pointer = 8
+	prefetch.Each(p.rows)
 	for _, r := range p.rows {
 		if whole += r.bytes; r.refs.Add(delta) == max(delta, 0) {
 			own += r.bytes + nativeBytes + len(r.native.encoded)
