@@ -151,12 +151,13 @@ func (s *Store) foldCreated() error {
 	b := s.db.NewBatch()
 	defer func() { _ = b.Close() }() // it only frees memory
 	var value []byte
-	err := s.eachCreatedList(prefixCreated, successor(prefixCreated), func(l *createdList) error {
+	err := s.eachCreatedList(prefixCreated, createdEnd, func(l *createdList) error {
 		if !l.hasParts() {
 			return nil
 		}
 		list, err := l.decode()
-		for _, key := range l.keys {
+		for i, key := range l.keys {
+			s.replaced.Add(int64(len(l.values[i])))
 			if err == nil && len(key) > len(l.key) {
 				err = b.Delete(key, nil)
 			}

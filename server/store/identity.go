@@ -202,6 +202,7 @@ func (s *Store) Checkpoint(dir string) error {
 	if err := s.foldCreated(); err != nil {
 		return fmt.Errorf("copy %s to %s: %w", s.dir, dir, err)
 	}
+	defer s.reclaimLater()
 	if err := s.beginManifest(); err != nil {
 		return fmt.Errorf("copy %s to %s: %w", s.dir, dir, err)
 	}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync"
@@ -26,18 +27,17 @@ func (s *Store) noteFlush() {
 }
 
 // startKeeper starts the goroutine that updates DURABLE after each flush and syncs SYNCED after
-// commits.
+// commits, and the goroutine that reclaims disk space.
 func (s *Store) startKeeper() {
-	var (
-		done    = make(chan struct{})
-		running sync.WaitGroup
-	)
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { s.keepReclaiming(ctx) })
 	running.Go(func() {
 		due := time.NewTimer(syncEvery)
 		defer due.Stop()
 		for {
 			select {
-			case <-done:
+			case <-ctx.Done():
 				return
 			case <-s.flushed:
 				s.keep()
@@ -49,7 +49,7 @@ func (s *Store) startKeeper() {
 		}
 	})
 	s.stop = func() {
-		close(done)
+		cancel()
 		running.Wait()
 	}
 }
@@ -156,4 +156,5 @@ func (s *Store) settle() {
 	if err := s.synced.promise(s.Applied()); err != nil {
 		s.log.Warn("closing", "dir", s.dir, "error", err)
 	}
+	s.reclaimOnClose()
 }

@@ -28,6 +28,10 @@ const (
 	overwriteEnds = 10 * time.Second // after the last large commit
 )
 
+// scanFollows is how long compactions still wait after a store is opened. A node then reads all
+// rows, for which it needs every core, and a compaction cannot be stopped once it has begun.
+const scanFollows = time.Second
+
 // merger lets Pebble merge files. It is Pebble's ConcurrencyLimitScheduler, and has merging wait
 // while much is written. Its lock may be taken under those of the database, and not the other way
 // round.
@@ -37,6 +41,7 @@ type merger struct {
 	unmerged atomic.Int64         // flushes since files were merged
 	due      atomic.Int64         // reasons to compact since Pebble last had nothing to compact
 	deleted  atomic.Bool          // a range of keys was deleted since the last flush
+	stalled  atomic.Bool          // commits wait for a flush or a compaction
 
 	db       pebble.DBForCompaction
 	stop     chan struct{}
@@ -46,6 +51,8 @@ type merger struct {
 	mu      sync.Mutex
 	running int
 	closed  bool
+	pauses  int           // calls of pause without resume
+	resumes time.Duration // the age before which no compaction begins
 }
 
 var (
@@ -98,11 +105,27 @@ func (m *merger) waits() bool {
 	return loaded > 0 && m.age()-time.Duration(loaded) < ends && m.unmerged.Load() < mostUnmerged
 }
 
+// pause lets no compaction begin until resume is called, except while commits are stalled.
+func (m *merger) pause() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.pauses++
+}
+
+// resume ends a pause after a delay, which replaces that of an earlier call.
+func (m *merger) resume(delay time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.pauses--
+	m.resumes = m.age() + delay
+}
+
 // begin reports whether one more merge may begin, and counts it.
 func (m *merger) begin() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.closed || m.waits() || m.running >= m.db.GetAllowedWithoutPermission() {
+	paused := (m.pauses > 0 || m.age() < m.resumes) && !m.stalled.Load()
+	if m.closed || paused || m.waits() || m.running >= m.db.GetAllowedWithoutPermission() {
 		return false
 	}
 	m.running++

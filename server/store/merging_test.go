@@ -121,3 +121,29 @@ func TestThinFlushesPostponeCompactions(t *testing.T) {
 	expect("after another thin flush", 2*loadEnds, false)
 	expect("once large commits have ended", 2*overwriteEnds, true)
 }
+
+func TestCompactionsPauseUnlessCommitsAreStalled(t *testing.T) {
+	var now time.Duration
+	m := newMerger()
+	m.db, m.age = &compactingDB{}, func() time.Duration { return now }
+	expect := func(want bool, when string) {
+		t.Helper()
+		if got := m.begin() && m.end(); got != want {
+			t.Errorf("%s, a compaction may begin: %v", when, got)
+		}
+	}
+	m.pause()
+	expect(false, "while the store opens")
+	m.resume(scanFollows)
+	expect(false, "just after that")
+	now += scanFollows
+	expect(true, "if no scan follows")
+	m.pause()
+	now += time.Hour
+	expect(false, "during a scan")
+	m.stalled.Store(true)
+	expect(true, "while commits are stalled")
+	m.stalled.Store(false)
+	m.resume(0)
+	expect(true, "after the scan")
+}

@@ -67,6 +67,7 @@ func open(dir string, o Options) (_ *Store, err error) {
 		readOnly: o.ReadOnly, bulk: o.Bulk}
 	s.idle.L = &s.mu
 	s.flushed = make(chan struct{}, 1)
+	s.folded = make(chan struct{}, 1)
 	defer func() {
 		if err != nil {
 			s.closeFiles()
@@ -241,6 +242,11 @@ func (s *Store) openPebble(o Options, exists bool) (db *pebble.DB, err error) {
 		if err := s.adopt(options); err != nil {
 			return nil, err
 		}
+	}
+	if exists && !o.Bulk {
+		// pebble.Open would wait for a compaction that starts meanwhile.
+		s.merger.pause()
+		defer s.merger.resume(scanFollows)
 	}
 	s.listed.Store(false)
 	s.cache = pebble.NewCache(o.MemoryBytes())

@@ -30,6 +30,8 @@ func (s *Store) pebbleOptions(o Options) *pebble.Options {
 				m.flushed(info)
 				s.noteFlush()
 			},
+			WriteStallBegin: func(pebble.WriteStallBeginInfo) { m.stalled.Store(true) },
+			WriteStallEnd:   func() { m.stalled.Store(false) },
 			CompactionBegin: m.merges,
 			ManifestCreated: func(pebble.ManifestCreateInfo) { s.listed.Store(true) },
 		},
@@ -41,6 +43,7 @@ func (s *Store) pebbleOptions(o Options) *pebble.Options {
 	p.Levels[1].Compression = func() *sstable.CompressionProfile { return sstable.SnappyCompression }
 	if o.Bulk {
 		p.DisableWAL = true
+		p.Experimental.SpanPolicyFunc = splitAfterCreated
 		p.L0CompactionThreshold = int(bulkUnmerged / o.MemTableBytes)
 		p.L0StopWritesThreshold = 2 * p.L0CompactionThreshold
 	}
@@ -63,7 +66,8 @@ const scanCacheBytes = 16 << 20
 
 // LimitCache keeps the cache small until release is called. It suits a caller that reads everything
 // once: the blocks would fill MemoryBytes of the Go heap, and the collector would let as much
-// garbage gather again. Its error is ErrClosed.
+// garbage gather again. Compactions wait meanwhile, unless commits wait for them. Its error is
+// ErrClosed.
 func (s *Store) LimitCache() (release func(), err error) {
 	return s.limitCache(scanCacheBytes)
 }
@@ -76,7 +80,10 @@ func (s *Store) limitCache(bytes int64) (release func(), err error) {
 	cache, tables := s.cache, s.db.Metrics().MemTable
 	cache.Ref() // the database may be reopened with another one meanwhile
 	unreserve := cache.Reserve(int(max(cache.MaxSize()-int64(tables.Size+tables.ZombieSize)-bytes, 0)))
+	m := s.merger
+	m.pause()
 	return func() {
+		m.resume(0)
 		unreserve()
 		cache.Unref()
 	}, nil

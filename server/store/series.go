@@ -28,6 +28,7 @@ func (i interner) string(b []byte) string {
 type rowReader struct {
 	texts  interner
 	typ    string // of the previous row; most rows have the same
+	period string // likewise
 	rows   []protocol.Report
 	values []float64
 }
@@ -43,12 +44,15 @@ func (r *rowReader) add(subject string, k *rowKey, key, value []byte) error {
 	if r.typ != string(k.reportType) {
 		r.typ = r.texts.string(k.reportType)
 	}
+	if r.period != string(head.period) {
+		r.period = r.texts.string(head.period)
+	}
 	r.rows = append(r.rows, protocol.Report{
 		Subject:     subject,
 		ReportDate:  k.reportDate,
 		Type:        r.typ,
 		DeclareDate: k.declareDate,
-		Period:      r.texts.string(head.period),
+		Period:      r.period,
 		Year:        head.year,
 		Values:      values[start:len(values):len(values)],
 	})

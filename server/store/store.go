@@ -53,6 +53,9 @@ type Store struct {
 	folding sync.Mutex
 	parts   bool // such lists may have parts (createdparts.go); guarded by folding
 
+	replaced atomic.Int64  // bytes of the records that folding has replaced, until they are reclaimed
+	folded   chan struct{} // has a token when the keeper is to reclaim them (reclaim.go)
+
 	committing sync.Mutex // held during a commit, so that the applied index only grows
 	note       []byte     // buffer for notes; guarded by committing
 
