@@ -1,8 +1,11 @@
 package write
 
 import (
+	"errors"
 	"fmt"
 	"runtime"
+	"slices"
+	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -13,17 +16,22 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/store"
 )
 
-// partSubjects is how many subjects of a table one part of the loading has: enough that beginning
-// to read costs little, and so few that all processors have work to the end.
-const partSubjects = 8 * model.ChunkRows
+// splitRows is how many rows a part reads between two offers to split, so that the seeks of a split
+// cost little beside them.
+const splitRows = 4096
+
+// errSplit ends the scan of a part whose range has shrunk.
+var errSplit = errors.New("the part was split")
 
 // loader builds a root. Parts of tables are read and encoded concurrently, and add their series to
-// it one at a time.
+// it one at a time. Each table begins as one part. While a processor is idle, a part gives it half
+// of its remaining subjects, so all processors have work however the rows are spread over subjects.
 type loader struct {
 	w     *Writer
 	rt    *model.Root
 	build *model.Builder
 	store *store.Store
+	parts errgroup.Group
 	mu    sync.Mutex // guards the dictionaries, the tables, eviction and the fields below
 
 	amended  amendedSeries
@@ -37,41 +45,42 @@ func (l *loader) tables() error {
 		return err
 	}
 	l.w.clock = newClock()
-	var parts errgroup.Group
-	parts.SetLimit(runtime.GOMAXPROCS(0))
+	l.parts.SetLimit(runtime.GOMAXPROCS(0))
 	for slot := range l.rt.Slots() {
 		l.build.EditTable(slot).Reserve(l.rt.ChunkCount())
 	}
 	for slot := range l.rt.Slots() {
-		for first := 0; first == 0 || first < len(l.rt.AllSubjects()); first += partSubjects {
-			parts.Go(func() error { return l.part(slot, first) })
-		}
+		l.parts.Go(func() error { return l.part(slot, keyRange{subjects: l.rt.AllSubjects()}) })
 	}
-	return parts.Wait()
+	return l.parts.Wait()
 }
 
-// part loads the subjects of a table from position first in key order on. The first and the last
-// part reach beyond the subjects that there are, so that no row goes unseen.
-func (l *loader) part(slot, first int) error {
+// keyRange is the range of a part. The ranges of a table cover all keys, also those of subjects
+// that do not exist, so that no row goes unseen.
+type keyRange struct {
+	from, before string   // "" = unbounded
+	subjects     []uint32 // in the range, in key order
+}
+
+// part loads a range of a table.
+func (l *loader) part(slot int, keys keyRange) error {
 	info := l.rt.Catalog().Table(slot)
-	p := loading{loader: l, slot: slot, info: info, retired: retiredColumns(info),
+	p := loading{loader: l, slot: slot, keys: keys, info: info, retired: retiredColumns(info),
 		types: numbers{of: &l.w.Dictionaries.Types, known: map[string]uint32{}}, periods: numbers{of: &l.w.Dictionaries.Periods, known: map[string]uint32{}}}
 	p.rows = series.Converter{Shapes: &l.w.Dictionaries.Shapes, Columns: len(info.Indicators), Names: p.names}
-	var from, before string
-	all := l.rt.AllSubjects()
-	if first > 0 {
-		from = l.rt.Key(all[first])
+	for {
+		if err := l.w.readSeries(l.store, info, p.keys.from, p.keys.before, p.next); !errors.Is(err, errSplit) {
+			return err
+		}
 	}
-	if next := first + partSubjects; next < len(all) {
-		before = l.rt.Key(all[next])
-	}
-	return l.w.readSeries(l.store, info, from, before, p.subject)
 }
 
 // loading is the loading of a part of a table.
 type loading struct {
 	*loader
 	slot    int
+	keys    keyRange
+	read    int // rows since the last offer to split
 	info    *protocol.Table
 	retired []int // columns
 	types   numbers
@@ -83,6 +92,36 @@ type loading struct {
 // names returns the numbers of a row's type and period.
 func (l *loading) names(r *protocol.Report) (typ, period uint32, ok bool) {
 	return l.types.find(r.Type, &l.mu), l.periods.find(r.Period, &l.mu), true
+}
+
+// next takes the next series of the scan. It returns errSplit if the scan must continue with the
+// new l.keys.
+func (l *loading) next(key string, stamp protocol.Stamp, rows []protocol.Report) error {
+	l.read += len(rows)
+	split := l.read >= splitRows && l.splitAfter(key)
+	if err := l.subject(key, stamp, rows); err != nil || !split {
+		return err
+	}
+	return errSplit
+}
+
+// splitAfter gives the later half of the subjects after a key to an idle processor, and reports
+// whether there was one.
+func (l *loading) splitAfter(key string) bool {
+	l.read = 0
+	after := key + "\x01" // before every later key, because keys have no control characters
+	done, _ := slices.BinarySearchFunc(l.keys.subjects, after, func(n uint32, key string) int { return strings.Compare(l.rt.Key(n), key) })
+	rest := l.keys.subjects[done:]
+	if len(rest) == 0 {
+		return false
+	}
+	half := len(rest) / 2
+	later := keyRange{from: l.rt.Key(rest[half]), before: l.keys.before, subjects: rest[half:]}
+	if !l.parts.TryGo(func() error { return l.part(l.slot, later) }) {
+		return false
+	}
+	l.keys = keyRange{from: after, before: later.from, subjects: rest[:half]}
+	return true
 }
 
 // subject takes the rows of one subject.
