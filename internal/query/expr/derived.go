@@ -234,10 +234,13 @@ func (m *Machine) identifyDerived() {
 // derived returns a derived column of a block: from its Source, or computed.
 func (m *Machine) derived(k, number int, b *Block, dst []float64) []float64 {
 	d, state := &m.program.derived[k], &m.ofDerived[k]
+	if b.Sweep != nil && !d.inputs.Formula && (d.uncached || b.Uncached && d.inputs.Slides) {
+		return b.Sweep.Sweep(SweptColumn{machine: m, index: k}, dst)
+	}
 	compute := func(from *Block) []float64 {
 		switch {
 		case from.Sweep != nil && !d.inputs.Formula:
-			return m.sweep(d, state, from.Sweep, m.ready(&state.frame, d.code).own.numbers[d.result][:from.Len])
+			return from.Sweep.Sweep(SweptColumn{machine: m, index: k}, m.ready(&state.frame, d.code).own.numbers[d.result][:from.Len])
 		case d.resumption != nil && from != b && from.Ticking:
 			return m.resume(d, state, from)
 		}

@@ -18,13 +18,14 @@
 //     another table. Overlapping windows share steps, so each level of nesting adds its length to
 //     the cost instead of multiplying it (cost.go).
 //  4. Each window is reduced to a value: a single one directly (reduce.go), and overlapping ones by
-//     sliding (slide.go).
+//     sliding (slide.go), with vector instructions where they are regular (slide_runs_amd64.go).
 //
 // An outermost function over time that reads only reports is a derived column, which a
 // DerivedSource can cache for all programs (derived.go).
 //
-// A query at many dates computes it for several of them at once (sweep.go). A function of the
-// universe inside it is a program of its own, which runs first (sections.go).
+// A query at many dates computes it for several of them at once (sweep.go), and its windows share
+// equal arguments (sweep_shared.go). A function of the universe inside a function over time
+// is a program of its own, which runs first (sections.go).
 //
 // A missing number or date is NaN, a missing text is "", a missing set is empty, and a condition
 // that is unknown is neither true nor false.

@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"math"
 	"slices"
 	"strings"
 )
@@ -141,11 +142,11 @@ func (f *frame) numbersOf(register int32) []float64 {
 func chooseNumbers(dst []float64, condition *Bits, yes, no []float64) {
 	yes, no = yes[:len(dst)], no[:len(dst)]
 	for i := range dst {
-		v := no[i]
-		if condition[uint(i)/64%uint(len(condition))]>>(uint(i)%64)&1 != 0 {
-			v = yes[i]
+		v, other := math.Float64bits(no[i]), math.Float64bits(yes[i]) // integers need no branch
+		if condition.Has(i) {
+			v = other
 		}
-		dst[i] = v
+		dst[i] = math.Float64frombits(v)
 	}
 }
 

@@ -10,7 +10,9 @@ type Machine struct {
 	frames    []*frame // by pass
 	ofDerived []derivedState
 	sections  []SectionRun
-	runs      uint64 // begun so far
+	sweeps    *sweeps          // nil until a block has a Sweeper
+	shared    *SharedArguments // of the SweptColumn that is being computed; may be nil
+	runs      uint64           // begun so far
 	reducer   reducer
 	resuming  *resumeState // nil until it is needed
 	values    [2][]float64 // of the arguments of the window that is reduced, by step

@@ -8,7 +8,7 @@ import (
 // reducer turns the values of windows into results. Values are ordered newest first.
 type reducer struct {
 	sums    [3]sum
-	values  []float64  // the values of a window that are not missing
+	values  []float64  // scratch, such as the values of a window that are not missing
 	times   []float64  // by step: its negated number
 	rows    []Window   // the result of onePerRow
 	summary olderSteps // of the window that is resumed
@@ -21,18 +21,18 @@ const shortWindow = 12
 
 func isShort(chain []Window) bool { return chain[0].To-chain[0].From <= shortWindow }
 
-// reduce stores the result of each window in the row's element of dst. It may change x and y.
+// reduce stores the result of each window in the row's element of dst. A streak changes x.
 func (r *reducer) reduce(w *window, x, y []float64, windows []Window, dst []float64) {
 	if w.fn == fnAgo {
 		pickSteps(w.nth, x, windows, dst)
 		return
 	}
-	windows = r.onePerRow(windows)
 	if w.fn == fnStreak {
-		streaks(x, windows, dst)
+		streaks(x, r.onePerRow(windows), dst)
 		return
 	}
 	y = r.second(w, x, y)
+	windows = r.onePerRow(r.reduceRuns(w, x, y, windows, dst))
 	for by := w.row.reducer; len(windows) > 0; {
 		if w.isDeviation() {
 			if done := r.deviations(w, x, windows, dst); done > 0 {
@@ -75,13 +75,14 @@ func (r *reducer) onePerRow(windows []Window) []Window {
 	if !slices.ContainsFunc(windows, func(w Window) bool { return w.More > 0 }) {
 		return windows
 	}
-	r.rows = r.rows[:0]
+	rows := r.rows[:0]
 	for _, w := range windows {
 		for i := range w.More + 1 {
-			r.rows = append(r.rows, Window{Row: w.Row + i, From: w.From + i, To: w.To + i})
+			rows = append(rows, Window{Row: w.Row + i, From: w.From + i, To: w.To + i})
 		}
 	}
-	return r.rows
+	r.rows = rows
+	return rows
 }
 
 // chainLength returns how many of the first windows each overlap the next one and move to the past.
@@ -97,13 +98,16 @@ func chainLength(windows []Window) int {
 // pickSteps takes one step of each window; see window.nth.
 func pickSteps(nth int, x []float64, windows []Window, dst []float64) {
 	for _, w := range windows {
-		switch length := int(w.To - w.From); {
+		step := int(w.From) + nth
+		if nth < 0 {
+			step = int(w.To) - 1
+		}
+		switch {
+		case max(nth, -nth) >= int(w.To-w.From):
 		case w.More > 0:
-			copy(dst[w.Row:], x[w.From:w.To+w.More])
-		case nth >= 0 && nth < length:
-			dst[w.Row] = x[int(w.From)+nth]
-		case nth < 0 && -nth < length:
-			dst[w.Row] = x[w.To-1]
+			copy(dst[w.Row:], x[step:][:w.More+1])
+		default:
+			dst[w.Row] = x[step]
 		}
 	}
 }

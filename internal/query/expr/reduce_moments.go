@@ -204,34 +204,18 @@ func (r *reducer) deviations(w *window, x []float64, windows []Window, dst []flo
 	return n
 }
 
-// laneTotals is the totals of consecutive windows, one in each lane.
-type laneTotals struct{ x, y, xx, yy, xy [lanes]float64 }
-
 // shortMoments computes each window of a chain from its own values, several at a time where they
-// are consecutive. A missing value makes the totals NaN, which ofTotals rejects.
+// are consecutive.
 func (r *reducer) shortMoments(w *window, x, y []float64, chain []Window, dst []float64) {
-	var groups [16]laneTotals
-	var t totals
 	for len(chain) > 0 {
-		first, rows := chain[0], int32(1)
-		for _, of := range chain[1:min(len(chain), lanes*len(groups))] {
-			if !w.daily || of.From != first.From+rows || of.To != first.To+rows {
-				break
-			}
+		run, rows := chain[0], int32(1)
+		for w.daily && int(rows) < len(chain) && chain[rows] == (Window{Row: run.Row + rows, From: run.From + rows, To: run.To + rows}) {
 			rows++
 		}
-		t.n = float64(first.To - first.From)
-		done := totalVectors(x[first.From:], y[first.From:], int(first.To-first.From), groups[:rows/lanes])
-		for i, of := range chain[:done] {
-			g, k := &groups[uint(i)/lanes], uint(i)%lanes
-			t.x, t.y, t.xx, t.yy, t.xy = g.x[k], g.y[k], g.xx[k], g.yy[k], g.xy[k]
-			result, ok := w.ofTotals(&t, x[of.From:of.To], 0)
-			if !ok {
-				result = r.direct(w, x, y, of)
-			}
-			dst[of.Row] = result
+		run.More = rows - 1
+		if !r.shortRunMoments(w, x, y, run, dst) {
+			r.each(w, x, y, chain[:rows], dst)
 		}
-		r.each(w, x, y, chain[done:rows], dst)
 		chain = chain[rows:]
 	}
 }

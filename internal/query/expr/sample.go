@@ -1,29 +1,19 @@
 package expr
 
 import (
-	"cmp"
 	"math"
-	"math/bits"
 	"slices"
 )
 
 // sample is the working memory of functions of the universe.
 type sample struct {
-	entries, spare []entry
-	digits         [topDigits][digitValues]int32
-	tallies        []tally    // by group
-	sums           []sum      // by group
-	pairs          []pairSums // by group
-	results        []float64  // by group
-	others         []float64  // by group: the upper limits of winsorize, the deviations of zscore
-	sorted         []float64  // see byGroup
-}
-
-// entry is a present value of a subject that has a group.
-type entry struct {
-	key   uint64 // sorts as the value does
-	place int32
-	group int32
+	Sorter
+	tallies []tally    // by group
+	sums    []sum      // by group
+	pairs   []pairSums // by group
+	results []float64  // by group
+	others  []float64  // by group: the upper limits of winsorize, the deviations of zscore
+	sorted  []float64  // see byGroup
 }
 
 // tally is how far the values of a group were gone through, in their order.
@@ -58,96 +48,26 @@ func (s *sample) compute(a *aggregate, values, seconds []float64, groups []int32
 	}
 }
 
-// order makes the sorted entries of all present values, and counts them by group.
+// order makes the sorted entries of all present values, and counts them by group. Ranks by group
+// are counted in that order, so groups need no sorting of their own.
 func (s *sample) order(values []float64, groups []int32, count int) {
 	entries, n := sized(s.entries, len(values)), 0
 	s.tallies = slices.Grow(s.tallies[:0], count)[:count]
 	clear(s.tallies)
-	for i, x := range values {
-		if x == x && groups[i] >= 0 {
-			entries[n], n = entry{key: uint64(orderKey(x)) ^ 1<<63, place: int32(i), group: groups[i]}, n+1
-			s.tallies[groups[i]].size++
+	for i, g := range groups[:len(values)] {
+		if x := values[i]; x == x && g >= 0 {
+			entries[n], n = entry{key: entryKey(x), place: int32(i), group: g}, n+1
 		}
 	}
 	s.entries = entries[:n]
-	s.sort()
-}
-
-// The digits by which entries are sorted: sign, exponent and 21 bits of the fraction, which nearly
-// always decide.
-const (
-	topDigits   = 3
-	digitBits   = 11
-	digitValues = 1 << digitBits
-	firstDigit  = 64 - topDigits*digitBits
-)
-
-// fewEntries is how many entries are sorted as quickly by comparing them.
-const fewEntries = 256
-
-// sort sorts the entries by value ascending: a radix sort by the first digits, and insertion for
-// what these leave open. Ranks by group are counted in that order, so that groups need no sorting
-// of their own. A screen of 5,000 subjects with pct by industry in its condition took 11 times as
-// long as one without; with that, and with cached groups, it takes 3 times as long
-// (BenchmarkScreen).
-func (s *sample) sort() {
-	if len(s.entries) <= fewEntries {
-		slices.SortFunc(s.entries, byKey)
-		return
-	}
-	clear(s.digits[:])
-	for _, e := range s.entries {
-		key := e.key >> firstDigit
-		s.digits[0][key%digitValues]++
-		s.digits[1][key>>digitBits%digitValues]++
-		s.digits[2][key>>(2*digitBits)%digitValues]++
-	}
-	s.spare = slices.Grow(s.spare[:0], len(s.entries))[:len(s.entries)]
-	for digit := range s.digits {
-		s.pass(&s.digits[digit], firstDigit+digit*digitBits)
-	}
-	s.insert()
-}
-
-func byKey(a, b entry) int { return cmp.Compare(a.key, b.key) }
-
-// pass orders the entries by a digit, of which counts has how often each value is there, and keeps
-// the order of those that have the same.
-func (s *sample) pass(counts *[digitValues]int32, shift int) {
-	if int(counts[s.entries[0].key>>shift%digitValues]) == len(s.entries) {
-		return
-	}
-	at := int32(0)
-	for i := 0; i < digitValues; i += 4 { // there are often more counts than entries
-		c := (*[4]int32)(counts[i:])
-		c[0], c[1], c[2], c[3], at = at, at+c[0], at+c[0]+c[1], at+c[0]+c[1]+c[2], at+c[0]+c[1]+c[2]+c[3]
-	}
-	spare := s.spare
-	for _, e := range s.entries {
-		next := &counts[e.key>>(shift&63)%digitValues]
-		spare[*next], *next = e, *next+1
-	}
-	s.entries, s.spare = s.spare, s.entries
-}
-
-// insert puts the entries in order where few are out of it, and sorts them otherwise.
-func (s *sample) insert() {
-	moves := 0
-	for i := 1; i < len(s.entries); i++ {
-		e := s.entries[i]
-		if e.key >= s.entries[i-1].key {
-			continue
-		}
-		at := i
-		for ; at > 0 && s.entries[at-1].key > e.key; at-- {
-			s.entries[at] = s.entries[at-1]
-		}
-		s.entries[at] = e
-		if moves += i - at; moves > len(s.entries)*bits.Len(uint(len(s.entries))) {
-			slices.SortFunc(s.entries, byKey)
-			return
+	if count == 1 {
+		s.tallies[0].size = int32(n)
+	} else {
+		for _, e := range s.entries {
+			s.tallies[e.group].size++
 		}
 	}
+	s.sort(s.entries)
 }
 
 // rank replaces the values with their ranks, percentiles or buckets within their groups. Equal
@@ -155,6 +75,10 @@ func (s *sample) insert() {
 func (s *sample) rank(a *aggregate, values, _ []float64, groups []int32, count int) {
 	s.order(values, groups, count)
 	fn, tallies := a.fn.id, s.tallies
+	if fn == fnPct && count == 1 {
+		percentiles(s.entries, values)
+		return
+	}
 	if fn == fnRank && !a.order {
 		slices.Reverse(s.entries)
 	}
@@ -183,6 +107,17 @@ func (s *sample) rank(a *aggregate, values, _ []float64, groups []int32, count i
 		}
 		t.seen--
 		values[e.place] = (values[e.place] + float64(t.first)) / float64(2*t.size)
+	}
+}
+
+// percentiles is rank for pct of a single group, which needs no tallies.
+func percentiles(sorted []entry, dst []float64) {
+	first, last, steps := 0, uint64(0), float64(max(len(sorted)-1, 1))
+	for i, e := range sorted {
+		if e.key != last {
+			first = i
+		}
+		dst[e.place], last = float64(first)/steps, e.key
 	}
 }
 

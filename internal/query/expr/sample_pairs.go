@@ -77,7 +77,7 @@ func (p *pairSums) addDeviations(x, y float64) {
 // 0. One root of the product gives exactly 1 for equal arguments, but needs more range than two.
 func correlation(xy, xx, yy float64) float64 {
 	scale := math.Sqrt(xx * yy)
-	if !(scale > 1e-150 && scale < 1e150) {
+	if !(scale > minScale && scale < maxScale) {
 		scale = math.Sqrt(xx) * math.Sqrt(yy)
 	}
 	r := finite(xy / scale)
@@ -86,3 +86,6 @@ func correlation(xy, xx, yy float64) float64 {
 	}
 	return r
 }
+
+// Between these limits, the square of a correlation's scale neither underflows nor overflows.
+const minScale, maxScale = 1e-150, 1e150

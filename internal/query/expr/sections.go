@@ -114,11 +114,10 @@ func (m *Machine) Demand(u Universe, constants []Constant) error {
 		}
 		for k := range m.program.derived {
 			d := &m.program.derived[k]
-			walk := func(from *Block) []float64 { m.demand(d.code, from.Source, from.Len); return nil }
 			if d.inputs.Sections && b.Sweep != nil && d.inputs.Slides {
-				b.Sweep.Sweep(m.ofDerived[k].id, &d.inputs, nil, walk)
+				b.Sweep.Sweep(SweptColumn{WalkOnly: true, machine: m, index: k}, nil)
 			} else if d.inputs.Sections {
-				walk(&b)
+				m.demand(d.code, b.Source, b.Len)
 			}
 		}
 	}

@@ -19,6 +19,7 @@ type stacks struct {
 	counts   []int32    // likewise
 	keys     []int64
 	steps    []int32
+	dealt    [][lanes]float64
 }
 
 // summary describes a range of steps. Its zero value describes one without values.
@@ -79,8 +80,20 @@ type splitSum struct {
 	n         int
 }
 
+// exponents is the range of the binary exponents of some values, without those of zeros.
+type exponents struct{ top, bottom int }
+
+const maxExponent = 2046
+
+// splitter returns a number that splits each of n values at a fixed bit, so that neither the upper
+// nor the lower parts round when they are added. ok is false if the values differ too much in size.
+func (e exponents) splitter(n int) (splitter float64, ok bool) {
+	top, carry := e.top+1, bits.Len(uint(n))
+	ok = top-e.bottom+2*carry <= mantissaBits && top+carry < maxExponent
+	return 1.5 * math.Float64frombits(uint64(top+carry+1)<<mantissaBits), ok
+}
+
 // runningSums returns the sums of all prefixes of x, or nil if the values differ too much in size.
-// As in narrowSum, each is split at a fixed bit, so that no addition rounds.
 func (r *reducer) runningSums(x []float64) []splitSum {
 	largest, smallest := uint64(0), uint64(math.MaxUint64)
 	for _, v := range x {
@@ -88,12 +101,10 @@ func (r *reducer) runningSums(x []float64) []splitSum {
 			largest, smallest = max(largest, size), min(smallest, size-1) // zero wraps around
 		}
 	}
-	const maxExponent = 2046
-	top, bottom, carry := int(largest>>(mantissaBits+1))+1, int(smallest>>(mantissaBits+1)), bits.Len(uint(len(x)))
-	if top-bottom+2*carry > mantissaBits || top+carry >= maxExponent {
+	splitter, ok := exponents{int(largest >> (mantissaBits + 1)), int(smallest >> (mantissaBits + 1))}.splitter(len(x))
+	if !ok {
 		return nil
 	}
-	splitter := 1.5 * math.Float64frombits(uint64(top+carry+1)<<mantissaBits)
 	r.running = sized(r.running, len(x)+1)
 	s, sums := splitSum{}, r.running[1:][:len(x)]
 	for i, v := range x {

@@ -1,7 +1,9 @@
 package expr
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -156,6 +158,50 @@ func BenchmarkSliding(b *testing.B) {
 				}
 				b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*BlockSize), "ns/row")
 			})
+		}
+	}
+}
+
+func TestRunsHaveTheBitsOfChains(t *testing.T) {
+	rnd := rand.New(rand.NewPCG(7, 8))
+	series := hardSeries(rnd)
+	series["zeros"] = slices.Repeat([]float64{0, math.Copysign(0, -1), -1, 0, 5e-324}, 60)
+	series["late start"] = append(slices.Clone(series["returns"][:297]), missing, missing, missing)
+	var r reducer
+	for _, fn := range slices.Sorted(maps.Keys(functions)) {
+		if windowOf(fn, 0, 0) == nil {
+			continue
+		}
+		for _, name := range slices.Sorted(maps.Keys(series)) {
+			for _, length := range []int32{1, 2, 3, 12, 13, 16, 20, 64, 65, 150} {
+				rows := 1 + rnd.Int32N([]int32{8, 140, 140}[rnd.IntN(3)])
+				run := []Window{{Row: 1, From: 301 - length - rows, To: 301 - rows, More: rows - 1}}
+				w := windowOf(fn, []int{1, int(length), int(length)}[rnd.IntN(3)], 0.3)
+				x, y := series[name], series[[]string{name, "prices", "constant", "late start"}[rnd.IntN(4)]]
+				got, want := make([]float64, rows+2), make([]float64, rows+2)
+				r.reduce(w, x, y, run, got)
+				r.reduce(w, x, y, slices.Clone(r.onePerRow(run)), want)
+				if !slices.EqualFunc(got, want, sameResult) {
+					t.Fatalf("%s of %s, %d steps of which %d are needed:\n got %v\nwant %v", fn, name, length, w.need, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestTheSorterIsStable(t *testing.T) {
+	var s Sorter
+	for name, x := range hardSeries(rand.New(rand.NewPCG(3, 4))) {
+		x = slices.DeleteFunc(slices.Concat(x, x, []float64{0, -1e300, math.Copysign(0, -1)}), math.IsNaN)
+		for _, n := range []int{0, 1, fewEntries, fewEntries + 1, len(x) - 3, len(x)} {
+			want := make([]uint32, n)
+			for i := range want {
+				want[i] = uint32(i)
+			}
+			slices.SortStableFunc(want, func(a, b uint32) int { return cmp.Compare(x[a], x[b]) })
+			if got := s.AppendOrder(nil, x[:n]); !slices.Equal(got, want) {
+				t.Fatalf("%d values of %s: got %v, want %v", n, name, got, want)
+			}
 		}
 	}
 }

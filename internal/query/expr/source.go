@@ -81,6 +81,8 @@ type Block struct {
 	// outdate it (ticks.go).
 	Ticking bool
 	Sweep   Sweeper // nil = functions over time are computed for this date alone
+	// Uncached says that the sliding columns of Sweep bypass the cache of a DerivedSource.
+	Uncached bool
 }
 
 // Truth is a condition of each subject of a block: true, false, or neither where it is unknown.

@@ -1,12 +1,99 @@
 package expr
 
+import (
+	"cmp"
+	"slices"
+)
+
 // Sweeper is a block of a query at many dates. It computes a function over time for several dates
 // at once, and keeps the values until their turn.
 type Sweeper interface {
-	// Sweep returns a derived column of the block. It calls compute with blocks of subjects, and if
-	// the column Slides, with blocks whose rows are one subject's steps 0 at several dates. With a
-	// nil dst it keeps and returns nothing.
-	Sweep(id string, inputs *Inputs, dst []float64, compute func(from *Block) []float64) []float64
+	// Sweep returns a column of the block, as Source.Numbers does. dst is nil if it is WalkOnly.
+	Sweep(c SweptColumn, dst []float64) []float64
+}
+
+// SweptColumn is a derived column that a Sweeper computes. It is valid until the run ends.
+type SweptColumn struct {
+	WalkOnly bool // it has no values; see Machine.Demand
+
+	machine *Machine
+	index   int // in Program.derived
+}
+
+// ID returns a text that is equal for equal columns, in all programs of one catalog.
+func (s SweptColumn) ID() string { return s.machine.ofDerived[s.index].id }
+
+// Inputs returns what the column is computed from.
+func (s SweptColumn) Inputs() *Inputs { return &s.machine.program.derived[s.index].inputs }
+
+// Compute evaluates the column on a block of subjects or, if it Slides, on one subject's steps 0 at
+// several dates. The result is valid until the next call. shared is nil unless AppendPeers has
+// returned the column.
+func (s SweptColumn) Compute(from *Block, shared *SharedArguments) []float64 {
+	m, d := s.machine, &s.machine.program.derived[s.index]
+	if s.WalkOnly {
+		m.demand(d.code, from.Source, from.Len)
+		return nil
+	}
+	m.shared = shared
+	defer func() { m.shared = nil }()
+	return m.evaluate(d, &m.ofDerived[s.index], 0, from)
+}
+
+// AppendPeers appends all sliding columns that the run asks of the same subjects, including s.
+// Longer windows come first, so that their arguments cover the steps of the shorter windows.
+func (s SweptColumn) AppendPeers(dst []SweptColumn) []SweptColumn {
+	m := s.machine
+	if m.sweeps == nil {
+		m.sweeps = newSweeps(m.program)
+	}
+	m.classify()
+	for _, s.index = range m.sweeps.sliding {
+		if !s.WalkOnly || s.Inputs().Sections {
+			dst = append(dst, s)
+		}
+	}
+	return dst
+}
+
+// sweeps is what a machine knows of its sliding columns.
+type sweeps struct {
+	sliding    []int // indexes in Program.derived
+	arguments  []argumentList
+	classes    map[*window]int // of the windows whose arguments another window has too
+	classified []string        // the ids of the derived columns when the classes were found
+}
+
+func newSweeps(p *Program) *sweeps {
+	const monthSteps = 21
+	s, reach := new(sweeps), make([]int, len(p.derived))
+	for k := range p.derived {
+		d := &p.derived[k]
+		if !d.inputs.Slides {
+			continue
+		}
+		s.sliding = append(s.sliding, k)
+		for _, w := range d.windows {
+			reach[k] = max(reach[k], w.walk.Count, w.walk.Months*monthSteps)
+			s.arguments = appendShareable(s.arguments, w)
+		}
+	}
+	slices.SortStableFunc(s.sliding, func(a, b int) int { return cmp.Compare(reach[b], reach[a]) })
+	return s
+}
+
+// SweptColumns returns about how many columns a Sweeper keeps for the program: its functions over
+// time, and the indicators that it reads outside them.
+func (p *Program) SweptColumns() int {
+	stored := map[Column]bool{}
+	for _, c := range p.outerLists() {
+		for i := range c.list {
+			if in := &c.list[i]; in.code == codeColumn {
+				stored[Column{in.place.Table, in.operand}] = true
+			}
+		}
+	}
+	return len(stored) + len(p.derived)
 }
 
 // slides reports whether a function over time has a daily clock, and depends on the date of the
@@ -33,11 +120,6 @@ func (d *derived) rereads() (some bool) {
 		some = some || in.window != nil && in.window.fn == fnAvedev
 	})
 	return some
-}
-
-// sweep computes a derived column through a Sweeper.
-func (m *Machine) sweep(d *derived, state *derivedState, through Sweeper, dst []float64) []float64 {
-	return through.Sweep(state.id, &d.inputs, dst, func(from *Block) []float64 { return m.evaluate(d, state, 0, from) })
 }
 
 // slidingDates is about how many consecutive dates share the steps of a window.

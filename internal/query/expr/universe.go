@@ -3,6 +3,7 @@ package expr
 import (
 	"crypto/sha256"
 	"fmt"
+	"math/bits"
 )
 
 // CachingUniverse is a Universe that caches what functions of the universe come to. A Universe need
@@ -95,9 +96,9 @@ func (m *Machine) keep(k, number int, b *Block) {
 		copy(m.seconds[k][from:end], m.frames[a.pass].numbers[m.program.passes[a.pass].kept[a.second]])
 	}
 	copy(groups, b.Groups(a.by, groups))
-	for i := range values {
-		if !b.Members.Has(i) {
-			groups[i] = -1
+	for word, left := range without(FirstBits(b.Len), b.Members) {
+		for ; left != 0; left &= left - 1 {
+			groups[word*64+bits.TrailingZeros64(left)] = -1
 		}
 	}
 	if a.key >= 0 {

@@ -43,18 +43,6 @@ func squareVectors(x *[lanes][]float64, total, squares *[lanes]float64) int {
 	return n
 }
 
-// totalVectors is the loop of moments, for consecutive windows of n steps. It returns how many
-// windows that was.
-func totalVectors(x, y []float64, n int, dst []laneTotals) int {
-	if !cpu.X86.HasAVX2 || len(dst) == 0 {
-		return 0
-	}
-	last := lanes*len(dst) + n - 2
-	_, _ = x[last], y[last]
-	totalsAVX2(&x[0], &y[0], n, &dst[0], len(dst))
-	return lanes * len(dst)
-}
-
 // placeVectors is the loop of place.
 func placeVectors(x []float64, dst *placing) int {
 	n := len(x) &^ 3
@@ -72,9 +60,6 @@ func maxCounted() int32 {
 	}
 	return shortWindow
 }
-
-//go:noescape
-func totalsAVX2(x, y *float64, n int, dst *laneTotals, groups int)
 
 //go:noescape
 func placeAVX2(x *float64, n int, dst *placing)

@@ -132,53 +132,6 @@ next:
 	VZEROUPPER
 	RET
 
-// func totalsAVX2(x, y *float64, n int, dst *laneTotals, groups int)
-TEXT ·totalsAVX2(SB), NOSPLIT, $0-40
-	MOVQ x+0(FP), SI
-	MOVQ y+8(FP), DI
-	MOVQ n+16(FP), CX
-	MOVQ dst+24(FP), DX
-	MOVQ groups+32(FP), BX
-
-group:
-	VMOVUPD (SI), Y8
-	VMOVUPD (DI), Y9
-	VPXOR   Y3, Y3, Y3
-	VPXOR   Y4, Y4, Y4
-	VPXOR   Y5, Y5, Y5
-	VPXOR   Y6, Y6, Y6
-	VPXOR   Y7, Y7, Y7
-	XORL    AX, AX
-
-next:
-	VMOVUPD (SI)(AX*8), Y0
-	VMOVUPD (DI)(AX*8), Y1
-	VSUBPD  Y8, Y0, Y0
-	VSUBPD  Y9, Y1, Y1
-	VADDPD  Y0, Y3, Y3
-	VADDPD  Y1, Y4, Y4
-	VMULPD  Y0, Y1, Y2
-	VMULPD  Y0, Y0, Y0
-	VMULPD  Y1, Y1, Y1
-	VADDPD  Y0, Y5, Y5
-	VADDPD  Y1, Y6, Y6
-	VADDPD  Y2, Y7, Y7
-	INCQ    AX
-	CMPQ    AX, CX
-	JB      next
-	VMOVUPD Y3, laneTotals_x(DX)
-	VMOVUPD Y4, laneTotals_y(DX)
-	VMOVUPD Y5, laneTotals_xx(DX)
-	VMOVUPD Y6, laneTotals_yy(DX)
-	VMOVUPD Y7, laneTotals_xy(DX)
-	ADDQ    $32, SI
-	ADDQ    $32, DI
-	ADDQ    $laneTotals__size, DX
-	DECQ    BX
-	JNZ     group
-	VZEROUPPER
-	RET
-
 // COUNT stores the sum of the lanes of y, whose lower half is x.
 #define COUNT(y, x, dst) \
 	VEXTRACTI128 $1, y, X0; \

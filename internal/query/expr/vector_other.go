@@ -10,7 +10,11 @@ func splitVectors([]float64, uint64, float64, *splitSums) int { return 0 }
 
 func squareVectors(_ *[lanes][]float64, _, _ *[lanes]float64) int { return 0 }
 
-func totalVectors(_, _ []float64, _ int, _ []laneTotals) int { return 0 }
+func (*reducer) reduceRuns(_ *window, _, _ []float64, windows []Window, _ []float64) []Window {
+	return windows
+}
+
+func (*reducer) shortRunMoments(_ *window, _, _ []float64, _ Window, _ []float64) bool { return false }
 
 func placeVectors([]float64, *placing) int { return 0 }
 

@@ -97,7 +97,7 @@ type StoredSteps interface {
 // slide.
 type Window struct {
 	Row, From, To int32
-	// More says of a window of one step that so many following rows have the following steps.
+	// More says that so many following rows have the same window, each one step further back.
 	More int32
 }
 

@@ -65,9 +65,7 @@ const firstStreak, streakGrowth = 8, 8
 
 // window computes a function over time for all rows of a walker.
 func (m *Machine) window(w *window, state *windowState, rows Walker, dst []float64) []float64 {
-	for filled := 0; filled < len(dst); {
-		filled += copy(dst[filled:], nowhere[:])
-	}
+	fillMissing(dst)
 	m.beginWalk(w, state)
 	m.walk(w, state, rows, nil, dst)
 	if w.fn != fnStreak {
@@ -86,6 +84,12 @@ func (m *Machine) window(w *window, state *windowState, rows Walker, dst []float
 	}
 }
 
+func fillMissing(dst []float64) {
+	for filled := 0; filled < len(dst); {
+		filled += copy(dst[filled:], nowhere[:])
+	}
+}
+
 func (m *Machine) beginWalk(w *window, state *windowState) {
 	state.walk = w.walk
 	state.walk.Least = w.need
@@ -97,8 +101,8 @@ func (m *Machine) walk(w *window, state *windowState, rows Walker, wanted []bool
 	for first := 0; first < len(dst); {
 		var steps Steps
 		if steps, first = rows.Walk(&state.walk, first, wanted); len(steps.Windows()) > 0 && !m.reduceStored(w, steps, dst) {
-			m.arguments(w, state, steps)
-			m.reducer.reduce(w, m.values[0], m.values[1], steps.Windows(), dst)
+			x, y := m.argumentsOf(w, state, steps)
+			m.reducer.reduce(w, x, y, steps.Windows(), dst)
 		}
 	}
 }

@@ -92,7 +92,7 @@ func (s *stepBlock) Numbers(at expr.Place, column int, dst []float64) []float64 
 	if stored && !adjusted && !at.SameSpan && at.Within.N == 0 && s.readScattered(column, dst) {
 		return dst
 	}
-	if stored && s.first {
+	if stored && s.first && len(s.runs) > 1 { // a single run is read at once
 		s.prefetchColumn(column)
 	}
 	return s.read(dst, func(p *Piece, of series.Cursor, dst []float64) {

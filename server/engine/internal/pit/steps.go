@@ -13,6 +13,7 @@ type steps struct {
 	rows    int
 	held    int // bytes of these steps and of those that lead to them
 	windows []expr.Window
+	folded  int // windows of several steps that Window.More stands for; a reducer may expand them
 	// hindsight says that the steps are those of ahead, or are reached from them.
 	hindsight bool
 
@@ -28,6 +29,7 @@ type steps struct {
 // The machine looks for these interfaces at run time.
 var (
 	_ expr.StoredSteps   = (*steps)(nil)
+	_ expr.StretchSteps  = (*steps)(nil)
 	_ expr.SectionSource = (*stepBlock)(nil)
 )
 
@@ -70,7 +72,7 @@ const maxKeptRuns = 1 << 14
 func (s *steps) reset(r *Reader, table *Table) {
 	s.reader, s.table, s.rows, s.current = r, table, 0, nil
 	s.runs, s.views, s.windows = s.runs[:0], s.views[:0], s.windows[:0]
-	s.hindsight, s.held = false, 0
+	s.hindsight, s.held, s.folded = false, 0, 0
 }
 
 // end lets go of the query's data.
@@ -215,4 +217,15 @@ func (s *steps) Block(i int) expr.Block {
 	}
 	b.len, b.members, b.first, b.gaps = n, members, i == 0, members != expr.FirstBits(n)
 	return expr.Block{Source: b, Len: n, Members: members}
+}
+
+// Stretch implements expr.StretchSteps.
+func (s *steps) Stretch() (expr.Stretch, bool) {
+	if len(s.runs) != 1 || s.table == nil || s.hindsight {
+		return expr.Stretch{}, false
+	}
+	r := &s.runs[0]
+	v := &s.views[r.view]
+	at := expr.Stretch{Series: expr.SeriesView{Table: s.table.Slot, Subject: r.subject, To: v.to, Known: v.known}, Position: int(r.position)}
+	return at, r.position != noReport && r.months == 0 && *v == stepView{to: v.to, known: v.known}
 }

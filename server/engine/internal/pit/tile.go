@@ -34,13 +34,22 @@ type Tile struct {
 	dates     []Date
 	wholeDays bool // no date knows only a part of a day that it sees
 
+	regular regularTrack
+
 	reportDates []int64        // scratch
 	ends        [MaxTile]int64 // scratch: by date, the end of the day of the current report
 }
 
+// regularTrack is the last track that locateRegular has found. The subjects of a market mostly have
+// the same report dates, and so the same track.
+type regularTrack struct {
+	track       Track   // its positions are indexes of reportDates
+	reportDates []int64 // empty = there is no track
+}
+
 // Begin sets the dates. The tracks of the previous dates must be reset.
 func (t *Tile) Begin(dates []Date) {
-	t.dates = dates
+	t.dates, t.regular.reportDates = dates, t.regular.reportDates[:0]
 	t.wholeDays = !slices.ContainsFunc(dates, func(d Date) bool { return d.divides(d.Known) || d.divides(d.OwnKnown) })
 }
 
@@ -65,9 +74,7 @@ func (t *Tile) Locate(r *Reader, track *Track) int {
 	regular := daily && of.Regular(0, of.Len())
 	if !regular || !t.locateRegular(track, d, of) {
 		t.locate(track, d, of)
-	}
-	for k := len(tile) - 1; daily && k >= 0 && int(track.Current[k]) < track.Count; k-- {
-		track.MidDay = track.MidDay || t.ends[k] > min(tile[k].At, tile[k].Known, tile[k].OwnKnown)
+		track.MidDay = daily && t.endsMidDay(track)
 	}
 	if daily && !regular {
 		track.Restated = t.appearances(track, of, func(k int) int64 {
@@ -79,6 +86,16 @@ func (t *Tile) Locate(r *Reader, track *Track) int {
 	}
 	of.Release()
 	return int(unsafe.Sizeof(*track)) + len(tile) + buffers.Bytes(track.reports)
+}
+
+// endsMidDay returns Track.MidDay from t.ends.
+func (t *Tile) endsMidDay(track *Track) bool {
+	for k := len(t.dates) - 1; k >= 0 && int(track.Current[k]) < track.Count; k-- {
+		if date := &t.dates[k]; t.ends[k] > min(date.At, date.Known, date.OwnKnown) {
+			return true
+		}
+	}
+	return false
 }
 
 // locate finds the current reports, from the last date back. A report that a date does not see is
@@ -115,26 +132,38 @@ func (t *Tile) locate(track *Track, d *Table, of series.Cursor) {
 func (t *Tile) locateRegular(track *Track, d *Table, of series.Cursor) bool {
 	const maxReportsPerDate = 32
 	tile, types := t.dates, d.Filter
-	limit := func(k int) int64 { return min(tile[k].At, track.knownAt(&tile[k])) }
-	newest, end := of.Search(tile[len(tile)-1].At), min(of.Search(limit(0))+1, of.Len())
+	newest, end := of.Search(tile[len(tile)-1].At), min(of.Search(track.limitAt(&tile[0]))+1, of.Len())
 	if types.HasKnown = false; !t.wholeDays || newest >= end || end-newest > maxReportsPerDate*len(tile) || !types.Passes(of.Report(0)) {
 		return false
 	}
 	t.reportDates = buffers.Sized(t.reportDates, end-newest)
 	of.Dates(t.reportDates, newest)
-	for k, i, added := len(tile)-1, 0, -1; k >= 0; k-- {
-		for to := limit(k); t.reportDates[i] > to; {
+	last := &t.regular
+	if last.track.own != track.own || !slices.Equal(last.reportDates, t.reportDates) {
+		last.track.Reset()
+		last.track.own, last.track.Current = track.own, buffers.Sized(last.track.Current, len(tile))
+		t.matchDates(&last.track)
+		last.track.MidDay = t.endsMidDay(&last.track)
+		last.reportDates = append(last.reportDates[:0], t.reportDates...)
+	}
+	track.copyCurrent(&last.track, newest)
+	return true
+}
+
+// matchDates finds the current reports among t.reportDates.
+func (t *Tile) matchDates(track *Track) {
+	for k, i, added := len(t.dates)-1, 0, -1; k >= 0; k-- {
+		for to := track.limitAt(&t.dates[k]); t.reportDates[i] > to; {
 			if i++; i == len(t.reportDates) {
 				track.endAt(k)
-				return true
+				return
 			}
 		}
 		if i != added {
-			track.add(newest + i)
+			track.add(i)
 		}
 		track.Current[k], t.ends[k], added = uint8(track.Count-1), EndOfDay(DayOf(t.reportDates[i])), i
 	}
-	return true
 }
 
 // appears returns the first date of the tile that sees a report date and a declare date of a table.

@@ -42,6 +42,18 @@ func (t *Track) knownAt(date *Date) int64 {
 	return date.Known
 }
 
+// limitAt returns the latest report date that a date sees of a regular series.
+func (t *Track) limitAt(date *Date) int64 { return min(date.At, t.knownAt(date)) }
+
+// copyCurrent takes the current reports of another track, and adds shift to their positions.
+func (t *Track) copyCurrent(from *Track, shift int) {
+	t.Count, t.MidDay = from.Count, from.MidDay
+	copy(t.Current, from.Current)
+	for _, r := range from.reports {
+		t.reports = append(t.reports, positionRun{r.first + int32(shift), r.length})
+	}
+}
+
 // positionRun is adjacent positions of a series.
 type positionRun struct{ first, length int32 }
 

@@ -3,6 +3,7 @@ package pit
 import (
 	"cmp"
 	"slices"
+	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
@@ -299,7 +300,7 @@ func (w *walker) walkTrack(starts []start) {
 // hold reserves the memory of the batch so far, and of its values.
 func (w *walker) hold() {
 	if out := &w.out; w.reader.Query.Limited() {
-		out.held = w.from.held + 8*out.rows*w.spec.Vectors +
+		out.held = w.from.held + 8*out.rows*w.spec.Vectors + out.folded*int(unsafe.Sizeof(expr.Window{})) +
 			2*buffers.Bytes(out.runs) + buffers.Bytes(out.views) + buffers.Bytes(out.windows) + 2*buffers.Bytes(w.starts)
 		w.reader.Fail(w.reader.Query.Hold(running.Windows, out.held))
 	}

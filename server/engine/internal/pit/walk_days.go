@@ -143,17 +143,16 @@ func (w *walker) walkRegular() bool {
 // addCounted adds the windows of consecutive rows, which begin at consecutive steps from the given
 // one on, and end with the last step at the latest.
 func (s *steps) addCounted(row, from, rows, count int32) {
-	first, end := len(s.windows), int32(s.rows)
-	if rows <= 0 {
-		return
+	end := int32(s.rows)
+	whole := max(min(rows, end-from-count+1), 0)
+	if whole > 0 {
+		s.windows = append(s.windows, expr.Window{Row: row, From: from, To: from + count, More: whole - 1})
 	}
-	if count == 1 || rows == 1 {
-		s.windows = append(s.windows, expr.Window{Row: row, From: from, To: min(from+count, end), More: rows - 1})
-		return
+	if whole > 0 && count > 1 {
+		s.folded += int(whole - 1)
 	}
-	s.windows = buffers.Grown(s.windows, int(rows))
-	for i, windows := int32(0), s.windows[first:]; int(i) < len(windows); i++ {
-		windows[i] = expr.Window{Row: row + i, From: from + i, To: min(from+i+count, end)}
+	for i := whole; i < rows; i++ {
+		s.windows = append(s.windows, expr.Window{Row: row + i, From: from + i, To: end})
 	}
 }
 

@@ -38,7 +38,7 @@ func (s *stepBlock) readColumn(p *Piece, of series.Cursor, column int, dst []flo
 
 // Stored implements expr.StoredSteps.
 func (s *steps) Stored(at expr.Place, column int) bool {
-	if len(s.windows) != len(s.runs) || s.rows < minPrefetched*len(s.runs) || at != (expr.Place{Table: at.Table}) {
+	if len(s.windows) != len(s.runs) || s.folded > 0 || s.rows < minPrefetched*len(s.runs) || at != (expr.Place{Table: at.Table}) {
 		return false
 	}
 	row := int32(0)

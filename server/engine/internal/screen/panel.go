@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
@@ -24,7 +25,7 @@ type panel struct {
 	machines *screenMachines
 	largest  int // universe whose cost was checked
 
-	ordinals []uint32                // by subject number: its place in key order, which all shards share
+	ordinals []uint32                // see ordinalsOf
 	frame    []protocol.ScreenValues // the columns of the current date, block after block
 	length   int                     // of the frame
 	matches  []match
@@ -40,6 +41,15 @@ type match uint64
 func matchOf(ordinal uint32, row int) match { return match(ordinal)<<32 | match(row) }
 func (m match) ordinal() uint32             { return uint32(m >> 32) }
 func (m match) row() int                    { return int(uint32(m)) }
+
+// ordinalsOf returns each subject's place in key order, by number. All shards agree on the places.
+func ordinalsOf(rt *model.Root) []uint32 {
+	ordinals := make([]uint32, rt.SubjectLimit())
+	for i, n := range rt.AllSubjects() {
+		ordinals[n] = uint32(i)
+	}
+	return ordinals
+}
 
 func checkPanel(q *protocol.Panel) error {
 	ranged, joins := q.From.Given || q.To.Given, len(q.RowTimes) > 0
@@ -94,10 +104,7 @@ func (s *Session) beginPanel(q *protocol.Panel) (*panel, error) {
 
 // prepare makes the empty frame and batch.
 func (p *panel) prepare() error {
-	p.ordinals = make([]uint32, p.Root.SubjectLimit())
-	for i, n := range p.Root.AllSubjects() {
-		p.ordinals[n] = uint32(i)
-	}
+	p.ordinals = ordinalsOf(p.Root)
 	p.frame = make([]protocol.ScreenValues, len(p.dated.Columns))
 	for i := range p.frame {
 		prepareColumn(&p.frame[i], columnName(&p.dated.Columns[i]), p.program.shows.Type(i), 0)
@@ -110,6 +117,7 @@ func (p *panel) beginDates(dates []int64) *timeline {
 	p.dated.Dates = dates
 	t := p.Session.beginDates(&p.dated)
 	t.panel, t.uncached = true, true
+	t.expect(p.program.picks, p.program.shows)
 	return t
 }
 
@@ -218,16 +226,21 @@ func (p *panel) fillFrame() error {
 	}
 	return p.machines.shows.Finish(&p.universe, func(block int, results *expr.Results) error {
 		for k := range p.frame {
-			if c := &p.frame[k]; c.Type == protocol.ValueNumber || c.Type == protocol.ValueDate {
-				copy(c.Numbers[block*expr.BlockSize:], results.Numbers(k))
-				continue
-			}
-			for i := range results.Len {
-				fillValue(&p.frame[k], block*expr.BlockSize+i, results, k, i)
-			}
+			fillBlock(&p.frame[k], block, results, k)
 		}
 		return nil
 	})
+}
+
+// fillBlock copies an item of a block's results to a column of a frame.
+func fillBlock(c *protocol.ScreenValues, block int, results *expr.Results, item int) {
+	if c.Type == protocol.ValueNumber || c.Type == protocol.ValueDate {
+		copy(c.Numbers[block*expr.BlockSize:], results.Numbers(item))
+		return
+	}
+	for i := range results.Len {
+		fillValue(c, block*expr.BlockSize+i, results, item, i)
+	}
 }
 
 // encodeMatches returns the matches of a shard that is not the coordinator.
@@ -265,9 +278,7 @@ func (p *panel) addMatches(time int64, date int) error {
 			return err
 		}
 		some := b.addValues(p.frame, p.matches[first:])
-		for _, m := range some {
-			b.addSubject(m.ordinal(), time)
-		}
+		b.addSubjects(some, time)
 		first += len(some)
 	}
 	b.skip = 0

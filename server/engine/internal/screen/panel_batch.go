@@ -66,15 +66,21 @@ func (b *batcher) flush(more bool) error {
 	if err := b.each(); err != nil || !more {
 		return err
 	}
-	to.Keys, to.Subjects, to.Times = to.Keys[:0], to.Subjects[:0], to.Times[:0]
-	for i := range to.Columns {
-		c := &to.Columns[i]
-		c.Numbers, c.Texts, c.Sets = c.Numbers[:0], c.Texts[:0], c.Sets[:0]
-	}
+	to.Keys = to.Keys[:0]
+	b.clearRows()
 	clear(b.indexes)
 	clear(b.unknown)
 	b.bytes, b.begun = 0, time.Now()
 	return nil
+}
+
+func (b *batcher) clearRows() {
+	to := b.batch
+	to.Subjects, to.Times = to.Subjects[:0], to.Times[:0]
+	for i := range to.Columns {
+		c := &to.Columns[i]
+		c.Numbers, c.Texts, c.Sets = c.Numbers[:0], c.Texts[:0], c.Sets[:0]
+	}
 }
 
 // addValues adds the values of the first of some rows of a frame, and returns those rows. Their
@@ -87,6 +93,12 @@ func (b *batcher) addValues(frame []protocol.ScreenValues, rows []match) []match
 		rows = rows[:min(len(rows), maxTextRows)]
 	}
 	b.bytes += rowBytes * len(rows)
+	b.appendValues(frame, rows)
+	return rows
+}
+
+// appendValues adds the values of rows of a frame, whatever their size.
+func (b *batcher) appendValues(frame []protocol.ScreenValues, rows []match) {
 	for k := range frame {
 		from, to := &frame[k], &b.batch.Columns[k]
 		switch from.Type {
@@ -105,7 +117,6 @@ func (b *batcher) addValues(frame []protocol.ScreenValues, rows []match) []match
 			to.Numbers = appendRows(to.Numbers, from.Numbers, rows)
 		}
 	}
-	return rows
 }
 
 func appendRows(dst, values []float64, rows []match) []float64 {
@@ -121,28 +132,29 @@ func appendRows(dst, values []float64, rows []match) []float64 {
 	return dst
 }
 
-// addSubject completes the next row.
-func (b *batcher) addSubject(ordinal uint32, at int64) {
-	if b.indexes[ordinal] == 0 {
-		b.indexes[ordinal] = b.addKey(b.root.Key(b.root.AllSubjects()[ordinal]))
+// addSubjects completes the next rows.
+func (b *batcher) addSubjects(rows []match, at int64) {
+	subjects, times := b.batch.Subjects, b.batch.Times
+	for _, m := range rows {
+		index := &b.indexes[m.ordinal()]
+		if *index == 0 {
+			*index = b.addKey(b.root.Key(b.root.AllSubjects()[m.ordinal()]))
+		}
+		subjects, times = append(subjects, *index-1), append(times, at)
 	}
-	b.addRow(b.indexes[ordinal], at)
+	b.batch.Subjects, b.batch.Times = subjects, times
 }
 
-// addUnknown is addSubject for a key that no subject has.
+// addUnknown is addSubjects for a key that no subject has.
 func (b *batcher) addUnknown(key string, at int64) {
 	if b.unknown[key] == 0 {
 		put(&b.unknown, key, b.addKey(key))
 	}
-	b.addRow(b.unknown[key], at)
+	b.batch.Subjects, b.batch.Times = append(b.batch.Subjects, b.unknown[key]-1), append(b.batch.Times, at)
 }
 
 // addKey returns the index of a new key, plus 1.
 func (b *batcher) addKey(key string) uint32 {
 	b.batch.Keys, b.bytes = append(b.batch.Keys, key), b.bytes+len(key)
 	return uint32(len(b.batch.Keys))
-}
-
-func (b *batcher) addRow(key uint32, at int64) {
-	b.batch.Subjects, b.batch.Times = append(b.batch.Subjects, key-1), append(b.batch.Times, at)
 }

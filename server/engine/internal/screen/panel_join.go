@@ -143,7 +143,7 @@ func (j *joining) deliver(before int) error {
 			if at := j.times[m.row()]; m.ordinal() == unknownSubject {
 				b.addUnknown(j.keys[m.row()], at)
 			} else {
-				b.addSubject(m.ordinal(), at)
+				b.addSubjects([]match{m}, at)
 			}
 		}
 		first += len(some)

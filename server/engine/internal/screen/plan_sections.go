@@ -39,6 +39,11 @@ func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, formulas bool,
 	}
 	p.Session = u.beginSections(dates, formulas)
 	defer u.service.endSections(p.Session)
+	programs := make([]*expr.Program, len(runs))
+	for i := range runs {
+		programs[i] = runs[i].Program
+	}
+	p.dates.timeline.expect(programs...)
 	for i, date := range dates {
 		p.dates.timeline.moveTo(i)
 		if err := p.openScope(date, u.reader.OwnTable().Filter); err != nil {
@@ -66,6 +71,9 @@ func (p Plan) section(task sectionTask, constants []expr.Constant) error {
 		return err
 	}
 	p.sameDay = p.reader.Table(task.Table)
+	if task.Table == p.reader.Own && p.narrowing.fresh.program != nil && p.narrowing.firstFreshDay(p.reader.Day) == p.reader.Day {
+		p.sameDay = nil // fresh has kept no other members
+	}
 	if err := p.functions(&p.universe, task.Machine, constants); err != nil {
 		return err
 	}

@@ -56,3 +56,6 @@ func (s *schedule) useSweep(w *sweep) {
 func (s *schedule) caches() bool {
 	return s.service.columns.limit > 0 && (s.sweep == nil || !s.sweep.uncached)
 }
+
+// tiled reports whether the current tile has enough dates for a sweep.
+func (s *schedule) tiled() bool { return s.sweep != nil && s.sweep.end-s.sweep.first >= minTile }

@@ -3,7 +3,10 @@ package screen
 import (
 	"cmp"
 	"maps"
+	"math"
+	"math/bits"
 	"slices"
+	"sort"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -19,6 +22,24 @@ type section struct {
 	days    map[sectionDate]*sectionDay
 	recent  [1024]*sectionDay // by day; it spares steps the map
 	lacking map[string]int    // the encoded dates that have no values yet
+	path    sectionPath
+}
+
+// sectionPath is the days that the last steps have read or demanded. The next subject mostly has
+// reports on the same days, and then looks up none of them.
+type sectionPath struct {
+	sectionUse
+	days   []int32     // descending
+	values [][]float64 // of each day; see sectionDay
+}
+
+// maxPathDays is the length from which a sectionPath begins again.
+const maxPathDays = 4 * pit.MaxTile
+
+// sectionUse is how steps use a section.
+type sectionUse struct {
+	limits         sectionDate
+	daily, demands bool
 }
 
 // sectionDate is at and known_at of the screen of a step's day.
@@ -65,6 +86,7 @@ func (s *section) demand(date sectionDate) *sectionDay {
 
 func (s *section) dropUnused(memory *sweepMemory) {
 	clear(s.recent[:])
+	s.path = sectionPath{}
 	for date, d := range s.days {
 		if !d.used {
 			memory.sections -= valueBytes * len(d.values)
@@ -99,6 +121,7 @@ func (u *universe) takeLacking(runs []expr.SectionRun, formulas bool) (dates []p
 			err = cmp.Or(err, in.Close())
 		}
 		clear(s.lacking)
+		s.path = sectionPath{}
 	}
 	ascending := func(a, b pit.Date) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Known, b.Known)) }
 	return slices.SortedFunc(maps.Keys(due), ascending), due, err
@@ -118,38 +141,87 @@ func (s *Session) chargeSections(due map[pit.Date][]sectionTask) {
 // Section implements pit.Sections. Steps that lie between windows need not have been
 // demanded, and are missing.
 func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, t *pit.Table, pieces []pit.Piece, dst []float64) []float64 {
-	all, daily := s.sectionOf(run.ID), t.Rules().Daily
-	limits := sectionDate{limitOf(r.At), limitOf(r.KnownIn(run.Table))}
+	all := s.sectionOf(run.ID)
+	use := sectionUse{sectionDate{limitOf(r.At), limitOf(r.KnownIn(run.Table))}, t.Rules().Daily, dst == nil}
 	if run.Hindsight {
-		limits = sectionDate{series.Latest, series.Latest}
+		use.limits = sectionDate{series.Latest, series.Latest}
 	}
-	pit.AllMissing(dst)
+	filled := 0
 	for k := range pieces {
 		p := &pieces[k]
 		days, bytes := s.tile.Days(t, s.trackOf(t.Slot, p.Subject()), p)
 		if bytes > 0 {
 			s.take(r, bytes)
 		}
-		for i, day := range days {
-			end := pit.EndOfDay(int64(day))
-			date := sectionDate{min(limits.at, end), limits.known}
-			if daily {
-				date.known = min(date.known, end)
-			}
-			recent := &all.recent[uint32(day)%uint32(len(all.recent))]
-			d := *recent
-			if d == nil || d.sectionDate != date {
-				d = all.days[date]
-				*recent = d
-			}
-			if dst == nil && (d == nil || !d.used) {
-				all.demand(date)
-			} else if dst != nil && d != nil && d.values != nil {
-				dst[p.Row()+i] = d.values[p.Subject()]
-			}
+		if values := all.follow(use, days); !use.demands {
+			pit.AllMissing(dst[filled:p.Row()])
+			filled = p.Row() + len(days)
+			gatherSubject(dst[p.Row():filled], values, p.Subject())
 		}
 	}
+	pit.AllMissing(dst[filled:])
 	return dst
+}
+
+// gatherSubject stores a subject's value of each day.
+func gatherSubject(dst []float64, days [][]float64, number uint32) {
+	for i, values := range days[:len(dst)] {
+		if int(number) < len(values) {
+			dst[i] = values[number]
+		} else {
+			dst[i] = protocol.Missing
+		}
+	}
+}
+
+// follow returns the values of one or more descending days. They are valid until the next call.
+func (s *section) follow(use sectionUse, days []int32) [][]float64 {
+	p := &s.path
+	first := sort.Search(len(p.days), func(i int) bool { return p.days[i] <= days[0] })
+	if p.sectionUse != use || first > maxPathDays {
+		p.sectionUse, p.days, first = use, p.days[:0], 0
+	}
+	if same := commonDays(p.days[first:], days); same < len(days) {
+		p.days, p.values = append(p.days[:first+same], days[same:]...), p.values[:first+same]
+		for _, day := range days[same:] {
+			p.values = append(p.values, s.visit(use, day))
+		}
+	}
+	return p.values[first:]
+}
+
+// commonDays returns the length of the common prefix of two lists.
+func commonDays(a, b []int32) (n int) {
+	const step = 32 // arrays are compared with vector instructions
+	end := min(len(a), len(b))
+	for n+step <= end && *(*[step]int32)(a[n:]) == *(*[step]int32)(b[n:]) {
+		n += step
+	}
+	for n < end && a[n] == b[n] {
+		n++
+	}
+	return n
+}
+
+// visit reads or demands the day of a step, and returns its values, which may be nil.
+func (s *section) visit(use sectionUse, day int32) []float64 {
+	end := pit.EndOfDay(int64(day))
+	date := sectionDate{min(use.limits.at, end), use.limits.known}
+	if use.daily {
+		date.known = min(date.known, end)
+	}
+	recent := &s.recent[uint32(day)%uint32(len(s.recent))]
+	if *recent == nil || (*recent).sectionDate != date {
+		*recent = s.days[date]
+	}
+	d := *recent
+	if use.demands && (d == nil || !d.used) {
+		d = s.demand(date)
+	}
+	if d == nil {
+		return nil
+	}
+	return d.values
 }
 
 // beginSections returns a session for the screens of u's sections. Service.endSections must follow.
@@ -211,13 +283,9 @@ func (u *universe) openScope(date pit.Date, types series.Filter) error {
 
 // keepSameDay removes the members whose current report in a table is not of the query's day.
 func (s *subjectBlock) keepSameDay(d *pit.Table) {
-	var same expr.Bits
-	for i, day := range s.headsOf(d, expr.ReportDate, s.days()) {
-		if day == float64(s.universe.reader.Day) {
-			same.Set(i)
-		}
-	}
-	s.Keep(&same)
+	days, day := s.headsOf(d, expr.ReportDate, s.days()), float64(s.universe.reader.Day)
+	s.Keep(new(expr.AtLeast(days, day)))
+	s.Keep(new(expr.AtMost(days, day)))
 }
 
 // storeSection finishes the run of a section, and keeps its results.
@@ -228,5 +296,23 @@ func (u *universe) storeSection(m *expr.Machine, day *sectionDay) error {
 		u.dates.sweep.memory.sections += valueBytes * len(day.values)
 		u.reader.Fail(u.dates.sweep.memory.hold())
 	}
-	return cmp.Or(u.finishFormula(m, func(i int, v float64) { day.values[u.block.Number(i)] = v }), u.reader.Failure())
+	err := m.Finish(u, func(_ int, r *expr.Results) error {
+		u.block.storeMembers(day.values, r.Numbers(0))
+		return nil
+	})
+	return cmp.Or(err, u.reader.Failure())
+}
+
+// storeMembers stores the values of the members by subject number.
+func (s *subjectBlock) storeMembers(dst, values []float64) {
+	for word, left := range s.Members {
+		if s.Chunk >= 0 && left == math.MaxUint64 {
+			copy(dst[s.Number(word*64):], values[word*64:][:64])
+			continue
+		}
+		for ; left != 0; left &= left - 1 {
+			i := word*64 + bits.TrailingZeros64(left)
+			dst[s.Number(i)] = values[i]
+		}
+	}
 }

@@ -16,7 +16,8 @@ import (
 // the following dates too, in one of two ways:
 //
 //   - Sliding (sweep_slide.go). The subject's current reports at those dates are the rows of one
-//     block of steps, so a daily window reads each report once.
+//     block of steps, so a daily window reads each report once. A panel slides all its windows on
+//     a few subjects before it takes the next subjects.
 //   - Holding. The value is computed as in a single screen, and repeated up to the date at which
 //     another report or split becomes visible.
 //
@@ -48,10 +49,11 @@ type sweptKey struct {
 // sweptColumn is a column of a sweep.
 type sweptColumn struct {
 	sweptKey
-	inputs *expr.Inputs
-	splits []pit.SplitSource // that adjust its inputs
-	holds  bool              // its value changes only with the visible reports, and these are few
-	chunks []*sweptChunk
+	function expr.SweptColumn // unless it is stored, and has no id
+	inputs   *expr.Inputs
+	splits   []pit.SplitSource // that adjust its inputs
+	holds    bool              // its value changes only with the visible reports, and these are few
+	chunks   []*sweptChunk
 }
 
 // sweptChunk is the values of 256 rows.
@@ -143,26 +145,34 @@ func (s *sweep) take(r *pit.Reader, bytes int) {
 // large universe does not, because the next date has other subjects on it.
 func (u *universe) sweeping() bool {
 	const shortPage = 8
-	return u.dates.sweep != nil && u.dates.sweep.end-u.dates.sweep.first >= minTile &&
-		(!u.members.paged || len(u.members.list)*shortPage >= u.Root.Table(u.reader.Own).SeriesCount())
+	return u.dates.tiled() && (!u.members.paged || len(u.members.list)*shortPage >= u.Root.Table(u.reader.Own).SeriesCount())
 }
 
 // seen returns the block as expressions see it.
 func (s *subjectBlock) seen() expr.Block {
 	b := expr.Block{Source: s, Len: s.Len, Members: s.Members}
 	if s.universe.sweeping() {
-		b.Sweep = s
+		b.Sweep, b.Uncached = s, !s.universe.dates.caches()
 	}
 	return b
 }
 
 // Sweep implements expr.Sweeper.
-func (s *subjectBlock) Sweep(id string, inputs *expr.Inputs, dst []float64, compute func(*expr.Block) []float64) []float64 {
-	c := s.sweptColumn(sweptKey{inputs.Tables[0], derivedID{id: id}, dst == nil}, inputs)
-	if (inputs.Slides || c.holds) && s.fill(c, compute) {
+func (s *subjectBlock) Sweep(function expr.SweptColumn, dst []float64) []float64 {
+	c := s.sweptFunction(function)
+	if (c.inputs.Slides || c.holds) && s.fill(c) {
 		return s.readSwept(c, dst)
 	}
-	return compute(&expr.Block{Source: s, Len: s.Len, Members: s.Members})
+	copy(dst, function.Compute(&expr.Block{Source: s, Len: s.Len, Members: s.Members}, nil))
+	return dst
+}
+
+// sweptFunction returns the column of a function over time, ready to be computed in this run.
+func (s *subjectBlock) sweptFunction(function expr.SweptColumn) *sweptColumn {
+	inputs := function.Inputs()
+	c := s.sweptColumn(sweptKey{inputs.Tables[0], derivedID{id: function.ID()}, function.WalkOnly}, inputs)
+	c.function = function
+	return c
 }
 
 // swept returns a column of the current reports, or one of attributeColumn, from the sweep. It
@@ -172,13 +182,7 @@ func (s *subjectBlock) swept(d *pit.Table, column int, dst []float64) []float64 
 		return nil
 	}
 	c := s.sweptColumn(sweptKey{slot: d.Slot, derivedID: derivedID{column: column}}, nil)
-	if !s.fill(c, func(b *expr.Block) []float64 {
-		values := s.universe.dates.sweep.slider.values[:b.Len]
-		if column < 0 {
-			return b.Values(expr.Attribute(-1-column), values)
-		}
-		return b.Numbers(expr.Place{Table: d.Slot}, column, values)
-	}) {
+	if !s.fill(c) {
 		return nil
 	}
 	return s.readSwept(c, dst)
@@ -245,9 +249,9 @@ func (s *sweep) chunkOf(r *pit.Reader, c *sweptColumn, row uint32) *sweptChunk {
 }
 
 // fill gives all members their values at the current date, and reports whether there was room.
-func (s *subjectBlock) fill(c *sweptColumn, compute func(*expr.Block) []float64) bool {
+func (s *subjectBlock) fill(c *sweptColumn) bool {
 	r, w := &s.universe.reader, s.universe.dates.sweep
-	var whole, rest expr.Bits
+	var whole, sliding, rest expr.Bits
 	if s.Chunk >= 0 && w.rows == nil && s.Members != rest {
 		whole = w.chunkOf(r, c, s.Number(0)).whole
 	}
@@ -255,27 +259,29 @@ func (s *subjectBlock) fill(c *sweptColumn, compute func(*expr.Block) []float64)
 		for left := members &^ whole[word]; left != 0 && r.Err() == nil; left &= left - 1 {
 			i := word*64 + bits.TrailingZeros64(left)
 			row := w.rowOf(s.Number(i))
-			chunk, row := w.chunkOf(r, c, row), row&model.ChunkMask
-			switch {
+			switch chunk := w.chunkOf(r, c, row); {
 			case chunk.pages == nil && !c.walkOnly:
 				return false
-			case int(chunk.until[row]) > w.now-w.first:
-			case c.inputs.Slides && w.slide(r, c, s.Number(i), compute):
-				chunk.until[row] = pit.MaxTile
-				chunk.whole.Set(int(row))
+			case int(chunk.until[row&model.ChunkMask]) > w.now-w.first:
+			case c.inputs.Slides && c.slidesOn(w.located(r, c.slot, s.Number(i))):
+				sliding.Set(i)
 			default:
 				rest.Set(i)
 			}
 		}
 	}
+	if sliding != (expr.Bits{}) {
+		s.slide(c, sliding)
+	}
 	if rest != (expr.Bits{}) {
-		s.hold(c, rest, compute)
+		s.hold(c, rest)
 	}
 	return r.Err() == nil
 }
 
-// hold computes some members at the current date, and repeats each value while it is valid.
-func (s *subjectBlock) hold(c *sweptColumn, members expr.Bits, compute func(*expr.Block) []float64) {
+// hold computes a function for some members at the current date, and repeats each value while it is
+// valid.
+func (s *subjectBlock) hold(c *sweptColumn, members expr.Bits) {
 	r, w := &s.universe.reader, s.universe.dates.sweep
 	if w.held == nil {
 		w.held = &subjectBlock{deriving: true}
@@ -283,7 +289,7 @@ func (s *subjectBlock) hold(c *sweptColumn, members expr.Bits, compute func(*exp
 	w.held.begin(s.universe, s.Chunk, s.List)
 	w.held.Members = members
 	now := w.now - w.first
-	for i, v := range compute(&expr.Block{Source: w.held, Len: s.Len, Members: members}) {
+	for i, v := range c.function.Compute(&expr.Block{Source: w.held, Len: s.Len, Members: members}, nil) {
 		if !members.Has(i) {
 			continue
 		}
@@ -303,14 +309,19 @@ func (s *subjectBlock) hold(c *sweptColumn, members expr.Bits, compute func(*exp
 	}
 }
 
-// readSwept returns the values of a filled column. Rows that are no members are missing.
+// readSwept returns the values of a filled column: in dst, or as a view. Rows that are not members
+// have any value, but their attributes are missing.
 func (s *subjectBlock) readSwept(c *sweptColumn, dst []float64) []float64 {
 	w := s.universe.dates.sweep
 	if c.walkOnly || s.Members == (expr.Bits{}) {
 		return pit.AllMissing(dst)
 	}
 	if s.Chunk >= 0 && w.rows == nil {
-		copy(dst, c.chunks[s.Chunk].at(w.now - w.first)[:])
+		values := c.chunks[s.Chunk].at(w.now - w.first)[:len(dst)]
+		if c.column >= 0 {
+			return values
+		}
+		copy(dst, values)
 		return missingBut(&s.Members, dst)
 	}
 	for i := range pit.AllMissing(dst) {

@@ -17,7 +17,19 @@ import (
 type slider struct {
 	reports pit.Slider
 	values  [pit.MaxTile]float64 // of a stored column
-	results [pit.MaxTile]float64 // by pit.Track.Current
+	lanes   [bandRows]lane
+	numbers []uint32 // scratch
+}
+
+// bandRows is the size of a band: adjacent rows whose values at one date share a line of the
+// processor's cache. They slide together, so that each line is written once.
+const bandRows = 8
+
+// lane is the working memory of one row of a band.
+type lane struct {
+	results   [pit.MaxTile]float64 // by date, from the last date of the tile back
+	shared    expr.SharedArguments
+	sharedEnd int // the end of the segment that shared serves; 0 = none
 }
 
 var sliderPool = sync.Pool{New: func() any { return new(slider) }}
@@ -42,48 +54,146 @@ func (s *sweep) sliderOf(r *pit.Reader, c *sweptColumn) *slider {
 	return s.slider
 }
 
-// slide computes a subject's values from the current date to the end of the tile. It reports false
-// if the limits of some date hide a part of the day of its step 0 that the column may read.
-func (s *sweep) slide(r *pit.Reader, c *sweptColumn, number uint32, compute func(*expr.Block) []float64) bool {
-	t, breaks := s.located(r, c.slot, number), s.splitDates(r, c, number)
-	if in := c.inputs; c.id != "" {
-		if t.MidDay && (len(in.Tables) > 1 || len(in.Subjects) > 0 || in.Sections) {
-			return false
-		}
-		breaks = union(breaks, t.Restated)
-		for _, key := range in.Subjects {
-			if other, ok := r.Root.Find(key); ok {
-				breaks = union(breaks, union(s.tile.LateReports(r, s.trackOf(c.slot, other)), s.splitDates(r, c, other)))
-			}
-		}
-	}
-	k, row := s.sliderOf(r, c), s.rowOf(number)
-	chunk := s.chunkOf(r, c, row)
-	if t.Count < pit.MaxTile {
-		k.results[t.Count] = protocol.Missing
-	}
-	for first := s.now - s.first; first < len(t.Current) && r.Err() == nil; {
-		end := s.next(&breaks, first)
-		if rows := k.reports.Segment(&s.tile, t, first, end); rows != nil {
-			copy(k.results[t.Current[end-1]:], compute(rows))
-			r.Fail(k.reports.Err())
-		}
-		if !c.walkOnly {
-			chunk.store(row, first, t.Current[first:end], &k.results)
-		}
-		first = end
-	}
-	return true
+// slidesOn reports whether a column that slides does so on a track. It does not if the limits of
+// some date hide a part of the day of its step 0 that the column may read.
+func (s *sweptColumn) slidesOn(t *pit.Track) bool {
+	in := s.inputs
+	return !t.MidDay || len(in.Tables) == 1 && len(in.Subjects) == 0 && !in.Sections
 }
 
-// store takes the results of a row's current reports, from a date on.
-func (s *sweptChunk) store(row uint32, date int, current []uint8, results *[pit.MaxTile]float64) {
-	for len(current) > 0 {
-		dates := s.pages[date/pageDates][date%pageDates:]
-		n := min(len(dates), len(current))
-		for i, report := range current[:n] {
-			dates[i][row&model.ChunkMask] = results[report]
+// peersOf returns the columns that slide together with a column, including it. A query that uses
+// the cache may find the other columns there, and a block that fills the cache has other members.
+func (s *subjectBlock) peersOf(c *sweptColumn) (columns []*sweptColumn) {
+	if c.id == "" || s.deriving || s.universe.dates.caches() {
+		return []*sweptColumn{c}
+	}
+	for _, function := range c.function.AppendPeers(nil) {
+		columns = append(columns, s.sweptFunction(function))
+	}
+	return columns
+}
+
+// slide computes a column and its peers for some members, from the current date to the end of the
+// tile.
+func (s *subjectBlock) slide(c *sweptColumn, members expr.Bits) {
+	r, w := &s.universe.reader, s.universe.dates.sweep
+	k, columns := w.sliderOf(r, c), s.peersOf(c)
+	k.numbers = s.AppendNumbers(k.numbers[:0], members)
+	for numbers := k.numbers; len(numbers) > 0 && r.Err() == nil; {
+		n, band := 1, w.rowOf(numbers[0])/bandRows
+		for n < len(numbers) && w.rowOf(numbers[n])/bandRows == band {
+			n++
 		}
-		date, current = date+n, current[n:]
+		for i := range k.lanes {
+			k.lanes[i].sharedEnd = 0
+		}
+		for _, peer := range columns {
+			w.slideBand(r, peer, numbers[:n], len(columns) > 1)
+		}
+		numbers = numbers[n:]
+	}
+}
+
+// slideBand computes a column for those subjects of a band that lack it, if there is room.
+func (s *sweep) slideBand(r *pit.Reader, c *sweptColumn, numbers []uint32, shares bool) {
+	k, chunk, now := s.sliderOf(r, c), s.chunkOf(r, c, s.rowOf(numbers[0])), s.now-s.first
+	if chunk.pages == nil && !c.walkOnly {
+		return
+	}
+	rows := make([]uint32, 0, bandRows)
+	for _, number := range numbers {
+		row, t := s.rowOf(number)&model.ChunkMask, s.located(r, c.slot, number)
+		if int(chunk.until[row]) > now || !c.slidesOn(t) {
+			continue
+		}
+		breaks := s.breaksOf(r, c, t, number)
+		for first := now; first < s.tile.Len() && r.Err() == nil; {
+			end, to := s.next(&breaks, first), &k.lanes[row%bandRows]
+			values := k.compute(c, k.reports.Segment(&s.tile, t, first, end), to.sharedUntil(end, shares))
+			r.Fail(k.reports.Err())
+			if !c.walkOnly {
+				spread(to.results[s.tile.Len()-end:], values, t.Current[first:end])
+			}
+			first = end
+		}
+		chunk.until[row] = pit.MaxTile
+		chunk.whole.Set(int(row))
+		rows = append(rows, row)
+	}
+	if !c.walkOnly {
+		chunk.store(rows, &k.lanes, now, s.tile.Len())
+	}
+}
+
+// breaksOf returns the dates at which a new segment of a subject's column begins.
+func (s *sweep) breaksOf(r *pit.Reader, c *sweptColumn, t *pit.Track, number uint32) expr.Bits {
+	breaks := s.splitDates(r, c, number)
+	if c.id == "" {
+		return breaks
+	}
+	for _, key := range c.inputs.Subjects {
+		if other, ok := r.Root.Find(key); ok {
+			breaks = union(breaks, union(s.tile.LateReports(r, s.trackOf(c.slot, other)), s.splitDates(r, c, other)))
+		}
+	}
+	return union(breaks, t.Restated)
+}
+
+// sharedUntil returns the shared arguments of the segment that ends before a date, or nil.
+func (l *lane) sharedUntil(end int, shares bool) *expr.SharedArguments {
+	if !shares {
+		return nil
+	}
+	if l.sharedEnd != end {
+		l.sharedEnd = end
+		l.shared.Reset()
+	}
+	return &l.shared
+}
+
+// compute evaluates a column on the rows of a segment, which may be nil.
+func (s *slider) compute(c *sweptColumn, rows *expr.Block, shared *expr.SharedArguments) []float64 {
+	switch {
+	case rows == nil:
+		return nil
+	case c.id != "":
+		return c.function.Compute(rows, shared)
+	case c.column < 0:
+		return rows.Values(expr.Attribute(-1-c.column), s.values[:rows.Len])
+	}
+	return rows.Numbers(expr.Place{Table: c.slot}, c.column, s.values[:rows.Len])
+}
+
+// spread gives each date of a segment the value of its current report. dst and values begin with
+// the newest date and report.
+func spread(dst, values []float64, current []uint8) {
+	if len(values) == len(current) { // each date has a report of its own
+		copy(dst, values)
+		return
+	}
+	last := len(current) - 1
+	for date, report := range current {
+		dst[last-date] = protocol.Missing
+		if i := int(report - current[last]); i < len(values) {
+			dst[last-date] = values[i]
+		}
+	}
+}
+
+// store takes the results of some rows of a band at the dates [first, end). The tile ends at end.
+func (s *sweptChunk) store(rows []uint32, from *[bandRows]lane, first, end int) {
+	if len(rows) < bandRows {
+		for _, row := range rows {
+			for i, v := range from[row%bandRows].results[:end-first] {
+				s.at(end - 1 - i)[row&model.ChunkMask] = v
+			}
+		}
+		return
+	}
+	row := rows[0] & model.ChunkMask &^ (bandRows - 1)
+	for i := range from[0].results[:end-first] {
+		to := (*[bandRows]float64)(s.at(end - 1 - i)[row:])
+		to[0], to[1], to[2], to[3] = from[0].results[i], from[1].results[i], from[2].results[i], from[3].results[i]
+		to[4], to[5], to[6], to[7] = from[4].results[i], from[5].results[i], from[6].results[i], from[7].results[i]
 	}
 }

@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
@@ -35,8 +36,10 @@ const (
 	minTile = 3
 	// maxSweepBytes is the most that a query spends on the values of tiles.
 	maxSweepBytes = 128 << 20
-	// assumedColumns sizes the first tile. Later ones follow from what the previous one needed.
+	// The first tile has room for the columns of the programs and spareColumns others, and for at
+	// least assumedColumns. Later tiles follow from what the previous tile needed.
 	assumedColumns = 32
+	spareColumns   = 8
 )
 
 // sweepMemory is shared by a timeline and those of its cross-sections.
@@ -59,6 +62,16 @@ func (s *Session) beginDates(q *protocol.Backtest) *timeline {
 		dates[i] = pit.Date{At: q.Dates[i], Known: known, OwnKnown: known}
 	}
 	return s.dates.beginTimeline(dates, len(s.members.list))
+}
+
+// expect makes the first tile short enough for the columns of some programs. A column without room
+// would be computed at each date.
+func (t *timeline) expect(programs ...*expr.Program) {
+	columns := spareColumns
+	for _, p := range programs {
+		columns += p.SweptColumns()
+	}
+	t.dateBytes = t.dateBytes / assumedColumns * max(columns, assumedColumns)
 }
 
 // moveTo makes a date the current one. Dates must be visited in order.
