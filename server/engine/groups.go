@@ -38,9 +38,14 @@ func (p *plan) answerBySubject(sc *scratch, r *protocol.Result) error {
 			if err := sc.checkSize(rows, len(p.columns)); err != nil {
 				return err
 			}
-			subject, short := p.refOf(c.Subject)
-			r.AppendGroup(subject, short, n)
+			if p.prices == nil {
+				subject, short := p.refOf(c.Subject)
+				r.AppendGroup(subject, short, n)
+			}
 		}
+	}
+	if p.prices != nil {
+		return p.prices.visitRuns(p.Root, sc, p.columns[0])
 	}
 	p.fillRuns(sc.runs, rows, r)
 	return nil

@@ -30,7 +30,8 @@ type plan struct {
 	derived.Order
 	reports
 	grouping grouping
-	kept     *Prepared // caches the order of the list, or nil
+	kept     *Prepared    // caches the order of the list, or nil
+	prices   *priceReader // takes the rows of a period in place of the result, or nil
 
 	// Of a job (scatter.go).
 	now      int64               // the coordinator's time

@@ -26,6 +26,10 @@ type request struct {
 	screen       *screen.Prepared
 	screenChange *protocol.ScreenChange
 
+	// Of the parts of a backtest.
+	matches *protocol.PanelBatch // see screen.Plan.ListMatches
+	prices  *priceReader
+
 	delivered screen.Progress
 }
 
@@ -104,6 +108,8 @@ func (r *request) execute(rt *derived.Root, sc *scratch, j *job) error {
 		switch {
 		case j != nil:
 			return j.query()
+		case r.prices != nil:
+			return r.prices.query(rt, sc, r.message.(protocol.Query))
 		case r.prepared != nil:
 			return r.prepared.at(rt, sc, &r.change, response)
 		}
@@ -169,6 +175,9 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 	page, _ := r.response.(*protocol.ScreenResult)
 	switch asked := asked.(type) {
 	case *protocol.Backtest:
+		if r.matches != nil {
+			p.ListMatches(r.matches)
+		}
 		return p.Backtest(asked, &r.delivered.Done, page, r.each)
 	case *protocol.Panel:
 		r.delivered, err = p.Panel(asked, r.delivered, r.response.(*protocol.PanelBatch), r.each)

@@ -11,7 +11,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
 // Returns computes what a screen would have earned (docs/backtests.md). Its holdings and prices are
@@ -49,15 +48,13 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 // backtestSource implements backtest.Source.
 type backtestSource struct {
 	run    func(*request) error
-	sorter rank.Sorter
-	items  []rank.Item
-	order  []uint32
+	prices priceReader
 }
 
-func (b *backtestSource) Backtest(q *protocol.Backtest, result *protocol.ScreenResult, each func() error) error {
+func (b *backtestSource) Backtest(q *protocol.Backtest, result *protocol.ScreenResult, matches *protocol.PanelBatch, each func() error) error {
 	part := *q
 	part.Params = usedParams(q)
-	return b.run(&request{op: protocol.OpBacktest, message: &part, response: result, each: each})
+	return b.run(&request{op: protocol.OpBacktest, message: &part, response: result, matches: matches, each: each})
 }
 
 func (b *backtestSource) Panel(q *protocol.Panel, batch *protocol.PanelBatch, each func() error) error {
@@ -69,21 +66,6 @@ func (b *backtestSource) Panel(q *protocol.Panel, batch *protocol.PanelBatch, ea
 // usedParams returns the parameters of a request that has only some of a backtest's expressions.
 func usedParams(q protocol.Screening) protocol.Params {
 	return protocol.Params(lex.MergeParams(string(q.Question().Params), "", protocol.Expressions(q)))
-}
-
-func (b *backtestSource) Period(q *protocol.Period, result *protocol.Result) error {
-	return b.run(&request{op: protocol.OpPeriod, message: q, response: result})
-}
-
-func (b *backtestSource) Order(values []float64) []uint32 {
-	b.items, b.order = b.items[:0], b.order[:0]
-	for i, x := range values {
-		b.items = append(b.items, rank.Item{Key: rank.Ascending.OfValue(x), Number: uint32(i)})
-	}
-	for _, item := range b.sorter.Sort(b.items) {
-		b.order = append(b.order, item.Number)
-	}
-	return b.order
 }
 
 // checkPrice rejects a price that only the table's split ratios would adjust. Prices are read as

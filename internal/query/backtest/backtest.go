@@ -3,14 +3,15 @@
 // Run works in four steps:
 //
 //  1. Find the trading day of each date (calendar.go).
-//  2. Run the screen at each date but the last for its holdings, and as one panel for the sort keys
-//     of all its matches (screens.go, weights.go).
+//  2. Run the screen at each date but the last for its holdings, its notices and the sort keys of
+//     all its matches (screens.go, weights.go).
 //  3. Read the prices of those subjects, and find each purchase and sale (prices.go, trades.go).
 //  4. Compute the returns of each period (portfolio.go, ranks.go) and each day (days.go), and
 //     their statistics (statistics.go, figures.go).
 package backtest
 
 import (
+	"errors"
 	"math"
 	"unsafe"
 
@@ -21,14 +22,25 @@ import (
 // Source runs the queries of a backtest. All of them must see the same data.
 type Source interface {
 	// Backtest fills r for one date after the other, and calls each after every one.
-	Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each func() error) error
-	// Panel does the same for each batch.
+	//
+	// If matches is not nil and the run sees all subjects, it also fills matches with the rows that
+	// a panel of the first sort key has at that date. The Keys of earlier dates stay in it.
+	Backtest(q *protocol.Backtest, r *protocol.ScreenResult, matches *protocol.PanelBatch, each func() error) error
+	// Panel fills one batch after the other, and calls each after every one.
 	Panel(q *protocol.Panel, batch *protocol.PanelBatch, each func() error) error
-	Period(q *protocol.Period, r *protocol.Result) error
-	// Order returns the indexes of values, none of which is missing, by ascending value and then by
-	// index. The result is valid until the next call.
-	Order(values []float64) []uint32
+	// Prices calls visit with the rows of each subject that has any. visit must not keep them.
+	Prices(q *protocol.Period, visit func(*Prices)) error
 }
+
+// Prices is one indicator of a subject's reports, newest first.
+type Prices struct {
+	Subject string
+	Dates   []int64 // in seconds
+	Values  []float64
+}
+
+// ErrNoIndicator is the error of Source.Prices for a name that does not select one indicator.
+var ErrNoIndicator = errors.New("not an indicator")
 
 // run is a backtest under way.
 type run struct {
@@ -43,7 +55,7 @@ type run struct {
 	byKey     map[string]int32 // indexes of subjects
 	positions int              // holdings and matches of all periods
 	quantiles int              // 0 = the screen has no numeric sort key
-	prices    protocol.Result  // reused by each read
+	listed    []int32          // the subjects that were on a page of the screen, in the order of their first row
 	applied   uint64
 	notices   []protocol.Notice
 	zeros     map[string]int64    // by subject: the day of a last price of 0 that was ignored
@@ -72,13 +84,19 @@ type holding struct {
 
 // match is a subject's sort key at the start of a period, and its return over it, which may be
 // missing.
-type match struct{ key, earned float64 }
+type match struct {
+	key, earned float64
+	next        slot // the subject's match of a later period
+}
 
 // subject is a subject of the screen, with the places that need its prices.
 type subject struct {
-	key               string
-	holdings, matches []slot
-	unranked          protocol.Optional[int32] // the latest period in which it lacks the first sort key
+	key         string
+	listed      bool // see run.listed
+	holdings    []slot
+	matches     int
+	first, last slot                     // of its matches
+	unranked    protocol.Optional[int32] // the latest period in which it lacks the first sort key
 }
 
 // slot locates a holding or a match.
@@ -93,7 +111,7 @@ func Run(query *running.Query, source Source, q *protocol.Returns, maxValues int
 	}
 	r := &run{query: query, source: source, q: new(*q), maxValues: maxValues, byKey: map[string]int32{}, zeros: map[string]int64{}, jumps: map[string][2]quote{}}
 	for _, step := range []func() error{r.checkPrice, r.findTradingDays, r.checkWeight, r.priceBenchmark,
-		r.findHoldings, r.findMatches, r.settleWeights, r.priceSubjects, r.holdFigures} {
+		r.runScreen, r.settleWeights, r.priceSubjects, r.holdFigures} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -112,7 +130,7 @@ func Run(query *running.Query, source Source, q *protocol.Returns, maxValues int
 // The memory of a position with its slot, and of a row of the holdings, in lists that grow.
 const (
 	holdingBytes = int(unsafe.Sizeof(holding{}) + 2*unsafe.Sizeof(slot{}))
-	matchBytes   = int(unsafe.Sizeof(match{})+unsafe.Sizeof(slot{})) * 3 / 2
+	matchBytes   = int(unsafe.Sizeof(match{})) * 3 / 2
 	figureBytes  = (7*8 + 3*16) * 3 / 2
 )
 

@@ -1,7 +1,6 @@
 package backtest
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -19,7 +18,7 @@ type market struct {
 	prices map[string]map[int64]float64 // by subject and day
 }
 
-func (m *market) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each func() error) error {
+func (m *market) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, _ *protocol.PanelBatch, each func() error) error {
 	if q.Table == "px" {
 		*r = protocol.ScreenResult{}
 		for _, name := range slices.Sorted(maps.Keys(m.prices)) {
@@ -61,29 +60,19 @@ func (m *market) Panel(q *protocol.Panel, b *protocol.PanelBatch, each func() er
 	return each()
 }
 
-func (m *market) Period(q *protocol.Period, r *protocol.Result) error {
-	*r = protocol.Result{IDs: q.IDs}
+func (m *market) Prices(q *protocol.Period, visit func(*Prices)) error {
 	for _, key := range q.Subjects {
-		before := len(r.Heads)
+		p := Prices{Subject: key}
 		for _, day := range slices.Backward(slices.Sorted(maps.Keys(m.prices[key]))) {
 			if date := day * protocol.SecondsPerDay; date >= q.Range.From.Seconds && (!q.Range.To.Given || date <= q.Range.To.Seconds) {
-				r.Subjects, r.Heads = append(r.Subjects, &protocol.Subject{Key: key}), append(r.Heads, protocol.Head{ReportDate: date})
-				r.Values = append(r.Values, m.prices[key][day])
+				p.Dates, p.Values = append(p.Dates, date), append(p.Values, m.prices[key][day])
 			}
 		}
-		if len(r.Heads) > before {
-			r.Groups = append(r.Groups, int32(len(r.Heads)))
+		if len(p.Dates) > 0 {
+			visit(&p)
 		}
 	}
 	return nil
-}
-
-func (*market) Order(values []float64) (order []uint32) {
-	for i := range values {
-		order = append(order, uint32(i))
-	}
-	slices.SortStableFunc(order, func(a, b uint32) int { return cmp.Compare(values[a], values[b]) })
-	return order
 }
 
 // request returns a back-test at the days 100, 200, and so on.

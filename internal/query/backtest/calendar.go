@@ -78,7 +78,7 @@ func (c *calendar) listSubjects() error {
 	q := protocol.Backtest{Screen: protocol.Screen{Table: table, Limit: protocol.MaxLimit}, Dates: []int64{protocol.MaxTime}, Known: protocol.KnownLatest}
 	var page protocol.ScreenResult
 	for ; q.Offset == len(c.keys); q.Offset += q.Limit {
-		err := c.run.source.Backtest(&q, &page, func() error {
+		err := c.run.source.Backtest(&q, &page, nil, func() error {
 			for _, row := range page.Rows {
 				c.keys = append(c.keys, row.Subject)
 			}

@@ -65,7 +65,7 @@ func (r *run) periodFigures(all []outcome) protocol.Figures {
 	for i := range all {
 		returns[i] = all[i].net
 	}
-	equity, ranks := compound(returns), ranker{source: r.source}
+	equity, ranks := compound(returns), new(ranker)
 	drawdown := drawdowns(equity)
 	var t table
 	for i, o := range all {

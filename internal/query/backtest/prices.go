@@ -49,9 +49,15 @@ func (r *run) priceSubjects() error {
 			r.subjects[h.subject].holdings = append(r.subjects[h.subject].holdings, slot{int32(i), int32(k)})
 		}
 	}
+	// The order of the holdings decides how the gains of a day round, so no match may change it.
 	var keys []string
+	for _, i := range r.listed {
+		if s := &r.subjects[i]; len(s.holdings)+s.matches > 0 {
+			keys = append(keys, s.key)
+		}
+	}
 	for _, s := range r.subjects {
-		if len(s.holdings)+len(s.matches) > 0 {
+		if !s.listed && s.matches > 0 {
 			keys = append(keys, s.key)
 		}
 	}
@@ -78,10 +84,16 @@ func (r *run) priceSubject(key string, h *history) {
 		r.held += p.moves.add(p, h, &held.trade, held.weight)
 		r.noteSplit(key, h, &held.trade)
 	}
-	for _, at := range s.matches {
+	at := s.first
+	for range s.matches {
 		p := &r.periods[at.period]
-		t := r.hold(key, h, p)
-		p.matches[at.index].earned = t.earned()
+		m := &p.matches[at.index]
+		earned, ok := h.plainReturn(p)
+		if !ok {
+			t := r.hold(key, h, p)
+			earned = t.earned()
+		}
+		m.earned, at = earned, m.next
 	}
 }
 
@@ -116,30 +128,31 @@ func PriceOf(q *protocol.Returns) (table, indicator string) {
 func (r *run) readPrices(keys []string, dates protocol.Range, visit func(key string, h *history)) error {
 	table, indicator := PriceOf(r.q)
 	q := protocol.Period{View: protocol.View{Table: table, IDs: []string{indicator}, With: protocol.WithReports}, Subjects: keys, Range: dates}
-	result := &r.prices
-	if err := r.source.Period(&q, result); err != nil {
-		return aboutPrice(err)
-	}
-	if len(result.IDs) != 1 {
+	var h history
+	err := r.source.Prices(&q, func(p *Prices) {
+		h.read(p)
+		visit(p.Subject, &h)
+	})
+	if errors.Is(err, ErrNoIndicator) {
 		return badRequest("price: %.80q is not an indicator", r.q.Price)
 	}
-	var h history
-	for g := range result.Groups {
-		from, to := result.Group(g)
-		h = history{quotes: h.quotes[:0]}
-		for row := from; row < to; row++ { // newest first
-			q := quote{dayOf(result.Heads[row].ReportDate), result.Value(row, 0)}
-			switch n := len(h.quotes); {
-			case q.price > 0 && (n == 0 || h.quotes[n-1].day != q.day):
-				h.quotes = append(h.quotes, q)
-			case q.price == 0 && n == 0:
-				h.zero = protocol.Some(q.day)
-			}
+	return aboutPrice(err)
+}
+
+// read replaces the history with the last price of each day.
+func (h *history) read(p *Prices) {
+	quotes := h.quotes[:0]
+	*h = history{}
+	for row, price := range p.Values {
+		switch day, n := dayOf(p.Dates[row]), len(quotes); {
+		case price > 0 && (n == 0 || quotes[n-1].day != day):
+			quotes = append(quotes, quote{day, price})
+		case price == 0 && n == 0:
+			h.zero = protocol.Some(day)
 		}
-		slices.Reverse(h.quotes)
-		visit(result.Subjects[from].Key, &h)
 	}
-	return nil
+	slices.Reverse(quotes)
+	h.quotes = quotes
 }
 
 // aboutPrice names the field price in an error that the request has caused.

@@ -5,13 +5,15 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // ranker relates the sort keys of a period's matches to their returns. It keeps its memory from
 // one period to the next.
 type ranker struct {
-	source Source
+	sorter expr.Sorter
+	order  []uint32
 	keys   []float64
 	// Of the matches that have a return, by ascending key.
 	returns, keyRanks []float64
@@ -27,9 +29,12 @@ func (r *ranker) rank(matches []match, n int) (quantiles []float64, ic float64) 
 	for _, m := range matches {
 		r.keys = append(r.keys, m.key)
 	}
-	quantiles, counts := make([]float64, n), make([]int, n)
-	for smaller, tied := range ties(r.keys, r.source.Order(r.keys)) {
-		bucket, first := min(n-1, n*smaller/max(len(matches)-1, 1)), len(r.returns)
+	quantiles, counts, bucket := make([]float64, n), make([]int, n), 0
+	for smaller, tied := range ties(r.keys, r.sort(r.keys)) {
+		for bucket < n-1 && n*smaller >= (bucket+1)*max(len(matches)-1, 1) {
+			bucket++
+		}
+		first := len(r.returns)
 		for _, i := range tied {
 			if earned := matches[i].earned; !math.IsNaN(earned) {
 				quantiles[bucket] += earned
@@ -49,10 +54,16 @@ func (r *ranker) rank(matches []match, n int) (quantiles []float64, ic float64) 
 	return quantiles, r.correlation()
 }
 
+// sort returns the ascending order of values, which is valid until the next call.
+func (r *ranker) sort(values []float64) []uint32 {
+	r.order = r.sorter.AppendOrder(r.order[:0], values)
+	return r.order
+}
+
 func (r *ranker) correlation() float64 {
 	var xx, yy, xy float64
 	middle := meanRank(0, len(r.returns))
-	for smaller, tied := range ties(r.returns, r.source.Order(r.returns)) {
+	for smaller, tied := range ties(r.returns, r.sort(r.returns)) {
 		y := meanRank(smaller, smaller+len(tied)) - middle
 		for _, i := range tied {
 			x := r.keyRanks[i] - middle

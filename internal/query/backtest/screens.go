@@ -36,66 +36,87 @@ func (r *run) subjectOf(key string) int32 {
 	return i
 }
 
-// findHoldings runs the screen as it was given.
-func (r *run) findHoldings() error {
+// runScreen runs the screen as it was given, for its holdings, notices and matches.
+func (r *run) runScreen() error {
 	q := r.screen()
 	if r.q.Weight != "" {
 		q.Columns = append(q.Columns, protocol.ScreenColumn{As: "weight of holding", Of: r.q.Weight})
 	}
 	var found [][]protocol.Notice
-	result := new(protocol.ScreenResult)
-	err := r.source.Backtest(&q, result, func() error {
+	var matches matchBatch
+	result, batch := new(protocol.ScreenResult), &matches.PanelBatch
+	if len(q.Sort) == 0 {
+		batch = nil
+	}
+	err := r.source.Backtest(&q, result, batch, func() error {
 		p := &r.periods[len(found)]
 		p.total, r.applied, found = result.Total, result.Applied, append(found, slices.Clone(result.Notices))
-		if err := cmp.Or(r.count(len(result.Rows)), r.reserve(len(result.Rows)*holdingBytes)); err != nil {
+		if err := r.addHoldings(p, result); err != nil || len(matches.Columns) == 0 {
 			return err
 		}
-		p.holdings = make([]holding, 0, len(result.Rows))
-		for _, row := range result.Rows {
-			p.holdings = append(p.holdings, holding{subject: r.subjectOf(row.Subject), name: row.Name, weight: 1, trade: trade{note: NotBought}})
-		}
-		if r.q.Weight != "" {
-			return p.setWeights(result)
-		}
-		return nil
+		return r.addMatches(&matches)
 	})
 	r.notices = NoticesOfDates(q.Dates, found)
-	return err
+	if err != nil || batch == nil || len(matches.Columns) > 0 {
+		return err
+	}
+	// The table is split, and only a panel gathers the matches of all shards.
+	return r.source.Panel(r.panel(), batch, func() error {
+		matches.subjects = matches.subjects[:0]
+		return r.addMatches(&matches)
+	})
 }
 
-// findMatches gets the first sort key of every subject that satisfies the condition.
-func (r *run) findMatches() error {
-	if len(r.q.Sort) == 0 {
-		return nil
+// addHoldings makes the rows of a result the holdings of a period.
+func (r *run) addHoldings(p *period, result *protocol.ScreenResult) error {
+	if err := cmp.Or(r.count(len(result.Rows)), r.reserve(len(result.Rows)*holdingBytes)); err != nil {
+		return err
 	}
-	var batch protocol.PanelBatch
-	var subjects []int32 // by key of the batch
-	q, period := r.panel(), int32(0)
-	return r.source.Panel(q, &batch, func() error {
-		keys := &batch.Columns[len(batch.Columns)-1]
-		if keys.Type == protocol.ValueNumber || keys.Type == protocol.ValueDate {
-			r.quantiles = cmp.Or(r.q.Quantiles, protocol.DefaultQuantiles)
-		} else if r.q.Quantiles != 0 {
-			return badRequest("quantiles: the first sort key is a text, expected a number or a date")
+	p.holdings = make([]holding, 0, len(result.Rows))
+	for _, row := range result.Rows {
+		i := r.subjectOf(row.Subject)
+		if !r.subjects[i].listed {
+			r.subjects[i].listed, r.listed = true, append(r.listed, i)
 		}
-		if err := cmp.Or(r.count(len(batch.Times)), r.reserve(len(keys.Numbers)*matchBytes)); err != nil {
-			return err
+		p.holdings = append(p.holdings, holding{subject: i, name: row.Name, weight: 1, trade: trade{note: NotBought}})
+	}
+	if r.q.Weight != "" {
+		return p.setWeights(result)
+	}
+	return nil
+}
+
+// matchBatch is the next subjects that satisfy the condition, with the first sort key as the last
+// column.
+type matchBatch struct {
+	protocol.PanelBatch
+	subjects []int32 // of the Keys that have been looked up
+	period   int32   // of the last row that was added
+}
+
+func (r *run) addMatches(b *matchBatch) error {
+	keys := &b.Columns[len(b.Columns)-1]
+	if keys.Type == protocol.ValueNumber || keys.Type == protocol.ValueDate {
+		r.quantiles = cmp.Or(r.q.Quantiles, protocol.DefaultQuantiles)
+	} else if r.q.Quantiles != 0 {
+		return badRequest("quantiles: the first sort key is a text, expected a number or a date")
+	}
+	if err := cmp.Or(r.count(len(b.Times)), r.reserve(len(keys.Numbers)*matchBytes)); err != nil {
+		return err
+	}
+	for _, key := range b.Keys[len(b.subjects):] {
+		b.subjects = append(b.subjects, r.subjectOf(key))
+	}
+	for row, at := range b.Times {
+		for r.q.Dates[b.period] < at {
+			b.period++
 		}
-		subjects = subjects[:0]
-		for _, key := range batch.Keys {
-			subjects = append(subjects, r.subjectOf(key))
+		r.addMatch(b.period, &r.subjects[b.subjects[b.Subjects[row]]], keys, row)
+		if row+1 == len(b.Times) || b.Times[row+1] != at {
+			r.dropUnranked(b.period)
 		}
-		for row, at := range batch.Times {
-			for q.Dates[period] < at {
-				period++
-			}
-			r.addMatch(period, &r.subjects[subjects[batch.Subjects[row]]], keys, row)
-			if row+1 == len(batch.Times) || batch.Times[row+1] != at {
-				r.dropUnranked(period)
-			}
-		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // panel returns the request for the matches. Its last column is the first sort key.
@@ -137,8 +158,14 @@ func (r *run) addMatch(period int32, s *subject, keys *protocol.PanelValues, row
 		if p.matches == nil {
 			p.matches = make([]match, 0, p.total)
 		}
-		s.matches = append(s.matches, slot{period, int32(len(p.matches))})
-		p.matches, ranked = append(p.matches, match{keys.Numbers[row], protocol.Missing}), true
+		at := slot{period, int32(len(p.matches))}
+		if s.matches == 0 {
+			s.first = at
+		} else {
+			r.periods[s.last.period].matches[s.last.index].next = at
+		}
+		s.last, s.matches = at, s.matches+1
+		p.matches, ranked = append(p.matches, match{key: keys.Numbers[row], earned: protocol.Missing}), true
 	}
 	if !ranked {
 		s.unranked = protocol.Some(period)

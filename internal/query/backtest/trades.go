@@ -75,6 +75,18 @@ func (h *history) fill(at rebalance) (index int, timely bool) {
 // zeroBy reports whether the prices have ended with 0 by a day.
 func (h *history) zeroBy(day int64) bool { return h.zero.Given && h.zero.Value <= day }
 
+// plainReturn returns what hold would earn, if both trading days have a price and no 0 follows.
+func (h *history) plainReturn(p *period) (earned float64, ok bool) {
+	if h.zero.Given || !p.buy.trades || !p.sell.trades {
+		return 0, false
+	}
+	buy, sell := h.search(p.buy.day), h.search(p.sell.day)
+	if max(buy, sell) == len(h.quotes) || h.quotes[buy].day != p.buy.day || h.quotes[sell].day != p.sell.day {
+		return 0, false
+	}
+	return h.quotes[sell].price/h.quotes[buy].price - 1, true
+}
+
 // hold returns the trade of a period.
 func (h *history) hold(p *period, zeroIsLoss bool) trade {
 	buy, timely := h.fill(p.buy)

@@ -17,7 +17,7 @@ func (r *run) checkWeight() error {
 	q.Dates = q.Dates[:1]
 	q.Screen = protocol.Screen{Table: q.Table, Columns: q.Columns, Params: q.Params, KnownAt: q.KnownAt, Subjects: []string{noSubject},
 		Sort: []protocol.ScreenKey{{Of: r.q.Weight}}}
-	err := r.source.Backtest(&q, new(protocol.ScreenResult), func() error { return nil })
+	err := r.source.Backtest(&q, new(protocol.ScreenResult), nil, func() error { return nil })
 	if e, ok := errors.AsType[*protocol.Error](err); ok {
 		if cause, ok := strings.CutPrefix(e.Message, "sort key 1: "); ok {
 			return protocol.Errorf(e.Code, "weight: %s", strings.TrimSuffix(cause, ", a text or a date"))

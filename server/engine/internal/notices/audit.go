@@ -37,6 +37,8 @@ type Query struct {
 	AfterFresh  int             // how many of them it has kept
 	Days        [][]pit.Current // of a ranking by day: the candidates of each day; else nil
 
+	Sweep Sweep // may be nil
+
 	Cache  Cache
 	Cached bool // the query has read cached columns, so Cache.AppendCurrent pays
 }
@@ -64,6 +66,7 @@ type Audit struct {
 	found    []foundReports
 	day      []pit.Current // of a ranking by day: the candidates that are being counted
 	findings *findings
+	old      []ReportDay // the result of older
 }
 
 // foundReports is the current reports of one scope in one table.

@@ -24,8 +24,8 @@ func findAges(a *Audit, use *expr.Usage, t *tableFindings) {
 		return
 	}
 	if t.newestDay, t.oldestReturned = a.Cache.NewestDay(use.Table), math.MaxInt64; !a.Counted {
-		for _, c := range a.Current(use.Table, expr.Returned) {
-			t.oldestReturned = min(t.oldestReturned, pit.DayOf(c.Date))
+		for _, c := range a.older(use.Table, expr.Returned, math.MaxInt64) {
+			t.oldestReturned = min(t.oldestReturned, c.Day)
 		}
 	}
 }
@@ -49,11 +49,7 @@ func countStale(a *Audit, use *expr.Usage, t *tableFindings) {
 	if !ageMatters(a, use) || payments || !a.Counted && t.oldestReturned >= day-age {
 		return
 	}
-	for _, c := range a.Current(use.Table, expr.Matches) {
-		if pit.DayOf(c.Date) < day-age {
-			t.stale++
-		}
-	}
+	t.stale += len(a.older(use.Table, expr.Matches, day-age))
 }
 
 // stale finds old reports that affect the result.

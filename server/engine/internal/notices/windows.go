@@ -25,21 +25,19 @@ func countOldWindows(a *Audit, use *expr.Usage, t *tableFindings) {
 	if use.Window.Written == "" {
 		return
 	}
-	for _, c := range a.Current(use.Table, use.Compared) {
-		switch {
-		case pit.DayOf(c.Date) >= a.reader.Day-staleDaily:
-		case hasRecentDays(a.reader.Table(use.Table), c):
+	for _, c := range a.older(use.Table, use.Compared, a.reader.Day-staleDaily) {
+		if hasRecentDays(a.reader.Table(use.Table), c) {
 			t.frequent++
-		default:
+		} else {
 			t.rare++
 		}
 	}
 }
 
 // hasRecentDays reports whether a current report has an earlier one shortly before it.
-func hasRecentDays(d *pit.Table, c pit.Current) (found bool) {
+func hasRecentDays(d *pit.Table, c ReportDay) (found bool) {
 	d.WithSeries(c.Number, func(of series.Cursor) {
-		day := protocol.DayStart(c.Date)
+		day := c.Day * protocol.SecondsPerDay
 		found = of.Newest(&d.Filter, day-staleDaily*protocol.SecondsPerDay, day-1) >= 0
 	})
 	return found

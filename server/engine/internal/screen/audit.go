@@ -65,6 +65,9 @@ func (s *Session) auditScreen(q *protocol.Screen, returned []uint32) error {
 	if fresh := &s.narrowing.fresh; fresh.program != nil {
 		query.BeforeFresh, query.AfterFresh = fresh.seen, len(fresh.kept)
 	}
+	if a.chunked && s.dates.tiled() {
+		query.Sweep = sweptDays{&s.universe}
+	}
 	a.Begin(&s.reader, query)
 	return nil
 }

@@ -47,6 +47,16 @@ func checkKnowledge(q *protocol.Backtest) error {
 	return nil
 }
 
+// ListMatches makes the following Backtest, which must have a sort key, fill a batch at each date.
+// The batch has the rows of a panel of the first sort key at that date, and keeps the Keys of the
+// earlier dates. It stays untouched on shards, which exchange only the candidates of a page.
+func (p Plan) ListMatches(batch *protocol.PanelBatch) {
+	if p.Shards == nil {
+		p.matchKeys = &matchKeys{ordinals: ordinalsOf(p.Root), out: batcher{batch: batch}}
+		p.matchKeys.out.begin(p.Root, p.matchKeys.frame[:])
+	}
+}
+
 // Backtest answers the dates from done on, which it counts.
 func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult, each func() error) (err error) {
 	if err := checkBacktest(q); err != nil {
@@ -67,7 +77,9 @@ func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult
 	m := program.machines.Get().(*screenMachines)
 	defer program.machines.Put(m)
 	largest := p.members.size()
-	for dates := p.beginDates(q); *done < len(q.Dates); *done++ {
+	dates := p.beginDates(q)
+	dates.expect(program.picks, program.shows)
+	for ; *done < len(q.Dates); *done++ {
 		dates.moveTo(*done)
 		single := q.Single(*done)
 		if _, err := p.open(&single); err != nil {
@@ -82,6 +94,9 @@ func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult
 		r.Reset()
 		if err := p.run(&single, program, m, group, r); err != nil {
 			return err
+		}
+		if p.matchKeys != nil {
+			p.matchKeys.finish(q.Dates[*done])
 		}
 		if err := each(); err != nil {
 			return err

@@ -17,6 +17,8 @@ type Session struct {
 	page   screenPage
 	audit  audit
 	passed []expr.Bits // by chunk or block: who satisfies the condition of a ranking
+
+	matchKeys *matchKeys // nil unless a backtest needs them
 }
 
 // NewSession returns working memory for one screen at a time.
@@ -47,6 +49,7 @@ func (s *Session) End() {
 	s.universe.end()
 	s.page.end()
 	s.audit.end()
+	s.matchKeys = nil
 	if cap(s.page.list) > maxScreened {
 		s.reset(s.service)
 	}
@@ -79,6 +82,10 @@ func (s *Session) checkScreen(p *screenProgram, dates []int64) error {
 
 // pick gathers the subjects that satisfy the condition, with their sort keys.
 func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.ScreenResult) error {
+	if s.matchKeys != nil {
+		s.reader.Fail(s.reader.Query.Hold(running.Response, s.Blocks()*expr.BlockSize*matchKeyBytes))
+		s.matchKeys.begin(s.page.sorted[0], s.Blocks())
+	}
 	err := m.Finish(&s.universe, func(block int, results *expr.Results) error {
 		passed := results.Members
 		r.Universe += count(&passed)
@@ -88,6 +95,9 @@ func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.Screen
 		r.Total += count(&passed)
 		if s.question.Notices {
 			s.audit.add(&s.block, results.Members, passed)
+		}
+		if s.matchKeys != nil {
+			s.matchKeys.add(s.page.sorted[0], block, passed, &s.block, results)
 		}
 		s.page.add(block, &passed, &s.universe.block, results, group)
 		return s.reader.Query.Hold(running.Candidates, buffers.Bytes(s.page.list)+buffers.Bytes(s.page.keys)+buffers.Bytes(s.page.texts))

@@ -1,0 +1,34 @@
+package notices
+
+import (
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
+)
+
+// ReportDay is the day of a subject's current report.
+type ReportDay struct {
+	Number uint32
+	Day    int64
+}
+
+// Sweep has the days of the current reports of a query at many dates, without a search at each.
+type Sweep interface {
+	// AppendOlder appends the subjects whose current report in a table is from before a day.
+	AppendOlder(dst []ReportDay, t *pit.Table, numbers []uint32, day int64) []ReportDay
+}
+
+// older returns the subjects of a scope whose current report in a table is from before a day. The
+// result is valid until the next call.
+func (a *Audit) older(slot int, scope expr.Scope, day int64) []ReportDay {
+	a.old = a.old[:0]
+	if a.Sweep != nil && a.daily(slot) { // other tables have rules that need the whole reports anyway
+		a.old = a.Sweep.AppendOlder(a.old, a.reader.Table(slot), a.Subjects[scope], day)
+		return a.old
+	}
+	for _, c := range a.Current(slot, scope) {
+		if reported := pit.DayOf(c.Date); reported < day {
+			a.old = append(a.old, ReportDay{c.Number, reported})
+		}
+	}
+	return a.old
+}

@@ -1,0 +1,73 @@
+package engine
+
+import (
+	"github.com/kamaitachi/kamaitachi/internal/query/backtest"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
+)
+
+// priceReader passes the rows of a period to a backtest, one subject at a time. Stored prices of
+// this node come straight from their series. Formulas and split tables need a result.
+type priceReader struct {
+	visit  func(*backtest.Prices)
+	prices backtest.Prices
+	result protocol.Result
+}
+
+func (b *backtestSource) Prices(q *protocol.Period, visit func(*backtest.Prices)) error {
+	r := &b.prices
+	r.visit = visit
+	if err := b.run(&request{op: protocol.OpPeriod, message: q, response: &r.result, prices: r}); err != nil {
+		return err
+	}
+	if len(r.result.IDs) != 1 {
+		return backtest.ErrNoIndicator
+	}
+	for g := range r.result.Groups {
+		from, to := r.result.Group(g)
+		p := r.begin(r.result.Subjects[from].Key)
+		for row := from; row < to; row++ {
+			p.Dates, p.Values = append(p.Dates, r.result.Heads[row].ReportDate), append(p.Values, r.result.Value(row, 0))
+		}
+		visit(p)
+	}
+	return nil
+}
+
+// begin returns the empty prices of a subject.
+func (p *priceReader) begin(key string) *backtest.Prices {
+	p.prices = backtest.Prices{Subject: key, Dates: p.prices.Dates[:0], Values: p.prices.Values[:0]}
+	return &p.prices
+}
+
+// query is Engine.query, except that it visits stored prices instead of adding them to the result.
+func (p *priceReader) query(rt *derived.Root, sc *scratch, q protocol.Query) error {
+	period := plan{TableRef: derived.TableRef{Root: rt}}
+	if err := period.resolveNames(q, sc, &p.result); err != nil {
+		return err
+	}
+	if len(period.columns) == 1 && period.columns[0] >= 0 && !rt.Catalog().IsFormula(period.Slot, period.columns[0]) {
+		period.prices = p
+	}
+	return period.answer(q, &noChange, sc, &p.result)
+}
+
+// visitRuns visits a column of sc.runs.
+func (p *priceReader) visitRuns(rt *derived.Root, sc *scratch, column int) error {
+	for runs := sc.runs; len(runs) > 0; {
+		subject := runs[0].Subject
+		to := p.begin(rt.Key(subject))
+		for ; len(runs) > 0 && runs[0].Subject == subject; runs = runs[1:] {
+			run, first := &runs[0], len(to.Dates)
+			to.Dates, to.Values = buffers.Grown(to.Dates, int(run.To-run.From)), buffers.Grown(to.Values, int(run.To-run.From))
+			run.Cursor.Dates(to.Dates[first:], int(run.From))
+			run.Cursor.Column(to.Values[first:], column, int(run.From))
+		}
+		if err := sc.Reader.Err(); err != nil {
+			return err
+		}
+		p.visit(to)
+	}
+	return nil
+}
