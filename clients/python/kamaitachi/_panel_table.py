@@ -5,6 +5,7 @@ from __future__ import annotations
 import array
 import sys
 from functools import cached_property
+from itertools import accumulate
 from typing import Any, Dict, List, Tuple
 
 from ._answers import _screened, _times, _wrong
@@ -166,16 +167,25 @@ class Panel(Table):
         return pyarrow.table(columns)
 
     def to_polars(self) -> Any:
+        import numpy
         import polars
 
         subjects, times = self._index()
         columns = [polars.Series("subject", list(self._keys), polars.Utf8).gather(subjects)]
         dates = polars.Series("date", times)
         columns.append(dates.cast(polars.Date) if self._days else (dates * 10**6).cast(polars.Datetime("us", "UTC")))
+        ends = list(accumulate(len(raw) // 8 for raw in self._times))
+
+        def by_batch(column: Any) -> Any:
+            return polars.concat([column.slice(first, end - first) for first, end in zip([0, *ends], ends)], rechunk=False)
+
+        # Each batch is a chunk of every column, so that the numbers stay in the memory in which they arrived.
+        columns = list(map(by_batch, columns))
         for name, (kind, values) in self._values.items():
             if kind in _LISTS:
-                columns.append(polars.Series(name, *self._column(name, self._rows).polars(polars)))
+                columns.append(by_batch(polars.Series(name, *self._column(name, self._rows).polars(polars))))
                 continue
-            column = polars.Series(name, _joined(values, "<f8"), nan_to_null=True)
+            chunks = [polars.Series(name, numpy.frombuffer(raw, "<f8").astype(float, copy=False), nan_to_null=True) for raw in values]
+            column = polars.concat(chunks, rechunk=False)
             columns.append(column if kind == _NUMBER else column.cast(polars.Int32).cast(polars.Date if kind == _DATE else polars.Boolean))
         return polars.DataFrame(columns)

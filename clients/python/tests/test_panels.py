@@ -97,6 +97,10 @@ class Panels(unittest.TestCase):
         import polars
 
         self.check_frames(polars.DataFrame, lambda result: result.to_polars(), lambda frame: (frame.schema, frame.rows()))
+        result = self.panel("close, name", rows=[("a", DAYS[1]), ("none", DAYS[0]), ("b", DAYS[0])] * 23_000)  # several batches
+        result.to_polars()[0, "close"] = -1.0  # it must not reach the result
+        self.assertEqual(result[0][2], 10)
+        self.assertTrue(result.to_polars().rows() == list(result))
 
     @needs("pyarrow")
     def test_arrow(self):
