@@ -9,7 +9,7 @@ import (
 
 // Ping asks a node for an empty answer.
 func (c *Client) Ping(ctx context.Context, opts ...CallOption) error {
-	_, err := c.call(ctx, protocol.OpPing, &empty, &empty, opts)
+	_, err := c.call(ctx, protocol.OpPing, &empty, new(protocol.Pong), opts)
 	return err
 }
 
@@ -60,7 +60,7 @@ type NodeState string
 const (
 	NodeReady   NodeState = "ready"   // it is asked
 	NodeSlow    NodeState = "slow"    // much slower than another one
-	NodeLagging NodeState = "lagging" // further behind than Options.MaxLag
+	NodeLagging NodeState = "lagging" // further behind than Options.MaxLag, or it says that it is not current
 	NodeUnready NodeState = "unready" // it is starting or shutting down
 	NodeBroken  NodeState = "broken"  // too many calls failed: see NodeStatus.Broken
 	NodeAway    NodeState = "away"    // it has no connection

@@ -21,8 +21,11 @@ type WatchEvent struct {
 	// when the columns have changed.
 	Reset bool
 	// Changes lists the rows that left, then those that entered, moved or changed. From is a row of
-	// Previous, and To one of Page. It is empty if only the counts of the page have changed.
+	// Previous, and To one of Page. It is empty if only the counts or Stale have changed.
 	Changes []protocol.RowChange
+	// Stale says why and since when Page may be out of date (docs/staleness.md). It is zero while
+	// Page is current. Each change of it brings an event.
+	Stale protocol.Staleness
 }
 
 // Watch follows a *protocol.Screen, *protocol.Snapshot or *protocol.SelectSnapshot at the newest
@@ -30,7 +33,7 @@ type WatchEvent struct {
 // since the event before. A loop that is slow gets one event for all changes in the meantime, and
 // delays no other call.
 //
-// If the node fails or shuts down, the watch resumes on another one, never at a lower index. It
+// If the node fails or falls behind, the watch resumes on another one, never at a lower index. It
 // ends when the loop does, or with an error: when ctx ends, the client is closed, the query or the
 // credentials become invalid, or no node serves it within Timeouts.Request. AtLeast and
 // Linearizable apply to the first event.
@@ -44,18 +47,20 @@ func (c *Client) Watch(ctx context.Context, query protocol.Message, opts ...Call
 		}
 		defer s.Close()
 		var previous *protocol.ScreenResult
+		var reported protocol.Staleness
 		for {
-			page, err := s.Next(ctx)
+			page, stale, err := s.Next(ctx)
 			if err != nil {
 				yield(nil, failed(err))
 				return
 			}
 			diff := s.Diff(previous, page)
-			if diff.Kind == protocol.WatchHeartbeat {
+			if diff.Kind == protocol.WatchHeartbeat && stale == reported {
 				continue // the changes that the loop has missed cancel out
 			}
-			e := &WatchEvent{Index: page.Applied, Page: page, Previous: previous, Reset: diff.Kind == protocol.WatchPage, Changes: diff.Changes}
-			if previous = page; !yield(e, nil) {
+			e := &WatchEvent{Index: page.Applied, Page: page, Previous: previous, Reset: diff.Kind == protocol.WatchPage, Changes: diff.Changes, Stale: stale}
+			previous, reported = page, stale
+			if !yield(e, nil) {
 				return
 			}
 		}

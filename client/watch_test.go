@@ -134,6 +134,9 @@ func eventLine(e *client.WatchEvent) string {
 	for _, c := range e.Changes {
 		words = append(words, []string{"+", "-", "~"}[slices.Index([]bool{c.Entered, c.Left, true}, true)]+c.Subject)
 	}
+	if e.Stale.IsStale() {
+		words = append(words, e.Stale.Code)
+	}
 	return strings.Join(words, " ")
 }
 

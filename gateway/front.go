@@ -101,6 +101,7 @@ func (f *front) Welcome(w *protocol.Welcome) (applied uint64) {
 	if nodes, err := f.g.link.get(); err == nil {
 		w.ClusterID, w.CatalogVersion = nodes.Identity()
 		w.Epoch = nodes.Epoch()
+		w.Stale = nodes.Staleness()
 		applied = nodes.Applied()
 	}
 	return applied
@@ -224,7 +225,11 @@ func (f *front) ping(c *wire.Conn, out []byte, h *protocol.RequestHeader, payloa
 	if err := none.Decode(payload); err != nil {
 		return f.AppendError(out, wire.LoopOf(c).Counters(), h.ID, err), true
 	}
-	out, _ = f.AppendReply(out, wire.LoopOf(c).Counters(), h.ID, nodes.Applied(), none)
+	var pong protocol.Message = none
+	if stale := nodes.Staleness(); stale.IsStale() && !h.Op.NeedsDowngrade(wire.FeaturesOf(c)) {
+		pong = &protocol.Pong{Stale: stale}
+	}
+	out, _ = f.AppendReply(out, wire.LoopOf(c).Counters(), h.ID, nodes.Applied(), pong)
 	return out, false
 }
 

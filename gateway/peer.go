@@ -87,7 +87,7 @@ func (g *Gateway) probe(ctx context.Context, connected <-chan struct{}) {
 	defer t.Stop()
 	for ctx.Err() == nil {
 		askAll(g.members.all(), func(_ int, p *peer) error {
-			p.note(g.ask(ctx, p, protocol.OpPing, protocol.Empty{}))
+			p.note(g.ask(ctx, p, protocol.OpPing, new(protocol.Pong)))
 			return nil
 		})
 		select {

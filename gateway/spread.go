@@ -30,7 +30,7 @@ func (g *Gateway) spread(ctx context.Context, index uint64) {
 		}
 		asking.Go(func() {
 			shown := transport.CallOptions{Flags: protocol.FlagAtLeast, MinIndex: index, Via: n.Addr}
-			if _, err := nodes.Call(ctx, protocol.OpPing, protocol.Empty{}, protocol.Empty{}, shown); err != nil {
+			if _, err := nodes.Call(ctx, protocol.OpPing, protocol.Empty{}, new(protocol.Pong), shown); err != nil {
 				p.missed.Store(index)
 			}
 		})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/freshness"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -75,7 +76,7 @@ func ClusterStats(role string, started time.Time, nodes []string, figures func(i
 
 // appendOwn appends what the gateway counts of its own work, under names of their own.
 func (g *Gateway) appendOwn(s protocol.StatList) protocol.StatList {
-	own := protocol.StatList{}
+	own := protocol.StatList{freshness.Stat(g.link.client.Staleness())}
 	if nodes, err := g.link.get(); err == nil {
 		c := nodes.Counts()
 		own = append(own, stat("retries", c.Retries), stat("redirects", c.Redirects), stat("retries_over_budget", c.OverBudget),

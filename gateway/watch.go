@@ -34,7 +34,7 @@ func (u *upstream) Await(ctx context.Context, flags protocol.Flags, minIndex uin
 	if flags &= protocol.FlagAtLeast | protocol.FlagLinearizable; err != nil || flags == 0 {
 		return 0, err
 	}
-	applied, err := nodes.Call(ctx, protocol.OpPing, protocol.Empty{}, protocol.Empty{}, transport.CallOptions{Flags: flags, MinIndex: minIndex})
+	applied, err := nodes.Call(ctx, protocol.OpPing, protocol.Empty{}, new(protocol.Pong), transport.CallOptions{Flags: flags, MinIndex: minIndex})
 	if errors.Is(err, protocol.ErrNotMaster) {
 		return 0, errNoMaster
 	}
@@ -158,12 +158,16 @@ func (r *relay) publish(round *watch.Round) error {
 		return nil
 	}
 	ended := s.Err() // first, because an error follows the last page
-	page, index := s.Current()
+	page, stale, index := s.Current()
+	if stale.IsStale() { // a watcher must never take a stale page for current
+		r.feed.SetStaleness(round, stale)
+	}
 	if page == r.published {
 		r.feed.Confirm(round, index)
 	} else if err := r.feed.Publish(round, page, index); err != nil {
 		return err
 	}
+	r.feed.SetStaleness(round, stale)
 	if r.published = page; ended != nil {
 		return watchError(ended)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/httpcompat"
+	"github.com/kamaitachi/kamaitachi/internal/cluster/transport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
 	"github.com/kamaitachi/kamaitachi/server/wire"
@@ -93,7 +94,7 @@ func TestWatchesShareOneOnTheNodeAndResumeWithTheDifference(t *testing.T) {
 	dir := t.TempDir()
 	n := nodeIn(t, dir, "127.0.0.1:0")
 	index, addr := report(t, n, "s", 1), n.Addr().String()
-	g := before(t, rare, addr)
+	g := ready(t, Options{Limits: rare, Client: transport.Options{Addresses: []string{addr}, Timeouts: transport.Timeouts{Request: time.Minute}}})
 	nc := speak(t, g)
 	ask(t, nc, 2, protocol.OpWatch, watched)
 	wantEvent(t, nc, protocol.WatchPage, index)
@@ -103,6 +104,10 @@ func TestWatchesShareOneOnTheNodeAndResumeWithTheDifference(t *testing.T) {
 	}
 
 	n.Close()
+	wantEvent(t, nc, protocol.WatchChange, index)
+	if line := next(); !strings.Contains(line, `"changes":[],"stale":{"code":"disconnected"`) {
+		t.Error(line)
+	}
 	offline := nodeIn(t, dir, "")
 	index = report(t, offline, "t", 1)
 	offline.Close()

@@ -23,7 +23,7 @@ func (e *eventStream) begin(u watch.Update) []byte {
 func (e *eventStream) appendV1(u watch.Update) {
 	t := append(append(e.begin(u), '-'), digestText(u)...)
 	t = strconv.AppendUint(append(t, "\ndata: {\"applied_index\":"...), u.Index, 10)
-	e.text = append(u.Append(t, watch.JSON, appendWatchEvent), "}\n\n"...)
+	e.text = endEvent(u.Append(t, watch.JSON, appendWatchEvent), u)
 }
 
 // appendV2 appends an event of one of several watches. The heartbeats of the first serve for all.
@@ -40,7 +40,17 @@ func (e *eventStream) appendV2(w *streamWatch, u watch.Update) {
 	} else {
 		t = u.Append(t, watch.Delta, appendWatchDelta)
 	}
-	e.text = append(t, "}\n\n"...)
+	e.text = endEvent(t, u)
+}
+
+// endEvent appends the field stale, unless the page is current, and the end of the event.
+func endEvent(t []byte, u watch.Update) []byte {
+	if s := u.Staleness(); s.IsStale() {
+		t = render.AppendField(t, `,"stale":{"code":`, s.Code)
+		t = render.AppendInteger(t, `,"since":`, s.Since)
+		t = append(render.AppendField(t, `,"message":`, s.Message), '}')
+	}
+	return append(t, "}\n\n"...)
 }
 
 // resumable reports whether a client should reconnect after an error.

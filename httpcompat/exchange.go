@@ -3,6 +3,7 @@ package httpcompat
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -67,6 +68,9 @@ func (e *exchange) begin(from peer) {
 	e.writer.begin(from.http, r.id)
 	if origin := e.h.options.Browsers.allowedOrigin(header); origin != nil {
 		allowOrigin(e.writer.header(), origin)
+	}
+	if s := e.h.staleness(r.start); s.IsStale() {
+		e.writer.header().SetCanonical(headerStale, strconv.AppendInt(nil, s.Since, 10))
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/console"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Handler answers requests. It is safe for concurrent use.
@@ -55,6 +56,7 @@ type environment struct {
 	nowhere   metric.Timings // of requests for unknown paths and methods
 	breakers  operationBreakers
 	draining  atomic.Bool
+	staleness func(now time.Time) protocol.Staleness // of the backend
 }
 
 // NewHandler returns a handler for a backend.
@@ -68,6 +70,7 @@ func NewHandler(b Backend, o Options) (*Handler, error) {
 		options: o, base: context.Background(), lines: throttle.New(o.Logger), pages: console.New(o.Guard != nil),
 		workers: h.scheduler.workers, exports: make(chan struct{}, maxExports), breakers: operationBreakers{o: o.Breaker, born: time.Now()},
 	}
+	h.staleness = stalenessOf(b)
 	h.streams, h.endStreams = context.WithCancel(context.Background())
 	if o.Guard != nil {
 		o.Guard.OnChange(h.usersChanged.Notify)
@@ -115,6 +118,7 @@ const jsonType = "application/json"
 var (
 	headerRequestID     = []byte("X-Request-Id")
 	headerApplied       = []byte("X-Kamaitachi-Applied")
+	headerStale         = []byte("X-Kamaitachi-Stale")
 	headerLog           = []byte("X-Kamaitachi-Log")
 	headerTraceparent   = []byte("Traceparent")
 	headerAccept        = []byte(fasthttp.HeaderAccept)

@@ -20,6 +20,10 @@ func (w *WatchEvent) AppendTo(dst []byte) []byte {
 	f.wrote(dst, len(w.Changes) > 0)
 	dst = appendUint(dst, uint64(w.Heartbeat))
 	f.wrote(dst, w.Heartbeat != 0)
+	if w.Stale != (Staleness{}) {
+		dst = w.Stale.appendTo(dst)
+		f.wrote(dst, true)
+	}
 	return f.finish(dst)
 }
 
@@ -27,7 +31,7 @@ func (w *WatchEvent) AppendTo(dst []byte) []byte {
 func (w *WatchEvent) Decode(payload []byte) error {
 	*w = WatchEvent{Data: ScreenResult{Rows: w.Data.Rows[:0], Columns: w.Data.Columns[:0]}, Changes: w.Changes[:0]}
 	c := (&cursor{buf: payload, message: "WatchEvent"}).own()
-	f := c.fields(4)
+	f := c.fields(5)
 	if f.next(&c, "kind") {
 		w.Kind = WatchKind(c.uint(math.MaxUint8))
 	}
@@ -43,7 +47,35 @@ func (w *WatchEvent) Decode(payload []byte) error {
 	if f.next(&c, "heartbeat") {
 		w.Heartbeat = uint32(c.uint(math.MaxUint32))
 	}
+	if f.next(&c, "stale") {
+		w.Stale = c.staleness()
+	}
 	return c.end()
+}
+
+func (s Staleness) appendTo(dst []byte) []byte {
+	dst, f := beginFields(dst)
+	dst = appendString(dst, s.Code)
+	f.wrote(dst, s.Code != "")
+	dst = appendInt(dst, s.Since)
+	f.wrote(dst, s.Since != 0)
+	dst = appendString(dst, s.Message)
+	f.wrote(dst, s.Message != "")
+	return f.finish(dst)
+}
+
+func (c *cursor) staleness() (s Staleness) {
+	f := c.fields(3)
+	if f.next(c, "stale.code") {
+		s.Code = c.str()
+	}
+	if f.next(c, "stale.since") {
+		s.Since = c.int64()
+	}
+	if f.next(c, "stale.message") {
+		s.Message = c.str()
+	}
+	return s
 }
 
 func bit(set bool) uint64 {

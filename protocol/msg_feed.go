@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -108,6 +109,7 @@ const (
 	FeedOK       = "ok"
 	FeedFailing  = "failing"  // its feeder has reported an error
 	FeedSilent   = "silent"   // its feeder has missed three intervals
+	FeedLagging  = "lagging"  // its table is not known to have the recent changes of its source
 	FeedDegraded = "degraded" // it runs, but skips bad rows: its cursor is JSON with the key skipped_rows
 )
 
@@ -120,6 +122,15 @@ func (f *Feed) Silent(now int64) bool {
 	return now-f.Heartbeat > 3*interval+30
 }
 
+// CurrentAt returns the last time, in UTC seconds, at which the table is known to have had all
+// changes of its source.
+func (f *Feed) CurrentAt() int64 { return f.Heartbeat - f.LagMillis/1000 }
+
+// Lagging reports whether CurrentAt is more than three intervals and 5 s before a time.
+func (f *Feed) Lagging(now int64) bool {
+	return now-f.CurrentAt() > 3*cmp.Or(f.Interval, DefaultFeedInterval)+5
+}
+
 // State returns one of the states above. A feeder that stopped with an error is failing.
 func (f *Feed) State(now int64) string {
 	switch {
@@ -127,6 +138,8 @@ func (f *Feed) State(now int64) string {
 		return FeedFailing
 	case f.Silent(now):
 		return FeedSilent
+	case f.Lagging(now):
+		return FeedLagging
 	case strings.Contains(f.Cursor, `"skipped_rows":`):
 		return FeedDegraded
 	}

@@ -31,4 +31,6 @@ type Welcome struct {
 	MaxReply       uint32   `wire:"max_reply"`                // bytes of a reply's body
 	MaxInFlight    uint32   `wire:"max_in_flight"`            // requests of the connection that may wait for their replies
 	Epoch          uint64   `wire:"epoch,feature=numbers"`    // with FeatureNumbers: of the subjects' numbers; 0 = they have none
+
+	Stale Staleness `wire:"stale,feature=staleness"` // as in Pong
 }

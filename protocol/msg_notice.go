@@ -27,7 +27,8 @@ const (
 	NoticeOldWindow         = "old_window"          // a window ends long before the query's date
 	NoticeUnadjustedPrice   = "unadjusted_price"    // a price of a backtest moves as at a split
 	NoticeZeroPrice         = "zero_price"          // the prices of a subject in a backtest end with 0
-	NoticeFeedStopped       = "feed_stopped"        // the feed of a table is failing, or its feeder is not running
+	NoticeFeedStopped       = "feed_stopped"        // a feed is failing or lagging, or its feeder is not running
+	NoticeNodeBehind        = "node_behind"         // the node may lack recent writes
 	NoticeUnknownSubjects   = "unknown_subjects"    // a panel names subjects that do not exist
 )
 

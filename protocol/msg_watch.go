@@ -106,6 +106,9 @@ type WatchEvent struct {
 	Changes []RowChange `wire:"changes,max=maxRowChanges"`
 	// Heartbeat is, in a server's WatchPage, the longest time between two events in milliseconds.
 	Heartbeat uint32 `wire:"heartbeat"`
+	// Stale is set in every WatchPage and WatchChange while the page may be out of date. A
+	// heartbeat leaves it as it was.
+	Stale Staleness `wire:"stale,feature=staleness"`
 }
 
 // RowChange is what happened to one row of a page. Entered and Left exclude the other flags.

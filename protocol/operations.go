@@ -177,7 +177,7 @@ var operations = [MaxOp + 1]Operation{
 		Request: message[Hello], Reply: message[Welcome],
 		Route: RouteConnection, Gateway: GatewayAnswers, Early: true},
 	OpPing: {Name: "PING", Kind: KindNode, Roles: AllRoles,
-		Request: message[Empty], Reply: message[Empty], Gateway: GatewayAnswers, Early: true,
+		Request: message[Empty], Reply: message[Pong], Gateway: GatewayAnswers, Early: true,
 		Method: "Ping"},
 
 	OpSnapshot: {Name: "SNAPSHOT", Kind: KindQuery, Roles: RoleRead,

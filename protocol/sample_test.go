@@ -246,7 +246,9 @@ func replySamples() []sample {
 		{name: "restore_reply", op: OpRestore, isReply: true, empty: fresh[RestoreState],
 			message: &RestoreState{Session: 3735928560}},
 		{name: "shard_reply", op: OpShard, isReply: true, empty: fresh[ShardReply], message: &ShardReply{State: ShardWaits, Data: []byte{4}}},
-		{name: "ping_reply", op: OpPing, isReply: true, empty: fresh[Empty], message: Empty{}},
+		{name: "ping_reply", op: OpPing, isReply: true, empty: fresh[Pong], message: &Pong{}},
+		{name: "ping_stale_reply", op: OpPing, isReply: true, empty: fresh[Pong], message: &Pong{
+			Stale: Staleness{Code: NoticeNodeBehind, Since: 1711843215, Message: "no master"}}},
 		{name: "snapshot_reply", op: OpSnapshot, isReply: true, empty: fresh[Result], message: sampleSnapshotResult()},
 		{name: "snapshot_attributes_reply", op: OpSnapshot, isReply: true, empty: fresh[Result],
 			message: sampleAttributesResult()},
@@ -304,6 +306,8 @@ func replySamples() []sample {
 			Data: ScreenResult{Total: 2, Kept: 2, Universe: 9, Rows: []ScreenRow{{Subject: "us:C"}}, Columns: []ScreenValues{
 				{Name: "topics", Type: ValueSet, Sets: []TextSet{{}}}}},
 			Changes: []RowChange{{Left: true, Subject: "us:A"}, {Entered: true, Subject: "us:C", To: 1}}}},
+		{name: "watch_stale", op: OpWatch, isReply: true, empty: fresh[WatchEvent], message: &WatchEvent{Kind: WatchChange,
+			Data: ScreenResult{Total: 2, Kept: 2, Universe: 2}, Stale: Staleness{Code: NoticeFeedStopped, Since: 1711843215, Message: "no feeder"}}},
 		{name: "watch_heartbeat", op: OpWatch, isReply: true, empty: fresh[WatchEvent], message: &WatchEvent{}},
 		{name: "watch_end", op: OpWatch, isReply: true, empty: fresh[WatchEvent], message: &WatchEvent{Kind: WatchEnd}},
 		{name: "resolve_reply", op: OpResolve, isReply: true, empty: fresh[Resolution], message: &Resolution{Request: Backtest{Screen: Screen{Where: "pe < 9"}}}},

@@ -3,6 +3,7 @@ package server
 import (
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/wire"
@@ -56,6 +57,7 @@ func (f *front) Welcome(w *protocol.Welcome) (applied uint64) {
 	catalog := f.node.engine.Catalog()
 	w.Node, w.ClusterID, w.Role, w.CatalogVersion = f.node.nodeID, f.node.clusterID, f.node.Role(), catalog.Version
 	w.Epoch = f.node.engine.Epoch()
+	w.Stale = f.node.Staleness(time.Now())
 	return catalog.Applied
 }
 

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/net/bufpool"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
@@ -23,6 +24,7 @@ type scratch struct {
 	bulky    protocol.Op                          // the operation whose request grew large; 0 = none
 
 	empty    protocol.Empty
+	pong     protocol.Pong
 	result   protocol.Result
 	subjects protocol.SubjectList
 	screened protocol.ScreenResult
@@ -181,7 +183,8 @@ func (s *scratch) encodeOnly() *protocol.Result {
 }
 
 func answerPing(_ context.Context, n *Node, sc *scratch, _ protocol.Message) (protocol.Message, uint64, error) {
-	return &sc.empty, n.engine.Applied(), nil
+	sc.pong.Stale = n.Staleness(time.Now())
+	return &sc.pong, n.engine.Applied(), nil
 }
 
 // answerBacktest leaves the replies of all dates but the last one, which it returns.

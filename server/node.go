@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/freshness"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/shards"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -35,6 +36,7 @@ type Node struct {
 	log       replica.Log
 	disk      *disk.Disk
 	member    membership
+	freshness *freshness.Monitor // nil = the node is standalone
 	share     protocol.Share
 	shardKey  *shards.Key
 	front     *front
@@ -122,6 +124,7 @@ func Open(o Options) (_ *Node, err error) {
 		return nil, err
 	}
 	n.unready.Store(n.Clustered())
+	n.monitorFreshness(st)
 	if err := n.listen(); err != nil {
 		return nil, err
 	}
@@ -140,6 +143,14 @@ func newNode(e nodeEngine, warm reader, log replica.Log, o Options) *Node {
 	n.defining = make(chan struct{}, 1)
 	n.watches, n.shardKey = newWatches(n), o.shardKey()
 	return n
+}
+
+// monitorFreshness gives a member of a cluster its monitor, which startSettling runs.
+func (n *Node) monitorFreshness(st *state.State) {
+	if n.Clustered() {
+		n.freshness = freshness.New()
+		st.Engine().SetStaleness(n.Staleness)
+	}
 }
 
 // bare reports that the node has no tables and gets those of Options.Catalog.
@@ -205,6 +216,10 @@ func (n *Node) Ready() bool {
 	}
 	return n.listener == nil || n.listener.Serving()
 }
+
+// Staleness says whether the node may lack recent writes of its cluster (docs/staleness.md). Such a
+// node can still be ready. now must be the present time.
+func (n *Node) Staleness(now time.Time) protocol.Staleness { return n.freshness.Staleness(now) }
 
 // Done is closed when the native listener has stopped: after Shutdown, or because accepting failed
 // (the log says why), after which the node should be shut down and the program end. It is nil if

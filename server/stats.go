@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/cluster/freshness"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -68,6 +69,7 @@ func (n *Node) appendStats(s protocol.StatList) protocol.StatList {
 		stat("log_writes", log.Writes),
 		stat("log_queued", log.Queued),
 		stat("backup_time", n.backupTime.Load()),
+		freshness.Stat(n.Staleness(time.Now())),
 	)
 	if n.o.Program != "" {
 		s = append(s, protocol.Stat{Name: "version", Text: n.o.Program})

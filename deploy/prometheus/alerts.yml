@@ -22,6 +22,11 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} is {{ $value }} entries behind the master"}
+      - alert: KamaitachiNotCurrent
+        expr: kamaitachi_current == 0 or kamaitachi_gateway_current == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} may serve old data"}
       # The next five concern a cluster on JetStream.
       - alert: KamaitachiStreamUnusable
         expr: kamaitachi_stream_unusable == 1 unless kamaitachi_stream_full == 1

@@ -37,6 +37,7 @@ func (p *plan) completeAudit(audited *screen.Ranking, returned []*protocol.Subje
 			audited.Returned = append(audited.Returned, n)
 		}
 	}
+	audited.FormulaTables = p.formulaReads(sc).Tables
 	if p.Newest {
 		audited.Shown = p.Table
 	}

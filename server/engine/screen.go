@@ -57,6 +57,9 @@ type screenSource scratch
 
 func (s *screenSource) Now() int64 { return cmp.Or(s.now, s.engine.now()) }
 
+// Staleness implements screen.Host.
+func (s *screenSource) Staleness() protocol.Staleness { return s.engine.nodeStaleness() }
+
 func (s *screenSource) DisableBuilds() { s.Waited = true }
 
 func (s *screenSource) AsOf(slot int, f *series.Filter, dates *model.DateRange, size int) (*model.Table, error) {

@@ -39,6 +39,8 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 	scope.Tables, scope.Shared = reads.Tables, len(reads.Subjects)+len(reads.Formulas) > 0
 	scope.Shared = scope.Shared || reads.Sections && q.Topic != "" // former members count on their days
 	scope.Separable, scope.Covers = s.Separable(slot, q), t.covers(q.Topic, q.Subjects)
+	tables := rt.TableNames(slot, reads.Tables)
+	scope.Staleness = func() protocol.Staleness { return t.e.stalenessOf(tables) }
 	return scope, nil
 }
 

@@ -59,7 +59,10 @@ func (r *Raft) askMaster() (uint64, error) {
 	if address == "" {
 		return 0, fmt.Errorf("%w: there is no master", ErrNoQuorum)
 	}
-	return r.askIndexOf(r.ctx, address)
+	// The timeout includes the wait for other requests to a master that hangs.
+	ctx, cancel := context.WithTimeout(r.ctx, controlTimeout)
+	defer cancel()
+	return r.askIndexOf(ctx, address)
 }
 
 // askIndexOf asks the node at an address, which must be the master, for that index.

@@ -133,7 +133,7 @@ func (l *Listener) open(ctx context.Context, s *sender, st *stream, o *opening) 
 	}
 	var out []byte
 	if err == nil {
-		out, err = l.appendEvent(nil, st.id, first)
+		out, err = l.appendEvent(s.c, nil, st.id, first)
 	}
 	code := protocol.CodeOK
 	if err != nil {
@@ -160,8 +160,8 @@ func leaveInOrder(c *Conn, t *netloop.Token, frames []byte, hangup bool) {
 }
 
 // appendEvent appends the frame of an event, or returns the limit that leaves no room for it.
-func (l *Listener) appendEvent(out []byte, id uint64, u watch.Update) ([]byte, error) {
-	with := u.AppendNative(protocol.BeginReply(out, &protocol.ReplyHeader{ID: id, Applied: u.Index}))
+func (l *Listener) appendEvent(c *Conn, out []byte, id uint64, u watch.Update) ([]byte, error) {
+	with := u.AppendNativeFor(protocol.BeginReply(out, &protocol.ReplyHeader{ID: id, Applied: u.Index}), FeaturesOf(c))
 	size := len(with) - len(out)
 	if size > l.limits.MaxReply {
 		return out, tooLarge(size, l.limits.MaxReply)

@@ -230,7 +230,7 @@ func (s *sender) send() (waits, empty bool) {
 		}
 		u, err := st.watcher.Next()
 		if err == nil && u.Event != nil {
-			out, err = s.l.appendEvent(out, st.id, u)
+			out, err = s.l.appendEvent(s.c, out, st.id, u)
 			st.index = u.Index
 		}
 		if err != nil {

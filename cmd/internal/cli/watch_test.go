@@ -98,3 +98,18 @@ func TestWatchRejectsWhatItCannotFollow(t *testing.T) {
 		}
 	}
 }
+
+func TestWatchShowsAStoppedFeed(t *testing.T) {
+	for format, want := range map[string]string{"ndjson": `"changes":[],"stale":{"code":"feed_stopped","since":`, "table": "\nDelayed since "} {
+		n, _ := watchedNode(t)
+		got := watchTwice(t, n, func() {
+			w := &protocol.FeedWrite{Name: "game", Cursor: "1", Put: protocol.Put{Table: "game"}, Status: protocol.FeedStatus{Error: "no access"}}
+			if _, err := n.Feed(t.Context(), w); err != nil {
+				t.Fatal(err)
+			}
+		}, "-o", format)
+		if strings.Count(got, want) != 1 {
+			t.Errorf("%s:\n%s", format, got)
+		}
+	}
+}

@@ -18,6 +18,13 @@ type eventLine struct {
 	Universe int               `json:"universe"`
 	Data     []json.RawMessage `json:"data,omitzero"`
 	Changes  []changeLine      `json:"changes,omitzero"`
+	Stale    staleLine         `json:"stale,omitzero"`
+}
+
+type staleLine struct {
+	Code    string `json:"code"`
+	Since   int64  `json:"since"`
+	Message string `json:"message"`
 }
 
 type changeLine struct {
@@ -33,7 +40,7 @@ type changeLine struct {
 
 // writeEvent writes an event as one line.
 func writeEvent(w io.Writer, e *client.WatchEvent) (err error) {
-	line := eventLine{Index: e.Index, Total: e.Page.Total, Kept: e.Page.Kept, Universe: e.Page.Universe}
+	line := eventLine{Index: e.Index, Total: e.Page.Total, Kept: e.Page.Kept, Universe: e.Page.Universe, Stale: staleLine(e.Stale)}
 	g := pageGrid(e.Page)
 	if e.Reset {
 		line.Event, line.Data = protocol.WatchPage.String(), make([]json.RawMessage, len(g.rows))

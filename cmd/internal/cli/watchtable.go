@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -40,10 +41,14 @@ func (w *watching) advance(ctx context.Context, t *watchTable, e *client.WatchEv
 	}
 }
 
-// write prints a status line, the subjects that have left, and at most maxRows rows.
+// write prints any delay, a status line, the subjects that have left, and at most maxRows rows.
 func (w *watchTable) write(to io.Writer, maxRows int) error {
 	page := w.event.Page
 	g := pageGrid(page)
+	if s := w.event.Stale; s.IsStale() {
+		fmt.Fprintf(to, "Delayed since %s: %s\n", time.Unix(s.Since, 0).Format(time.DateTime), s.Message)
+		maxRows = max(maxRows-1, 0)
+	}
 	g.rows = g.rows[:min(len(g.rows), maxRows)]
 	g.formatWith(w.tables, &w.query, w.style)
 	marks := make([]string, len(page.Rows))
@@ -91,7 +96,7 @@ func (w *watching) printTables(ctx context.Context) error {
 			fmt.Fprintln(w.Out)
 		}
 		w.advance(ctx, &t, e)
-		return t.write(w.Out, protocol.MaxLimit)
+		return t.write(w.Out, math.MaxInt)
 	})
 }
 

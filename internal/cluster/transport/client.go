@@ -28,6 +28,9 @@ type Client struct {
 	hedger   *hedger       // nil with a single address
 	log      *throttle.Log // about lasting conditions
 
+	currentAt atomic.Int64 // when a node last said that it is current, in UTC seconds
+	probed    atomic.Bool  // the nodes have had time to connect
+
 	retries, redirects, overBudget, circuitOpen atomic.Uint64 // see Counts
 
 	closing chan struct{}   // closed when Close begins: new calls fail

@@ -15,7 +15,7 @@ type NodeState string
 const (
 	NodeReady   NodeState = "ready"   // it is asked
 	NodeSlow    NodeState = "slow"    // much slower than another one: asked when no other can be
-	NodeLagging NodeState = "lagging" // further behind than MaxLag: asked when no other can be
+	NodeLagging NodeState = "lagging" // further behind than MaxLag, or not current: asked when no other can be
 	NodeUnready NodeState = "unready" // it said lately that it is starting or shutting down: likewise
 	NodeBroken  NodeState = "broken"  // a breaker of it is open: not asked for that operation
 	NodeAway    NodeState = "away"    // it has no connection
@@ -23,7 +23,7 @@ const (
 
 // states are those of grades; a node that was tried is ready.
 var states = [...]NodeState{fit: NodeReady, slow: NodeSlow, lagging: NodeLagging, tried: NodeReady, unready: NodeUnready,
-	broken: NodeBroken, away: NodeAway}
+	stale: NodeLagging, staleLagging: NodeLagging, reserve: NodeLagging, broken: NodeBroken, away: NodeAway}
 
 // NodeStatus is what the client knows of one node; client.NodeStatus explains the fields.
 type NodeStatus struct {

@@ -194,6 +194,8 @@ func (c *conn) deliver(batch []arrival, own bool) (given bool, err error) {
 		case batch[i].parts != nil:
 			batch[i].parts.add(batch[i].header.Applied, batch[i].payload)
 		case call == nil:
+		case call.ping && c.node != nil:
+			c.node.notePong(&batch[i])
 		case call.async != nil:
 			if own {
 				call.async.owner = c

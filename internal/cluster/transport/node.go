@@ -20,8 +20,9 @@ type node struct {
 	member  atomic.Pointer[Member]           // as discovery has it
 	welcome atomic.Pointer[protocol.Welcome] // of the latest greeting; nil = never greeted
 
-	health  health
-	watches watchConns
+	health    health
+	freshness freshness
+	watches   watchConns
 
 	removed chan struct{}   // closed when it left the topology: its calls go elsewhere
 	ctx     context.Context // ends when it has drained after that, or with the client's: connections break
@@ -96,6 +97,7 @@ func (n *node) dial(ctx context.Context) (*conn, error) {
 // greeted notes what the node said of itself.
 func (n *node) greeted(w *protocol.Welcome) {
 	n.welcome.Store(w)
+	n.noteStaleness(w.Stale)
 	n.client.greeted.Store(true)
 	if w.Epoch != 0 {
 		n.client.epoch.Store(w.Epoch)

@@ -15,13 +15,16 @@ import (
 type grade uint8
 
 const (
-	fit     grade = iota
-	slow          // much slower than another one, silent, or its breaker admits only a few
-	lagging       // further behind than MaxLag, or than the call asks for
-	tried         // by the same call already
-	unready       // it said lately that it is starting or shutting down
-	broken        // its breaker is open
-	away          // no connection
+	fit          grade = iota
+	slow               // much slower than another one, silent, or its breaker admits only a few
+	lagging            // further behind than MaxLag, or than the call asks for
+	stale              // it says that it is behind its cluster
+	staleLagging       // it is both
+	tried              // by the same call already
+	reserve            // it is stale, and a current node deserves another try
+	unready            // it said lately that it is starting or shutting down
+	broken             // its breaker is open
+	away               // no connection
 )
 
 const (
@@ -72,7 +75,6 @@ func (n *node) grade(call *call, past *history) grade {
 	}
 	h := &n.health
 	state, admitted, few := h.breakers.admit(call)
-	lag := n.client.o.MaxLag
 	switch {
 	case !admitted && state == breaker.Open:
 		return broken
@@ -80,12 +82,32 @@ func (n *node) grade(call *call, past *history) grade {
 		return unready
 	case past.has(n):
 		return tried
-	case lag >= 0 && h.lag.Load() > uint64(lag), call.flags&protocol.FlagAtLeast != 0 && h.applied.Load() < call.index:
+	case n.isStale():
+		return n.staleGrade(call, past)
+	case n.lags(call):
 		return lagging
 	case few && !admitted, h.slow.Load(), h.silent.Load():
 		return slow
 	}
 	return fit
+}
+
+// lags reports whether the node is further behind than MaxLag, or than the call allows.
+func (n *node) lags(call *call) bool {
+	h, lag := &n.health, n.client.o.MaxLag
+	return lag >= 0 && h.lag.Load() > uint64(lag) || call.flags&protocol.FlagAtLeast != 0 && h.applied.Load() < call.index
+}
+
+// staleGrade is the grade of a stale node that the call has not tried. A read must not get old data
+// just because a current node was busy. A watch may, since it says so and moves again.
+func (n *node) staleGrade(call *call, past *history) grade {
+	switch {
+	case past.tries > len(past.skipped) && call.op != protocol.OpWatch && n.client.hasCurrent():
+		return reserve
+	case n.lags(call):
+		return staleLagging
+	}
+	return stale
 }
 
 // measure notes how long each of n answers took.

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// probeEvery is how often a node that sent nothing is asked with PING, so that its lag is known.
+// probeEvery is how often a node is sent a PING, so that its lag and its staleness are known.
 const probeEvery = 500 * time.Millisecond
 
-// probe looks after the nodes until the client closes: it pings quiet ones and marks those that are
+// probe looks after the nodes until the client closes: it pings them and marks those that are
 // much slower than others. Nodes without a connection need no probe, since their keepers greet them
 // again and again.
 func (c *Client) probe() {
@@ -20,8 +20,11 @@ func (c *Client) probe() {
 		for _, n := range nodes {
 			next[n] = n.health.answers.Load()
 			if next[n] == seen[n] {
-				n.ping()
+				n.freshness.quiet.Add(1)
+			} else {
+				n.freshness.quiet.Store(0)
 			}
+			n.ping()
 			if took := n.health.recent(c.now()); n.ready() && (quickest == 0 || took < quickest) {
 				quickest = max(took, 1)
 			}
@@ -31,6 +34,9 @@ func (c *Client) probe() {
 			n.health.slow.Store(took >= int64(slowAfter) && took >= slowTimes*quickest)
 		}
 		seen = next
+		if !c.probed.Swap(true) {
+			c.changes.Notify()
+		}
 	}
 }
 

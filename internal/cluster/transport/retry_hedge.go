@@ -257,7 +257,7 @@ func (h *hedge) run() {
 	c.setDeadline(context.Background(), again, &h.q)
 	past := history{tries: 1, nodes: [maxAvoided]*node{h.first.node}}
 	n, err := c.route(again, &h.q, &past)
-	if err != nil || n == nil || n == h.first.node {
+	if err != nil || n == nil || n == h.first.node || n.isStale() && !h.first.node.isStale() {
 		return
 	}
 	again.via = n.addr

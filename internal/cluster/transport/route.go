@@ -79,6 +79,10 @@ func (c *Client) route(call *call, q *request, past *history) (n *node, err erro
 		n, g = t.byLoad(call, past)
 	}
 	switch g {
+	case stale, staleLagging:
+		if !c.probed.Load() { // a current node may be about to connect
+			return nil, nil
+		}
 	case away:
 		return nil, nil
 	case broken:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -30,6 +31,9 @@ type Stream struct {
 	taken  *protocol.ScreenResult // the page that Next returned last
 	err    error                  // why the stream has ended
 	notify func()                 // nil = the caller uses Next
+
+	stale, takenStale protocol.Staleness // of page and of taken
+	events            uint64             // taken from subscriptions so far
 
 	before *protocol.ScreenResult // the predecessor of page
 	step   *protocol.WatchEvent   // from before to page
@@ -66,26 +70,27 @@ func (c *Client) withRequestTimeout(ctx context.Context) (context.Context, conte
 	return context.WithTimeout(ctx, c.o.Timeouts.Request)
 }
 
-// Next returns the newest page as soon as it is not the one that it returned last. If ctx ends
-// first, the stream stays usable. Any other error is final, and follows the last page.
-func (s *Stream) Next(ctx context.Context) (*protocol.ScreenResult, error) {
+// Next returns the newest page and its state as soon as either differs from what it returned last.
+// If ctx ends first, the stream stays usable. Any other error is final, and follows the last page.
+func (s *Stream) Next(ctx context.Context) (*protocol.ScreenResult, protocol.Staleness, error) {
 	for ctx.Err() == nil {
 		s.mu.Lock()
-		page, fresh, err := s.page, s.page != s.taken, s.err
-		s.taken = page
+		page, state, err := s.page, s.stale, s.err
+		fresh := page != s.taken || state != s.takenStale
+		s.taken, s.takenStale = page, state
 		s.mu.Unlock()
 		if fresh {
-			return page, nil
+			return page, state, nil
 		}
 		if err != nil {
-			return nil, err
+			return nil, state, err
 		}
 		select {
 		case <-s.changed:
 		case <-ctx.Done():
 		}
 	}
-	return nil, &Error{Op: protocol.OpWatch, Stage: StageRead, Err: ctx.Err()}
+	return nil, protocol.Staleness{}, &Error{Op: protocol.OpWatch, Stage: StageRead, Err: ctx.Err()}
 }
 
 // Diff is protocol.DiffPages of two pages of the stream. For a caller that keeps up, it returns the
@@ -100,12 +105,12 @@ func (s *Stream) Diff(old, next *protocol.ScreenResult) *protocol.WatchEvent {
 	return protocol.DiffPages(old, next)
 }
 
-// Current returns the newest page and the highest index at which it is known to be valid.
-// Heartbeats raise that index.
-func (s *Stream) Current() (page *protocol.ScreenResult, index uint64) {
+// Current returns the newest page, its state, and the highest index at which it is known to be
+// valid. Heartbeats raise that index.
+func (s *Stream) Current() (page *protocol.ScreenResult, state protocol.Staleness, index uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.page, s.index
+	return s.page, s.stale, s.index
 }
 
 // Notify is for a caller that uses Current and Err instead of Next. f is called after each event,
@@ -125,7 +130,7 @@ func (s *Stream) Err() error {
 
 // Index returns the index of Current.
 func (s *Stream) Index() uint64 {
-	_, index := s.Current()
+	_, _, index := s.Current()
 	return index
 }
 
@@ -171,6 +176,9 @@ func (s *Stream) take(sub *subscription, e *protocol.WatchEvent) error {
 		if err != nil {
 			return err
 		}
+		if e.Stale != s.stale { // the texts of an event keep its whole payload
+			s.stale = protocol.Staleness{Code: strings.Clone(e.Stale.Code), Since: e.Stale.Since, Message: strings.Clone(e.Stale.Message)}
+		}
 		if e.Kind == protocol.WatchPage {
 			e = protocol.DiffPages(s.page, page)
 		}
@@ -183,6 +191,7 @@ func (s *Stream) take(sub *subscription, e *protocol.WatchEvent) error {
 		}
 	}
 	s.index = e.Applied
+	s.events++
 	s.signal()
 	return nil
 }
@@ -237,6 +246,7 @@ func (s *Stream) replace(sub *subscription, how CallOptions, failures int) error
 	if !resumable(fault) {
 		return fault
 	}
+	defer s.reportLoss(sub).Stop()
 	// Routing may not have noticed yet that the node is gone.
 	sub.conn.node.health.until.Store(c.now() + int64(unreadyFor))
 	c.log.Warn("watch "+fault.Addr, "resuming a watch", "addr", fault.Addr, "error", fault.Err)
@@ -245,6 +255,30 @@ func (s *Stream) replace(sub *subscription, how CallOptions, failures int) error
 		return errStreamClosed()
 	}
 	return s.resume(s.life, how)
+}
+
+// resumeGrace is how long a stream may take to resume before it is stale. An ordinary failover is
+// quicker, and stays invisible.
+const resumeGrace = 3 * time.Second
+
+// reportLoss makes the stream stale after resumeGrace, unless it has had another event by then.
+func (s *Stream) reportLoss(lost *subscription) *time.Timer {
+	since := time.Now().Add(time.Duration(lost.heard.Load() - s.c.now())).Unix()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.stale.IsStale() {
+		since = min(since, s.stale.Since)
+	}
+	events := s.events
+	return time.AfterFunc(resumeGrace, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.events == events && s.err == nil {
+			s.stale = protocol.Staleness{Code: protocol.StaleDisconnected, Since: since,
+				Message: "the connection is lost or silent, and no node has resumed the watch yet"}
+			s.signal()
+		}
+	})
 }
 
 // resume subscribes again, at the index of the stream or later. Unlike a read it outlasts a restart
@@ -279,6 +313,7 @@ func (s *Stream) resume(life context.Context, how CallOptions) error {
 var (
 	errNotResumed  error = unreachable("no node resumed the watch in time")
 	errNoHeartbeat error = unreachable("the node has missed a heartbeat")
+	errNotCurrent  error = unreachable("the node is not current, and another node is")
 	errLagging     error = unreachable("the node lags by more than MaxLag")
 )
 

@@ -95,7 +95,8 @@ func (s *subscription) start(ctx context.Context, call *call, past *history) *Er
 	return past.fault(call, StageRead, context.Cause(ctx), false)
 }
 
-// monitor ends the subscription when its node falls silent, or lags while another may serve it.
+// monitor ends the subscription when its node falls silent, or is behind while another may serve
+// it.
 func (s *subscription) monitor(movable bool) (stop func() bool) {
 	c := s.stream.c
 	patience := s.heartbeat + c.o.Timeouts.Stall
@@ -106,6 +107,8 @@ func (s *subscription) monitor(movable bool) (stop func() bool) {
 		case silent >= patience:
 			s.conn.retire()
 			s.end(s.conn.fault(StageRead, errNoHeartbeat))
+		case movable && s.conn.node.superseded():
+			s.end(s.conn.fault(StageRead, errNotCurrent))
 		case movable && lag >= 0 && s.conn.node.health.lag.Load() > uint64(lag): // it may be cut off from its cluster
 			s.end(s.conn.fault(StageRead, errLagging))
 		default:

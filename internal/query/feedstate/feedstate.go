@@ -41,9 +41,6 @@ func Overdue(f *protocol.Feed, now int64) bool {
 	return now-f.Heartbeat > 3*cmp.Or(f.Interval, protocol.DefaultFeedInterval)
 }
 
-// Stopped reports whether changes of the source do not reach the table.
-func Stopped(f *protocol.Feed, now int64) bool { return f.Failing || Overdue(f, now) }
-
 // LagMillis returns how far the table may be behind its source. It grows while no feeder reports.
 func LagMillis(f *protocol.Feed, now int64) int64 {
 	if Overdue(f, now) {

@@ -74,4 +74,6 @@ type Scope struct {
 	Covers func(key string) bool
 	// Valid reports whether the catalog is still the one from which all this follows.
 	Valid func() bool
+	// Staleness says whether the node, or a feed of those tables, is behind now.
+	Staleness func() protocol.Staleness
 }

@@ -14,6 +14,8 @@
 // Next when the client can take an event. That is the difference from the current page, however
 // many lie between them.
 //
+// Whether a page is stale is part of the page, so it is shared and coalesced as the rows are.
+//
 // The hub does not check permissions. A result does not depend on the user, so each front checks a
 // request before it calls Open, and ends the watch when its user is revoked.
 //

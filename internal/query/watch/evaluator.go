@@ -30,12 +30,12 @@ type EvaluatorOptions struct {
 	Parallel int             // the maximum number of those workers that it occupies
 }
 
-// Evaluator is the Source of a node. A feed becomes stale when a write touches what it reads. Once
-// per interval the stale feeds are queued as jobs, in the order in which they became so; under
+// Evaluator is the Source of a node. A feed becomes dirty when a write touches what it reads. Once
+// per interval the dirty feeds are queued as jobs, in the order in which they became so; under
 // overload all of them therefore skip states alike.
 //
-// A feed stops being stale before its query runs, so no write is missed. The page of one that is
-// neither stale nor in a job is thus the result at index.
+// A feed stops being dirty before its query runs, so no write is missed. The page of one that is
+// neither dirty nor in a job is thus the result at index.
 type Evaluator struct {
 	data  Data
 	o     EvaluatorOptions
@@ -45,7 +45,7 @@ type Evaluator struct {
 	mu      sync.Mutex
 	plans   map[*plan]*planState
 	index   uint64      // up to which changes have been taken
-	due     []*followed // stale, and in no job
+	due     []*followed // dirty, and in no job
 	queues  [2][]*job   // of first pages, and of later ones; they take turns
 	turn    int
 	runners int
@@ -53,8 +53,9 @@ type Evaluator struct {
 }
 
 type planState struct {
-	feeds int
-	scope *impact.Scope // nil = not known yet
+	feeds   int
+	scope   *impact.Scope // nil = not known yet
+	verdict verdict
 }
 
 // followed is a feed of an Evaluator, whose mutex guards it.
@@ -62,11 +63,12 @@ type followed struct {
 	*Feed
 	e     *Evaluator
 	state *planState
-	stale bool
+	dirty bool
 	valid bool      // its own query has succeeded
 	job   *job      // that has it; nil = none
 	rests time.Time // before which it joins no job
 	asked bool      // to catch up, while it was in a job
+	delay delay
 }
 
 // NewEvaluator returns the source that runs queries on d, for one hub.
@@ -101,7 +103,7 @@ func (e *Evaluator) Follow(f *Feed) {
 	if e.plans[f.plan] == nil {
 		e.plans[f.plan] = &planState{}
 	}
-	w := &followed{Feed: f, e: e, state: e.plans[f.plan], stale: true}
+	w := &followed{Feed: f, e: e, state: e.plans[f.plan], dirty: true}
 	f.Followed(w)
 	w.state.feeds++
 	e.enqueue(firstPages, []*followed{w})
@@ -121,7 +123,7 @@ func (f *followed) CatchUp(r *Round) {
 	if f.Behind() {
 		f.e.takeChanges()
 	}
-	if f.asked = f.job != nil; !f.asked && !f.stale {
+	if f.asked = f.job != nil; !f.asked && !f.dirty {
 		f.Confirm(r, f.e.index)
 	}
 }
@@ -151,6 +153,9 @@ func (e *Evaluator) wake() {
 func (e *Evaluator) loop(h *Hub) {
 	clock := time.NewTicker(h.o.Heartbeat) // a new day needs no write
 	defer clock.Stop()
+	ctx, cancel := context.WithCancel(h.ctx)
+	defer cancel()
+	h.spawn(func() { e.judgeUntil(ctx) })
 	for h.ctx.Err() == nil {
 		select {
 		case <-e.o.Tracker.Changed():
@@ -181,11 +186,13 @@ func (e *Evaluator) takeChanges() {
 	if e.index = c.Index; !c.Everything && c.Attributes.Empty() && len(c.Reports) == 0 {
 		return
 	}
+	now := time.Since(e.epoch)
 	for p, state := range e.plans {
 		p.touched(&c, state.scope, func(f *Feed) {
 			// A feed that has no follower yet is about to get its first page.
-			if w, ok := f.follower.(*followed); ok && !w.stale {
-				if w.stale = true; w.job == nil {
+			if w, ok := f.follower.(*followed); ok && !w.dirty {
+				w.delay.touch(now)
+				if w.dirty = true; w.job == nil {
 					e.due = append(e.due, w)
 				}
 			}

@@ -23,6 +23,7 @@ type market struct {
 	mu           sync.Mutex
 	index, taken uint64
 	queries      int
+	stale        protocol.Staleness
 	during       func(context.Context, *protocol.Screen) error
 }
 
@@ -32,7 +33,7 @@ func (m *market) Changed() <-chan struct{} { return m.changed }
 func (m *market) Catalog(context.Context, *protocol.Catalog) error { return nil }
 
 func (m *market) Scope(q protocol.Message) (*impact.Scope, error) {
-	return &impact.Scope{Query: q, Separable: true, Valid: func() bool { return true }}, nil
+	return &impact.Scope{Query: q, Separable: true, Valid: func() bool { return true }, Staleness: m.staleness}, nil
 }
 
 func (m *market) Take() impact.Changes {

@@ -16,7 +16,8 @@ type Format uint8
 const (
 	Native Format = iota
 	JSON
-	Delta // JSON with only the changed values
+	Delta       // JSON with only the changed values
+	olderNative // for clients without protocol.FeatureStaleness
 
 	formats = iota
 )
@@ -48,6 +49,14 @@ func (e *Event) Kind() protocol.WatchKind {
 	return protocol.WatchChange
 }
 
+// Staleness returns the state of the page that the event leads to. A heartbeat has none.
+func (e *Event) Staleness() protocol.Staleness {
+	if e.page == nil {
+		return protocol.Staleness{}
+	}
+	return stalenessOf(e.page.stale)
+}
+
 // Diff is the contents of an event.
 type Diff struct {
 	Counts
@@ -66,6 +75,20 @@ func (e *Event) Append(dst []byte, f Format, encode func(d *Diff, dst []byte) []
 // AppendNative is Append for the native protocol.
 func (e *Event) AppendNative(dst []byte) []byte {
 	return e.appendWith(dst, Native, func(d *differ, dst []byte) []byte { return d.appendNative(dst, e) })
+}
+
+var stalenessFeature = protocol.FeatureSetOf(protocol.FeatureStaleness)
+
+// AppendNativeFor is AppendNative for a client with these features.
+func (e *Event) AppendNativeFor(dst []byte, have protocol.FeatureSet) []byte {
+	if have&stalenessFeature != 0 || !e.Staleness().IsStale() {
+		return e.AppendNative(dst)
+	}
+	return e.appendWith(dst, olderNative, func(d *differ, dst []byte) []byte {
+		m := d.messageOf(e)
+		m.Stale = protocol.Staleness{}
+		return m.AppendTo(dst)
+	})
 }
 
 // Encoded is Append for an encoder of messages, which may keep its argument.
@@ -154,6 +177,7 @@ func (d *differ) messageOf(e *Event) *protocol.WatchEvent {
 		return &protocol.WatchEvent{}
 	}
 	m := &d.message
+	m.Stale = e.Staleness()
 	m.Kind, m.Heartbeat, m.Changes, d.sent = d.Kind, e.heartbeat, sized(m.Changes, len(d.Changes)), d.sent[:0]
 	if d.Kind == protocol.WatchPage {
 		e.page.fill(&m.Data, d.Rows)

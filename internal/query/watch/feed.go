@@ -29,6 +29,8 @@ type Feed struct {
 	beats    uint64 // heartbeats so far
 	silent   int    // sweeps of the hub since the last event
 	err      error  // why the feed has ended; nil = it runs
+
+	stale *protocol.Staleness // of its pages; nil = they are current
 }
 
 // Query returns the decoded query, which must not be changed.
@@ -103,6 +105,7 @@ func (f *Feed) publish(r *Round, next *page, index uint64) error {
 	if f.hub.updates.Add(1); f.err != nil || index < f.index {
 		return nil
 	}
+	next.stale = f.stale
 	if f.page.equal(next) {
 		f.confirmLocked(r, index)
 		return nil
@@ -123,6 +126,36 @@ func (f *Feed) publish(r *Round, next *page, index uint64) error {
 	f.replace(r, next, full != nil)
 	f.index = index
 	return nil
+}
+
+// SetStaleness sets the state of the current page and of later ones. If the state differs, watchers
+// get an event without changes.
+func (f *Feed) SetStaleness(r *Round, s protocol.Staleness) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.err != nil || s == stalenessOf(f.stale) {
+		return
+	}
+	if f.stale != nil {
+		f.stale = nil
+		f.hub.staleFeeds.Add(-1)
+	}
+	if s.IsStale() {
+		f.stale = new(s)
+		f.hub.staleFeeds.Add(1)
+	}
+	if old := f.page; old != nil {
+		next := &page{Counts: old.Counts, layout: old.layout, rows: old.rows, stale: f.stale, copies: old.copies}
+		f.retain(next)
+		f.replace(r, next, false)
+	}
+}
+
+func stalenessOf(s *protocol.Staleness) protocol.Staleness {
+	if s == nil {
+		return protocol.Staleness{}
+	}
+	return *s
 }
 
 // replace makes next the current page. Over the memory limit, watchers that are two or more pages
@@ -218,6 +251,9 @@ func (f *Feed) fail(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.err = err
+	if f.stale != nil {
+		f.hub.staleFeeds.Add(-1)
+	}
 	if f.release(f.page); len(f.watchers) == 0 { // its plan may refer to the feed for a while
 		f.page, f.change, f.whole = nil, nil, nil
 	}

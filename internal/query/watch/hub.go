@@ -68,8 +68,8 @@ type Hub struct {
 	spawning sync.Mutex // no goroutine starts after cancel
 	running  sync.WaitGroup
 
-	watchers, bytes            atomic.Int64
-	updates, events, coalesced atomic.Uint64
+	watchers, bytes, staleFeeds atomic.Int64
+	updates, events, coalesced  atomic.Uint64
 
 	mu           sync.Mutex
 	feeds        map[feedKey]*Feed
@@ -288,6 +288,7 @@ func (h *Hub) AppendStats(s protocol.StatList) protocol.StatList {
 	return append(s,
 		protocol.Stat{Name: "watchers", Number: float64(h.watchers.Load())},
 		protocol.Stat{Name: "watch_queries", Number: float64(feeds)},
+		protocol.Stat{Name: "stale_watch_queries", Number: float64(h.staleFeeds.Load())},
 		protocol.Stat{Name: "watch_bytes", Number: float64(h.bytes.Load())},
 		protocol.Stat{Name: "watch_evaluations", Number: float64(h.updates.Load())},
 		protocol.Stat{Name: "watch_events", Number: float64(h.events.Load())},

@@ -113,7 +113,8 @@ func (r *runner) take(cancel context.CancelFunc) (*job, *impact.Scope) {
 			r.takeChanges() // the query will see them, so they need not cause another
 		}
 		for _, f := range j.feeds {
-			f.stale = false
+			f.dirty = false
+			f.delay.begin()
 		}
 		j.cancel = cancel
 		return j, j.feeds[0].state.scope
@@ -159,6 +160,9 @@ func (r *runner) evaluate(ctx context.Context, j *job, scope *impact.Scope) (err
 		r.mu.Lock()
 		first.state.scope = scope
 		r.mu.Unlock()
+	}
+	if !first.valid {
+		r.judgeFirst(first, scope)
 	}
 	if len(j.feeds) > 1 {
 		return r.evaluateBatch(ctx, j.feeds, scope)
@@ -216,7 +220,10 @@ func (r *runner) finish(j *job, again bool, rests time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, f := range j.feeds {
-		if f.stale = f.stale || again; f.stale {
+		if !again {
+			f.delay.finish()
+		}
+		if f.dirty = f.dirty || again; f.dirty {
 			r.due = append(r.due, f)
 		} else if f.asked && !f.ended.Load() {
 			f.Confirm(&r.round, r.index)

@@ -80,7 +80,7 @@ func (d *differ) appendNative(dst []byte, e *Event) []byte {
 			d.sent = append(d.sent, d.Rows[c.To])
 		}
 	}
-	if len(d.sent) == 0 { // a whole page, a heartbeat, or a change without values
+	if len(d.sent) == 0 || e.page.stale != nil { // only current changes with values are frequent
 		return d.messageOf(e).AppendTo(dst)
 	}
 	const fields = 3 // kind, data and changes

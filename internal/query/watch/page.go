@@ -17,8 +17,9 @@ type page struct {
 	Counts
 	layout *layout
 	rows   []*Row
-	hash   atomic.Uint64 // of digest; 0 = not computed yet
-	copies int           // further forms in which it is held: as shared events, or by a gateway's stream
+	stale  *protocol.Staleness // nil = the page is current
+	hash   atomic.Uint64       // of digest; 0 = not computed yet
+	copies int                 // further forms in which it is held: as shared events, or by a gateway's stream
 
 	// Guarded by the mutex of its feed.
 	number uint64 // counts the pages of the feed
@@ -40,7 +41,7 @@ const (
 
 // equal reports whether a page, which may be nil, has the contents of another.
 func (p *page) equal(other *page) bool {
-	return p != nil && p.Counts == other.Counts && p.layout.equal(other.layout) && slices.EqualFunc(p.rows, other.rows, (*Row).equal)
+	return p != nil && p.Counts == other.Counts && p.stale == other.stale && p.layout.equal(other.layout) && slices.EqualFunc(p.rows, other.rows, (*Row).equal)
 }
 
 // use adds 1 or -1 to the references of its rows. It returns the memory that only this page needs,
@@ -68,6 +69,9 @@ func (p *page) digest() uint64 {
 		defer differs.Put(d)
 		p.fill(&d.message.Data, p.rows)
 		d.encoded = d.message.Data.AppendTo(d.encoded[:0])
+		if p.stale != nil { // a client that resumes must learn of another state
+			d.encoded = append(d.encoded, p.stale.Code...)
+		}
 		hash.Write(d.encoded)
 		p.hash.Store(hash.Sum64())
 	}

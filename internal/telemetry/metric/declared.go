@@ -4,6 +4,7 @@ package metric
 var declared = []Metric{
 	// data
 	{Stat: "uptime_seconds", Help: "Time since the process started."},
+	{Stat: "current", Help: "1 if a node has the recent writes of its cluster, or a gateway reaches such a node."},
 	{Stat: "applied_index", Help: "Index of the latest log entry that is visible to queries."},
 	{Stat: "catalog_version", Help: "Version of the catalog of tables and indicators."},
 	{Stat: "tables", Help: "Tables."},
@@ -141,6 +142,7 @@ var declared = []Metric{
 	// watches
 	{Stat: "watchers", Sum: true, Help: "Open watches, native and over HTTP."},
 	{Stat: "watch_queries", Sum: true, Help: "Distinct queries that are watched."},
+	{Stat: "stale_watch_queries", Sum: true, Help: "Watched queries whose pages are marked as stale."},
 	{Stat: "watch_bytes", Sum: true, Help: "Estimated memory of watched queries and their pages."},
 	{Stat: "watch_evaluations", Name: "watch_evaluations_total", Kind: Counter, Sum: true, Help: "Results of watched queries that a " +
 		"node computed or a gateway received."},

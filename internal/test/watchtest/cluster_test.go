@@ -40,6 +40,7 @@ type cluster struct {
 	nodes   [3]*server.Node // nil while it is down
 	options [3]server.Options
 	links   [3]link
+	peering link // between the last node and the others
 	addrs   []string
 	writer  *client.Client
 
@@ -54,9 +55,11 @@ func openCluster(t *testing.T) *cluster {
 		}
 	})
 	c.today.seconds.Store(firstDay)
+	replication := [...]string{testport.Address(t), testport.Address(t), testport.Address(t)}
 	for i := range c.nodes {
 		o := server.Options{Dir: filepath.Join(dir, fmt.Sprint(i)), Listen: testport.Address(t), Logger: quiet, Limits: limits,
-			Cluster: &server.Cluster{RaftOptions: replica.RaftOptions{Listen: testport.Address(t), Bootstrap: i == 0,
+			Cluster: &server.Cluster{RaftOptions: replica.RaftOptions{Listen: replication[i], Bootstrap: i == 0,
+				Dialer:    peerDialer{link: &c.peering, from: replication[i], last: replication[2]},
 				Heartbeat: 200 * tick, Election: 200 * tick, Lease: 200 * tick,
 				CommitEvery: 5 * tick, PollEvery: 10 * tick, PromoteAfter: 20 * tick,
 				Fatal: func(err error) { t.Errorf("node %d: %v", i, err) }}}}
@@ -79,6 +82,19 @@ func openCluster(t *testing.T) *cluster {
 	check(t, err)
 	t.Cleanup(func() { c.writer.Close() })
 	return c
+}
+
+// peerDialer takes the replication of the last node over a link.
+type peerDialer struct {
+	link       *link
+	from, last string
+}
+
+func (p peerDialer) DialContext(ctx context.Context, network, to string) (net.Conn, error) {
+	if p.from == p.last || to == p.last {
+		return p.link.dial(ctx, network, to)
+	}
+	return new(net.Dialer).DialContext(ctx, network, to)
 }
 
 func check(t *testing.T, err error) {

@@ -170,7 +170,7 @@ func (h *history) watch(queries []protocol.Message, o transport.Options) (stop f
 // sample notes what the streams have, and now and then lets the slow watchers take an event.
 func (h *history) sample(step int) {
 	for q, s := range h.streams {
-		page, index := s.Current()
+		page, _, index := s.Current()
 		if !slices.ContainsFunc(h.beats, func(b sighting) bool { return b.page == page && b.index == index }) {
 			h.beats = append(h.beats, sighting{q, index, page, nil})
 		}

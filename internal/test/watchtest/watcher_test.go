@@ -34,6 +34,7 @@ type watcher struct {
 func (w *watcher) run(ctx context.Context, c *client.Client, index uint64) {
 	for ctx.Err() == nil {
 		var previous *protocol.ScreenResult
+		var state protocol.Staleness
 		for e, err := range c.Watch(ctx, w.query, client.AtLeast(index)) {
 			if err != nil {
 				// Like a read, a first page may fail while a node does. A running watch must not.
@@ -42,7 +43,8 @@ func (w *watcher) run(ctx context.Context, c *client.Client, index uint64) {
 				}
 				break
 			}
-			w.note(sighting{w.query, e.Index, e.Page, nil}, len(e.Changes), checkEvent(previous, index, e))
+			w.note(sighting{w.query, e.Index, e.Page, nil}, len(e.Changes), checkEvent(previous, state, index, e))
+			state = e.Stale
 			if previous, index = e.Page, e.Index; w.stall != nil {
 				select {
 				case <-w.stall:
@@ -77,7 +79,7 @@ func (w *watcher) newest() (s sighting, ok bool) {
 
 // checkEvent verifies that an event is the difference between the previous page and its own, by the
 // rules of the specification and without the code of package protocol.
-func checkEvent(previous *protocol.ScreenResult, index uint64, e *client.WatchEvent) error {
+func checkEvent(previous *protocol.ScreenResult, state protocol.Staleness, index uint64, e *client.WatchEvent) error {
 	switch reset := previous == nil || head(previous) != head(e.Page); {
 	case e.Index < index:
 		return fmt.Errorf("it follows index %d", index)
@@ -87,7 +89,7 @@ func checkEvent(previous *protocol.ScreenResult, index uint64, e *client.WatchEv
 		return nil
 	}
 	old, want := rows(previous), rows(e.Page)
-	if slices.Equal(old, want) && counts(previous) == counts(e.Page) {
+	if slices.Equal(old, want) && counts(previous) == counts(e.Page) && state == e.Stale {
 		return errors.New("nothing has changed")
 	}
 	got, unlisted := make([]string, len(want)), slices.Clone(old)

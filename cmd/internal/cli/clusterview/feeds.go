@@ -17,7 +17,7 @@ type Feed struct {
 	Name        string `json:"name"`
 	Table       string `json:"table"`
 	Source      string `json:"source"`
-	State       string `json:"state"` // protocol.FeedOK, FeedDegraded, FeedFailing or FeedSilent
+	State       string `json:"state"` // of protocol.Feed.State
 	LagMillis   int64  `json:"lag_ms"`
 	SlotBytes   int64  `json:"slot_bytes"`
 	Heartbeat   int64  `json:"heartbeat"`

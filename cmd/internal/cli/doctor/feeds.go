@@ -43,7 +43,7 @@ func (s subject) feeds(feeds []clusterview.Feed) {
 				"the feeder of %s last reported %s (%s)", f.Name, f.Ago(f.Heartbeat), status)
 		case f.State == protocol.FeedDegraded:
 			s.warn("feeds", "fix the cause at the source; kamaitachi feed verify lists the affected rows", "%s is degraded (%s): %s", f.Name, status, f.LastError)
-		case f.Lag() > maxFeedLag || f.SlotBytes > maxSlotBytes:
+		case f.State == protocol.FeedLagging || f.Lag() > maxFeedLag || f.SlotBytes > maxSlotBytes:
 			s.warn("feeds", "look for a long transaction at the source, and check the load of the feeder and the master", "%s is behind: %s",
 				f.Name, status)
 		default:

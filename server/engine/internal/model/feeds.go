@@ -33,13 +33,22 @@ func (r *Root) feedOf(slot int) *protocol.Feed {
 	return nil
 }
 
-// StoppedFeed returns the feed of a table if it makes no progress at a time in UTC seconds, or nil.
-// The caller must not change it.
-func (r *Root) StoppedFeed(slot int, now int64) *protocol.Feed {
-	if f := r.feedOf(slot); f != nil && feedstate.Stopped(f, now) {
-		return f
+// TableNames returns the name of a query's own table, and then those of all tables that it reads.
+func (r *Root) TableNames(own int, read []int) []string {
+	names := append(make([]string, 0, 1+len(read)), r.Catalog().Table(own).Name)
+	for _, slot := range read {
+		names = append(names, r.Catalog().Table(slot).Name)
 	}
-	return nil
+	return names
+}
+
+// FeedStaleness judges the feeds of those tables at a time in UTC seconds. It does not allocate
+// while all feeds run.
+func (r *Root) FeedStaleness(own int, read []int, now int64) protocol.Staleness {
+	if !feedstate.AnyStopped(r.feeds, now) {
+		return protocol.Staleness{}
+	}
+	return feedstate.Staleness(r.feeds, r.TableNames(own, read), now)
 }
 
 // UndatedBefore returns the day of the first copy of a table whose source has no dates, or 0.

@@ -26,6 +26,9 @@ type Query struct {
 	Now           int64            // UTC seconds
 	Offset, Limit int
 
+	Tables []int              // the slots of all tables that it reads, also through formulas and split ratios
+	Node   protocol.Staleness // of this node
+
 	Ranking   bool // it is a snapshot or a selection
 	Grouped   bool // it returns groups
 	Among     bool // it has the option among

@@ -36,7 +36,8 @@ var (
 		{count: countAssumed, describe: assumedFiscalYear},
 		{describe: oneStep},
 		{count: countOldWindows, describe: oldWindow},
-		{describe: stoppedFeed},
+		{describeQuery: stoppedFeed},
+		{describeQuery: nodeBehind},
 		{describeQuery: truncatedRows},
 	}
 
@@ -45,7 +46,8 @@ var (
 		{count: countSpans, describe: mixedSpans},
 		{count: countTypes, followUp: countRivals, describe: mixedTypes},
 		{count: countCandidates, describe: truncatedDay},
-		{describeQuery: stoppedOwnFeed},
+		{describeQuery: stoppedFeed},
+		{describeQuery: nodeBehind},
 	}
 
 	// panelRules apply to a panel as a whole, after queryRules have applied to its last date.

@@ -15,6 +15,7 @@ type audit struct {
 	notices.Audit
 	usages    []expr.Usage // of the whole request; nil = not computed yet
 	grouping  []expr.Usage // of the field by
+	reads     model.Reads  // only the tables, of the whole request
 	hindsight bool         // see notices.Query
 	chunked   bool         // the blocks of the result were chunks
 }
@@ -31,6 +32,7 @@ func (a *audit) end() {
 	}
 	a.Reset()
 	a.usages, a.grouping, a.hindsight = nil, nil, false
+	a.reads.Tables = a.reads.Tables[:0]
 }
 
 // add records the subjects of a block that belong to the universe, and those that match.
@@ -41,7 +43,7 @@ func (a *audit) add(b *subjectBlock, members, passed expr.Bits) {
 }
 
 // auditScreen completes the audit of a screen or of groups with the subjects of the page.
-func (s *Session) auditScreen(q *protocol.Screen, returned []uint32) error {
+func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, returned []uint32) error {
 	a, among := &s.audit, &s.narrowing.among
 	if a.usages == nil {
 		names := screenCatalog{s.Root, s.reader.Own}
@@ -54,13 +56,15 @@ func (s *Session) auditScreen(q *protocol.Screen, returned []uint32) error {
 			return err
 		}
 	}
+	a.reads.AddTables(program.reads().Tables...)
 	if a.Subjects[expr.Returned] = append(a.Subjects[expr.Returned], returned...); among.program != nil {
 		a.Subjects[notices.BeforeAmong] = append(a.Subjects[notices.BeforeAmong], among.seen...)
+		a.reads.AddTables(among.program.reads().Tables...)
 	}
 	query := notices.Query{
 		Usages: a.usages, At: q.At, Now: s.Host.Now(), Offset: q.Offset, Limit: q.Limit,
 		Grouped: s.grouped, Among: among.program != nil, Counted: s.where || s.grouped, Bounded: q.Fresh != "", Hindsight: a.hindsight,
-		Cache: &s.universe, Cached: a.chunked && s.dates.caches(),
+		Cache: &s.universe, Cached: a.chunked && s.dates.caches(), Tables: a.reads.Tables, Node: s.Host.Staleness(),
 	}
 	if fresh := &s.narrowing.fresh; fresh.program != nil {
 		query.BeforeFresh, query.AfterFresh = fresh.seen, len(fresh.kept)
@@ -109,6 +113,7 @@ type Ranking struct {
 	Bounded       bool         // its range has a start
 	Shown         *model.Table // has the current reports; nil = they are in the series
 	Column        int          // of the sort field; negative = it is no indicator
+	FormulaTables []int        // the slots that its formulas read
 	Matches       []uint32
 	Returned      []uint32
 	Days          [][]pit.Current // of a ranking by day: the candidates of each day; else nil
@@ -127,10 +132,19 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	if err != nil {
 		return 0, err
 	}
+	a.reads.AddTables(r.FormulaTables...)
+	if r.Where != "" {
+		reads, err := s.ConditionReads(r.Slot, r.Where)
+		if err != nil {
+			return 0, err
+		}
+		a.reads.AddTables(reads.Tables...)
+	}
 	a.begin()
 	a.Begin(&s.reader, notices.Query{
 		Usages: usages, At: r.Timestamp, Now: s.Host.Now(), Offset: r.Offset, Limit: r.Limit,
 		Ranking: true, Counted: r.Where != "", Bounded: r.Bounded, Days: r.Days, Cache: &s.universe,
+		Tables: a.reads.Tables, Node: s.Host.Staleness(),
 	})
 	if r.Days != nil {
 		return 0, nil

@@ -63,6 +63,8 @@ type fixedHost int64
 
 func (f fixedHost) Now() int64 { return int64(f) }
 
+func (fixedHost) Staleness() protocol.Staleness { return protocol.Staleness{} }
+
 func (fixedHost) DisableBuilds() {}
 
 func (fixedHost) AsOf(int, *series.Filter, *model.DateRange, int) (*model.Table, error) {

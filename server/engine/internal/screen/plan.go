@@ -113,8 +113,8 @@ func (p Plan) RankingNotices(r *Ranking) ([]protocol.Notice, error) {
 
 // screenNotices returns the notices of a screen or of groups that have just run. returned are this
 // shard's subjects on the page, and rows is the coordinator's number of rows before paging.
-func (p Plan) screenNotices(q *protocol.Screen, returned []uint32, rows int) ([]protocol.Notice, error) {
-	if err := p.auditScreen(q, returned); err != nil {
+func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, returned []uint32, rows int) ([]protocol.Notice, error) {
+	if err := p.auditScreen(q, program, returned); err != nil {
 		return nil, err
 	}
 	if !p.Shards.Leads() {

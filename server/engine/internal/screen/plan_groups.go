@@ -83,7 +83,8 @@ func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (er
 	}
 	if err = p.groupColumns(m.shows, program.shows, q, of, r); err == nil && q.Notices {
 		p.audit.grouping = by.usages
-		r.Notices, err = p.screenNotices(&q.Screen, nil, r.Groups)
+		p.audit.reads.AddTables(by.reads.Tables...)
+		r.Notices, err = p.screenNotices(&q.Screen, program, nil, r.Groups)
 	}
 	return err
 }

@@ -131,7 +131,7 @@ func (p Plan) panelDate(r *panel, notices bool) error {
 	}
 	err := cmp.Or(r.fillFrame(), p.reader.Failure())
 	if err == nil && notices {
-		r.notices, err = p.screenNotices(&r.single, r.matchedSubjects(), 0)
+		r.notices, err = p.screenNotices(&r.single, r.program, r.matchedSubjects(), 0)
 	}
 	if err == nil && p.Shards != nil {
 		var parts [][]byte

@@ -148,7 +148,7 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines,
 		err = p.columns(q, program.shows, m.shows, r)
 	}
 	if err == nil && q.Notices {
-		r.Notices, err = p.screenNotices(q, p.page.numbers, r.Kept)
+		r.Notices, err = p.screenNotices(q, program, p.page.numbers, r.Kept)
 	}
 	return err
 }

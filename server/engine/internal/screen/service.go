@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -108,6 +109,8 @@ type View struct {
 type Host interface {
 	// Now returns the time in UTC seconds.
 	Now() int64
+	// Staleness says whether the node is behind its cluster.
+	Staleness() protocol.Staleness
 	// AsOf returns a table whose latest reports are those that a filter and dates select, or nil if
 	// none exists and none is worth building for size subjects.
 	AsOf(slot int, f *series.Filter, dates *model.DateRange, size int) (*model.Table, error)

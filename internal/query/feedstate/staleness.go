@@ -1,0 +1,64 @@
+package feedstate
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// Staleness judges a query by the feeds of the named tables that it reads, its own table first.
+// Feeds without a table count too, since every result depends on the subjects. If several feeds
+// have stopped, it describes the feed that is furthest behind.
+func Staleness(feeds []protocol.Feed, tables []string, now int64) (s protocol.Staleness) {
+	for i := range feeds {
+		f := &feeds[i]
+		problem := problemOf(f, now)
+		if problem == "" || f.Table != "" && !slices.Contains(tables, f.Table) {
+			continue
+		}
+		since := f.CurrentAt()
+		if f.LastSuccess > 0 {
+			since = min(since, f.LastSuccess)
+		}
+		if !s.IsStale() || since < s.Since {
+			s = protocol.Staleness{Code: protocol.NoticeFeedStopped, Since: since,
+				Message: publicName(f, tables[0]) + " " + problem + "; kamaitachi feed status shows why"}
+		}
+	}
+	return s
+}
+
+// AnyStopped reports whether Staleness finds a feed for some query.
+func AnyStopped(feeds []protocol.Feed, now int64) bool {
+	for i := range feeds {
+		if problemOf(&feeds[i], now) != "" {
+			return true
+		}
+	}
+	return false
+}
+
+// problemOf returns "" for a feed that keeps its table current. The feed's error is left out: it
+// may quote rows.
+func problemOf(f *protocol.Feed, now int64) string {
+	switch {
+	case f.Failing || Overdue(f, now):
+		return "has stopped"
+	case f.Lagging(now):
+		return "is behind its source"
+	}
+	return ""
+}
+
+// publicName names only the feed of the query's own table. Users share results, and a formula may
+// read tables that a user may not.
+func publicName(f *protocol.Feed, own string) string {
+	switch f.Table {
+	case "":
+		return "a feed of subjects"
+	case own:
+		return fmt.Sprintf("the feed %q of table %q", f.Name, f.Table)
+	}
+	return "the feed of another table that the query reads"
+}

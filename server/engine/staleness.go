@@ -1,0 +1,32 @@
+package engine
+
+import (
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// SetStaleness tells the engine how to learn that its node is behind, for notices and watches. It
+// is for the node, and must precede all queries.
+func (e *Engine) SetStaleness(of func(now time.Time) protocol.Staleness) { e.staleness = of }
+
+func (e *Engine) nodeStaleness() protocol.Staleness {
+	if e.staleness == nil {
+		return protocol.Staleness{}
+	}
+	return e.staleness(time.Now())
+}
+
+// stalenessOf judges a watch of the named tables. A node that is behind cannot judge their feeds.
+func (e *Engine) stalenessOf(tables []string) protocol.Staleness {
+	feeds := e.root.Load().Feeds()
+	node := e.nodeStaleness()
+	if !node.IsStale() {
+		return feedstate.Staleness(feeds, tables, e.now())
+	}
+	if earlier := feedstate.Staleness(feeds, tables, node.Since); earlier.IsStale() {
+		node.Since = min(node.Since, earlier.Since)
+	}
+	return node
+}
