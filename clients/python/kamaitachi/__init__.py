@@ -13,7 +13,7 @@ AsyncClient has the same methods for asyncio. README.md has more examples.
 """
 
 from . import errors, request
-from ._events import RowChange, WatchEvent
+from ._events import RowChange, Staleness, WatchEvent
 from ._notices import Notice, NoticeWarning
 from ._panel_table import Panel
 from ._returns import Performance
@@ -78,6 +78,7 @@ __all__ = [
     "Removed",
     "Row",
     "RowChange",
+    "Staleness",
     "Table",
     "TooLargeError",
     "UnauthenticatedError",

@@ -16,7 +16,7 @@ from typing import Any, Callable, Dict, Generator, Generic, List, NamedTuple, Op
 
 from . import _params
 from ._cluster import Cluster, Node
-from ._messages import OPERATIONS
+from ._messages import OPERATIONS, PONG
 from ._msgpack import pack
 from ._notices import omitted
 from ._numbers import asking, by_number, listed
@@ -73,6 +73,16 @@ class Attempt(NamedTuple):
 
     node: Node
     until: float
+    #: Send PING in place of the request.
+    ping: bool = False
+
+
+#: The operation, payload and demands of such a PING.
+PING = (OPERATIONS["PING"][0], pack(None), Demands())
+
+
+class _BehindError(Error):
+    """The node of a try is behind, and the read goes to another node. Callers never see it."""
 
 
 Steps = Generator[Union[Attempt, float], Optional[Reply], T]
@@ -110,6 +120,7 @@ class Call(Generic[T]):
     origin: Tuple[bytes, int] = (b"", 0)
 
     _tried: List[Node] = field(default_factory=list)
+    _behind: List[Node] = field(default_factory=list)  # passed over, each at most once
     _next: Optional[Node] = None  # named by the last try
     _retries: int = 0
     _redirects: int = 0
@@ -134,11 +145,29 @@ class Call(Generic[T]):
         return math.inf if self.patience.timeout is None else self._began + self.patience.timeout
 
     def require(self, features: List[str]) -> None:
-        """Rejects a node that cannot decode the request: it would close the connection, which other calls share."""
+        """Rejects a node that cannot decode the request: it would close the connection, which other calls share.
+        It also passes over a node that is behind."""
+        self._require_current()
         needs = _params.FEATURE if _params.are_in(self.request.fields) else self.request.needs
         if needs and needs not in features:
             raise UnsupportedError(f"the node or gateway runs a version without the feature {needs}: upgrade it")
         self._notices = "notices" in features
+
+    @property
+    def _moves(self) -> bool:
+        """Whether the request leaves a node that is behind."""
+        return len(self.cluster.nodes) > 1 and not self._wants_master and self.request.operation != "PING"
+
+    def _require_current(self) -> None:
+        if self._moves and self._tried and self._tried[-1].behind and self._tried[-1] not in self._behind:
+            raise _BehindError("the node is behind")
+
+    def _check(self, node: Node) -> Steps[None]:
+        """Asks a node whether it is behind, when that is due. A watch or a panel learns it from the HELLO of its own connection."""
+        if self._moves and self.request.operation not in ("WATCH", "PANEL") and node.claim_check():
+            reply = yield Attempt(node, self._attempt_ends(), ping=True)
+            assert reply is not None
+            node.reported(bool(reply.decode(PONG)["stale"]["code"]))
 
     def payload(self, repeats: bool) -> bytes:
         """Returns the payload for a connection. repeats says that its node knows the origin of writes."""
@@ -189,6 +218,7 @@ class Call(Generic[T]):
         while True:
             node = self._choose()
             try:
+                yield from self._check(node)
                 reply = yield Attempt(node, self._attempt_ends())
                 assert reply is not None
                 answers = [part.decode(OPERATIONS[self.request.operation][2]) for part in (*reply.before, reply)]
@@ -196,7 +226,12 @@ class Call(Generic[T]):
                 if self.request.replies > 1:
                     answers = [{**answer, "applied": part.applied} for answer, part in zip(answers, (*reply.before, reply))]
                 return self.request.read(answers[0] if self.request.replies == 1 else answers, reply.applied)
+            except _BehindError:
+                self._behind.append(self._tried.pop())
+                continue
             except Error as fault:
+                if self._behind and isinstance(fault, UnreachableError):
+                    node.silent()  # or every read would wait for this node before it settles for one that is behind
                 fault.operation, fault.address = self.request.operation, node.address
                 pause = 0.0 if self._rename(fault, node) else self._again(fault, node)
                 if pause is None or time.monotonic() + pause >= self.until:
@@ -214,7 +249,7 @@ class Call(Generic[T]):
             if master is not None and not master.resting and master not in self._tried[-1:]:
                 node = master
         if node is None:
-            node = self.cluster.choose("" if self._wants_master else self.request.key, self._tried)
+            node = self.cluster.choose("" if self._wants_master else self.request.key, self._tried, self._behind)
         self._tried.append(node)
         return node
 
@@ -231,7 +266,10 @@ class Call(Generic[T]):
         """Bounds a try that could be made elsewhere."""
         if self.request.writes or not self._others or self._retries >= self.patience.retries:
             return self.until
-        return min(self.until, time.monotonic() + self.patience.attempt)
+        now = time.monotonic()
+        if self._behind and self._tried[-1] not in self._behind:  # leave time for the node that is behind
+            return now + min(self.patience.attempt, (self.until - now) / 2)
+        return min(self.until, now + self.patience.attempt)
 
     def _unclear(self, fault: Error) -> bool:
         """Reports whether a write may have been carried out although it failed."""

@@ -16,6 +16,8 @@ DEFAULT_ADDRESS = "kama://127.0.0.1:7080"
 # How long a node is left alone that could not be reached, and one that did not answer a read, in seconds.
 _FIRST_REST, _LONGEST_REST = 0.05, 2.0
 _SILENT_REST = 10.0
+#: Seconds after which a node is asked again whether it is behind.
+CHECK_EVERY = 2.0
 
 
 class Address:
@@ -48,6 +50,27 @@ class Node:
         self.epoch = 0
         self._rest = 0.0
         self._rests_until = 0.0
+        self._behind = self._checking = False
+        self._checked: Optional[float] = None  # None = it has not been greeted, or is too old to report its state
+
+    @property
+    def behind(self) -> bool:
+        """Whether the node has said a moment ago that it may lack writes."""
+        return self._behind and self._checked is not None and time.monotonic() - self._checked < CHECK_EVERY
+
+    def reported(self, behind: Optional[bool]) -> None:
+        """Notes whether the node is behind; None = its version does not tell."""
+        self._behind, self._checking = bool(behind), False
+        self._checked = None if behind is None else time.monotonic()
+
+    def claim_check(self) -> bool:
+        """Reports whether the caller must ask the node for its state before a read. While the node was current recently, one
+        caller asks for all, so that a pipeline does not stall."""
+        age = 0.0 if self._checked is None else time.monotonic() - self._checked
+        if age < CHECK_EVERY or (self._checking and not self._behind and age < 3 * CHECK_EVERY):
+            return False
+        self._checking = True
+        return True
 
     @property
     def resting(self) -> bool:
@@ -122,14 +145,18 @@ class Cluster:
         """Returns all nodes that may have connections."""
         return self.nodes + list(self._unlisted.values())
 
-    def choose(self, key: str, tried: List[Node]) -> Node:
+    def choose(self, key: str, tried: List[Node], behind: Sequence[Node] = ()) -> Node:
         """Returns the node for a read: by the first subject where there is one, else by load. Nodes that
-        are away or were tried come last."""
+        are away, were tried or are behind come last."""
         if len(self.nodes) == 1:
             return self.nodes[0]
+
+        def rank(node: Node) -> Tuple[bool, int, bool]:
+            return node.resting, tried.count(node), node.behind or node in behind
+
         if key:
-            return min(self.ranked(key), key=lambda node: (node.resting, tried.count(node)))
-        return min(self.nodes, key=lambda node: (node.resting, tried.count(node), node.load, random.random()))
+            return min(self.ranked(key), key=rank)
+        return min(self.nodes, key=lambda node: (rank(node), node.load, random.random()))
 
     def ranked(self, key: str) -> List[Node]:
         """Returns the nodes in the order in which they are asked for a subject."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from datetime import datetime, timezone
 from typing import Any, Callable, Dict, List, NamedTuple, Optional, Tuple
 
 from .errors import ProtocolError
@@ -31,6 +32,18 @@ class RowChange:
 
 
 @dataclass(frozen=True)
+class Staleness:
+    """Why a watched page may be out of date (docs/staleness.md)."""
+
+    #: node_behind, feed_stopped, watch_delayed or disconnected. Later versions may add codes.
+    code: str
+    #: The time, in UTC, from which changes may be missing.
+    since: datetime
+    #: One sentence for people.
+    message: str
+
+
+@dataclass(frozen=True)
 class WatchEvent:
     """One change of a watched page."""
 
@@ -40,8 +53,10 @@ class WatchEvent:
     page: Table = field(repr=False)
     #: Whether ``page`` replaces what came before, without ``changes``: in the first event, and when the columns have changed.
     reset: bool
-    #: The rows that left, then those that entered, moved or changed. It is empty if only the counts of the page have changed.
+    #: The rows that left, then those that entered, moved or changed. It is empty if only ``stale`` or the counts have changed.
     changes: Tuple[RowChange, ...]
+    #: Set while the page may be out of date. There is an event when that begins, and when it ends.
+    stale: Optional[Staleness] = None
 
     @property
     def entered(self) -> List[str]:
@@ -82,6 +97,7 @@ class Page:
     columns: List[Tuple[str, int]]  # names and types
     rows: List[_Row]
     index: int = field(compare=False)
+    stale: Optional[Staleness] = None
 
     def fields(self) -> Fields:
         """Returns the page as a ScreenResult."""
@@ -92,25 +108,32 @@ class Page:
         return {**self.counts, "rows": [row.head for row in self.rows], "columns": columns}
 
 
-def _page(data: Fields, index: int) -> Page:
+def _staleness(fields: Optional[Fields]) -> Optional[Staleness]:
+    if not fields or not fields["code"]:
+        return None
+    return Staleness(fields["code"], datetime.fromtimestamp(fields["since"], timezone.utc), fields["message"])
+
+
+def _page(event: Fields, index: int) -> Page:
+    data = event["data"]
     lists = [column[_LISTS.get(column["type"], "numbers")] for column in data["columns"]]
     if any(len(values) != len(data["rows"]) for values in lists):
         raise ProtocolError(f"malformed watch event: a column does not have {len(data['rows'])} values")
     rows = [_Row(head, tuple(values)) for head, *values in zip(data["rows"], *lists)]
     counts = {name: data[name] for name in ("total", "kept", "universe")}
-    return Page(counts, [(column["name"], column["type"]) for column in data["columns"]], rows, index)
+    return Page(counts, [(column["name"], column["type"]) for column in data["columns"]], rows, index, _staleness(event.get("stale")))
 
 
 def applied(old: Optional[Page], event: Fields, index: int) -> Page:
     """Returns the page after an event of the node; old is None before the first one."""
     kind = event["kind"]
     if kind == PAGE:
-        return _page(event["data"], index)
+        return _page(event, index)
     if old is None or kind not in (HEARTBEAT, CHANGE):
         raise ProtocolError(f"malformed watch event: unexpected kind {kind}")
     if kind == HEARTBEAT:
         return old
-    data = _page(event["data"], index)
+    data = _page(event, index)
     sent, unlisted, placed = iter(data.rows), dict(enumerate(old.rows)), {}
     try:
         for change in event["changes"]:
@@ -123,14 +146,14 @@ def applied(old: Optional[Page], event: Fields, index: int) -> Page:
         raise ProtocolError("malformed watch event: a change does not fit the page") from None
     if data.rows and data.columns != old.columns:
         raise ProtocolError("malformed watch event: its rows do not have the columns of the page")
-    return Page(data.counts, old.columns, rows, index)
+    return Page(data.counts, old.columns, rows, index, data.stale)
 
 
 def difference(old: Optional[Page], new: Page, read: Callable[[Fields, int], Table]) -> WatchEvent:
     """Returns the event that leads from one page to another. read makes a table of a ScreenResult."""
     table = read(new.fields(), new.index)
     if old is None or old.columns != new.columns:
-        return WatchEvent(new.index, table, True, ())
+        return WatchEvent(new.index, table, True, (), new.stale)
     positions = {row.key: at for at, row in enumerate(old.rows)}
     before = [positions.pop(row.key, None) for row in new.rows]
     changed = [at is not None and old.rows[at] != row for at, row in zip(before, new.rows)]
@@ -139,7 +162,7 @@ def difference(old: Optional[Page], new: Page, read: Callable[[Fields, int], Tab
     for to, (row, at) in enumerate(zip(new.rows, before)):
         if changed[to] or not stays[to]:
             changes.append(RowChange(row.key[0], at, to, at is not None and not stays[to], changed[to]))
-    return WatchEvent(new.index, table, False, tuple(changes))
+    return WatchEvent(new.index, table, False, tuple(changes), new.stale)
 
 
 def _stable(before: List[Optional[int]], changed: List[bool], old_rows: int) -> List[bool]:

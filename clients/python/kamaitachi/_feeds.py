@@ -13,8 +13,8 @@ from .table import Table
 def feeds() -> Request[Table]:
     """Lists the feeds by name, with their lag in milliseconds, slot size, last success and last error.
 
-    The state is "ok", "degraded" if the feeder cannot follow some rows, "failing" if it reports an error, or "silent" if it has missed
-    three heartbeats.
+    The state is "ok", "degraded" if the feeder cannot follow some rows, "failing" if it reports an error, "silent" if it has missed
+    three heartbeats, or "lagging" if the table is not known to have the recent changes of its source.
     """
     return Request("FEEDS", None, feed_table)
 
@@ -48,4 +48,6 @@ def _state(feed: dict[str, Any], now: int) -> str:
         return "failing"
     if now - feed["heartbeat"] > 3 * (feed["interval"] or 60) + 30:
         return "silent"
+    if now - feed["heartbeat"] + feed["lag_millis"] // 1000 > 3 * (feed["interval"] or 60) + 5:
+        return "lagging"
     return "degraded" if '"skipped_rows":' in feed["cursor"] else "ok"

@@ -195,10 +195,12 @@ def _type(kind: str) -> _Type:
 
 
 HELLO = Message("Hello", "min_version u32, max_version u32, client str, cluster_id str, token str, features [str]")
+STALENESS = Message("Staleness", "code str, since i64, message str")
+PONG = Message("Pong", "stale Staleness", optional=True)
 WELCOME = Message(
     "Welcome",
     "version u32, node str, cluster_id str, role str, catalog_version u64, features [str], max_request u32, max_reply u32,"
-    " max_in_flight u32, epoch u64",
+    " max_in_flight u32, epoch u64, stale Staleness",
 )
 ERROR = Message("Error", "message str, detail str")
 
@@ -351,13 +353,13 @@ FEED = Message(
 )
 FEED_LIST = Message("FeedList", "feeds [Feed], now i64")
 ROW_CHANGE = Message("RowChange", "is u8, subject str, from i64, to i64")
-WATCH_EVENT = Message("WatchEvent", "kind u8, data ScreenResult, changes [RowChange], heartbeat u32")
+WATCH_EVENT = Message("WatchEvent", "kind u8, data ScreenResult, changes [RowChange], heartbeat u32, stale Staleness")
 NOTHING = Message("nil", "", optional=True)  # the payload of requests and answers that say nothing
 
 #: The operations: number, request and answer (SPEC.md, 4).
 OPERATIONS: Mapping[str, Tuple[int, Message, Message]] = {
     "HELLO": (1, HELLO, WELCOME),
-    "PING": (2, NOTHING, NOTHING),
+    "PING": (2, NOTHING, PONG),
     "SNAPSHOT": (3, SNAPSHOT, RESULT),
     "PERIOD": (4, PERIOD, RESULT),
     "RECENT": (5, RECENT, RESULT),

@@ -9,15 +9,17 @@ from __future__ import annotations
 import math
 import time
 from dataclasses import replace
-from typing import Any, Callable, Generator, Generic, List, NamedTuple, NoReturn, Optional, TypeVar, Union
+from datetime import datetime, timezone
+from typing import Any, Callable, Generator, Generic, List, NamedTuple, NoReturn, Optional, Tuple, TypeVar, Union
 
 from . import _answers as answers
 from . import request as queries
 from ._asked import Names
 from ._calls import Attempt, Call, Patience, Request
+from ._cluster import CHECK_EVERY, Node
 from ._columns import Column
 from ._common import Shared, unreachable
-from ._events import Fields, Page, WatchEvent, applied, difference
+from ._events import Fields, Page, Staleness, WatchEvent, applied, difference
 from ._formulas import overrides
 from ._messages import OPERATIONS, WATCH_EVENT
 from ._msgpack import pack
@@ -39,6 +41,8 @@ from .table import Table
 T = TypeVar("T")
 
 _RESUME_PAUSE = 0.05  # seconds
+_GRACE = 3.0  # seconds until a lost connection is reported, so that a quick failover shows nothing
+_CHECK_TIMEOUT = 2.0  # seconds
 _NODE_FAULTS = (UnreachableError, UnavailableError, OverloadedError, DeadlineError)
 _HEAD_COLUMNS = ("report_date", "report_type", "declare_date", "period", "year")
 
@@ -50,8 +54,14 @@ class Exchange(NamedTuple):
     until: float
 
 
+class Aside(NamedTuple):
+    """Carry out a step on a second connection, and keep the first."""
+
+    step: Union[Attempt, Exchange, float]
+
+
 #: An Attempt replaces the connection by one to its node, and a number is a pause. A step may fail with OSError or Late.
-Step = Union[Attempt, Exchange, float]
+Step = Union[Attempt, Exchange, Aside, float]
 Steps = Generator[Step, bytes, T]
 
 
@@ -139,18 +149,39 @@ class Follower(Subscriber):
         self._page: Optional[Page] = None
         self._taken: Optional[Page] = None
         self._index = 0  # the highest at which the page is known to be valid
+        self._heard = 0.0  # the time of the last event, in time.time
+        self._lost: Optional[Tuple[float, Page]] = None  # while it resumes: when to report that, and the page that does
+        self._next_check = 0.0  # for a current node
         #: Why the watch has ended.
         self.error: Optional[BaseException] = None
 
     def take(self) -> Optional[WatchEvent]:
         """Returns all changes since the last event, or None. After the last event it raises the error."""
-        error, page, old = self.error, self._page, self._taken
+        error, lost, page, old = self.error, self._lost, self._page, self._taken
+        if lost is not None and error is None and time.monotonic() >= lost[0]:
+            page = lost[1]
+        elif lost is not None and old == lost[1]:
+            page = old  # an error does not make the page current again
         if page is not None and page is not old and page != old:
             self._taken = page
             return difference(old, page, self._read)
         if error is not None:
             raise error
         return None
+
+    def due_in(self) -> Optional[float]:
+        """Returns the seconds after which take has an event even if nothing changes; None = never."""
+        lost = self._lost
+        return None if lost is None or lost[1] == self._taken else max(0.0, lost[0] - time.monotonic())
+
+    def _disconnected(self) -> None:
+        """Prepares the report of a lost connection."""
+        assert self._page is not None
+        since = datetime.fromtimestamp(int(self._heard), timezone.utc)
+        if self._page.stale is not None:
+            since = min(since, self._page.stale.since)
+        stale = Staleness("disconnected", since, f"the connection to {self._node.address} is silent or lost")
+        self._lost = (time.monotonic() + _GRACE, replace(self._page, stale=stale))
 
     def steps(self, changed: Callable[[], None]) -> Steps[NoReturn]:
         """Follows the query, and calls changed for each new page. It ends only with an error."""
@@ -166,10 +197,12 @@ class Follower(Subscriber):
                     self._node.silent()
                 else:
                     self._node.away()
+            self._disconnected()
+            changed()
             event, index = yield from self._resume()
 
-    def _follow(self, event: Fields, index: int, changed: Callable[[], None]) -> Steps[NoReturn]:
-        """Applies the events of one node, beginning with its page."""
+    def _follow(self, event: Fields, index: int, changed: Callable[[], None]) -> Steps[None]:
+        """Applies the events of one node, beginning with its page. It returns if the node is behind and another node is current."""
         patience, page = event["heartbeat"] / 1000 + SILENCE, None
         while True:
             if index < self._index:
@@ -177,10 +210,41 @@ class Follower(Subscriber):
             page = applied(page, event, index)
             if page is not self._page:
                 self._page = page
+                self._lost = None
                 changed()
-            self._index = index
+            self._index, self._heard = index, time.time()
+            if page.stale is not None and page.stale.code == "node_behind" and (yield from self._finds_current()):
+                self._node.reported(True)
+                return
             reply = yield from self._receive(b"", patience, math.inf)
             event, index = reply.decode(WATCH_EVENT), reply.applied
+
+    def _finds_current(self) -> Steps[bool]:
+        """Reports whether another node is current, if a check is due."""
+        if time.monotonic() < self._next_check:
+            return False
+        found = False
+        for node in self._shared.cluster.nodes:
+            if node is not self._node and not found:
+                found = yield from self._is_current(node)
+        yield Aside(0.0)  # closes the second connection
+        self._next_check = time.monotonic() + CHECK_EVERY
+        return found
+
+    def _is_current(self, node: Node) -> Steps[bool]:
+        session, until = Session(self._shared.identity), time.monotonic() + _CHECK_TIMEOUT
+        try:
+            yield Aside(Attempt(node, until))
+            data = session.hello()
+            while received := (yield Aside(Exchange(data, until))):
+                data = b""
+                if replies := session.receive(received):
+                    session.greeted(replies[0])
+                    self._shared.greeted(node, session.welcome)
+                    return not node.behind
+        except (OSError, Late, Error):
+            node.silent()
+        return False
 
     def _resume(self) -> Steps[Any]:
         """Subscribes again, never at a lower index. Unlike a read it outlasts a restart of all nodes, within the timeout."""
@@ -210,6 +274,7 @@ class Watching(Generic[T]):
 
         The first event has the whole page. A loop that is slow gets one event for all changes in the meantime. If the node fails,
         the watch resumes on another one, never at a lower index; it raises UnreachableError if none serves it within ``timeout``.
+        It also leaves a node that is behind for a current one. While the page may be out of date, events have ``stale``.
         Each watch has a connection of its own, until its iterator is closed or dropped.
         """
         return self._watch(queries.screen(where, **_one_page(arguments)))

@@ -11,7 +11,7 @@ from ._calls import Attempt
 from ._common import Settings, Shared
 from ._events import WatchEvent
 from ._socket import Late
-from ._watch import Exchange, Follower, Step
+from ._watch import Aside, Exchange, Follower, Step
 from .errors import ClosedError
 
 T = TypeVar("T")
@@ -39,6 +39,7 @@ class Link:
         self._settings = settings
         self._stream: asyncio.StreamReader
         self._writer: Optional[asyncio.StreamWriter] = None
+        self._second: Optional[Link] = None
 
     async def run(self, follower: Follower, wake: Callable[[], None]) -> None:
         """Runs the steps of a follower until it is cancelled."""
@@ -59,6 +60,9 @@ class Link:
             self.disconnect()
 
     async def carry_out(self, step: Step) -> bytes:
+        if isinstance(step, Aside):
+            self._second = self._second or Link(self._settings)
+            return await self._second.carry_out(step.step)
         if isinstance(step, Exchange):
             assert self._writer is not None
             if step.data:
@@ -74,6 +78,8 @@ class Link:
         return b""
 
     def disconnect(self) -> None:
+        if self._second is not None:
+            self._second.disconnect()
         if self._writer is not None:
             self._writer.transport.abort()  # a node that hangs would not complete the shutdown of TLS
             self._writer = None
@@ -98,8 +104,10 @@ async def events(follower: Follower, shared: Shared, enter: Callable[[], None]) 
             changed.clear()
             if (event := follower.take()) is not None:
                 yield event
-            else:
-                await changed.wait()
+                continue
+            if (delay := follower.due_in()) is not None:
+                asyncio.get_running_loop().call_later(delay, changed.set)
+            await changed.wait()
     finally:
         watches.discard(stop)
         stop()

@@ -13,7 +13,7 @@ from ._calls import Attempt
 from ._common import Settings, Shared
 from ._events import WatchEvent
 from ._socket import Late, _Plain, _Secure
-from ._watch import Exchange, Follower, Step
+from ._watch import Aside, Exchange, Follower, Step
 from .errors import ClosedError
 
 
@@ -24,8 +24,12 @@ class Link:
         self._settings = settings
         self._lock = threading.Lock()  # of _way, which only the thread replaces
         self._way: Optional[_Plain] = None
+        self._second: Optional[Link] = None
 
     def carry_out(self, step: Step) -> bytes:
+        if isinstance(step, Aside):
+            self._second = self._second or Link(self._settings)
+            return self._second.carry_out(step.step)
         if isinstance(step, Exchange):
             assert self._way is not None
             if step.data:
@@ -42,6 +46,8 @@ class Link:
         return b""
 
     def replace(self, way: Optional[_Plain]) -> None:
+        if self._second is not None:
+            self._second.replace(None)
         with self._lock:
             if self._way is not None:
                 self._way.sock.close()
@@ -105,7 +111,8 @@ def events(follower: Follower, shared: Shared) -> Generator[WatchEvent, None, No
             elif shared.watches is not watches:
                 raise ClosedError("the watch belongs to the parent process")
             else:
-                reader.alarm.get()
+                with contextlib.suppress(queue.Empty):
+                    reader.alarm.get(timeout=follower.due_in())
     finally:
         watches.discard(reader.stop)
         if shared.watches is watches:  # a forked process must not shut down its parent's socket

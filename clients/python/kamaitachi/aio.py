@@ -30,7 +30,7 @@ from . import _formulas, _messages, _panels, _settings, _watch_task
 from . import _undo as undo
 from . import _writes as writes
 from . import request as queries
-from ._calls import Attempt, Call, Patience, Request
+from ._calls import PING, Attempt, Call, Patience, Request
 from ._cluster import Node
 from ._common import Common, Settings, Shared, Window, unreachable
 from ._events import WatchEvent
@@ -319,6 +319,8 @@ class AsyncClient(Common, Watching[AsyncGenerator[WatchEvent, None]]):
             return None
         try:
             connection: _Connection = await self._shared.take(step.node, step.until)
+            if step.ping:
+                return await connection.ask(*PING, step.until, 1)
             call.require(connection.welcome["features"])
             payload = call.payload(connection.repeats)
         except Error as fault:

@@ -30,7 +30,7 @@ from . import _formulas, _panels, _settings, _watch_thread
 from . import _undo as undo
 from . import _writes as writes
 from . import request as queries
-from ._calls import Attempt, Call, Patience, Request, Steps
+from ._calls import PING, Attempt, Call, Patience, Request, Steps
 from ._cluster import Node
 from ._common import Common, Settings, Shared, Window, unreachable
 from ._events import WatchEvent
@@ -167,6 +167,8 @@ class _Flight(Generic[T]):
             return None
         try:
             connection = self._pool.take(self._step.node, self._step.until)
+            if self._step.ping:
+                return connection, connection.submit(*PING, self._step.until, 1)
             call = self._call
             call.require(connection.welcome["features"])
             payload = call.payload(connection.repeats)

@@ -17,6 +17,7 @@ class Feeds(unittest.TestCase):
 
     def test_states_and_times(self):
         rows = [["a", "t", "pg", "1", 990, 990], ["b", "t", "pg", "1", 990, 0, "down", 990, 1], ["c", "t", "pg", "1", 100, 100]]
+        rows.append(["d", "t", "pg", "1", 800, 800])
         table = feed_table(_messages.FEED_LIST.read([rows, 1000]), 7)
-        self.assertEqual(list(table["state"]), ["ok", "failing", "silent"])
-        self.assertEqual([time and time.timestamp() for time in table["last_success"]], [990, None, 100])
+        self.assertEqual(list(table["state"]), ["ok", "failing", "silent", "lagging"])
+        self.assertEqual([time and time.timestamp() for time in table["last_success"]], [990, None, 100, 800])

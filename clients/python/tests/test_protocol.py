@@ -47,7 +47,7 @@ class GoldenFrames(unittest.TestCase):
                 if payload is not None and len(payload) > len(message.fields):
                     print(f"{frame.name} has fields that are newer than this client")
                     continue
-                values: Any = message.read(payload) if message.fields else None
+                values: Any = None if payload is None and message.optional else message.read(payload)
                 body = pack([*head, Packed(pack(message.write(values)))])
                 self.assertEqual(len(body).to_bytes(4, "big") + body, frame.data)
                 held += 1

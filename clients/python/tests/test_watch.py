@@ -29,6 +29,11 @@ def await_true(condition):
         time.sleep(0.005)
 
 
+def next_change(read):
+    """Skips the events that only report a slow failover."""
+    return next(event for event in iter(read, None) if event.changes or event.reset)
+
+
 def watch_threads():
     return [thread for thread in threading.enumerate() if thread.name == "kamaitachi watch"]
 
@@ -120,7 +125,7 @@ class Failover(unittest.TestCase):
             node.start()
             node.await_ready()
             put(client, b=3)
-            self.assertEqual(next(patient).changes, (RowChange("b", 1, 0, True, True),))
+            self.assertEqual(next_change(patient.__next__).changes, (RowChange("b", 1, 0, True, True),))
 
     @mock.patch("kamaitachi._watch.SILENCE", 0.5)
     def test_watches_move_from_a_node_that_hangs_or_dies(self):
@@ -141,11 +146,11 @@ class Failover(unittest.TestCase):
                 victim.process.send_signal(signal.SIGSTOP)
                 self.addCleanup(victim.process.send_signal, signal.SIGCONT)
                 index = put(writer, b=3)
-                self.assertEqual([(e.index >= index, e.reset, e.moved) for e in (read() for read in readers)], [(True, False, ["b"])] * 3)
+                self.assertEqual([(e.index >= index, e.reset, e.moved) for e in map(next_change, readers)], [(True, False, ["b"])] * 3)
                 victim.process.send_signal(signal.SIGCONT)
                 nodes[2].kill()
                 index = put(writer, c=4)
-                self.assertEqual([(e.index >= index, e.reset, e.entered) for e in (read() for read in readers)], [(True, False, ["c"])] * 3)
+                self.assertEqual([(e.index >= index, e.reset, e.entered) for e in map(next_change, readers)], [(True, False, ["c"])] * 3)
             loop.run_until_complete(tasked.aclose())
 
 
