@@ -55,7 +55,7 @@ function Imports({ writes }: { writes: boolean }) {
 
 function Feeds() {
   const { value: feeds, error } = usePolled<Feed[]>(async signal => (await get("api/v2/feeds", { signal })).data, interval)
-  const states = new Map([["ok", t("running")], ["failing", t("failing")], ["silent", t("silent")]])
+  const states = new Map([["ok", t("running")], ["failing", t("failing")], ["silent", t("silent")], ["lagging", t("lagging")]])
   const state = (f: Feed) => <><span class={`state ${f.state}`}>{states.get(f.state) ?? f.state}</span>{f.state !== "ok" && f.last_error && <span class="long bad"> {f.last_error}</span>}</>
   return <section class="feeds">
     <h2>{t("Feeds")} <small>{t("Tables that follow a database.")}</small></h2>

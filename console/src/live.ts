@@ -1,8 +1,9 @@
 // Screens that follow writes.
+import type { Staleness } from "kamaitachi"
 import { useEffect, useState } from "preact/hooks"
 import { client } from "./api.js"
 import { rowsOf, screenOf, toHash } from "./query.js"
-import type { Answer, Query, Row } from "./types.ts"
+import type { Answer, Notice, Query, Row } from "./types.ts"
 
 // ticksOf compares a row with its previous version, if it had one.
 function ticksOf(row: Row, old?: Row): Row["ticks"] {
@@ -19,14 +20,23 @@ function ticksOf(row: Row, old?: Row): Row["ticks"] {
 }
 
 // follow calls show with the pages of all queries whenever one changes, until it is aborted or fails for good.
-async function follow(queries: Query[], signal: AbortSignal, show: (answers: Answer[]) => void, onRetry: () => void) {
+// It also passes the earliest staleness among the pages.
+async function follow(queries: Query[], signal: AbortSignal, show: (answers: Answer[], stale?: Staleness) => void) {
   const answers: Answer[] = [], watches = Object.fromEntries(queries.map((q, i) => [i, { screen: screenOf(q) }]))
-  for await (const page of client().watchAll(watches, { signal, onRetry, retryFor: Infinity })) {
+  const delays: (Staleness | undefined)[] = []
+  for await (const page of client().watchAll(watches, { signal, retryFor: Infinity })) {
     if (page.error) throw page.error
     const i = Number(page.watch), q = queries[i], old = answers[i] && new Map(answers[i].rows.map(row => [row.subject, row]))
     answers[i] = { q, total: page.total, universe: page.universe, rows: rowsOf(q, page).map((row: Row) => ({ ...row, ticks: old && ticksOf(row, old.get(row.subject)) })) }
-    if (queries.every((_, n) => answers[n])) show([...answers])
+    delays[i] = page.stale
+    if (queries.every((_, n) => answers[n])) show([...answers], delays.filter(stale => !!stale).sort((a, b) => a.since - b.since)[0])
   }
+}
+
+// liveNotices replaces what the notices of a read say about delays with the present state of its watch.
+export function liveNotices(notices: Notice[] = [], stale?: Staleness): Notice[] {
+  const lasting = notices.filter(({ code }) => code !== "feed_stopped" && code !== "node_behind")
+  return stale ? [{ ...stale, count: 0 }, ...lasting] : lasting
 }
 
 function useVisible() {
@@ -40,7 +50,8 @@ function useVisible() {
 }
 
 export interface Live {
-  state: "off" | "connecting" | "live" | "failed"
+  state: "off" | "connecting" | "live" | "delayed" | "failed"
+  stale?: Staleness // while it is delayed
   answers: Answer[] // one per query, or none yet
   error?: Error
 }
@@ -53,11 +64,11 @@ export function useLive(queries: Query[]): Live & { current: boolean } {
   const visible = useVisible(), identity = queries.map(q => toHash(q)).join()
   useEffect(() => {
     if (queries.length === 0) return setLive({ state: "off", answers: [] })
-    const stop = new AbortController(), connecting = () => setLive(({ answers }) => ({ state: "connecting", answers }))
-    connecting()
+    const stop = new AbortController()
+    setLive(({ answers }) => ({ state: "connecting", answers }))
     if (!visible) return
-    follow(queries, stop.signal, answers => setLive({ state: "live", answers }), connecting)
-      .catch(error => stop.signal.aborted || setLive(last => ({ ...last, state: "failed", error })))
+    follow(queries, stop.signal, (answers, stale) => setLive({ state: stale ? "delayed" : "live", answers, stale }))
+      .catch(error => stop.signal.aborted || setLive(last => ({ ...last, state: "failed", stale: undefined, error })))
     return () => stop.abort()
   }, [identity, visible])
   return { ...live, current: live.answers.map(a => toHash(a.q)).join() === identity }

@@ -3,7 +3,7 @@ import { h } from "preact"
 import { display } from "./fields.ts"
 import type { Live } from "./live.ts"
 import type { Style, Tick, Value } from "./types.ts"
-import { t } from "./words.js"
+import { fill, languageNow, t } from "./words.js"
 
 // Marked shows a value. One that is itself a change has a sign, and any other an arrow for its last tick.
 export function Marked({ value, style, tick }: { value: Value; style: Style; tick?: Tick }) {
@@ -14,6 +14,16 @@ export function Marked({ value, style, tick }: { value: Value; style: Style; tic
   </span>
 }
 
-export const stateName = (state: Live["state"]) => state === "connecting" ? t("Connecting…") : state === "failed" ? t("Stopped") : t("Live")
+// clockTime returns a local time of day, with its date unless that is today.
+function clockTime(seconds: number): string {
+  const time = new Date(1000 * seconds), today = time.toDateString() === new Date().toDateString()
+  return time.toLocaleString(languageNow(), { dateStyle: today ? undefined : "medium", timeStyle: "short", hourCycle: "h23" })
+}
 
-export const LiveState = ({ state }: Pick<Live, "state">) => <span class={`state ${state === "live" ? "ok" : state === "failed" ? "failing" : ""}`} data-live={state}>{stateName(state)}</span>
+export function stateName({ state, stale }: Pick<Live, "state" | "stale">): string {
+  if (stale) return fill(t("Delayed since {0}"), clockTime(stale.since))
+  return state === "connecting" ? t("Connecting…") : state === "failed" ? t("Stopped") : t("Live")
+}
+
+export const LiveState = ({ state, stale }: Pick<Live, "state" | "stale">) =>
+  <span class={`state ${state === "live" ? "ok" : state === "failed" ? "failing" : ""}`} data-live={state} title={stale?.message} aria-live="polite">{stateName({ state, stale })}</span>

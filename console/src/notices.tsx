@@ -11,6 +11,7 @@ function headline(code: string): string {
     ["stale", t("Old reports")], ["assumed_fiscal_year", t("Assumed fiscal year")], ["truncated", t("Rows left out")],
     ["one_step", t("A window of one step")], ["old_window", t("A window that ended long ago")],
     ["unadjusted_price", t("Prices that look unadjusted")], ["zero_price", t("A last price of 0")],
+    ["feed_stopped", t("A feed is delayed")], ["node_behind", t("The node is behind")], ["watch_delayed", t("The node is busy")], ["disconnected", t("No connection")],
   ]).get(code) ?? code
 }
 

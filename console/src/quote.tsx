@@ -23,7 +23,7 @@ export function Quote({ subject, market, tables, theme }: { subject: string; mar
     <div class="bar">
       <strong>{display(latest.close, style)}</strong>
       {current && ["quote_change", "quote_return"].map(name => <b key={name} title={fields[name].title} data-figure={name}><Marked value={row.data[name]} style={fields[name]} /></b>)}
-      <span class="dim">{latest.day} <LiveState state={live.state} /></span>
+      <span class="dim">{latest.day} <LiveState state={live.state} stale={live.stale} /></span>
     </div>
     <Trouble error={live.error} />
     <PriceChart bars={bars} latest={latest} filings={filings} style={style} monthly={market.table.cadence === "month"} theme={theme} />

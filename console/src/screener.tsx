@@ -10,7 +10,7 @@ import { Export, Same } from "./export.tsx"
 import { display, indicatorsOf, know, readable, tableOf, type Scope } from "./fields.ts"
 import { Expressions, Input } from "./form.jsx"
 import { useAction, useLoaded } from "./hooks.ts"
-import { useLive, type Live } from "./live.ts"
+import { liveNotices, useLive, type Live } from "./live.ts"
 import { stateName } from "./marks.tsx"
 import { firstOpening, openingOf, topicsOf } from "./opening.ts"
 import { Choice, Tabs, Trouble } from "./parts.jsx"
@@ -141,14 +141,14 @@ function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash }
   // The last good table stays, dimmed, while a screen that is being typed has an error.
   const good = useRef<Answer | null>(null)
   if (answer && !answer.error) good.current = answer
-  const shown = live && watched.current ? { ...watched.answers[0], notices: answer?.notices } : good.current
+  const shown = live && watched.current ? { ...watched.answers[0], notices: liveNotices(answer?.notices, watched.stale) } : good.current
   const more = shown && shown.rows.length >= Number(query.limit || 10) && shown.rows.length < Math.min(shown.total ?? 0, maxRows)
   return <section class="answer">
     <div class="bar">
       {tabs}
       {shown && <span role="status" class="count"><strong data-figure="total">{display(shown.total)}</strong> {fill(t("of {0} match"), display(shown.universe))}</span>}
       <span class="right">
-        <LiveSwitch on={live} state={watched.state} change={goLive} />
+        <LiveSwitch on={live} live={watched} change={goLive} />
         <ListChoice />
         <ColumnPicker scope={scope} tags={tags} change={change} />
         <Popover label={t("Export")} name={t("Export")} kind="menu">{() => <div class="editor"><Export request={requestOf(query)} name="screen" hash={hash} /><Same q={query} /></div>}</Popover>
@@ -163,8 +163,8 @@ function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash }
   </section>
 }
 
-const LiveSwitch = ({ on, state, change }: { on: boolean; state: Live["state"]; change: (on: boolean) => void }) =>
-  <label class="switch" data-live={state} title={t("Update the result as data is written")}>
+const LiveSwitch = ({ on, live, change }: { on: boolean; live: Live; change: (on: boolean) => void }) =>
+  <label class="switch" data-live={live.state} aria-live="polite" title={live.stale?.message ?? t("Update the result as data is written")}>
     <input type="checkbox" role="switch" checked={on} onChange={e => change(e.currentTarget.checked)} />
-    {stateName(state)}
+    {stateName(live)}
   </label>

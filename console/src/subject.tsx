@@ -6,7 +6,7 @@ import { brief, catalogOf, display, indicatorsOf, readable, tableOf, titleOf } f
 import { historyOf, maxReports, periodOf, reportsOf, type History, type Report, type Restatement } from "./history.ts"
 import { useLoaded } from "./hooks.ts"
 import { useLive } from "./live.ts"
-import { Marked } from "./marks.tsx"
+import { LiveState, Marked } from "./marks.tsx"
 import { Tabs, Trouble } from "./parts.jsx"
 import { timeOf } from "./plot.ts"
 import { marketsOf } from "./prices.ts"
@@ -82,7 +82,7 @@ function Latest({ subject, table, history: { fields, reports: [report] } }: { su
   const columns = [...shown.map(f => nameOf(f.id)), "report_date", "declare_date"].join()
   const live = useLive(table.cadence === "day" ? [{ ...empty, kind: "screen", table: table.name, subjects: subject, columns }] : []), values = live.answers[0]?.rows[0]?.data ?? report
   return <section>
-    <h2>{t("Latest report")} <small>{values.report_date ?? report.end_date}{values.declare_date && `, ${t("declared")} ${values.declare_date}`}</small></h2>
+    <h2>{t("Latest report")} <small>{values.report_date ?? report.end_date}{values.declare_date && `, ${t("declared")} ${values.declare_date}`}{live.stale && <LiveState state={live.state} stale={live.stale} />}</small></h2>
     <dl class="tiles">{shown.map(f => <div key={f.id}>
       <dt>{titleOf(f)}</dt><dd data-figure={f.id} title={String(values[f.id] ?? "")}><Marked value={values[f.id] ?? "–"} style={f} /></dd>
     </div>)}</dl>

@@ -60,7 +60,7 @@ function Members({ subjects, catalog, opening, theme }: { subjects: string[]; ca
   const [sorts, setSorts] = useState<Record<number, Partial<Query>>>({})
   const markets = marketsOf(catalog), overview = opening && { ...opening, topic: "", among: "", fresh: "", subjects: subjects.join(), limit: String(subjects.length) }
   const queries = [...markets.map(m => quotesOf(m, subjects)), ...overview ? [overview] : []].map((q, i) => complete({ ...q, sort: "name asc", ...sorts[i] }, null))
-  const { answers, current, state, error } = useLive(queries), rest = new Set(subjects)
+  const { answers, current, state, stale, error } = useLive(queries), rest = new Set(subjects)
   const tables = answers.map((answer, i) => {
     const rows = answer.rows.filter(row => rest.delete(row.subject)), market = markets.at(i)
     const fields = market && quoteFields(market, Math.min(...rows.map(row => Number(row.data[market.close.id]) || Infinity)))
@@ -70,7 +70,7 @@ function Members({ subjects, catalog, opening, theme }: { subjects: string[]; ca
     <Trouble error={error} />
     {tables}
     {(current || error) && [...rest].map(subject => <Absent key={subject} subject={subject} />)}
-    {overview && <div class="bar dim"><LiveState state={state} /><span>{t("Kept in this browser")}</span><a class="right" href={toHash({ ...overview, live: "yes" }, "screener")}>{t("Open in the screener")}</a></div>}
+    {overview && <div class="bar dim"><LiveState state={state} stale={stale} /><span>{t("Kept in this browser")}</span><a class="right" href={toHash({ ...overview, live: "yes" }, "screener")}>{t("Open in the screener")}</a></div>}
   </>
 }
 

@@ -1,6 +1,7 @@
 import { connected, errorOf, KamaitachiError } from "./errors.js"
 import { bind, type Bindable } from "./expression.js"
 import type { paths } from "./schema.js"
+import { Servers, type Served } from "./servers.js"
 import type { Groups, Schemas, Screen } from "./types.js"
 import { follow, type LivePage, type WatchFailure, type WatchOptions, type WatchQuery } from "./watch.js"
 
@@ -12,6 +13,11 @@ export interface ClientOptions {
   password?: string
   /** Replaces the global fetch. */
   fetch?: (url: string, init: RequestInit) => Promise<Response>
+}
+
+export interface ClusterOptions extends Omit<ClientOptions, "url"> {
+  /** Of several nodes or gateways of one cluster, in order of preference. */
+  url: ClientOptions["url"] | readonly ClientOptions["url"][]
 }
 
 export interface CallOptions {
@@ -35,15 +41,13 @@ function finite(name: string, value: unknown): unknown {
   return value
 }
 
-/** A client of /api/v2. It holds no connection of its own, and retries only watches. */
+/** A client of /api/v2. It resumes watches, and with several URLs it repeats a read whose server fails or is behind. */
 export class Client {
-  readonly #url: string
+  readonly #servers: Servers
   readonly #headers: Record<string, string> = {}
-  readonly #fetch: ClientOptions["fetch"]
 
-  constructor({ url, token, user, password = "", fetch }: ClientOptions) {
-    this.#url = String(url).replace(/\/$/, "")
-    this.#fetch = fetch
+  constructor({ url, token, user, password = "", fetch }: ClientOptions | ClusterOptions) {
+    this.#servers = new Servers([url].flat(), (address, init) => (fetch ?? globalThis.fetch)(address, init))
     if (token) this.#headers.Authorization = `Bearer ${token}`
     else if (user) this.#headers.Authorization = `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)))}`
   }
@@ -118,7 +122,7 @@ export class Client {
     return this.#pages("/api/v2/snapshot", request, options)
   }
 
-  /** The page of a screen, and the page after each change. It resumes after a lost connection. */
+  /** The page of a screen, and the page after each change. It resumes after a lost connection. A page that may be out of date has `stale`. */
   async *watch(screen: Screen, options?: WatchOptions): AsyncGenerator<LivePage, void> {
     for await (const event of this.watchAll({ screen: { screen } }, options)) {
       if (event.error) throw event.error
@@ -128,7 +132,7 @@ export class Client {
 
   /** Several watches by their IDs, on one connection. One that fails yields its error, and the others go on. */
   watchAll<ID extends string>(watches: Record<ID, WatchQuery>, options: WatchOptions = {}): AsyncGenerator<LivePage<ID> | WatchFailure<ID>, void> {
-    return follow(how => this.request("/api/v2/watch", how), watches, options)
+    return follow(how => this.#send("/api/v2/watch", how), this.#servers, watches, options)
   }
 
   /** Any endpoint that takes a query string and returns JSON. */
@@ -144,13 +148,17 @@ export class Client {
   }
 
   /** Sends any request, and returns its response unless that is an error. Use it for CSV, Arrow and exports. */
-  async request(path: string, { body, headers, signal }: RequestOptions = {}): Promise<Response> {
+  async request(path: string, options: RequestOptions = {}): Promise<Response> {
+    return (await this.#send(path, options)).response
+  }
+
+  async #send(path: string, { body, headers, signal }: RequestOptions): Promise<Served> {
     const init: RequestInit = body === undefined
       ? { signal, headers: { ...this.#headers, ...headers } }
       : { signal, headers: { "Content-Type": "application/json", ...this.#headers, ...headers }, method: "POST", body: JSON.stringify(body, finite) }
-    const response = await connected((this.#fetch ?? fetch)(this.#url + path, init), signal)
-    if (response.status >= 400) throw await errorOf(response)
-    return response
+    const served = await this.#servers.send(path, init)
+    if (served.response.status >= 400) throw await errorOf(served.response)
+    return served
   }
 
   async #json<T>(path: string, body: unknown, { signal }: CallOptions = {}): Promise<T> {

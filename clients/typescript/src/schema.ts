@@ -521,6 +521,7 @@ export interface components {
             applied_index: number;
             changes: components["schemas"]["RowChange"][];
             kept: number;
+            stale?: components["schemas"]["Staleness"];
             total: number;
             universe: number;
             watch: string;
@@ -676,10 +677,10 @@ export interface components {
             /** @description Without secrets */
             source: string;
             /**
-             * @description degraded: it skips bad rows, or an unlogged partition has rows; failing: the feeder reported an error; silent: it missed three heartbeats
+             * @description degraded: it skips bad rows, or an unlogged partition has rows; failing: the feeder reported an error; silent: it missed three heartbeats; lagging: its table may lack recent changes
              * @enum {string}
              */
-            state: "ok" | "failing" | "silent" | "degraded";
+            state: "ok" | "failing" | "silent" | "degraded" | "lagging";
             /** @description Empty if the feed has only attributes */
             table: string;
         };
@@ -968,7 +969,7 @@ export interface components {
         };
         /** @description The result is valid, but probably not what was meant; see docs/screening.md */
         Notice: {
-            /** @description mixed_spans, mixed_types, look_ahead, stale, assumed_fiscal_year, one_step, old_window, unadjusted_price, zero_price, feed_stopped or truncated; later versions may add codes */
+            /** @description mixed_spans, mixed_types, look_ahead, stale, assumed_fiscal_year, one_step, old_window, unadjusted_price, zero_price, feed_stopped, node_behind or truncated; later versions may add codes */
             code: string;
             /**
              * Format: int64
@@ -984,6 +985,7 @@ export interface components {
             data: components["schemas"]["ScreenRow"][];
             heartbeat_ms: number;
             kept: number;
+            stale?: components["schemas"]["Staleness"];
             total: number;
             universe: number;
             watch: string;
@@ -1680,6 +1682,14 @@ export interface components {
             of: string;
             /** @description desc (default) or asc */
             order?: string | number;
+        };
+        /** @description Why a page may be out of date. A page or change without it is current */
+        Staleness: {
+            /** @description node_behind, feed_stopped, watch_delayed or disconnected; later versions may add codes */
+            code: string;
+            message: string;
+            /** @description UTC seconds from which changes may be missing */
+            since: number;
         };
         Subject: {
             category: string;

@@ -9,3 +9,4 @@ export type Groups = Bindable<Schemas["GroupsQuery"]>
 export type Row = Schemas["ScreenRow"]
 export type Notice = Schemas["Notice"]
 export type Problem = Schemas["Problem"]
+export type Staleness = Schemas["Staleness"]

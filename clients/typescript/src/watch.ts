@@ -1,6 +1,10 @@
+import type { EventSourceMessage } from "eventsource-parser"
 import { KamaitachiError } from "./errors.js"
 import { events } from "./events.js"
 import { bind } from "./expression.js"
+import { Outage } from "./outage.js"
+import { pause } from "./pause.js"
+import type { Served, Servers } from "./servers.js"
 import type { Row, Schemas, Screen } from "./types.js"
 
 export type WatchQuery = { screen: Screen } | { snapshot: Schemas["SnapshotQuery"] } | { select_snapshot: Schemas["SelectSnapshotQuery"] }
@@ -25,7 +29,7 @@ export interface RowChange extends Omit<Schemas["RowChange"], "columns" | "value
 /** The current page of a watch. A row that has not changed is the same object as before, and must not be modified. */
 export interface LivePage<ID extends string = string> extends Omit<Schemas["PageEvent"], "watch"> {
   watch: ID
-  /** What led to this page; absent if it was sent whole. */
+  /** What led to this page; absent if it was sent whole, and empty if only `stale` or the counts differ. */
   changes?: RowChange[]
   error?: undefined
 }
@@ -36,7 +40,7 @@ export interface WatchFailure<ID extends string = string> {
   error: KamaitachiError
 }
 
-type Open = (options: { body: object; headers: Record<string, string>; signal: AbortSignal }) => Promise<Response>
+type Open = (options: { body: object; headers: Record<string, string>; signal: AbortSignal }) => Promise<Served>
 
 /** Gives a change the names for which it has only positions. */
 function named(old: LivePage, { columns, values, ...change }: Schemas["RowChange"]): RowChange {
@@ -57,54 +61,118 @@ function applied(old: Row[], changes: RowChange[]): Row[] {
   return Array.from({ length: placed.size + rest.length }, (_, i) => placed.get(i) ?? rest[next++])
 }
 
-/** Waits, at most until the signal is aborted. */
-function pause(milliseconds: number, signal?: AbortSignal): Promise<void> {
-  return new Promise(resolve => {
-    const end = () => {
-      clearTimeout(timer)
-      signal?.removeEventListener("abort", end)
-      resolve()
-    }
-    const timer = setTimeout(end, milliseconds)
-    signal?.addEventListener("abort", end)
-  })
-}
-
 // In milliseconds.
-const firstPageTimeout = 60_000, minBackoff = 100, maxBackoff = 3_000
+const firstPageTimeout = 60_000, heartbeatSlack = 4_000, minBackoff = 100, maxBackoff = 3_000
 
-export async function* follow<ID extends string>(
-  open: Open, queries: Record<ID, WatchQuery>, { signal, minIndex, retryFor = 60_000, onRetry }: WatchOptions,
-): AsyncGenerator<LivePage<ID> | WatchFailure<ID>, void> {
-  let watches = Object.entries<WatchQuery>(queries).map(([id, q]) => ({ ...("screen" in q ? { screen: bind(q.screen) } : q), id }))
-  const pages = new Map<ID, LivePage<ID>>(), headers: Record<string, string> = { Accept: "text/event-stream" }
-  for (let failures = 0, failedAt = 0; watches.length;) {
-    let patience = firstPageTimeout
-    try {
-      const body = { watches, min_index: pages.size ? undefined : minIndex } // a rebuilt cluster may never reach it
-      for await (const { event, id, data } of events(signal => open({ body, headers, signal }), () => patience, signal)) {
-        const message = JSON.parse(data)
-        if (id) headers["Last-Event-ID"] = id
-        if (event === "end") throw new KamaitachiError({ ...message, status: 503 }) // the next request tells whether the cause lasts
-        if (event === "error") {
-          watches = watches.filter(w => w.id !== message.watch)
-          yield { watch: message.watch, error: new KamaitachiError(message) }
-          if (!watches.length) return
-        } else if (event === "page" || event === "change") {
-          const old = pages.get(message.watch)!
-          const changes = message.changes?.map((change: Schemas["RowChange"]) => named(old, change))
-          const page: LivePage<ID> = event === "page" ? message : { ...old, ...message, changes, data: applied(old.data, changes) }
-          pages.set(page.watch, page)
-          patience = 3 * page.heartbeat_ms
-          failures = 0
-          yield { ...page, data: [...page.data] } // the caller may sort it
+type Events<ID extends string> = AsyncGenerator<LivePage<ID> | WatchFailure<ID>, void>
+
+/** Several watches, on one connection after another. */
+class Stream<ID extends string> {
+  readonly pages = new Map<ID, LivePage<ID>>()
+  readonly outage = new Outage<ID>()
+  readonly #headers: Record<string, string> = { Accept: "text/event-stream" }
+  #watches: { id: string }[]
+  #heartbeat = 0
+
+  constructor(private open: Open, private servers: Servers, queries: Record<ID, WatchQuery>) {
+    this.#watches = Object.entries<WatchQuery>(queries).map(([id, q]) => ({ ...("screen" in q ? { screen: bind(q.screen) } : q), id }))
+  }
+
+  /** Yields the events of all connections. */
+  async *run(signal: AbortSignal, { minIndex, retryFor = 60_000, onRetry }: WatchOptions): Events<ID> {
+    for (let failures = 0, failedAt = 0; this.#watches.length;) {
+      try {
+        for await (const event of this.#connection(signal, this.pages.size ? undefined : minIndex)) { // a rebuilt cluster may never reach it
+          if (!event.error) failures = 0
+          yield event
         }
+      } catch (error) {
+        if (failures++ === 0) failedAt = performance.now()
+        if (signal.aborted || !(error instanceof KamaitachiError) || !error.transient || performance.now() - failedAt >= retryFor) throw error
+        onRetry?.(error)
+        await pause(Math.min(minBackoff * 2 ** failures, maxBackoff) * (0.5 + Math.random() / 2), signal)
+      }
+    }
+  }
+
+  /** Yields the events of one connection. It returns when no watch is left, or in order to move to a current server. */
+  async *#connection(outer: AbortSignal, minIndex?: number): Events<ID> {
+    const leave = new AbortController(), abort = () => leave.abort(outer.reason)
+    let patience = firstPageTimeout, behind = false, server: string | undefined
+    const open = async (signal: AbortSignal) => {
+      const { response, url } = await this.open({ body: { watches: this.#watches, min_index: minIndex }, headers: this.#headers, signal })
+      server = url
+      void this.servers.awaitBetter(url, () => behind, signal).then(found => found && leave.abort())
+      return response
+    }
+    outer.throwIfAborted()
+    outer.addEventListener("abort", abort)
+    try {
+      for await (const message of events(open, () => patience, leave.signal)) {
+        const event = this.#apply(message)
+        if (!event) continue
+        if (!event.error) {
+          patience = Math.min(3 * this.#heartbeat, this.#heartbeat + heartbeatSlack)
+          behind = event.stale?.code === "node_behind"
+        }
+        yield event
+        if (!this.#watches.length) return
       }
     } catch (error) {
-      if (failures++ === 0) failedAt = performance.now()
-      if (signal?.aborted || !(error instanceof KamaitachiError) || !error.transient || performance.now() - failedAt >= retryFor) throw error
-      onRetry?.(error)
-      await pause(Math.min(minBackoff * 2 ** failures, maxBackoff) * (0.5 + Math.random() / 2), signal)
+      outer.throwIfAborted()
+      this.outage.lost(this.#heartbeat)
+      if (server !== undefined) this.servers.avoid(server)
+      if (!leave.signal.aborted) throw error
+    } finally {
+      outer.removeEventListener("abort", abort)
     }
+  }
+
+  /** Returns what an event of the server means for its watch; undefined for a heartbeat. */
+  #apply({ event, id, data }: EventSourceMessage): LivePage<ID> | WatchFailure<ID> | undefined {
+    const message = JSON.parse(data)
+    if (id) this.#headers["Last-Event-ID"] = id
+    if (event === "end") throw new KamaitachiError({ ...message, status: 503 }) // the next request tells whether the cause lasts
+    this.outage.heard()
+    if (event === "error") {
+      this.#watches = this.#watches.filter(w => w.id !== message.watch)
+      this.outage.ended(message.watch)
+      return { watch: message.watch, error: new KamaitachiError(message) }
+    }
+    if (event !== "page" && event !== "change") return
+    const old = this.pages.get(message.watch)!
+    const changes = message.changes?.map((change: Schemas["RowChange"]) => named(old, change))
+    const page: LivePage<ID> = event === "page" ? message : { ...old, ...message, changes, data: applied(old.data, changes) }
+    if (!message.stale) delete page.stale
+    this.pages.set(page.watch, page)
+    this.outage.connected(page.watch)
+    this.#heartbeat = page.heartbeat_ms
+    return page
+  }
+}
+
+/** Yields the events of watches. While it reconnects, it yields their last pages again, marked as stale. */
+export async function* follow<ID extends string>(open: Open, servers: Servers, queries: Record<ID, WatchQuery>, options: WatchOptions): Events<ID> {
+  const stream = new Stream(open, servers, queries), stop = new AbortController(), abort = () => stop.abort(options.signal?.reason)
+  const source = stream.run(stop.signal, options)
+  const copy = (page: LivePage<ID>) => ({ ...page, data: [...page.data] }) // the caller may sort it
+  options.signal?.throwIfAborted()
+  options.signal?.addEventListener("abort", abort)
+  try {
+    for (let next = source.next(); ;) {
+      const result = await stream.outage.race(next)
+      if (!result) {
+        yield* stream.outage.report(stream.pages).map(copy)
+        stop.signal.throwIfAborted()
+        continue
+      }
+      if (result.done) return
+      yield result.value.error ? result.value : copy(result.value)
+      next = source.next()
+    }
+  } finally {
+    options.signal?.removeEventListener("abort", abort)
+    stop.abort()
+    await source.return()
   }
 }

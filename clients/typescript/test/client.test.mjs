@@ -29,7 +29,7 @@ async function tick() {
 async function pageAt(watch, index) {
   for (;;) {
     const { value } = await watch.next()
-    if (value.applied_index >= index) return value
+    if (value.applied_index >= index && !value.stale) return value
   }
 }
 
@@ -112,7 +112,7 @@ test("a watch survives its node, and a cursor expires with it", async () => {
   const { next } = await new Client({ url: serving.url }).screen({ ...screen, cursor: true })
   process.kill(serving.pid, "SIGKILL")
 
-  assert.ok((await watch.next()).value.applied_index >= first.applied_index && retries > 0)
+  assert.ok((await pageAt(watch, 0)).applied_index >= first.applied_index && retries > 0)
   let index
   await until(async () => (index = await tick().catch(error => assert.ok(error.status >= 500, error)))) // it may have been the master
   assert.deepEqual((await pageAt(watch, index)).data, (await client.screen(screen)).data)
