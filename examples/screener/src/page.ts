@@ -1,6 +1,7 @@
 // The page. It inserts all data as text, never as HTML.
 import type { Row } from "kamaitachi"
 import type { Problem, Rows } from "./server.js"
+import { alive, lost, received } from "./status.js"
 
 const $ = <E extends HTMLElement>(selector: string) => document.querySelector<E>(selector)!
 const form = $<HTMLFormElement>("form"), more = $<HTMLButtonElement>("#more")
@@ -15,10 +16,14 @@ const columns = [
   { id: "growth", title: "Growth", format: digits(1, { style: "percent" }) },
 ]
 
+const watches = ["results", "watchlist"] as const
+const maxSilence = 10_000 // milliseconds: two heartbeats of the service
+
 const watched = new Set<string>(JSON.parse(localStorage.getItem("watchlist") ?? "[]"))
 let filters = new URLSearchParams()
 let paused: Rows | undefined // the pages so far, once the user has asked for more than the live one
 let stream: EventSource | undefined
+let silence: ReturnType<typeof setTimeout> | undefined
 
 function element<K extends keyof HTMLElementTagNameMap>(tag: K, ...children: (Node | string)[]) {
   const created = document.createElement(tag)
@@ -60,20 +65,38 @@ function toggle(subject: string) {
   follow()
 }
 
+/** Replaces the stream unless it has an event soon. The browser notices no silence, and gives up after the error page of a proxy. */
+function expectEvent() {
+  clearTimeout(silence)
+  silence = setTimeout(() => {
+    silence = undefined
+    lost(watches)
+    follow()
+  }, maxSilence)
+}
+
 function follow() {
   stream?.close()
   stream = new EventSource(`api/live?${new URLSearchParams([...filters, ...[...watched].map(subject => ["watch", subject])])}`)
-  for (const id of ["results", "watchlist"] as const) {
+  const awaited = new Set(watches) // have no page on this stream yet
+  if (!silence) expectEvent() // a user who keeps searching must not postpone it
+  for (const id of watches) {
     stream.addEventListener(id, event => {
-      $("#status").textContent = "Live"
-      if (id === "watchlist" || !paused) draw(id, JSON.parse(event.data))
+      const body: Rows | Problem = JSON.parse(event.data)
+      if (id === "watchlist" || !paused) draw(id, body)
+      if ("status" in body && body.status === 503) return lost(watches)
+      awaited.delete(id)
+      alive()
+      received(id, "data" in body ? body.delayedSince : undefined)
+      expectEvent()
     })
   }
-  for (const event of ["offline", "error"]) {
-    stream.addEventListener(event, () => {
-      $("#status").textContent = stream?.readyState === EventSource.CLOSED ? "Disconnected: search again" : "Reconnecting…"
-    })
-  }
+  stream.addEventListener("heartbeat", () => {
+    if (awaited.size > 0) lost([...awaited])
+    else alive()
+    expectEvent()
+  })
+  stream.addEventListener("error", () => lost(watches))
 }
 
 function search(event?: Event) {

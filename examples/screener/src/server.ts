@@ -7,7 +7,7 @@ import { KamaitachiError, type Row } from "kamaitachi"
 import { client } from "./cluster.js"
 import { results, watchlist } from "./screens.js"
 
-export interface Rows { data: Row[]; total: number; next?: string }
+export interface Rows { data: Row[]; total: number; next?: string; delayedSince?: number }
 export interface Problem { status: number; message: string; column?: number }
 
 /** Users see the errors that they can correct. Others may name hosts and accounts, and go to the log. */
@@ -43,21 +43,23 @@ const live: Route = async (response, form, signal) => {
   const watches = { results: { screen: results(form) }, watchlist: { screen: watchlist(form) } }
   const send = (event: string, body: Rows | Problem) => response.write(`event: ${event}\ndata: ${JSON.stringify(body)}\n\n`)
   response.writeHead(200, { "Content-Type": "text/event-stream", "X-Accel-Buffering": "no" })
+  const heartbeat = setInterval(() => response.write("event: heartbeat\ndata: {}\n\n"), 5000) // lets the page notice a silent connection
   try {
-    for await (const event of client.watchAll(watches, { signal, onRetry: error => send("offline", problemOf(error)) })) {
-      const body = event.error ? problemOf(event.error) : { data: event.data, total: event.total }
+    for await (const event of client.watchAll(watches, { signal, retryFor: Infinity, onRetry: error => console.error(String(error)) })) {
+      const body = event.error ? problemOf(event.error) : { data: event.data, total: event.total, delayedSince: event.stale?.since }
       if (!send(event.watch, body)) await once(response, "drain", { signal }) // the node skips states for a slow reader
       if ("status" in body && body.status === 503) break
     }
   } catch (error) {
     if (!signal.aborted) send("results", problemOf(error))
   }
+  clearInterval(heartbeat)
   response.end()
 }
 
 const routes = new Map<string, Route>([
   ["/", file("../index.html", "text/html")], ["/style.css", file("../style.css", "text/css")], ["/page.js", file("page.js", "text/javascript")],
-  ["/api/sectors", sectors], ["/api/page", page], ["/api/live", live],
+  ["/status.js", file("status.js", "text/javascript")], ["/api/sectors", sectors], ["/api/page", page], ["/api/live", live],
 ])
 
 const server = createServer(async (request, response) => {

@@ -69,5 +69,10 @@ export async function serve(first, variables = "") {
   const urls = sh(". cluster/app.env; echo $KAMAITACHI_URLS").split(","), ready = /Screener: (\S+)\n/
   urls.unshift(...urls.splice(first, 1))
   const service = await start(`. cluster/app.env; exec env KAMAITACHI_URLS=${urls} PORT=0 ${variables} node "$EXAMPLE/dist/server.js"`, ready)
-  return ready.exec(service.log)[1]
+  const url = ready.exec(service.log)[1]
+  services.set(url, service)
+  return url
 }
+
+/** The processes of the services, by URL. */
+export const services = new Map()

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict"
 import { after, test } from "node:test"
 import { chromium } from "playwright-core"
-import { deploy, eventually, serve, sh, sql, stopAll } from "./deployment.mjs"
+import { deploy, eventually, serve, services, sh, sql, stopAll } from "./deployment.mjs"
 
 const { nodes, feeder, standby, master } = await deploy()
 const url = await serve(0)
@@ -38,6 +38,7 @@ const shows = (section, texts, column = cell.ticker) =>
   eventually(async () => assert.deepEqual(await page.locator(`#${section} td:nth-child(${column})`).allTextContents(), texts))
 const showsRanking = where => shows("results", ranking(where).slice(0, 10))
 const says = pattern => eventually(async () => assert.match(await page.locator("#results .problem").textContent(), pattern))
+const hasStatus = pattern => eventually(async () => assert.match(await page.locator("#status").textContent(), pattern))
 const click = name => page.getByRole("button", { name }).first().click()
 
 async function search(fields) {
@@ -158,11 +159,25 @@ test("an UPDATE reorders the open page after the master and the feeder are kille
   for (const victim of [nodes[leader], feeder]) assert.ok(victim.kill("SIGKILL"))
   await reorder()
   assert.match(standby.log, /streaming/)
-  assert.equal(await page.locator("#status").textContent(), "Live")
+  await hasStatus(/^Live$/)
 
   page = paused // its cursor has died with the node
   await click("Show more")
   await says(/expired/)
   await click("Resume")
   await showsRanking()
+})
+
+test("the page says since when it is delayed, whatever hangs", async t => {
+  const address = await serve(0), delayed = /^Delayed since .*\d\d:\d\d$/
+  await open(t, address)
+  await hasStatus(/^Live$/)
+  for (const victims of [[feeder, standby], [services.get(address)], nodes]) {
+    for (const victim of victims) victim.kill("SIGSTOP")
+    await hasStatus(delayed).finally(() => victims.forEach(victim => victim.kill("SIGCONT")))
+    await hasStatus(/^Live$/)
+  }
+  services.get(address).kill("SIGKILL")
+  await hasStatus(delayed)
+  if (process.env.SCREENSHOT) await page.screenshot({ path: process.env.SCREENSHOT.replace(/\.png$/, "-delayed.png") })
 })
