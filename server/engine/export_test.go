@@ -19,6 +19,12 @@ func (e *Engine) ScreenChunks() {
 	e.screens.TimeIndex().DropOnLookup(func() bool { return rnd.IntN(100) == 0 })
 }
 
+// DropTimeIndex frees all parts of the time index.
+func (e *Engine) DropTimeIndex() {
+	e.screens.TimeIndex().Age()
+	e.screens.TimeIndex().Age()
+}
+
 // TimeIndexBytes returns the memory of the time index.
 func (e *Engine) TimeIndexBytes() int { return e.screens.TimeIndex().Bytes() }
 

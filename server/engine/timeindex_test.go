@@ -252,3 +252,20 @@ func TestNewDatesReuseResultsAndAddNoViews(t *testing.T) {
 		t.Errorf("after a correction of one subject, a new date takes %d of %d steps", steps, all)
 	}
 }
+
+func TestACachedDateIsRepairedWithoutTheTimeIndex(t *testing.T) {
+	e := openMarket(t, 700, 8)
+	q := protocol.Screen{Where: "yoy(indicator_1) > 0 and indicator_2 > 0", At: protocol.At(600 * protocol.SecondsPerDay)}
+	var r protocol.ScreenResult
+	for range 2 {
+		if err := e.Screen(t.Context(), &q, &r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	e.DropTimeIndex()
+	correction := randomReport(rand.New(rand.NewPCG(1, 1)), marketKey(3), 2*91*protocol.SecondsPerDay)
+	apply(t, e, &protocol.Write{Put: &protocol.Put{Reports: []protocol.Report{correction}}})
+	if err := e.Quick().Screen(t.Context(), &q, &r); err != nil || e.TimeIndexBytes() != 0 {
+		t.Errorf("the index has %d bytes: %v", e.TimeIndexBytes(), err)
+	}
+}

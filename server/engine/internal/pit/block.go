@@ -17,6 +17,8 @@ type Block struct {
 	List    []uint32 // subject numbers
 	Len     int
 	Members expr.Bits // the rows that are read; other rows may have any value
+	// Sparse says that the members are too few to pay for the time index. Begin clears it.
+	Sparse bool
 
 	reader   *Reader
 	reports  []*Reports // the first used of them belong to these subjects
@@ -28,7 +30,7 @@ type Block struct {
 // Begin makes b a block of a chunk, or of a list of subjects if chunk is -1. The caller sets
 // Members.
 func (b *Block) Begin(r *Reader, chunk int, list []uint32) {
-	b.reader, b.used = r, 0
+	b.reader, b.used, b.Sparse = r, 0, false
 	b.Chunk, b.List, b.Len = chunk, list, len(list)
 	if chunk >= 0 {
 		b.Len = model.ChunkRows

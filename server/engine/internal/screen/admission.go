@@ -72,7 +72,7 @@ func (a *admission) direct(d *pit.Table) bool {
 
 // admitsResults reports whether the time index should cache the results of a function.
 func (a *admission) admitsResults(id derivedID) bool {
-	return a.dates.manyDates || a.seen.admitResults || a.repeated(maphash.String(sightingSeed, id.id)+uint64(id.column))
+	return a.seen.admitResults || a.repeated(maphash.String(sightingSeed, id.id)+uint64(id.column))
 }
 
 // end ends a query. A failed query does not count as a use, because a worker may repeat it.

@@ -91,6 +91,10 @@ func (d *derivedUse) advance(cache *columnCache, chunk int) *columnView {
 // windows are counted by the walk.
 const rowsPerSpare = 32
 
+// repairShare is the part of a chunk below which pending rows are read from their series. The
+// repair of a view after a small write then never has to build a time index.
+const repairShare = 16
+
 // derived returns a derived column of the block, or the block from which the rest of it is to be
 // computed for StoreDerived. Both are nil if the column is not cached, or the block is a chunk
 // without reports. A chunk needs dst only for a column with inputs.
@@ -99,6 +103,7 @@ func (s *subjectBlock) derived(d *pit.Table, id derivedID, inputs *expr.Inputs, 
 		s.derivation = new(derivation)
 	}
 	u, w := s.universe, s.derivation
+	w.recall.Reset()
 	if inputs != nil && u.derived.admission.direct(d) && s.recall(d, id, inputs, s.Members, dst) {
 		w.column = nil
 		return s.deriveUnrecalled()
@@ -119,14 +124,15 @@ func (s *subjectBlock) derived(d *pit.Table, id derivedID, inputs *expr.Inputs, 
 		return values, nil
 	}
 	w.column, w.dst = c.derivedColumn, values
-	if s.recall(d, id, inputs, pending, dst) {
+	rows := count(&pending)
+	repair := s.Chunk >= 0 && rows*repairShare < count(reportedRows(d.Base.Chunk(s.Chunk)))
+	if !repair && s.recall(d, id, inputs, pending, dst) {
 		return s.deriveUnrecalled()
 	}
-	rows := count(&pending)
 	cost := rows
 	if s.Chunk < 0 {
 		cost /= rowsPerSpare
-	} else if inputs == nil && s.indexHas(d, id) {
+	} else if inputs == nil && !repair && s.indexHas(d, id) {
 		cost = 0
 	}
 	if !u.budget.Spend(cost) {
@@ -135,7 +141,7 @@ func (s *subjectBlock) derived(d *pit.Table, id derivedID, inputs *expr.Inputs, 
 	if inputs != nil && inputs.Formula {
 		u.formulaValues += rows
 	}
-	return nil, s.derive(pending, c.live)
+	return nil, s.derive(pending, c.live, repair)
 }
 
 // indexHas reports whether the time index has a stored column, or the metadata of the reports.
@@ -147,21 +153,20 @@ func (s *subjectBlock) indexHas(d *pit.Table, id derivedID) bool {
 }
 
 // derive returns the block from which some rows are computed.
-func (s *subjectBlock) derive(pending expr.Bits, live bool) *subjectBlock {
+func (s *subjectBlock) derive(pending expr.Bits, live, sparse bool) *subjectBlock {
 	w := s.derivation
 	b := &w.block
 	if !w.begun || b.Members != pending { // otherwise the reports that it has found are still of use
 		b.begin(s.universe, s.Chunk, s.List)
 		b.deriving, b.Members, w.begun = true, pending, true
 	}
-	b.live = live
+	b.live, b.Sparse = live, sparse
 	return b
 }
 
 // recall looks up some rows of a column in the time index, and reports whether that caches it.
 func (s *subjectBlock) recall(d *pit.Table, id derivedID, inputs *expr.Inputs, rows expr.Bits, dst []float64) bool {
 	call, lookup := &s.derivation.recall, &s.universe.derived
-	call.Reset()
 	if s.Chunk < 0 || inputs == nil || !pit.PerReport(inputs) || !d.Indexable() {
 		return false
 	}
@@ -177,7 +182,7 @@ func (s *subjectBlock) deriveUnrecalled() ([]float64, *subjectBlock) {
 	case pending == expr.Bits{}:
 		return s.StoreDerived(nil), nil
 	case s.universe.budget.Spend(count(&pending)):
-		return nil, s.derive(pending, false)
+		return nil, s.derive(pending, false, count(&pending)*repairShare < model.ChunkRows)
 	}
 	return nil, nil
 }

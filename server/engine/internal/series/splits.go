@@ -10,13 +10,17 @@ import (
 // split. Any of these reports may correct the ratio. The search begins at a position.
 func (c Cursor) SplitReports(column, first int) iter.Seq[int] {
 	return func(yield func(int) bool) {
-		var buffer [2 * maxBlockRows]float64
+		var buffer [maxBlockRows]float64
 		next := 0 // the first position that has not been yielded
-		for from := first; from < c.Len() && c.Shape().Index(column) >= 0; from += len(buffer) {
-			ratios := buffer[:min(len(buffer), c.Len()-from)]
+		for from, end := first, 0; from < c.Len() && c.Shape().Index(column) >= 0; from = end {
+			end = c.pieceEnd(from, min(from+len(buffer), c.Len()))
+			if c.constantInBlock(from, column) && !isSplit(c.Value(from, column)) {
+				continue // as most blocks are
+			}
+			ratios := buffer[:end-from]
 			c.Column(ratios, column, from)
 			for i, ratio := range ratios {
-				if !(ratio > 0) || ratio == 1 || from+i < next {
+				if !isSplit(ratio) || from+i < next {
 					continue
 				}
 				day := protocol.DayStart(c.Date(from + i))
@@ -28,4 +32,17 @@ func (c Cursor) SplitReports(column, first int) iter.Seq[int] {
 			}
 		}
 	}
+}
+
+func isSplit(ratio float64) bool { return ratio > 0 && ratio != 1 }
+
+// constantInBlock reports whether a position is in a block that has one value in a column.
+func (c Cursor) constantInBlock(position, column int) bool {
+	if c.inHead(position) {
+		return false
+	}
+	v, _ := c.locate(position)
+	var p packed
+	c.r.open(&p, v.shape.offset(column))
+	return p.width == 0
 }

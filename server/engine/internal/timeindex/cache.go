@@ -18,7 +18,7 @@ type Cache struct {
 
 	mu    sync.Mutex
 	sets  map[key]*partSet
-	now   uint64      // counts the points in time that queries have read
+	now   uint64      // counts the queries
 	swept uint64      // when dropIdle ran last
 	lose  func() bool // see DropOnLookup; nil outside of tests
 }
@@ -93,11 +93,12 @@ func NewCache(limit int, grown func()) *Cache {
 // Bytes returns the memory of all parts.
 func (c *Cache) Bytes() int { return int(c.bytes.Load()) }
 
-// find returns the set of a key if it has room for so many chunks, or else nil.
-func (c *Cache) find(k *key, chunks int) *partSet {
+// find returns the set of a key if it has room for so many chunks, or else nil. first says that
+// this is the first lookup of a query.
+func (c *Cache) find(k *key, chunks int, first bool) *partSet {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if k.kind == orderKind {
+	if first {
 		c.now++
 	}
 	if c.lose != nil {
@@ -141,7 +142,12 @@ func (c *Cache) admits(s *partSet, chunk, bytes int) bool {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.makeRoom(s.key.kind, s.growth(chunk, bytes)) {
+	return c.fit(s, chunk, bytes)
+}
+
+// fit is admits under the lock.
+func (c *Cache) fit(s *partSet, chunk, bytes int) bool {
+	if growth := s.growth(chunk, bytes); growth <= 0 || c.makeRoom(s.key.kind, growth) {
 		return !s.dropped
 	}
 	if old := s.parts[chunk].Swap(nil); old != nil {
@@ -150,14 +156,14 @@ func (c *Cache) admits(s *partSet, chunk, bytes int) bool {
 	return false
 }
 
-// put replaces the part of a chunk, if the limit allows that.
+// put replaces the part of a chunk, if the limit allows that. Otherwise the chunk has none.
 func (c *Cache) put(s *partSet, chunk int, value any, bytes int) {
 	defer c.grown()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if growth := s.growth(chunk, bytes); c.makeRoom(s.key.kind, growth) && !s.dropped {
+	if c.fit(s, chunk, bytes) {
+		c.count(s, s.growth(chunk, bytes))
 		s.parts[chunk].Store(&part{value, bytes})
-		c.count(s, growth)
 	}
 }
 

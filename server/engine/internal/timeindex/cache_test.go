@@ -5,9 +5,8 @@ import "testing"
 // use looks up a column as a query does, and reports whether it was cached or could be added.
 func use(c *Cache, number int) bool {
 	const bytes = 10_000
-	c.find(&key{}, 1) // the order, which advances the time
 	k := key{name: name{kind: columnKind, column: number}}
-	if load[column](c.find(&k, 1), 0) != nil {
+	if load[column](c.find(&k, 1, true), 0) != nil {
 		return true
 	}
 	s := c.create(k, 1)

@@ -23,6 +23,7 @@ type Reader struct {
 	history *series.Reader
 	budget  Budget
 	sets    []*partSet      // that were looked up since Forget
+	counted bool            // in Cache.now
 	reports []series.Report // scratch of buildOrder
 }
 
@@ -68,7 +69,8 @@ func (r *Reader) set(n name, create bool) *partSet {
 	if n.kind == resultsKind {
 		k.yearEnds = r.root.YearEndVersion()
 	}
-	s := r.cache.find(&k, r.root.ChunkCount())
+	s := r.cache.find(&k, r.root.ChunkCount(), !r.counted)
+	r.counted = true
 	if s == nil && create {
 		s = r.cache.create(k, r.root.ChunkCount())
 	}

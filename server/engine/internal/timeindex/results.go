@@ -48,8 +48,12 @@ type Recall struct {
 // Recall fills dst with the cached results of a function, and finds which of the wanted rows have
 // none. It reports false if the function is not cached.
 func (s *Section) Recall(call *Recall, f *Function, wanted expr.Bits, dst []float64) bool {
-	found, uncacheable := s.resultsOf(f), s.Changed
-	if found == nil || f.Adjusted && !s.reader.fingerprint(&f.Splits, s.chunk, &call.fingerprints, &uncacheable) {
+	uncacheable := s.Changed
+	if f.Adjusted && !s.reader.fingerprint(&f.Splits, s.chunk, &call.fingerprints, &uncacheable) {
+		return false
+	}
+	found := s.resultsOf(f)
+	if found == nil {
 		return false
 	}
 	if !s.hasStates {

@@ -75,7 +75,11 @@ func (r *Reader) fingerprint(of *Splits, chunk int, dst *[model.ChunkRows]uint64
 // listSplits builds and caches the list of a chunk, or returns nil if it may not. It scans only the
 // series that have changed since an earlier list, which may be nil.
 func (r *Reader) listSplits(set *partSet, of *Splits, chunk int, earlier *splitList) *splitList {
-	if !r.mayBuild(set, chunk, maxSplitReports*splitBytes) {
+	expected := maxSplitReports
+	if earlier != nil {
+		expected = len(earlier.reports)
+	}
+	if !r.mayBuild(set, chunk, expected*splitBytes) {
 		return nil
 	}
 	c := r.root.Table(of.Slot).Chunk(chunk)
