@@ -202,9 +202,21 @@ func (s schedule) meter(pid, requests int, step caller) meter {
 	}
 }
 
+// settlingTicks is how many ticks make a node drop the formula views of the previous round. Their
+// upkeep belongs to the load, so bare ticks must not include it.
+const settlingTicks = 5
+
 // lessTicks subtracts from each round of m the CPU time of as many bare ticks just before it.
 func (t *tradingNode) lessTicks(s schedule, m meter) meter {
 	return func(ctx context.Context) (*sample, error) {
+		for range settlingTicks {
+			if err := t.tick(ctx); err != nil {
+				return nil, err
+			}
+		}
+		if err := awaitTick(ctx, time.Now(), 1); err != nil {
+			return nil, err
+		}
 		bare, err := s.run(ctx, t.PID(), t.tick, nil)
 		if err != nil {
 			return nil, err
