@@ -36,6 +36,9 @@ type MirrorOptions struct {
 	// Attributes says that the source has only attributes, and by Set and Tags which ones it maps.
 	// With nil, both are inferred from its rows.
 	Attributes *protocol.SubjectUpdate
+	// OnExcess receives each report or dated version that its subject has no room for. The mirror
+	// skips it as a rejected row, unless OnExcess fails. With nil, such a row fails the mirror.
+	OnExcess func(Excess) error
 	// TempDir is the directory for temporary files; "" = that of the system.
 	TempDir string
 	// SortBytes bounds the memory of rows that are being grouped by subject; default 32 MiB.

@@ -138,6 +138,9 @@ func (m *mirror) compareAttributes() error {
 	if len(m.described) == 0 && !m.sum.OfAttributes {
 		return nil
 	}
+	if err := m.skipExcessVersions(); err != nil {
+		return err
+	}
 	owned := m.mappedAttributes()
 	compare := func(s *protocol.Subject, versions []protocol.SubjectVersion, stored bool) {
 		a, inSource := m.described[s.Key]

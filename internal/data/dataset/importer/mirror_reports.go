@@ -32,7 +32,8 @@ type sourceRow struct {
 type sourceSeries struct {
 	subject string
 	rows    []sourceRow
-	stored  int // reports
+	stored  int  // reports
+	full    bool // a node rejects even a replacement, so a changed report is removed first
 }
 
 // differ compares the series of the source with the stored ones, a few at a time.
@@ -109,7 +110,7 @@ func (d *differ) add(subject string, data []byte) error {
 		d.all = append(d.all, sourceRow{Report: r, seen: r.Values})
 	}
 	rows := d.distinct(d.all[from:])
-	if len(rows) > protocol.MaxSubjectRows {
+	if len(rows) > protocol.MaxSubjectRows && d.mo.OnExcess == nil {
 		return fmt.Errorf("%w: subject %q has %d reports, at most %d are allowed", ErrLimit, subject, len(rows), protocol.MaxSubjectRows)
 	}
 	if d.table.Amendments == protocol.AmendmentsMerge {
@@ -223,6 +224,9 @@ func (d *differ) compare() error {
 		return err
 	}
 	for i := range d.series {
+		if err := d.skipExcess(&d.series[i]); err != nil {
+			return err
+		}
 		d.finish(&d.series[i])
 	}
 	d.series, d.all, d.bytes, d.decoder.values = d.series[:0], d.all[:0], 0, d.decoder.values[:0]
@@ -299,6 +303,9 @@ func (d *differ) finish(s *sourceSeries) {
 			continue
 		}
 		d.rewriteLater(s.rows, i+1, &r.Report)
+		if s.full && r.kind != kindNew {
+			d.removals.write(s.subject, appendRow(nil, &r.Report))
+		}
 		if written++; !d.o.DryRun {
 			d.out = appendRow(d.out, &r.Report)
 		}
@@ -307,7 +314,10 @@ func (d *differ) finish(s *sourceSeries) {
 		d.puts.write(s.subject, d.out)
 	}
 	if d.sum.Stored += s.stored; s.stored+written > protocol.MaxSubjectRows { // a node counts replaced reports too
-		d.removeFirst, d.o.Pace.reports[s.subject] = true, max(1, protocol.MaxSubjectRows-len(s.rows))
+		d.removeFirst = true
+		if !s.full {
+			d.o.Pace.reports[s.subject] = max(1, protocol.MaxSubjectRows-len(s.rows))
+		}
 	}
 }
 
