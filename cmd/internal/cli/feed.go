@@ -59,7 +59,8 @@ func feedCommand(s Streams) *cobra.Command {
 		flags.define(f, s)
 		return func(ctx context.Context, args []string) error { return flags.run(ctx, f, args, s) }
 	})
-	c.AddCommand(feedInitCommand(s), feedStatusCommand(link{Streams: s}), feedVerifyCommand(s), feedDropCommand(link{Streams: s}))
+	c.AddCommand(feedInitCommand(s), feedStatusCommand(link{Streams: s}), feedVerifyCommand(s), feedResumeCommand(link{Streams: s}),
+		feedDropCommand(link{Streams: s}))
 	return c
 }
 
@@ -83,6 +84,7 @@ func (f *feedFlags) defineKeys(set *pflag.FlagSet) {
 	}
 	set.Lookup("query").Usage = "`SQL` that selects the rows, which are then polled; instead of -from"
 	set.StringVar(&f.mapping, "map", "", "column `mapping`: a file, or the name of a built-in one")
+	set.StringVar(&o.Alias, "alias", "", "read renamed columns under their old names: `NEW=OLD`, separated by commas")
 	set.BoolVar(&o.Create, "create", false, "create indicators for unknown columns, and the table if it is unknown")
 	layoutFlags(set, &o.Layout)
 	set.BoolVar(&o.Yes, "yes", false, "let a copy remove more than half of the table")
@@ -104,7 +106,7 @@ func (f *feedFlags) defineKeys(set *pflag.FlagSet) {
 func (f *feedFlags) complete(set *pflag.FlagSet, args []string) (err error) {
 	o := &f.options
 	if len(args) != 1 || !sqldb.IsURL(args[0]) {
-		return usageError("specify one postgres:// or mysql:// URL, -config FILE, or one of init, status, verify, drop")
+		return usageError("specify one postgres:// or mysql:// URL, -config FILE, or one of init, status, verify, resume, drop")
 	}
 	if o.Database, err = sqldb.Parse(args[0]); err != nil {
 		return usageError("%v", err)

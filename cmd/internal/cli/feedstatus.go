@@ -43,6 +43,15 @@ var feedVerifyText = command.Text{
   kamaitachi feed verify finance
 `}
 
+var feedResumeText = command.Text{
+	Name: "resume", Args: "[flags] NAME", Short: "let a feed that has stopped to protect its data copy its source",
+	Long: "A feed of feed -config stops after a TRUNCATE with on-truncate = stop, after too many bad rows, and before a copy that\n" +
+		"needs -yes. Its feeder notices this command within a heartbeat, or at its next start.",
+	Examples: `
+  kamaitachi feed resume prices
+  kamaitachi feed resume prices -yes    # even if the source lacks most of the stored reports
+`}
+
 var feedDropText = command.Text{
 	Name: "drop", Args: "[flags] NAME", Short: "delete a feed with its replication slot and publication; its data stays",
 	Long: "If the feed has a slot, it shows the stored source, and asks before it connects to it.",
@@ -198,6 +207,20 @@ func printDifferences(w io.Writer, name string, sum *importer.MirrorSummary) {
 	for _, example := range sum.Examples {
 		fmt.Fprintf(w, "  %s\n", example)
 	}
+}
+
+func feedResumeCommand(l link) *cobra.Command {
+	return command.New(feedResumeText, command.Any, func(f *pflag.FlagSet) command.Run {
+		l.flags(f)
+		yes := f.Bool("yes", false, "let the copy remove more than half of the table")
+		return withFeed(&l, func(ctx context.Context, c *client.Client, stored *protocol.Feed) error {
+			if err := record.Resume(ctx, c, stored, *yes); err != nil {
+				return err
+			}
+			_, err := fmt.Fprintf(l.Out, "resumed the feed %s; start its feeder if that has exited\n", stored.Name)
+			return err
+		})
+	})
 }
 
 func feedDropCommand(l link) *cobra.Command {

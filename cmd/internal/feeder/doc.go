@@ -8,11 +8,12 @@
 //  3. mirrors the source, unless the cursor's position is still valid;
 //  4. applies changes, each write moving the cursor together with the data.
 //
-// The feeds of a group run their sessions together. Each has its own cursor; replicated ones share
-// a slot, and the snapshot of a copy.
+// The feeds of a group run their sessions together. Each has its own cursor and goroutine, and
+// replicated feeds share a slot.
 //
-// Any error ends the session. Errors that need an operator also end the feeder; after the others a
-// new session starts, with backoff.
+// A feed of a configuration file fails alone, and retries within its session unless it has a hold.
+// An error of the connections or of a claim ends all sessions of the group, and new sessions start
+// with backoff. The feeder ends once all its feeds need an operator.
 //
 // # Parts
 //
@@ -30,8 +31,8 @@
 //
 //   - A cursor has a position only if the table contains everything up to it, as read with the
 //     setup (source, columns and mapping) whose fingerprint the cursor holds.
-//   - PostgreSQL is told a position only after every feed has stored it. A slot that is ahead of
-//     the cursor has therefore discarded changes, and forces a new copy.
+//   - PostgreSQL is told a position only after every feed has stored it, or has stored that it
+//     needs a copy. A slot that is ahead of the cursor has discarded changes, and forces a copy.
 //   - Every write expects the feed's cursor, so a feeder that has lost its claim changes nothing.
 //   - Only a reading of the source lowers a feed's lag. A new session or feeder does not.
 //   - A cursor names the cluster that its slot belongs to. Another cluster that restores the record

@@ -3,7 +3,6 @@ package feeder
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -20,7 +19,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Options configure one feed. Open sets Mapping, Table, OnCopy and Log.
+// Options configure one feed. Open sets Mapping, Table, LikelyTable, OnCopy and Log.
 type Options struct {
 	pipeline.Options
 	TableName string // or its number
@@ -48,6 +47,9 @@ func Open(o Options, c *client.Client, log *slog.Logger, report Reporter) (f *pi
 	remote := &destination.Remote{Client: c}
 	o.Log = log.With("feed", o.Name)
 	o.Table = func(ctx context.Context) (protocol.Table, error) { return o.table(ctx, remote) }
+	if o.ID == "" {
+		o.LikelyTable = o.TableName
+	}
 	o.OnCopy = func(ctx context.Context, w *record.Writer, t *protocol.Table, sum *importer.MirrorSummary) error {
 		report.Copied(f, t, sum)
 		return importing.OfferFormulas(ctx, report, definer{remote, w}, o.Name, t.Name, o.Mapping.Formulas())
@@ -92,21 +94,18 @@ func (o *Options) table(ctx context.Context, d *destination.Remote) (t protocol.
 	return t, nil
 }
 
-// Run follows the feeds until the context ends, which is no error, or a feed needs an operator.
+// Run follows the feeds until the context ends, which is no error, or all need an operator.
 func Run(ctx context.Context, feeds []*pipeline.Feed, log *slog.Logger) error {
-	groups := groupsOf(feeds, log)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	all := &roster{feeds: feeds, stop: cancel}
 	var running sync.WaitGroup
-	failures := make([]error, len(groups))
-	for i, g := range groups {
-		running.Go(func() {
-			defer cancel()
-			failures[i] = g.run(ctx)
-		})
+	for _, g := range groupsOf(feeds, log) {
+		g.roster = all
+		running.Go(func() { g.run(ctx) })
 	}
 	running.Wait()
-	return errors.Join(failures...)
+	return all.result()
 }
 
 // Check makes every check of Run, and changes nothing. It passes what a copy of each feed would

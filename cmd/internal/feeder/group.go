@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	mathrand "math/rand/v2"
 	"slices"
@@ -16,8 +15,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/polling"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/replication"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -27,11 +24,18 @@ const (
 	maxBackoff = 15 * time.Second
 )
 
-// reloadTime is how long a table that was absent may lack its keys or most of its rows before the
-// feed stops.
-const reloadTime = 10 * time.Minute
+// backoff is the wait before a retry. It doubles, unless the last attempt has made progress.
+type backoff struct{ last time.Duration }
 
-// group is feeds that start, fail and stop together: those that share a replication slot, or polled
+func (b *backoff) wait(ctx context.Context, progress bool, limit time.Duration) error {
+	if progress {
+		b.last = 0
+	}
+	b.last = min(max(2*b.last, minBackoff), limit, maxBackoff)
+	return cmp.Or(pause.For(ctx, b.last/2+mathrand.N(b.last/2)), ctx.Err()) //nolint:gosec // jitter
+}
+
+// group is feeds that one feeder must own together: those that share a replication slot, or polled
 // feeds that share their subjects.
 type group struct {
 	feeds    []*pipeline.Feed // those with an ID column are first
@@ -39,8 +43,9 @@ type group struct {
 	source   source.Source
 	reach    func(context.Context) error // tests the route to the source
 	log      *slog.Logger
-	absentAt time.Time // when a table was last missing or replaced
-	standbys int       // how often the slot may have been left to a dead connection
+	roster   *roster
+	stoodBy  bool // it has waited for another feeder
+	standbys int  // how often the slot may have been left to a dead connection
 }
 
 // groupsOf divides feeds into groups. A feed and the feed that it references must have the same
@@ -67,53 +72,67 @@ func groupsOf(feeds []*pipeline.Feed, log *slog.Logger) (groups []*group) {
 	}
 	for _, g := range groups {
 		g.reach = g.lead.Database.Reach
-		if g.lead.Poll > 0 {
-			g.source = polling.New(g.feeds)
-		} else {
-			g.source = replication.New(g.feeds, g.log)
-		}
+		g.openSource()
 	}
 	return groups
 }
 
-// run follows the source until the context ends, which is no error, or an error needs an operator.
-func (g *group) run(ctx context.Context) error {
-	defer g.release(context.WithoutCancel(ctx))
-	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
-		began, advances, claims := time.Now(), g.advances(), g.claims()
-		err := g.follow(ctx)
-		if g.advances() > advances || time.Since(began) > 2*maxBackoff {
-			backoff = minBackoff
-		}
-		switch {
+func (g *group) openSource() {
+	if g.lead.Poll > 0 {
+		g.source = polling.New(g.feeds)
+	} else {
+		g.source = replication.New(g.feeds, g.log)
+	}
+}
+
+// run follows the source until the context ends, or the group has lost all its feeds.
+func (g *group) run(ctx context.Context) {
+	defer g.leave(context.WithoutCancel(ctx))
+	var retry backoff
+	for len(g.feeds) > 0 {
+		began, advances, claims, limit := time.Now(), g.advances(), g.claims(), maxBackoff
+		switch err := g.follow(ctx); {
 		case ctx.Err() != nil:
 		case errors.Is(err, fault.ErrTakenOver) && g.lead.Configured():
 			g.stepDown()
 		case errors.Is(err, fault.ErrFenced):
-			return err
-		case g.awaitsTable(err):
-			backoff = min(backoff, max(g.lead.Heartbeat, minBackoff))
-			g.log.Warn("waiting for the source's table", "error", err)
-			g.recordFailure(ctx, err)
-		case fault.IsPermanent(err):
-			g.recordFailure(ctx, err)
-			return err
+			g.dismiss(ctx, err)
 		case errors.Is(err, fault.ErrRestart), errors.Is(err, protocol.ErrCursorMismatch):
 			g.log.Info("restarting the session", "reason", err)
 		default:
-			g.log.Warn("the feed is interrupted", "error", err, "retry", backoff)
-			g.recordFailure(ctx, err)
-			g.handOver(ctx, err, claims)
+			limit = g.report(ctx, err)
+			if ctx.Err() == nil {
+				g.handOver(ctx, err, claims)
+			}
 		}
-		if pause.For(ctx, backoff/2+mathrand.N(backoff/2)) != nil || ctx.Err() != nil { //nolint:gosec // jitter
+		if retry.wait(ctx, g.advances() > advances || time.Since(began) > 2*maxBackoff, limit) != nil {
 			g.log.Info("stopped")
-			return nil
+			return
 		}
 	}
 }
 
-// advances counts the progress of the last feed, which the others precede.
-func (g *group) advances() int64 { return g.feeds[len(g.feeds)-1].Record.Status.Advances() }
+// leave releases the feeds when the process ends. Without a release, the end looks like a crash,
+// which lifts no hold either.
+func (g *group) leave(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	for i := 0; i < len(g.feeds) && g.roster.result() != nil; i++ {
+		if err := g.feeds[i].Record.NoteExit(ctx); err != nil {
+			g.log.Warn("a standby takes over only after three heartbeats", "error", err)
+			return
+		}
+	}
+	g.release(ctx)
+}
+
+// advances counts the progress of the feeds.
+func (g *group) advances() (n int64) {
+	for _, f := range g.feeds {
+		n += f.Record.Status.Advances()
+	}
+	return n
+}
 
 // follow runs one session of each feed.
 func (g *group) follow(ctx context.Context) error {
@@ -127,24 +146,23 @@ func (g *group) follow(ctx context.Context) error {
 	return g.whileReachable(ctx, func(ctx context.Context) error { return g.source.Follow(ctx, &team{group: g}) })
 }
 
-// awaitsTable reports whether an error comes from a table that is being replaced. One that the feed
-// has never read is more likely misspelled.
-func (g *group) awaitsTable(err error) bool {
-	if sqldb.IsAbsent(err) && !slices.ContainsFunc(g.feeds, (*pipeline.Feed).IsNew) {
-		g.absentAt = time.Now()
-		return true
+// report reports an error that has ended all sessions, and returns the longest wait before a retry.
+// An error of one feed may quote its rows, so the others only show their lag.
+func (g *group) report(ctx context.Context, err error) time.Duration {
+	limit := maxBackoff
+	for _, f := range g.feeds {
+		if cmp.Or(fault.Feed(err), f.Name) == f.Name {
+			limit = min(limit, g.roster.report(ctx, f, err))
+		}
 	}
-	return (fault.IsOfTable(err) || errors.Is(err, importer.ErrMassRemoval)) && time.Since(g.absentAt) < reloadTime
+	return limit
 }
 
-// recordFailure stores an error in the status of all feeds. An error of one feed may quote its
-// rows, so the others only name that feed.
-func (g *group) recordFailure(ctx context.Context, err error) {
-	for _, f := range g.feeds {
-		if name := fault.Feed(err); name != "" && name != f.Name {
-			f.Record.StoreFailure(ctx, fmt.Errorf("the feed %s of the same source has failed", name))
-		} else {
-			f.Record.StoreFailure(ctx, err)
-		}
+// dismiss gives up a feed that was dropped, or that belongs to another program.
+func (g *group) dismiss(ctx context.Context, err error) {
+	g.report(ctx, err)
+	g.feeds = slices.DeleteFunc(g.feeds, func(f *pipeline.Feed) bool { return cmp.Or(fault.Feed(err), f.Name) == f.Name })
+	if len(g.feeds) > 0 {
+		g.openSource()
 	}
 }

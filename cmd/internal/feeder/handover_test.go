@@ -83,7 +83,7 @@ func (r *routedSource) Follow(ctx context.Context, supervisor source.Supervisor)
 	if err != nil {
 		return err
 	}
-	if _, err := supervisor.Join(ctx, r.feed, plan); err != nil {
+	if err := supervisor.Join(ctx, []*source.Member{{Feed: r.feed, Plan: plan}}); err != nil {
 		return err
 	}
 	r.claims.Add(1)
@@ -131,11 +131,8 @@ func (p *pair) start() *routedSource {
 	g, s := groupsOf([]*pipeline.Feed{f}, o.Log)[0], &routedSource{feed: f}
 	g.source, g.reach = s, s.reach
 	var running sync.WaitGroup
-	running.Go(func() {
-		if err := g.run(p.Context()); err != nil {
-			p.Error(err)
-		}
-	})
+	g.roster = &roster{feeds: g.feeds, stop: func() { p.Error(f.Blocker()) }}
+	running.Go(func() { g.run(p.Context()) })
 	p.Cleanup(running.Wait)
 	synctest.Wait()
 	return s

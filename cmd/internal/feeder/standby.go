@@ -13,7 +13,7 @@ func (g *group) awaitTurn(ctx context.Context) error {
 		f := g.feeds[at]
 		stored, err := f.Record.Load(ctx)
 		if err != nil {
-			return err
+			return f.Named(err)
 		}
 		if stored.State.Released && stored.Failing {
 			g.standbys++ // its feeder may have lost the source, which then still holds the slot
@@ -36,7 +36,9 @@ func (g *group) awaitTurn(ctx context.Context) error {
 
 // stepDown forgets what the feeders knew as owners.
 func (g *group) stepDown() {
+	g.stoodBy = true
 	for _, f := range g.feeds {
+		f.Block(nil)
 		f.Record.StepDown()
 	}
 }

@@ -1,42 +1,176 @@
 package feeder
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 )
 
 // team is the sessions of a group, with their work in the background. It is a source.Supervisor.
 type team struct {
 	group      *group
-	sessions   []*pipeline.Session
+	members    []*source.Member
 	cancel     context.CancelCauseFunc
 	background sync.WaitGroup
 }
 
-// Join claims a feed.
-func (t *team) Join(ctx context.Context, f *pipeline.Feed, p *pipeline.Plan) (*pipeline.Session, error) {
-	s, err := f.Claim(ctx, p)
-	if err != nil {
-		return nil, f.Named(err)
+// endsSession reports whether an error of a feed ends the sessions of its whole group.
+func endsSession(f *pipeline.Feed, err error) bool {
+	return err != nil && (!f.Configured() || fault.IsShared(err))
+}
+
+// Join implements source.Supervisor.
+func (t *team) Join(ctx context.Context, members []*source.Member) error {
+	t.members = members
+	for _, m := range members {
+		if endsSession(m.Feed, m.Err) {
+			return m.Err
+		}
 	}
-	t.sessions = append(t.sessions, s)
-	return s, nil
+	if !slices.ContainsFunc(members, func(m *source.Member) bool { return m.Err == nil || !m.Feed.IsNew() }) {
+		for _, m := range members { // a file in which nothing works ends the process before any claim
+			t.group.roster.report(ctx, m.Feed, m.Err)
+		}
+	}
+	for _, m := range members {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		err := t.claim(ctx, m)
+		if endsSession(m.Feed, err) || err != nil && !fault.IsPermanent(err) {
+			return m.Feed.Named(err)
+		}
+		m.Err = cmp.Or(m.Err, err)
+	}
+	return nil
+}
+
+// claim claims a feed, and keeps or lifts its hold.
+func (t *team) claim(ctx context.Context, m *source.Member) (err error) {
+	f := m.Feed
+	held := f.Held(!t.group.stoodBy && !f.Record.Claimed())
+	if held != nil && fault.HoldOf(f.Blocker()) == fault.HoldOf(held) {
+		held = f.Blocker() // it has the details
+	}
+	m.Err = cmp.Or(held, m.Err)
+	if m.Err != nil {
+		f.Record.Status.SetFailure(m.Err)
+	} else {
+		f.Block(nil)
+	}
+	m.Session, err = f.Claim(ctx, m.Plan)
+	if err != nil || held != nil || m.Session.Cursor.Hold == "" {
+		return err
+	}
+	m.Session.Cursor.Hold, m.Session.Cursor.Exited = "", false
+	return m.Session.Renew(ctx)
+}
+
+// Rejoin implements source.Supervisor.
+func (t *team) Rejoin(ctx context.Context, m *source.Member, p *pipeline.Plan) error {
+	switch {
+	case m.Session == nil:
+		s, err := m.Feed.Claim(ctx, p)
+		if err != nil {
+			return m.Feed.Named(err)
+		}
+		m.Session = s
+		t.beat(ctx, s)
+	case m.Session.Table() != p.Destination():
+		if m.Session.Cursor.Compared != 0 {
+			if err := m.Feed.Record.CheckClaim(ctx, p.Destination()); err != nil {
+				return m.Feed.Named(err)
+			}
+		}
+		return fault.Shared(fmt.Errorf("%w: the record of the feed %s needs another table", fault.ErrRestart, m.Feed.Name))
+	}
+	if err := m.Session.Renew(ctx); err != nil {
+		return err
+	}
+	return m.Session.FinishRenames(ctx)
+}
+
+func (t *team) beat(ctx context.Context, s *pipeline.Session) {
+	t.Every(ctx, s.Feed.Heartbeat/2, func(ctx context.Context) error { return s.Feed.Named(s.Heartbeat(ctx)) })
+}
+
+// Keep implements source.Supervisor.
+func (t *team) Keep(ctx context.Context, m *source.Member, attempt func(context.Context) error) {
+	f := m.Feed
+	t.Go(func() error {
+		var retry backoff
+		for err := m.Err; ; err = nil {
+			advances, limit := f.Record.Status.Advances(), maxBackoff
+			if err == nil {
+				f.Block(nil)
+				f.SetBusy(true)
+				err = attempt(ctx)
+			}
+			switch {
+			case ctx.Err() != nil || endsSession(f, err):
+				return err
+			case errors.Is(err, fault.ErrRestart):
+				f.SetBusy(true)
+				f.Log.Info("restarting the feed", "reason", err)
+			default:
+				f.SetBusy(false)
+				held, failed := t.suspend(ctx, m, err)
+				if failed != nil {
+					return f.Named(failed)
+				}
+				limit = t.group.roster.report(ctx, f, err)
+				if held { // feed resume changes the cursor, which restarts the session
+					return nil
+				}
+			}
+			if err := retry.wait(ctx, f.Record.Status.Advances() > advances, limit); err != nil {
+				return err
+			}
+		}
+	})
+}
+
+// suspend stores what a failure means for the next attempt of any feeder, and reports whether the
+// feed has a hold. A polled feed without a hold keeps its watermark.
+func (t *team) suspend(ctx context.Context, m *source.Member, reason error) (held bool, err error) {
+	if t.group.roster.awaitsTable(m.Feed, reason) {
+		reason = fault.Retry(reason)
+	}
+	if m.Session == nil {
+		return fault.HoldOf(reason) != "", nil
+	}
+	if fault.HoldOf(reason) != "" || m.Feed.Poll == 0 {
+		m.Feed.Record.Status.SetFailure(reason)
+		if err := m.Session.Suspend(ctx, reason); !errors.Is(err, reason) {
+			return false, err
+		}
+	}
+	return m.Session.Cursor.Hold != "", nil
 }
 
 // Run runs the work of the sessions, with heartbeats. A failure in the background ends the work.
 func (t *team) Run(ctx context.Context, work func(context.Context) error) (err error) {
 	ctx, t.cancel = context.WithCancelCause(ctx)
-	for _, s := range t.sessions {
-		t.Every(ctx, s.Feed.Heartbeat/2, s.Heartbeat)
+	for _, m := range t.members {
+		if m.Session != nil {
+			t.beat(ctx, m.Session)
+		}
 	}
-	for _, s := range t.sessions {
-		if err == nil {
-			err = s.FinishRenames(ctx)
+	for _, m := range t.members {
+		if err == nil && m.Err == nil {
+			m.Err = m.Session.FinishRenames(ctx)
+			if !fault.IsPermanent(m.Err) {
+				err = m.Err
+			}
 		}
 	}
 	if err == nil {
@@ -69,7 +203,7 @@ func (t *team) Every(ctx context.Context, interval time.Duration, task func(cont
 }
 
 // TableReplaced implements source.Supervisor.
-func (t *team) TableReplaced() { t.group.absentAt = time.Now() }
+func (t *team) TableReplaced(f *pipeline.Feed) { t.group.roster.noteAbsence(f) }
 
 // Standbys implements source.Supervisor.
 func (t *team) Standbys() int { return t.group.standbys }

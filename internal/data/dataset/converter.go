@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -106,6 +107,21 @@ func (c *Converter) Convert(row *Row, rec *Record) error {
 
 // HasReports reports whether the rows are reports. Otherwise they only describe subjects.
 func (c *Converter) HasReports() bool { return c.uses[kindReportDate] }
+
+// Provides reports whether some field has the role of a canonical column, such as declare_date or
+// tag.sector.
+func (c *Converter) Provides(column string) bool {
+	if kind, ok := strings.CutPrefix(column, protocol.TagPrefix); ok {
+		return slices.Contains(c.Attributes().Tags, protocol.Tag{Kind: kind})
+	}
+	k, ok := canonical[column]
+	return ok && c.uses[k]
+}
+
+// Ignores reports whether the mapping ignores a column by its name.
+func (m *Mapping) Ignores(column string) bool {
+	return m != nil && strings.Contains(m.ignored, joinedList(column))
+}
 
 // Used returns the fields that contribute to a record, in order.
 func (c *Converter) Used() []int {

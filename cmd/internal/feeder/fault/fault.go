@@ -60,6 +60,26 @@ func IsPermanent(err error) bool {
 	return IsStop(err) || sqldb.IsRejection(err) || slices.ContainsFunc(permanentErrors, func(kind error) bool { return errors.Is(err, kind) })
 }
 
+// sharedError is a failure of something that all feeds of a group use.
+type sharedError struct{ error }
+
+func (s sharedError) Unwrap() error { return s.error }
+
+// Shared marks an error that ends the sessions of all feeds of a group, unless it is nil.
+func Shared(err error) error {
+	if err == nil {
+		return nil
+	}
+	return sharedError{err}
+}
+
+// IsShared reports whether an error ends the sessions of all feeds of a group. So does any doubt
+// about a claim, because one feeder must own the whole group.
+func IsShared(err error) bool {
+	_, marked := errors.AsType[sharedError](err)
+	return marked || errors.Is(err, ErrFenced) || errors.Is(err, protocol.ErrCursorMismatch)
+}
+
 // tableError says why a table cannot be replicated as it is defined now.
 type tableError struct{ error }
 

@@ -59,6 +59,10 @@ func (a *Audit) Accept(ctx context.Context, next record.Cursor) error {
 			a.bad.set(row, f.bad.reasons[row])
 		}
 	}
+	if a.bad.full == nil {
+		a.bad.full = f.bad.full
+	}
+	maps.Copy(a.bad.full, f.bad.full)
 	f.bad = a.bad
 	next.Compared = time.Now().UnixMilli()
 	f.Record.Status.CountCopy()
@@ -151,6 +155,9 @@ func (a *Audit) Remove(_ context.Context, _ string, removals []protocol.Removal)
 // Run compares all rows. It runs beside the goroutine that uses the batch.
 func (a *Audit) Run(ctx context.Context) error {
 	f := a.batch.feed
+	if _, err := f.keyMoves(ctx); err != nil {
+		return err
+	}
 	r, err := f.ReadAll(ctx, "")
 	if err != nil {
 		return err

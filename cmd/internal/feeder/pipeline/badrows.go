@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -14,14 +13,23 @@ import (
 // maxLoggedRows is the number of bad rows that are logged one by one; then every thousandth is.
 const maxLoggedRows = 20
 
-func (f *Feed) logRejected(bad *dataset.RowError) {
+func (f *Feed) logRejected(bad error) {
 	if n := f.Record.Status.CountRejected(); f.MaxErrors != 0 && (n <= maxLoggedRows || n%1000 == 0) {
 		f.Log.Warn("bad row", "error", bad, "count", n)
 	}
 }
 
-func badRowError(bad *dataset.RowError) error {
-	return fault.Stopf("%w; correct the row and start the feed again, or skip bad rows with -max-errors", bad)
+// skip counts a bad row among changes, and fails if that exceeds MaxErrors.
+func (f *Feed) skip(row uint64, bad error) error {
+	if f.MaxErrors < 0 {
+		return nil
+	}
+	f.skipped[row] = true
+	if len(f.skipped) <= f.MaxErrors {
+		return nil
+	}
+	clear(f.skipped) // the count starts again when an operator resumes the feed
+	return f.badRowError(bad)
 }
 
 // Limits of the bad rows that a feed counts, and that its status names.
@@ -33,6 +41,7 @@ const (
 // badRows are the rows of the source that are being skipped.
 type badRows struct {
 	reasons map[uint64]string // by the hash of the row's identity
+	full    map[string]bool   // the subjects that have rows beyond their limit
 	unknown int               // how many an earlier feeder had, until a comparison finds them
 	list    string            // of the first ones; "" = not computed
 }

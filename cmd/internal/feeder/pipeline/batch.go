@@ -130,18 +130,17 @@ func (b *Batch) reject(row *dataset.Row, bad *dataset.RowError) error {
 	b.feed.logRejected(bad)
 	hash := b.feed.hashOf(row, b.plan.Key)
 	b.feed.bad.add(hash, bad)
-	if b.touched.add(touch{row: hash}); b.feed.MaxErrors < 0 {
-		return nil
-	}
-	if b.feed.skipped[b.feed.Hash(row)] = true; len(b.feed.skipped) <= b.feed.MaxErrors {
-		return nil
-	}
-	return badRowError(bad)
+	b.touched.add(touch{row: hash})
+	return b.feed.skip(b.feed.Hash(row), bad)
 }
 
 // Store writes changes, in several parts if they exceed a write. Only the last part has the new
 // position.
 func (b *Batch) Store(ctx context.Context, changes []Change, position string, last record.Commit) error {
+	return b.feed.Named(b.feed.withKeys(ctx, func() error { return b.store(ctx, changes, position, last) }))
+}
+
+func (b *Batch) store(ctx context.Context, changes []Change, position string, last record.Commit) error {
 	changes, err := b.resolve(ctx, changes)
 	switch {
 	case err != nil || len(changes) == 0:
@@ -150,16 +149,29 @@ func (b *Batch) Store(ctx context.Context, changes []Change, position string, la
 	case b.feed.DatedBy != "":
 		changes, err = b.datedReports(ctx, changes)
 	}
+	if err == nil {
+		err = b.reviewExcess(ctx, changes)
+	}
 	next := b.session.Cursor
 	next.Last = last
-	for done := false; err == nil && !done; {
-		w := &protocol.FeedWrite{}
-		if changes = b.fill(w, changes); len(changes) == 0 {
-			next.Position, done = position, true
+	for err == nil {
+		w, cursor := &protocol.FeedWrite{}, next
+		rest := b.fill(w, changes)
+		if len(rest) == 0 {
+			cursor.Position = position
 		}
-		err = b.session.Advance(ctx, w, next)
+		err = b.session.Advance(ctx, w, cursor)
+		switch {
+		case err != nil:
+			changes, err = b.makeRoom(ctx, changes, w, err)
+			next.Position = b.session.Cursor.Position
+		case len(rest) == 0:
+			return nil
+		default:
+			changes = rest
+		}
 	}
-	return b.feed.Named(err)
+	return err
 }
 
 // fill moves changes into a write until it is full, and returns the others.

@@ -17,9 +17,11 @@ const copyInFlight = 8
 // mirror makes the table equal to the rows of a reader. Without a sink it only compares.
 func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, maxErrors int, yes bool) (*importer.MirrorSummary, error) {
 	var last *dataset.RowError
+	rejected := 0
 	o := importer.Options{Table: r.table, MaxErrors: maxErrors, DryRun: sink == nil, InFlight: copyInFlight, BatchBytes: f.Record.WriteBytes(),
 		OnReject: func(bad *dataset.RowError) {
 			last = bad
+			rejected++
 			f.logRejected(bad)
 		},
 		Stored: f.Record.Reports}
@@ -27,14 +29,35 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 		o.Kinds, o.PerShare, o.Shares = m.Kinds(), m.PerShare(), m.Shares()
 	}
 	m := importer.MirrorOptions{Yes: yes, Subjects: f.Record.Subjects}
+	m.OnExcess = func(e importer.Excess) error {
+		f.noteExcess(&r.bad, e)
+		rejected++
+		if maxErrors >= 0 && rejected > maxErrors {
+			return f.badRowError(e)
+		}
+		return nil
+	}
 	if !r.HasReports() {
 		m.Attributes = new(r.attributes())
 	}
 	sum, err := importer.Mirror(ctx, r.source(ctx), sink, o, m)
 	if errors.Is(err, importer.ErrTooManyErrors) && last != nil {
-		err = badRowError(last)
+		err = f.badRowError(last)
+	} else if errors.Is(err, importer.ErrMassRemoval) {
+		err = f.massRemovalError(err)
 	}
 	return &sum, err
+}
+
+// BeginCopy stores that the table has no valid position, and which columns a plan of Inspect lacks.
+// The copy erases their values, so a crash must not erase their names.
+func (s *Session) BeginCopy(ctx context.Context, p *Plan) error {
+	s.Cursor.Skipped = s.Cursor.SkippedRows() + len(p.lost)
+	s.Cursor.Lost = p.lost
+	if len(p.lost) > 0 {
+		s.Feed.WarnOnce(s.Feed.lossText(p.lost, ""))
+	}
+	return s.RequireCopy(ctx, nil)
 }
 
 // Copy mirrors the rows that open reads, and then stores the cursor that finish completes. why is
@@ -44,12 +67,11 @@ func (s *Session) Copy(ctx context.Context, why string, open func() (*Reader, er
 	if err := s.copySubjects(ctx, open); err != nil {
 		return err
 	}
-	r, err := open()
-	if err != nil {
-		return err
+	r, sum, err := s.mirrorOnce(ctx, open)
+	for errors.Is(err, errRenamed) {
+		s.Feed.Log.Info("comparing the table again", "reason", errRenamed)
+		r, sum, err = s.mirrorOnce(ctx, open)
 	}
-	defer r.Close()
-	sum, err := s.Feed.mirror(ctx, r, s.Writer, s.Feed.MaxErrors, s.Feed.MayRemoveMost())
 	if err != nil {
 		return err
 	}
@@ -68,6 +90,7 @@ func (s *Session) Copy(ctx context.Context, why string, open func() (*Reader, er
 	if next.Undated = 0; s.Feed.DatedBy != "" {
 		next.Undated = s.Feed.firstDay()
 	}
+	next.Approved = false
 	s.Feed.note(&next, r.Plan)
 	finish(&next)
 	if err := s.Advance(ctx, &protocol.FeedWrite{}, next); err != nil {

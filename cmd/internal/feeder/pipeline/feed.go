@@ -11,6 +11,7 @@ import (
 	"hash/maphash"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
@@ -29,6 +30,8 @@ type Options struct {
 
 	// Table returns the destination as it is now, or as it will be created.
 	Table func(context.Context) (protocol.Table, error)
+	// LikelyTable is the table of the feed's record until the source's columns are known.
+	LikelyTable string
 
 	Poll      time.Duration // between polls; 0 = logical replication
 	Compare   time.Duration // between full comparisons; with replication, 0 = none
@@ -49,12 +52,16 @@ type Feed struct {
 	Options
 	Record *record.Record
 
-	query     string              // of all rows
-	mapping   string              // the text of Map, for fingerprints
-	directory *subjects.Directory // nil = the rows name their subjects
-	bad       badRows
-	warned    sync.Map
-	tolerated []string // the conditions that this session has found: see Tolerate
+	query      string                    // of all rows
+	mapping    string                    // the text of Map, for fingerprints
+	directory  *subjects.Directory       // nil = the rows name their subjects
+	referenced *Feed                     // that of References; nil in a comparison of one feed
+	aliases    map[string]string         // the name under which a column is read, by its name in the source
+	busySince  atomic.Pointer[time.Time] // see SetBusy
+	blocker    atomic.Pointer[error]     // see Block
+	bad        badRows
+	warned     sync.Map
+	tolerated  []string // the conditions that this session has found: see Tolerate
 
 	seed maphash.Seed // of the hashes of rows
 	// skipped has the hashes of the bad rows among changes, at most MaxErrors + 1. Polls and
@@ -79,6 +86,9 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 		return nil, fmt.Errorf("the subject column has IDs, so pad and prefix belong to the feed %s", o.References)
 	}
 	f := &Feed{Options: o, query: query, mapping: string(mapping), seed: maphash.MakeSeed(), skipped: map[uint64]bool{}}
+	if f.aliases, err = parseAliases(o.Alias); err != nil {
+		return nil, err
+	}
 	f.Record = record.New(record.Options{Name: o.Name, Definition: &f.Definition, Heartbeat: o.Heartbeat, Log: o.Log, Cluster: cluster})
 	if o.ID != "" || o.References != "" {
 		f.directory = subjects.NewDirectory(cmp.Or(o.References, o.Name), f.Record.Subjects)
@@ -87,16 +97,22 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 }
 
 // ReferTo makes the feed use the directory of the feed that it references.
-func (f *Feed) ReferTo(other *Feed) { f.directory = other.directory }
+func (f *Feed) ReferTo(other *Feed) { f.referenced, f.directory = other, other.directory }
 
 // Begin prepares the feed for a new session, before its source is checked.
 func (f *Feed) Begin() {
 	f.Record.Status.FallBehind(time.Now())
 	f.tolerated = nil
+	f.SetBusy(true)
+	if f.directory != nil {
+		f.directory.Expire()
+	}
 }
 
 // IsNew reports whether the feed has never read its source as it is defined now.
-func (f *Feed) IsNew() bool { return !f.Record.Claimed() && f.Record.Known().Definition != f.digest() }
+func (f *Feed) IsNew() bool {
+	return (f.Configured() || !f.Record.Claimed()) && f.Record.Known().Definition != f.digest()
+}
 
 // Named adds the name of the feed to an error, if the process may run other feeds too.
 func (f *Feed) Named(err error) error {
@@ -135,5 +151,5 @@ func (f *Feed) Verify(ctx context.Context) (*importer.MirrorSummary, error) {
 // MayRemoveMost reports whether the next copy may remove more than half of the table.
 func (f *Feed) MayRemoveMost() bool {
 	c := f.Record.Known()
-	return f.Yes || c.Trusted && c.Definition == f.digest()
+	return f.Yes || c.Approved || c.Trusted && c.Definition == f.digest()
 }

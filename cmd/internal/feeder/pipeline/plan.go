@@ -26,6 +26,10 @@ type Plan struct {
 	Mapped []int          // the fields that are used
 	Key    []int          // the fields that identify a row
 	keyTag string         // of a feed with an ID column, whose identity is that column; otherwise ""
+
+	names  []string // under which the fields are read
+	filled []string // the indicators that fields have values for
+	lost   []string // see Inspect
 }
 
 // descriptiveColumns are the canonical columns that an application may well add to its reports with
@@ -49,7 +53,7 @@ func (f *Feed) NewPlan(ctx context.Context, columns []sqldb.Column) (*Plan, erro
 		// A column that was renamed is not new: ignoring it would delete its values.
 		narrow, failed := f.planWithout(table, columns, slices.Concat(texts, numbers))
 		if failed != nil || narrow.digest() != known.Columns {
-			return nil, err
+			return nil, f.withAliasHint(err)
 		}
 		p = narrow
 		f.WarnOnce(fmt.Sprintf("ignoring the new columns %q: %v", numbers, err))
@@ -63,6 +67,7 @@ func (f *Feed) NewPlan(ctx context.Context, columns []sqldb.Column) (*Plan, erro
 // strangers returns the columns that nothing gives a use.
 func (f *Feed) strangers(table *protocol.Table, columns []sqldb.Column, known *record.Cursor) (texts, numbers []string) {
 	for _, c := range columns {
+		c.Name = f.readAs(c.Name)
 		added := known.Definition == f.digest() && slices.Contains(descriptiveColumns, c.Name) && !slices.Contains(known.Described, c.Name) &&
 			!f.Mapping.Mentions(c.Name)
 		switch {
@@ -89,7 +94,7 @@ func (f *Feed) tags() (names []string) {
 func (f *Feed) planWithout(table protocol.Table, columns []sqldb.Column, ignored []string) (*Plan, error) {
 	var names []string
 	for _, c := range columns {
-		names = append(names, c.Name)
+		names = append(names, f.readAs(c.Name))
 	}
 	for _, name := range append(f.tags(), f.ID) {
 		if name != "" && !slices.Contains(names, name) {
@@ -106,13 +111,15 @@ func (f *Feed) planWithout(table protocol.Table, columns []sqldb.Column, ignored
 	}
 	c, err := dataset.NewConverter(names, f.Watermark, dataset.SourceOptions{Name: f.Database.String(), Table: table,
 		Create: f.Create, Mapping: f.Mapping, Names: files.OpenNames})
-	if err == nil && f.DatedBy != "" {
-		err = c.Cover(&table) // a column that is renamed or dropped keeps its history
-	}
 	if err != nil {
 		return nil, fault.Stop(err)
 	}
-	p := &Plan{Converter: c, table: table, Fields: columns, Mapped: c.Used(), Key: c.Identity()}
+	p := &Plan{Converter: c, table: table, Fields: columns, Mapped: c.Used(), Key: c.Identity(), names: names, filled: slices.Clone(c.Columns())}
+	if f.DatedBy != "" { // a column that is renamed or dropped keeps its history
+		if err := c.Cover(&table); err != nil {
+			return nil, fault.Stop(err)
+		}
+	}
 	switch {
 	case c.IsLong() && table.Amendments == protocol.AmendmentsMerge:
 		return nil, fault.Stopf("table %s merges amendments, so single values cannot be changed; set amendments to replace", table.Name)
@@ -155,13 +162,16 @@ func Digest(parts ...any) string {
 
 func (p *Plan) digest() string { return Digest(p.Names(p.Mapped)) }
 
-func (f *Feed) digest() string { return Digest(f.Database.String(), f.query, f.mapping, f.Words) }
+func (f *Feed) digest() string {
+	return Digest(f.Database.String(), f.query, f.mapping+f.Alias, f.Words)
+}
 
 // note records in a cursor how the table was read.
 func (f *Feed) note(c *record.Cursor, p *Plan) {
 	c.Definition, c.Columns, c.Described = f.digest(), p.digest(), descriptiveColumns
+	c.Roles = p.roles()
 	if p.HasReports() {
-		c.Described = slices.DeleteFunc(p.Names(p.Mapped), func(name string) bool { return !slices.Contains(descriptiveColumns, name) })
+		c.Described = slices.DeleteFunc(p.mappedNames(), func(name string) bool { return !slices.Contains(descriptiveColumns, name) })
 	}
 }
 
@@ -196,7 +206,7 @@ func (f *Feed) Fingerprint(p *Plan, more ...string) string {
 	if f.Configured() {
 		more = append(more, f.ID, f.References, f.Tags, f.DatedBy)
 	}
-	fmt.Fprintf(h, "%q %q %q %q %q", f.query, f.mapping, f.Words, indicators, more)
+	fmt.Fprintf(h, "%q %q %q %q %q", f.query, f.mapping+f.Alias, f.Words, indicators, more)
 	for _, i := range p.Mapped {
 		fmt.Fprintf(h, " %q %d", p.Fields[i].Name, p.Fields[i].Kind)
 	}

@@ -2,41 +2,71 @@ package pipeline
 
 import (
 	"context"
+	"strings"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Session is a feed from its claim until the next error.
+// Session is a feed from its claim until an error of its whole group.
 type Session struct {
 	*record.Writer
 	Feed *Feed
 	// Unsent is the number of rows whose changes the source does not send. They degrade the feed.
 	Unsent int
+
+	reviewed time.Time // of the last ReviewLost
 }
 
-// Claim takes over the feed for the destination of a plan.
+// Claim takes over the feed for the destination of a plan. Without a plan, the session only
+// reports why the source cannot be read.
 func (f *Feed) Claim(ctx context.Context, p *Plan) (*Session, error) {
 	first := !f.Record.Claimed()
-	w, err := f.Record.Claim(ctx, p.Destination(), f.tolerated)
+	table, err := f.tableOfClaim(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	w, err := f.Record.Claim(ctx, table, f.tolerated)
 	if err != nil {
 		return nil, err
 	}
 	if first {
-		f.bad = badRows{unknown: w.Cursor.Skipped}
+		f.bad = badRows{unknown: w.Cursor.SkippedRows()}
 	}
 	return &Session{Writer: w, Feed: f}, nil
 }
 
-// Advance is Writer.Advance with the count of the rows that degrade the feed. It names bad rows in
-// the feed's last error, which only readers of the table see.
-func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next record.Cursor) error {
-	next.Skipped = s.Unsent
-	if s.Feed.Configured() {
-		next.Skipped = s.Feed.bad.count()
-		if err := s.Explain(ctx, s.Feed.bad.summary()); err != nil {
-			return err
+func (f *Feed) tableOfClaim(ctx context.Context, p *Plan) (string, error) {
+	switch {
+	case p == nil:
+		stored, err := f.Record.Load(ctx)
+		if err != nil || stored.Name == "" {
+			return f.LikelyTable, err
 		}
+		return stored.Table, nil
+	case f.Configured() && f.Record.Known().Compared == 0:
+		return p.Destination(), f.Record.DropPlaceholder(ctx, p.Destination())
+	}
+	return p.Destination(), nil
+}
+
+// Advance is Writer.Advance with the count of the rows and columns that degrade the feed. It names
+// them in the feed's last error, which only readers of the table see.
+func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next record.Cursor) error {
+	var reasons []string
+	if len(next.Lost) > 0 {
+		reasons = append(reasons, s.Feed.lossText(next.Lost, ""))
+	}
+	next.Skipped = len(next.Lost) + s.Unsent
+	if s.Feed.Configured() {
+		next.Skipped = len(next.Lost) + s.Feed.bad.count()
+		if rows := s.Feed.bad.summary(); rows != "" {
+			reasons = append(reasons, rows)
+		}
+	}
+	if err := s.Explain(ctx, protocol.FeedText(strings.Join(reasons, "; "))); err != nil {
+		return err
 	}
 	return s.Writer.Advance(ctx, w, next)
 }

@@ -29,15 +29,21 @@ func (p *Plan) identify(row *dataset.Row, rec *dataset.Record) error {
 }
 
 // wantedKeys reads a whole table of subjects, and returns the key of each ID; "" = it is gone.
-func (f *Feed) wantedKeys(open func() (*Reader, error)) (map[string]string, error) {
+func (f *Feed) wantedKeys(ctx context.Context, open func() (*Reader, error)) (map[string]string, error) {
 	r, err := open()
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
 	wanted := map[string]string{}
-	for id := range f.directory.IDs() {
-		wanted[id] = ""
+	err = f.directory.Use(ctx, func() error {
+		for id := range f.directory.IDs() {
+			wanted[id] = ""
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
 	var rec dataset.Record
 	for err = r.NextRow(); err == nil; err = r.NextRow() {
@@ -56,7 +62,7 @@ func (s *Session) copySubjects(ctx context.Context, open func() (*Reader, error)
 	if s.Feed.ID == "" {
 		return nil
 	}
-	wanted, err := s.Feed.wantedKeys(open)
+	wanted, err := s.Feed.wantedKeys(ctx, open)
 	if err != nil {
 		return err
 	}
@@ -72,7 +78,7 @@ func (f *Feed) previewSubjects(ctx context.Context) error {
 	if err := d.Load(ctx); err != nil || f.ID == "" {
 		return err
 	}
-	wanted, err := f.wantedKeys(func() (*Reader, error) { return f.ReadAll(ctx, "") })
+	wanted, err := f.wantedKeys(ctx, func() (*Reader, error) { return f.ReadAll(ctx, "") })
 	d.Preview(wanted)
 	return err
 }

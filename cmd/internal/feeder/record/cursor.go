@@ -5,6 +5,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 )
 
@@ -25,6 +26,16 @@ type Cursor struct {
 	Described  []string `json:"described,omitempty"`  // the descriptive columns among them
 	// Trusted lets a copy with the same definition remove more than half of the table.
 	Trusted bool `json:"trusted,omitempty"`
+	// Approved allows that once, with any definition.
+	Approved bool `json:"approved,omitempty"`
+	// Hold keeps a configured feed stopped until an operator acts; "" = it may run.
+	Hold fault.Hold `json:"hold,omitempty"`
+	// Exited says that a feeder has ended by itself during the hold, so its restart may be
+	// automatic.
+	Exited bool `json:"exited,omitempty"`
+
+	Roles string   `json:"roles,omitempty"` // short digests of the canonical columns of the last copy
+	Lost  []string `json:"lost,omitempty"`  // vanished columns; each also counts in Skipped
 
 	Last     Commit `json:"last,omitzero"`      // the last transaction that changed the table
 	Timeline int32  `json:"timeline,omitempty"` // of the source at the last copy
@@ -39,6 +50,9 @@ func (c *Cursor) String() string {
 	text, _ := json.Marshal(c) // every field has a JSON form
 	return string(text)
 }
+
+// SkippedRows returns Skipped without the vanished columns.
+func (c *Cursor) SkippedRows() int { return max(0, c.Skipped-len(c.Lost)) }
 
 // Inherited reports whether the cursor came from another cluster, in a backup.
 func (c *Cursor) Inherited(cluster string) bool { return c.Cluster != "" && c.Cluster != cluster }

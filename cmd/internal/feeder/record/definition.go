@@ -23,6 +23,7 @@ type Definition struct {
 	Map       string            // a built-in mapping or an absolute path
 	Words     map[string]string // the options of the importer, with the query
 	Watermark string
+	Alias     string // pairs NEW=OLD between commas: the column NEW is read as if it were named OLD
 	Slot      string // of the slot and the publication; "" = not replicated, or not chosen yet
 	MaxErrors int    // bad rows that a copy, and the changes of a process, may skip; -1 = any
 
@@ -57,7 +58,7 @@ const maxErrorsOption = "max-errors"
 // fields returns the text options that are not words of the importer.
 func (d *Definition) fields() map[string]*string {
 	return map[string]*string{"from": &d.From, "map": &d.Map, "watermark": &d.Watermark, "slot": &d.Slot,
-		"source": &d.Source, "id": &d.ID, "references": &d.References, "tags": &d.Tags, "dated-by": &d.DatedBy}
+		"source": &d.Source, "id": &d.ID, "references": &d.References, "tags": &d.Tags, "dated-by": &d.DatedBy, "alias": &d.Alias}
 }
 
 // String returns the definition as arguments of the command, without the password.

@@ -39,6 +39,7 @@ type Client interface {
 	Subjects(context.Context, *protocol.ListSubjects, *protocol.SubjectList, ...client.CallOption) error
 	Period(context.Context, *protocol.Period, *protocol.Result, ...client.CallOption) error
 	ClusterStatus(context.Context, ...client.CallOption) (*protocol.ClusterStatus, error)
+	Catalog(context.Context, *protocol.Catalog, ...client.CallOption) error
 	Nodes() []client.NodeStatus
 }
 
@@ -130,6 +131,12 @@ func (r *Record) Subjects(ctx context.Context, q *protocol.ListSubjects, list *p
 // Reports queries reports, and sees all earlier writes.
 func (r *Record) Reports(ctx context.Context, q *protocol.Period, result *protocol.Result) error {
 	return r.o.Retry(ctx, func() error { return r.o.Client.Period(ctx, q, result, client.Linearizable()) })
+}
+
+// Catalog returns the tables, with the formulas and saved screens that the feeder's user may see.
+func (r *Record) Catalog(ctx context.Context) (*protocol.Catalog, error) {
+	catalog := &protocol.Catalog{}
+	return catalog, r.o.Retry(ctx, func() error { return r.o.Client.Catalog(ctx, catalog, client.Linearizable()) })
 }
 
 // WriteBytes returns the size at which changes are divided into several writes.

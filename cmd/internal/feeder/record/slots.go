@@ -1,6 +1,7 @@
 package record
 
 import (
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
@@ -30,5 +31,18 @@ func SharingSlot(feeds []protocol.Feed, d *Definition) []protocol.Feed {
 	return slices.DeleteFunc(slices.Clone(feeds), func(f protocol.Feed) bool {
 		other, err := ParseDefinition(f.Source)
 		return err != nil || !other.Configured() || other.Source != d.Source || other.Slot != d.Slot
+	})
+}
+
+// HasUsedSlot reports whether this feed, or another feed of its source, has completed a copy with
+// the slot of a definition in this cluster.
+func (s *Stored) HasUsedSlot(d *Definition) bool {
+	feeds := SharingSlot(s.Others, d)
+	if s.Slot() == d.Slot {
+		feeds = append(feeds, s.Feed)
+	}
+	return slices.ContainsFunc(feeds, func(f protocol.Feed) bool {
+		var c Cursor
+		return json.Unmarshal([]byte(f.Cursor), &c) == nil && c.Compared != 0 && !c.Inherited(s.Cluster)
 	})
 }

@@ -28,7 +28,7 @@ type horizon struct {
 }
 
 func (s *Status) fail(err error) {
-	s.failure.Store(new(protocol.FeedText(err.Error())))
+	s.SetFailure(err)
 	s.failures.Add(1)
 }
 

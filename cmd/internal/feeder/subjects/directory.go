@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -23,16 +24,22 @@ import (
 // remaining steps from the tags, so it can be interrupted anywhere.
 //
 // Subjects are never merged. One whose key is needed moves to KEY~ID, and rows whose ID is unknown
-// belong to FEED~ID until it is known. Only Key may be called concurrently.
+// belong to FEED~ID until it is known. Feeds that refer to the subjects run concurrently, and write
+// only within Use.
 type Directory struct {
-	feed     string
-	list     sqldb.Subjects
-	observer func(key string)
-	wanted   map[string]string // by ID; "" = its row is gone or bad
-	ids      map[string]string // of all subjects, by key; "" = it has none
+	feed   string
+	list   sqldb.Subjects
+	wanted map[string]string // by ID; "" = its row is gone or bad
+	ids    map[string]string // of all subjects, by key; "" = it has none
 
-	mutex sync.RWMutex      // a comparison reads keys while the session changes them
-	keys  map[string]string // by ID
+	gate   sync.RWMutex // Use shares it, and Settle holds it alone
+	loaded atomic.Bool  // keys agrees with the cluster
+	moves  atomic.Int64
+
+	mutex    sync.Mutex
+	keys     map[string]string // by ID
+	strays   map[string]bool   // the unknown IDs that Key was asked for
+	observer func(key string)
 }
 
 // Writer stores the changes of a Directory.
@@ -43,14 +50,42 @@ type Writer interface {
 
 // NewDirectory returns the directory of a feed with an ID column. It is empty until Load or Settle.
 func NewDirectory(feed string, list sqldb.Subjects) *Directory {
-	return &Directory{feed: feed, list: list}
+	return &Directory{feed: feed, list: list, strays: map[string]bool{}}
 }
 
 // Observe sets the function that receives the old and the new key whenever an ID moves; nil = none.
-func (d *Directory) Observe(observer func(key string)) { d.observer = observer }
+func (d *Directory) Observe(observer func(key string)) {
+	d.mutex.Lock()
+	defer d.mutex.Unlock()
+	d.observer = observer
+}
 
 // Loaded reports whether the directory has been read from the cluster.
-func (d *Directory) Loaded() bool { return d.keys != nil }
+func (d *Directory) Loaded() bool { return d.loaded.Load() }
+
+// Expire makes the next Use read the directory again, as another feeder may have changed it.
+func (d *Directory) Expire() { d.loaded.Store(false) }
+
+// Moves returns a number that grows whenever an earlier result of Key may have become wrong.
+func (d *Directory) Moves() int64 { return d.moves.Load() }
+
+// Use runs a function during which no subject is renamed. Calls must not be nested.
+func (d *Directory) Use(ctx context.Context, use func() error) error {
+	d.gate.RLock()
+	if d.Loaded() {
+		defer d.gate.RUnlock()
+		return use()
+	}
+	d.gate.RUnlock()
+	d.gate.Lock()
+	defer d.gate.Unlock()
+	if !d.Loaded() {
+		if err := d.Load(ctx); err != nil {
+			return err
+		}
+	}
+	return use()
+}
 
 // Has reports whether an ID has a subject.
 func (d *Directory) Has(id string) bool { return d.keys[id] != "" }
@@ -71,9 +106,19 @@ func (d *Directory) KeyTag() string { return d.feed + "_key" }
 
 // Key returns the subject of an ID.
 func (d *Directory) Key(id string) string {
-	d.mutex.RLock()
-	defer d.mutex.RUnlock()
+	d.mutex.Lock()
+	defer d.mutex.Unlock()
 	if key, ok := d.keys[id]; ok {
+		return key
+	}
+	if !d.strays[id] {
+		d.strays[strings.Clone(id)] = true
+	}
+	return d.keyIn(nil, id)
+}
+
+func (d *Directory) keyIn(keys map[string]string, id string) string {
+	if key, ok := keys[id]; ok {
 		return key
 	}
 	return d.feed + "~" + id
@@ -81,12 +126,16 @@ func (d *Directory) Key(id string) string {
 
 // bind notes the new key of an ID, which may be "".
 func (d *Directory) bind(id, key string) {
-	if d.observer != nil {
-		d.observer(d.Key(id))
-		d.observer(key)
-	}
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
+	if d.observer != nil {
+		d.observer(d.keyIn(d.keys, id))
+		d.observer(key)
+	}
+	if d.strays[id] {
+		delete(d.strays, id)
+		d.moves.Add(1)
+	}
 	if d.ids[key] = id; id != "" {
 		d.keys[id] = key
 	}
@@ -111,10 +160,19 @@ func (d *Directory) Load(ctx context.Context) error {
 			keys[id], d.ids[key] = key, id
 		}
 	})
+	if err != nil {
+		return err
+	}
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
+	for id, key := range keys {
+		if d.keyIn(d.keys, id) != key {
+			d.moves.Add(1)
+		}
+	}
 	d.keys = keys
-	return err
+	d.loaded.Store(true)
+	return nil
 }
 
 // targets returns the key that each ID must have. Of several that want one key, the highest gets
@@ -144,7 +202,7 @@ func (d *Directory) want(wanted map[string]string) (updates []protocol.SubjectUp
 	slices.Sort(changed)
 	targets := d.targets()
 	for _, id := range changed {
-		key := d.Key(id)
+		key := d.keyIn(d.keys, id)
 		if d.keys[id] == "" && d.ids[targets[id]] == "" {
 			key = targets[id]
 		}
@@ -167,6 +225,16 @@ func (d *Directory) Assign(ctx context.Context, w Writer, wanted map[string]stri
 
 // Settle stores the keys that some IDs want, and renames subjects until every ID has its key.
 func (d *Directory) Settle(ctx context.Context, w Writer, wanted map[string]string) error {
+	d.gate.Lock()
+	defer d.gate.Unlock()
+	err := d.settle(ctx, w, wanted)
+	if err != nil { // the last write may have been applied
+		d.Expire()
+	}
+	return err
+}
+
+func (d *Directory) settle(ctx context.Context, w Writer, wanted map[string]string) error {
 	if err := d.Load(ctx); err != nil { // others create subjects too
 		return err
 	}
@@ -197,6 +265,7 @@ func (d *Directory) rename(ctx context.Context, w Writer, from, to string) error
 	if err := w.Rename(ctx, from, to); err != nil {
 		return err
 	}
+	d.moves.Add(1)
 	d.bind(d.ids[from], to)
 	delete(d.ids, from)
 	return nil

@@ -66,3 +66,18 @@ func TestTheNextStartCompletesAnInterruptedSwap(t *testing.T) {
 		}
 	}
 }
+
+func TestMovesCountOnlyWhatOutdatesAKey(t *testing.T) {
+	c := &cluster{writes: 9, byKey: map[string]*protocol.Subject{"A": {Key: "A"}, "B": {Key: "B"}}}
+	d := NewDirectory("companies", c.list)
+	d.Key("2")
+	for _, step := range []struct {
+		id, key string
+		moves   bool
+	}{{"1", "A", false}, {"2", "B", true}, {"1", "C", true}, {"1", "C", false}} {
+		before := d.Moves()
+		if err := d.Settle(t.Context(), c, map[string]string{step.id: step.key}); err != nil || (d.Moves() > before) != step.moves {
+			t.Errorf("%+v: %d moves, %v", step, d.Moves()-before, err)
+		}
+	}
+}

@@ -3,6 +3,7 @@
 package polling
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -64,7 +65,7 @@ type poller struct {
 // newPoller checks a polled source. The result has no session yet.
 func newPoller(ctx context.Context, f *pipeline.Feed) (p *poller, err error) {
 	p = &poller{feed: f}
-	if p.plan, err = f.Describe(ctx); err != nil {
+	if p.plan, err = f.Inspect(ctx); err != nil {
 		return nil, err
 	}
 	if p.setup = f.Fingerprint(p.plan, f.Database.String(), f.Watermark); f.Watermark == "" {
@@ -78,45 +79,84 @@ func newPoller(ctx context.Context, f *pipeline.Feed) (p *poller, err error) {
 	return p, err
 }
 
-// Follow implements source.Source. The feeds take turns, so that none writes during a rename.
-func (s *Source) Follow(ctx context.Context, supervisor source.Supervisor) (err error) {
+// Follow implements source.Source.
+func (s *Source) Follow(ctx context.Context, supervisor source.Supervisor) error {
 	pollers := make([]*poller, len(s.feeds))
-	for i, f := range s.feeds {
-		if pollers[i], err = newPoller(ctx, f); err != nil {
-			return f.Named(err)
+	members := source.CheckAll(ctx, s.feeds, func(limited context.Context, i int) (*pipeline.Plan, error) {
+		p, err := newPoller(limited, s.feeds[i])
+		if err != nil {
+			return nil, blame(ctx, s.feeds[i], err)
 		}
+		pollers[i] = p
+		return p.plan, nil
+	})
+	if err := supervisor.Join(ctx, members); err != nil {
+		return err
 	}
-	for i, p := range pollers {
-		if p.session, err = supervisor.Join(ctx, s.feeds[i], p.plan); err != nil {
+	return supervisor.Run(ctx, func(ctx context.Context) error {
+		for i, m := range members {
+			p, checked := pollers[i], m.Err == nil
+			supervisor.Keep(ctx, m, func(ctx context.Context) (err error) {
+				if !checked {
+					if p, err = newPoller(ctx, m.Feed); err != nil {
+						return blame(ctx, m.Feed, err)
+					}
+					if err := supervisor.Rejoin(ctx, m, p.plan); err != nil {
+						return err
+					}
+				}
+				p.session, checked = m.Session, false
+				return p.run(ctx)
+			})
+		}
+		<-ctx.Done()
+		return ctx.Err()
+	})
+}
+
+// blame returns the error of a feed's check, or an error of all feeds if the source accepts no
+// query at all. A standby may then have more luck.
+func blame(ctx context.Context, f *pipeline.Feed, err error) error {
+	if !f.Configured() {
+		return err
+	}
+	_, refused := f.Database.Texts(ctx, "SELECT 1")
+	return cmp.Or(fault.Shared(refused), err)
+}
+
+// run polls until an error.
+func (p *poller) run(ctx context.Context) error {
+	for {
+		p.feed.SetBusy(true)
+		if err := p.feed.AwaitSubjects(ctx); err != nil {
+			return err
+		}
+		if err := p.poll(ctx); err != nil {
+			return err
+		}
+		p.feed.SetBusy(false)
+		if p.due.IsZero() {
+			p.feed.Log.Info("polling", "interval", p.feed.Poll)
+		}
+		p.due = time.Now().Add(p.feed.Poll)
+		p.feed.Record.Status.SetBehind(new(p.due)) // lag counts from when a poll is due
+		if err := p.session.ReportRecovery(ctx); err != nil {
+			return err
+		}
+		if err := p.session.ReviewLost(ctx, p.plan); err != nil {
+			return err
+		}
+		if err := pause.For(ctx, max(0, time.Until(p.due))); err != nil {
 			return err
 		}
 	}
-	return supervisor.Run(ctx, func(ctx context.Context) error {
-		for {
-			p := slices.MinFunc(pollers, func(a, b *poller) int { return a.due.Compare(b.due) })
-			if err := pause.For(ctx, max(0, time.Until(p.due))); err != nil {
-				return err
-			}
-			if err := p.poll(ctx); err != nil {
-				return p.feed.Named(err)
-			}
-			if p.due.IsZero() {
-				p.feed.Log.Info("polling", "interval", p.feed.Poll)
-			}
-			p.due = time.Now().Add(p.feed.Poll)
-			p.feed.Record.Status.SetBehind(new(p.due)) // lag counts from when a poll is due
-			if err := p.session.ReportRecovery(ctx); err != nil {
-				return err
-			}
-		}
-	})
 }
 
 // poll reads the changes, or all rows if the watermark cannot be trusted.
 func (p *poller) poll(ctx context.Context) error {
 	if why := p.session.Staleness(p.plan, p.setup); p.due.IsZero() && why != "" {
 		p.feed.Log.Info("copying the source", "reason", why)
-		if err := p.session.RequireCopy(ctx, nil); err != nil {
+		if err := p.session.BeginCopy(ctx, p.plan); err != nil {
 			return err
 		}
 		return p.compare(ctx, why)
@@ -194,7 +234,7 @@ func (p *poller) readChanges(ctx context.Context, condition string) error {
 		}
 		b.Remove(&r.Row, 0) // a row that has become bad loses its report, as in a copy
 		if err := b.Put(&r.Row, 0); err != nil {
-			return p.session.RequireCopy(ctx, err)
+			return p.session.Suspend(ctx, err)
 		}
 		if b.HasPart() {
 			if err := b.Store(ctx, b.Take(), p.session.Cursor.Position, record.Commit{}); err != nil {

@@ -9,15 +9,18 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jackc/pglogrepl"
+
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
-	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 )
 
 // audit is a running comparison of a follower's table.
 type audit struct {
 	*pipeline.Audit
 	follower *follower
+	catalog  *catalog // of the follower at the start
+	cancel   context.CancelFunc
 	done     atomic.Bool // then err is set
 	err      error
 }
@@ -39,10 +42,10 @@ func (c *control) logEnd(ctx context.Context) (uint64, error) {
 // catchUp waits until the stream has written all that the source has committed.
 func (s *stream) catchUp(ctx context.Context) error {
 	end, err := s.control.logEnd(ctx)
-	for err == nil && s.written.Load() < end {
-		err = pause.For(ctx, 20*time.Millisecond)
+	if err != nil {
+		return err
 	}
-	return err
+	return s.await(ctx, pglogrepl.LSN(end))
 }
 
 // rewritten reports whether a partition may have been truncated.
@@ -60,6 +63,9 @@ func (f *follower) needsAudit() bool {
 // tendAudit acts on an audit that has ended, and starts the one that has been due longest.
 func (s *stream) tendAudit(ctx context.Context) error {
 	if a := s.audit; a != nil {
+		if a.follower.reason != nil {
+			a.cancel()
+		}
 		if !a.done.Load() {
 			return nil
 		}
@@ -73,13 +79,15 @@ func (s *stream) tendAudit(ctx context.Context) error {
 		return nil
 	}
 	f := slices.MinFunc(due, func(a, b *follower) int { return cmp.Compare(a.session.Cursor.Compared, b.session.Cursor.Compared) })
-	a := &audit{follower: f, Audit: f.batch.StartAudit(func() error { return s.catchUp(ctx) })}
+	reading, cancel := context.WithCancel(ctx)
+	a := &audit{follower: f, catalog: f.catalog, cancel: cancel, Audit: f.batch.StartAudit(func() error { return s.catchUp(ctx) })}
 	f.unlogged.stayed = f.unlogged.empty
 	s.audit = a
 	streamed := f.xid
 	s.supervisor.Go(func() error {
+		defer cancel()
 		if a.err = s.control.awaitVisible(ctx, streamed); a.err == nil {
-			a.err = a.Run(ctx)
+			a.err = a.Run(reading)
 		}
 		a.done.Store(true)
 		return nil // conclude handles the error
@@ -90,12 +98,18 @@ func (s *stream) tendAudit(ctx context.Context) error {
 func (s *stream) conclude(ctx context.Context, a *audit) error {
 	f := a.follower
 	faults, excused := a.Detach()
-	if err := s.watch(ctx, f.member); err != nil { // a changed table explains differences
+	if f.reason != nil || f.catalog != a.catalog {
+		return nil
+	}
+	// A changed table explains differences. The feed's goroutine handles the change.
+	if err := s.checkUnchanged(ctx, f.member); fault.IsShared(err) {
 		return err
+	} else if err != nil {
+		return nil
 	}
 	switch {
 	case f.rewritten() && faults > 0:
-		return s.abandon(ctx, f, f.truncated("a partition of "+f.catalog.table().name))
+		return s.abandon(ctx, f, f.feed.Truncated("a partition of "+f.catalog.table().name))
 	case f.rewritten() && (a.err != nil || excused > 0):
 		return s.abandon(ctx, f, fmt.Errorf("%w: a partition was truncated or rewritten", fault.ErrRestart))
 	case a.err != nil:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
@@ -89,6 +90,17 @@ func (c *control) readCatalog(ctx context.Context, table string) (*catalog, erro
 }
 
 func (c *catalog) table() *relation { return &c.relations[0] }
+
+// numberOf returns an OID or a transaction ID as the stream has it.
+func numberOf(oid string) uint32 {
+	n, _ := strconv.ParseUint(oid, 10, 32) // PostgreSQL has printed it
+	return uint32(n)
+}
+
+// has reports whether a relation is the table or one of its partitions.
+func (c *catalog) has(oid uint32) bool {
+	return slices.ContainsFunc(c.relations, func(r relation) bool { return numberOf(r.oid) == oid })
+}
 
 // clone returns a copy whose relations can be changed.
 func (c *catalog) clone() *catalog {

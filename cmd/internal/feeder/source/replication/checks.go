@@ -168,9 +168,9 @@ func (r *replicator) checkTable(ctx context.Context, m *member) error {
 		return err
 	}
 	problem, harms := cat.nextPartition(needed)
-	if harms && r.publication.versions[cat.table().oid] == "" {
+	if harms && m.published == "" {
 		return fault.Stopf("%s. If every partition gets its replica identity when it is created, create the publication yourself: %s;", problem,
-			r.publicationStatement())
+			r.publishingStatement(m))
 	}
 	statements, err := r.control.identityStatements(ctx, r.server, cat, needed)
 	switch {

@@ -3,6 +3,7 @@ package replication
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -18,14 +19,21 @@ import (
 // follower is the state of a member in a stream.
 type follower struct {
 	*member
+	table    uint32    // its OID; partitions send their rows as the table's
+	copied   *snapshot // while it applies a backlog, and so has no position; otherwise nil
 	batch    *pipeline.Batch
 	history  history
 	unlogged unloggedRows
 	unique   bool // no two rows ever share an identity
 
-	fields        []int // see fieldsIn
-	distinct      []int // the positions in a tuple that tell rows of one identity apart
-	count         int64 // of changed rows, which errors show as their line
+	reason  error         // why it has left the stream
+	left    chan struct{} // closed then
+	altered chan struct{} // asks the feed's goroutine to inspect the table
+
+	relation      *pglogrepl.RelationMessage // the layout of the following rows
+	fields        []int                      // see fieldsIn; nil = the layout is not checked yet
+	distinct      []int                      // the positions in a tuple that tell rows of one identity apart
+	count         int64                      // of changed rows, which errors show as their line
 	before, after tuple
 
 	xid       uint32            // of the last transaction that changed the table
@@ -35,6 +43,11 @@ type follower struct {
 	last      record.Commit     // the transaction of the newest one
 	stored    pglogrepl.LSN     // the position of the cursor
 	failedAt  time.Time         // of the last comparison that failed
+}
+
+func newFollower(m *member) *follower {
+	return &follower{member: m, table: numberOf(m.catalog.table().oid), batch: m.session.NewBatch(m.plan), last: m.session.Cursor.Last,
+		left: make(chan struct{}), altered: make(chan struct{}, 1)}
 }
 
 // tuple is a version of a row, in the columns of the plan.
@@ -62,11 +75,37 @@ func fieldsIn(p *pipeline.Plan, m *pglogrepl.RelationMessage) (fields []int, ok 
 	return fields, ok
 }
 
+var errLayout = fmt.Errorf("%w: the log has changes that lack a mapped column or the replica identity", fault.ErrRestart)
+
+// checkLayout prepares for the rows after a new layout, which follows every ALTER TABLE. A change
+// that leaves the mapped columns as they were does not interrupt a configured feed.
+func (f *follower) checkLayout(ctx context.Context, c *control) error {
+	cat, err := c.readCatalog(ctx, f.source)
+	switch {
+	case err != nil:
+		return err
+	case reflect.DeepEqual(cat, f.catalog):
+	case !f.feed.Configured():
+		return fault.Shared(errAltered) // a new session continues from the slot
+	case !slices.Equal(cat.versions(f.plan), f.catalog.versions(f.plan)):
+		return errAltered
+	default:
+		select {
+		case f.altered <- struct{}{}:
+		default:
+		}
+	}
+	if f.relation == nil || !f.setLayout(f.relation, cat) {
+		return errLayout
+	}
+	return nil
+}
+
 // setLayout notes the layout of the tuples that follow, and reports whether the plan can use it.
-func (f *follower) setLayout(m *pglogrepl.RelationMessage) (ok bool) {
+func (f *follower) setLayout(m *pglogrepl.RelationMessage, cat *catalog) (ok bool) {
 	f.fields, ok = fieldsIn(f.plan, m)
-	f.distinct = nil
-	cat, used := f.catalog, f.plan.Names(f.plan.Mapped)
+	f.distinct, f.unique = nil, cat.isUnique(f.plan, true)
+	used := f.plan.Names(f.plan.Mapped)
 	whole := cat.sendsOld(used...) && !slices.ContainsFunc(m.Columns, func(c *pglogrepl.RelationMessageColumn) bool { return c.Flags == 0 })
 	for at, c := range m.Columns {
 		if c.Flags != 0 && cat.sendsOld(c.Name) && (!whole || slices.Contains(used, c.Name)) {
@@ -92,6 +131,11 @@ func (f *follower) version(row, old *pglogrepl.TupleData) (hash uint64) {
 // apply adds a row that was inserted (before is nil), deleted (after is nil) or updated. A row that
 // becomes bad and is skipped loses its report, as it would in a copy.
 func (f *follower) apply(ctx context.Context, c *control, before, after *pglogrepl.TupleData) error {
+	if f.fields == nil {
+		if err := f.checkLayout(ctx, c); err != nil {
+			return err
+		}
+	}
 	f.count++
 	if f.changed = true; before != nil {
 		f.before.load(f.fields, before)
@@ -104,14 +148,6 @@ func (f *follower) apply(ctx context.Context, c *control, before, after *pglogre
 		return err
 	}
 	return f.batch.Put(f.after.decode(f.plan.Fields, f.count), f.version(after, before))
-}
-
-// truncated returns the error with which a TRUNCATE ends the session.
-func (f *follower) truncated(what string) error {
-	if f.feed.CopyOnTruncate {
-		return fmt.Errorf("%w: %s was truncated", fault.ErrRestart, what)
-	}
-	return fault.Stopf("%s was truncated, and the table is kept as it was; start the feed again to copy the source, or use -on-truncate copy", what)
 }
 
 // load takes the values of a message, and returns the columns that it omits because they are large

@@ -16,33 +16,63 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// handle applies a message of pgoutput.
-func (s *stream) handle(ctx context.Context, message pglogrepl.Message) error {
+// applier applies the messages of pgoutput, from the stream or from a backlog. A follower that
+// fails leaves, and the others continue.
+type applier struct {
+	queries   *control
+	followers []*follower // replaced, never changed, so a loop may meet one that has left
+
+	current   record.Commit // zero = no transaction is open
+	xid       uint32        // of current
+	day       int64         // of current
+	described uint32        // the relation whose layout the last message had; 0 = none
+	received  pglogrepl.LSN // up to which every transaction is committed in a follower, or stored
+	flushAt   time.Time     // when committed changes are due; zero = there are none
+}
+
+// handle applies a message.
+func (a *applier) handle(ctx context.Context, message pglogrepl.Message) error {
+	parent := a.described
+	if message.Type() != pglogrepl.MessageTypeType { // types precede the layout that uses them
+		a.described = 0
+	}
 	switch m := message.(type) {
 	case *pglogrepl.BeginMessage:
-		s.current, s.xid = record.Commit{LSN: m.FinalLSN, Time: m.CommitTime.UnixMicro()}, m.Xid
-		for _, f := range s.followers {
-			f.batch.SetDay(protocol.DayStart(m.CommitTime.Unix()))
+		a.current, a.xid = record.Commit{LSN: m.FinalLSN, Time: m.CommitTime.UnixMicro()}, m.Xid
+		a.day = protocol.DayStart(m.CommitTime.Unix())
+		for _, f := range a.followers {
+			f.batch.SetDay(a.day)
 		}
-		s.evidence.commit = m.CommitTime
 	case *pglogrepl.CommitMessage:
-		return s.handleCommit(ctx, m.TransactionEndLSN)
+		return a.handleCommit(ctx, m.TransactionEndLSN)
 	case *pglogrepl.RelationMessage:
-		return s.handleRelation(ctx, m)
+		a.described = m.RelationID
+		return a.handleRelation(ctx, m, parent)
 	case *pglogrepl.InsertMessage:
-		return s.handleRow(ctx, m.RelationID, nil, m.Tuple)
+		return a.handleRow(ctx, m.RelationID, nil, m.Tuple)
 	case *pglogrepl.UpdateMessage:
-		return s.handleRow(ctx, m.RelationID, cmp.Or(m.OldTuple, m.NewTuple), m.NewTuple) // without the old one, the identity is unchanged
+		return a.handleRow(ctx, m.RelationID, cmp.Or(m.OldTuple, m.NewTuple), m.NewTuple) // without the old one, the identity is unchanged
 	case *pglogrepl.DeleteMessage:
-		return s.handleRow(ctx, m.RelationID, m.OldTuple, nil)
+		return a.handleRow(ctx, m.RelationID, m.OldTuple, nil)
 	case *pglogrepl.TruncateMessage:
-		var truncated []*follower
-		for _, id := range m.RelationIDs {
-			truncated = append(truncated, s.byTable[id]...)
+		return a.handleTruncate(ctx, m.RelationIDs)
+	}
+	return nil
+}
+
+// change applies a change of a table to its followers that lack the open transaction.
+func (a *applier) change(ctx context.Context, table uint32, apply func(*follower) error) error {
+	for _, f := range a.followers {
+		if f.table != table || f.reason != nil || f.copied != nil && f.copied.has(a.xid) {
+			continue
 		}
-		if len(truncated) > 0 {
-			f := truncated[max(0, slices.IndexFunc(truncated, func(f *follower) bool { return !f.feed.CopyOnTruncate }))]
-			return s.abandon(ctx, f, f.truncated(f.catalog.table().name))
+		f.xid = a.xid
+		isNew, err := f.history.admit(a.current)
+		if isNew {
+			err = apply(f)
+		}
+		if err := a.blame(ctx, f, err); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -51,86 +81,158 @@ func (s *stream) handle(ctx context.Context, message pglogrepl.Message) error {
 // handleCommit ends a transaction. A write has one table, so to keep the order of commits,
 // transactions share a write only if all change the same table alone. And they share it only if
 // they fit, so that a transaction is divided only if it exceeds a write by itself.
-func (s *stream) handleCommit(ctx context.Context, end pglogrepl.LSN) error {
-	changes, tables, full := make([][]pipeline.Change, len(s.followers)), 0, false
-	for i, f := range s.followers {
+func (a *applier) handleCommit(ctx context.Context, end pglogrepl.LSN) error {
+	followers := a.followers
+	changes, tables, full := make([][]pipeline.Change, len(followers)), 0, false
+	for i, f := range followers {
 		if changes[i] = f.batch.Take(); len(changes[i])+len(f.committed) > 0 {
 			tables, full = tables+1, full || !f.batch.Fits(f.bytes+pipeline.SizeOf(changes[i]))
 		}
 	}
 	if tables > 1 || full {
-		if err := s.flush(ctx, false); err != nil {
+		if err := a.flush(ctx, false); err != nil {
 			return err
 		}
 	}
-	for i, f := range s.followers {
+	for i, f := range followers {
 		if f.changed {
-			f.committed, f.bytes, f.last, f.changed = append(f.committed, changes[i]...), f.bytes+pipeline.SizeOf(changes[i]), s.current, false
+			f.committed, f.bytes, f.last, f.changed = append(f.committed, changes[i]...), f.bytes+pipeline.SizeOf(changes[i]), a.current, false
 		}
 	}
-	if s.current = (record.Commit{}); s.flushAt.IsZero() {
-		s.flushAt = time.Now().Add(linger)
+	if a.current = (record.Commit{}); a.flushAt.IsZero() {
+		a.flushAt = time.Now().Add(linger)
 	}
-	return s.reach(ctx, end)
+	return a.reach(ctx, end)
 }
 
-var errOtherTable = fmt.Errorf("%w: the log has changes of another table, or of a partition that is gone", fault.ErrRestart)
-
-// handleRelation notes the layout of the tuples that follow. It is sent after every ALTER TABLE.
-func (s *stream) handleRelation(ctx context.Context, m *pglogrepl.RelationMessage) error {
-	followers, known := s.byTable[m.RelationID]
-	if !known {
-		return s.abandon(ctx, s.followers[0], errOtherTable)
-	}
-	for _, f := range followers {
-		if err := s.watch(ctx, f.member); err != nil {
-			return err
+// handleRelation notes the layout of the tuples that follow. The layout of a partition directly
+// follows that of its table, which is then parent.
+func (a *applier) handleRelation(ctx context.Context, m *pglogrepl.RelationMessage, parent uint32) error {
+	for _, f := range a.followers {
+		if f.table == m.RelationID {
+			f.relation, f.fields = m, nil
 		}
-		if !f.setLayout(m) {
-			return s.abandon(ctx, f, fmt.Errorf("%w: the log has changes that lack a mapped column or the replica identity", fault.ErrRestart))
+	}
+	return a.change(ctx, parent, func(f *follower) error {
+		if f.catalog.table().kind == partitionedTable && !f.catalog.has(m.RelationID) {
+			return fmt.Errorf("%w: the log has changes of a partition that is new or gone", fault.ErrRestart)
+		}
+		return nil
+	})
+}
+
+func (a *applier) handleTruncate(ctx context.Context, tables []uint32) error {
+	for _, table := range tables {
+		err := a.change(ctx, table, func(f *follower) error {
+			f.last = a.current // a replay of this transaction must not stop the feed again
+			return f.feed.Truncated(f.catalog.table().name)
+		})
+		if err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func (s *stream) handleRow(ctx context.Context, relation uint32, before, after *pglogrepl.TupleData) error {
-	followers := s.byTable[relation]
-	if len(followers) == 0 || followers[0].fields == nil {
-		return s.abandon(ctx, s.followers[0], errOtherTable)
-	}
-	for _, f := range followers {
-		isNew, err := f.history.admit(s.current)
-		if f.xid = s.xid; isNew {
-			err = f.apply(ctx, s.control, before, after)
-		}
-		if errors.Is(err, errInvisible) {
-			return s.skipInvisible(ctx, f)
-		}
-		if fault.IsStop(err) || errors.Is(err, errRewound) {
-			return s.abandon(ctx, f, err)
-		} else if err != nil {
+func (a *applier) handleRow(ctx context.Context, table uint32, before, after *pglogrepl.TupleData) error {
+	return a.change(ctx, table, func(f *follower) error {
+		err := f.apply(ctx, a.queries, before, after)
+		switch {
+		case errors.Is(err, errInvisible): // the standby that it waits for may be this stream
+			f.feed.Log.Warn("the table will be copied", "reason", err)
+			f.session.Cursor.Trusted = true // the transaction may change every key
+			return fmt.Errorf("%w: %w", fault.ErrRestart, err)
+		case err != nil:
 			return err
 		}
-		if err := s.bound(ctx, f); err != nil {
-			return err
-		}
-	}
-	return nil
+		return a.bound(ctx, f)
+	})
 }
 
 // bound limits the memory of the open transaction. A part of it can be written only if no later
 // row can undo a removal, which takes unique keys.
-func (s *stream) bound(ctx context.Context, f *follower) error {
+func (a *applier) bound(ctx context.Context, f *follower) error {
 	switch {
 	case f.batch.Overflows():
 		f.session.Cursor.Trusted = true // the transaction may be a DELETE
-		return s.abandon(ctx, f, fmt.Errorf("%w: a transaction is too large for a table without a unique, NOT NULL identity", fault.ErrRestart))
+		return fmt.Errorf("%w: a transaction is too large for a table without a unique, NOT NULL identity", fault.ErrRestart)
 	case !f.batch.HasPart() || !f.unique:
 		return nil
 	}
-	if err := s.flush(ctx, false); err != nil {
+	if err := a.flush(ctx, false); err != nil || f.reason != nil {
+		return fault.Shared(err)
+	}
+	f.last = a.current
+	return f.batch.Store(ctx, f.batch.Take(), f.session.Cursor.Position, f.last)
+}
+
+// flush writes the committed changes. With all, it also stores positions that only other tables'
+// changes have moved, so that the slot releases that log.
+func (a *applier) flush(ctx context.Context, all bool) error {
+	for _, f := range a.followers {
+		if a.received <= f.stored || !all && len(f.committed) == 0 && f.last == f.session.Cursor.Last {
+			continue
+		}
+		position := a.received.String()
+		if f.copied != nil {
+			position = ""
+		}
+		err := f.batch.Store(ctx, f.committed, position, f.last)
+		if err != nil && isOfFeed(err) && f.feed.Configured() {
+			err = a.remove(ctx, f, err)
+		}
+		if err != nil {
+			return err
+		}
+		f.committed, f.bytes, f.stored = nil, 0, a.received
+	}
+	a.flushAt = time.Time{}
+	return nil
+}
+
+// reach notes that the source has sent everything before a position.
+func (a *applier) reach(ctx context.Context, position pglogrepl.LSN) error {
+	for _, f := range a.followers {
+		if rewound := f.history.reach(position); rewound != nil {
+			if err := a.remove(ctx, f, rewound); err != nil {
+				return err
+			}
+		}
+	}
+	a.received = max(a.received, position)
+	return nil
+}
+
+// blame abandons a follower after an error of its own, and returns any other error.
+func (a *applier) blame(ctx context.Context, f *follower, err error) error {
+	if err == nil || !isOfFeed(err) {
 		return err
 	}
-	f.last = s.current
-	return f.batch.Store(ctx, f.batch.Take(), f.session.Cursor.Position, f.last)
+	return a.abandon(ctx, f, err)
+}
+
+// abandon writes the complete transactions, and removes a follower.
+func (a *applier) abandon(ctx context.Context, f *follower, reason error) error {
+	if fault.IsShared(reason) {
+		return reason
+	}
+	if err := a.flush(ctx, false); err != nil || f.reason != nil {
+		return err
+	}
+	return a.remove(ctx, f, reason)
+}
+
+// remove stores that a follower needs a copy. Only then may the slot pass its position.
+func (a *applier) remove(ctx context.Context, f *follower, reason error) error {
+	f.session.Cursor.Last = f.last
+	if err := f.session.Suspend(ctx, reason); !errors.Is(err, reason) {
+		return f.feed.Named(err)
+	}
+	if !f.feed.Configured() && !errors.Is(reason, errInvisible) { // its process has nothing else to do
+		return reason
+	}
+	a.followers = slices.DeleteFunc(slices.Clone(a.followers), func(other *follower) bool { return other == f })
+	f.reason = reason
+	close(f.left)
+	return nil
 }

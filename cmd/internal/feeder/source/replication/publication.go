@@ -2,6 +2,8 @@ package replication
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -50,11 +52,108 @@ func (r *replicator) publishesTables() bool {
 
 // isPublished reports whether the publication also has the generated columns that updates need.
 func (r *replicator) isPublished() bool {
-	lacksGenerated := func(t relation) bool {
-		return t.generated != "" && r.server.version >= generatedPostgres && !r.publication.generated
+	return r.publishesTables() && !slices.ContainsFunc(r.members, r.lacksGenerated)
+}
+
+func (r *replicator) lacksGenerated(m *member) bool {
+	return r.server.version >= generatedPostgres && !r.publication.generated &&
+		slices.ContainsFunc(m.checked.relations, func(t relation) bool { return t.generated != "" })
+}
+
+// canExtend reports whether adding and removing single tables makes the publication fit. Replacing
+// it would require a copy of every table.
+func (r *replicator) canExtend() bool {
+	p, failed := &r.publication, len(r.feeds)-len(r.members)
+	if !r.lead.Configured() || !p.exists || p.partial || slices.ContainsFunc(r.members, r.lacksGenerated) {
+		return false
 	}
-	return r.publishesTables() &&
-		!slices.ContainsFunc(r.members, func(m *member) bool { return slices.ContainsFunc(m.checked.relations, lacksGenerated) })
+	if r.ownsPublication {
+		return len(r.members) == 0 || slices.ContainsFunc(r.members, func(m *member) bool { return m.published != "" })
+	}
+	return len(p.versions) <= len(r.tables())+failed && !slices.ContainsFunc(r.members, func(m *member) bool { return m.published == "" })
+}
+
+// publishingStatement returns the statement that publishes the table of one member.
+func (r *replicator) publishingStatement(m *member) string {
+	if r.publication.exists && m.feed.Configured() {
+		return `ALTER PUBLICATION "` + r.slot + `" ADD TABLE ` + m.catalog.table().name
+	}
+	return r.server.publicationStatement(r.slot, []string{m.catalog.table().name})
+}
+
+// addTable publishes the table of a member, unless it is published.
+func (r *replicator) addTable(ctx context.Context, m *member) error {
+	const duplicateObject = "42710" // another feed of this table has added it
+	if r.lacksGenerated(m) {
+		return fault.Shared(fmt.Errorf("%w: the publication omits a generated column", fault.ErrRestart))
+	}
+	if m.published != "" {
+		return nil
+	}
+	statement := r.publishingStatement(m)
+	if _, err := r.control.query(ctx, statement); err != nil && !hasState(err, duplicateObject) {
+		return publishError(err, statement)
+	}
+	r.removeOtherTables(ctx)
+	p, err := r.control.readPublication(ctx, r.slot)
+	m.published = p.versions[m.catalog.table().oid]
+	return err
+}
+
+// tryAdding returns why addTable would fail for some member, and changes nothing.
+func (r *replicator) tryAdding(ctx context.Context) error {
+	for _, m := range r.members {
+		if m.published != "" {
+			continue
+		}
+		for _, statement := range []string{"BEGIN", r.publishingStatement(m), "ROLLBACK"} {
+			if _, err := r.control.query(ctx, statement); err != nil {
+				return m.feed.Named(publishError(err, statement))
+			}
+		}
+	}
+	return nil
+}
+
+const otherTablesQuery = `
+SELECT prrelid::regclass FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid
+WHERE pubname = $1 AND NOT EXISTS (SELECT FROM json_array_elements_text($2::json) t(name) WHERE to_regclass(name) = prrelid)`
+
+// removeOtherTables removes the tables that no feed reads from the publication. The stream ignores
+// their changes, so a failure is only a warning.
+func (r *replicator) removeOtherTables(ctx context.Context) {
+	if !r.ownsPublication {
+		return
+	}
+	names := []string{}
+	for _, f := range r.feeds {
+		if name, err := f.Database.QuoteTable(f.From); err == nil { // otherwise the feed reports it
+			names = append(names, name)
+		}
+	}
+	list, _ := json.Marshal(names) // every string has a JSON form
+	rows, err := r.control.query(ctx, otherTablesQuery, r.slot, string(list))
+	if err != nil {
+		r.log.Warn("cannot list the published tables that no feed reads", "error", err)
+	}
+	for _, row := range rows {
+		statement := `ALTER PUBLICATION "` + r.slot + `" DROP TABLE ` + row[0]
+		if _, err := r.control.query(ctx, statement); err != nil && !hasState(err, undefinedObject) {
+			r.log.Warn("the publication has a table that no feed reads", "run", statement, "error", err)
+		}
+	}
+}
+
+// publishError adds the remedy to the error of statements that change the publication.
+func publishError(err error, statements ...string) error {
+	const invalidParameter = "22023" // PostgreSQL cannot publish such a table
+	switch {
+	case hasState(err, insufficientPrivilege):
+		return fault.Stopf("%w; as the owner of the table, run: %s;", err, strings.Join(statements, "; "))
+	case hasState(err, invalidParameter):
+		return fault.Stopf("%w; %s", err, usePolling)
+	}
+	return err
 }
 
 func (r *replicator) publicationStatement() string {
@@ -66,13 +165,17 @@ func (s *server) publicationStatement(name string, tables []string) string {
 	if s.version >= generatedPostgres { // also for a column that is added later
 		options += ", publish_generated_columns = stored"
 	}
-	return `CREATE PUBLICATION "` + name + `" FOR TABLE ` + strings.Join(tables, ", ") + " WITH (" + options + ")"
+	statement := `CREATE PUBLICATION "` + name + `"`
+	if len(tables) > 0 {
+		statement += " FOR TABLE " + strings.Join(tables, ", ")
+	}
+	return statement + " WITH (" + options + ")"
 }
 
 // publish creates the publication unless it fits, in a transaction that ends with COMMIT or
 // ROLLBACK. One that differs is replaced only if the feed has named it or has used it.
 func (r *replicator) publish(ctx context.Context, end string) (err error) {
-	if r.isPublished() {
+	if r.canExtend() || r.publication.exists && r.isPublished() {
 		return nil
 	}
 	statements := []string{r.publicationStatement()}
@@ -81,33 +184,30 @@ func (r *replicator) publish(ctx context.Context, end string) (err error) {
 	} else if r.publication.exists {
 		statements = []string{`DROP PUBLICATION "` + r.slot + `"`, statements[0]}
 	}
-	const invalidParameter = "22023" // PostgreSQL cannot publish such a table
 	for _, statement := range slices.Concat([]string{"BEGIN"}, statements, []string{end}) {
-		switch _, err := r.control.query(ctx, statement); {
-		case hasState(err, insufficientPrivilege):
-			return fault.Stopf("%w; as the owner of the table, run: %s;", err, strings.Join(statements, "; "))
-		case hasState(err, invalidParameter):
-			return fault.Stopf("%w; %s", err, usePolling)
-		case err != nil:
-			return err
+		if _, err := r.control.query(ctx, statement); err != nil {
+			return publishError(err, statements...)
 		}
 	}
 	r.publication, err = r.control.readPublication(ctx, r.slot)
+	for _, m := range r.members {
+		m.published = r.publication.versions[m.catalog.table().oid]
+	}
+	r.ownsPublication = r.ownsPublication || end == "COMMIT"
 	return err
 }
 
-// withdraw removes the tables from the publication whose updates have come to fail because of it.
-func (r *replicator) withdraw(ctx context.Context) {
-	for _, m := range r.members {
-		t := m.catalog.table()
-		if !r.ownsPublication || r.publication.versions[t.oid] == "" || !slices.ContainsFunc(m.checked.relations, r.server.blocksWrites) {
-			continue
-		}
-		statement := `ALTER PUBLICATION "` + r.slot + `" DROP TABLE ` + t.name
-		if _, err := r.control.query(ctx, statement); err != nil && !hasState(err, undefinedObject) {
-			r.log.Error("the publication makes updates of the table fail", "run", statement, "error", err)
-		} else {
-			r.log.Warn("removed the table from the publication, which made its updates fail", "table", t.name)
-		}
+// withdraw removes a table from the publication if its updates have come to fail because of it.
+func (r *replicator) withdraw(ctx context.Context, m *member) {
+	used := r.ownsPublication || m.feed.Record.Status.Advances() > 0
+	if !used || m.published == "" || !slices.ContainsFunc(m.checked.relations, r.server.blocksWrites) {
+		return
+	}
+	table := m.catalog.table().name
+	statement := `ALTER PUBLICATION "` + r.slot + `" DROP TABLE ` + table
+	if _, err := r.control.query(ctx, statement); err != nil && !hasState(err, undefinedObject) {
+		r.log.Error("the publication makes updates of the table fail", "run", statement, "error", err)
+	} else {
+		r.log.Warn("removed the table from the publication, which made its updates fail", "table", table)
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"reflect"
 	"slices"
+	"sync"
 
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -28,47 +28,39 @@ type Source struct {
 	lead  *pipeline.Feed // the first feed, which has the options that all share
 	log   *slog.Logger
 
-	givenSlot string                    // by the user; the feeds' Slot is the slot in use
-	tableOIDs map[*pipeline.Feed]string // at the last session
-	evictedAt int                       // Supervisor.Standbys when a predecessor was last disconnected
+	givenSlot string   // by the user; the feeds' Slot is the slot in use
+	tableOIDs sync.Map // by feed, at its last inspection
+	evictedAt int      // Supervisor.Standbys when a predecessor was last disconnected
 }
 
 // New returns the source of some feeds, each after the feed that it references.
 func New(feeds []*pipeline.Feed, log *slog.Logger) *Source {
-	return &Source{feeds: feeds, lead: feeds[0], log: log, givenSlot: feeds[0].Slot, tableOIDs: map[*pipeline.Feed]string{}}
+	return &Source{feeds: feeds, lead: feeds[0], log: log, givenSlot: feeds[0].Slot}
 }
 
 // replicator is a session of the feeds that follow the log of one PostgreSQL database.
 type replicator struct {
 	*Source
 	supervisor source.Supervisor // nil in a dry run
-	members    []*member
+	members    []*member         // that have passed the first inspection
 	control    *control
 	conn       *pgconn.PgConn // for replication
 	server     *server
+	stored     *record.Stored // of the lead, before its claim
+	system     pglogrepl.IdentifySystemResult
 
-	slot            string // also the name of the publication
-	publication     publication
-	ownsPublication bool // its name is derived, or a feed of this cluster has used it
-	holdsSlot       bool // this session has created or used the slot
+	slot            string      // also the name of the publication
+	publication     publication // when the stream starts
+	ownsPublication bool        // its name is derived, or a feed of this cluster has used it
+	holdsSlot       bool        // this session has created or used the slot
 }
 
-// member is a feed of a replicator.
-type member struct {
-	feed    *pipeline.Feed
-	session *pipeline.Session // nil until it is claimed
-	source  string            // the table, quoted
-	catalog *catalog
-	checked *catalog // without the conditions that the feed tolerates
-	plan    *pipeline.Plan
-}
-
-// inspect connects to the source and checks that it can be replicated. The caller calls close.
-func (r *replicator) inspect(ctx context.Context) error {
+// connect connects to the source and checks its settings. The caller calls close.
+func (r *replicator) connect(ctx context.Context) error {
 	o := &r.lead.Options
 	stored, err := r.lead.Record.Load(ctx)
 	if err != nil {
-		return err
+		return r.lead.Named(err)
 	}
 	if r.control, err = connectControl(ctx, o.Database); err != nil {
 		return err
@@ -79,13 +71,41 @@ func (r *replicator) inspect(ctx context.Context) error {
 		return err
 	}
 	r.slot = cmp.Or(r.givenSlot, slotName(slotOwner(&o.Definition, o.Name), r.server.database, stored.Cluster))
-	r.ownsPublication = r.givenSlot == "" || stored.Slot() == r.slot && stored.State.Compared != 0 && !stored.State.Inherited(stored.Cluster)
-	if r.publication, err = r.control.readPublication(ctx, r.slot); err != nil {
-		return err
+	for _, f := range r.feeds {
+		f.Slot = r.slot
 	}
-	if err := r.inspectTables(ctx); err != nil {
-		return err
+	r.ownsPublication = r.givenSlot == "" || stored.HasUsedSlot(&o.Definition)
+	r.stored = stored
+	r.publication, err = r.control.readPublication(ctx, r.slot)
+	return err
+}
+
+// inspect checks that the source can be replicated, and returns the result for each table.
+func (r *replicator) inspect(ctx context.Context) ([]*source.Member, error) {
+	if err := r.connect(ctx); err != nil {
+		return nil, err
 	}
+	r.members = make([]*member, len(r.feeds))
+	all := source.CheckAll(ctx, r.feeds, func(limited context.Context, i int) (_ *pipeline.Plan, err error) {
+		if r.members[i], err = r.inspectTable(ctx, limited, r.feeds[i]); err != nil {
+			return nil, err
+		}
+		return r.members[i].plan, nil
+	})
+	r.members = slices.DeleteFunc(r.members, func(m *member) bool { return m == nil })
+	if !r.lead.Configured() {
+		if all[0].Err != nil {
+			return nil, all[0].Err
+		}
+		if err := r.exemptPublication(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return all, r.connectReplication(ctx)
+}
+
+func (r *replicator) connectReplication(ctx context.Context) (err error) {
+	o := &r.lead.Options
 	if r.conn, err = o.Database.Connect(ctx, true); hasState(err, insufficientPrivilege) {
 		return fmt.Errorf("%w; grant it with ALTER ROLE ... REPLICATION, or %s", err, usePolling)
 	} else if err != nil {
@@ -94,41 +114,10 @@ func (r *replicator) inspect(ctx context.Context) error {
 	if _, err := pglogrepl.IdentifySystem(ctx, r.conn); err != nil {
 		return fmt.Errorf("%s: replication needs a direct connection, without a pooler: %w", o.Database, err)
 	}
-	if err := r.conn.Exec(ctx, sqldb.SessionSettings()).Close(); err != nil { // it is idle in a transaction during a copy
+	if err := r.conn.Exec(ctx, sqldb.SessionSettings()).Close(); err != nil {
 		return err
 	}
-	return r.checkSlot(ctx, stored)
-}
-
-// inspectTables reads the catalogs before the columns: a change in between makes watch start over.
-func (r *replicator) inspectTables(ctx context.Context) (err error) {
-	for _, f := range r.feeds {
-		m := &member{feed: f}
-		if m.source, err = f.Database.QuoteTable(f.From); err != nil {
-			return f.Named(fault.Stop(err))
-		}
-		if m.catalog, err = r.control.readCatalog(ctx, m.source); err != nil {
-			return f.Named(err)
-		}
-		if old := r.tableOIDs[f]; r.supervisor != nil && old != "" && old != m.catalog.table().oid {
-			r.supervisor.TableReplaced()
-		}
-		f.Slot = r.slot
-		r.tableOIDs[f] = m.catalog.table().oid
-		r.members = append(r.members, m)
-		if err := r.exempt(ctx, m); err != nil {
-			return f.Named(err)
-		}
-	}
-	for _, m := range r.members {
-		if m.plan, err = m.feed.Describe(ctx); err != nil {
-			return m.feed.Named(err)
-		}
-		if err := r.checkTable(ctx, m); err != nil {
-			return m.feed.Named(fault.OfTable(err))
-		}
-	}
-	return r.exemptPublication(ctx)
+	return r.checkSlot(ctx, r.stored)
 }
 
 func (r *replicator) close() {
@@ -149,13 +138,20 @@ func (s *Source) Check(ctx context.Context) error {
 	}
 	r := &replicator{Source: s}
 	defer r.close()
-	if err := r.inspect(ctx); err != nil {
+	all, err := r.inspect(ctx)
+	if err != nil {
 		return err
 	}
-	for _, m := range r.members {
-		if err := m.feed.Record.CheckClaim(ctx, m.plan.Destination()); err != nil {
-			return m.feed.Named(err)
+	for _, m := range all {
+		if m.Err == nil {
+			m.Err = m.Feed.Record.CheckClaim(ctx, m.Plan.Destination())
 		}
+		if m.Err != nil {
+			return m.Feed.Named(m.Err)
+		}
+	}
+	if r.canExtend() {
+		return r.tryAdding(ctx)
 	}
 	return r.publish(ctx, "ROLLBACK")
 }
@@ -164,8 +160,8 @@ func (s *Source) Check(ctx context.Context) error {
 func (s *Source) Follow(ctx context.Context, supervisor source.Supervisor) (err error) {
 	r := &replicator{Source: s, supervisor: supervisor}
 	defer r.close()
-	if err := r.inspect(ctx); err != nil {
-		r.withdraw(ctx)
+	all, err := r.inspect(ctx)
+	if err != nil {
 		return err
 	}
 	if !s.lead.Record.Claimed() {
@@ -173,19 +169,14 @@ func (s *Source) Follow(ctx context.Context, supervisor source.Supervisor) (err 
 			return err
 		}
 	}
-	for _, m := range r.members {
-		if m.session, err = supervisor.Join(ctx, m.feed, m.plan); err != nil {
-			return err
-		}
-		if len(m.catalog.unloggedPartitions()) > 0 { // the feed stays degraded until they are counted
-			m.session.Unsent = m.session.Cursor.Skipped
-		}
+	if err := supervisor.Join(ctx, all); err != nil {
+		return err
 	}
 	r.evictPredecessor(ctx)
-	err = supervisor.Run(ctx, r.follow)
+	err = supervisor.Run(ctx, func(ctx context.Context) error { return r.follow(ctx, all) })
 	closeConn(r.conn)
-	mustCopy := slices.ContainsFunc(r.members, func(m *member) bool { return m.session.Cursor.Position == "" })
-	if r.holdsSlot && mustCopy && !errors.Is(err, protocol.ErrCursorMismatch) {
+	needed := slices.ContainsFunc(r.feeds, needsSlot)
+	if r.holdsSlot && !needed && !errors.Is(err, protocol.ErrCursorMismatch) && !errors.Is(err, fault.ErrFenced) {
 		r.dropUselessSlot(context.WithoutCancel(ctx))
 	}
 	return err
@@ -201,6 +192,8 @@ func (r *replicator) warnOfOtherSlots(ctx context.Context) error {
 	}
 	return err
 }
+
+func needsSlot(f *pipeline.Feed) bool { return f.Record.Known().Position != "" }
 
 // dropUselessSlot frees the source's log when the next session has to copy anyway.
 func (r *replicator) dropUselessSlot(ctx context.Context) {
@@ -224,24 +217,10 @@ func (r *replicator) noteSlotBytes(n int64) {
 	}
 }
 
-// watch measures the slot, and ends the session if the publication or the table of one of some
-// members has changed. The next session decides whether the change needs a copy.
-func (r *replicator) watch(ctx context.Context, members ...*member) error {
+func (r *replicator) measureSlot(ctx context.Context) error {
 	slot, err := r.control.readSlot(ctx, r.slot)
-	if err != nil {
-		return err
-	}
-	r.noteSlotBytes(slot.bytes)
-	for _, m := range members {
-		if catalog, err := r.control.readCatalog(ctx, m.source); err != nil {
-			return m.feed.Named(err)
-		} else if !reflect.DeepEqual(catalog, m.catalog) {
-			return fmt.Errorf("%w: the definition or the storage of %s has changed", fault.ErrRestart, catalog.table().name)
-		}
-	}
-	publication, err := r.control.readPublication(ctx, r.slot)
-	if err == nil && !reflect.DeepEqual(publication, r.publication) {
-		return fmt.Errorf("%w: the publication has changed", fault.ErrRestart)
+	if err == nil {
+		r.noteSlotBytes(slot.bytes)
 	}
 	return err
 }

@@ -1,127 +1,97 @@
 package replication
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/internal/base/pause"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
 
-// follow copies the tables if one of them needs it, and then streams their changes.
-func (r *replicator) follow(ctx context.Context) error {
-	if err := r.publish(ctx, "COMMIT"); err != nil {
-		return err
-	}
-	r.supervisor.Every(ctx, r.lead.Heartbeat, func(ctx context.Context) error { return r.watch(ctx, r.members...) })
-	system, err := pglogrepl.IdentifySystem(ctx, r.conn)
-	if err != nil {
-		return err
-	}
-	slot, err := r.control.readSlot(ctx, r.slot)
-	if err != nil {
-		return err
-	}
-	r.noteSlotBytes(slot.bytes)
-	why := ""
-	// A feed that has asked for the copy explains it better than the slot that was then dropped.
-	asked := max(0, slices.IndexFunc(r.members, func(m *member) bool { return m.session.Cursor.Position == "" }))
-	for _, m := range slices.Concat(r.members[asked:], r.members[:asked]) {
-		if why = r.whyCopy(m, &slot, system); why != "" {
-			m.feed.Log.Info("copying the source", "reason", why, "slot", r.slot)
-			break
-		}
-	}
-	if why != "" {
-		err = r.copySnapshot(ctx, why, system)
-	} else if r.server.version >= failoverPostgres && !slot.failover {
-		err = r.conn.Exec(ctx, `ALTER_REPLICATION_SLOT "`+r.slot+`" (FAILOVER)`).Close()
-	}
-	if err != nil {
-		return err
-	}
-	return r.stream(ctx, system.Timeline)
+// snapshot is a state of the source, which a transaction exports until close. Each transaction that
+// it lacks reaches the stream after the preceding awaitWriters has begun.
+type snapshot struct {
+	*control
+	name    string
+	next    uint32   // the first transaction ID that had not ended
+	running []uint32 // the earlier ones that had not ended either
 }
 
-// setup returns the fingerprint of a member.
-func (r *replicator) setup(m *member, system pglogrepl.IdentifySystemResult) string {
-	return m.feed.Fingerprint(m.plan, append(m.catalog.versions(m.plan), r.publication.versions[m.catalog.table().oid], system.SystemID,
-		fmt.Sprint(system.Timeline))...)
-}
+// writersQuery returns the transactions that may have changed some tables.
+const writersQuery = `
+SELECT virtualtransaction FROM pg_locks WHERE granted AND relation = ANY ($1::oid[]) AND mode IN ('RowExclusiveLock', 'AccessExclusiveLock')
+  AND database = (SELECT oid FROM pg_database WHERE datname = current_database())`
 
-// whyCopy returns why a member cannot continue from its position; "" if it can.
-func (r *replicator) whyCopy(m *member, slot *slot, system pglogrepl.IdentifySystemResult) string {
-	c := &m.session.Cursor
-	if slot.failover && c.Last.LSN != 0 { // history finds out whether a new timeline lacks something
-		system.Timeline = c.Timeline
+// awaitWriters waits for the end of the transactions that are changing a table. The stream may have
+// sent a commit that is not visible yet, and it omits changes from before a table was published.
+func (c *control) awaitWriters(ctx context.Context, cat *catalog) error {
+	var oids []string
+	for _, r := range cat.relations {
+		oids = append(oids, r.oid)
 	}
-	position, invalid := pglogrepl.ParseLSN(c.Position)
-	switch why := cmp.Or(m.session.Staleness(m.plan, r.setup(m, system)), slot.gap(position)); {
-	case why != "":
-		return why
-	case invalid != nil || max(position, c.Last.LSN) > system.XLogPos:
-		return "the table is ahead of the source, as after a restore of the source"
-	case c.Storage != m.catalog.storage() && m.feed.CopyOnTruncate:
-		return "a partition was truncated or rewritten"
-	}
-	return ""
-}
-
-// copySnapshot creates a new slot and mirrors the snapshot at which its changes begin.
-func (r *replicator) copySnapshot(ctx context.Context, why string, system pglogrepl.IdentifySystemResult) error {
-	for _, m := range r.members {
-		if err := m.session.RequireCopy(ctx, nil); err != nil {
+	list := "{" + strings.Join(oids, ",") + "}"
+	rows, err := c.query(ctx, writersQuery, list)
+	for began, writers := time.Now(), slices.Concat(rows...); err == nil && len(writers) > 0; {
+		if err := pause.For(ctx, min(time.Second, 10*time.Millisecond+time.Since(began)/4)); err != nil {
 			return err
 		}
+		rows, err = c.query(ctx, writersQuery, list)
+		now := slices.Concat(rows...)
+		writers = slices.DeleteFunc(writers, func(id string) bool { return !slices.Contains(now, id) })
 	}
-	if err := r.control.dropSlot(ctx, r.slot); err != nil {
-		return err
-	}
-	options := pglogrepl.CreateReplicationSlotOptions{Mode: pglogrepl.LogicalReplication, SnapshotAction: "EXPORT_SNAPSHOT"}
-	if r.server.version >= failoverPostgres {
-		options.SnapshotAction = "(SNAPSHOT 'export', FAILOVER)"
-	}
-	waiting := time.AfterFunc(10*time.Second, func() { r.log.Info("the new slot waits for the source's open transactions to end") })
-	created, err := pglogrepl.CreateReplicationSlot(ctx, r.conn, `"`+r.slot+`"`, "pgoutput", options)
-	if waiting.Stop(); err != nil {
-		return fault.Retry(fmt.Errorf("create the replication slot: %w", err)) // another feeder may have been faster
-	}
-	r.holdsSlot = true
-	start, err := pglogrepl.ParseLSN(created.ConsistentPoint)
-	if err != nil {
-		return err
-	}
-	for _, m := range r.members {
-		err := m.session.Copy(ctx, why, func() (*pipeline.Reader, error) { return r.readSnapshot(ctx, m, created.SnapshotName) }, func(c *record.Cursor) {
-			c.Position, c.Last, c.Setup = start.String(), record.Commit{LSN: start - 1}, r.setup(m, system)
-			c.Timeline, c.Storage = system.Timeline, m.catalog.storage()
-		})
-		if err == nil {
-			m.plan, err = m.feed.NewPlan(ctx, m.plan.Fields) // with the indicators that the copy has created
-		}
-		if err != nil {
-			return m.feed.Named(err)
-		}
-	}
-	return nil
+	return err
 }
 
-// readSnapshot reads a table, unless it was altered, truncated or rewritten before the query got
-// its locks. The snapshot would then show it wrong or empty.
-func (r *replicator) readSnapshot(ctx context.Context, m *member, snapshot string) (*pipeline.Reader, error) {
-	rows, err := m.feed.ReadAll(ctx, snapshot)
+// exportSnapshot returns the present state of a database. The caller closes it.
+func exportSnapshot(ctx context.Context, db *sqldb.Database) (*snapshot, error) {
+	c, err := connectControl(ctx, db)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.watch(ctx, m); err != nil {
-		rows.Close()
-		return nil, err
+	var rows [][]string
+	if err = c.conn.Exec(ctx, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY").Close(); err == nil {
+		rows, err = c.query(ctx, "SELECT pg_export_snapshot(), txid_snapshot_xmax(s) & 4294967295, "+
+			"(SELECT string_agg((x & 4294967295)::text, ' ') FROM txid_snapshot_xip(s) x) FROM txid_current_snapshot() s")
 	}
-	return rows, nil
+	if err != nil {
+		c.close()
+		return nil, fmt.Errorf("take a snapshot: %w", err)
+	}
+	s := &snapshot{control: c, name: rows[0][0], next: numberOf(rows[0][1])}
+	for xid := range strings.FieldsSeq(rows[0][2]) {
+		s.running = append(s.running, numberOf(xid))
+	}
+	return s, nil
+}
+
+// has reports whether the snapshot shows a committed transaction. IDs wrap around.
+func (s *snapshot) has(xid uint32) bool {
+	return int32(xid-s.next) < 0 && !slices.Contains(s.running, xid)
+}
+
+// durableQuery returns how far the log is flushed, and whether the asynchronous commits from before
+// the transaction are flushed: PostgreSQL needs at most three times wal_writer_delay for that.
+const durableQuery = `
+SELECT pg_current_wal_flush_lsn(), clock_timestamp() - now() > 4 * current_setting('wal_writer_delay')::interval`
+
+// end returns a position after the commits that the snapshot shows. The very end of the log would
+// do, but an idle source leaves other records unflushed for a long time.
+func (s *snapshot) end(ctx context.Context) (pglogrepl.LSN, error) {
+	inserted, err := s.logEnd(ctx)
+	for ; err == nil; err = pause.For(ctx, 20*time.Millisecond) {
+		rows, err := s.query(ctx, durableQuery)
+		if err != nil {
+			return 0, err
+		}
+		flushed, err := pglogrepl.ParseLSN(rows[0][0])
+		if err != nil || uint64(flushed) >= inserted || rows[0][1] == "t" {
+			return min(flushed, pglogrepl.LSN(inserted)), err
+		}
+	}
+	return 0, err
 }

@@ -1,13 +1,12 @@
 package replication
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"strconv"
-	"sync/atomic"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 )
 
 // linger is how long a committed transaction waits for others to share its write.
@@ -24,80 +24,85 @@ const linger = 2 * time.Millisecond
 // maxReportInterval keeps status updates well within the default of wal_sender_timeout.
 const maxReportInterval = 15 * time.Second
 
-// stream applies the messages of pgoutput.
+// stream reads the slot for all feeds of a session.
 type stream struct {
 	*replicator
-	followers []*follower
-	byTable   map[uint32][]*follower // partitions have none: they send their rows as the table's
-	audit     *audit                 // nil = none is running
-	evidence  evidence
+	seats  []*seat
+	copies chan struct{} // has an element for each running copy
 
-	current  record.Commit // zero = no transaction is open
-	xid      uint32        // of current
-	received pglogrepl.LSN // up to which every transaction is committed in a follower, or stored
-	written  atomic.Uint64 // received at the last flush
-	flushAt  time.Time     // when committed changes are due; zero = there are none
-	reportAt time.Time     // when the source is due a status update
-	heard    time.Time     // when the source last sent something
+	// mutex guards the rest. The stream holds it, except while it waits for a message.
+	mutex sync.Mutex
+	applier
+	err      error  // that has ended the stream
+	audit    *audit // nil = none is running
+	evidence evidence
+	tables   map[uint32]*tableLog // by OID
+	begin    []byte               // the first message of the open transaction
+	began    pglogrepl.LSN
+	reportAt time.Time // when the source is due a status update
+	heard    time.Time // when the source last sent something
 }
 
-// add makes a member follow the stream, which starts at the slot's position.
-func (s *stream) add(m *member, slot *slot, timeline int32) error {
-	c := &m.session.Cursor
-	position, err := pglogrepl.ParseLSN(c.Position)
-	if why := slot.gap(position); err != nil || why != "" {
-		return cmp.Or(err, fmt.Errorf("%w: %s", fault.ErrRestart, why))
-	}
-	c.Timeline = cmp.Or(c.Timeline, timeline)
-	f := &follower{batch: m.session.NewBatch(m.plan), member: m, unique: m.catalog.isUnique(m.plan, true), last: c.Last, stored: position,
-		history: history{position: position, last: c.Last, awaited: c.Last.LSN >= slot.confirmed}}
-	for i, r := range m.catalog.relations {
-		oid, err := strconv.ParseUint(r.oid, 10, 32)
-		if err != nil {
-			return err
-		}
-		readers := s.byTable[uint32(oid)]
-		if i == 0 {
-			readers = append(readers, f)
-		}
-		s.byTable[uint32(oid)] = readers
-	}
-	s.followers = append(s.followers, f)
-	f.feed.Record.Status.Resume()
-	return nil
+// tableLog is what a feed that joins the stream must know about its earlier messages.
+type tableLog struct {
+	layout *pglogrepl.RelationMessage
+	last   record.Commit // see history
 }
 
-// stream follows the slot until an error.
-func (r *replicator) stream(ctx context.Context, timeline int32) error {
-	err := pglogrepl.StartReplication(ctx, r.conn, `"`+r.slot+`"`, 0, pglogrepl.StartReplicationOptions{
-		Mode: pglogrepl.LogicalReplication, PluginArgs: []string{"proto_version '1'", `publication_names '"` + r.slot + `"'`}})
-	if err != nil {
-		return fault.Retry(fmt.Errorf("start replication: %w", err)) // the next session checks the slot
+func (s *stream) logOf(table uint32) *tableLog {
+	if s.tables[table] == nil {
+		s.tables[table] = &tableLog{last: record.Commit{LSN: s.began - 1}}
 	}
-	// Only now can nobody else replace or advance the slot.
-	slot, err := r.control.readSlot(ctx, r.slot)
-	if err != nil {
-		return err
+	return s.tables[table]
+}
+
+// run follows the slot until an error.
+func (s *stream) run(ctx context.Context) error {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.err = s.start(ctx)
+	defer context.AfterFunc(ctx, func() { _ = s.conn.Conn().SetReadDeadline(time.Now()) })()
+	for s.err == nil {
+		s.err = s.step(ctx)
 	}
-	s := &stream{replicator: r, byTable: map[uint32][]*follower{}, received: slot.confirmed, heard: time.Now()}
-	for _, m := range r.members {
-		if err := s.add(m, &slot, timeline); err != nil {
+	return s.err
+}
+
+// exclusively runs a function between two messages. Its error ends the stream.
+func (s *stream) exclusively(do func() error) error {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if s.err == nil {
+		s.err = do()
+	}
+	return fault.Shared(s.err)
+}
+
+// await waits until the followers have stored all transactions before a position.
+func (s *stream) await(ctx context.Context, position pglogrepl.LSN) error {
+	for {
+		reached := false
+		err := s.exclusively(func() error {
+			reached = s.received >= position
+			if !reached {
+				return nil
+			}
+			return s.flush(ctx, false)
+		})
+		if reached || err != nil {
+			return err
+		}
+		if err := pause.For(ctx, 10*time.Millisecond); err != nil {
 			return err
 		}
 	}
-	for _, f := range s.followers {
-		if len(f.catalog.unloggedPartitions()) > 0 {
-			r.supervisor.Go(func() error { return f.countUnlogged(ctx) })
-		}
+}
+
+// announce logs that no feed is being copied any more.
+func (s *stream) announce() {
+	if len(s.followers) > 0 && !slices.ContainsFunc(s.seats, func(st *seat) bool { return st.copying }) {
+		s.log.Info("streaming", "position", s.received, "feeds", len(s.followers))
 	}
-	r.supervisor.Go(func() error { return s.evidence.collect(ctx, r.control, r.slot, r.lead.Heartbeat) })
-	r.holdsSlot = true
-	r.log.Info("streaming", "position", s.received)
-	defer context.AfterFunc(ctx, func() { _ = r.conn.Conn().SetReadDeadline(time.Now()) })()
-	for err == nil {
-		err = s.step(ctx)
-	}
-	return err
 }
 
 // step does what is due, and then handles one message or waits until something is due.
@@ -123,8 +128,12 @@ func (s *stream) step(ctx context.Context) error {
 	if err := s.conn.Conn().SetReadDeadline(due); err != nil || ctx.Err() != nil {
 		return errors.Join(err, ctx.Err())
 	}
+	s.mutex.Unlock()
 	message, err := s.conn.ReceiveMessage(context.Background()) // the deadline bounds it
+	s.mutex.Lock()
 	switch {
+	case s.err != nil:
+		return s.err
 	case err == nil:
 	case !pgconn.Timeout(err) && !errors.Is(err, os.ErrDeadlineExceeded):
 		return fault.Retry(fmt.Errorf("replication: %w", err))
@@ -145,23 +154,7 @@ func (s *stream) step(ctx context.Context) error {
 	return nil
 }
 
-// flush writes the committed changes. With all, it also stores positions that only other tables'
-// changes have moved, so that the slot releases that log.
-func (s *stream) flush(ctx context.Context, all bool) error {
-	for _, f := range s.followers {
-		if s.received > f.stored && (all || len(f.committed) > 0 || f.last != f.session.Cursor.Last) {
-			if err := f.batch.Store(ctx, f.committed, s.received.String(), f.last); err != nil {
-				return err
-			}
-			f.committed, f.bytes, f.stored = nil, 0, s.received
-		}
-	}
-	s.flushAt = time.Time{}
-	s.written.Store(uint64(s.received))
-	return nil
-}
-
-// report flushes, and acknowledges the position that all feeds have stored.
+// report flushes, and acknowledges the position that all followers have stored.
 func (s *stream) report(ctx context.Context, all, periodic bool) error {
 	if err := s.flush(ctx, all); err != nil {
 		return err
@@ -180,33 +173,17 @@ func (s *stream) report(ctx context.Context, all, periodic bool) error {
 	return s.acknowledge(ctx, periodic)
 }
 
-// acknowledge sends the position that all feeds have stored. A reply tells how far the source has
-// read its log.
+// acknowledge sends the position that all followers have stored. A reply tells how far the source
+// has read its log.
 func (s *stream) acknowledge(ctx context.Context, reply bool) error {
 	stored := s.received
 	for _, f := range s.followers {
 		stored = min(stored, f.stored)
 	}
+	for _, st := range s.seats {
+		stored = st.limit(stored)
+	}
 	return pglogrepl.SendStandbyStatusUpdate(ctx, s.conn, pglogrepl.StandbyStatusUpdate{WALWritePosition: stored, ReplyRequested: reply})
-}
-
-// reach notes that the source has sent everything before a position.
-func (s *stream) reach(ctx context.Context, position pglogrepl.LSN) error {
-	for _, f := range s.followers {
-		if err := f.history.reach(position); err != nil {
-			return f.session.RequireCopy(ctx, err)
-		}
-	}
-	s.received = max(s.received, position)
-	return nil
-}
-
-// abandon writes the complete transactions, requires a new copy, and returns the reason.
-func (s *stream) abandon(ctx context.Context, f *follower, reason error) error {
-	if err := s.flush(ctx, false); err != nil {
-		return err
-	}
-	return f.feed.Named(f.session.RequireCopy(ctx, reason))
 }
 
 func (s *stream) handleData(ctx context.Context, data []byte) error {
@@ -234,7 +211,36 @@ func (s *stream) handleData(ctx context.Context, data []byte) error {
 		if err != nil {
 			return fmt.Errorf("replication: %w", err)
 		}
+		s.note(message, log.WALData)
 		return s.handle(ctx, message)
 	}
 	return nil
+}
+
+// note keeps what the feeds that do not follow the stream need of a message.
+func (s *stream) note(message pglogrepl.Message, data []byte) {
+	var tables []uint32
+	switch m := message.(type) {
+	case *pglogrepl.BeginMessage:
+		s.begin, s.evidence.commit = append(s.begin[:0], data...), m.CommitTime
+	case *pglogrepl.RelationMessage:
+		s.logOf(m.RelationID).layout = m
+		tables = []uint32{m.RelationID, s.described}
+	case *pglogrepl.InsertMessage:
+		tables = []uint32{m.RelationID}
+	case *pglogrepl.UpdateMessage:
+		tables = []uint32{m.RelationID}
+	case *pglogrepl.DeleteMessage:
+		tables = []uint32{m.RelationID}
+	case *pglogrepl.TruncateMessage:
+		tables = m.RelationIDs
+	}
+	for _, table := range tables {
+		s.logOf(table).last = s.current
+	}
+	for _, st := range s.seats {
+		if st.follower == nil || st.follower.reason != nil {
+			st.collect(message, data, tables)
+		}
+	}
 }

@@ -1,15 +1,11 @@
 package replication
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
-	"github.com/jackc/pglogrepl"
-
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 )
 
@@ -44,22 +40,4 @@ func (c *control) awaitVisible(ctx context.Context, xid uint32) error {
 		}
 	}
 	return nil
-}
-
-// skipInvisible leaves the open transaction to a new copy, and acknowledges it: the standby that it
-// waits for may be this stream.
-func (s *stream) skipInvisible(ctx context.Context, f *follower) error {
-	f.feed.Log.Warn("the table will be copied", "reason", errInvisible)
-	f.session.Cursor.Trusted = true // the transaction may change every key
-	if err := s.abandon(ctx, f, nil); err != nil {
-		return err
-	}
-	end, err := s.control.logEnd(ctx)
-	if err == nil {
-		err = pglogrepl.SendStandbyStatusUpdate(ctx, s.conn, pglogrepl.StandbyStatusUpdate{WALWritePosition: pglogrepl.LSN(end)})
-	}
-	if err == nil {
-		err = s.control.awaitVisible(ctx, f.xid) // a closed connection could lose the acknowledgement
-	}
-	return cmp.Or(err, fmt.Errorf("%w: %w", fault.ErrRestart, errInvisible))
 }

@@ -1,0 +1,78 @@
+package pipeline
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// reportFields has a test for each optional canonical column, which reports whether it has a value.
+var reportFields = map[string]func(*protocol.Table, *protocol.Head) bool{
+	"declare_date": func(_ *protocol.Table, h *protocol.Head) bool { return h.DeclareDate.Given },
+	"report_type":  func(t *protocol.Table, h *protocol.Head) bool { return h.Type != t.DefaultReportType },
+	"period":       func(_ *protocol.Table, h *protocol.Head) bool { return h.Period != "" },
+	"year":         func(_ *protocol.Table, h *protocol.Head) bool { return h.Year != times.Year(h.ReportDate) },
+}
+
+// storedColumns returns those of some indicators and reportFields that have a value in a table.
+func (f *Feed) storedColumns(ctx context.Context, t *protocol.Table, names []string) ([]string, error) {
+	if len(names) == 0 || t.Number == 0 {
+		return nil, nil
+	}
+	var keys []string
+	err := sqldb.Subjects(f.Record.Subjects).Each(ctx, func(s *protocol.Subject) { keys = append(keys, strings.Clone(s.Key)) })
+	ids := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return reportFields[name] != nil })
+	q := protocol.Period{Range: protocol.Range{From: protocol.At(protocol.MinTime), To: protocol.At(protocol.MaxTime)},
+		View: protocol.View{Table: t.Name, IDs: append(ids, protocol.ReportDateField), With: protocol.WithReports | protocol.WithSuperseded}}
+	empty := slices.Clone(names)
+	for q.Subjects = range slices.Chunk(keys, storedSubjects) {
+		if err != nil || len(empty) == 0 {
+			break
+		}
+		err = importer.EachStored(ctx, f.Record.Reports, q, func(r *protocol.Result) {
+			empty = slices.DeleteFunc(empty, func(name string) bool {
+				column := slices.Index(ids, name)
+				for i := range r.Heads {
+					if column >= 0 && !protocol.IsMissing(r.Value(i, column)) || column < 0 && reportFields[name](t, &r.Heads[i]) {
+						return true
+					}
+				}
+				return false
+			})
+		})
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(empty, name) }), err
+}
+
+// storedAttributes returns the canonical columns for which some subject has a value today.
+func (f *Feed) storedAttributes(ctx context.Context) ([]string, error) {
+	found := map[string]bool{protocol.EffectiveField: true} // its values are versions, which are not listed
+	note := func(name string, has bool) {
+		if has {
+			found[name] = true
+		}
+	}
+	listToday := func(ctx context.Context, q *protocol.ListSubjects, list *protocol.SubjectList) error {
+		q.At = protocol.Instant{}
+		return f.Record.Subjects(ctx, q, list)
+	}
+	err := sqldb.Subjects(listToday).Each(ctx, func(s *protocol.Subject) {
+		blank := protocol.NewSubject(s.Key)
+		note("name", s.Name != blank.Name)
+		note("status", s.Status != blank.Status)
+		note("category", s.Category != blank.Category)
+		note("listing_date", s.ListingDate != blank.ListingDate)
+		note(protocol.FiscalYearEndField, s.FiscalYearEnd != blank.FiscalYearEnd)
+		note("topics", len(s.Topics) > 0)
+		for _, tag := range s.Tags {
+			found[protocol.TagPrefix+tag.Kind] = true
+		}
+	})
+	return slices.Sorted(maps.Keys(found)), err
+}

@@ -1,0 +1,172 @@
+package replication
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// A table is copied while the stream goes on. A backlog collects its changes from before the
+// snapshot on. After the copy, the feed applies the transactions that the snapshot lacks, and joins
+// the stream. Only then does its cursor get a position, so a crash leads to another copy.
+
+// shortBacklog is the size of a backlog for which the stream may wait, in bytes.
+const shortBacklog = 256 << 10
+
+// copy copies the table of a member, and attaches its follower. nil = it inspects the table first.
+func (s *seat) copy(ctx context.Context, m *member) (err error) {
+	if err := s.checkTruncated(); err != nil {
+		return err
+	}
+	if m == nil {
+		if m, err = s.stream.inspectTable(ctx, ctx, s.Feed); err != nil {
+			return err
+		}
+		if err := s.stream.supervisor.Rejoin(ctx, s.Member, m.plan); err != nil {
+			return err
+		}
+		m.session = s.Session
+	}
+	if err := s.Feed.AwaitSubjects(ctx); err != nil {
+		return err
+	}
+	if err := s.stream.addTable(ctx, m); err != nil {
+		return err
+	}
+	s.why = cmp.Or(s.why, missedChanges)
+	s.Feed.Log.Info("copying the source", "reason", s.why, "slot", s.stream.slot)
+	if err := s.Session.BeginCopy(ctx, m.plan); err != nil {
+		return err
+	}
+	layout, err := s.openBacklog(m)
+	if err != nil {
+		return err
+	}
+	waiting := time.AfterFunc(10*time.Second, func() { s.Feed.Log.Info("the copy waits for the transactions that are changing its table") })
+	err = s.stream.control.awaitWriters(ctx, m.catalog)
+	waiting.Stop()
+	if err != nil {
+		return err
+	}
+	copied, err := s.mirror(ctx, m)
+	if err != nil {
+		return err
+	}
+	if m.plan, err = s.Feed.NewPlan(ctx, m.plan.Fields); err != nil { // with the indicators that the copy has created
+		return err
+	}
+	f := newFollower(m)
+	f.relation, f.copied = layout, copied
+	return s.catchUp(ctx, f)
+}
+
+// openBacklog starts to collect the changes of a table, and returns the layout of its next rows.
+func (s *seat) openBacklog(m *member) (layout *pglogrepl.RelationMessage, err error) {
+	b, err := newBacklog()
+	if err != nil {
+		return nil, err
+	}
+	s.stream.mutex.Lock()
+	defer s.stream.mutex.Unlock()
+	s.table, s.backlog = numberOf(m.catalog.table().oid), b
+	s.claimed, s.copying, s.begun = true, true, false
+	return s.stream.logOf(s.table).layout, nil
+}
+
+// mirror makes the table equal to a new snapshot, and returns that, closed.
+func (s *seat) mirror(ctx context.Context, m *member) (*snapshot, error) {
+	select {
+	case s.stream.copies <- struct{}{}:
+		defer func() { <-s.stream.copies }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	state, err := exportSnapshot(ctx, s.Feed.Database)
+	if err != nil {
+		return nil, err
+	}
+	defer state.close()
+	end, err := state.end(ctx)
+	if err != nil {
+		return nil, err
+	}
+	// The stream must have shown the snapshot's new subjects, and any TRUNCATE.
+	if err := s.stream.await(ctx, end); err != nil {
+		return nil, err
+	}
+	if err := s.checkTruncated(); err != nil {
+		return nil, err
+	}
+	return state, s.Session.Copy(ctx, s.why, func() (*pipeline.Reader, error) { return s.read(ctx, m, state) }, func(c *record.Cursor) {
+		c.Timeline, c.Storage = s.stream.system.Timeline, m.catalog.storage()
+	})
+}
+
+// read reads a table, unless it was altered, truncated or rewritten before the query got its locks.
+// The snapshot would then show it wrong or empty.
+func (s *seat) read(ctx context.Context, m *member, state *snapshot) (*pipeline.Reader, error) {
+	rows, err := s.Feed.ReadAll(ctx, state.name)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.stream.checkUnchanged(ctx, m); err != nil {
+		rows.Close()
+		return nil, err
+	}
+	return rows, nil
+}
+
+// catchUp applies one backlog after another, and attaches the follower after a short one.
+func (s *seat) catchUp(ctx context.Context, f *follower) error {
+	private := &applier{queries: s.stream.control, followers: []*follower{f}}
+	replay := func(b *backlog) error {
+		err := b.each(func(m pglogrepl.Message) error {
+			err := private.handle(ctx, m)
+			return cmp.Or(err, f.reason)
+		})
+		if err == nil {
+			err = private.flush(ctx, false)
+		}
+		return cmp.Or(err, f.reason)
+	}
+	for {
+		var long *backlog
+		var err error
+		stopped := s.stream.exclusively(func() error {
+			if s.backlog.bytes > shortBacklog {
+				long = s.backlog
+				s.backlog, err = newBacklog()
+			} else if err = replay(s.backlog); err == nil {
+				err = s.join(ctx, f)
+			}
+			return nil
+		})
+		if long != nil && err == nil {
+			err = replay(long)
+		}
+		long.close()
+		if long == nil || err != nil {
+			return cmp.Or(stopped, err)
+		}
+	}
+}
+
+// join stores the stream's position for a follower that has applied its backlog, and attaches it.
+// A transaction may be open.
+func (s *seat) join(ctx context.Context, f *follower) error {
+	next, position := s.Session.Cursor, s.stream.received
+	next.Position, next.Setup, next.Last = position.String(), f.setup(s.stream.system), s.stream.logOf(s.table).last
+	if err := s.Session.Advance(ctx, &protocol.FeedWrite{}, next); err != nil {
+		return err
+	}
+	f.copied, f.stored, f.last, f.history = nil, position, next.Last, history{position: position, last: next.Last}
+	f.batch.SetDay(s.stream.day)
+	s.attach(ctx, f)
+	return nil
+}

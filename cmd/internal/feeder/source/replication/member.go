@@ -1,0 +1,118 @@
+package replication
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// member is a feed with its table as one inspection has found it.
+type member struct {
+	feed      *pipeline.Feed
+	session   *pipeline.Session // nil until it is claimed
+	source    string            // the table, quoted
+	catalog   *catalog
+	checked   *catalog // without the conditions that the feed tolerates
+	published string   // the table's version in the publication; "" = it is not published
+	plan      *pipeline.Plan
+}
+
+// readTable returns a member without a plan. It waits for no lock.
+func (r *replicator) readTable(ctx context.Context, f *pipeline.Feed) (m *member, err error) {
+	m = &member{feed: f}
+	if m.source, err = f.Database.QuoteTable(f.From); err != nil {
+		return nil, fault.Stop(err)
+	}
+	m.catalog, err = r.control.readCatalog(ctx, m.source)
+	switch {
+	case err == nil:
+	case isOfFeed(err):
+		return nil, err
+	default:
+		return nil, fault.Shared(err)
+	}
+	p, err := r.control.readPublication(ctx, r.slot)
+	if old := &r.publication; err == nil && (p.exists != old.exists || p.partial != old.partial || p.generated != old.generated) {
+		err = fmt.Errorf("%w: the publication has changed", fault.ErrRestart)
+	}
+	m.published = p.versions[m.catalog.table().oid]
+	return m, fault.Shared(err)
+}
+
+// inspectTable checks that the table of a feed can be replicated. It reads the catalog before the
+// columns, so that checkUnchanged notices a change in between. limited bounds the steps that wait
+// for locks; canceling a query of the control connection would close it for all feeds.
+func (r *replicator) inspectTable(ctx, limited context.Context, f *pipeline.Feed) (*member, error) {
+	m, err := r.readTable(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	oid := m.catalog.table().oid
+	if old, known := r.tableOIDs.Swap(f, oid); known && old != oid && r.supervisor != nil {
+		r.supervisor.TableReplaced(f)
+	}
+	if err := r.exempt(ctx, m); err != nil {
+		return nil, err
+	}
+	if m.plan, err = f.Inspect(limited); err == nil {
+		if err = r.checkTable(ctx, m); err == nil {
+			return m, nil
+		}
+		err = fault.OfTable(err)
+	}
+	if r.supervisor != nil {
+		r.withdraw(ctx, m)
+	}
+	return nil, err
+}
+
+// errAltered means that an inspection is out of date. The change may not need a copy.
+var errAltered = fmt.Errorf("%w: the definition, the storage or the publication of the table has changed", fault.ErrRestart)
+
+// checkUnchanged returns errAltered if a member is out of date.
+func (r *replicator) checkUnchanged(ctx context.Context, m *member) error {
+	now, err := r.readTable(ctx, m.feed)
+	if err == nil && (now.published != m.published || !reflect.DeepEqual(now.catalog, m.catalog)) {
+		return errAltered
+	}
+	return err
+}
+
+// setup returns the fingerprint of a member.
+func (m *member) setup(system pglogrepl.IdentifySystemResult) string {
+	return m.feed.Fingerprint(m.plan, append(m.catalog.versions(m.plan), m.published, system.SystemID, fmt.Sprint(system.Timeline))...)
+}
+
+// whyCopy returns why a member cannot continue from its position; "" if it can.
+func (m *member) whyCopy(slot *slot, system pglogrepl.IdentifySystemResult) string {
+	c := &m.session.Cursor
+	if slot.failover && c.Last.LSN != 0 { // history finds out whether a new timeline lacks something
+		system.Timeline = c.Timeline
+	}
+	position, invalid := pglogrepl.ParseLSN(c.Position)
+	switch why := cmp.Or(m.session.Staleness(m.plan, m.setup(system)), slot.gap(position)); {
+	case why != "":
+		return why
+	case invalid != nil || max(position, c.Last.LSN) > system.XLogPos:
+		return "the table is ahead of the source, as after a restore of the source"
+	case c.Storage != m.catalog.storage() && m.feed.CopyOnTruncate:
+		return "a partition was truncated or rewritten"
+	}
+	return ""
+}
+
+// isOfFeed reports whether an error in the stream concerns only one table. After any other error,
+// such as an election, all feeds continue from the slot without a copy.
+func isOfFeed(err error) bool {
+	return !fault.IsShared(err) && (fault.IsPermanent(err) || errors.Is(err, fault.ErrRestart) || sqldb.IsAbsent(err) ||
+		errors.Is(err, protocol.ErrUnknownIndicator) || errors.Is(err, protocol.ErrNotFound) || hasState(err, lockNotAvailable))
+}

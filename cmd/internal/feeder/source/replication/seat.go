@@ -1,0 +1,189 @@
+package replication
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
+)
+
+// seat is the place of a feed in a stream. The feed follows the stream, or is being copied while a
+// backlog collects its changes, or has failed and ignores them. While it follows, its session may
+// be used only under the stream's mutex; otherwise the session belongs to the feed's goroutine.
+type seat struct {
+	*source.Member
+	stream *stream
+	first  *member // for the first attempt; nil = an attempt inspects the table
+	why    string  // the reason for the next copy
+
+	// The stream's mutex guards the rest.
+	table     uint32 // its OID; 0 = unknown
+	claimed   bool
+	copying   bool
+	follower  *follower // the last one
+	backlog   *backlog
+	begun     bool          // a backlog has the start of the open transaction
+	truncated record.Commit // the TRUNCATE that must stop the feed, which was not following
+	pinned    pglogrepl.LSN // a position before that
+}
+
+const missedChanges = "the feed has failed, and has missed changes"
+
+// continues reports whether the feed starts from its stored position.
+func (s *seat) continues() bool { return s.first != nil && s.why == "" }
+
+// attempt copies the table if necessary, and follows the stream until an error.
+func (s *seat) attempt(ctx context.Context) error {
+	m, continues := s.first, s.continues()
+	s.first = nil
+	if !continues {
+		err := s.copy(ctx, m)
+		s.stream.mutex.Lock()
+		s.backlog.close()
+		s.backlog = nil
+		if s.copying && !errors.Is(err, fault.ErrRestart) && ctx.Err() == nil {
+			s.copying = false
+			s.stream.announce()
+		}
+		s.stream.mutex.Unlock()
+		if err != nil {
+			return err
+		}
+	}
+	s.Feed.SetBusy(false)
+	err := s.watch(ctx, s.follower)
+	s.why = missedChanges
+	if errors.Is(err, fault.ErrRestart) {
+		s.why = strings.TrimPrefix(err.Error(), fault.ErrRestart.Error()+": ")
+	}
+	return err
+}
+
+// attach makes a follower that has everything up to the stream's position follow it.
+func (s *seat) attach(ctx context.Context, f *follower) {
+	s.follower = f
+	// Subjects are written before the rows that refer to them.
+	followers := append(slices.Clone(s.stream.followers), f)
+	slices.SortFunc(followers, func(a, b *follower) int {
+		return slices.Index(s.stream.feeds, a.feed) - slices.Index(s.stream.feeds, b.feed)
+	})
+	s.stream.followers = followers
+	s.Feed.Record.Status.Resume()
+	if len(f.catalog.unloggedPartitions()) > 0 {
+		s.stream.supervisor.Go(func() error { return f.countUnlogged(ctx) })
+	}
+}
+
+// watch checks the definition of a follower's table, until the follower has left the stream.
+func (s *seat) watch(ctx context.Context, f *follower) error {
+	ticker := time.NewTicker(s.Feed.Heartbeat)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-f.left:
+			if errors.Is(f.reason, errInvisible) { // a new session could lose the acknowledgement
+				return cmp.Or(s.stream.control.awaitVisible(ctx, f.xid), f.reason)
+			}
+			return f.reason
+		case <-f.altered:
+		case <-ticker.C:
+		}
+		var now *member
+		problem := s.stream.checkUnchanged(ctx, f.member)
+		if problem != nil && !s.Feed.Configured() { // a new session continues from the slot
+			return problem
+		}
+		if errors.Is(problem, errAltered) {
+			now, problem = s.stream.inspectTable(ctx, ctx, s.Feed)
+		}
+		err := s.stream.exclusively(func() error {
+			if f.reason != nil {
+				return nil
+			}
+			if now != nil {
+				problem = s.adopt(f, now)
+			}
+			if problem != nil {
+				return s.stream.abandon(ctx, f, problem)
+			}
+			return s.stream.blame(ctx, f, s.Session.ReviewLost(ctx, f.plan))
+		})
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// adopt continues with a new inspection, unless the change needs a copy.
+func (s *seat) adopt(f *follower, now *member) error {
+	switch system := s.stream.system; {
+	case now.setup(system) != f.setup(system) || len(now.plan.Created()) > 0 || s.stream.lacksGenerated(now):
+		return errAltered
+	case s.Feed.CopyOnTruncate && now.catalog.storage() != f.catalog.storage():
+		return fmt.Errorf("%w: a partition was truncated or rewritten", fault.ErrRestart)
+	}
+	f.catalog, f.checked, f.fields = now.catalog, now.checked, nil
+	return nil
+}
+
+// collect handles a message of the stream while the feed does not follow it. tables are those that
+// the message is about.
+func (s *seat) collect(message pglogrepl.Message, data []byte, tables []uint32) {
+	if message.Type() == pglogrepl.MessageTypeCommit {
+		if s.begun && s.backlog != nil {
+			s.backlog.add(data)
+		}
+		s.begun = false
+	}
+	if !slices.Contains(tables, s.table) {
+		return
+	}
+	if message.Type() == pglogrepl.MessageTypeTruncate && s.mustStop() {
+		s.truncated, s.pinned = s.stream.current, cmp.Or(s.pinned, s.stream.received)
+	}
+	if s.backlog == nil {
+		return
+	}
+	if !s.begun {
+		s.backlog.add(s.stream.begin)
+		s.begun = true
+	}
+	s.backlog.add(data)
+}
+
+// mustStop reports whether a TRUNCATE in the open transaction forbids the next copy.
+func (s *seat) mustStop() bool {
+	c := s.Feed.Record.Known()
+	return s.claimed && !s.Feed.CopyOnTruncate && c.Compared != 0 && c.Hold == "" && !c.Approved && s.stream.current.LSN > c.Last.LSN
+}
+
+// checkTruncated returns the stop of a TRUNCATE that collect has seen.
+func (s *seat) checkTruncated() error {
+	s.stream.mutex.Lock()
+	defer s.stream.mutex.Unlock()
+	if s.truncated.LSN == 0 {
+		return nil
+	}
+	s.Session.Cursor.Last = s.truncated
+	return s.Feed.Truncated(s.Feed.From)
+}
+
+// limit returns how much of a position the source may be told. The slot keeps a TRUNCATE until the
+// feed has stored its hold.
+func (s *seat) limit(position pglogrepl.LSN) pglogrepl.LSN {
+	if s.pinned != 0 && s.Feed.Record.Known().Hold == "" {
+		return min(position, s.pinned)
+	}
+	return position
+}
