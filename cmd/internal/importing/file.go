@@ -118,6 +118,8 @@ func (f *file) reading() (*dataset.Mapping, error) {
 func (f *file) pass(ctx context.Context, to destination.Target, what string, o dataset.SourceOptions,
 	pass importer.Options) (sum importer.Summary, columns []string, err error) {
 	o.Kinds = pass.Kinds
+	o.OnWarning = func(text string) { f.report.Warnf(f.path, "%s", text) }
+	pass.OnWarning = o.OnWarning
 	if f.o.Create && pass.About == nil {
 		o.OnAbout = func(t *protocol.Table) { pass.About = t }
 	}

@@ -172,7 +172,7 @@ func (c *compilation) check(header []string) error {
 	}
 	if len(c.unknown) > 0 {
 		if c.canonical && !c.a.uses[kindSubject] && !c.hasSubject() {
-			return withoutSubject(header) // -create would not help
+			return incompleteError{withoutSubject(header)} // -create would not help
 		}
 		return c.a.columns.unknown(c.unknown)
 	}
@@ -191,7 +191,7 @@ func (c *compilation) check(header []string) error {
 		}
 	}
 	if missing = c.excuse(missing); len(missing) > 0 {
-		return c.lacking(missing, header)
+		return incompleteError{c.lacking(missing, header)}
 	}
 	if c.form.Names == NamesDates || c.form.Names == NamesSubjects {
 		return c.checkSpread()
@@ -215,7 +215,7 @@ func (c *compilation) hasSubject() bool {
 // checkSpread prepares the indicator of values that belong to columns named by dates or subjects.
 func (c *compilation) checkSpread() (err error) {
 	if len(c.a.spread) == 0 {
-		return fmt.Errorf("%w: no column name is a %s", ErrHeader, strings.TrimSuffix(string(c.form.Names), "s"))
+		return incompleteError{fmt.Errorf("%w: no column name is a %s", ErrHeader, strings.TrimSuffix(string(c.form.Names), "s"))}
 	}
 	if c.valueID == "" {
 		return nil

@@ -228,7 +228,7 @@ func (a *assembler) compile(header []string) ([][]*action, error) {
 // checkCanonical returns why a canonical header cannot be used.
 func (a *assembler) checkCanonical(header, unknown []string) error {
 	if !a.uses[kindSubject] {
-		return withoutSubject(header)
+		return incompleteError{withoutSubject(header)}
 	}
 	if err := checkLong(a.columns.created); err != nil {
 		return err
@@ -237,8 +237,9 @@ func (a *assembler) checkCanonical(header, unknown []string) error {
 		return a.columns.unknown(unknown)
 	}
 	if len(a.columns.ids) > 0 && !a.uses[kindReportDate] {
-		return fmt.Errorf("%w: there is no column %s, which indicators need: each row is the report of one date; specify the date "+
+		err := fmt.Errorf("%w: there is no column %s, which indicators need: each row is the report of one date; specify the date "+
 			"column: -date COLUMN, or the date of all rows: -date =2023-12-31%s", ErrHeader, protocol.ReportDateField, datesInNames(header))
+		return incompleteError{err}
 	}
 	return nil
 }

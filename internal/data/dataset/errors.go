@@ -52,6 +52,14 @@ var (
 	ErrTooMany     = errors.New("too many items")
 )
 
+// incompleteError marks the error of a header that further lines could make valid.
+type incompleteError struct{ error }
+
+func (i incompleteError) Unwrap() error { return i.error }
+
+// Incomplete reports whether an error is about a column that is missing or has no certain meaning.
+func Incomplete(err error) bool { return errors.As(err, new(incompleteError)) }
+
 // RowError says why one row is bad. The Source continues with the next row.
 type RowError struct {
 	File   string

@@ -1,12 +1,22 @@
 package dataset
 
-import "slices"
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
+)
 
 // Sampled is an Input that may be an open pipe, whose rows must not wait for a full sample.
 type Sampled interface {
 	// SampleBytes returns the length of the whole lines that can be read without waiting, and that
 	// suffice to open the source; 0 = the input is read like a file.
 	SampleBytes() int
+	// Hold gives the reason why rows that have arrived depend on the next reads; nil = none do.
+	Hold(reason error)
 }
 
 // NeedsEnd reports whether a source reads all of its input before its first report.
@@ -15,35 +25,149 @@ func NeedsEnd(src Source) bool {
 	return long
 }
 
+// GainsColumns reports whether a source discovers columns row by row that it would have from the
+// start if it read a file.
+func GainsColumns(src Source) bool {
+	if w, ok := src.(interface{ Unwrap() Source }); ok {
+		src = w.Unwrap()
+	}
+	t, ok := src.(*tableSource)
+	return ok && t.lines != nil
+}
+
 // lateSample collects the sample of a pipe while its rows are imported, so that spellings which
 // the first lines left open are still learned. A nil value belongs to a file.
 type lateSample struct {
+	scan    *scanner
+	numbers cells.Numbers // before anything was learned
 	rows    []Row
 	size    int
-	learned int // number of rows at the last call of teach
+	ended   bool      // the input has no further rows
+	learned int       // number of rows that the assembler has learned from
+	ahead   []heldRow // read by teach, and not yet returned by next
+	failure error     // the first of the current row, so that one wait has one reason
 }
 
-// add adds a row unless the sample is full.
-func (l *lateSample) add(row *Row) {
-	if l == nil || l.size >= sampleBytes && len(l.rows) >= sampleLines {
-		return
-	}
-	l.rows = append(l.rows, row.clone())
-	for _, field := range row.Fields {
-		l.size += len(field) + 1
-	}
+func (l *lateSample) full() bool {
+	return l.ended || l.size >= sampleBytes && len(l.rows) >= sampleLines
 }
 
-// teach passes the sample to a source that has failed to read a cell, together with the rows that
-// have already arrived. It reports whether another attempt may succeed.
-func (l *lateSample) teach(t *tableSource) bool {
-	if l == nil || l.learned == len(l.rows) {
+// next sets t.row to the next row.
+func (l *lateSample) next(t *tableSource) error {
+	l.failure = nil
+	if len(l.ahead) == 0 {
+		return l.read(t)
+	}
+	held := l.ahead[0]
+	t.row, l.ahead = held.Row, l.ahead[1:]
+	return held.err
+}
+
+// read reads t.row from the input, and adds it to the sample unless that is full.
+func (l *lateSample) read(t *tableSource) error {
+	if err := t.read(); err != nil {
+		err = t.unreadable(err)
+		l.ended = !isRowError(err)
+		l.size++
+		return err
+	}
+	if t.lines != nil && len(t.row.Fields) > t.width {
+		wider := t.lines.widest
+		if err := wider.extends(t.Assembler); err != nil {
+			return t.bad(t.row.Line, "", "", err)
+		}
+		wider.numbers, wider.guesses = t.numbers, t.guesses
+		t.Assembler, l.learned = wider, 0
+	}
+	if !l.full() {
+		l.rows = append(l.rows, t.row.clone())
+		for _, field := range t.row.Fields {
+			l.size += len(field) + 1
+		}
+	}
+	return nil
+}
+
+// teach passes the sample to a source that has failed to read t.row. It waits for further rows if
+// they could explain the cell. It reports whether another attempt may succeed.
+func (l *lateSample) teach(t *tableSource, failure error) bool {
+	if l == nil {
 		return false
 	}
-	l.learned = len(l.rows)
-	rows := l.rows
-	if t.csv != nil {
-		rows = slices.Concat(rows, t.preview())
+	wait := l.learned == len(l.rows)
+	if wait && (l.full() || !l.undecided(t, failure)) {
+		return false
 	}
-	return t.learn(rows) == nil
+	current := t.row.clone()
+	l.failure = cmp.Or(l.failure, failure)
+	l.scan.live.Hold(l.failure)
+	for ; !l.full() && (wait || l.hasArrived(t)); wait = false {
+		err := l.read(t)
+		l.ahead = append(l.ahead, heldRow{t.row.clone(), err})
+	}
+	l.scan.live.Hold(nil)
+	t.row = current
+	t.fitRow()
+	t.cellTypes = t.row.Types
+	l.numbers.Flagged = t.numbers.Flagged
+	t.numbers, l.learned = l.numbers, len(l.rows)
+	return t.learn(l.rows) == nil
+}
+
+// hasArrived reports whether a row can be read without waiting.
+func (l *lateSample) hasArrived(t *tableSource) bool {
+	if r, ok := t.table.(*replayed); ok {
+		return len(r.held) > 0 || !t.lines.wouldWait()
+	}
+	return !l.scan.wouldWait()
+}
+
+// decisiveNumbers has a cell for each thing that a sample can show about numbers.
+var decisiveNumbers = []string{"1,234.5", "1.234,5", ": c"}
+
+// undecided reports whether further rows could make the cell of an error valid. A cell that is bad
+// in every reading must not delay the rows behind it.
+func (l *lateSample) undecided(t *tableSource, failure error) bool {
+	bad, ok := errors.AsType[*RowError](failure)
+	if !ok || bad.Skip {
+		return false
+	}
+	text := trim(bad.Value)
+	if errors.Is(bad, ErrNumber) || errors.Is(bad, ErrTwoNumbers) {
+		values := t.textsIn(l.rows, t.valueFields())
+		return slices.ContainsFunc(decisiveNumbers, func(later string) bool {
+			numbers := l.numbers
+			numbers.Learn(append(values, later))
+			_, err := numbers.Parse(text)
+			return err == nil
+		})
+	}
+	needsNoLayout := func(date string) bool { return len(cells.Layouts(date)) == 0 }
+	if !errors.Is(bad, ErrDate) || needsNoLayout(text) {
+		return false
+	}
+	dates := t.textsIn(l.rows, t.fieldsOf(kindReportDate, kindDeclareDate))
+	layouts := cells.DateLayouts(slices.DeleteFunc(dates, needsNoLayout))
+	return len(layouts) > 1 && slices.ContainsFunc(layouts, func(layout string) bool { return strings.Contains(layout, "YYYY") })
+}
+
+// undecidedColumn returns an error if later lines could change what the first rows mean.
+func (t *tableSource) undecidedColumn(header []string, m *Mapping) error {
+	short := t.late.scan.live.SampleBytes() < 16*sampleBytes // JSON is much longer than its values
+	for _, name := range t.Created() {
+		mapped := !m.Empty() && m.mentions(name)
+		if reserved := reservedFor(name); reserved != "" && !mapped && slices.Contains(header, name) && short {
+			return fmt.Errorf("column %q can be a new indicator or the column %s: rename it, or give its use with -map", name, reserved)
+		}
+	}
+	if t.lines == nil {
+		return nil
+	}
+	fillsEmpty := func(act *action) bool { return act.fallback != "" || act.kind == kindReportType && m.absentType != "" }
+	for _, name := range m.optional {
+		if !slices.Contains(header, name) && slices.ContainsFunc(m.uses[name], fillsEmpty) {
+			return fmt.Errorf("the mapping's default depends on whether any line has the key %q", name)
+		}
+	}
+	return nil
 }

@@ -30,7 +30,7 @@ func (s *scanner) sample() []byte {
 		if s.err != nil || len(text) >= maxSampleBytes {
 			return text
 		}
-		if s.live {
+		if s.live != nil {
 			return s.buffered()
 		}
 		s.load()
@@ -46,6 +46,9 @@ func (s *scanner) buffered() []byte {
 	}
 	return text[:end+1]
 }
+
+// wouldWait reports whether the next line that is not blank has yet to arrive.
+func (s *scanner) wouldWait() bool { return len(bytes.TrimSpace(s.buffered())) == 0 }
 
 // preview returns the rows of the sample that are not blank, as split by a separator. An invalid
 // row has no fields.

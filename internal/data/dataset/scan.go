@@ -49,7 +49,8 @@ type scanner struct {
 
 	apostrophe bool // the last record may contain one
 
-	live bool // the sample is what has arrived: see Sampled
+	live      Sampled // the input, if the sample is what has arrived
+	longLines bool    // MaxRowBytes does not apply
 
 	lenient     bool // see newTextScanner
 	translateCR bool // lines end with CR, which load replaces with LF
@@ -62,7 +63,7 @@ func newScanner(r io.Reader) (*scanner, error) {
 	s := &scanner{r: r, buf: make([]byte, scanBuffer), maxFields: MaxColumns, sep: sep}
 	needed := filekind.HeadBytes
 	if in, ok := r.(Sampled); ok && in.SampleBytes() > 0 {
-		s.live, needed = true, in.SampleBytes()
+		s.live, needed = in, in.SampleBytes()
 	}
 	for s.end < needed && s.err == nil {
 		s.load()
@@ -114,7 +115,7 @@ func (s *scanner) fill(from int) (end int, err error) {
 			break
 		}
 		look = s.end - s.start
-		if look > MaxRowBytes {
+		if look > MaxRowBytes && !s.longLines {
 			return 0, ErrRowLength
 		}
 		if s.err != nil {
@@ -126,7 +127,7 @@ func (s *scanner) fill(from int) (end int, err error) {
 		}
 		s.load()
 	}
-	if end > MaxRowBytes {
+	if end > MaxRowBytes && !s.longLines {
 		return 0, ErrRowLength
 	}
 	return end, nil

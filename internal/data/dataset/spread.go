@@ -24,17 +24,19 @@ func (t *tableSource) nextCell(rec *Record) error {
 		}
 		t.cellTypes = t.row.Types
 		v, err := t.numbers.Value(cells.TypeAt(t.cellTypes, s.field), text)
-		if err != nil && t.late.teach(t) {
-			t.cell--
+		cell := t.cell - 1
+		switch {
+		case err != nil:
+			err = t.badField(t.row.Line, t.row.Fields, t.row.Fields[s.field], &action{column: s.name}, err)
+		case v != v:
 			continue
+		default:
+			err = t.assembleCell(s, v, rec)
 		}
-		if err != nil {
-			return t.badField(t.row.Line, t.row.Fields, t.row.Fields[s.field], &action{column: s.name}, err)
+		if err == nil || !t.late.teach(t, err) {
+			return err
 		}
-		if v != v {
-			continue
-		}
-		return t.assembleCell(s, v, rec)
+		t.cell = cell
 	}
 }
 

@@ -57,8 +57,10 @@ func NewTable(t Table, o SourceOptions) (Source, error) {
 	s := &tableSource{Assembler: &Assembler{assembler: assembler{file: o.name()}}, table: t, waits: o.Waits}
 	s.csv, _ = t.(*csvTable)
 	s.lines, _ = t.(*lineTable)
-	if s.lines != nil || s.csv != nil && s.csv.scan.live {
-		s.late = &lateSample{}
+	if s.lines != nil {
+		s.late = &lateSample{scan: s.lines.scan}
+	} else if s.csv != nil && s.csv.scan.live != nil {
+		s.late = &lateSample{scan: s.csv.scan}
 	}
 	rows := s.preview()
 	if order := levelsOf(rows, o.Mapping); order != "" {
@@ -109,6 +111,12 @@ func (t *tableSource) start(rows []Row, o *SourceOptions, foreign bool) error {
 	}
 	if t.csv != nil && !skip.Commas {
 		t.csv.scan.maxFields = len(header)
+	}
+	if t.late != nil {
+		t.late.numbers = t.numbers
+		if err := t.undecidedColumn(header, o.Mapping); err != nil {
+			return incompleteError{err}
+		}
 	}
 	return t.learn(rows)
 }
@@ -170,28 +178,31 @@ func (t *tableSource) Next(rec *Record) error {
 	}
 	t.cellTypes = t.row.Types
 	err := t.Assemble(t.row.Line, t.row.Fields, rec)
-	if err != nil && t.late.teach(t) {
-		return t.Assemble(t.row.Line, t.row.Fields, rec)
+	for err != nil && t.late.teach(t, err) {
+		err = t.Assemble(t.row.Line, t.row.Fields, rec)
 	}
 	return err
 }
 
 // nextRow reads a row and gives it as many fields as there are columns.
 func (t *tableSource) nextRow() error {
-	if err := t.read(); err != nil {
-		return t.unreadable(err)
-	}
-	if t.lines != nil && len(t.row.Fields) > t.width {
-		wider, err := t.lines.widen(t.Assembler, &t.row)
-		if err != nil {
+	if t.late != nil {
+		if err := t.late.next(t); err != nil {
 			return err
 		}
-		t.Assembler, t.late.learned = wider, 0
+	} else if err := t.read(); err != nil {
+		return t.unreadable(err)
 	}
-	t.late.add(&t.row)
+	t.fitRow()
+	return nil
+}
+
+// fitRow adds or removes empty fields at the end of the row, where the format allows that. Assemble
+// rejects a row of another length.
+func (t *tableSource) fitRow() {
 	width := t.width
 	if len(t.row.Fields) == width {
-		return nil
+		return
 	}
 	if t.csv == nil || t.skipCommas {
 		for len(t.row.Fields) > width && len(t.row.Fields[len(t.row.Fields)-1]) == 0 {
@@ -203,7 +214,6 @@ func (t *tableSource) nextRow() error {
 			t.row.Fields = append(t.row.Fields, nil)
 		}
 	}
-	return nil // Assemble refuses a row of another length
 }
 
 // unreadable returns the error of Next for an error of the table.

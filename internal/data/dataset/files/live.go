@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"sync/atomic"
@@ -20,9 +21,6 @@ import (
 const (
 	liveSampleBytes = 1 << 20                // a fast pipe delivers so much before the first trial
 	trialAfter      = 250 * time.Millisecond // from new input to its trial
-	// errorAfter is how long lines that yield only errors wait for others that explain them: a
-	// header after a title, or a date that shows the order of day and month.
-	errorAfter = 5 * time.Second
 )
 
 // errNeedsEnd is the result of a trial of input that cannot be read line by line.
@@ -30,11 +28,12 @@ var errNeedsEnd = errors.New("the input must be read to its end")
 
 // OnWait sets a function that Next calls, between two rows, if rows that it has returned would
 // otherwise wait too long for further input. An error of flush ends the source. OnWait has no
-// effect unless the file is a stream that was opened with SourceOptions.Live.
-func (f *File) OnWait(flush func() error) {
+// effect, and returns false, unless the file is a stream that was opened with SourceOptions.Live.
+func (f *File) OnWait(flush func() error) bool {
 	if f.file.pipe != nil {
 		f.file.pipe.flush = flush
 	}
+	return f.file.pipe != nil
 }
 
 // isStream reports whether reading the file may wait for another program.
@@ -56,32 +55,58 @@ func (f *file) follow(ctx context.Context, o dataset.SourceOptions) {
 	})
 	p := newPipe(ctx, f.r)
 	f.pipe, f.r = p, bufio.NewReaderSize(p, headBytes)
+	if o.OnWarning != nil {
+		p.onWarning = o.OnWarning
+	}
+	byLine := o.Mapping.Form().Format == dataset.FormatNDJSON // so a long first line is no document
 	var due <-chan time.Time
-	var failing time.Duration
 	for p.err == nil {
-		full := len(p.unread) >= liveSampleBytes
+		full := len(p.unread) >= liveSampleBytes && (!byLine || bytes.ContainsAny(p.unread, "\r\n"))
 		if !full && p.gather(due) {
 			if due == nil {
 				due = time.After(trialAfter)
 			}
 			continue
 		}
-		lines := wholeLines(p.unread)
-		decoded, err := try(ctx, f.name, lines, o)
-		switch {
-		case err == nil:
-		case full || errors.Is(err, errNeedsEnd):
+		if f.settle(ctx, o, full) {
 			return
-		case err == io.EOF: // no more than a header
-			due = nil
-			continue
-		case failing < errorAfter:
-			failing += trialAfter
-			due = time.After(trialAfter)
-			continue
 		}
-		f.arrived, f.sample = len(lines), decoded
-		return
+		due = nil
+	}
+}
+
+// settle tries the lines that have arrived, and reports whether to open the source now. It does if
+// the buffer is full. The stream is read like a file unless settle sets its sample.
+func (f *file) settle(ctx context.Context, o dataset.SourceOptions, full bool) bool {
+	lines := wholeLines(f.pipe.unread)
+	kind, decoded, err := try(ctx, f.name, lines, o)
+	isJSON := kind == dataset.FormatNDJSON
+	badRows := errors.As(err, new(*dataset.RowError))
+	switch {
+	case errors.Is(err, errNeedsEnd):
+		return true
+	case err == nil, isJSON && (badRows || err == io.EOF): // the columns are known
+	case err == io.EOF: // no more than a header
+		return full
+	case !isJSON && len(f.pipe.unread) >= headBytes: // a file is judged by no more
+		return true
+	case isJSON && dataset.Incomplete(err):
+		f.warnOnce(fmt.Errorf("%w; check the names in -subject, -date and -map, or send all keys in the first line", err))
+		return full // any line may have the key
+	case !full:
+		f.warnOnce(err)
+		return false
+	}
+	f.arrived, f.sample = len(lines), decoded
+	return true
+}
+
+// warnOnce reports the first reason to wait for a sample.
+func (f *file) warnOnce(reason error) {
+	if f.pipe.warned == nil {
+		f.Hold(reason)
+		f.pipe.warn()
+		f.Hold(nil)
 	}
 }
 
@@ -102,59 +127,66 @@ func wholeLines(text []byte) []byte {
 	return nil
 }
 
-// try reads the first lines of a stream, and returns their length in UTF-8. The error is nil if
-// they have a good row, and io.EOF if they have no row.
-func try(ctx context.Context, name string, lines []byte, o dataset.SourceOptions) (decoded int, err error) {
+// try reads the first lines of a stream, and returns their format and length in UTF-8. The error is
+// nil if they have a good row, and io.EOF if they have no row.
+func try(ctx context.Context, name string, lines []byte, o dataset.SourceOptions) (kind dataset.Format, decoded int, err error) {
 	if len(bytes.TrimSpace(lines)) == 0 {
-		return 0, io.EOF
+		return kind, 0, io.EOF
 	}
 	form := o.Mapping.Form()
 	raw := bufio.NewReaderSize(bytes.NewReader(lines), headBytes)
 	f := &file{name: name, r: raw, read: new(atomic.Int64)}
 	defer f.close()
-	kind, err := f.find(&form)
+	kind, err = f.find(&form)
 	if packed := f.r != raw; err != nil || packed || kind != dataset.FormatCSV && kind != dataset.FormatNDJSON {
-		return 0, errNeedsEnd
+		return kind, 0, errNeedsEnd
 	}
 	if err := f.decode(form.Encoding); err != nil {
-		return len(lines), err
+		return kind, len(lines), err
 	}
 	text, err := io.ReadAll(f.r)
 	if err != nil {
-		return len(text) + 1, err // the reader of the stream must reach the error too
+		return kind, len(text) + 1, err // the reader of the stream must reach the error too
 	}
 	if kind == dataset.FormatNDJSON && !o.Mapping.Empty() && (form.Path != "" || jsonrows.IsDocument(text)) {
-		return 0, errNeedsEnd
+		return kind, 0, errNeedsEnd
 	}
 	f.r, f.sample = bufio.NewReaderSize(bytes.NewReader(text), headBytes), len(text)
 	o.OnRead = nil
 	src, err := f.source(ctx, &o)
 	if err != nil {
-		return len(text), err
+		return kind, len(text), err
 	}
-	return len(text), findGoodRow(src)
+	return kind, len(text), findGoodRow(src)
 }
 
-// findGoodRow returns nil if a source has a good row, or else its last error.
+// findGoodRow returns nil if a source has a good row, or else its first error.
 func findGoodRow(src dataset.Source) error {
 	if dataset.NeedsEnd(src) {
 		return errNeedsEnd
 	}
 	var rec dataset.Record
-	for last := io.EOF; ; {
+	for first := io.EOF; ; {
 		err := src.Next(&rec)
 		if err == io.EOF {
-			return last
+			return first
 		}
 		row, bad := errors.AsType[*dataset.RowError](err)
 		if !bad {
 			return err
 		}
-		if !row.Skip {
-			last = err
+		if !row.Skip && first == io.EOF {
+			first = err
 		}
 	}
 }
 
 // SampleBytes implements dataset.Sampled.
 func (f *file) SampleBytes() int { return f.sample }
+
+// Hold implements dataset.Sampled.
+func (f *file) Hold(reason error) {
+	if f.pipe != nil {
+		f.pipe.holding = reason
+	}
+}

@@ -22,9 +22,11 @@ type pipedImport struct {
 	*io.PipeWriter
 	done chan error
 
-	mu     sync.Mutex
-	values []string
-	puts   int
+	mu       sync.Mutex
+	values   []string
+	puts     int
+	cells    map[string]string // the last write of each value
+	warnings []string
 }
 
 var errSink = errors.New("the sink rejects this subject")
@@ -40,8 +42,12 @@ func (p *pipedImport) Put(_ context.Context, w *protocol.Put) error {
 		if r.Subject == "rejected" {
 			return errSink
 		}
+		for _, id := range w.IDs {
+			p.cells[r.Subject+"."+id] = "cleared"
+		}
 		for i, v := range r.Values {
 			if v == v {
+				p.cells[r.Subject+"."+w.IDs[i]] = fmt.Sprint(v)
 				p.values = append(p.values, fmt.Sprintf("%s.%s=%v", r.Subject, w.IDs[i], v))
 			}
 		}
@@ -58,7 +64,19 @@ func (p *pipedImport) take() []string {
 	return values
 }
 
-func importPipe(ctx context.Context, t *testing.T, words map[string]string) *pipedImport {
+func (p *pipedImport) warn(text string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.warnings = append(p.warnings, text)
+}
+
+// pipeOptions are the options of an import from a pipe.
+type pipeOptions struct {
+	source dataset.SourceOptions
+	importer.Options
+}
+
+func importPipe(ctx context.Context, t *testing.T, words map[string]string, changes ...func(*pipeOptions)) *pipedImport {
 	t.Helper()
 	m, err := dataset.ReadMapping("", words)
 	if err != nil {
@@ -66,12 +84,17 @@ func importPipe(ctx context.Context, t *testing.T, words map[string]string) *pip
 	}
 	r, w := io.Pipe()
 	t.Cleanup(func() { w.Close() })
-	p := &pipedImport{PipeWriter: w, done: make(chan error, 1)}
+	p := &pipedImport{PipeWriter: w, done: make(chan error, 1), cells: map[string]string{}}
 	table := protocol.Table{Name: "t", Number: 1, Indicators: []protocol.Indicator{{ID: "a"}, {ID: "b"}}}
+	o := pipeOptions{dataset.SourceOptions{Table: table, Mapping: m, Live: true, OnWarning: p.warn},
+		importer.Options{Table: table, MaxErrors: -1, OnWarning: p.warn}}
+	for _, change := range changes {
+		change(&o)
+	}
 	go func() {
-		src, err := Open(ctx, dataset.Stdin, r, dataset.SourceOptions{Table: table, Mapping: m, Live: true})
+		src, err := Open(ctx, dataset.Stdin, r, o.source)
 		if err == nil {
-			_, err = importer.Import(ctx, src, p, importer.Options{Table: table, MaxErrors: -1})
+			_, err = importer.Import(ctx, src, p, o.Options)
 			src.Close()
 		}
 		p.done <- err
@@ -101,6 +124,9 @@ func TestOpenPipeWritesEachLineWithinASecond(t *testing.T) {
 		"ndjson":        {nil, []string{`{"subject":"X","report_date":"2024","a":1}` + "\n", "X.a=1"}},
 		"mapped ndjson": {mapped, []string{message(`"a":1`) + "\n", "X.a=1", "{cut\n" + message(`"unknown":1`), "",
 			message(`"b":3,"a":2`), "X.a=2 X.b=3"}},
+		"unknown key first": {mapped, []string{message(`"z":1`), "", message(`"a":1`) + message(`"y":1`) + message(`"b":2`), "X.a=1 X.b=2"}},
+		"truncated message": {mapped, []string{message(`"a":1`), "X.a=1", `{"a":1,` + "\n" + message(`"a":2`), "X.a=2"}},
+		"bad cells":         {nil, []string{pipeHeader + "X,2024,1\n", "X.a=1", "X,2024,oops\nX,never,1\nX,2024,2\n", "X.a=2"}},
 		"bad first message": {with(mapped, "format", "ndjson"), []string{"{cut\n" + message(`"a":1`), "X.a=1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -142,10 +168,10 @@ func TestPipeThatNeverPausesIsWrittenInBatches(t *testing.T) {
 
 func TestIdlePipeDoesNotHideTheEndOfItsImport(t *testing.T) {
 	for input, want := range map[string]error{
-		pipeHeader + "rejected,2024,1\n": errSink,
-		"no,such\n1,2\n":                 dataset.ErrHeader,
-		pipeHeader + "X,2024,1\n":        context.DeadlineExceeded,
-		"":                               context.DeadlineExceeded,
+		pipeHeader + "rejected,2024,1\n":  errSink,
+		strings.Repeat("no,such\n", 9000): dataset.ErrHeader,
+		pipeHeader + "X,2024,1\n":         context.DeadlineExceeded,
+		"":                                context.DeadlineExceeded,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -2,6 +2,7 @@ package files
 
 import (
 	"context"
+	"errors"
 	"io"
 	"time"
 )
@@ -22,6 +23,10 @@ type pipe struct {
 	free   chan []byte
 	flush  func() error // see File.OnWait; may be nil
 
+	onWarning func(text string)
+	holding   error // see dataset.Sampled.Hold
+	warned    error // the reason in the last warning
+
 	unread []byte
 	held   []byte // the buffer that unread points into; nil if it is not one of free
 	err    error  // follows unread
@@ -39,6 +44,7 @@ type chunk struct {
 // newPipe reads r until ctx ends. A read cannot be canceled, so the last read may outlive ctx.
 func newPipe(ctx context.Context, r io.Reader) *pipe {
 	p := &pipe{ctx: ctx, chunks: make(chan chunk, pipeChunks), free: make(chan []byte, pipeChunks)}
+	p.onWarning = func(string) {}
 	for range pipeChunks {
 		p.free <- make([]byte, headBytes)
 	}
@@ -91,7 +97,7 @@ func (p *pipe) Read(dst []byte) (int, error) {
 		if p.err != nil {
 			return 0, p.err
 		}
-		if p.flush == nil || p.oldest.IsZero() || len(p.chunks) > 0 {
+		if p.flush == nil && (p.holding == nil || p.warned != nil) || p.oldest.IsZero() || len(p.chunks) > 0 {
 			p.unread, _ = p.receive(nil)
 			continue
 		}
@@ -99,7 +105,11 @@ func (p *pipe) Read(dst []byte) (int, error) {
 		data, ok := p.receive(time.After(max(maxHold-began.Sub(p.oldest), minWait-p.waited)))
 		p.unread = data
 		p.waited += time.Since(began)
-		if !ok {
+		if ok {
+			continue
+		}
+		p.warn()
+		if p.flush != nil {
 			p.oldest = time.Time{}
 			p.err = p.flush()
 		}
@@ -107,4 +117,12 @@ func (p *pipe) Read(dst []byte) (int, error) {
 	n := copy(dst, p.unread)
 	p.unread = p.unread[n:]
 	return n, nil
+}
+
+// warn says why rows are held, once for each reason.
+func (p *pipe) warn() {
+	if p.holding != nil && !errors.Is(p.holding, p.warned) {
+		p.warned = p.holding
+		p.onWarning("rows are not written until later lines show how to read them, or the input ends: " + p.warned.Error())
+	}
 }

@@ -72,6 +72,9 @@ type Options struct {
 	// subject, and how long they are held; default 64 MiB and 3 s.
 	WindowBytes int
 	WindowTime  time.Duration
+	// SpanRows is the number of lines of mapped NDJSON from a pipe that share their columns (see
+	// span); default 1,000,000.
+	SpanRows int
 	// Unique says that no two rows of the source have the same identity, as a dry run has found
 	// (Summary.Unique). They are then not tracked again. It excludes Limits.
 	Unique bool
@@ -88,6 +91,8 @@ type Options struct {
 	OnFirstRow func(subject string)
 	// OnReject is called for each bad row. May be nil.
 	OnReject func(*dataset.RowError)
+	// OnWarning is called with a warning that cannot wait for the summary. May be nil.
+	OnWarning func(text string)
 	// OnProgress is called about once per batch, from the goroutine of Import. May be nil.
 	OnProgress func(Progress)
 }
@@ -100,7 +105,7 @@ func (o *Options) Validate() error {
 	}{
 		{"BatchRows", o.BatchRows, protocol.MaxWriteRows}, {"BatchBytes", o.BatchBytes, 1 << 30},
 		{"InFlight", o.InFlight, MaxInFlight}, {"MaxIdentities", o.MaxIdentities, 1 << 32},
-		{"WindowBytes", o.WindowBytes, 1 << 30},
+		{"WindowBytes", o.WindowBytes, 1 << 30}, {"SpanRows", o.SpanRows, 1 << 30},
 	} {
 		if v.value < 0 || v.value > v.maximum {
 			return fmt.Errorf("%w: %s = %d: expected 0 (the default) to %d", dataset.ErrOptions, v.name, v.value, v.maximum)
@@ -119,7 +124,7 @@ func (o Options) withDefaults() Options {
 		standby int
 	}{
 		{&o.BatchRows, DefaultBatchRows}, {&o.BatchBytes, DefaultBatchBytes}, {&o.InFlight, DefaultInFlight},
-		{&o.MaxIdentities, DefaultMaxIdentities}, {&o.WindowBytes, DefaultWindowBytes},
+		{&o.MaxIdentities, DefaultMaxIdentities}, {&o.WindowBytes, DefaultWindowBytes}, {&o.SpanRows, defaultSpanRows},
 	} {
 		if *v.value == 0 {
 			*v.value = v.standby
@@ -205,6 +210,7 @@ type importer struct {
 	free     chan *batch
 	inFlight sync.WaitGroup
 
+	span    span // zero unless the rows of a pipe are merged
 	window  window
 	handed  place // of the last batch that was handed over; guarded by window.mu
 	batches int   // how many were, likewise
@@ -232,8 +238,9 @@ func newImporter(ctx context.Context, src dataset.Source, sink Sink, o Options) 
 
 // read reads the source to its end.
 func (i *importer) read() error {
-	if pipe, ok := i.src.(interface{ OnWait(flush func() error) }); ok {
-		pipe.OnWait(i.drain)
+	pipe, ok := i.src.(interface{ OnWait(flush func() error) bool })
+	if ok && pipe.OnWait(i.drain) && !i.o.Replace && !i.o.DryRun {
+		i.span = newSpan(i.src)
 	}
 	next, stop := dataset.ReadAhead(i.src)
 	defer stop()
@@ -281,7 +288,7 @@ func (i *importer) add(rec *dataset.Record) error {
 		b.addReport(&rec.Report, i.seen.last.text, flags)
 		i.lines = append(i.lines, rec.Line)
 	}
-	if b.full(&i.o) {
+	if b.full(&i.o) || i.span.endsWith(b, &i.o) {
 		return i.flushRead()
 	}
 	return nil

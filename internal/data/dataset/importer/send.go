@@ -44,6 +44,9 @@ func (i *importer) flush() (err error) {
 		return err
 	}
 	b.finish(i.src.Columns(), i.keep())
+	if err := i.extendSpan(b); err != nil {
+		return err
+	}
 	b.place = place{rows: i.sum.Rows, line: i.line, rejected: i.sum.Rejected, skipped: i.sum.Skipped}
 	if !i.window.replaying {
 		i.zeros.add(b)

@@ -14,7 +14,7 @@ import (
 func IsDocument(text []byte) bool {
 	t := Table{in: bytes.NewReader(bytes.TrimLeft(text, "\ufeff \t\r\n"))}
 	err := t.find()
-	return !errors.Is(err, ErrJSON) && (err != nil || t.path != nil || t.r.line() > 1)
+	return errors.Is(err, io.ErrUnexpectedEOF) || !errors.Is(err, ErrJSON) && (err != nil || t.path != nil || t.r.line() > 1)
 }
 
 // Lines is a dataset.LineDecoder of JSON objects. Its columns and cells are those of a Table.
