@@ -137,7 +137,7 @@ type evidence struct {
 	readings readings
 	progress
 	due        time.Time // of the next comparison
-	unanswered int       // requests for a keepalive since the last message
+	unanswered int       // requests for a keepalive since bytes last arrived
 }
 
 func readingInterval(heartbeat time.Duration) time.Duration {

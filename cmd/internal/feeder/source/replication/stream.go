@@ -128,6 +128,7 @@ func (s *stream) step(ctx context.Context) error {
 	if err := s.conn.Conn().SetReadDeadline(due); err != nil || ctx.Err() != nil {
 		return errors.Join(err, ctx.Err())
 	}
+	buffered := s.conn.Frontend().ReadBufferLen()
 	s.mutex.Unlock()
 	message, err := s.conn.ReceiveMessage(context.Background()) // the deadline bounds it
 	s.mutex.Lock()
@@ -137,6 +138,8 @@ func (s *stream) step(ctx context.Context) error {
 	case err == nil:
 	case !pgconn.Timeout(err) && !errors.Is(err, os.ErrDeadlineExceeded):
 		return fault.Retry(fmt.Errorf("replication: %w", err))
+	case s.conn.Frontend().ReadBufferLen() != buffered:
+		// Part of a large message has arrived: the connection is alive, but nothing is applied.
 	case time.Since(s.heard) > controlTimeout+s.lead.Heartbeat:
 		return fmt.Errorf("replication: the source has sent nothing for %s", time.Since(s.heard).Round(time.Second))
 	default:
