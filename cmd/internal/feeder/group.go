@@ -44,8 +44,7 @@ type group struct {
 	reach    func(context.Context) error // tests the route to the source
 	log      *slog.Logger
 	roster   *roster
-	stoodBy  bool // it has waited for another feeder
-	standbys int  // how often the slot may have been left to a dead connection
+	standbys int // how often the slot may have been left to a dead connection
 }
 
 // groupsOf divides feeds into groups. A feed and the feed that it references must have the same
@@ -87,7 +86,7 @@ func (g *group) openSource() {
 
 // run follows the source until the context ends, or the group has lost all its feeds.
 func (g *group) run(ctx context.Context) {
-	defer g.leave(context.WithoutCancel(ctx))
+	defer g.release(context.WithoutCancel(ctx))
 	var retry backoff
 	for len(g.feeds) > 0 {
 		began, advances, claims, limit := time.Now(), g.advances(), g.claims(), maxBackoff
@@ -110,20 +109,6 @@ func (g *group) run(ctx context.Context) {
 			return
 		}
 	}
-}
-
-// leave releases the feeds when the process ends. Without a release, the end looks like a crash,
-// which lifts no hold either.
-func (g *group) leave(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	for i := 0; i < len(g.feeds) && g.roster.result() != nil; i++ {
-		if err := g.feeds[i].Record.NoteExit(ctx); err != nil {
-			g.log.Warn("a standby takes over only after three heartbeats", "error", err)
-			return
-		}
-	}
-	g.release(ctx)
 }
 
 // advances counts the progress of the feeds.

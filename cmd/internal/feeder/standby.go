@@ -36,7 +36,6 @@ func (g *group) awaitTurn(ctx context.Context) error {
 
 // stepDown forgets what the feeders knew as owners.
 func (g *group) stepDown() {
-	g.stoodBy = true
 	for _, f := range g.feeds {
 		f.Block(nil)
 		f.Record.StepDown()

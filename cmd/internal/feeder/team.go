@@ -57,7 +57,7 @@ func (t *team) Join(ctx context.Context, members []*source.Member) error {
 // claim claims a feed, and keeps or lifts its hold.
 func (t *team) claim(ctx context.Context, m *source.Member) (err error) {
 	f := m.Feed
-	held := f.Held(!t.group.stoodBy && !f.Record.Claimed())
+	held := f.Held()
 	if held != nil && fault.HoldOf(f.Blocker()) == fault.HoldOf(held) {
 		held = f.Blocker() // it has the details
 	}
@@ -71,7 +71,7 @@ func (t *team) claim(ctx context.Context, m *source.Member) (err error) {
 	if err != nil || held != nil || m.Session.Cursor.Hold == "" {
 		return err
 	}
-	m.Session.Cursor.Hold, m.Session.Cursor.Exited = "", false
+	m.Session.Cursor.Hold, m.Session.Cursor.HeldWith = "", ""
 	return m.Session.Renew(ctx)
 }
 

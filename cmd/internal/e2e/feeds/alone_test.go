@@ -167,7 +167,10 @@ func TestAHoldOutlastsItsFeeder(t *testing.T) {
 		w.keeps()
 	}
 	f.stop()
-	f = w.both(keys).says("streaming")
+	f = w.both(keys).says("was truncated")
+	w.slotMoves()
+	w.keeps()
+	w.run(0, words("feed resume fin"))
 	w.eventually(w.difference)
 	w.db.Exec("TRUNCATE reports")
 	w.shows("fin", "failing", "truncated")

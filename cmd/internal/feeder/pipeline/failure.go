@@ -1,10 +1,10 @@
 package pipeline
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
@@ -24,33 +24,49 @@ func (f *Feed) Blocker() error {
 // Suspend stores that the feed misses changes and must be copied, and returns the reason. The
 // cursor of a configured feed also gets the hold of the reason.
 func (s *Session) Suspend(ctx context.Context, reason error) error {
-	if f := s.Feed; f.Configured() {
-		s.Cursor.Hold = cmp.Or(s.Cursor.Hold, fault.HoldOf(reason))
-		// The table may be truncated while nothing follows it.
-		if f.Poll == 0 && !f.CopyOnTruncate && !errors.Is(reason, fault.ErrRestart) {
-			s.Cursor.Trusted = false
-		}
+	if hold := fault.HoldOf(reason); s.Feed.Configured() && hold != "" && s.Cursor.Hold == "" {
+		s.Cursor.Hold, s.Cursor.HeldWith = hold, s.Feed.optionsOf(hold)
+	}
+	if s.Feed.HoldsOnTruncate() && !errors.Is(reason, fault.ErrRestart) {
+		s.Cursor.Trusted = false // the table may be truncated while nothing follows it
 	}
 	return s.RequireCopy(ctx, reason)
 }
 
-// Held returns the error of a stored hold that no operator has lifted; nil if there is none.
-// started says that the feeder was just started, and has not been a standby.
-func (f *Feed) Held(started bool) error {
-	switch c := f.Record.Known(); {
-	case c.Hold == "" || !f.Configured():
+// HoldsOnTruncate reports whether a TRUNCATE stops the feed until an operator acts.
+func (f *Feed) HoldsOnTruncate() bool { return f.Configured() && f.Poll == 0 && !f.CopyOnTruncate }
+
+// optionsOf returns a digest of the options with which an operator can lift a hold.
+func (f *Feed) optionsOf(hold fault.Hold) string {
+	if hold == fault.Truncated {
+		return Digest(strconv.FormatBool(f.Yes))
+	}
+	limit := strconv.FormatBool(f.Yes)
+	if hold == fault.BadRows {
+		limit = strconv.Itoa(f.MaxErrors)
+	}
+	return Digest(limit, f.digest(), f.ID, f.References, f.Tags, f.DatedBy)
+}
+
+// Held returns the error of a stored hold that no operator has lifted; nil if there is none. Any
+// restart may be automatic, so only a changed option shows that an operator has acted.
+func (f *Feed) Held() error {
+	c := f.Record.Known()
+	if c.Hold == "" || !f.Configured() {
+		return nil
+	}
+	switch changed := c.HeldWith != f.optionsOf(c.Hold); {
 	case c.Hold == fault.Truncated:
-		restartedOnPurpose := started && c.Released && (!c.Exited || f.Yes)
-		if !f.CopyOnTruncate && !restartedOnPurpose {
-			return f.Truncated(f.From)
+		if !f.HoldsOnTruncate() || changed && f.Yes {
+			return nil
 		}
-	case started: // the copy checks the other causes again
+		return f.Truncated(f.From)
+	case changed: // the copy checks the cause again
+		return nil
 	case c.Hold == fault.BadRows:
 		return f.badRowError(errors.New("the source has had too many bad rows, which feed verify lists"))
-	case !f.Yes:
-		return f.massRemovalError(importer.ErrMassRemoval)
 	}
-	return nil
+	return f.massRemovalError(importer.ErrMassRemoval)
 }
 
 // Truncated returns the error with which a TRUNCATE interrupts the feed.

@@ -30,9 +30,8 @@ type Cursor struct {
 	Approved bool `json:"approved,omitempty"`
 	// Hold keeps a configured feed stopped until an operator acts; "" = it may run.
 	Hold fault.Hold `json:"hold,omitempty"`
-	// Exited says that a feeder has ended by itself during the hold, so its restart may be
-	// automatic.
-	Exited bool `json:"exited,omitempty"`
+	// HeldWith is a digest of the options that can lift the hold, as they were at the stop.
+	HeldWith string `json:"held_with,omitempty"`
 
 	Roles string   `json:"roles,omitempty"` // short digests of the canonical columns of the last copy
 	Lost  []string `json:"lost,omitempty"`  // vanished columns; each also counts in Skipped

@@ -39,20 +39,6 @@ func (r *Record) DropPlaceholder(ctx context.Context, table string) error {
 	})
 }
 
-// NoteExit sets Cursor.Exited, if the feed has a hold and belongs to this feeder.
-func (r *Record) NoteExit(ctx context.Context) error {
-	if r.Known().Hold == "" {
-		return nil
-	}
-	return r.update(ctx, func(s *Stored) error {
-		if s.State.Owner != r.owner || s.State.Hold == "" {
-			return nil
-		}
-		s.State.Exited = true
-		return r.writer(s.Table, s.Cursor).move(ctx, &protocol.FeedWrite{}, s.State)
-	})
-}
-
 // ErrNotHeld means that Resume has nothing to do.
 var ErrNotHeld = errors.New("the feed does not wait for feed resume; kamaitachi feed status shows its state")
 
@@ -63,7 +49,7 @@ func Resume(ctx context.Context, c *client.Client, f *protocol.Feed, removeMost 
 	if json.Unmarshal([]byte(f.Cursor), &next) != nil || next.Hold == "" {
 		return ErrNotHeld
 	}
-	next.Hold, next.Exited, next.Approved = "", false, removeMost
+	next.Hold, next.HeldWith, next.Approved = "", "", removeMost
 	status := protocol.FeedStatus{Error: "resumed, and waiting for its feeder", LagMillis: f.LagMillis, SlotBytes: f.SlotBytes, Interval: f.Interval}
 	_, err := c.Feed(ctx, &protocol.FeedWrite{Name: f.Name, Expected: f.Cursor, Cursor: next.String(), Put: protocol.Put{Table: f.Table}, Status: status})
 	return err

@@ -33,13 +33,14 @@ func (r *replicator) follow(ctx context.Context, all []*source.Member) (err erro
 	r.noteSlotBytes(slot.bytes)
 	s := &stream{replicator: r, tables: map[uint32]*tableLog{}, copies: make(chan struct{}, source.MaxReaders)}
 	s.queries = r.control
+	searchLog := slices.ContainsFunc(all, slot.mayHaveTruncate) // before addSeat clears positions
 	for _, m := range all {
 		if err := s.addSeat(ctx, m, &slot); err != nil {
 			return m.Feed.Named(err)
 		}
 	}
 	switch {
-	case !slices.ContainsFunc(s.seats, (*seat).continues):
+	case !searchLog && !slices.ContainsFunc(s.seats, (*seat).continues):
 		err = r.replaceSlot(ctx)
 	case r.server.version >= failoverPostgres && !slot.failover:
 		err = r.conn.Exec(ctx, `ALTER_REPLICATION_SLOT "`+r.slot+`" (FAILOVER)`).Close()
@@ -48,6 +49,13 @@ func (r *replicator) follow(ctx context.Context, all []*source.Member) (err erro
 		return err
 	}
 	return s.run(ctx)
+}
+
+// mayHaveTruncate reports whether the slot has the log since the position of a feed that a TRUNCATE
+// must stop. Even if the feed needs a copy, the stream must read that log first.
+func (s *slot) mayHaveTruncate(m *source.Member) bool {
+	position, err := pglogrepl.ParseLSN(m.Feed.Record.Known().Position)
+	return m.Feed.HoldsOnTruncate() && err == nil && s.gap(position) == ""
 }
 
 // addSeat decides whether a feed continues from its position. If not, the feed gives up that
@@ -69,6 +77,9 @@ func (s *stream) addSeat(ctx context.Context, m *source.Member, slot *slot) erro
 	}
 	if st.continues() || m.Session == nil {
 		return nil
+	}
+	if m.Feed.HoldsOnTruncate() {
+		m.Session.Cursor.Trusted = false // the log may be lost, or may omit the table
 	}
 	return m.Session.RequireCopy(ctx, nil)
 }

@@ -1,0 +1,53 @@
+//go:build unix
+
+package feeds_test
+
+import "testing"
+
+// only returns a configuration file with the feed fin of twoTables.
+func (w *world) only(keys string) string {
+	w.rows = undeclaredRows
+	return w.file("[source s]\nurl = " + w.url + "\n[feed fin]\nfrom = reports\n" + keys)
+}
+
+func TestARestartWithTheSameOptionsLiftsNoHold(t *testing.T) {
+	t.Parallel()
+	for message, c := range map[string]struct{ keys, flags, cause string }{
+		"truncated":      {"on-truncate = stop", "-yes", "TRUNCATE reports"},
+		"max-errors":     {"max-errors = 0", "", "UPDATE reports SET v = 'Infinity'"},
+		"more than half": {"on-truncate = stop", "", "TRUNCATE reports; SELECT pg_drop_replication_slot(slot_name) " + ownSlots},
+	} {
+		t.Run(message, func(t *testing.T) {
+			w := postgres(long(t), twoTables)
+			args := append(words(c.flags), "-config", w.only(c.keys))
+			w.launch(args...).says("streaming").stop()
+			w.holds("SELECT NOT active " + ownSlots)
+			w.db.Exec(c.cause)
+			w.launch(args...).ends(1, message)
+			w.db.Exec("DELETE FROM reports; INSERT INTO reports SELECT unnest('{a,b,c}'::text[]), '2024-01-01', 5")
+			w.launch(args...).ends(1, message)
+			w.keeps()
+			w.run(0, words("feed resume fin"))
+			w.launch(args...)
+			w.eventually(w.difference)
+		})
+	}
+}
+
+func TestAMigrationHidesNoTruncate(t *testing.T) {
+	w := postgres(long(t), twoTables)
+	config := w.only("on-truncate = stop")
+	w.launch("-config", config).says("streaming").stop()
+	w.db.Exec("ALTER TABLE reports ADD harmless int")
+	w.launch("-config", config).says("streaming").stop()
+
+	// The slot cannot decode changes from a time without its publication.
+	name := w.db.Exec("SELECT pubname FROM pg_publication")[0][0]
+	w.db.Exec("DROP PUBLICATION " + name)
+	w.db.Exec("UPDATE reports SET n = 2")
+	w.launch("-config", config).says("streaming").stop()
+
+	w.db.Exec("TRUNCATE reports; ALTER TABLE reports ADD extra int")
+	w.launch("-config", config, "-yes").ends(1, "was truncated")
+	w.keeps()
+}
