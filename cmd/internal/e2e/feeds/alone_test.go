@@ -332,3 +332,24 @@ func TestAVersionBeyondTheLimitIsABadRow(t *testing.T) {
 	w.db.Exec("DELETE FROM reports WHERE name = 'excess'")
 	w.shows("fin", "ok")
 }
+
+func TestATableOfAnotherOwnerFailsAlone(t *testing.T) {
+	w := postgres(long(t), twoTables)
+	role := w.reader("REPLICATION")
+	w.db.Exec("GRANT CREATE ON DATABASE " + w.db.Name + " TO " + role + "; ALTER TABLE quotes OWNER TO " + role)
+	w.url = strings.Replace(w.url, "admin", role, 1)
+	w.both("")
+	w.quotesFlow()
+	w.advised(w.shows("fin", "failing", "ALTER PUBLICATION"), "ALTER PUBLICATION")
+	w.eventually(w.difference)
+}
+
+func TestALockAgainstPublishingFailsOneFeed(t *testing.T) {
+	w := postgres(long(t), twoTables)
+	unlock := w.leaveOpen("LOCK reports IN SHARE UPDATE EXCLUSIVE MODE")
+	w.both("")
+	w.cluster.Within("the other table is published", func() bool { return len(w.db.Exec("SELECT 1 FROM pg_publication_rel")) == 1 })
+	unlock() // a new slot may wait for this transaction
+	w.quotesFlow()
+	w.eventually(w.difference)
+}

@@ -148,6 +148,8 @@ func (r *replicator) removeOtherTables(ctx context.Context) {
 func publishError(err error, statements ...string) error {
 	const invalidParameter = "22023" // PostgreSQL cannot publish such a table
 	switch {
+	case hasState(err, insufficientPrivilege) && strings.HasPrefix(statements[0], "ALTER"):
+		return fault.Stopf("%w; as the owner of the table and of the publication, or as a superuser, run: %s;", err, statements[0])
 	case hasState(err, insufficientPrivilege):
 		return fault.Stopf("%w; as the owner of the table, run: %s;", err, strings.Join(statements, "; "))
 	case hasState(err, invalidParameter):
@@ -178,16 +180,19 @@ func (r *replicator) publish(ctx context.Context, end string) (err error) {
 	if r.canExtend() || r.publication.exists && r.isPublished() {
 		return nil
 	}
-	statements := []string{r.publicationStatement()}
 	if r.publication.exists && !r.ownsPublication {
-		return fault.Stopf("the publication %s is not the result of %s; drop it, or choose another -slot", r.slot, statements[0])
-	} else if r.publication.exists {
-		statements = []string{`DROP PUBLICATION "` + r.slot + `"`, statements[0]}
+		return fault.Stopf("the publication %s is not the result of %s; drop it, or choose another -slot", r.slot, r.publicationStatement())
 	}
-	for _, statement := range slices.Concat([]string{"BEGIN"}, statements, []string{end}) {
-		if _, err := r.control.query(ctx, statement); err != nil {
-			return publishError(err, statements...)
+	err = r.createPublication(ctx, r.tables(), end)
+	if err != nil && end == "COMMIT" && len(r.tables()) > 1 && isOfFeed(err) {
+		// The feed of an omitted table fails alone, in addTable.
+		possible := slices.DeleteFunc(r.tables(), func(table string) bool { return r.createPublication(ctx, []string{table}, "ROLLBACK") != nil })
+		if len(possible) > 0 {
+			err = r.createPublication(ctx, possible, end)
 		}
+	}
+	if err != nil {
+		return err
 	}
 	r.publication, err = r.control.readPublication(ctx, r.slot)
 	for _, m := range r.members {
@@ -195,6 +200,20 @@ func (r *replicator) publish(ctx context.Context, end string) (err error) {
 	}
 	r.ownsPublication = r.ownsPublication || end == "COMMIT"
 	return err
+}
+
+// createPublication creates or replaces the publication, in a transaction that ends with end.
+func (r *replicator) createPublication(ctx context.Context, tables []string, end string) error {
+	statements := []string{r.server.publicationStatement(r.slot, tables)}
+	if r.publication.exists {
+		statements = []string{`DROP PUBLICATION "` + r.slot + `"`, statements[0]}
+	}
+	for _, statement := range slices.Concat([]string{"BEGIN"}, statements, []string{end}) {
+		if _, err := r.control.query(ctx, statement); err != nil {
+			return publishError(err, statements...)
+		}
+	}
+	return nil
 }
 
 // withdraw removes a table from the publication if its updates have come to fail because of it.

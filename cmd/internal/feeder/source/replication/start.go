@@ -15,11 +15,11 @@ import (
 
 // follow prepares the publication and the slot, and then streams until an error of all feeds.
 func (r *replicator) follow(ctx context.Context, all []*source.Member) (err error) {
-	if err := r.publish(ctx, "COMMIT"); err != nil {
-		return err
-	}
 	if len(r.feeds) > 1 { // a locked table must not block the connection that all feeds use
 		r.control.settings = append(r.control.settings, "SELECT set_config('lock_timeout', '2s', true)")
+	}
+	if err := r.publish(ctx, "COMMIT"); err != nil {
+		return err
 	}
 	r.removeOtherTables(ctx)
 	r.supervisor.Every(ctx, r.lead.Heartbeat, r.measureSlot)
