@@ -65,6 +65,20 @@ func TestAHungPollShowsAsLag(t *testing.T) {
 	w.status(isCurrent)
 }
 
+func TestTheRowsOfASlowPollAreOld(t *testing.T) {
+	w := postgres(long(t), twoTables)
+	w.start("-table", "fin", "-create", "-poll", "1s", "-query", "SELECT reports.* FROM reports, pg_sleep(3)").says("polling")
+	for range 20 {
+		w.status(func(f *protocol.Feed) bool {
+			if f.LagMillis < 2000 {
+				t.Fatalf("rows that are 3 s old have a lag of %d ms", f.LagMillis)
+			}
+			return true
+		})
+		time.Sleep(50 * time.Millisecond)
+	}
+}
+
 func TestAnIdleTableStaysCurrent(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it waits for proofs to expire")

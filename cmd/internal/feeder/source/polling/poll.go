@@ -131,6 +131,7 @@ func (p *poller) run(ctx context.Context) error {
 		if err := p.feed.AwaitSubjects(ctx); err != nil {
 			return err
 		}
+		began := time.Now()
 		if err := p.poll(ctx); err != nil {
 			return err
 		}
@@ -138,7 +139,7 @@ func (p *poller) run(ctx context.Context) error {
 		if p.due.IsZero() {
 			p.feed.Log.Info("polling", "interval", p.feed.Poll)
 		}
-		p.due = time.Now().Add(p.feed.Poll)
+		p.due = began.Add(p.feed.Poll)             // the rows are as old as the start of their query
 		p.feed.Record.Status.SetBehind(new(p.due)) // lag counts from when a poll is due
 		if err := p.session.ReportRecovery(ctx); err != nil {
 			return err
@@ -146,7 +147,8 @@ func (p *poller) run(ctx context.Context) error {
 		if err := p.session.ReviewLost(ctx, p.plan); err != nil {
 			return err
 		}
-		if err := pause.For(ctx, max(0, time.Until(p.due))); err != nil {
+		rest := min(p.feed.Poll, p.feed.Heartbeat) // slow polls must not keep the source busy
+		if err := pause.For(ctx, max(rest, time.Until(p.due))); err != nil {
 			return err
 		}
 	}
