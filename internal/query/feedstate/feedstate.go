@@ -10,6 +10,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
+// Explanation starts a last error that only says why a feed is degraded. The write that stores it
+// sets Feed.Failing until the next write, although the feed has not stopped.
+const Explanation = "the feed continues: "
+
 // Findings are the keys of a JSON cursor that nodes and commands show.
 type Findings struct {
 	Repaired int64 `json:"repaired,omitempty"`     // differences that comparisons have found under replication

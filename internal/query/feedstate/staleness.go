@@ -3,6 +3,7 @@ package feedstate
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -43,7 +44,7 @@ func AnyStopped(feeds []protocol.Feed, now int64) bool {
 // may quote rows.
 func problemOf(f *protocol.Feed, now int64) string {
 	switch {
-	case f.Failing || Overdue(f, now):
+	case f.Failing && !strings.HasPrefix(f.LastError, Explanation) || Overdue(f, now):
 		return "has stopped"
 	case f.Lagging(now):
 		return "is behind its source"

@@ -65,7 +65,7 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 			reasons = append(reasons, rows)
 		}
 	}
-	if err := s.Explain(ctx, protocol.FeedText(strings.Join(reasons, "; "))); err != nil {
+	if err := s.Explain(ctx, strings.Join(reasons, "; ")); err != nil {
 		return err
 	}
 	return s.Writer.Advance(ctx, w, next)

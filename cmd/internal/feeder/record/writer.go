@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -178,11 +179,11 @@ func (w *Writer) Remove(ctx context.Context, _ string, removals []protocol.Remov
 }
 
 // Explain stores why the feed is degraded as its last error, unless the session has done so. The
-// caller's next write ends the state "failing".
+// caller's next write ends the state "failing", which makes no query stale.
 func (w *Writer) Explain(ctx context.Context, reason string) error {
 	if reason == "" || reason == w.explained {
 		return nil
 	}
 	w.explained = reason
-	return w.write(ctx, &protocol.FeedWrite{Status: protocol.FeedStatus{Error: reason}})
+	return w.write(ctx, &protocol.FeedWrite{Status: protocol.FeedStatus{Error: protocol.FeedText(feedstate.Explanation + reason)}})
 }
