@@ -11,12 +11,18 @@ import (
 	"github.com/jackc/pglogrepl"
 )
 
+// maxBacklog limits the disk space of a backlog, in bytes.
+const maxBacklog = 4 << 30
+
+var errBacklogFull = fmt.Errorf("they exceed %d GiB, so the table will be copied again", maxBacklog>>30)
+
 // backlog keeps the messages about a table in a temporary file while the table is copied.
 type backlog struct {
 	file   *os.File
 	linked bool // the system cannot remove an open file
 	out    *bufio.Writer
-	bytes  int
+	bytes  int64
+	err    error // why the messages were discarded
 }
 
 func newBacklog() (*backlog, error) {
@@ -31,15 +37,30 @@ func backlogError(err error) error {
 	return fmt.Errorf("keep the changes during a copy in TMPDIR: %w", err)
 }
 
-// add appends a message. The writer remembers an error, and each returns it.
-func (b *backlog) add(message []byte) {
-	_, _ = b.out.Write(binary.AppendUvarint(b.out.AvailableBuffer(), uint64(len(message))))
-	_, _ = b.out.Write(message)
-	b.bytes += len(message)
+// add appends a message. The first failure frees the disk space and is returned. Later calls do
+// nothing, and each returns that failure.
+func (b *backlog) add(message []byte) error {
+	if b.err != nil {
+		return nil //nolint:nilerr // an earlier call has returned it
+	}
+	b.bytes += int64(len(message))
+	err := errBacklogFull
+	if b.bytes <= maxBacklog {
+		_, _ = b.out.Write(binary.AppendUvarint(b.out.AvailableBuffer(), uint64(len(message))))
+		_, err = b.out.Write(message) // the writer repeats an earlier error
+	}
+	if err != nil {
+		b.err = backlogError(err)
+		b.close()
+	}
+	return b.err
 }
 
 // each calls a function with all messages, after the last add.
 func (b *backlog) each(handle func(pglogrepl.Message) error) error {
+	if b.err != nil {
+		return b.err
+	}
 	if err := b.out.Flush(); err != nil {
 		return backlogError(err)
 	}
@@ -55,7 +76,7 @@ func (b *backlog) each(handle func(pglogrepl.Message) error) error {
 		if _, err := io.ReadFull(in, data); err != nil {
 			return backlogError(err)
 		}
-		left -= len(data)
+		left -= int64(len(data))
 		message, err := pglogrepl.Parse(data)
 		if err != nil {
 			return backlogError(err)

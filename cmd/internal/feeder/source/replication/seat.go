@@ -142,7 +142,7 @@ func (s *seat) adopt(f *follower, now *member) error {
 func (s *seat) collect(message pglogrepl.Message, data []byte, tables []uint32) {
 	if message.Type() == pglogrepl.MessageTypeCommit {
 		if s.begun && s.backlog != nil {
-			s.backlog.add(data)
+			s.keep(data)
 		}
 		s.begun = false
 	}
@@ -156,10 +156,19 @@ func (s *seat) collect(message pglogrepl.Message, data []byte, tables []uint32) 
 		return
 	}
 	if !s.begun {
-		s.backlog.add(s.stream.begin)
+		s.keep(s.stream.begin)
 		s.begun = true
 	}
-	s.backlog.add(data)
+	s.keep(data)
+}
+
+// keep adds a message to the backlog, and reports a failure at once. The copy still runs to its
+// end, so that the next one has less to write.
+func (s *seat) keep(message []byte) {
+	if err := s.backlog.add(message); err != nil {
+		s.Feed.Log.Warn("the running copy cannot catch up", "error", err)
+		s.Feed.Record.Status.SetFailure(err)
+	}
 }
 
 // mustStop reports whether a TRUNCATE in the open transaction forbids the next copy.
