@@ -3,9 +3,14 @@
 package feeds_test
 
 import (
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
 )
 
 // remedy returns the line of a configuration file that an error suggests.
@@ -94,4 +99,30 @@ func TestASingleFeedAcceptsTheLossOfAColumnInUse(t *testing.T) {
 		w.change("ALTER TABLE reports RENAME filed TO declare_date")
 		w.shows("fin", "ok")
 	})
+}
+
+func TestARestrictedFeederKeepsAVanishedColumn(t *testing.T) {
+	long(t).Parallel()
+	users := filepath.Join(t.TempDir(), "users")
+	login := func(name, flags string) string {
+		token, err := exec.CommandContext(t.Context(), clustertest.Program(t), append(words("user add -token "+flags), users, name)...).Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return "kama://" + strings.TrimSpace(string(token)) + "@"
+	}
+	admin, restricted := login("root", "-role read,write,admin"), login("feeder", "-role read,write -tables fin")
+	db := dbtest.Postgres(t)
+	c := clustertest.Start(t, clustertest.Options{Nodes: 1, Alone: true, Args: []string{"-set", "auth.users_file=" + users}})
+	w := &world{T: t, db: db, url: db.URL, cluster: c, addr: admin + c.Nodes[0].Native}
+	db.Exec(twoTables)
+	w.start(words("-from quotes -table quotes -create -poll 1s")...).says("polling").stop()
+	args := words("-from reports -table fin -create -poll 1s")
+	w.start(args...).says("polling").stop()
+	w.run(0, words("catalog define -table quotes cap=v*fin.v"))
+	w.addr = restricted + c.Nodes[0].Native
+	db.Exec("ALTER TABLE reports DROP v")
+	w.start(args...).ends(1, "cannot check the formulas", "-ignore v")
+	w.run(0, words("screen -table fin -columns v -o csv"), "c,c,3")
+	w.start(append(args, "-ignore", "v")...).says("polling")
 }

@@ -2,6 +2,8 @@ package pipeline
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -45,6 +47,24 @@ func readerOf(catalog *protocol.Catalog, table *protocol.Table, column string) s
 		}
 	}
 	return ""
+}
+
+// hiddenTable returns a table whose definitions the catalog may omit; "" if there is none. A
+// catalog does not say that it is restricted, so a small query tests the access to each table.
+func (f *Feed) hiddenTable(ctx context.Context, catalog *protocol.Catalog) (hidden string, _ error) {
+	for _, t := range catalog.Tables {
+		err := f.Record.Reports(ctx, &protocol.Period{View: protocol.View{Table: t.Name}, Subjects: []string{"_"}}, &protocol.Result{})
+		switch {
+		case err == nil, errors.Is(err, protocol.ErrNotFound), errors.Is(err, protocol.ErrBadRequest): // access is checked first
+		case !errors.Is(err, protocol.ErrForbidden):
+			return "", err
+		case len(t.Formulas)+len(t.Screens) > 0: // only an admin sees these, and then sees all
+			return "", nil
+		default:
+			hidden = cmp.Or(hidden, t.Name)
+		}
+	}
+	return hidden, nil
 }
 
 // isIn reports whether an expression of a table reads the column.

@@ -56,7 +56,7 @@ func hasRole(c *record.Cursor, name string) bool {
 }
 
 // Inspect is Describe, and also finds the columns that have vanished. It fails if a formula, a
-// saved screen or splits reads one of them.
+// saved screen or splits reads one of them, or if the feeder's user cannot rule that out.
 func (f *Feed) Inspect(ctx context.Context) (*Plan, error) {
 	p, err := f.Describe(ctx)
 	if err != nil {
@@ -79,6 +79,13 @@ func (f *Feed) Inspect(ctx context.Context) (*Plan, error) {
 		if reader := readerOf(catalog, &p.table, name); reader != "" {
 			return nil, fault.Stopf("%s", f.lossText(vanished, fmt.Sprintf(", and %s reads %s, so the table is kept as it was", reader, name)))
 		}
+	}
+	hidden, err := f.hiddenTable(ctx, catalog)
+	if err != nil {
+		return nil, err
+	}
+	if hidden != "" {
+		return nil, fault.Stopf("%s", f.lossText(vanished, ", and this user cannot check the formulas of "+hidden+", so the table is kept as it was"))
 	}
 	p.lost = shortened(append(vanished, p.lost...))
 	return p, nil
