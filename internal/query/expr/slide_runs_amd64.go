@@ -138,7 +138,7 @@ func (r *reducer) runOrder(w *window, run *windowRun) bool {
 		first[k] = min(k*rows, len(run.dst)-rows)
 	}
 	for i := range run.length + 1 {
-		sorted[i] = [lanes]float64{inf, inf, inf, inf}
+		sorted[i] = [lanes]float64{inf, inf, inf, inf} //nolint:gosec // run.length is at most maxLaneSorted
 	}
 	r.dealt = sized(r.dealt, rows+run.length-1)
 	steps := r.dealt
