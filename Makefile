@@ -51,7 +51,7 @@ export PATH := $(SERVERS):$(PATH):$(SEAWEED)/bin
 
 .DEFAULT_GOAL := help
 .PHONY: help build program man test docs-test python-test python-frames console console-test console-pictures slowest race invariants \
-	histories torture soak upgrade torture-mutants simulation simulation-mutants fuzz lint lint-python lint-console vulncheck \
+	histories torture freshness soak upgrade torture-mutants simulation simulation-mutants fuzz lint lint-python lint-console vulncheck \
 	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-trading bench-research bench-past bench-readme bench-steady bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
 	race-concurrent lint-workflows demo-live demo-sharded nats-server seaweedfs windows-test arm-test
 
@@ -149,6 +149,9 @@ seaweedfs: ## install the S3 server of the long tests into SEAWEED; needs microm
 torture: nats-server seaweedfs ## inject faults into clusters of real processes under load (ROUNDS=100; SEED=0 is random)
 	go test ./cmd/internal/e2e/ports -run Resets -resets 10000
 	scripts/leftovers.sh $(VERBOSE) -vet=off ./internal/test/torture -timeout 2h -rounds $(ROUNDS) -seed $(SEED) -etcd-away 60s
+
+freshness: ## check that watchers are current or told while each process and link of the production guide fails (FAULTS=regexp; SEED=0 is random)
+	scripts/leftovers.sh $(VERBOSE) -vet=off ./cmd/internal/e2e/fresh -timeout 30m -faults '$(or $(value FAULTS),.)' -seed $(SEED)
 
 soak: ## run a cluster under mixed load and report leaks and growing latencies (MINUTES=1)
 	go test ./internal/test/torture -run TestSoak$$ -v -timeout 0 -soak $(MINUTES)m

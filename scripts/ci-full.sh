@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 readonly parts=(tests-server tests-commands tests-libraries race-engine race-server race-commands race-libraries invariants
-	histories-{1..4} upgrade feeds example torture simulation torture-mutants simulation-mutants python windows arm release fuzz)
+	histories-{1..4} upgrade feeds example torture freshness simulation torture-mutants simulation-mutants python windows arm release fuzz)
 readonly budget=$((30 * 60))
 
 readonly not_libraries='/kamaitachi/(server|cmd)(/|$)'
@@ -31,6 +31,7 @@ part() {
 	feeds) scripts/feed-tests.sh ;;
 	example) PATH="$PATH:$linters/bin" make example-test ;; # Node.js may come with the linters
 	torture) make -k soak torture ROUNDS=20 ;;
+	freshness) make freshness ;;
 	simulation) make simulation MINUTES=10 ;;
 	python) make python-frames ;;
 	release) make -k release vet-others ;;

@@ -1,0 +1,252 @@
+//go:build linux
+
+package fresh_test
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
+	"github.com/kamaitachi/kamaitachi/internal/test/testport"
+)
+
+var (
+	nodes    = []string{"node-a", "node-b", "node-c"}
+	gateways = []string{"gateway-1", "gateway-2"}
+	feeders  = []string{"feeder-a", "feeder-b"}
+)
+
+// process is a node, a gateway or a feeder.
+type process struct {
+	line        string // of the shell that starts it
+	native, url string // of its relays
+	cmd         *exec.Cmd
+}
+
+// layout is the deployment of docs/production.md, with two gateways. Only addresses are configured.
+type layout struct {
+	t         *testing.T
+	dir       string
+	server    *dbtest.Server
+	db        *dbtest.Database
+	network   *network
+	processes map[string]*process
+	tokens    map[string]string // of admin and app
+	web       *http.Client
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// eventually waits until check returns nil.
+func eventually(t *testing.T, within time.Duration, what string, check func() error) {
+	t.Helper()
+	for began := time.Now(); ; time.Sleep(250 * time.Millisecond) {
+		if err := check(); err == nil {
+			return
+		} else if time.Since(began) > within {
+			t.Fatalf("%s: not within %s:\n%v", what, within, err)
+		}
+	}
+}
+
+func deploy(t *testing.T) *layout {
+	l := &layout{t: t, dir: t.ArtifactDir(), server: dbtest.StartPostgres(t), network: newNetwork(), processes: map[string]*process{}}
+	must(t, os.Symlink(clustertest.Program(t), filepath.Join(l.dir, "kamaitachi")))
+	schema, err := os.ReadFile("../../../../examples/screener/schema.sql")
+	must(t, err)
+	l.db = l.server.PostgresDatabase(t)
+	l.db.Exec(string(schema) + "DELETE FROM prices WHERE day < current_date; UPDATE prices SET close = 0")
+	l.configure()
+	defer l.showLogsOnFailure(t)
+	l.tokens = map[string]string{}
+	for _, user := range []string{"admin", "app"} {
+		l.tokens[user] = l.run(". cluster/" + user + `.env; printf %s "$KAMAITACHI_TOKEN"`)
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(l.run("cat cluster/ca.pem")))
+	l.web = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
+	for _, name := range slices.Concat(nodes, gateways, feeders) {
+		l.start(name)
+		t.Cleanup(func() { l.kill(name) })
+	}
+	l.awaitRoles(t)
+	l.run(". cluster/admin.env; kamaitachi catalog define -table filings 'price = prices.close'")
+	return l
+}
+
+// configure writes the files of the guide. Each server binds an address of its own, and is known to
+// all others by that of its relay.
+func (l *layout) configure() {
+	direct := "127.0.0.1:" + l.server.Port
+	source := strings.Replace(l.db.Address, direct, l.network.expose(l.t, postgres, "127.0.0.1:0", direct), 1)
+	l.run("kamaitachi feed init " + source + " > feeds.ini")
+	web, native, replication := testport.Port(l.t), testport.Port(l.t), testport.Port(l.t)
+	l.run(fmt.Sprintf("kamaitachi cluster init -hosts 127.0.81.1,127.0.81.2,127.0.81.3 -feeds feeds.ini -port %s -native-port %s -replication-port %s",
+		web, native, replication))
+	var addresses []string
+	for i, name := range slices.Concat(nodes, gateways) {
+		host, bind := fmt.Sprint("127.0.81.", i+1), fmt.Sprint("127.0.82.", i+1)
+		expose := func(port string) string { return l.network.expose(l.t, name, host+":"+port, bind+":"+port) }
+		if i < len(feeders) {
+			l.processes[feeders[i]] = &process{line: fmt.Sprintf("set -a; . cluster/%s/feeder.env; kamaitachi feed -config cluster/%[1]s/feeds.ini", host)}
+		}
+		p := &process{native: expose(native), url: "https://" + expose(web)}
+		if i < len(nodes) {
+			expose(replication)
+			p.line = "kamaitachi node -config cluster/" + host + "/node.ini -set server.bind=" + bind
+			addresses = append(addresses, p.native)
+		} else {
+			l.run("kamaitachi cert -dir cluster -hosts " + host + " " + name)
+			p.line = strings.Join([]string{"kamaitachi gateway", "server.bind=" + bind, "server.port=" + web, "server.native_port=" + native,
+				"gateway.nodes=" + strings.Join(addresses, ","), "auth.users_file=cluster/users", "auth.token_file=cluster/127.0.81.1/peer.token",
+				"tls.ca_file=cluster/ca.pem", "tls.cert_file=cluster/" + name + ".pem", "tls.key_file=cluster/" + name + ".key"}, " -set ")
+		}
+		l.processes[name] = p
+	}
+}
+
+// launch starts a line of the shell. The program replaces the shell, so that it has its process ID.
+func (l *layout) launch(name, line string, output io.Writer) *exec.Cmd {
+	cmd := exec.Command("sh", "-c", "read registered; "+strings.Replace(line, "kamaitachi ", "exec ./kamaitachi ", 1))
+	cmd.Dir, cmd.Stdout, cmd.Stderr = l.dir, output, output
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + l.dir, "PGPASSWORD=" + dbtest.Password}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	input, err := cmd.StdinPipe()
+	must(l.t, err)
+	must(l.t, cmd.Start())
+	l.network.register(name, cmd.Process.Pid)
+	must(l.t, input.Close())
+	return cmd
+}
+
+func (l *layout) run(line string) string {
+	var output strings.Builder
+	if err := l.launch("operator", line, &output).Wait(); err != nil {
+		l.t.Fatalf("%s: %v\n%s", line, err, &output)
+	}
+	return output.String()
+}
+
+func (l *layout) start(name string) {
+	log, err := os.OpenFile(filepath.Join(l.dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	must(l.t, err)
+	defer log.Close()
+	fmt.Fprintln(log, "launched")
+	l.processes[name].cmd = l.launch(name, l.processes[name].line, log)
+}
+
+func (l *layout) kill(name string) {
+	cmd := l.processes[name].cmd
+	cmd.Process.Kill()
+	if cmd.Wait(); cmd.ProcessState.Exited() {
+		l.t.Errorf("%s had ended by itself: %s", name, cmd.ProcessState)
+	}
+}
+
+func (l *layout) log(name string) string {
+	text, _ := os.ReadFile(filepath.Join(l.dir, name+".log"))
+	return string(text)
+}
+
+func (l *layout) showLogsOnFailure(t *testing.T) {
+	if !t.Failed() {
+		return
+	}
+	for _, name := range slices.Concat(nodes, gateways, feeders) {
+		log := l.log(name)
+		t.Logf("the end of %s.log (-artifacts keeps it):\n%s", name, log[max(0, len(log)-1500):])
+	}
+}
+
+// connect returns a client of the application.
+func (l *layout) connect(servers ...string) *client.Client {
+	o := client.Options{Credentials: client.Credentials{Token: l.tokens["app"]}, TLS: client.TLS{CAFile: filepath.Join(l.dir, "cluster/ca.pem")}}
+	for _, name := range servers {
+		o.Addresses = append(o.Addresses, "kamas://"+l.processes[name].native)
+	}
+	c, err := client.Open(o)
+	must(l.t, err)
+	l.t.Cleanup(func() { c.Close() })
+	return c
+}
+
+// request returns the body of a successful response.
+func (l *layout) request(ctx context.Context, user, method, url, body string) (io.ReadCloser, error) {
+	r, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	r.Header = http.Header{"Authorization": {"Bearer " + l.tokens[user]}, "Content-Type": {"application/json"}}
+	response, err := l.web.Do(r)
+	if err != nil {
+		return nil, err
+	}
+	if response.StatusCode != http.StatusOK {
+		defer response.Body.Close()
+		text, _ := io.ReadAll(response.Body)
+		return nil, fmt.Errorf("%s: %s", response.Status, text)
+	}
+	return response.Body, nil
+}
+
+// roleOf returns master, slave, feeder or standby; anything else is why the process has no role.
+func (l *layout) roleOf(name string) string {
+	if slices.Contains(feeders, name) {
+		log, role, last := l.log(name), "", -1
+		for text, meaning := range map[string]string{"msg=streaming": "feeder", "standing by": "standby", "launched": "starting", "interrupted": "failing"} {
+			if at := strings.LastIndex(log, text); at > last {
+				role, last = meaning, at
+			}
+		}
+		return role
+	}
+	ctx, cancel := context.WithTimeout(l.t.Context(), 5*time.Second)
+	defer cancel()
+	body, err := l.request(ctx, "admin", http.MethodGet, l.processes[name].url+"/stats", "")
+	if err != nil {
+		return err.Error()
+	}
+	defer body.Close()
+	var stats struct{ Role string }
+	if err := json.NewDecoder(body).Decode(&stats); err != nil {
+		return err.Error()
+	}
+	return stats.Role
+}
+
+// awaitRoles waits until each node and feeder has a role, and returns their names by role.
+func (l *layout) awaitRoles(t *testing.T) (roles map[string][]string) {
+	t.Helper()
+	eventually(t, startWithin, "all processes have their roles", func() error {
+		roles = map[string][]string{}
+		for _, name := range slices.Concat(nodes, feeders) {
+			role := l.roleOf(name)
+			roles[role] = append(roles[role], name)
+		}
+		if len(roles["master"]) != 1 || len(roles["slave"]) != 2 || len(roles["feeder"]) != 1 || len(roles["standby"]) != 1 {
+			return fmt.Errorf("the roles are %v", roles)
+		}
+		return nil
+	})
+	return roles
+}
