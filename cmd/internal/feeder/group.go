@@ -96,8 +96,10 @@ func (g *group) run(ctx context.Context) {
 			g.stepDown()
 		case errors.Is(err, fault.ErrFenced):
 			g.dismiss(ctx, err)
-		case errors.Is(err, fault.ErrRestart), errors.Is(err, protocol.ErrCursorMismatch):
+		case errors.Is(err, fault.ErrRestart):
 			g.log.Info("restarting the session", "reason", err)
+		case errors.Is(err, protocol.ErrCursorMismatch):
+			g.log.Info("restarting the session", "reason", "the record of a feed has changed, as after feed resume, a takeover, a drop or a restore")
 		default:
 			limit = g.report(ctx, err)
 			if ctx.Err() == nil {
