@@ -28,7 +28,7 @@ func (f *figureMemo) appendEntries(dst []byte, r *protocol.Result, l *Labels) []
 		}
 		var known bool
 		if dst, known = k.appendEntry(dst, r, row, l); !known {
-			if next := k.with(r, row, len(l.shorts)); next != k {
+			if next := k.with(r, row, len(l.shorts), l.printed); next != k {
 				f.pair(r, row).replace(k, next)
 			}
 		}
@@ -137,9 +137,10 @@ func (k *keptFigures) writeFigures(to unsafe.Pointer, first *float64, rows int, 
 	return to, c
 }
 
-// appendRest is the general form of writeFigures, from column c on, and completes the entry.
+// appendRest is the general form of writeFigures, from column c on, and completes the entry. It
+// leaves the figures that were not cached in l.printed.
 func (k *keptFigures) appendRest(dst []byte, r *protocol.Result, row int, l *Labels, c, brace int) (out []byte, known bool) {
-	known = true
+	l.printed = l.printed[:0]
 	for ; c < len(l.ends); c++ {
 		v := r.Value(row, c)
 		if v != v {
@@ -152,9 +153,9 @@ func (k *keptFigures) appendRest(dst []byte, r *protocol.Result, row int, l *Lab
 		}
 		start := len(dst)
 		dst = AppendNumber(dst, v)
-		known = known && len(dst)-start > len(figure{}.text)
+		l.printed = appendFigure(l.printed, v, dst[start:])
 	}
-	return closeEntry(append(dst, "}}"...), brace), known
+	return closeEntry(append(dst, "}}"...), brace), len(l.printed) == 0
 }
 
 // closeEntry completes an entry whose last two bytes are reserved, and replaces the comma before

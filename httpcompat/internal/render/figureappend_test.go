@@ -89,10 +89,10 @@ func TestFigureMemoFinds(t *testing.T) {
 				if rnd.IntN(2) == 0 {
 					v = float64(i) / 8 // few bits
 				}
-				all = append(all, *newFigure(v))
+				all = appendFigure(all, v, AppendNumber(nil, v))
 			}
 			opening := bytes.Repeat([]byte{byte('a' + n)}, []int{1 + rnd.IntN(1500), maxAttributes}[rnd.IntN(8)/7])
-			k := newKeptFigures(nil, opening, all)
+			k := newKeptFigures(nil, opening, all, rnd.IntN(2) == 0)
 			if kept := k.attributes(); !bytes.Equal(kept, opening) {
 				t.Fatalf("an opening of %d bytes beside %d figures is kept as %q", len(opening), n, kept)
 			}

@@ -23,6 +23,9 @@ type keptFigures struct {
 	seed    uint32            // of factor
 	length  uint16            // of the attributes, in bytes
 	bits    uint8             // of an index of figures
+	// overflowed says that the subject has had more than maxFigures. Its values probably keep
+	// changing, as prices do, so its table is replaced before a search for a factor would pay.
+	overflowed bool
 }
 
 // Sizes in bytes.
@@ -73,8 +76,8 @@ func (k *keptFigures) find(number uint64) *figure {
 
 // newKeptFigures returns the cached data of a subject, with copies of attributes of at most
 // maxAttributes bytes and of at most maxFigures figures.
-func newKeptFigures(s *protocol.Subject, attributes []byte, all []figure) *keptFigures {
-	head := keptFigures{subject: s, length: uint16(len(attributes)), bits: uint8(bits.Len(uint(len(all) + len(all)/4)))}
+func newKeptFigures(s *protocol.Subject, attributes []byte, all []figure, overflowed bool) *keptFigures {
+	head := keptFigures{subject: s, length: uint16(len(attributes)), bits: uint8(bits.Len(uint(len(all) + len(all)/4))), overflowed: overflowed}
 	k := allocateSteps(head.size() / step)
 	*k = head
 	copy(k.attributes(), attributes)
@@ -85,7 +88,10 @@ func newKeptFigures(s *protocol.Subject, attributes []byte, all []figure) *keptF
 // arrange fills the table of figures. Of a few factors it takes the first one without collisions,
 // or else the one with the fewest: a second probe costs a mispredicted branch.
 func (k *keptFigures) arrange(all []figure) {
-	const attempts = 64
+	attempts := uint64(64)
+	if k.overflowed {
+		attempts = 1
+	}
 	fewest, try := len(all)+1, *k
 	for i := uint64(0); i < attempts && fewest > 0; i++ {
 		try.seed = uint32(scatter(i + 1))

@@ -146,7 +146,7 @@ func (f *figureMemo) admit(r *protocol.Result, row int) *keptFigures {
 	if len(attributes) > maxAttributes {
 		return nil
 	}
-	k := newKeptFigures(s, attributes, nil)
+	k := newKeptFigures(s, attributes, nil, false)
 	place := &pair.kept[hash>>1&1]
 	for i := range pair.kept { // the first place must be filled first
 		if pair.kept[i].Load() == nil {
@@ -167,51 +167,57 @@ func (f *figurePair) replace(k, next *keptFigures) {
 	}
 }
 
-// with returns k with the figures of a row of its subject added. Of a row with more than maxFigures
-// it adds the first columns. It returns k itself if that has all of them.
-func (k *keptFigures) with(r *protocol.Result, row, columns int) *keptFigures {
-	var room [maxFigures]figure
-	asked, fresh := room[:0], false
-	for c := 0; c < columns && len(asked) < maxFigures; c++ {
+// with returns k with the figures of a row of its subject added. printed has those that k lacks.
+// Of a row with more than maxFigures it adds the first columns. It returns k itself if that has all
+// of them.
+func (k *keptFigures) with(r *protocol.Result, row, columns int, printed []figure) *keptFigures {
+	var room [2 * maxFigures]figure
+	all, added := room[:0], 0
+	for c := 0; c < columns && len(all) < maxFigures; c++ {
 		v := r.Value(row, c)
-		if v != v {
+		number := math.Float64bits(v)
+		if v != v || figureIn(all, number) != nil {
 			continue
 		}
-		f := k.find(math.Float64bits(v))
-		if f == nil {
-			if f = newFigure(v); f == nil {
-				continue
-			}
-			fresh = true
-		}
-		if !slices.Contains(asked, *f) {
-			asked = append(asked, *f)
+		if f := figureIn(printed, number); f != nil {
+			all, added = append(all, *f), added+1
+		} else if f := k.find(number); f != nil {
+			all = append(all, *f)
 		}
 	}
-	if !fresh {
+	if added == 0 {
 		return k
 	}
-	all := slices.Clone(asked)
-	for _, f := range k.figures() {
-		if f.number != noFigure && !slices.Contains(asked, f) {
-			all = append(all, f)
+	asked, old := all, k.figures()
+	for i := range old {
+		if number := old[i].number; number != noFigure && figureIn(asked, number) == nil {
+			all = append(all, old[i])
 		}
 	}
 	if len(all) > maxFigures {
-		all = asked
+		return newKeptFigures(k.subject, k.attributes(), asked, true)
 	}
-	return newKeptFigures(k.subject, k.attributes(), all)
+	return newKeptFigures(k.subject, k.attributes(), all, k.overflowed)
 }
 
-// newFigure returns the figure of a number, or nil if its text does not fit.
-func newFigure(v float64) *figure {
-	var room [2 * step]byte
-	text := AppendNumber(room[:0], v)
-	f := &figure{number: math.Float64bits(v), length: uint8(len(text))}
-	if copy(f.text[:], text) < len(text) {
-		return nil
+// figureIn returns the figure of a number in a list, or nil.
+func figureIn(list []figure, number uint64) *figure {
+	for i := range list {
+		if list[i].number == number {
+			return &list[i]
+		}
 	}
-	return f
+	return nil
+}
+
+// appendFigure adds a number with its text to a list, unless the list has it or is full, or the
+// text does not fit.
+func appendFigure(list []figure, v float64, text []byte) []figure {
+	f := figure{number: math.Float64bits(v), length: uint8(len(text))}
+	if len(list) == maxFigures || figureIn(list, f.number) != nil || copy(f.text[:], text) < len(text) {
+		return list
+	}
+	return append(list, f)
 }
 
 // appendOpening appends the beginning of an entry of a ranking.

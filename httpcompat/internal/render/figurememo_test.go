@@ -84,6 +84,25 @@ func TestFigureMemoAllocations(t *testing.T) {
 	}
 }
 
+func TestFigureMemoAllocatesOneTableForATick(t *testing.T) {
+	r := &protocol.Result{Subjects: randomMarket(1), IDs: []string{"open", "close", "change"}, Values: []float64{9.5, 10.25, 0.01}}
+	l := Labels{memo: NewMemo(64)}
+	var out []byte
+	tick := func() {
+		r.Values[1], r.Values[2] = r.Values[1]+0.25, r.Values[2]+0.01
+		for range 3 {
+			out = AppendSnapshot(out[:0], r, &l)
+		}
+	}
+	tick()
+	if n := allocs.PerRun(100, tick); n > 1 {
+		t.Errorf("%v allocations for a tick and three responses, want 1", n)
+	}
+	if want := AppendSnapshot(nil, r, new(Labels)); string(out) != string(want) {
+		t.Errorf("got %s, want %s", out, want)
+	}
+}
+
 func TestFigureMemoKeepsThePlacesOfAMarketInFewCacheLines(t *testing.T) {
 	const subjects, pairsOfLine = 5_000, 4
 	f, market, lines := newFigureMemo(1<<16), make([]protocol.Subject, subjects), map[uint64]bool{}

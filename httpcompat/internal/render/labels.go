@@ -12,6 +12,8 @@ type Labels struct {
 	found  []*keptFigures // of each row
 	lines  int            // cache lines that the cached data of a row had in the last answer
 
+	printed []figure // of the current row, which the memo lacks
+
 	asked []string // ids of the query, where some of them name row fields; else nil
 	parts []labelPart
 }
