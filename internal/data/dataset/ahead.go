@@ -57,9 +57,7 @@ type parsed struct {
 // ReadAhead returns a function that returns the next record of a source as Next does, valid until
 // the next call, and one that must be called when no more is wanted.
 func ReadAhead(src Source) (next func() (*Record, error), stop func()) {
-	if w, ok := src.(interface{ Unwrap() Source }); ok {
-		src = w.Unwrap()
-	}
+	src = unwrap(src)
 	// Where columns are named by dates or subjects a block has a record of some 300 bytes for each
 	// value, which may have two.
 	if t, ok := src.(*tableSource); ok && t.csv != nil && !t.waits && t.spread == nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -17,6 +18,9 @@ type Sampled interface {
 	SampleBytes() int
 	// Hold gives the reason why rows that have arrived depend on the next reads; nil = none do.
 	Hold(reason error)
+	// AwaitQuote says that the next reads continue a quoted cell in the record of a line; 0 = they
+	// do not. holdsRow is set if the last line in the cell looks like a row.
+	AwaitQuote(line int64, holdsRow bool)
 }
 
 // NeedsEnd reports whether a source reads all of its input before its first report.
@@ -28,11 +32,22 @@ func NeedsEnd(src Source) bool {
 // GainsColumns reports whether a source discovers columns row by row that it would have from the
 // start if it read a file.
 func GainsColumns(src Source) bool {
-	if w, ok := src.(interface{ Unwrap() Source }); ok {
-		src = w.Unwrap()
-	}
-	t, ok := src.(*tableSource)
+	t, ok := unwrap(src).(*tableSource)
 	return ok && t.lines != nil
+}
+
+// HasKeys reports whether any row of a source, even a bad row, can add columns.
+func HasKeys(src Source) bool {
+	_, isNDJSON := unwrap(src).(*ndjsonSource)
+	return isNDJSON || GainsColumns(src)
+}
+
+// unwrap returns a source without its file.
+func unwrap(src Source) Source {
+	if w, ok := src.(interface{ Unwrap() Source }); ok {
+		return w.Unwrap()
+	}
+	return src
 }
 
 // lateSample collects the sample of a pipe while its rows are imported, so that spellings which
@@ -65,19 +80,22 @@ func (l *lateSample) next(t *tableSource) error {
 
 // read reads t.row from the input, and adds it to the sample unless that is full.
 func (l *lateSample) read(t *tableSource) error {
-	if err := t.read(); err != nil {
+	err := t.read()
+	// At the end, the keys of lines that had only nulls remain.
+	if t.lines != nil && (err == nil && len(t.row.Fields) > t.width || err == io.EOF && t.lines.widest.width > t.width) {
+		wider := t.lines.widest
+		if conflict := wider.extends(t.Assembler); conflict == nil {
+			wider.numbers, wider.guesses = t.numbers, t.guesses
+			t.Assembler, l.learned = wider, 0
+		} else if err == nil {
+			return t.bad(t.row.Line, "", "", conflict)
+		}
+	}
+	if err != nil {
 		err = t.unreadable(err)
 		l.ended = !isRowError(err)
 		l.size++
 		return err
-	}
-	if t.lines != nil && len(t.row.Fields) > t.width {
-		wider := t.lines.widest
-		if err := wider.extends(t.Assembler); err != nil {
-			return t.bad(t.row.Line, "", "", err)
-		}
-		wider.numbers, wider.guesses = t.numbers, t.guesses
-		t.Assembler, l.learned = wider, 0
 	}
 	if !l.full() {
 		l.rows = append(l.rows, t.row.clone())
@@ -156,8 +174,8 @@ func (t *tableSource) undecidedColumn(header []string, m *Mapping) error {
 	short := t.late.scan.live.SampleBytes() < 16*sampleBytes // JSON is much longer than its values
 	for _, name := range t.Created() {
 		mapped := !m.Empty() && m.mentions(name)
-		if reserved := reservedFor(name); reserved != "" && !mapped && slices.Contains(header, name) && short {
-			return fmt.Errorf("column %q can be a new indicator or the column %s: rename it, or give its use with -map", name, reserved)
+		if reservedFor(name) != "" && !mapped && slices.Contains(header, name) && short {
+			return twoMeanings(name)
 		}
 	}
 	if t.lines == nil {

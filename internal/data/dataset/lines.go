@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 	"unicode/utf8"
 
@@ -32,6 +33,7 @@ type lineTable struct {
 	rows      []Row      // decoded and not yet returned
 	widest    *Assembler // of all columns so far
 	witnesses []Row      // from which recase has decided the meaning of those columns
+	sample    lineSample // of the rows that Next has decoded
 }
 
 // NewLines returns a source of the lines of a Sampled input, whose columns are as o.Mapping says.
@@ -54,25 +56,28 @@ func NewLines(in Input, decoder LineDecoder, o SourceOptions) (Source, error) {
 func (l *lineTable) findColumns(sample []byte) error {
 	var all []Row
 	var invalid error
-	for line := range bytes.Lines(sample) {
-		rows, err := l.decode(line)
+	lines := l.upcoming(&scanner{buf: sample, end: len(sample), err: io.EOF, longLines: true})
+	for rows, err := range lines {
 		all, invalid = append(all, rows...), cmp.Or(invalid, err)
 	}
 	if len(all) == 0 && invalid != nil {
 		return fmt.Errorf("%s: %w", l.o.name(), invalid)
 	}
-	whole := l.widen(all)
+	whole := l.widen(new(lineSample).take(all, l.decoder.Names()))
 	if whole == nil || Incomplete(whole) {
 		return whole
 	}
 	l.decoder.Forget(0)
-	for line := range bytes.Lines(sample) {
-		known := len(l.decoder.Names())
-		if rows, err := l.decode(line); err == nil && len(l.decoder.Names()) > known {
+	var counted lineSample
+	known := 0
+	for rows := range lines {
+		rows = counted.take(rows, l.decoder.Names())
+		if len(l.decoder.Names()) > known {
 			if err := l.widen(rows); err != nil && (l.widest != nil || !Incomplete(err)) {
 				l.decoder.Forget(known)
 			}
 		}
+		known = len(l.decoder.Names())
 	}
 	if l.widest == nil {
 		return whole
@@ -105,8 +110,9 @@ func (l *lineTable) Next(row *Row) error {
 			return err
 		}
 		l.rows, err = l.decodeFrom(line)
+		sampled := l.sample.take(l.rows, l.decoder.Names())
 		if err == nil && len(l.decoder.Names()) > l.widest.width {
-			if err = l.widen(l.rows); err != nil {
+			if err = l.widen(l.awaitMeaning(sampled)); err != nil {
 				l.decoder.Forget(l.widest.width)
 				l.rows = nil
 			}
@@ -131,29 +137,56 @@ func (l *lineTable) decodeFrom(line []byte) ([]Row, error) {
 	s := l.scan
 	s.live.Hold(fmt.Errorf("line %d ends within an object; jq -c writes one object per line", s.line))
 	defer s.live.Hold(nil)
-	text := append(slices.Clone(line), lineFeed)
-	for used, lines := 0, int64(0); ; lines++ {
+	rows, end, err := l.complete(s, append(slices.Clone(line), lineFeed), 0)
+	if err != nil {
+		return nil, truncated // the next read returns an error of the input
+	}
+	s.lines += int64(bytes.Count(s.buf[s.start:s.start+end], []byte{lineFeed}))
+	s.start += end
+	return rows, nil
+}
+
+// complete decodes a text together with as many lines as its last row needs. These begin at an
+// offset in the unconsumed input of s, and complete returns the offset of their end.
+func (l *lineTable) complete(s *scanner, text []byte, from int) ([]Row, int, error) {
+	for {
 		rows, err := l.decode(text)
-		if err == nil {
-			s.start += used
-			s.lines += lines
-			return rows, nil
-		}
 		if !errors.Is(err, io.ErrUnexpectedEOF) {
-			return nil, truncated
+			return rows, from, err
 		}
-		end, err := s.fill(used)
-		if err != nil {
-			return nil, truncated // the next read returns err
+		end, readErr := s.fill(from)
+		if readErr != nil {
+			return nil, from, err
 		}
-		text, used = append(text, s.buf[s.start+used:s.start+end]...), end
+		text, from = append(text, s.buf[s.start+from:s.start+end]...), end
+	}
+}
+
+// upcoming decodes the next lines of s without consuming them.
+func (l *lineTable) upcoming(s *scanner) iter.Seq2[[]Row, error] {
+	return func(yield func([]Row, error) bool) {
+		for from := 0; ; {
+			lineEnd, err := s.fill(from)
+			if err != nil {
+				return // the scanner keeps it for Next
+			}
+			rows, end, err := l.complete(s, slices.Clone(s.buf[s.start+from:s.start+lineEnd]), lineEnd)
+			if !yield(rows, err) {
+				return
+			}
+			from = end
+			if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
+				from = lineEnd
+			}
+		}
 	}
 }
 
 // wouldWait reports whether Next needs further input.
 func (l *lineTable) wouldWait() bool { return len(l.rows) == 0 && l.scan.wouldWait() }
 
-// widen sets widest for rows with new columns, unless the mapping or the table rejects these.
+// widen sets widest for new columns, unless the mapping or the table rejects these. rows are those
+// of the sample that have the columns.
 func (l *lineTable) widen(rows []Row) error {
 	header, err := headerOf(l.names(), l.o.Mapping)
 	if err != nil {

@@ -323,7 +323,7 @@ func (s *scanner) quotedField(rest []byte, used int) (_ []byte, _ int, more bool
 		i := bytes.IndexByte(rest, quote)
 		if i < 0 {
 			s.scratch = append(append(s.scratch, rest...), lineFeed)
-			if rest, used, err = s.nextLine(used); err != nil {
+			if rest, used, err = s.nextLine(rest, used); err != nil {
 				return nil, 0, false, err
 			}
 			continue
@@ -348,9 +348,14 @@ func (s *scanner) quotedField(rest []byte, used int) (_ []byte, _ int, more bool
 	}
 }
 
-// nextLine returns the line after the used bytes, within a record.
-func (s *scanner) nextLine(used int) (line []byte, end int, err error) {
+// nextLine returns the line after the used bytes, within a record. last is the part of the
+// previous line that is in the open cell.
+func (s *scanner) nextLine(last []byte, used int) (line []byte, end int, err error) {
 	s.only = nil
+	if in, ok := s.r.(Sampled); ok {
+		in.AwaitQuote(s.line, used > 0 && bytes.Count(last, []byte{s.sep})+1 == s.maxFields)
+		defer in.AwaitQuote(0, false)
+	}
 	end, err = s.fill(used)
 	s.open = err == io.EOF
 	if err == io.EOF || errors.Is(err, ErrRowLength) {

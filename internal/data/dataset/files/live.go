@@ -81,7 +81,8 @@ func (f *file) settle(ctx context.Context, o dataset.SourceOptions, full bool) b
 	lines := wholeLines(f.pipe.unread)
 	kind, decoded, err := try(ctx, f.name, lines, o)
 	isJSON := kind == dataset.FormatNDJSON
-	badRows := errors.As(err, new(*dataset.RowError))
+	row, badRows := errors.AsType[*dataset.RowError](err)
+	f.AwaitQuote(0, false)
 	switch {
 	case errors.Is(err, errNeedsEnd):
 		return true
@@ -93,6 +94,9 @@ func (f *file) settle(ctx context.Context, o dataset.SourceOptions, full bool) b
 	case isJSON && dataset.Incomplete(err):
 		f.warnOnce(fmt.Errorf("%w; check the names in -subject, -date and -map, or send all keys in the first line", err))
 		return full // any line may have the key
+	case badRows && errors.Is(err, dataset.ErrQuote) && bytes.Count(lines, []byte{'"'})%2 == 1:
+		f.AwaitQuote(row.Line, false)
+		return false
 	case !full:
 		f.warnOnce(err)
 		return false

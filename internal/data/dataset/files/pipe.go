@@ -26,6 +26,7 @@ type pipe struct {
 	onWarning func(text string)
 	holding   error // see dataset.Sampled.Hold
 	warned    error // the reason in the last warning
+	quote     openQuote
 
 	unread []byte
 	held   []byte // the buffer that unread points into; nil if it is not one of free
@@ -70,7 +71,15 @@ func (p *pipe) receive(timeout <-chan time.Time) (data []byte, ok bool) {
 		p.free <- p.held
 		p.held = nil
 	}
+	var overdue <-chan time.Time
+	if len(p.chunks) == 0 {
+		overdue = p.quote.overdue()
+	}
 	select {
+	case <-overdue:
+		p.quote.warned = true
+		p.onWarning(p.quote.warning())
+		return p.receive(timeout)
 	case c := <-p.chunks:
 		p.held, p.err = c.data, c.err
 		if p.oldest.IsZero() {

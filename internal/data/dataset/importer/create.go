@@ -3,6 +3,7 @@ package importer
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
@@ -13,10 +14,30 @@ import (
 // a new table its settings.
 func (i *importer) create() error {
 	i.judgeDates()
+	i.warnOfStrayKeys()
+	i.badRow = 0
 	if err := i.createIndicators(); err != nil {
 		return err
 	}
 	return i.configure()
+}
+
+// warnOfStrayKeys names the new indicators that a bad row may have brought. The summary lists all
+// new indicators, but an open pipe has none.
+func (i *importer) warnOfStrayKeys() {
+	if !i.live || i.badRow == 0 || i.o.OnWarning == nil || !dataset.HasKeys(i.src) {
+		return
+	}
+	empty := slices.DeleteFunc(slices.Clone(i.src.Created()[i.put:]), func(id string) bool {
+		at := slices.Index(i.src.Columns(), id)
+		return slices.ContainsFunc(i.current.put.Reports, func(r protocol.Report) bool {
+			return at < len(r.Values) && !math.IsNaN(r.Values[at])
+		})
+	})
+	if len(empty) > 0 {
+		i.o.OnWarning(fmt.Sprintf("the new indicators %q have no value so far: -create also adds the keys of bad rows, such as line %d; "+
+			"omit -create once the table has its indicators", empty, i.badRow))
+	}
 }
 
 func (i *importer) createIndicators() error {

@@ -72,9 +72,9 @@ type Options struct {
 	// subject, and how long they are held; default 64 MiB and 3 s.
 	WindowBytes int
 	WindowTime  time.Duration
-	// SpanRows is the number of lines of mapped NDJSON from a pipe that share their columns (see
-	// span); default 1,000,000.
-	SpanRows int
+	// SpanKeys is the number of identities of a pipe's reports that stay in memory (see span).
+	// Further identities go to a temporary file. Default 200,000.
+	SpanKeys int
 	// Unique says that no two rows of the source have the same identity, as a dry run has found
 	// (Summary.Unique). They are then not tracked again. It excludes Limits.
 	Unique bool
@@ -105,7 +105,7 @@ func (o *Options) Validate() error {
 	}{
 		{"BatchRows", o.BatchRows, protocol.MaxWriteRows}, {"BatchBytes", o.BatchBytes, 1 << 30},
 		{"InFlight", o.InFlight, MaxInFlight}, {"MaxIdentities", o.MaxIdentities, 1 << 32},
-		{"WindowBytes", o.WindowBytes, 1 << 30}, {"SpanRows", o.SpanRows, 1 << 30},
+		{"WindowBytes", o.WindowBytes, 1 << 30}, {"SpanKeys", o.SpanKeys, 1 << 30},
 	} {
 		if v.value < 0 || v.value > v.maximum {
 			return fmt.Errorf("%w: %s = %d: expected 0 (the default) to %d", dataset.ErrOptions, v.name, v.value, v.maximum)
@@ -124,7 +124,7 @@ func (o Options) withDefaults() Options {
 		standby int
 	}{
 		{&o.BatchRows, DefaultBatchRows}, {&o.BatchBytes, DefaultBatchBytes}, {&o.InFlight, DefaultInFlight},
-		{&o.MaxIdentities, DefaultMaxIdentities}, {&o.WindowBytes, DefaultWindowBytes}, {&o.SpanRows, defaultSpanRows},
+		{&o.MaxIdentities, DefaultMaxIdentities}, {&o.WindowBytes, DefaultWindowBytes}, {&o.SpanKeys, defaultSpanKeys},
 	} {
 		if *v.value == 0 {
 			*v.value = v.standby
@@ -156,7 +156,7 @@ func run(ctx context.Context, src dataset.Source, sink Sink, o Options, hand fun
 	}
 	im := newImporter(ctx, src, sink, o.withDefaults())
 	err := hand(im)
-	err = cmp.Or(err, im.releaseWindow()) // the rows before a bad one are written too
+	err = cmp.Or(err, im.releaseWindow(), im.span.written.reset()) // the rows before a bad one are written too
 	im.inFlight.Wait()
 	if err == nil && im.failed() == nil {
 		im.sum.Lookalikes = im.lookalikes()
@@ -210,7 +210,9 @@ type importer struct {
 	free     chan *batch
 	inFlight sync.WaitGroup
 
-	span    span // zero unless the rows of a pipe are merged
+	live    bool  // the source is a pipe that may stay open
+	badRow  int64 // line of the last bad row since the last flush; 0 = none
+	span    span  // zero unless the rows of a pipe are merged
 	window  window
 	handed  place // of the last batch that was handed over; guarded by window.mu
 	batches int   // how many were, likewise
@@ -239,8 +241,9 @@ func newImporter(ctx context.Context, src dataset.Source, sink Sink, o Options) 
 // read reads the source to its end.
 func (i *importer) read() error {
 	pipe, ok := i.src.(interface{ OnWait(flush func() error) bool })
-	if ok && pipe.OnWait(i.drain) && !i.o.Replace && !i.o.DryRun {
-		i.span = newSpan(i.src)
+	i.live = ok && pipe.OnWait(i.drain) && !i.o.DryRun
+	if i.live && !i.o.Replace {
+		i.span = newSpan(i.src, &i.o)
 	}
 	next, stop := dataset.ReadAhead(i.src)
 	defer stop()
@@ -303,6 +306,7 @@ func (i *importer) reject(row *dataset.RowError) error {
 		return nil
 	}
 	i.sum.Rejected++
+	i.badRow = row.Line
 	if i.o.OnReject != nil {
 		i.o.OnReject(row)
 	}
