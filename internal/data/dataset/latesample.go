@@ -61,6 +61,20 @@ type lateSample struct {
 	learned int       // number of rows that the assembler has learned from
 	ahead   []heldRow // read by teach, and not yet returned by next
 	failure error     // the first of the current row, so that one wait has one reason
+
+	previewed int64 // last line that the assembler has learned from at its start
+	seen      spellings
+	returned  []Row // by next, until it leaves the sample; a bad row has no fields
+	repeat    int   // number of rows at the end of returned that must be read again
+	onWarning func(text string)
+}
+
+// begin starts the sample after the header. preview has the rows that have arrived.
+func (l *lateSample) begin(numbers cells.Numbers, header []string, preview []Row, onWarning func(text string)) {
+	l.numbers, l.size, l.seen, l.onWarning = numbers, len(strings.Join(header, ","))+1, spellings{}, onWarning
+	if len(preview) > 0 {
+		l.previewed = preview[len(preview)-1].Line
+	}
 }
 
 func (l *lateSample) full() bool {
@@ -70,12 +84,27 @@ func (l *lateSample) full() bool {
 // next sets t.row to the next row.
 func (l *lateSample) next(t *tableSource) error {
 	l.failure = nil
-	if len(l.ahead) == 0 {
-		return l.read(t)
+	if l.repeat > 0 {
+		l.rewind()
 	}
-	held := l.ahead[0]
-	t.row, l.ahead = held.Row, l.ahead[1:]
-	return held.err
+	var err error
+	switch {
+	case len(l.ahead) > 0:
+		t.row, err, l.ahead = l.ahead[0].Row, l.ahead[0].err, l.ahead[1:]
+	case l.full():
+		l.returned = nil
+		return l.read(t)
+	default:
+		err = l.read(t)
+	}
+	if err != nil {
+		return err
+	}
+	l.returned = append(l.returned, t.row.clone())
+	if l.seen.add(t.Assembler, &t.row) && t.row.Line > l.previewed {
+		return l.relearn(t)
+	}
+	return nil
 }
 
 // read reads t.row from the input, and adds it to the sample unless that is full.
@@ -99,11 +128,23 @@ func (l *lateSample) read(t *tableSource) error {
 	}
 	if !l.full() {
 		l.rows = append(l.rows, t.row.clone())
-		for _, field := range t.row.Fields {
-			l.size += len(field) + 1
-		}
+		l.size += t.sampledBytes()
 	}
 	return nil
+}
+
+// sampledBytes returns the share of t.row in the sample of a file.
+func (t *tableSource) sampledBytes() (size int) {
+	for _, field := range t.row.Fields {
+		size += len(field) + 1
+	}
+	switch {
+	case t.csv == nil:
+		return size + 1
+	case t.csv.scan.only != nil:
+		return t.csv.scan.start - t.csv.scan.from
+	}
+	return size
 }
 
 // teach passes the sample to a source that has failed to read t.row. It waits for further rows if
@@ -114,6 +155,9 @@ func (l *lateSample) teach(t *tableSource, failure error) bool {
 	}
 	wait := l.learned == len(l.rows)
 	if wait && (l.full() || !l.undecided(t, failure)) {
+		if n := len(l.returned); n > 0 && t.spread == nil { // otherwise the row may have good cells
+			l.returned[n-1].Fields = nil
+		}
 		return false
 	}
 	current := t.row.clone()
@@ -127,9 +171,8 @@ func (l *lateSample) teach(t *tableSource, failure error) bool {
 	t.row = current
 	t.fitRow()
 	t.cellTypes = t.row.Types
-	l.numbers.Flagged = t.numbers.Flagged
-	t.numbers, l.learned = l.numbers, len(l.rows)
-	return t.learn(l.rows) == nil
+	l.learned = len(l.rows)
+	return l.relearn(t) == nil
 }
 
 // hasArrived reports whether a row can be read without waiting.

@@ -111,7 +111,7 @@ type SourceOptions struct {
 	Waits bool
 	// Live says that the rows of a stream are needed as they arrive, since it may stay open.
 	Live bool
-	// OnWarning is called when rows of a Live stream must wait for further input. May be nil.
+	// OnWarning is called when rows of a Live stream must wait, or are read again. May be nil.
 	OnWarning func(text string)
 	// OnRead is called from time to time while a source reads ahead, with the number of rows until
 	// then. May be nil.

@@ -113,7 +113,7 @@ func (t *tableSource) start(rows []Row, o *SourceOptions, foreign bool) error {
 		t.csv.scan.maxFields = len(header)
 	}
 	if t.late != nil {
-		t.late.numbers = t.numbers
+		t.late.begin(t.numbers, header, rows, o.OnWarning)
 		if err := t.undecidedColumn(header, o.Mapping); err != nil {
 			return incompleteError{err}
 		}

@@ -191,9 +191,9 @@ func (f *file) table(ctx context.Context, kind dataset.Format, form *dataset.For
 	case dataset.FormatXLSX:
 		return f.workbook(at, size, form)
 	case dataset.FormatFacts:
-		return jsonrows.OpenFacts(io.NewSectionReader(at, 0, size), size)
+		return jsonrows.OpenFacts(withoutMark(at, size), size)
 	}
-	return jsonrows.Open(io.NewSectionReader(at, 0, size), size, form.Path)
+	return jsonrows.Open(withoutMark(at, size), size, form.Path)
 }
 
 // workbook opens a sheet of a workbook.

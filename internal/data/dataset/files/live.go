@@ -156,7 +156,7 @@ func try(ctx context.Context, name string, lines []byte, o dataset.SourceOptions
 		return kind, 0, errNeedsEnd
 	}
 	f.r, f.sample = bufio.NewReaderSize(bytes.NewReader(text), headBytes), len(text)
-	o.OnRead = nil
+	o.OnRead, o.OnWarning = nil, nil
 	src, err := f.source(ctx, &o)
 	if err != nil {
 		return kind, len(text), err

@@ -155,3 +155,13 @@ func (c *checked) Read(p []byte) (int, error) {
 	}
 	return n, err
 }
+
+// withoutMark returns a UTF-8 text without the byte order mark that it may begin with.
+func withoutMark(text io.ReaderAt, size int64) *io.SectionReader {
+	const mark = "\ufeff"
+	var head [len(mark)]byte
+	if n, _ := text.ReadAt(head[:], 0); string(head[:n]) == mark { // the next read reports an error
+		return io.NewSectionReader(text, int64(n), size-int64(n))
+	}
+	return io.NewSectionReader(text, 0, size)
+}
