@@ -42,18 +42,37 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 	if err := checkPrice(rt.Catalog(), &asked); err != nil {
 		return err
 	}
-	return backtest.Run(sc.query, source, &asked, sc.engine.maxValues, r.response.(*protocol.Performance))
+	if asked.Notices {
+		sc.outset.note(sc.engine)
+	}
+	result := r.response.(*protocol.Performance)
+	if err := backtest.Run(sc.query, source, &asked, sc.engine.maxValues, result); err != nil || !asked.Notices {
+		return err
+	}
+	s := sc.beginScreen(rt)
+	defer s.End()
+	reads, err := s.Reads(source.screened)
+	if err != nil {
+		return err
+	}
+	if price, ok := priceColumn(rt.Catalog(), &asked); ok {
+		reads.AddInputs(rt.Catalog(), expr.Inputs{Tables: []int{price.Table}, Columns: []expr.Column{price}})
+	}
+	result.Notices = sc.outset.withDelays(result.Notices, &rt.Root, reads.Tables)
+	return nil
 }
 
 // backtestSource implements backtest.Source.
 type backtestSource struct {
-	run    func(*request) error
-	prices priceReader
+	run      func(*request) error
+	prices   priceReader
+	screened *protocol.Backtest // the last screen, which has found the holdings and their weights
 }
 
 func (b *backtestSource) Backtest(q *protocol.Backtest, result *protocol.ScreenResult, matches *protocol.PanelBatch, each func() error) error {
 	part := *q
 	part.Params = usedParams(q)
+	b.screened = &part
 	return b.run(&request{op: protocol.OpBacktest, message: &part, response: result, matches: matches, each: each})
 }
 
@@ -68,21 +87,25 @@ func usedParams(q protocol.Screening) protocol.Params {
 	return protocol.Params(lex.MergeParams(string(q.Question().Params), "", protocol.Expressions(q)))
 }
 
+// priceColumn finds the indicator or formula that a request names as its price.
+func priceColumn(c *model.Catalog, q *protocol.Returns) (price expr.Column, ok bool) {
+	table, name := backtest.PriceOf(q)
+	if price.Table, ok = c.Find(table); ok {
+		price.Column, ok = c.Readable(price.Table).Column(name)
+	}
+	return price, ok
+}
+
 // checkPrice rejects a price that only the table's split ratios would adjust. Prices are read as
 // stored, so a split would look like a loss. Unknown names are reported when prices are read.
 func checkPrice(c *model.Catalog, q *protocol.Returns) error {
-	table, name := backtest.PriceOf(q)
-	slot, ok := c.Find(table)
+	price, ok := priceColumn(c, q)
 	if !ok {
 		return nil
 	}
-	column, ok := c.Readable(slot).Column(name)
-	if !ok {
-		return nil
-	}
-	inputs := []expr.Column{{Table: slot, Column: column}}
-	if c.IsFormula(slot, column) && c.Formula(slot, column).Err == nil {
-		inputs = c.Formula(slot, column).Inputs().Columns
+	inputs := []expr.Column{price}
+	if c.IsFormula(price.Table, price.Column) && c.Formula(price.Table, price.Column).Err == nil {
+		inputs = c.Formula(price.Table, price.Column).Inputs().Columns
 	}
 	for _, in := range inputs {
 		if _, _, splits := c.Splits(in.Table); splits && !c.IsFormula(in.Table, in.Column) && c.Table(in.Table).Indicators[in.Column].PerShare {

@@ -33,6 +33,7 @@ type scratch struct {
 	passed  []uint32 // subjects that satisfy a condition
 
 	formulas formulaWork
+	outset   outset // of a screening with notices; else zero
 
 	// Of a job (scatter.go).
 	share    *screen.Share
@@ -61,6 +62,7 @@ func (e *Engine) end(sc *scratch) {
 		sc.refs, sc.dayRefs, sc.runs = nil, nil, nil
 	}
 	sc.ctx, sc.query, sc.root, sc.share, sc.now = nil, nil, nil, nil, 0
+	sc.outset = outset{}
 	sc.formulas.end()
 	sc.Reader.EndQuery()
 	e.scratch.Put(sc)

@@ -55,10 +55,15 @@ func (s *scratch) view(rt *derived.Root) screen.View {
 // screenSource implements Host.
 type screenSource scratch
 
-func (s *screenSource) Now() int64 { return cmp.Or(s.now, s.engine.now()) }
+func (s *screenSource) Now() int64 { return cmp.Or(s.now, s.outset.now, s.engine.now()) }
 
 // Staleness implements screen.Host.
-func (s *screenSource) Staleness() protocol.Staleness { return s.engine.nodeStaleness() }
+func (s *screenSource) Staleness() protocol.Staleness {
+	if s.outset.now != 0 {
+		return s.outset.node
+	}
+	return s.engine.nodeStaleness()
+}
 
 func (s *screenSource) DisableBuilds() { s.Waited = true }
 

@@ -5,6 +5,8 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
 // SetStaleness tells the engine how to learn that its node is behind, for notices and watches. It
@@ -29,4 +31,24 @@ func (e *Engine) stalenessOf(tables []string) protocol.Staleness {
 		node.Since = min(node.Since, earlier.Since)
 	}
 	return node
+}
+
+// outset is the moment at which a query began, by which its notices judge its root. Neither the
+// heartbeats that arrive during a long query nor a recovery of the node change that root.
+type outset struct {
+	now  int64 // 0 = not noted
+	node protocol.Staleness
+}
+
+// note records the present moment, unless an earlier part of the query has recorded its own.
+func (o *outset) note(e *Engine) {
+	if o.now == 0 {
+		*o = outset{now: e.now(), node: e.nodeStaleness()}
+	}
+}
+
+// withDelays replaces the delays among the notices of a query. The first of the tables that the
+// query reads is its own.
+func (o *outset) withDelays(all []protocol.Notice, rt *model.Root, tables []int) []protocol.Notice {
+	return notices.WithDelays(all, rt, tables[0], &notices.Query{Now: o.now, Node: o.node, Tables: tables})
 }

@@ -1,9 +1,11 @@
 package notices
 
 import (
+	"slices"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 )
 
 // These rules depend on the clock, which is safe because responses with notices are not cached.
@@ -15,11 +17,29 @@ func nodeBehind(a *Audit) protocol.Notice { return delayNotice(a.Node) }
 
 // stoppedFeed finds a table that no longer follows its source.
 func stoppedFeed(a *Audit) protocol.Notice {
-	now := a.Now
-	if a.Node.IsStale() { // later heartbeats have not reached this node
-		now = a.Node.Since
+	return feedNotice(a.reader.Root, a.reader.Own, &a.Query)
+}
+
+func feedNotice(root *model.Root, own int, q *Query) protocol.Notice {
+	now := q.Now
+	if q.Node.IsStale() { // later heartbeats have not reached this node
+		now = q.Node.Since
 	}
-	return delayNotice(a.reader.Root.FeedStaleness(a.reader.Own, a.Tables, now))
+	return delayNotice(root.FeedStaleness(own, q.Tables, now))
+}
+
+// WithDelays applies both rules to a request that reads more than its audits have seen, and
+// replaces their notices in all. It uses only Now, Node and Tables of q.
+func WithDelays(all []protocol.Notice, root *model.Root, own int, q *Query) []protocol.Notice {
+	all = slices.DeleteFunc(all, func(n protocol.Notice) bool {
+		return n.Code == protocol.NoticeFeedStopped || n.Code == protocol.NoticeNodeBehind
+	})
+	for _, n := range []protocol.Notice{feedNotice(root, own, q), delayNotice(q.Node)} {
+		if n.Count > 0 {
+			all = append(all, n)
+		}
+	}
+	return all
 }
 
 func delayNotice(s protocol.Staleness) protocol.Notice {
