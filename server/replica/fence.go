@@ -51,7 +51,7 @@ func (f *fence) at(id raft.ServerID, address raft.ServerAddress) *fenced {
 // pass.
 func (f *fence) rejects(id raft.ServerID, address raft.ServerAddress, r *raft.AppendEntriesRequest) bool {
 	around := f.at(id, address)
-	if around == nil || r.PrevLogEntry == 0 && len(r.Entries) == 0 {
+	if around == nil || isHeartbeat(r) {
 		return false
 	}
 	select {

@@ -90,10 +90,13 @@ func (k keptTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 	if k.commits.moving.rejects(id, target, args) {
 		return errMoving
 	}
-	sent := ack{term: args.Term, epoch: k.acks.current()}
+	began, sent := time.Now(), ack{term: args.Term, epoch: k.acks.current()}
 	err := k.NetworkTransport.AppendEntries(id, k.target(id, target), args, resp)
 	if err == nil && resp.Success && resp.Term == sent.term {
 		k.acks.record(id, sent)
+	}
+	if err != nil && !isHeartbeat(args) {
+		k.await(id, args.Term, began)
 	}
 	return err
 }

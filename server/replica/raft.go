@@ -203,7 +203,7 @@ func (r *Raft) listen() error {
 	r.stream = s
 	r.transport = keptTransport{disk: r.o.Log.Disk, commits: &r.commits, acks: &r.acks, beats: new(sync.RWMutex), NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: s, MaxPool: transportPool, Timeout: transportTimeout, Logger: hclogger(r.o.Logger),
-	}), target: r.book.target}
+	}), target: r.book.target, await: r.awaitReturn}
 	return nil
 }
 

@@ -380,6 +380,7 @@ type keptTransport struct {
 	commits *commits
 	acks    *acks
 	target  func(raft.ServerID, raft.ServerAddress) raft.ServerAddress // see target.go
+	await   func(member raft.ServerID, term uint64, sent time.Time)    // see absent.go
 	beats   *sync.RWMutex                                              // held for reading while a heartbeat is handled
 }
 
