@@ -53,14 +53,17 @@ func (r Reader) scatter(ctx context.Context, q request) error {
 	}
 	rt, release := r.root, func() {}
 	defer func() { release() }()
+	var began outset // of rt
 	for try := 1; ; try++ {
 		if r.root == nil && (try == 1 || try == maxScatters) {
 			release()
 			rt, release = r.e.holdNewest()
+			began = outset{}
 		}
+		began.note(r.e)
 		j := &job{request: &q, root: rt, header: taskHeader{kind: taskRead, index: rt.Applied(), nextChange: rt.NextChange(), now: r.e.now()}}
 		sc := r.e.working(ctx, r.memory)
-		sc.quick = r.quick
+		sc.quick, sc.outset = r.quick, began
 		err := j.run(sc)
 		if mixed, ok := errors.AsType[*exchange.VersionError](err); ok && r.root == nil && !operation.Forwarded(ctx) {
 			err = r.e.forward(ctx, mixed, try, rt.Applied(), &q)

@@ -33,7 +33,7 @@ type scratch struct {
 	passed  []uint32 // subjects that satisfy a condition
 
 	formulas formulaWork
-	outset   outset // of a screening with notices; else zero
+	outset   outset // of a screening with notices, or of a coordinator; else zero
 
 	// Of a job (scatter.go).
 	share    *screen.Share

@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -125,5 +126,24 @@ func TestALongQueryReportsTheDelaysOfItsStart(t *testing.T) {
 	recovers := func() error { node = protocol.Staleness{}; return nil }
 	if got := delaysOf(t, e, q, recovers); !slices.Equal(got, []string{protocol.NoticeNodeBehind}) {
 		t.Errorf("the node was behind when the query began: %v", got)
+	}
+}
+
+func TestARetryOnTheSameRootKeepsItsDelays(t *testing.T) {
+	s := splitMarket(t)
+	e := s.shares[0]
+	var healed atomic.Bool
+	e.SetStaleness(func(time.Time) protocol.Staleness {
+		if healed.Load() {
+			return protocol.Staleness{}
+		}
+		return protocol.Staleness{Code: protocol.NoticeNodeBehind, Since: 1}
+	})
+	e.SetShards(flakyShards{s, func(int, *protocol.ShardCall) bool { return !healed.Swap(true) }})
+	for _, q := range []protocol.Message{splitRanking("px", "close", 0, 5), &protocol.Screen{Table: "px"}} {
+		healed.Store(false)
+		if got := delaysOf(t, e, q, nil); !slices.Equal(got, []string{protocol.NoticeNodeBehind}) {
+			t.Errorf("%s: %v", protocol.Words(q), got)
+		}
 	}
 }
