@@ -79,8 +79,9 @@ type Timeouts struct {
 	// has failed. A screen, which may take long on any node, is never given up for another one.
 	Try time.Duration
 	// Stall is how long a node that has reads to answer may send nothing at all, not even the
-	// answer to a PING, until its reads are sent elsewhere. A single address is not given up; its
-	// calls match ErrUnreachable when their deadline passes. Default 2 s.
+	// answer to a PING, until its reads are sent elsewhere. Writes follow once all connections of
+	// the node have been silent for about 5 s. A single address is not given up; its calls match
+	// ErrUnreachable when their deadline passes. Default 2 s.
 	Stall time.Duration
 	// Idle is the silence after which a connection without calls is probed. Default 30 s; negative:
 	// never.

@@ -26,6 +26,7 @@ type conn struct {
 	node        *node         // is told of answers; nil = nobody is
 	hedger      *hedger       // looks for overdue calls; nil = there is no other node
 	stall       time.Duration // how long it may be silent with requests in flight; 0 = as when idle
+	pooled      bool          // it belongs to a connSet
 	nc          net.Conn
 	loop        LoopConn       // set on an event loop; nil = it has goroutines
 	maxRequest  int            // bytes of a request's body

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -98,6 +99,15 @@ func (c *conn) tolerated(o *Options) silence {
 	return silence{first, half, idle - first + o.Timeouts.Dial}
 }
 
+var errHungNode = errors.New("the node responds on none of its connections, while other nodes do")
+
+// leadsToHungNode reports whether the connection's calls, including writes, are better repeated at
+// another node. The silence of one connection cannot show that: its PING may wait behind a large
+// write. An idle connection counts too, because it would attract the next write.
+func (c *conn) leadsToHungNode() bool {
+	return c.pooled && c.repeats && c.node.freshness.quiet.Load() >= maxQuietProbes && c.node.client.hasCurrent()
+}
+
 // checkLife pings a peer that has been silent for too long, and breaks the connection when it stays
 // silent.
 func (c *conn) checkLife(now time.Time, o *Options) {
@@ -111,6 +121,8 @@ func (c *conn) checkLife(now time.Time, o *Options) {
 	}
 	may := c.tolerated(o)
 	switch {
+	case now.Sub(c.life.heard) >= o.Timeouts.Stall && c.leadsToHungNode():
+		c.fail(errHungNode)
 	case may.ping == 0:
 	case c.life.pinged.IsZero():
 		if now.Sub(c.life.heard) >= may.ping && c.sendPing() {

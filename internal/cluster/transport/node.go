@@ -160,6 +160,7 @@ func (n *node) keep(s *connSlot) {
 		refused := hopeless(err)
 		if err == nil {
 			born := time.Now()
+			c.pooled = true
 			if (o.DropStalled || !n.client.single()) && s.set != &n.sets[classWrite] {
 				c.stall = o.Timeouts.Stall
 			}
