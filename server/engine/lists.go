@@ -6,6 +6,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -222,5 +223,9 @@ func (e *Engine) Imports() *protocol.ImportList {
 // Feeds returns the records of all feeds, by name.
 func (e *Engine) Feeds() *protocol.FeedList {
 	rt := e.root.Load()
-	return &protocol.FeedList{Applied: rt.Applied(), Feeds: slices.Clone(rt.Feeds()), Now: e.now()}
+	feeds := slices.Clone(rt.Feeds())
+	for i := range feeds {
+		feeds[i].Failing = feedstate.Failing(&feeds[i])
+	}
+	return &protocol.FeedList{Applied: rt.Applied(), Feeds: feeds, Now: e.now()}
 }

@@ -11,8 +11,11 @@ import (
 )
 
 // Explanation starts a last error that only says why a feed is degraded. The write that stores it
-// sets Feed.Failing until the next write, although the feed has not stopped.
+// sets Feed.Failing in the stored record until the next write, although the feed has not stopped.
 const Explanation = "the feed continues: "
+
+// Failing reports whether the last write of a stored feed had an error other than an Explanation.
+func Failing(f *protocol.Feed) bool { return f.Failing && !strings.HasPrefix(f.LastError, Explanation) }
 
 // Findings are the keys of a JSON cursor that nodes and commands show.
 type Findings struct {

@@ -3,7 +3,6 @@ package feedstate
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -44,7 +43,7 @@ func AnyStopped(feeds []protocol.Feed, now int64) bool {
 // may quote rows.
 func problemOf(f *protocol.Feed, now int64) string {
 	switch {
-	case f.Failing && !strings.HasPrefix(f.LastError, Explanation) || Overdue(f, now):
+	case Failing(f) || Overdue(f, now):
 		return "has stopped"
 	case f.Lagging(now):
 		return "is behind its source"

@@ -14,7 +14,8 @@ type Session struct {
 	*record.Writer
 	Feed *Feed
 	// Unsent is the number of rows whose changes the source does not send. They degrade the feed.
-	Unsent int
+	Unsent       int
+	UnsentReason string // "" = not known yet
 
 	reviewed time.Time // of the last ReviewLost
 }
@@ -58,6 +59,9 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 	if len(next.Lost) > 0 {
 		reasons = append(reasons, s.Feed.lossText(next.Lost, ""))
 	}
+	if s.Unsent > 0 && s.UnsentReason != "" {
+		reasons = append(reasons, s.UnsentReason)
+	}
 	next.Skipped = len(next.Lost) + s.Unsent
 	if s.Feed.Configured() {
 		next.Skipped = len(next.Lost) + s.Feed.bad.count()
@@ -65,10 +69,7 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 			reasons = append(reasons, rows)
 		}
 	}
-	if err := s.Explain(ctx, strings.Join(reasons, "; ")); err != nil {
-		return err
-	}
-	return s.Writer.Advance(ctx, w, next)
+	return s.Explain(ctx, w, next, strings.Join(reasons, "; "))
 }
 
 // FinishRenames completes the renames that a crash has interrupted.

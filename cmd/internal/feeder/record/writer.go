@@ -178,12 +178,17 @@ func (w *Writer) Remove(ctx context.Context, _ string, removals []protocol.Remov
 	return w.write(ctx, &protocol.FeedWrite{Removals: removals})
 }
 
-// Explain stores why the feed is degraded as its last error, unless the session has done so. The
-// caller's next write ends the state "failing", which makes no query stale.
-func (w *Writer) Explain(ctx context.Context, reason string) error {
+// Explain is Advance, and also stores why the feed is degraded as its last error, unless the reason
+// is "" or the session has stored it.
+func (w *Writer) Explain(ctx context.Context, req *protocol.FeedWrite, next Cursor, reason string) error {
 	if reason == "" || reason == w.explained {
-		return nil
+		return w.Advance(ctx, req, next)
+	}
+	req.Status.Error = protocol.FeedText(feedstate.Explanation + reason)
+	if err := w.Advance(ctx, req, next); err != nil {
+		return err
 	}
 	w.explained = reason
-	return w.write(ctx, &protocol.FeedWrite{Status: protocol.FeedStatus{Error: protocol.FeedText(feedstate.Explanation + reason)}})
+	// Only a write without an error counts as a success, and ends "failing" before release 0.4.0.
+	return w.write(ctx, &protocol.FeedWrite{})
 }

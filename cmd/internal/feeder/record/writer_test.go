@@ -8,13 +8,20 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-func TestAnExplanationMakesNoQueryStale(t *testing.T) {
+func TestAnExplanationIsNoFailure(t *testing.T) {
 	c := contest(t, "")
 	w := c.claim()
-	c.must(w.Explain(t.Context(), "skipping bad rows"))
-	if s := c.stored(); s.LastError == "" || feedstate.AnyStopped([]protocol.Feed{s.Feed}, s.Now) {
-		t.Errorf("after an explanation: %+v", s.Feed)
+	check := func() {
+		s := c.stored()
+		if s.LastError == "" || s.Feed.State(s.Now) != protocol.FeedDegraded || feedstate.AnyStopped([]protocol.Feed{s.Feed}, s.Now) {
+			t.Errorf("after an explanation: %+v", s.Feed)
+		}
 	}
+	c.overtake = func() { c.overtake = check } // between the two writes
+	next := w.Cursor
+	next.Skipped = 1
+	c.must(w.Explain(t.Context(), &protocol.FeedWrite{}, next, "skipping bad rows"))
+	check()
 	w.record.StoreFailure(t.Context(), errors.New("too many bad rows"))
 	if s := c.stored(); !feedstate.AnyStopped([]protocol.Feed{s.Feed}, s.Now) {
 		t.Errorf("after a failure: %+v", s.Feed)

@@ -113,9 +113,7 @@ func (f *follower) reportUnlogged(ctx context.Context) error {
 	f.session.Unsent = found.rows
 	if !u.empty {
 		u.explained = true
-		if err := f.session.Explain(ctx, protocol.FeedText("a partition has rows that may be out of date: "+unloggedWarning(found.example))); err != nil {
-			return err
-		}
+		f.session.UnsentReason = "a partition has rows that may be out of date: " + unloggedWarning(found.example)
 	}
 	return f.session.Advance(ctx, &protocol.FeedWrite{}, f.session.Cursor)
 }
