@@ -51,7 +51,7 @@ func checkVanishedColumns(w *world, keys string) {
 	w.change("UPDATE reports SET price = 10")
 	w.shows("fin", "degraded", "column n, spare;")
 	w.run(0, words("delete -yes -table fin -indicator spare"))
-	keys += remedy(w.shows("fin", "degraded", "column n;"), "ignore")
+	keys += remedy(w.shows("fin", "degraded", "column n;", "alias = price=v,NEW=n under [feed fin]"), "ignore")
 	f.stop()
 	w.both(keys)
 	w.shows("fin", "ok")

@@ -74,16 +74,18 @@ func (f *Feed) Truncated(what string) error {
 	if f.CopyOnTruncate {
 		return fmt.Errorf("%w: %s was truncated", fault.ErrRestart, what)
 	}
-	remedy := "start the feed again to copy the source, or use -on-truncate copy"
+	remedy := "start the feed again to copy the source, or use -on-truncate copy; add -yes if the source now lacks more than half of the rows"
 	if f.Configured() {
-		remedy = "to copy the source, run kamaitachi feed resume " + f.Name + " -yes, or set on-truncate = copy and start the feeder again with -yes"
+		remedy = "to copy the source even if it is empty, run kamaitachi feed resume " + f.Name + " -yes, and start the feeder if it has exited; " +
+			"or set on-truncate = copy" + f.section() + ", and " + f.restart() + " with -yes"
 	}
 	return fault.Truncated.Errorf("%s was truncated, and the table is kept as it was; %s", what, remedy)
 }
 
 func (f *Feed) badRowError(bad error) error {
 	if f.Configured() {
-		return fault.BadRows.Errorf("%w; correct the row and run kamaitachi feed resume %s, or raise max-errors and start the feeder again", bad, f.Name)
+		return fault.BadRows.Errorf("%w; correct the row and run kamaitachi feed resume %s, or raise max-errors%s and %s",
+			bad, f.Name, f.section(), f.restart())
 	}
 	return fault.BadRows.Errorf("%w; correct the row and start the feed again, or skip bad rows with -max-errors", bad)
 }

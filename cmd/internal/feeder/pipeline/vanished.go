@@ -181,7 +181,7 @@ func (s *Session) ReviewLost(ctx context.Context, p *Plan) error {
 
 // lossText names vanished columns, a consequence and the remedies.
 func (f *Feed) lossText(lost []string, consequence string) string {
-	return fmt.Sprintf("the source no longer has the column %s%s; map a new name with %s, or accept the loss with %s; then start the feeder again",
-		strings.Join(lost, ", "), consequence, f.option("alias", "NEW="+lost[0]),
-		f.option("ignore", strings.Trim(f.Words["ignore"]+","+strings.Join(lost, ","), ",")))
+	return fmt.Sprintf("the source no longer has the column %s%s; map a new name with %s, or accept the loss with %s; then %s",
+		strings.Join(lost, ", "), consequence, f.aliasOption(lost[0]),
+		f.option("ignore", strings.Trim(f.Words["ignore"]+","+strings.Join(lost, ","), ",")), f.restart())
 }
