@@ -57,6 +57,7 @@ func (t *team) Join(ctx context.Context, members []*source.Member) error {
 // claim claims a feed, and keeps or lifts its hold.
 func (t *team) claim(ctx context.Context, m *source.Member) (err error) {
 	f := m.Feed
+	judged := f.Record.Known()
 	held := f.Held()
 	if held != nil && fault.HoldOf(f.Blocker()) == fault.HoldOf(held) {
 		held = f.Blocker() // it has the details
@@ -68,8 +69,13 @@ func (t *team) claim(ctx context.Context, m *source.Member) (err error) {
 		f.Block(nil)
 	}
 	m.Session, err = f.Claim(ctx, m.Plan)
-	if err != nil || held != nil || m.Session.Cursor.Hold == "" {
+	switch {
+	case err != nil:
 		return err
+	case m.Session.Cursor.Hold != judged.Hold || m.Session.Cursor.HeldWith != judged.HeldWith:
+		return fault.Shared(fmt.Errorf("%w: the feed was stopped or resumed while its source was checked", fault.ErrRestart))
+	case held != nil || judged.Hold == "":
+		return nil
 	}
 	m.Session.Cursor.Hold, m.Session.Cursor.HeldWith = "", ""
 	return m.Session.Renew(ctx)
