@@ -63,6 +63,11 @@ func (r *replicator) inspectTable(ctx, limited context.Context, f *pipeline.Feed
 	if err := r.exempt(ctx, m); err != nil {
 		return nil, err
 	}
+	if r.delaysOthers() {
+		if err := r.control.awaitReadable(ctx, m.catalog); err != nil {
+			return nil, err
+		}
+	}
 	if m.plan, err = f.Inspect(limited); err == nil {
 		if err = r.checkTable(ctx, m); err == nil {
 			return m, nil
@@ -73,6 +78,12 @@ func (r *replicator) inspectTable(ctx, limited context.Context, f *pipeline.Feed
 		r.withdraw(ctx, m)
 	}
 	return nil, err
+}
+
+// delaysOthers reports whether other feeds wait for an inspection. They do until the replication
+// connection is open.
+func (r *replicator) delaysOthers() bool {
+	return r.supervisor != nil && r.conn == nil && len(r.feeds) > 1
 }
 
 // errAltered means that an inspection is out of date. The change may not need a copy.

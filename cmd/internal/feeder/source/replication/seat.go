@@ -105,7 +105,7 @@ func (s *seat) watch(ctx context.Context, f *follower) error {
 			return problem
 		}
 		if errors.Is(problem, errAltered) {
-			now, problem = s.stream.inspectTable(ctx, ctx, s.Feed)
+			now, problem = s.inspectAltered(ctx)
 		}
 		err := s.stream.exclusively(func() error {
 			if f.reason != nil {
@@ -123,6 +123,22 @@ func (s *seat) watch(ctx context.Context, f *follower) error {
 			return err
 		}
 	}
+}
+
+// alteredPatience limits how long a feed counts as current after a change of its table's definition
+// that may have changed the rows.
+const alteredPatience = 10 * time.Second
+
+// inspectAltered inspects the table of a follower. If that takes too long, as behind a lock, the
+// change counts as needing a copy.
+func (s *seat) inspectAltered(ctx context.Context) (*member, error) {
+	limited, cancel := context.WithTimeout(ctx, alteredPatience)
+	defer cancel()
+	m, err := s.stream.inspectTable(ctx, limited, s.Feed)
+	if err != nil && limited.Err() != nil && !fault.IsShared(err) {
+		return nil, cmp.Or(ctx.Err(), errAltered)
+	}
+	return m, err
 }
 
 // adopt continues with a new inspection, unless the change needs a copy.

@@ -30,11 +30,7 @@ SELECT virtualtransaction FROM pg_locks WHERE granted AND relation = ANY ($1::oi
 // awaitWriters waits for the end of the transactions that are changing a table. The stream may have
 // sent a commit that is not visible yet, and it omits changes from before a table was published.
 func (c *control) awaitWriters(ctx context.Context, cat *catalog) error {
-	var oids []string
-	for _, r := range cat.relations {
-		oids = append(oids, r.oid)
-	}
-	list := "{" + strings.Join(oids, ",") + "}"
+	list := cat.oids()
 	rows, err := c.query(ctx, writersQuery, list)
 	for began, writers := time.Now(), slices.Concat(rows...); err == nil && len(writers) > 0; {
 		if err := pause.For(ctx, min(time.Second, 10*time.Millisecond+time.Since(began)/4)); err != nil {
