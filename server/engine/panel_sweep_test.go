@@ -112,3 +112,41 @@ func TestNoticesAtManyDatesAreThoseOfSingleScreens(t *testing.T) {
 		t.Errorf("the dates have only the notices %v", codes)
 	}
 }
+
+// A subject whose days differ from those of its neighbors needs cross-sections that they do not.
+func TestRanksInsideWindowsFollowTheDaysOfEachSubject(t *testing.T) {
+	const subjects, first, days = 80, 60, 80
+	e := &target{Engine: openMarketWith(t, 0, 0, engine.Options{NoSync: true})}
+	apply(t, e.Engine, &protocol.Write{Tables: &protocol.PutTables{Tables: clockTables()}})
+	put := &protocol.Put{Table: "px"}
+	for subject := range subjects {
+		for day := range days {
+			// All report on even days, and every second subject moves one report to an odd day.
+			// Every tenth has a gap, so its windows reach further back.
+			date := day &^ 1
+			if day == subject {
+				date = day
+			}
+			if day%2 == 1 && (subject%10 != 4 || day < 40 || day > 56) {
+				put.Reports = append(put.Reports, protocol.Report{Subject: marketKey(subject), ReportDate: int64(date) * protocol.SecondsPerDay,
+					Values: []float64{float64(subject * day % 97)}})
+			}
+		}
+	}
+	apply(t, e.Engine, &protocol.Write{Put: put})
+	for _, of := range []string{"sum(rank(close), 4d)", "ago(rank(close), 7d)", "ago(sum(rank(close), 5d), 9d)", "sum(rank(close), 1m)",
+		"sum(sum(rank(close), 9d), 3d)", "streak(rank(close) > 0, 1d)"} {
+		q := panelOf(of, "max(pct(close), 2d)")
+		q.From = protocol.At(first * protocol.SecondsPerDay)
+		rows, err := oracletest.PanelRows(e, q)
+		if err != nil || len(rows) != subjects*(days-first) {
+			t.Fatal(of, len(rows), err)
+		}
+		for got := range slices.Chunk(rows, subjects) {
+			want := columnOf(t, e.Engine, of, protocol.At(got[0].Time))
+			if !slices.EqualFunc(got, want, func(r oracletest.PanelRow, x float64) bool { return r.Values[0] == x }) {
+				t.Fatalf("%s: got %v, want %v", of, got, want)
+			}
+		}
+	}
+}
