@@ -48,8 +48,11 @@ func (l *lineTable) awaitMeaning(rows []Row) []Row {
 	}
 	l.scan.live.Hold(fmt.Errorf("line %d: %w", l.scan.line, twoMeanings(open[0])))
 	defer l.scan.live.Hold(nil)
-	for later := range l.upcoming(l.scan) {
+	for later, err := range l.upcoming(l.scan) {
 		l.decoder.Forget(width)
+		if err != nil {
+			continue // Next reports the line when it gets there
+		}
 		later = sample.take(later, l.decoder.Names())
 		for _, row := range later {
 			row.Fields = row.Fields[:width]
