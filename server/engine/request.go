@@ -183,7 +183,8 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 		}
 		return p.Backtest(asked, &r.delivered.Done, page, r.each)
 	case *protocol.Panel:
-		return r.panel(p, asked, &sc.outset)
+		r.delivered, err = p.Panel(asked, r.delivered, r.response.(*protocol.PanelBatch), r.each)
+		return err
 	case *protocol.Explain:
 		return p.Explain(asked, r.response.(*protocol.Explanation))
 	case *protocol.Groups:
@@ -193,27 +194,6 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 		return p.Execute(r.screen, r.screenChange, &r.delivered.Done, page, r.each)
 	}
 	return p.Screen(asked.Question(), page)
-}
-
-// panel executes a panel. A panel without dates runs no screen that would report a delay, although
-// the delay may be why it is empty.
-func (r *request) panel(p screen.Plan, q *protocol.Panel, began *outset) (err error) {
-	batch, each := r.response.(*protocol.PanelBatch), r.each
-	if q.Notices && each != nil {
-		deliver := each // capturing r would move every request to the heap
-		each = func() error {
-			if batch.Total == 0 {
-				reads, err := p.Reads(q)
-				if err != nil {
-					return err
-				}
-				batch.Notices = began.withDelays(batch.Notices, p.Root, reads.Tables)
-			}
-			return deliver()
-		}
-	}
-	r.delivered, err = p.Panel(q, r.delivered, batch, each)
-	return err
 }
 
 // satisfy keeps the subjects of a ranking whose newest report that counts satisfies its condition,

@@ -58,7 +58,7 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 	if price, ok := priceColumn(rt.Catalog(), &asked); ok {
 		reads.AddInputs(rt.Catalog(), expr.Inputs{Tables: []int{price.Table}, Columns: []expr.Column{price}})
 	}
-	result.Notices = sc.outset.withDelays(result.Notices, &rt.Root, reads.Tables)
+	result.Notices = s.WithDelays(result.Notices, reads.Tables)
 	return nil
 }
 

@@ -5,8 +5,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
 // SetStaleness tells the engine how to learn that its node is behind, for notices and watches. It
@@ -45,10 +43,4 @@ func (o *outset) note(e *Engine) {
 	if o.now == 0 {
 		*o = outset{now: e.now(), node: e.nodeStaleness()}
 	}
-}
-
-// withDelays replaces the delays among the notices of a query. The first of the tables that the
-// query reads is its own.
-func (o *outset) withDelays(all []protocol.Notice, rt *model.Root, tables []int) []protocol.Notice {
-	return notices.WithDelays(all, rt, tables[0], &notices.Query{Now: o.now, Node: o.node, Tables: tables})
 }

@@ -182,3 +182,9 @@ func (r *Ranking) usages(rt *model.Root) ([]expr.Usage, error) {
 	}
 	return expr.Usages(screenCatalog{rt, r.Slot}, items, len(items), expr.AppendConstants(nil, items)), nil
 }
+
+// WithDelays replaces the notices node_behind and feed_stopped with those for all the tables that a
+// query reads. The first table is the query's own.
+func (s *Session) WithDelays(all []protocol.Notice, tables []int) []protocol.Notice {
+	return notices.WithDelays(all, s.Root, tables[0], &notices.Query{Now: s.Host.Now(), Node: s.Host.Staleness(), Tables: tables})
+}

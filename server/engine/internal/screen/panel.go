@@ -286,10 +286,19 @@ func (p *panel) addMatches(time int64, date int) error {
 }
 
 // allNotices returns those of the last date's screen, and those of the panel as a whole.
-func (p *panel) allNotices(q *protocol.Panel) []protocol.Notice {
-	if !q.Notices {
-		return nil
+func (p *panel) allNotices(q *protocol.Panel) ([]protocol.Notice, error) {
+	if !q.Notices || p.out.silent {
+		return nil, nil
 	}
 	whole := notices.Panel{Root: p.Root, Request: q, Dates: p.out.batch.Total, LastDay: p.reader.Day, Emptied: p.emptied}
-	return whole.Describe(p.notices)
+	all := whole.Describe(p.notices)
+	if whole.Dates > 0 {
+		return all, nil
+	}
+	// No screen has run that could report a delay, although a delay may be why there are no dates.
+	reads, err := p.Reads(q)
+	if err != nil {
+		return nil, err
+	}
+	return p.WithDelays(all, reads.Tables), nil
 }

@@ -29,7 +29,9 @@ func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.Panel
 		err = p.days(r, q)
 	}
 	if err == nil {
-		batch.Notices = r.allNotices(q)
+		batch.Notices, err = r.allNotices(q)
+	}
+	if err == nil {
 		err = r.out.flush(false)
 	}
 	return r.out.delivered, err
