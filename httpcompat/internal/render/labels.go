@@ -12,7 +12,7 @@ type Labels struct {
 	found  []*keptFigures // of each row
 	lines  int            // cache lines that the cached data of a row had in the last answer
 
-	printed []figure // of the current row, which the memo lacks
+	printed []figure // the current row's numbers that were not in the memo
 
 	asked []string // ids of the query, where some of them name row fields; else nil
 	parts []labelPart

@@ -8,9 +8,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 )
 
-// A row of the sample can change the reading of cells that are valid without it: after ": c", the
-// cell "45 bp" is 45 with flags. So a pipe learns from each new spelling, and then repeats the rows
-// that it has read otherwise.
+// A later row of the sample can change the value of an earlier cell: once "2,55" shows that the
+// comma is the decimal separator, "1.234" means 1234. So a pipe learns from each new spelling, and
+// reads the rows again from the first one whose value has changed.
 
 // spellings is a set of cells, each without the digits that cannot affect how it is read.
 type spellings map[spelledCell]bool

@@ -189,6 +189,7 @@ func (w *Writer) Explain(ctx context.Context, req *protocol.FeedWrite, next Curs
 		return err
 	}
 	w.explained = reason
-	// Only a write without an error counts as a success, and ends "failing" before release 0.4.0.
+	// Only a write without an error updates the time of the last success. Nodes of release 0.3.0
+	// and earlier also show the feed as failing until such a write.
 	return w.write(ctx, &protocol.FeedWrite{})
 }
