@@ -101,6 +101,11 @@ type Table struct {
 
 	// Placement says whether a cluster with several shards divides the reports among them.
 	Placement Placement `wire:"placement,feature=shards"`
+
+	// MarketZone is the IANA name of the zone whose calendar days are the table's days, such as
+	// America/New_York; "" = none. A PutTables that leaves it empty does not change it, and
+	// NoSetting clears it.
+	MarketZone string `wire:"market_zone,feature=market_zone"`
 }
 
 // IDs returns the ids of the indicators that were not deleted, in table order.

@@ -30,6 +30,8 @@ const (
 	NoticeFeedStopped       = "feed_stopped"        // a feed is failing or lagging, or its feeder is not running
 	NoticeNodeBehind        = "node_behind"         // the node may lack recent writes
 	NoticeUnknownSubjects   = "unknown_subjects"    // a panel names subjects that do not exist
+	NoticeIntraday          = "intraday"            // a window meets several report dates in one day
+	NoticeUnknownKey        = "unknown_key"         // a computed key of the function "of" names no subject
 )
 
 // WantsNotices reports whether a query requests notices. Only rankings can.

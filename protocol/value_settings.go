@@ -14,8 +14,11 @@ const FeatureSettings = "settings"
 // FeatureShareCounts is the feature of HELLO for Indicator.Shares and NotShares.
 const FeatureShareCounts = "share_counts"
 
-// NoSetting clears Table.Keep or Table.Splits in a PutTables, and Table.ReportTypes as its only
-// element.
+// FeatureMarketZone is the feature of HELLO for Table.MarketZone.
+const FeatureMarketZone = "market_zone"
+
+// NoSetting clears Table.Keep, Splits or MarketZone in a PutTables, and Table.ReportTypes as its
+// only element.
 const NoSetting = "none"
 
 // MaxReportTypes is the maximum number of default report types of a table.

@@ -31,6 +31,7 @@ var writeKinds = withLanguageKinds([]writeKind{
 	{"deleting in steps, or keeping imports for each table", logstep.Is},
 	{"a saved screen with parameters", savesParams},
 	{"a fenced rename or change of the catalog", func(w *protocol.Write) bool { return w.Fence().Given() }},
+	{"the market zone of a table", setsMarketZone},
 })
 
 // withLanguageKinds inserts a kind for each release of the expression language, at its write level.
@@ -84,6 +85,10 @@ func savesParams(w *protocol.Write) bool {
 
 func setsShares(w *protocol.Write) bool {
 	return w.Tables != nil && slices.ContainsFunc(w.Tables.Tables, func(t protocol.Table) bool { return t.SetsShares() })
+}
+
+func setsMarketZone(w *protocol.Write) bool {
+	return w.Tables != nil && slices.ContainsFunc(w.Tables.Tables, func(t protocol.Table) bool { return t.MarketZone != "" })
 }
 
 func usesSettings(w *protocol.Write) bool {

@@ -45,6 +45,7 @@ var wallClocks = []Exception{
 	{"cmd/internal/cli/statusbackup.go", "the time of a backup, for people"},
 	{"server/backup/file.go", "the name of a directory, for people"},
 	{"cmd/internal/destination/local.go", "the stamp of an import, which is data"},
+	{"internal/base/marketzone/marketzone.go", "dates of reports, which are data"},
 	{"internal/data/times/times.go", "the year of a report date, which is data"},
 	{"internal/data/check/check.go", "the month of a report date, which is data"},
 	{"internal/data/dataset/cells/zones.go", "dates of reports, which are data"},
