@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -24,6 +25,7 @@ import (
 //	amendments = merge
 //	splits = px.split
 //	placement = split
+//	market_zone = America/New_York
 //	[table.finance.indicators]
 //	operating_income = 1001 | operating income | CNY | flow  ; id = code | title | unit | kind
 //
@@ -162,9 +164,14 @@ func (c *catalogParser) readSetting(section string, v parsedValue, t *protocol.T
 		t.Splits = v.text
 	case "placement":
 		t.Placement, err = protocol.ParsePlacement(v.text)
+	case "market_zone":
+		if v.text != protocol.NoSetting {
+			t.MarketZone = v.text
+			_, err = marketzone.Load(v.text)
+		}
 	default:
 		return c.fault(section, v.key, fmt.Errorf("%w; expected number, default_report_type, series, cadence, keep, report_types, amendments, "+
-			"splits or placement", ErrUnknownKey))
+			"splits, placement or market_zone", ErrUnknownKey))
 	}
 	if err != nil {
 		return c.refuse(section, v, "the setting", err)

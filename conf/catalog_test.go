@@ -19,6 +19,7 @@ number = 7
 default_report_type = day
 cadence = day
 placement = split
+market_zone = Asia/Tokyo
 [table.finance.indicators]
 operating_income = 1001 | operating income | CNY      ; id = code | title | unit
 p/e ratio = | price : earnings
@@ -46,7 +47,7 @@ func TestCatalogKeepsTheOrderOfIndicatorsAndSortsTables(t *testing.T) {
 		}, Series: "quarter:3m, annual:12m"},
 		{Number: 7, Name: "weather", DefaultReportType: "day", Indicators: []protocol.Indicator{
 			{ID: "rain", Code: "1001", Title: "雨", Unit: "mm"},
-		}, Cadence: protocol.CadenceDay, Placement: protocol.PlacementSplit},
+		}, Cadence: protocol.CadenceDay, Placement: protocol.PlacementSplit, MarketZone: "Asia/Tokyo"},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
@@ -65,7 +66,7 @@ func TestCatalogErrorNamesFileSectionAndKey(t *testing.T) {
 		{"keys before any section", "number = 1", ErrUnknownSection,
 			"[DEFAULT]: unknown section; expected [table.NAME] or [table.NAME.indicators]"},
 		{"a foreign key", "[table.t]\nname = t", ErrUnknownKey,
-			"[table.t] name: unknown key; expected number, default_report_type, series, cadence, keep, report_types, amendments, splits or placement"},
+			"[table.t] name: unknown key; expected number, default_report_type, series, cadence, keep, report_types, amendments, splits, placement or market_zone"},
 		{"a table called by a number", "[table.12]\nnumber = 1", ErrBadValue,
 			"[table.12]: bad value: a table name must not consist of digits only"},
 		{"a table without name", "[table.]\nnumber = 1", ErrBadValue,

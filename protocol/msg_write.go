@@ -150,8 +150,8 @@ type Write struct {
 	Rename   *Rename
 	Feed     *FeedWrite
 
-	// Survey is what the engine has learned from other shards before the write entered the log.
-	// Only log entries carry it, and only the engine reads it.
+	// Survey is what the engine has learned from other shards, or from its zone data, before the
+	// write entered the log. Only log entries carry it, and only the engine reads it.
 	Survey string
 
 	// Removed is what a Remove or Rename did, filled when it is applied. It does not travel.

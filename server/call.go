@@ -23,6 +23,8 @@ type nodeEngine interface {
 	Feeds() *protocol.FeedList
 	Tracker() impact.Tracker
 	Backlog() (table string, left bool)
+	MarketZone(table string) string
+	Localize(w *protocol.Write) (*protocol.Write, error)
 
 	// Of long writes.
 	Divides(w *protocol.Write) bool

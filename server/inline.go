@@ -76,3 +76,7 @@ func (w Warm) Query(ctx context.Context, q protocol.Query, r *protocol.Result) e
 	w.hits.direct.Add(1)
 	return err
 }
+
+// MarketZone returns the market zone of a table, or "". It is for the HTTP endpoints, and does not
+// wait.
+func (n *Node) MarketZone(table string) string { return n.engine.MarketZone(table) }

@@ -12,18 +12,22 @@ import (
 // outdating its survey.
 const maxSurveys = 8
 
-// submit appends a checked write to the log. On a shard it surveys the others first if the write
-// needs that, and sums their counts afterwards.
+// submit appends a checked write to the log, with its dates in the market zone of its table. On a
+// shard it surveys the others first if the write needs that, and sums their counts afterwards.
 func (n *Node) submit(ctx context.Context, w *protocol.Write) (uint64, error) {
 	for attempt := 1; ; attempt++ {
-		if attempt > 1 || n.engine.NeedsSurvey(w) {
-			if err := n.survey(ctx, w); err != nil {
-				return w.Answer(0, err)
-			}
+		local, err := n.engine.Localize(w)
+		if err == nil && (attempt > 1 || n.engine.NeedsSurvey(local)) {
+			err = n.survey(ctx, local)
 		}
-		index, err := n.log.Append(ctx, w)
+		if err != nil {
+			return w.Answer(0, err)
+		}
+		index, err := n.log.Append(ctx, local)
 		if err == nil {
-			return index, n.engine.Total(ctx, index, w)
+			err = n.engine.Total(ctx, index, local)
+			w.Removed = local.Removed
+			return index, err
 		}
 		if !errors.Is(err, engine.ErrStaleSurvey) || attempt == maxSurveys {
 			return index, err

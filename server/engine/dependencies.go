@@ -17,7 +17,7 @@ func (e *Engine) AppendDependencies(dst []Dependency, q protocol.Query) (_ []Dep
 	if protocol.Condition(q) != "" || protocol.WantsNotices(q) { // these may look at other tables, and at the day
 		return dst, false
 	}
-	if rt := e.root.Load(); readsBeyondScope(rt.Catalog(), q) || rt.Share() != nil && readsSplit(&rt.Root, q) {
+	if rt := e.root.Load(); readsBeyondScope(rt.Catalog(), q) || rt.Share() != nil && readsSplit(&rt.Root, q) || e.betweenMidnights(rt) {
 		return dst, false
 	}
 	if v := q.Asked(); v != nil && len(v.Numbers) > 0 {

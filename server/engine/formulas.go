@@ -104,8 +104,8 @@ func (p *plan) setMoment(e *model.Evaluation, engine *Engine, at, known protocol
 	e.Filter = series.Filter{Types: p.filter.Types, Ranked: p.filter.Ranked, NoTypes: p.filter.NoTypes, HasKnown: known.Given}
 	if known.Given {
 		e.Filter.Known = known.Seconds
-	} else if _, dated := p.Root.Catalog().Traits(p.Slot, e.Columns); dated && !at.Given {
-		e.Today = protocol.DayStart(cmp.Or(p.now, engine.now()))
+	} else if _, dated := p.Root.Catalog().Traits(p.Slot, e.Columns); (dated || p.Root.ZonedAttributes()) && !at.Given {
+		e.Today = p.day(engine)
 	}
 }
 

@@ -164,7 +164,7 @@ func (p *plan) seeAt(timestamp protocol.Instant) (in *derived.AsOfView, ok bool)
 func (p *plan) list(q *protocol.ListRanking, sc *scratch) (ok bool) {
 	if q.Topic != "" {
 		p.Set.Topic = q.Topic
-		p.Root.ResolveDay(&p.Selection, q.Timestamp, protocol.Instant{})
+		p.resolveDay(sc.engine, q.Timestamp, protocol.Instant{})
 		return !p.Past
 	}
 	if len(q.Numbers) == 0 {
@@ -188,7 +188,7 @@ func (l *Lists) viewOf(rt *derived.Root, view []byte) *listView {
 	var table string
 	table, l.ids = protocol.ViewNames(l.bytes, l.ids)
 	slot, ok := rt.Catalog().Find(table)
-	if !ok {
+	if !ok || rt.Catalog().ZoneError(slot) != nil {
 		return nil
 	}
 	if v.columns, ok = rt.Catalog().Readable(slot).DistinctColumns(v.columns, l.ids); !ok {

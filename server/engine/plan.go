@@ -32,9 +32,9 @@ type plan struct {
 	grouping grouping
 	kept     *Prepared    // caches the order of the list, or nil
 	prices   *priceReader // takes the rows of a period in place of the result, or nil
+	today    int64        // see day; 0 = the clock was not read yet
 
 	// Of a job (scatter.go).
-	now      int64               // the coordinator's time
 	dayPages map[int64]rank.Page // in place of Page, in a ranking by day
 }
 

@@ -55,7 +55,7 @@ func (p *plan) resolveNames(q protocol.Query, sc *scratch, r *protocol.Result) e
 // resolveTable resolves the name or number of a table.
 func (p *plan) resolveTable(name string) (err error) {
 	if p.Slot, err = p.Root.Catalog().Slot(name); err == nil {
-		p.Table = p.Root.Table(p.Slot)
+		p.Table, err = p.Root.Table(p.Slot), p.Root.Catalog().ZoneError(p.Slot)
 	}
 	return err
 }
@@ -188,7 +188,7 @@ func (p *plan) resolveValues(q protocol.Query, c *protocol.Change, sc *scratch) 
 		if (q.Listed(q.Subjects) == 0) == (q.Topic == "") {
 			return protocol.Errorf(protocol.CodeBadRequest, "exactly one of subjects and topic is required")
 		}
-		p.Root.ResolveDay(&p.Selection, c.When(q.Timestamp), q.KnownAt)
+		p.resolveDay(sc.engine, c.When(q.Timestamp), q.KnownAt)
 		if q.Topic != "" {
 			if err := p.Root.ResolveSet(&p.Selection, model.SubjectSet{Topic: q.Topic}, &sc.Resolver); err != nil {
 				return err
@@ -196,14 +196,14 @@ func (p *plan) resolveValues(q protocol.Query, c *protocol.Change, sc *scratch) 
 		}
 		return p.resolveRanking(&q.Ranking, c, q.Timestamp, &q.Range)
 	case *protocol.SelectSnapshot:
-		p.Root.ResolveDay(&p.Selection, c.When(q.Timestamp), q.KnownAt)
+		p.resolveDay(sc.engine, c.When(q.Timestamp), q.KnownAt)
 		if err := p.Root.ResolveSelection(&p.Selection, &q.Selection, &sc.Resolver); err != nil {
 			return err
 		}
 		return p.resolveRanking(&q.Ranking, c, q.Timestamp, &q.Range)
 	case *protocol.SelectPeriod:
 		p.grouping = byDay
-		p.Root.ResolveDay(&p.Selection, protocol.Instant{}, q.KnownAt)
+		p.resolveDay(sc.engine, protocol.Instant{}, q.KnownAt)
 		if err := p.Root.ResolveSelection(&p.Selection, &q.Selection, &sc.Resolver); err != nil {
 			return err
 		}
@@ -216,7 +216,7 @@ func (p *plan) resolveValues(q protocol.Query, c *protocol.Change, sc *scratch) 
 		if p.From, p.To, err = validate.Range(&q.Range); err != nil {
 			return err
 		}
-		return p.resolveSeries(&q.View, q.Subjects)
+		return p.resolveSeries(&q.View, q.Subjects, sc)
 	case *protocol.Recent:
 		p.From, p.To, p.most = series.Earliest, series.Latest, math.MaxInt
 		if len(q.Periods) == 0 { // a limit does not count beside them (docs/semantics.md, rule 18)
@@ -225,11 +225,13 @@ func (p *plan) resolveValues(q protocol.Query, c *protocol.Change, sc *scratch) 
 				return err
 			}
 		}
-		return p.resolveSeries(&q.View, q.Subjects)
+		return p.resolveSeries(&q.View, q.Subjects, sc)
 	case *protocol.Get:
 		p.grouping = wholeRow
+		p.resolveDay(sc.engine, protocol.Instant{}, protocol.Instant{})
 		return nil
 	case *protocol.Search:
+		p.resolveDay(sc.engine, protocol.Instant{}, protocol.Instant{})
 		return p.resolveSearch(q)
 	}
 	return unsupported(q)
@@ -240,11 +242,11 @@ func unsupported(q protocol.Query) error {
 }
 
 // resolveSeries resolves what queries that are grouped by subject have in common.
-func (p *plan) resolveSeries(v *protocol.View, keys []string) error {
+func (p *plan) resolveSeries(v *protocol.View, keys []string, sc *scratch) error {
 	if v.Listed(keys) == 0 {
 		return protocol.Errorf(protocol.CodeBadRequest, "subjects: at least one is required")
 	}
-	p.Root.ResolveDay(&p.Selection, protocol.Instant{}, v.KnownAt)
+	p.resolveDay(sc.engine, protocol.Instant{}, v.KnownAt)
 	p.grouping, p.filter.Superseded = bySubject, v.With&protocol.WithSuperseded != 0
 	return nil
 }

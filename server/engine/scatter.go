@@ -62,6 +62,7 @@ func (r Reader) scatter(ctx context.Context, q request) error {
 		}
 		began.note(r.e)
 		j := &job{request: &q, root: rt, header: taskHeader{kind: taskRead, index: rt.Applied(), nextChange: rt.NextChange(), now: r.e.now()}}
+		j.header.zoneDays = rt.Catalog().ZoneDays(j.header.now)
 		sc := r.e.working(ctx, r.memory)
 		sc.quick, sc.outset = r.quick, began
 		err := j.run(sc)
@@ -106,7 +107,7 @@ func (e *Engine) follow(ctx context.Context, x *exchange.Exchange, h taskHeader,
 
 // run executes the job, and gives its working memory back.
 func (j *job) run(sc *scratch) error {
-	j.sc, sc.now, sc.share = sc, j.header.now, &j.share
+	j.sc, sc.now, sc.zoneDays, sc.share = sc, j.header.now, j.header.zoneDays, &j.share
 	defer func() {
 		if sc.engine.end(sc); j.x != nil {
 			j.x.Close()

@@ -51,11 +51,12 @@ func (j *job) query() error {
 }
 
 func (q *queryPart) resolve() error {
-	q.plan = plan{TableRef: derived.TableRef{Root: q.root}, now: q.header.now}
+	q.plan = plan{TableRef: derived.TableRef{Root: q.root}}
 	q.result.Reset()
 	if err := q.resolveNames(q.query, q.sc, q.result); err != nil {
 		return err
 	}
+	q.today = q.root.Catalog().Today(q.Slot, q.header.now, q.header.zoneDays)
 	q.hideNumbers()
 	return q.resolveValues(q.query, &q.change, q.sc)
 }

@@ -37,8 +37,9 @@ type scratch struct {
 
 	// Of a job (scatter.go).
 	share    *screen.Share
-	now      int64 // the coordinator's time
-	keysOnly bool  // the rows are candidates of the coordinator, which limits the size of the result
+	now      int64   // the coordinator's time
+	zoneDays []int64 // its day in each market zone
+	keysOnly bool    // the rows are candidates of the coordinator, which limits the size of the result
 }
 
 // working returns working memory. With memory the store is not to be read.
@@ -62,7 +63,7 @@ func (e *Engine) end(sc *scratch) {
 		sc.refs, sc.dayRefs, sc.runs = nil, nil, nil
 	}
 	sc.ctx, sc.query, sc.root, sc.share, sc.now = nil, nil, nil, nil, 0
-	sc.outset = outset{}
+	sc.outset, sc.zoneDays = outset{}, nil
 	sc.formulas.end()
 	sc.Reader.EndQuery()
 	e.scratch.Put(sc)

@@ -57,6 +57,11 @@ type screenSource scratch
 
 func (s *screenSource) Now() int64 { return cmp.Or(s.now, s.outset.now, s.engine.now()) }
 
+// Today implements screen.Host.
+func (s *screenSource) Today(slot int) int64 {
+	return s.root.Catalog().Today(slot, s.Now(), s.zoneDays)
+}
+
 // Staleness implements screen.Host.
 func (s *screenSource) Staleness() protocol.Staleness {
 	if s.outset.now != 0 {

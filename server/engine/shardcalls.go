@@ -72,6 +72,9 @@ type taskHeader struct {
 	// Of a read: two roots of one index have the same attributes if their next change is the same.
 	nextChange int64
 	now        int64 // the coordinator's time
+	// zoneDays is its day in each market zone of the catalog. They follow the body, and there are
+	// none until all nodes have the write level of market zones.
+	zoneDays []int64
 }
 
 // open starts a task on other shards.
@@ -86,6 +89,9 @@ func (e *Engine) open(ctx context.Context, h taskHeader, shards []int, body []by
 		w.Int64(h.nextChange)
 		w.Int64(h.now)
 		w.Bytes(body)
+		for _, day := range h.zoneDays {
+			w.Int64(day)
+		}
 		return w
 	})
 }
@@ -105,6 +111,9 @@ func decodeTask(request []byte) (shard int, h taskHeader, body []byte, err error
 	}
 	h = taskHeader{kind: kind, index: r.Uint64(), nextChange: r.Int64(), now: r.Int64()}
 	body = r.Bytes()
+	for r.More() && len(h.zoneDays) < protocol.MaxTables {
+		h.zoneDays = append(h.zoneDays, r.Int64())
+	}
 	return shard, h, body, r.Close()
 }
 

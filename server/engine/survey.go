@@ -13,8 +13,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/write"
 )
 
-// On a shard, a write takes these steps: Check; Survey, if NeedsSurvey; the log and Apply; Total.
-// With a full copy the methods of this file involve no other node.
+// On a shard, a write takes these steps: Check; Localize; Survey, if NeedsSurvey; the log and
+// Apply; Total. With a full copy the methods of this file involve no other node.
 
 // ErrStaleSurvey is the outcome of a write that changed nothing because its survey is missing or
 // out of date. The caller should survey it again and retry.
@@ -49,13 +49,13 @@ func (e *Engine) NeedsSurvey(w *protocol.Write) bool {
 func (e *Engine) Survey(ctx context.Context, w *protocol.Write) error {
 	growth := e.writer.Headroom.Growth()
 	rt := &e.root.Load().Root
-	if w.Survey = ""; rt.Share() == nil {
+	if rt.Share() == nil {
 		return nil
 	}
 	if err := e.surveyRoom(ctx, rt, w, growth); err != nil {
 		return e.unlessRepeated(w, err)
 	}
-	s := write.Survey{ID: newSurveyID(), Index: rt.Applied()}
+	s := write.Survey{ID: newSurveyID(), Index: rt.Applied(), Zones: write.ZonesOf(w)}
 	if write.DependsOnShards(rt, w) {
 		if err := e.surveyReports(ctx, rt, w, &s); err != nil {
 			return e.unlessRepeated(w, err)
@@ -151,6 +151,10 @@ func (e *Engine) Total(ctx context.Context, index uint64, w *protocol.Write) err
 // PreviewAll is Preview with a context for the calls to other shards. Each of them counts what it
 // has at the index of the result, or later.
 func (e *Engine) PreviewAll(ctx context.Context, w *protocol.Write) (protocol.Removed, error) {
+	w, err := write.Localize(e.root.Load().Catalog(), w)
+	if err != nil {
+		return protocol.Removed{}, err
+	}
 	if rt := &e.root.Load().Root; write.Summed(rt, w) {
 		w = &protocol.Write{Remove: w.Remove, Rename: w.Rename}
 		if err := write.Check(rt, w); err != nil {

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"github.com/kamaitachi/kamaitachi/internal/base/wallclock"
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -27,8 +28,39 @@ func (e *Engine) current() *derived.Root {
 }
 
 // Turned reports whether answers have changed since the newest write because a version of an
-// attribute has begun.
+// attribute has begun, or whether one has begun in only some market zones.
 func (e *Engine) Turned() bool {
 	rt := e.current()
-	return rt.DayAdvanced() || rt.NextChange() != series.Latest && e.now() >= rt.NextChange()
+	return rt.DayAdvanced() || rt.NextChange() != series.Latest && e.now() >= rt.NextChange() || e.betweenMidnights(rt)
+}
+
+// betweenMidnights reports whether a version of an attribute has begun in UTC and not in a market
+// zone, or the reverse. Cached responses expire only with the UTC day, so none is used or kept.
+func (e *Engine) betweenMidnights(rt *derived.Root) bool {
+	return rt.ZonedAttributes() && rt.ZonesDiffer(e.now())
+}
+
+// MarketZone returns the market zone of a table; "" if it has none or does not exist.
+func (e *Engine) MarketZone(table string) string {
+	c := e.root.Load().Catalog()
+	if slot, ok := c.Find(table); ok {
+		return c.Table(slot).MarketZone
+	}
+	return ""
+}
+
+// day returns the start of today in the zone of the plan's table.
+func (p *plan) day(e *Engine) int64 {
+	if p.today == 0 {
+		p.today = p.Root.Catalog().Today(p.Slot, e.now(), nil)
+	}
+	return p.today
+}
+
+// resolveDay resolves on which day the attributes of subjects count.
+func (p *plan) resolveDay(e *Engine, timestamp, known protocol.Instant) {
+	if p.Root.ZonedAttributes() && !timestamp.Given && !known.Given {
+		timestamp = protocol.At(p.day(e))
+	}
+	p.Root.ResolveDay(&p.Selection, timestamp, known)
 }

@@ -19,7 +19,7 @@ type tracker struct {
 
 	mu        sync.Mutex // held while a root is stored, so that changes never lags behind queries
 	recording bool
-	day       int64 // of the last Take
+	days      []int64 // of the last Take: in each market zone, and in UTC
 	changes   impact.Changes
 }
 
@@ -29,13 +29,14 @@ func (e *Engine) Tracker() impact.Tracker { return &e.tracker }
 func (t *tracker) Changed() <-chan struct{} { return t.changed }
 
 func (t *tracker) Take() impact.Changes {
-	day := protocol.DayStart(t.e.now())
-	t.e.current() // dated attributes may have taken effect
+	now := t.e.now()
+	rt := t.e.current() // dated attributes may have taken effect
+	days := append(rt.Catalog().ZoneDays(now), protocol.DayStart(now))
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	c := t.changes
-	c.Index, c.Everything = t.e.Applied(), c.Everything || !t.recording || day != t.day
-	t.changes, t.recording, t.day = impact.Changes{}, true, day
+	c.Index, c.Everything = t.e.Applied(), c.Everything || !t.recording || !slices.Equal(days, t.days)
+	t.changes, t.recording, t.days = impact.Changes{}, true, days
 	return c
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/internal/query/impact"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
@@ -38,7 +39,7 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 	slot, _ := catalog.Find(q.Table) // Reads has found it
 	scope.Tables, scope.Shared = reads.Tables, len(reads.Subjects)+len(reads.Formulas) > 0
 	scope.Shared = scope.Shared || reads.Sections && q.Topic != "" // former members count on their days
-	scope.Separable, scope.Covers = s.Separable(slot, q), t.covers(q.Topic, q.Subjects)
+	scope.Separable, scope.Covers = s.Separable(slot, q), t.covers(catalog.Market(slot).Zone, q.Topic, q.Subjects)
 	tables := rt.TableNames(slot, reads.Tables)
 	scope.Staleness = func() protocol.Staleness { return t.e.stalenessOf(tables) }
 	return scope, nil
@@ -74,7 +75,7 @@ func rankingAsScreen(rt *derived.Root, sc *scratch, q protocol.Query) (_ *protoc
 }
 
 // covers returns impact.Scope.Covers of a universe.
-func (t *tracker) covers(topic string, subjects []string) func(string) bool {
+func (t *tracker) covers(zone marketzone.Zone, topic string, subjects []string) func(string) bool {
 	if len(subjects) > 0 {
 		sorted := slices.Sorted(slices.Values(subjects))
 		return func(key string) bool {
@@ -88,6 +89,9 @@ func (t *tracker) covers(topic string, subjects []string) func(string) bool {
 	return func(key string) bool {
 		rt := t.e.root.Load()
 		n, ok := rt.Find(key)
+		if ok && zone.Given() && rt.TimelineOf(n) != nil {
+			return slices.Contains(rt.SubjectAt(n, zone.Day(t.e.now())).Topics, topic)
+		}
 		return ok && slices.Contains(rt.Subject(n).Topics, topic)
 	}
 }

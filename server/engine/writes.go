@@ -81,6 +81,18 @@ func (e *Engine) Check(w *protocol.Write) error {
 	return e.unlessRepeated(w, err)
 }
 
+// Localize returns a checked write as it must enter the log: w itself, or a copy that is prepared
+// for the market zone of its table (docs/semantics.md, rule 38). If a write needs that and lacks
+// it, or the zone has changed since, its outcome is ErrStaleSurvey.
+func (e *Engine) Localize(w *protocol.Write) (*protocol.Write, error) {
+	local, err := write.Localize(e.root.Load().Catalog(), w)
+	if err == nil && local != w && w.Tables != nil {
+		// A zone that fails must not reach the log: the first one there rules out a downgrade.
+		e.betweenWrites(func() { err = e.writer.CheckRezoned(local) })
+	}
+	return local, e.unlessRepeated(w, err)
+}
+
 // unlessRepeated returns the rejection of a write, or *protocol.Repeated if it was applied before.
 func (e *Engine) unlessRepeated(w *protocol.Write, rejection error) error {
 	if rejection != nil {

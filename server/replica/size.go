@@ -16,7 +16,7 @@ const (
 // size estimates the memory of a write in bytes.
 func size(w *protocol.Write) int {
 	fence := w.Fence()
-	n := sizeWrite + len(fence.Feed) + len(fence.Cursor)
+	n := sizeWrite + len(fence.Feed) + len(fence.Cursor) + len(w.Survey)
 	if w.Put != nil {
 		n += putSize(w.Put)
 	}
@@ -83,7 +83,7 @@ func subjectSize(s *protocol.Subject) int {
 }
 
 func tableSize(t *protocol.Table) int {
-	n := sizeTable + len(t.Name) + len(t.DefaultReportType) + len(t.Series) + len(t.Keep) + len(t.Splits) + texts(t.ReportTypes)
+	n := sizeTable + len(t.Name) + len(t.DefaultReportType) + len(t.Series) + len(t.Keep) + len(t.Splits) + len(t.MarketZone) + texts(t.ReportTypes)
 	for i := range t.Indicators {
 		ind := &t.Indicators[i]
 		n += 4*sizeString + len(ind.ID) + len(ind.Code) + len(ind.Title) + len(ind.Unit) + len(ind.Format)

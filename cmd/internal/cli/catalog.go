@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
@@ -45,6 +47,7 @@ type catalogChange struct {
 	display                               displayFlags
 	table, series, cadence, placement     string
 	keep, reportTypes, amendments, splits string
+	marketZone                            string
 }
 
 func (c *catalogChange) flags(f *pflag.FlagSet) {
@@ -62,6 +65,7 @@ func (c *catalogChange) flags(f *pflag.FlagSet) {
 	f.StringVar(&c.splits, "splits", "", "`indicator` with the split ratios that adjust per-share values and share counts, such as px.split; or none")
 	f.StringVar(&c.placement, "placement", "", "`where` the reports are: everywhere, or split over the shards, which with several shards is final")
 	choices(f, "placement", "everywhere", "split")
+	f.StringVar(&c.marketZone, "market-zone", "", "IANA time `zone` whose calendar days are the table's days, such as America/New_York; or none")
 	c.display.define(f, "named indicators and formulas")
 	f.BoolVar(&c.ask.dry, "dry-run", false, "show the result and count what -keep would drop; change nothing")
 	f.BoolVar(&c.ask.yes, "yes", false, "do not ask before -keep drops reports; required in the shell, and if standard input is not a terminal")
@@ -177,11 +181,14 @@ func (c *catalogChange) change(args []string) (t protocol.Table, err error) {
 	if len(args) == 0 && c.display.texts.Set != 0 {
 		return t, usageError("name the indicators or formulas that get this title, unit or format")
 	}
-	if len(args) == 0 && cmp.Or(c.series, c.cadence, c.keep, c.reportTypes, c.amendments, c.splits, c.placement) == "" {
+	if len(args) == 0 && cmp.Or(c.series, c.cadence, c.keep, c.reportTypes, c.amendments, c.splits, c.placement, c.marketZone) == "" {
 		return t, usageError("specify what to set: INDICATOR=KIND, -title, -unit, -format, -series, -cadence, -keep, -report-types, " +
-			"-amendments, -splits or -placement")
+			"-amendments, -splits, -placement or -market-zone")
 	}
-	t.Series, t.Keep, t.Splits = c.series, c.keep, c.splits
+	t.Series, t.Keep, t.Splits, t.MarketZone = c.series, c.keep, c.splits, c.marketZone
+	if _, err := marketzone.Load(c.marketZone); err != nil && c.marketZone != protocol.NoSetting {
+		return t, usageError("-market-zone: %v", err)
+	}
 	for _, flag := range []struct {
 		name, value string
 		parse       func(string) error
@@ -269,7 +276,7 @@ func printDescription(w io.Writer, t, change *protocol.Table) {
 func settingsText(t *protocol.Table) string {
 	text := "cadence " + cmp.Or(t.Cadence, protocol.CadenceQuarter).String()
 	for _, setting := range [][2]string{{"keep", t.Keep}, {"report types", strings.Join(t.ReportTypes, ",")},
-		{"amendments", t.Amendments.String()}, {"splits", t.Splits}, {"placement", t.Placement.String()}} {
+		{"amendments", t.Amendments.String()}, {"splits", t.Splits}, {"placement", t.Placement.String()}, {"market zone", t.MarketZone}} {
 		if setting[1] != "" {
 			text += ", " + setting[0] + " " + setting[1]
 		}
@@ -283,6 +290,10 @@ func askSettings(*pflag.FlagSet, *asked) asker {
 		var catalog protocol.Catalog
 		err := c.Catalog(ctx, &catalog)
 		g := &grid{columns: []string{"table", "name", "series", "cadence", "keep", "report_types", "amendments", "splits", "per_share", "placement", "shares"}}
+		zoned := slices.ContainsFunc(catalog.Tables, func(t *protocol.Table) bool { return t.MarketZone != "" })
+		if zoned {
+			g.columns = append(g.columns, "market_zone")
+		}
 		for _, t := range catalog.Tables {
 			var perShare, shares []string
 			for in := range destination.Indicators(t) {
@@ -297,6 +308,9 @@ func askSettings(*pflag.FlagSet, *asked) asker {
 				cmp.Or(t.Amendments, protocol.AmendmentsReplace).String(), t.Splits, strings.Join(perShare, ","),
 				cmp.Or(t.Placement, protocol.PlacementEverywhere).String(), strings.Join(shares, ",")} {
 				row = append(row, textCell(text))
+			}
+			if zoned {
+				row = append(row, textCell(t.MarketZone))
 			}
 			g.rows = append(g.rows, row)
 		}

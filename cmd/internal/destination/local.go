@@ -75,7 +75,11 @@ func (l *Local) write(w *protocol.Write) error {
 	w.Time = time.Now().Unix()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.cover(w); err != nil {
+	w, err := l.engine.Localize(w)
+	if err == nil {
+		err = l.cover(w)
+	}
+	if err != nil {
 		return fmt.Errorf("%w: %w", importer.ErrNotWritten, err)
 	}
 	if w.Remove == nil { // nothing waits for a delete here, but a new import may need steps

@@ -8,6 +8,8 @@ package marketzone
 
 import (
 	"fmt"
+	"sort"
+	"strings"
 	"sync"
 	"time"
 	_ "time/tzdata" // for systems without a zone database
@@ -31,12 +33,38 @@ func Load(name string) (Zone, error) {
 			return zone, nil
 		}
 	}
+	if err := CheckName(name); err != nil {
+		return Zone{}, err
+	}
+	name = strings.Clone(name) // it may point into a request
 	location, err := time.LoadLocation(name)
-	if err != nil || name == "Local" || name == "localtime" { // these two differ between machines
-		return Zone{}, fmt.Errorf("unknown market zone %q: use an IANA name such as America/New_York", name)
+	if err != nil {
+		return Zone{}, unknown(name)
 	}
 	loaded.Store(name, Zone{location})
 	return Zone{location}, nil
+}
+
+// maxName is twice the length of the longest IANA name.
+const maxName = 64
+
+// CheckName rejects a name that cannot mean one zone on all machines, such as Local, localtime or
+// right/UTC. It reads no zone data, so all nodes agree on it.
+func CheckName(name string) error {
+	const characters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_+-/"
+	if len(name) > maxName || strings.Trim(name, characters) != "" {
+		return unknown(name)
+	}
+	for part := range strings.SplitSeq(name, "/") {
+		if part == "" || part[0] < 'A' || part[0] > 'Z' || part == "Local" || part == "Factory" || part == "SystemV" {
+			return unknown(name)
+		}
+	}
+	return nil
+}
+
+func unknown(name string) error {
+	return fmt.Errorf("unknown market zone %.80q: use an IANA name such as America/New_York", name)
 }
 
 // Given reports whether z is a zone, and not the zero value.
@@ -52,10 +80,47 @@ func (z Zone) Day(instant int64) int64 {
 		_, offset := time.Unix(instant, 0).In(z.location).Zone()
 		instant += int64(offset)
 	}
-	return instant - (instant%secondsPerDay+secondsPerDay)%secondsPerDay
+	return dayStart(instant)
+}
+
+func dayStart(seconds int64) int64 {
+	return seconds - (seconds%secondsPerDay+secondsPerDay)%secondsPerDay
 }
 
 // DeclareTime returns the stored declare date of an instant. East of Greenwich, a morning may lie
 // in the previous UTC day, where queries for that day would see it too early. Such a time moves
 // forward to the start of its calendar day. No time moves back.
 func (z Zone) DeclareTime(instant int64) int64 { return max(instant, z.Day(instant)) }
+
+// Lead says by how many seconds a zone is ahead of UTC from an instant on; 0 = it is not ahead.
+type Lead struct{ From, Seconds int64 }
+
+// Leads is as much of a zone's data as DeclareTime needs, in ascending order. It can travel in the
+// log, so that nodes with different zone data come to the same decision.
+type Leads []Lead
+
+// Leads returns the leads of a given zone from the year 1 on. The last one before 2200 stays.
+func (z Zone) Leads() (leads Leads) {
+	var previous int64
+	for at := (time.Time{}).In(z.location); at.Year() < 2200; {
+		_, offset := at.Zone()
+		if lead := int64(max(offset, 0)); lead != previous {
+			leads, previous = append(leads, Lead{at.Unix(), lead}), lead
+		}
+		switch _, end := at.ZoneBounds(); {
+		case end.IsZero():
+			return leads
+		case end.After(at):
+			at = end
+		default: // ZoneBounds ends a leap year one day early
+			at = at.Add(time.Hour)
+		}
+	}
+	return leads
+}
+
+// Moves reports whether Zone.DeclareTime changes an instant.
+func (l Leads) Moves(instant int64) bool {
+	next := sort.Search(len(l), func(i int) bool { return l[i].From > instant })
+	return next > 0 && dayStart(instant+l[next-1].Seconds) > instant
+}

@@ -25,6 +25,8 @@ type Catalog struct {
 
 	first    int // slot of table 1, which most queries mean
 	hasFirst bool
+
+	zones
 }
 
 // Slot resolves a table reference: "" = table 1, digits = number, else name.
@@ -112,6 +114,7 @@ func NewCatalog(tables []*protocol.Table, version uint64) *Catalog {
 		c.byName[t.Name], c.byNum[t.Number] = slot, slot
 	}
 	c.first, c.hasFirst = c.byNum[1]
+	c.zones = zonesOf(tables)
 	return c
 }
 

@@ -244,7 +244,7 @@ type Evaluation struct {
 	Filter  series.Filter // the report types of the table, and known_at
 	// OthersKnown replaces known_at in all other tables, if it is given.
 	OthersKnown protocol.Instant
-	Today       int64 // a time; it counts only for dated formulas, without At and known_at
+	Today       int64 // a time; it counts only for dated formulas or zoned attributes, without At and known_at
 }
 
 // Traits reports whether one of some formulas is Shared, and whether one is Dated.

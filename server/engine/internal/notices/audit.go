@@ -24,6 +24,7 @@ type Query struct {
 	Usages        []expr.Usage     // how it reads each table, its own table first
 	At            protocol.Instant // the date as of which it looks at the past
 	Now           int64            // UTC seconds
+	Today         int64            // the start of the day of Now, in the zone of its own table
 	Offset, Limit int
 
 	Tables []int              // the slots of all tables that it reads, also through formulas and split ratios

@@ -10,7 +10,7 @@ import (
 // countUnknown counts the reports that were not known at the query's date, or may not have been.
 func countUnknown(a *Audit, use *expr.Usage, t *tableFindings) {
 	cutoff := a.cutoff()
-	if !cutoff.Given || a.Hindsight || a.daily(use.Table) || pit.DayOf(cutoff.Seconds) >= pit.DayOf(a.Now) {
+	if !cutoff.Given || a.Hindsight || a.daily(use.Table) || pit.DayOf(cutoff.Seconds) >= pit.DayOf(a.Today) {
 		return
 	}
 	d := a.reader.Table(use.Table)

@@ -44,6 +44,7 @@ func market(t *testing.T) *model.Root {
 // inspect runs the first round of a query that compares the sales of some subjects on 2024-04-30.
 func inspect(t *testing.T, q notices.Query, rows int, subjects ...uint32) *notices.Audit {
 	q.At, q.Now = modeltest.Time(t, "2024-04-30"), modeltest.Time(t, "2025-01-01").Seconds
+	q.Today = q.Now
 	q.Usages = []expr.Usage{{Compared: expr.Matches, Spans: []expr.SpanUsage{{Name: "sales", Kind: expr.Flow, Scope: expr.Matches}}}}
 	q.Cache = noCache{newest: pit.DayOf(modeltest.Time(t, "2024-03-31").Seconds)}
 	r, a := new(pit.Reader), new(notices.Audit)

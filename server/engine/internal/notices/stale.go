@@ -36,7 +36,7 @@ func staleLimit(a *Audit, use *expr.Usage, t *tableFindings) (age, day int64, en
 	if age, day = staleReports, a.reader.Day; a.daily(use.Table) {
 		age = staleDaily
 	}
-	if ended = t.newestDay < day-age; ended && day >= pit.DayOf(a.Now) {
+	if ended = t.newestDay < day-age; ended && day >= pit.DayOf(a.Today) {
 		day = t.newestDay
 	}
 	return age, day, ended

@@ -48,7 +48,7 @@ func (a *acrossColumns) column(f *model.Formula) *acrossColumn {
 		}
 	}
 	id := now
-	if !f.Dated { // a ranking then has no day, and shares the values of its condition
+	if !f.Dated && !a.reader.Root.ZonedAttributes() { // a ranking then has no day, and shares the values of its condition
 		id.day = 0
 	}
 	rt := a.reader.Root

@@ -25,8 +25,8 @@ func (u *universe) aggregateColumn(id string) *derivedColumn {
 	}
 	if u.members.cacheKey == "" {
 		q := u.question
-		u.members.cacheKey = fmt.Sprintf("%q %q %v %v %t %d %t %s",
-			q.Topic, q.Selection, q.At, q.KnownAt, q.Today, u.reader.Day, u.Share != nil, u.members.narrowedKey())
+		u.members.cacheKey = fmt.Sprintf("%q %q %v %v %t %t %d %t %s",
+			q.Topic, q.Selection, q.At, q.KnownAt, q.Today, u.reader.PastAttributes(), u.reader.Day, u.Share != nil, u.members.narrowedKey())
 	}
 	return u.derived.column(u.reader.OwnTable(), derivedID{id: id + u.members.cacheKey}, nil).derivedColumn
 }

@@ -62,7 +62,7 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		a.reads.AddTables(among.program.reads().Tables...)
 	}
 	query := notices.Query{
-		Usages: a.usages, At: q.At, Now: s.Host.Now(), Offset: q.Offset, Limit: q.Limit,
+		Usages: a.usages, At: q.At, Now: s.Host.Now(), Today: s.Host.Today(s.reader.Own), Offset: q.Offset, Limit: q.Limit,
 		Grouped: s.grouped, Among: among.program != nil, Counted: s.where || s.grouped, Bounded: q.Fresh != "", Hindsight: a.hindsight,
 		Cache: &s.universe, Cached: a.chunked && s.dates.caches(), Tables: a.reads.Tables, Node: s.Host.Staleness(),
 	}
@@ -142,7 +142,7 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	}
 	a.begin()
 	a.Begin(&s.reader, notices.Query{
-		Usages: usages, At: r.Timestamp, Now: s.Host.Now(), Offset: r.Offset, Limit: r.Limit,
+		Usages: usages, At: r.Timestamp, Now: s.Host.Now(), Today: s.Host.Today(s.reader.Own), Offset: r.Offset, Limit: r.Limit,
 		Ranking: true, Counted: r.Where != "", Bounded: r.Bounded, Days: r.Days, Cache: &s.universe,
 		Tables: a.reads.Tables, Node: s.Host.Staleness(),
 	})

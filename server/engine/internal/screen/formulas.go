@@ -63,6 +63,9 @@ type fixedHost int64
 
 func (f fixedHost) Now() int64 { return int64(f) }
 
+// Today is the same for all tables: a formula has the day of the query that reads it.
+func (f fixedHost) Today(int) int64 { return int64(f) }
+
 func (fixedHost) Staleness() protocol.Staleness { return protocol.Staleness{} }
 
 func (fixedHost) DisableBuilds() {}
@@ -96,7 +99,7 @@ func (u *universe) openAt(slot int, at protocol.Instant, filter series.Filter, o
 		u.reader.Fail(err)
 		return false
 	}
-	u.Root.ResolveDay(&c.Subjects, at, c.Known)
+	u.resolveDay(&c.Subjects, slot, at, c.Known)
 	point := pointAt(slot, at, c.Known, u.Host)
 	if othersKnown.Given {
 		point.Known = othersKnown

@@ -13,7 +13,7 @@ import (
 // reads no reports, and leaves the cost to each run, since that depends on the data.
 func CheckSaved(rt *model.Root, slot int, q *protocol.Screen) error {
 	s := NewService(0, 0, 0, 0).NewSession() // its programs are of a catalog that may never be published
-	s.Start(context.Background(), View{Root: rt})
+	s.Start(context.Background(), View{Root: rt, Host: fixedHost(0)})
 	names := screenCatalog{rt, slot}
 	_, _, err := validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit)
 	if err = cmp.Or(err, validate.Instant("at", q.At), validate.Instant("known_at", q.KnownAt), CheckParams(q)); err != nil {

@@ -230,7 +230,7 @@ func (u *universe) beginSections(dates []pit.Date, formulas bool) *Session {
 	if !ok {
 		s = u.service.NewSession()
 	}
-	view := View{Root: u.Root, History: u.History, Host: fixedHost(0)}
+	view := View{Root: u.Root, History: u.History, Host: fixedHost(u.Host.Today(u.reader.Own))}
 	if u.Share != nil {
 		view.Share = new(Share)
 	}

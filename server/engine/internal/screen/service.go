@@ -109,6 +109,8 @@ type View struct {
 type Host interface {
 	// Now returns the time in UTC seconds.
 	Now() int64
+	// Today returns the start of the day that is today for a query of the table in a slot.
+	Today(slot int) int64
 	// Staleness says whether the node is behind its cluster.
 	Staleness() protocol.Staleness
 	// AsOf returns a table whose latest reports are those that a filter and dates select, or nil if

@@ -70,7 +70,7 @@ func pointAt(slot int, at, known protocol.Instant, host Host) pit.Point {
 	case known.Given:
 		p.Day = pit.DayOf(known.Seconds)
 	default:
-		p.Day = pit.DayOf(host.Now())
+		p.Day = pit.DayOf(host.Today(slot))
 	}
 	return p
 }
@@ -78,6 +78,9 @@ func pointAt(slot int, at, known protocol.Instant, host Host) pit.Point {
 // open resolves the universe of a screen, and returns the names that its expressions may use.
 func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	slot, err := u.Root.Catalog().Slot(q.Table)
+	if err == nil {
+		err = u.Root.Catalog().ZoneError(slot)
+	}
 	if err != nil {
 		return names, err
 	}
@@ -125,12 +128,22 @@ func (u *universe) end() {
 	u.ctx, u.View = nil, View{}
 }
 
+// resolveDay resolves on which day the attributes of subjects count in a query of a table.
+func (u *universe) resolveDay(p *model.Selection, slot int, at, known protocol.Instant) {
+	if u.Root.ZonedAttributes() && !at.Given && !known.Given {
+		at = protocol.At(u.Host.Today(slot))
+	}
+	u.Root.ResolveDay(p, at, known)
+}
+
 // resolve returns the subjects that the question names, each once.
 func (u *universe) resolve(q *protocol.Screen) ([]uint32, error) {
 	selected := q.Selection != protocol.Selection{}
 	var p model.Selection
-	if !q.Today {
-		u.Root.ResolveDay(&p, q.At, q.KnownAt)
+	if q.Today {
+		u.resolveDay(&p, u.reader.Own, protocol.Instant{}, protocol.Instant{})
+	} else {
+		u.resolveDay(&p, u.reader.Own, q.At, q.KnownAt)
 	}
 	u.reader.UseAttributesOf(&p)
 	switch {

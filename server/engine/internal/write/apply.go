@@ -169,6 +169,9 @@ func (d *draft) execute(w *protocol.Write) error {
 	if !d.w.covers(d.next.Catalog(), w, d.longest) {
 		return errNotLoaded
 	}
+	if err := d.checkZones(w); err != nil {
+		return err
+	}
 	if w.Delete != nil || w.Rename != nil || w.Remove != nil && w.Remove.Kind != protocol.RemoveExpired {
 		d.w.outdateRetention()
 	}

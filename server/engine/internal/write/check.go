@@ -1,6 +1,7 @@
 package write
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"unicode/utf8"
@@ -29,7 +30,7 @@ func Check(rt *model.Root, w *protocol.Write) error {
 		if err != nil {
 			return err
 		}
-		return checkPlacements(rt, grown)
+		return cmp.Or(checkPlacements(rt, grown), checkZonesKnown(w.Tables))
 	case w.Remove != nil:
 		_, err := checkRemove(rt, w.Remove)
 		return err

@@ -25,6 +25,9 @@ func describeTable(t *protocol.Table, by *protocol.Table) error {
 	default:
 		return validate.BadRequest("unknown cadence %d", by.Cadence)
 	}
+	if err := setZone(t, by); err != nil {
+		return err
+	}
 	return setSettings(t, by)
 }
 

@@ -75,27 +75,44 @@ func (d *draft) feedReports(w *protocol.FeedWrite, plan *putPlan, now int64) err
 	return nil
 }
 
+// cancellations says which reports of a write a removal of their identity follows.
+type cancellations struct {
+	after       map[protocol.Removal]int // the greatest Removal.After, by identity
+	defaultType string
+}
+
+func cancellationsOf(removals []protocol.Removal, defaultType string) cancellations {
+	c := cancellations{map[protocol.Removal]int{}, defaultType}
+	for _, r := range removals {
+		if r.After > 0 {
+			id := c.identity(r.Subject, r.ReportDate, r.Type, r.DeclareDate)
+			c.after[id] = max(c.after[id], r.After)
+		}
+	}
+	return c
+}
+
+func (c cancellations) identity(subject string, date int64, typ string, declared protocol.Instant) protocol.Removal {
+	if !declared.Given {
+		declared = protocol.Instant{}
+	}
+	return protocol.Removal{Subject: subject, ReportDate: date, Type: cmp.Or(typ, c.defaultType), DeclareDate: declared}
+}
+
+// has reports whether report i of the write is canceled.
+func (c cancellations) has(i int, r *protocol.Report) bool {
+	return i < c.after[c.identity(r.Subject, r.ReportDate, r.Type, r.DeclareDate)]
+}
+
 // survivors returns the reports of a write that no removal of their identity follows.
 func survivors(w *protocol.FeedWrite, defaultType string) []protocol.Report {
-	identity := func(subject string, date int64, typ string, declared protocol.Instant) protocol.Removal {
-		if !declared.Given {
-			declared = protocol.Instant{}
-		}
-		return protocol.Removal{Subject: subject, ReportDate: date, Type: cmp.Or(typ, defaultType), DeclareDate: declared}
-	}
-	last := map[protocol.Removal]int{}
-	for _, r := range w.Removals {
-		if r.After > 0 {
-			id := identity(r.Subject, r.ReportDate, r.Type, r.DeclareDate)
-			last[id] = max(last[id], r.After)
-		}
-	}
-	if len(last) == 0 {
+	canceled := cancellationsOf(w.Removals, defaultType)
+	if len(canceled.after) == 0 {
 		return w.Put.Reports
 	}
 	kept := make([]protocol.Report, 0, len(w.Put.Reports))
 	for i, r := range w.Put.Reports {
-		if i >= last[identity(r.Subject, r.ReportDate, r.Type, r.DeclareDate)] {
+		if !canceled.has(i, &r) {
 			kept = append(kept, r)
 		}
 	}

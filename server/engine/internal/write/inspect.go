@@ -14,7 +14,7 @@ import (
 func Outline(w *protocol.Write) *protocol.Write {
 	p := PutOf(w)
 	if p == nil {
-		return &protocol.Write{Tables: w.Tables, Remove: w.Remove, Rename: w.Rename}
+		return &protocol.Write{Tables: w.Tables, Remove: w.Remove, Rename: w.Rename, Survey: surveyOf(ZonesOf(w))}
 	}
 	feed := &protocol.FeedWrite{Put: protocol.Put{Table: p.Table}}
 	if w.Feed != nil {
@@ -23,8 +23,9 @@ func Outline(w *protocol.Write) *protocol.Write {
 	return &protocol.Write{Feed: feed}
 }
 
-// Inspect returns this shard's part of the survey of a write's Outline, or the rejection of a join.
-// It changes nothing. oldest asks for Dates.Oldest, which takes a pass over the table's series.
+// Inspect returns this shard's part of the survey of a write's Outline, or the rejection of a join
+// or of a market zone. It changes nothing. oldest asks for Dates.Oldest, which takes a pass over
+// the table's series.
 func (w *Writer) Inspect(op *protocol.Write, oldest bool) (s Survey, err error) {
 	err = w.preview(func(d *draft) error {
 		switch {
@@ -43,7 +44,7 @@ func (w *Writer) Inspect(op *protocol.Write, oldest bool) (s Survey, err error) 
 		for _, slot := range expiring(d.next, op) {
 			s.Dates = append(s.Dates, d.inspectDates(slot, oldest, false))
 		}
-		return nil
+		return d.checkRezoned(op, true)
 	})
 	return s, err
 }

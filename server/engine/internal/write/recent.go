@@ -68,7 +68,7 @@ func (w *Writer) covers(c *model.Catalog, op *protocol.Write, staged int) bool {
 	case !w.Since.Given, op.Subjects != nil:
 		return true
 	case op.Tables != nil:
-		return !slices.ContainsFunc(op.Tables.Tables, func(t protocol.Table) bool { return t.Keep != "" })
+		return !slices.ContainsFunc(op.Tables.Tables, func(t protocol.Table) bool { return t.Keep != "" }) && len(rezoned(c, op)) == 0
 	case op.Put != nil:
 		return w.lengths.unloaded+max(w.lengths.loaded, staged)+len(op.Put.Reports) <= protocol.MaxSubjectRows &&
 			!slices.ContainsFunc(op.Put.Reports, func(r protocol.Report) bool { return r.ReportDate < w.Since.Seconds })

@@ -135,7 +135,7 @@ func setFlags(in, by *protocol.Indicator) {
 
 func sameSettings(a, b *protocol.Table) bool {
 	return a.Keep == b.Keep && a.Amendments == b.Amendments && a.Splits == b.Splits && a.Placement == b.Placement &&
-		slices.Equal(a.ReportTypes, b.ReportTypes)
+		a.MarketZone == b.MarketZone && slices.Equal(a.ReportTypes, b.ReportTypes)
 }
 
 // putTables applies a PutTables, and what follows from the settings that it changes. now is the

@@ -22,7 +22,8 @@ import (
 //	reports were removed or moved      expires nothing; an undo removes no subject; a new retention
 //	                                   is rejected, and its node surveys again
 //	a report of the future was put     likewise, since the survey has not checked its date
-//	reports were put                   an undo removes no subject
+//	reports were put                   an undo removes no subject; a new market zone is rejected,
+//	                                   and its node surveys again
 
 // ErrStaleSurvey means that a write was rejected because it needs a newer survey.
 var ErrStaleSurvey = errors.New("the survey of the shards is out of date")
@@ -41,6 +42,9 @@ type Survey struct {
 	// Used has a bit for each subject that the import of an undo has created or changed, in key
 	// order. It is set if the subject keeps reports in a split table.
 	Used []byte
+	// Zones has what the accepting node has taken from its zone data. It is the only part that the
+	// survey of a full copy has.
+	Zones []ZoneNote
 }
 
 // Dates describes the report dates of a split table, after the removals of the write.
@@ -83,14 +87,22 @@ func (s *Survey) setUsed(i int, bits byte) {
 	s.Used[i] |= bits
 }
 
-// surveyVersion begins an encoded survey. Surveys are in the log, so another version needs a new
-// write level.
-const surveyVersion = 1
+// A version begins an encoded survey. Surveys are in the log, so another version needs a new write
+// level.
+const (
+	surveyVersion      = 1
+	zonedSurveyVersion = 2 // has Zones, which occur only from the write level of market zones on
+)
 
 // Encode returns the form of protocol.Write.Survey.
 func (s *Survey) Encode() []byte {
 	var w partial.Writer
-	w.Int(surveyVersion)
+	if len(s.Zones) == 0 {
+		w.Int(surveyVersion)
+	} else {
+		w.Int(zonedSurveyVersion)
+		writeZones(&w, s.Zones)
+	}
 	w.Uint64(s.ID)
 	w.Uint64(s.Index)
 	w.Int(len(s.Dates))
@@ -107,10 +119,15 @@ func (s *Survey) Encode() []byte {
 // Decode reads what Encode returns. Used refers to data.
 func (s *Survey) Decode(data []byte) error {
 	r := partial.NewReader(data)
-	if r.Int() != surveyVersion {
+	var zones []ZoneNote
+	switch r.Int() {
+	case surveyVersion:
+	case zonedSurveyVersion:
+		zones = readZones(r)
+	default:
 		r.Fail()
 	}
-	*s = Survey{ID: r.Uint64(), Index: r.Uint64()}
+	*s = Survey{ID: r.Uint64(), Index: r.Uint64(), Zones: zones}
 	for range r.Count(protocol.MaxTables + 1) {
 		s.Dates = append(s.Dates, Dates{Table: uint32(r.Int64()), Newest: r.Int64(), Oldest: r.Int64(), Subject: r.String()})
 	}
@@ -124,7 +141,7 @@ func isJoin(w *protocol.Write) bool { return w.Rename != nil && w.Rename.Join }
 
 // DependsOnShards reports whether a write cannot be applied without a survey of all shards.
 func DependsOnShards(rt *model.Root, w *protocol.Write) bool {
-	return rt.Share() != nil && (isUndo(w) || isJoin(w) && rt.HasPartial() || len(expiring(rt, w)) > 0)
+	return rt.Share() != nil && (isUndo(w) || isJoin(w) && rt.HasPartial() || len(expiring(rt, w)) > 0 || rezonesSplit(rt, w))
 }
 
 // expiring returns the slots of the split tables in which a write, other than an undo, may expire
@@ -167,6 +184,8 @@ func (d *draft) takeSurvey(w *protocol.Write) error {
 		w.Tables != nil && written.Removed > s.Index,
 		isJoin(w) && max(written.Put, written.Removed) > s.Index: // reports may collide now
 		return StaleSurvey()
+	case written.Put > s.Index && rezonesSplit(d.next, w):
+		return fmt.Errorf("pause the writes to split tables while the market zone of one is set: %w", StaleSurvey())
 	}
 	return nil
 }

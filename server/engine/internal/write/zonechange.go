@@ -1,0 +1,157 @@
+package write
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
+)
+
+// setZone sets the market zone of a table where a write gives one.
+func setZone(t, by *protocol.Table) error {
+	switch by.MarketZone {
+	case "":
+	case protocol.NoSetting:
+		t.MarketZone = ""
+	default:
+		if err := marketzone.CheckName(by.MarketZone); err != nil {
+			return validate.BadRequest("%v", err)
+		}
+		t.MarketZone = strings.Clone(by.MarketZone)
+	}
+	return nil
+}
+
+// checkZonesKnown rejects a zone that this node's data lack. It must not run while a write is
+// applied.
+func checkZonesKnown(p *protocol.PutTables) error {
+	for i := range p.Tables {
+		t := &p.Tables[i]
+		if _, err := marketzone.Load(t.MarketZone); err != nil && t.MarketZone != protocol.NoSetting {
+			return validate.BadRequest("table %q: %v", t.Name, err)
+		}
+	}
+	return nil
+}
+
+// zoneChange is an existing table that gets another zone, or has a zone and becomes daily.
+type zoneChange struct {
+	slot int
+	to   ZoneNote
+}
+
+// rezoned returns the changes of a write that stored dates may rule out.
+func rezoned(c *model.Catalog, w *protocol.Write) (changes []zoneChange) {
+	if w.Tables == nil {
+		return nil
+	}
+	for i := range w.Tables.Tables {
+		by := &w.Tables.Tables[i]
+		slot, ok := c.Find(by.Name)
+		if !ok {
+			continue
+		}
+		at := slices.IndexFunc(changes, func(z zoneChange) bool { return z.slot == slot })
+		if at < 0 {
+			at, changes = len(changes), append(changes, zoneChange{slot, noteOf(c.Table(slot))})
+		}
+		to := &changes[at].to
+		to.Zone = cmp.Or(by.MarketZone, to.Zone)
+		if by.Cadence != protocol.CadenceUnknown {
+			to.Daily = by.Cadence == protocol.CadenceDay
+		}
+	}
+	return slices.DeleteFunc(changes, func(z zoneChange) bool {
+		from := noteOf(c.Table(z.slot))
+		return z.to.Zone == "" || z.to.Zone == protocol.NoSetting || z.to.Zone == from.Zone && (from.Daily || !z.to.Daily)
+	})
+}
+
+// rezonesSplit reports whether the reports of other shards may rule out a write's market zone.
+func rezonesSplit(rt *model.Root, w *protocol.Write) bool {
+	return slices.ContainsFunc(rezoned(rt.Catalog(), w), func(z zoneChange) bool { return rt.Partial(z.slot) })
+}
+
+// withLeads is Localize for a PutTables.
+func withLeads(c *model.Catalog, w *protocol.Write) (*protocol.Write, error) {
+	if err := checkZonesKnown(w.Tables); err != nil {
+		return nil, err
+	}
+	var notes []ZoneNote
+	for _, change := range rezoned(c, w) {
+		zone, err := marketzone.Load(change.to.Zone)
+		if err != nil { // the write leaves the zone as it is
+			return nil, c.ZoneError(change.slot)
+		}
+		if !slices.ContainsFunc(notes, change.to.sameSettings) {
+			change.to.Leads = zone.Leads()
+			notes = append(notes, change.to)
+		}
+	}
+	if len(notes) == 0 {
+		return w, nil
+	}
+	return &protocol.Write{Time: w.Time, Tables: w.Tables, Survey: surveyOf(notes)}, nil
+}
+
+// CheckRezoned returns why the tables that this node has in full rule out a localized PutTables.
+func (w *Writer) CheckRezoned(op *protocol.Write) error {
+	return w.preview(func(d *draft) error { return d.checkRezoned(op, false) })
+}
+
+// checkRezoned rejects a zone that would move a stored date, either of the split tables or of the
+// others. Only a survey may look at the split tables, in which shards differ.
+func (d *draft) checkRezoned(w *protocol.Write, split bool) error {
+	for _, change := range rezoned(d.next.Catalog(), w) {
+		if d.next.Partial(change.slot) != split {
+			continue
+		}
+		notes := ZonesOf(w)
+		at := slices.IndexFunc(notes, change.to.sameSettings)
+		if at >= 0 {
+			change.to = notes[at]
+		}
+		if err := d.checkUnmoved(change, at >= 0); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkUnmoved is checkRezoned for one table. Without leads it cannot judge a declare time.
+func (d *draft) checkUnmoved(change zoneChange, hasLeads bool) (err error) {
+	if hasLeads && len(change.to.Leads) == 0 && !change.to.Daily {
+		return nil
+	}
+	table := d.next.Catalog().Table(change.slot).Name
+	d.eachSeries(change.slot, func(n uint32, s series.Cursor) bool {
+		for i := 0; i < s.Len() && err == nil; i++ {
+			r := s.Report(i)
+			switch declared := r.DeclareDate(); {
+			case change.to.Daily && times.Timed(protocol.At(r.Date)):
+				err = change.rejection(table, d.next.Key(n), protocol.ReportDateField, r.Date)
+			case !times.Timed(declared):
+			case !hasLeads:
+				err = StaleSurvey()
+			case change.to.Leads.Moves(declared.Seconds):
+				err = change.rejection(table, d.next.Key(n), protocol.DeclareDateField, declared.Seconds)
+			}
+		}
+		return err == nil
+	})
+	d.fault = cmp.Or(d.fault, d.reader.Err())
+	return err
+}
+
+func (z zoneChange) rejection(table, subject, field string, date int64) error {
+	return validate.BadRequest("table %[1]q has dates that the market zone %[2]s would move, such as the %[3]s %[4]s of %[5]q; nothing was "+
+		"changed. Import them again: save a copy (kamaitachi export -table %[1]q copy.csv), delete the reports (kamaitachi delete -table "+
+		"%[1]q -all), repeat this change, and import the original files or the copy (kamaitachi import -table %[1]q copy.csv)",
+		table, z.to.Zone, field, times.Format(date), subject)
+}
