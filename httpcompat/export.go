@@ -24,7 +24,8 @@ const exportPause = 20 * time.Millisecond
 
 // serveExport is GET /api/v1/export: the reports of a table as a stream.
 func serveExport(r *request) (response, error) {
-	o, err := exportOptions(r.args(), r.route.mode)
+	var bounds decode.Bounds
+	o, err := exportOptions(r.args(), r.route.mode, &bounds)
 	if err != nil {
 		return response{}, err
 	}
@@ -38,7 +39,11 @@ func serveExport(r *request) (response, error) {
 	if table == nil {
 		return response{}, protocol.Errorf(protocol.CodeNotFound, "unknown table %.80q", o.As)
 	}
-	o.Table, o.Described = *table, r.form == formArrow
+	scope := protocol.Period{View: protocol.View{Table: o.As}, Subjects: o.Subjects, Range: o.Range}
+	if err := convertBounds(ctx, r, protocol.OpPeriod, &scope, &bounds); err != nil {
+		return response{}, err
+	}
+	o.Table, o.Described, o.Range = *table, r.form == formArrow, scope.Range
 	reader := &exportReader{backend: r.backend.detach(), timeout: r.env.options.QueryTimeout, origin: r.origin(r.env.workers.Cold, connOf(r.http))}
 	return serveDownload(r, func(d *download) (uint64, error) {
 		x, err := export.Open(r.env.base, reader, o)
@@ -53,7 +58,7 @@ func serveExport(r *request) (response, error) {
 }
 
 // exportOptions reads the query parameters.
-func exportOptions(args *fasthttp.Args, mode decode.Mode) (o export.Options, err error) {
+func exportOptions(args *fasthttp.Args, mode decode.Mode, bounds *decode.Bounds) (o export.Options, err error) {
 	list := func(name string) (items []string) {
 		for _, value := range args.PeekMulti(name) {
 			for item := range strings.SplitSeq(string(value), ",") {
@@ -69,19 +74,26 @@ func exportOptions(args *fasthttp.Args, mode decode.Mode) (o export.Options, err
 	if mode.V2 && args.Has("subjects") && len(o.Subjects) == 0 {
 		return o, decode.FieldError("subjects", "the list is empty, and so selects no subject")
 	}
+	var known decode.Bound
 	for _, at := range []struct {
-		name string
-		into *protocol.Instant
-		of   func(times.Span) int64
-	}{{"from", &o.Range.From, times.Span.Lower}, {"to", &o.Range.To, times.Span.Upper}, {"known_at", &o.KnownAt, times.Span.Upper}} {
+		name  string
+		into  *protocol.Instant
+		of    func(times.Span) int64
+		bound *decode.Bound
+	}{
+		{"from", &o.Range.From, times.Span.Lower, &bounds.From},
+		{"to", &o.Range.To, times.Span.Upper, &bounds.To},
+		{"known_at", &o.KnownAt, times.Span.Upper, &known},
+	} {
 		if text := string(args.Peek(at.name)); text != "" {
 			span, err := times.Parse(text)
 			if err != nil {
 				return o, decode.FieldError(at.name, "%.40q: %v", text, err)
 			}
-			*at.into = protocol.At(at.of(span))
+			*at.into, *at.bound = protocol.At(at.of(span)), mode.BoundOf(text, span.Date())
 		}
 	}
+	o.KnownAt = mode.Reaching(o.KnownAt, known.Value.Offset)
 	switch text := string(args.Peek("superseded")); text {
 	case "", "true":
 	case "false":

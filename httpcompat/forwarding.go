@@ -21,7 +21,7 @@ type forwarding struct {
 
 	waiter   chan struct{} // is closed in place of finish or resume, if a goroutine waits; otherwise nil
 	admitted bool          // the request has waited for a worker
-	declined bool          // the query has a cursor, so the endpoint must run
+	declined bool          // the query has a cursor or times to convert, so the endpoint must run
 }
 
 func (f *forwarding) clear() { f.waiter, f.admitted, f.declined = nil, false, false }
@@ -54,7 +54,7 @@ func (f *forwarding) ask(via Forwarder) progress {
 	x, r := f.x, &f.x.request
 	defer x.rescue()
 	err := r.decodeQuery()
-	if err == nil && r.hasCursor() {
+	if err == nil && (r.hasCursor() || r.decoder.Bounds().Given()) {
 		f.declined, err = true, errPostponed
 	}
 	if err == nil && !x.unchecked() {

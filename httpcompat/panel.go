@@ -32,6 +32,9 @@ func servePanel(r *request) (response, error) {
 	if err := r.backend.permit(r.context(), protocol.OpPanel, q); err != nil { // so that a forbidden panel is never queued
 		return response{}, err
 	}
+	if err := convertBounds(r.context(), r, protocol.OpPanel, q, r.decoder.Bounds()); err != nil {
+		return response{}, err
+	}
 	return serveDownload(r, func(d *download) (uint64, error) {
 		ctx, cancel := context.WithCancel(r.context())
 		p := &panelFrames{frames: make(chan *dataframe.Frame), taken: make(chan struct{}, 1)}

@@ -65,6 +65,14 @@ func serveQuery(r *request) (response, error) {
 	}
 	ctx, cancel := r.readContext()
 	defer cancel()
+	if bounds := r.decoder.Bounds(); needsTable(bounds, r.route.mode, r.result.query, r.at.inline) {
+		if r.at.onLoop {
+			return response{}, errPostponed
+		}
+		if err := convertBounds(ctx, r, r.route.op, r.result.query, bounds); err != nil {
+			return response{}, err
+		}
+	}
 	if err := querier.Query(ctx, r.result.query, &r.result.Result); err != nil {
 		return response{}, r.at.postpone(explainDefaultIDs(&r.decoder, err))
 	}

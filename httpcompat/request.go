@@ -100,6 +100,9 @@ func (r *request) origin(worker *admission.Pool, client interface{ Gone() bool }
 func (r *request) fetch(op protocol.Op, query, result protocol.Message) (res response, err error) {
 	ctx, cancel := r.readContext()
 	defer cancel()
+	if err := convertBounds(ctx, r, op, query, r.decoder.Bounds()); err != nil {
+		return response{}, err
+	}
 	if cursor := r.decoder.Cursor(); cursor.Given {
 		res.next, err = r.backend.ReadPage(ctx, op, query, cursor.Value, result)
 	} else {

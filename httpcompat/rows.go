@@ -18,8 +18,16 @@ func servePutRows(r *request) (response, error) {
 	r.asked = w
 	ctx, cancel := r.writeContext()
 	defer cancel()
+	text := fmt.Appendf(nil, `{"count":%d`, len(w.Reports))
+	warning, err := convertRows(ctx, r, w)
+	if err != nil {
+		return response{}, err
+	}
+	if warning != "" {
+		text = render.AppendField(text, `,"warning":`, warning)
+	}
 	applied, err := r.backend.Put(ctx, w)
-	return acknowledged(applied, fmt.Appendf(nil, `{"count":%d},"applied_index":%d`, len(w.Reports), applied)), err
+	return acknowledged(applied, fmt.Appendf(text, `},"applied_index":%d`, applied)), err
 }
 
 // serveGet is GET /data/v1/get/SUBJECT.
@@ -72,6 +80,9 @@ func serveRemove(r *request) (response, error) {
 	r.asked = w
 	ctx, cancel := r.writeContext()
 	defer cancel()
+	if err := convertBounds(ctx, r, protocol.OpRemove, w, r.decoder.Bounds()); err != nil {
+		return response{}, err
+	}
 	done, err := r.backend.Remove(ctx, w)
 	return acknowledged(done.Index, render.AppendRemoved(nil, &done, w.Dry)), err
 }

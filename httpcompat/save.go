@@ -24,6 +24,9 @@ func serveSave(r *request) (response, error) {
 	r.asked = w
 	ctx, cancel := r.writeContext()
 	defer cancel()
+	if _, err := convertRows(ctx, r, w); err != nil { // the response has no place for a warning
+		return response{}, err
+	}
 	applied, err := save(ctx, r.backend, w)
 	return acknowledged(applied, jsonTrue), err
 }

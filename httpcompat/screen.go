@@ -70,7 +70,7 @@ var listResults = sync.Pool{New: func() any { return new(screenResult) }}
 // it to a worker. Any other screen is postponed.
 func screenShortList(r *request, q *protocol.Backtest) (response, error) {
 	screener, able := r.at.inline.(loopScreener)
-	if !able || len(q.Subjects) == 0 || q.Saved != "" || len(q.Dates) > 0 || r.hasCursor() || r.form != formJSON {
+	if !able || len(q.Subjects) == 0 || q.Saved != "" || len(q.Dates) > 0 || r.hasCursor() || r.form != formJSON || r.decoder.Bounds().Given() {
 		return response{}, errPostponed
 	}
 	if err := r.route.checkDates(false, false); err != nil {

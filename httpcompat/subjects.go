@@ -15,7 +15,7 @@ import (
 
 // serveSubjects is GET /api/v1/subjects.
 func serveSubjects(r *request) (response, error) {
-	q, err := listQuery(r.args())
+	q, err := listQuery(r.args(), r.route.mode)
 	if err != nil {
 		return response{}, err
 	}
@@ -43,7 +43,7 @@ func serveValues(r *request) (res response, err error) {
 	if q.Limit, err = queryLimit(args); err != nil {
 		return response{}, err
 	}
-	if q.At, err = queryAt(args); err != nil {
+	if q.At, err = queryAt(args, r.route.mode); err != nil {
 		return response{}, err
 	}
 	ctx, cancel := r.readContext()
@@ -95,13 +95,13 @@ func serveRename(r *request) (response, error) {
 const maxListTags = 64
 
 // listQuery reads the query parameters of GET /api/v1/subjects.
-func listQuery(args *fasthttp.Args) (*protocol.ListSubjects, error) {
+func listQuery(args *fasthttp.Args, mode decode.Mode) (*protocol.ListSubjects, error) {
 	q := &protocol.ListSubjects{Topic: string(args.Peek("topic")), After: string(args.Peek("after")), Query: string(args.Peek("q"))}
 	var err error
 	if q.Limit, err = queryLimit(args); err != nil {
 		return nil, err
 	}
-	if q.At, err = queryAt(args); err != nil {
+	if q.At, err = queryAt(args, mode); err != nil {
 		return nil, err
 	}
 	switch history := string(args.Peek("history")); history {
@@ -138,7 +138,7 @@ func queryLimit(args *fasthttp.Args) (int, error) {
 }
 
 // queryAt returns the query parameter at, the end of a day or another time, if there is one.
-func queryAt(args *fasthttp.Args) (protocol.Instant, error) {
+func queryAt(args *fasthttp.Args, mode decode.Mode) (protocol.Instant, error) {
 	at := string(args.Peek("at"))
 	if at == "" {
 		return protocol.Instant{}, nil
@@ -147,5 +147,5 @@ func queryAt(args *fasthttp.Args) (protocol.Instant, error) {
 	if err != nil {
 		return protocol.Instant{}, decode.FieldError("at", "%.40q: %v", at, err)
 	}
-	return protocol.At(span.Upper()), nil
+	return mode.Reaching(protocol.At(span.Upper()), times.Offset(at)), nil
 }

@@ -79,7 +79,7 @@ var viewFields = fieldSet{
 	"indicator_codes": func(b *body, r *reader) { b.codes = r.List(b.codes) },
 	"report_type":     func(b *body, r *reader) { b.reportType = r.OptionalText() },
 	"report_types":    func(b *body, r *reader) { b.reportTypes = r.List(b.reportTypes) },
-	"known_at":        func(b *body, r *reader) { b.knownAt = r.timeOrZero(times.Span.Upper) },
+	"known_at":        func(b *body, r *reader) { b.knownAt = r.asKnownAt(r.timeOrZero(times.Span.Upper)) },
 	"table":           func(b *body, r *reader) { b.table = r.name() },
 	"method":          func(b *body, r *reader) { b.readMethod(r) },
 }
@@ -101,15 +101,15 @@ var rankingFields = fieldSet{
 
 // timeFields are the fields that restrict a snapshot to a time.
 var timeFields = fieldSet{
-	"timestamp":  func(b *body, r *reader) { b.timestamp = r.timeOrZero(times.Span.Upper) },
-	"start_date": func(b *body, r *reader) { b.startDate = r.time(times.Span.Lower) },
-	"end_date":   func(b *body, r *reader) { b.endDate = r.time(times.Span.Upper) },
+	"timestamp":  func(b *body, r *reader) { b.timestamp = r.asAt(r.timeOrZero(times.Span.Upper)) },
+	"start_date": func(b *body, r *reader) { b.startDate = r.asFrom(r.time(times.Span.Lower)) },
+	"end_date":   func(b *body, r *reader) { b.endDate = r.asTo(r.time(times.Span.Upper)) },
 }
 
 // spanFields are the ends of a range of report dates.
 var spanFields = fieldSet{
-	"from": func(b *body, r *reader) { b.from = r.time(times.Span.Lower) },
-	"to":   func(b *body, r *reader) { b.to = r.time(times.Span.Upper) },
+	"from": func(b *body, r *reader) { b.from = r.asFrom(r.time(times.Span.Lower)) },
+	"to":   func(b *body, r *reader) { b.to = r.asTo(r.time(times.Span.Upper)) },
 }
 
 // analysisFields are the fields that rankings share with screens.

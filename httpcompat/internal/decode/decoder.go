@@ -1,6 +1,9 @@
 package decode
 
-import "github.com/kamaitachi/kamaitachi/protocol"
+import (
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
 
 // maxKeptItems is the maximum capacity of a list that is kept for the next request.
 const maxKeptItems = 4 << 10
@@ -20,7 +23,11 @@ func (d *Decoder) Query(op protocol.Op, data []byte) (protocol.Query, error) {
 	if err := d.body.read(&d.reader, k.fields); err != nil {
 		return nil, err
 	}
-	return k.fill(&d.body, &d.queries)
+	q, err := k.fill(&d.body, &d.queries)
+	if err == nil && op == protocol.OpRecent {
+		d.reader.notePeriods(d.body.periods, d.queries.recent.Periods)
+	}
+	return q, err
 }
 
 // DefaultIDs reports whether the last query named no indicators and was given the default ones.
@@ -66,6 +73,10 @@ func (d *Decoder) Save(data []byte, table string) (*protocol.Put, error) {
 	var s saveBody
 	if err := s.read(d.strict(data)); err != nil {
 		return nil, err
+	}
+	for i, key := range s.keys {
+		date := times.Reading{Seconds: s.reports[i].ReportDate, Offset: times.Offset(key)}
+		d.reader.rows = append(d.reader.rows, times.RowDates{Report: date, Declare: s.declared})
 	}
 	return s.put(table), nil
 }

@@ -1,6 +1,8 @@
 package decode
 
 import (
+	"slices"
+
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -8,12 +10,32 @@ import (
 // panelFields are the fields of POST /api/v2/panel. Notices are known only at the end of the rows,
 // where no format has a place for them.
 var panelFields = withScreen(map[string]func(*bodyOfScreen, *reader){
-	"from":  func(b *bodyOfScreen, r *reader) { b.panel.From = r.time(times.Span.Lower) },
-	"to":    func(b *bodyOfScreen, r *reader) { b.panel.To = r.time(times.Span.Upper) },
+	"from":  func(b *bodyOfScreen, r *reader) { b.panel.From = r.panelBound(&r.bounds.From, times.Span.Lower) },
+	"to":    func(b *bodyOfScreen, r *reader) { b.panel.To = r.panelBound(&r.bounds.To, times.Span.Upper) },
 	"dates": (*bodyOfScreen).readDates,
 	"every": (*bodyOfScreen).readEvery,
 	"rows":  (*bodyOfScreen).readJoin,
 }, "at", "sort", "top_per", "offset", "limit", "notices")
+
+// panelBound reads a bound of a panel's range, in which a local midnight is its calendar day.
+func (r *reader) panelBound(b *Bound, meaning func(times.Span) int64) protocol.Instant {
+	at := r.bound(b, r.time(meaning))
+	if read := r.reading(at); read.IsLocalMidnight() {
+		at.Seconds = meaning(read.WholeDay())
+	}
+	return at
+}
+
+// extendMidnights makes the times of a join that are midnights the ends of their calendar days.
+// Among other times of day, 00:00:00Z stays an instant, as it does in files.
+func extendMidnights(rowTimes []int64, read []times.Reading) {
+	timed := slices.ContainsFunc(read, func(r times.Reading) bool { return !r.IsDay() })
+	for i, date := range read {
+		if date.IsLocalMidnight() || !timed {
+			rowTimes[i] = date.WholeDay().Upper()
+		}
+	}
+}
 
 type joinRow struct {
 	subject string
@@ -30,6 +52,7 @@ func (b *bodyOfScreen) readJoin(r *reader) {
 	if q.RowSubjects, q.RowTimes = nil, nil; r.Null() {
 		return
 	}
+	var read []times.Reading
 	readItems(r, protocol.MaxPanelRows, func() {
 		var row joinRow
 		readObject(r, &row, joinRowFields)
@@ -37,7 +60,9 @@ func (b *bodyOfScreen) readJoin(r *reader) {
 			r.Fail(`row %d is not an object such as {"subject": "us:AAPL", "date": "2024-01-31"}`, len(q.RowTimes)+1)
 		}
 		q.RowSubjects, q.RowTimes = append(q.RowSubjects, row.subject), append(q.RowTimes, row.at.Seconds)
+		read = append(read, r.reading(row.at))
 	})
+	extendMidnights(q.RowTimes, read)
 	if len(q.RowTimes) == 0 {
 		r.Fail("at least one row is required")
 	}

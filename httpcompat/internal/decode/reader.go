@@ -7,6 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/data/jsonscan"
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -21,6 +22,11 @@ type reader struct {
 	cursor  protocol.Optional[string]
 	ignored []string // unknown fields of the body
 	meant   []string // the known field that is most like each of them; "" = none
+
+	lastText string // of the time that was read last; "" = it was a number
+	lastDate int64  // its Span.Date
+	bounds   Bounds
+	rows     []times.RowDates
 }
 
 // reset begins to read data.
@@ -28,6 +34,7 @@ func (r *reader) reset(data []byte) {
 	clear(r.ignored) // they point into the previous request
 	r.Name, r.ignored, r.meant = "body", r.ignored[:0], r.meant[:0]
 	r.cursor = protocol.Optional[string]{}
+	r.lastText, r.bounds, r.rows = "", Bounds{}, nil
 	r.Reset(data)
 }
 

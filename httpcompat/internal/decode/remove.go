@@ -20,20 +20,24 @@ type removeBody struct {
 // removeFields are the fields of POST /api/v1/delete. Others are errors: ignoring a misspelled
 // condition would delete more than intended.
 var removeFields = map[string]func(*removeBody, *reader){
-	"what":          func(w *removeBody, r *reader) { w.Kind = readRemoveKind(r) },
-	"table":         func(w *removeBody, r *reader) { w.Table = r.name() },
-	"subjects":      func(w *removeBody, r *reader) { w.Subjects = r.someSubjects() },
-	"from":          func(w *removeBody, r *reader) { w.Range.From = r.time(times.Span.Lower) },
-	"to":            func(w *removeBody, r *reader) { w.Range.To = r.time(times.Span.Upper) },
-	"report_types":  func(w *removeBody, r *reader) { w.Types = r.List(nil) },
-	"declared_from": func(w *removeBody, r *reader) { w.Declared.From = r.time(times.Span.Lower) },
-	"declared_to":   func(w *removeBody, r *reader) { w.Declared.To = r.time(times.Span.Upper) },
-	"all":           func(w *removeBody, r *reader) { w.all = r.OptionalBool() },
-	"undeclared":    func(w *removeBody, r *reader) { w.Undeclared = r.OptionalBool() },
-	"indicator":     func(w *removeBody, r *reader) { w.Indicator = r.OptionalText() },
-	"import":        func(w *removeBody, r *reader) { w.Import = readImportID(r) },
-	"keep":          func(w *removeBody, r *reader) { w.Keep = readKeep(r) },
-	"dry_run":       func(w *removeBody, r *reader) { w.Dry = r.OptionalBool() },
+	"what":         func(w *removeBody, r *reader) { w.Kind = readRemoveKind(r) },
+	"table":        func(w *removeBody, r *reader) { w.Table = r.name() },
+	"subjects":     func(w *removeBody, r *reader) { w.Subjects = r.someSubjects() },
+	"from":         func(w *removeBody, r *reader) { w.Range.From = r.asFrom(r.time(times.Span.Lower)) },
+	"to":           func(w *removeBody, r *reader) { w.Range.To = r.asTo(r.time(times.Span.Upper)) },
+	"report_types": func(w *removeBody, r *reader) { w.Types = r.List(nil) },
+	"declared_from": func(w *removeBody, r *reader) {
+		w.Declared.From = r.bound(&r.bounds.DeclaredFrom, r.time(times.Span.Lower))
+	},
+	"declared_to": func(w *removeBody, r *reader) {
+		w.Declared.To = r.bound(&r.bounds.DeclaredTo, r.time(times.Span.Upper))
+	},
+	"all":        func(w *removeBody, r *reader) { w.all = r.OptionalBool() },
+	"undeclared": func(w *removeBody, r *reader) { w.Undeclared = r.OptionalBool() },
+	"indicator":  func(w *removeBody, r *reader) { w.Indicator = r.OptionalText() },
+	"import":     func(w *removeBody, r *reader) { w.Import = readImportID(r) },
+	"keep":       func(w *removeBody, r *reader) { w.Keep = readKeep(r) },
+	"dry_run":    func(w *removeBody, r *reader) { w.Dry = r.OptionalBool() },
 }
 
 // renameFields are the fields of POST /api/v1/subjects/rename.

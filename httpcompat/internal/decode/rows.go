@@ -52,6 +52,7 @@ func (d *Decoder) Rows(data []byte) (*protocol.Put, error) {
 func (b *batch) readRow(r *reader) {
 	var report protocol.Report
 	var date protocol.Instant
+	var read times.RowDates
 	place := fmt.Sprintf("rows[%d]", len(b.Reports))
 	r.Field, b.counts = place, append(b.counts, 0)
 	for first := r.Open('{', "an object"); r.Next('}', &first); {
@@ -61,8 +62,10 @@ func (b *batch) readRow(r *reader) {
 			report.Subject = r.Text()
 		case protocol.ReportDateField:
 			date = r.time(times.Span.Date)
+			read.Report = r.reading(date)
 		case protocol.DeclareDateField:
 			report.DeclareDate = r.time(times.Span.Date)
+			read.Declare = r.reading(report.DeclareDate)
 		case protocol.ReportTypeField:
 			report.Type = r.OptionalText()
 		case protocol.PeriodField:
@@ -76,7 +79,7 @@ func (b *batch) readRow(r *reader) {
 	if r.Field, report.ReportDate = place, date.Seconds; report.Subject == "" || !date.Given {
 		r.Fail("subject and report_date are required")
 	}
-	b.Reports = append(b.Reports, report)
+	b.Reports, r.rows = append(b.Reports, report), append(r.rows, read)
 }
 
 func (b *batch) readValue(r *reader, name string, report *protocol.Report) {

@@ -15,6 +15,7 @@ type saveBody struct {
 	subject     string
 	reportType  string
 	declareDate protocol.Instant
+	declared    times.Reading // declareDate with its offset
 	created     protocol.Instant
 	updated     protocol.Instant
 	reports     []protocol.Report // of which only ReportDate and Values are filled
@@ -35,6 +36,7 @@ func (s *saveBody) read(r *reader) error {
 				s.reportType = r.OptionalText()
 			case "declare_date":
 				s.declareDate = r.timeOrZero(times.Span.Date)
+				s.declared = r.reading(s.declareDate)
 			case "createTime":
 				s.created = readCreateTime(r)
 			case "updateTime":

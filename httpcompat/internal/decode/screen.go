@@ -13,7 +13,7 @@ import (
 var (
 	screenFields = map[string]func(*protocol.Screen, *reader){
 		"universe": func(q *protocol.Screen, r *reader) { readObject(r, q, universeFields) },
-		"at":       func(q *protocol.Screen, r *reader) { q.At = r.time(times.Span.Upper) },
+		"at":       func(q *protocol.Screen, r *reader) { q.At = r.asAt(r.time(times.Span.Upper)) },
 		"universe_at": func(q *protocol.Screen, r *reader) {
 			if at := r.OptionalText(); at != "" && at != "now" {
 				r.Fail(`found %.40q, expected "now"; omit it to use the universe as of the screen's date`, at)
@@ -173,7 +173,7 @@ func (b *bodyOfScreen) readDates(r *reader) {
 		if text := r.Text(); strings.Contains(text, "..") {
 			b.ranges = text
 		} else {
-			b.At = r.timeOf(text, times.Span.Upper)
+			b.At = r.asAt(r.timeOf(text, times.Span.Upper))
 		}
 	case '[':
 		readItems(r, protocol.MaxBacktestDates, func() {
@@ -187,7 +187,7 @@ func (b *bodyOfScreen) readDates(r *reader) {
 			r.Fail("at least one date is required")
 		}
 	default:
-		b.At = r.time(times.Span.Upper)
+		b.At = r.asAt(r.time(times.Span.Upper))
 	}
 }
 
@@ -206,7 +206,7 @@ func (b *bodyOfScreen) readEvery(r *reader) {
 func (b *bodyOfScreen) readKnownAt(r *reader) {
 	b.KnownAt, b.Known, b.Lag = protocol.Instant{}, protocol.KnownUnsaid, 0
 	if r.Peek(); !r.HasPrefix(`"at`) && !r.HasPrefix(`"latest`) {
-		b.KnownAt = r.time(times.Span.Upper)
+		b.KnownAt = r.asKnownAt(r.time(times.Span.Upper))
 		return
 	}
 	text, ok := r.Text(), false
@@ -221,6 +221,7 @@ func (b *bodyOfScreen) read(r *reader, fields map[string]func(*bodyOfScreen, *re
 	if err := readFields(r, b, fields); err != nil {
 		return err
 	}
+	r.bounds.KnownFollows = b.Known == protocol.KnownAtDate
 	if err := b.expandRanges(); err != nil || b.Dates != nil {
 		return err
 	}

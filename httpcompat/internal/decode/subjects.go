@@ -13,13 +13,20 @@ var updateFields = []string{"subject", "name", "status", "listing_date", "catego
 // readUpdates reads the body of POST /api/v1/subjects: a list of subjects.
 func readUpdates(r *reader) ([]protocol.SubjectUpdate, error) {
 	var updates []protocol.SubjectUpdate
+	var effective []times.Reading
 	if r.Open('[', "a list of subjects") {
 		for first := true; r.Next(']', &first); {
 			if len(updates) == protocol.MaxWriteRows {
 				r.Fail("more than %d subjects in one write", protocol.MaxWriteRows)
 				break
 			}
-			updates = append(updates, readUpdate(r))
+			u := readUpdate(r)
+			updates, effective = append(updates, u), append(effective, r.reading(u.Effective))
+		}
+	}
+	if !slices.ContainsFunc(effective, func(e times.Reading) bool { return !e.IsDay() }) {
+		for i := range updates {
+			updates[i].Effective = r.Reaching(updates[i].Effective, effective[i].Offset)
 		}
 	}
 	return updates, r.end()

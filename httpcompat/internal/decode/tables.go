@@ -20,6 +20,7 @@ var tableFields = map[string]func(*protocol.Table, *reader){
 	"amendments":          func(t *protocol.Table, r *reader) { readWord(r, &t.Amendments, protocol.ParseAmendments) },
 	"splits":              func(t *protocol.Table, r *reader) { t.Splits = r.OptionalText() },
 	"placement":           func(t *protocol.Table, r *reader) { readWord(r, &t.Placement, protocol.ParsePlacement) },
+	"market_zone":         func(t *protocol.Table, r *reader) { t.MarketZone = r.OptionalText() },
 	"formulas":            readFormulas,
 	"screens":             readSavedScreens,
 }

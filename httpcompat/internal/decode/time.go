@@ -25,6 +25,7 @@ func (r *reader) timeOf(text string, meaning func(times.Span) int64) protocol.In
 		r.Fail("%.40q: %v", text, err)
 		return protocol.Instant{}
 	}
+	r.lastText, r.lastDate = text, span.Date()
 	return protocol.At(meaning(span))
 }
 
@@ -50,6 +51,7 @@ func (r *reader) seconds() protocol.Instant {
 		r.Fail("%d: %v", n, err)
 		return protocol.Instant{}
 	}
+	r.lastText, r.lastDate = "", seconds
 	return protocol.At(seconds)
 }
 

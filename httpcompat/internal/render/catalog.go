@@ -72,6 +72,9 @@ func appendSettings(dst []byte, t *protocol.Table) []byte {
 	if t.Placement != 0 {
 		dst = AppendField(dst, `,"placement":`, t.Placement.String())
 	}
+	if t.MarketZone != "" {
+		dst = AppendField(dst, `,"market_zone":`, t.MarketZone)
+	}
 	return dst
 }
 

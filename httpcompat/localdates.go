@@ -1,0 +1,73 @@
+package httpcompat
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/kamaitachi/kamaitachi/httpcompat/internal/dates"
+	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// zoneQuerier is the Querier of an InlineBackend that tells the market zone of a table without
+// waiting. Queries of other tables then stay on their event loop.
+type zoneQuerier interface{ MarketZone(table string) string }
+
+// needsTable reports whether the times of a decoded query may have to be converted. inline may be
+// nil.
+func needsTable(b *decode.Bounds, mode decode.Mode, q protocol.Query, inline Querier) bool {
+	if !b.Given() {
+		return false
+	}
+	zones, ok := inline.(zoneQuerier)
+	return !ok || mode.V2 && b.HasMidnight() || q.Asked() == nil || zones.MarketZone(q.Asked().Table) != ""
+}
+
+// datesOf returns the converter for the table of a request, or nil if there is no such table. It
+// reads on the server's behalf, since a user who may write need not be allowed to read.
+func datesOf(ctx context.Context, r *request, op protocol.Op, m protocol.Message) (*dates.Table, error) {
+	if err := r.backend.permit(ctx, op, m); err != nil {
+		return nil, err
+	}
+	var c protocol.Catalog
+	if err := r.backend.privileged().Catalog(ctx, &c); err != nil {
+		return nil, err
+	}
+	table := findTable(&c, cmp.Or(protocol.TableNamed(m), "1"))
+	if table == nil {
+		return nil, nil
+	}
+	market, err := times.MarketOf(table)
+	if err != nil {
+		return nil, err
+	}
+	return &dates.Table{Info: table, Market: market, Backend: r.backend.privileged(), Midnights: r.route.mode.V2}, nil
+}
+
+// convertBounds converts the times that a read or a delete compares with stored dates. It clears
+// the bounds, since an endpoint may run again on another worker.
+func convertBounds(ctx context.Context, r *request, op protocol.Op, m protocol.Message, b *decode.Bounds) error {
+	if !b.Given() {
+		return nil
+	}
+	table, err := datesOf(ctx, r, op, m)
+	if table != nil {
+		err = table.Convert(ctx, m, b)
+	}
+	*b = decode.Bounds{}
+	return err
+}
+
+// convertRows converts the dates of the decoded reports, and returns a warning or "".
+func convertRows(ctx context.Context, r *request, w *protocol.Put) (warning string, err error) {
+	read := r.decoder.RowDates()
+	if read == nil {
+		return "", nil
+	}
+	table, err := datesOf(ctx, r, protocol.OpPut, w)
+	if table == nil {
+		return "", err
+	}
+	return table.Put(ctx, w, read)
+}
