@@ -73,10 +73,10 @@ func (p *plan) answerRows(sc *scratch, r *protocol.Result) error {
 // appendRows appends, oldest first, the newest declaration of each report date within from and to.
 // Of several report types it prefers the table's defaults (docs/semantics.md, rule 28).
 func (p *plan) appendRows(refs []series.Ref, s series.Cursor, from, to int64, number uint32) []series.Ref {
-	var defaults series.Filter
+	var defaults, latest series.Filter
 	p.Root.DefaultTypes(p.Slot, &defaults)
 	start := len(refs)
-	for i := s.Search(to); i < s.Len() && s.Date(i) >= from; i++ {
+	for i := s.Search(to); i < s.Len() && s.Date(i) >= from; i = s.After(i, &latest) {
 		if len(refs) == start || s.Date(i) != s.Date(int(refs[len(refs)-1].Position)) {
 			at := i
 			if defaults.Ranked {

@@ -183,6 +183,9 @@ func (m *market) prices(key string, clean bool, px, funds *protocol.Put) {
 		if !clean && m.oneIn(12) {
 			px.Reports = append(px.Reports, m.correction(r))
 		}
+		if !clean && dense && m.oneIn(40) {
+			px.Reports = append(px.Reports, m.versions(r)...)
+		}
 		if dense && !m.oneIn(4) {
 			funds.Reports = append(funds.Reports, protocol.Report{Subject: key, ReportDate: date, Values: []float64{m.amount()},
 				DeclareDate: among(m, protocol.Instant{}, protocol.At(date), protocol.At(date+oneDay))})
@@ -218,6 +221,15 @@ func (m *market) correction(r protocol.Report) protocol.Report {
 		r.DeclareDate = protocol.At(r.ReportDate + among[int64](m, 0, 1, 3, 20)*oneDay)
 	}
 	return r
+}
+
+// versions returns more declarations of a report than an engine steps through, over three days.
+func (m *market) versions(r protocol.Report) (all []protocol.Report) {
+	for i := range int64(24) {
+		r.DeclareDate, r.Values = protocol.At(r.ReportDate+i*3*3600), []float64{r.Values[0] + 0.25, r.Values[1], r.Values[2]}
+		all = append(all, r)
+	}
+	return all
 }
 
 func (m *market) months(key string, macro *protocol.Put) {

@@ -140,7 +140,7 @@ func rivals(a *Audit, d *pit.Table, scope expr.Scope) (n int, example string) {
 // visible report of the same date.
 func rivalOf(d *pit.Table, of series.Cursor, chosen uint32) (rival uint32, ok bool) {
 	first := of.Newest(&d.Filter, d.From, d.To)
-	for row := first; row >= 0 && row < of.Len() && of.Date(row) == of.Date(first); row++ {
+	for row := first; row >= 0 && row < of.Len() && of.Date(row) == of.Date(first); row = of.After(row, &d.Filter) {
 		if r := of.Report(row); d.Filter.Passes(r) && !d.Rules().OneSeries(r.Type(), chosen) {
 			return r.Type(), true
 		}
@@ -169,7 +169,7 @@ func countAlternating(a *Audit, d *pit.Table, c pit.Current, counts map[string]i
 	rivals := false
 	d.WithSeries(c.Number, func(of series.Cursor) {
 		all := series.Filter{HasKnown: d.Filter.HasKnown, Known: d.Filter.Known}
-		for row := of.Search(c.Date); row < of.Len() && of.Date(row) > c.Date-year; row++ {
+		for row := of.Search(c.Date); row < of.Len() && of.Date(row) > c.Date-year; row = of.After(row, &all) {
 			switch r, last := of.Report(row), len(found)-1; {
 			case !all.Passes(r):
 			case last < 0 || found[last].Date != r.Date:

@@ -100,7 +100,7 @@ func (c *calendars) inferYearEnd(d *Table, of series.Cursor) yearEnd {
 // preferred, because a quarter of 12 weeks can end nearer to another month than its own.
 func (c *calendars) labeledYearEnd(d *Table, of series.Cursor) int {
 	labels, quarter, date := c.root.Periods(), 0, int64(0)
-	for row := of.SearchNear(d.To, c.latest); row < of.Len() && quarter != lastQuarter; row++ {
+	for row := of.SearchNear(d.To, c.latest); row < of.Len() && quarter != lastQuarter; row = of.After(row, &d.Filter) {
 		r := of.Report(row)
 		if r.Date < d.From {
 			break

@@ -91,7 +91,7 @@ func (s *splitCache) splitsAfter(from SplitSource, number uint32, day int64) []s
 // scan appends the splits at the positions [first, end) of a series, one for each day.
 func (s *splitCache) scan(of series.Cursor, first, end int) {
 	filter := series.Filter{HasKnown: s.of.known.Given, Known: s.of.known.Seconds}
-	for ; first < end; first += len(s.ratios) {
+	for ; first < end; first = of.SkipVersions(first+len(s.ratios), &filter) {
 		ratios := s.ratios[:min(len(s.ratios), end-first)]
 		of.Column(ratios, s.of.source.Column, first)
 		for i, ratio := range ratios {

@@ -179,13 +179,28 @@ func (t *Tile) appears(track *Track, date, known int64) int {
 
 // appearances returns the dates k at which a report appears that is dated up to bound(k - 1).
 func (t *Tile) appearances(track *Track, of series.Cursor, bound func(k int) int64) (dates expr.Bits) {
+	date, first := int64(series.NoDate), 0
 	for i := of.Search(t.dates[len(t.dates)-1].At); i < of.Len(); i++ {
 		r := of.Report(i)
 		if k := t.appears(track, r.Date, r.KnownFrom()); k > 0 && r.Date <= bound(k-1) {
 			dates.Set(k)
 		}
+		if r.Date != date {
+			date, first = r.Date, i
+		} else if i-first >= series.FewVersions { // the versions in between appear together with r
+			i = of.DeclaredBy(i, t.knownBefore(track, r.Declare)) - 1
+		}
 	}
 	return dates
+}
+
+// knownBefore returns the tile's latest limit of declare dates before a time, or series.NoDate.
+func (t *Tile) knownBefore(track *Track, declared int64) int64 {
+	k := sort.Search(len(t.dates), func(k int) bool { return track.knownAt(&t.dates[k]) >= declared })
+	if k == 0 {
+		return series.NoDate
+	}
+	return track.knownAt(&t.dates[k-1])
 }
 
 // Filings returns the dates at which any report of a series appears.

@@ -2,6 +2,7 @@ package pit
 
 import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
@@ -61,14 +62,16 @@ func (w *walker) reportsLater(whole *Table, zero series.Report, position int) in
 	if target < 0 || w.of.Regular(max(target-1, 0), position+1) {
 		return target
 	}
-	day, left := DayOf(zero.Date), w.spec.Reports
-	for i := position - 1; i >= 0; i-- {
-		r := w.of.Report(i)
-		if DayOf(r.Date) == day || !whole.Rules().OneSeries(r.Type(), zero.Type()) || w.of.NextVisible(i, i+1, &whole.Filter) != i {
+	left := w.spec.Reports
+	for first := w.of.SearchNear(EndOfDay(DayOf(zero.Date)), position); first > 0; {
+		day := DayOf(w.of.Date(first - 1))
+		first = min(w.of.SearchNear(EndOfDay(day), first-1), first-1) // it must advance after a failed load too
+		found := w.nextInSeries(whole, zero, first, day*protocol.SecondsPerDay, series.Latest)
+		if found == noReport {
 			continue
 		}
-		if day, left = DayOf(r.Date), left-1; left == 0 {
-			return w.onOrBefore(whole, zero, day)
+		if left--; left == 0 {
+			return found
 		}
 	}
 	return noReport

@@ -12,16 +12,18 @@ import (
 // block is a run of consecutive reports, encoded by column. Everything but data stays in memory
 // when it is evicted, so that searches and edits find their block without loading any.
 type block struct {
-	data    []byte // nil if evicted
-	oldest  int64  // report date of the last report
-	start   int32  // position of the first report, counted from the end of the head
-	count   int16  // reports
-	regular bool   // see Cursor.Regular
-	shape   *Shape // of the series when the block was sealed
-	first   Report
-	id      uint64 // unique within the process; it identifies the reports for good
-	values  int32  // that are not missing
-	size    int32  // of data
+	data     []byte // nil if evicted
+	oldest   int64  // report date of the last report
+	start    int32  // position of the first report, counted from the end of the head
+	count    int16  // reports
+	regular  bool   // see Cursor.Regular
+	intraday bool   // see Cursor.Intraday
+	shape    *Shape // of the series when the block was sealed
+	first    Report
+	id       uint64 // unique within the process; it identifies the reports for good
+	values   int32  // that are not missing
+	size     int32  // of data
+	types    typeSet
 }
 
 // lastBlockID is the id of the block that was sealed last.
@@ -33,7 +35,7 @@ func (e *encoder) seal(rows *Series, from, end int) block {
 	return block{
 		data: data, oldest: rows.date(end - 1), count: int16(end - from), shape: rows.shape, first: rows.report(from),
 		id: lastBlockID.Add(1), values: int32(rows.present(from, end)), size: int32(len(data)),
-		regular: new(regularRun).addAll(rows, from, end),
+		regular: new(regularRun).addAll(rows, from, end), intraday: rows.intraday(from, end), types: rows.types(from, end),
 	}
 }
 
@@ -46,8 +48,10 @@ type directory struct {
 	evicted   int32 // blocks
 	depth     int32 // see Series.Depth
 	regular   bool  // all reports are; see Cursor.Regular
+	intraday  bool  // see Cursor.Intraday
 	dataBytes int   // of the blocks on the heap
 	lastID    uint64
+	types     typeSet
 	// home is a version of the series that has all evicted blocks. It tells where they are in the
 	// store.
 	home Key
@@ -68,6 +72,8 @@ func (d *directory) total() {
 		b := &d.blocks[i]
 		d.regular = d.regular && b.regular && run.add(b.first)
 		run.day = protocol.DayStart(b.oldest)
+		d.intraday = d.intraday || b.intraday || i > 0 && TimesOfOneDay(d.blocks[i-1].oldest, b.first.Date)
+		d.types |= b.types
 		b.start = d.count
 		d.count += int32(b.count)
 		d.values += b.values

@@ -170,7 +170,7 @@ func (c Cursor) Newest(f *Filter, from, to int64) int { return c.NewestFrom(c.Se
 // NewestFrom is Newest for a caller that has already searched for the end of the range. Within one
 // date, the first report that passes is the latest known declaration of its type.
 func (c Cursor) NewestFrom(first int, f *Filter, from int64) int {
-	for i := first; i < c.Len(); i++ {
+	for i := first; i < c.Len(); i = c.After(i, f) {
 		r := c.Report(i)
 		if r.Date < from {
 			return -1
@@ -188,7 +188,7 @@ func (c Cursor) NewestFrom(first int, f *Filter, from int64) int {
 // NextVisible returns the first position in [i, end) whose report passes f and is not superseded
 // (docs/semantics.md, rule 4), or a position >= end if there is none.
 func (c Cursor) NextVisible(i, end int, f *Filter) int {
-	for ; i < end; i++ {
+	for ; i < end; i = c.After(i, f) {
 		if r := c.Report(i); f.Passes(r) && !c.superseded(i, r, f) {
 			break
 		}
@@ -208,6 +208,9 @@ func (c Cursor) superseded(i int, r Report, f *Filter) bool {
 	for j := i - 1; j >= 0 && c.Date(j) == r.Date; j-- {
 		if other := c.Report(j); other.Type() == r.Type() && f.Passes(other) {
 			return true
+		}
+		if i-j == FewVersions && setOfType(r.Type()) != otherTypes {
+			return c.searchVersions(i, f) != i
 		}
 	}
 	return false

@@ -25,7 +25,8 @@
 //  1. Obtain a Cursor from the query's Reader: Open for a series on the heap, Load for one that was
 //     evicted entirely.
 //  2. Find positions by date (Search, SearchNear, Between, Newest). Do not scan from position 0:
-//     a series can hold decades of daily reports.
+//     a series can hold decades of daily reports. Advance with NextVisible or After, because
+//     one date can have thousands of versions (versions.go).
 //  3. Read single reports (Report, Value) or copy ranges into your own buffer (Column, Dates, Run).
 //  4. Release the cursor, or retain only the reports that the response needs.
 //  5. Check Reader.Err before returning or caching anything that was computed from a cursor.

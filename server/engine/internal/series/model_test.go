@@ -114,10 +114,11 @@ func (m *model) checkPositions(t *rapid.T, c Cursor) {
 	if err := m.Validate(c); err != nil || c.Len() != len(m.want) {
 		t.Fatalf("%d reports, want %d: %v", c.Len(), len(m.want), err)
 	}
-	values, sameDate := 0, 0
+	values, sameDate, intraday := 0, 0, false
 	for i, put := range m.want {
 		if put.Date != m.want[sameDate].Date {
 			sameDate = i
+			intraday = intraday || protocol.DayStart(put.Date) == protocol.DayStart(m.want[i-1].Date)
 		}
 		absent := ID{put.Date, 8, 0}
 		if c.Report(i) != put.Report || c.Date(i) != put.Date || m.Find(c, put.ID()) != i || m.Find(c, absent) != -1 || c.Search(put.Date) != sameDate {
@@ -134,6 +135,9 @@ func (m *model) checkPositions(t *rapid.T, c Cursor) {
 			}
 		}
 		values += c.CountValues(i, i+1)
+	}
+	if c.Intraday() != intraday {
+		t.Fatalf("Intraday is %t", !intraday)
 	}
 	byColumn := 0
 	for column := range testColumns {

@@ -13,7 +13,7 @@ func (f *Filter) rank(r Report) int { return slices.Index(f.Types, r.Type()) }
 func (c Cursor) preferred(i int, f *Filter) int {
 	first := c.Report(i)
 	best := f.rank(first)
-	for j := i + 1; best > 0 && j < c.Len() && c.Date(j) == first.Date; j++ {
+	for j := i + 1; best > 0 && j < c.Len() && c.Date(j) == first.Date; j = c.After(j, f) {
 		if r := c.Report(j); f.Passes(r) && f.rank(r) < best {
 			i, best = j, f.rank(r)
 		}
@@ -25,6 +25,9 @@ func (c Cursor) preferred(i int, f *Filter) int {
 func (c Cursor) outranked(i int, f *Filter) bool {
 	first, date := i, c.Date(i)
 	for j := i - 1; j >= 0 && c.Date(j) == date; j-- {
+		if i-j == FewVersions {
+			return c.Newest(f, date, date) != i
+		}
 		if f.Passes(c.Report(j)) {
 			first = j
 		}

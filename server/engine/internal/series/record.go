@@ -42,11 +42,12 @@ func pair(low, high uint32) uint64 { return uint64(low) | uint64(high)<<32 }
 // little-endian words:
 //
 //	created | updated | shape, reports in the head | blocks | words of the head | an entry for each block
-//	entry: date | declare | meta | oldest | id | shape, reports and regular | values, size
+//	entry: date | declare | meta | oldest | id | shape, reports and flags | values, size | types
 const (
 	recordWords = 4
-	entryWords  = 7
+	entryWords  = 8
 	regularBit  = 1 << 63
+	intradayBit = 1 << 62
 )
 
 func appendWords(dst []byte, words ...uint64) []byte {
@@ -78,8 +79,11 @@ func appendRecord(dst []byte, s *Series) []byte {
 		if b.regular {
 			sizes |= regularBit
 		}
+		if b.intraday {
+			sizes |= intradayBit
+		}
 		dst = appendWords(dst, uint64(b.first.Date), uint64(b.first.Declare), b.first.meta, uint64(b.oldest), b.id,
-			sizes, pair(uint32(b.values), uint32(b.size)))
+			sizes, pair(uint32(b.values), uint32(b.size)), uint64(b.types))
 	}
 	return dst
 }
@@ -113,8 +117,8 @@ func (a *arena) decode(record []byte, key Key, all *Shapes) *Series {
 		record = readWords(e[:], record)
 		d.blocks[i] = block{
 			first: Report{int64(e[0]), int64(e[1]), e[2]}, oldest: int64(e[3]), id: e[4],
-			shape: all.at(uint32(e[5])), count: int16(e[5] >> 32), regular: e[5]&regularBit != 0,
-			values: int32(uint32(e[6])), size: int32(e[6] >> 32),
+			shape: all.at(uint32(e[5])), count: int16(e[5] >> 32), regular: e[5]&regularBit != 0, intraday: e[5]&intradayBit != 0,
+			values: int32(uint32(e[6])), size: int32(e[6] >> 32), types: typeSet(e[7]),
 		}
 		if d.blocks[i].shape == nil {
 			return nil

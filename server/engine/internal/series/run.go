@@ -37,7 +37,9 @@ func (r *Run) AppendVisible(runs []Run, f *Filter, limit int) []Run {
 		for i := c.nextRepeat(max(int(from), 1), int(to)); i < int(to); i = c.nextRepeat(i+1, int(to)) {
 			if c.superseded(i, c.Report(i), f) {
 				runs = r.appendPart(runs, from, int32(i))
-				from, to = int32(i+1), min(to+1, r.To)
+				from = min(int32(c.After(i, f)), r.To)
+				to = min(to+from-int32(i), r.To)
+				i = int(from) - 1
 			}
 		}
 	}

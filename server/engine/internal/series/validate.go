@@ -51,7 +51,7 @@ func (e Editor) Validate(c Cursor) error {
 func (e Editor) validateBlock(b *block, rows *Series) error {
 	n := int(rows.count)
 	if b.first != rows.report(0) || b.oldest != rows.date(n-1) || int(b.values) != rows.present(0, n) || int(b.size) != len(b.data) ||
-		b.regular != new(regularRun).addAll(rows, 0, n) {
+		b.regular != new(regularRun).addAll(rows, 0, n) || b.intraday != rows.intraday(0, n) || b.types != rows.types(0, n) {
 		return errors.New("the directory entry does not match the data")
 	}
 	return e.validateOrder(rows)
