@@ -96,7 +96,7 @@ func (c *Checker) endsYear(r *Report) bool {
 		return false
 	}
 	switch strings.ToUpper(r.Period) {
-	case "Q4", "FY", "596001":
+	case "Q4", "H2", "FY", "596001":
 		return true
 	case "Q1", "Q2", "H1", "Q3", "596004", "596003", "596002":
 		return false

@@ -9,11 +9,12 @@ import (
 // stepping says on which rows an expression is evaluated. The zero value is the subjects of the
 // query.
 type stepping struct {
-	active  bool // on the steps of a walk
-	table   int  // whose reports the steps are, or NoTable
-	clock   int  // the table that the innermost function over time steps through, or the query's
-	flows   bool // a flow counts only in reports that span the same months as at step 0
-	foreign bool // the innermost function is of
+	active   bool // on the steps of a walk
+	table    int  // whose reports the steps are, or NoTable
+	clock    int  // the table that the innermost function over time steps through, or the query's
+	flows    bool // a flow counts only in reports that span the same months as at step 0
+	foreign  bool // the innermost function is of
+	yearEnds bool // see readsYearEnds
 }
 
 // tableUse is how an expression reads a table.
@@ -154,7 +155,7 @@ const wholeHistory = 1 << 22
 func (c *compiler) plan(n *node, at context) (*window, context, error) {
 	clock, uses, step := c.clockOf(n), c.uses(n), n.step()
 	w := &window{fn: fnAgo, param: n.param, walk: Walk{Table: clock.Slot, Days: step.weekDays(), Months: step.Months(), Count: 1}}
-	inner := context{pass: at.pass, steps: stepping{active: true, table: clock.Slot, clock: clock.Slot}}
+	inner := context{pass: at.pass, steps: stepping{active: true, table: clock.Slot, clock: clock.Slot, yearEnds: readsYearEnds(n, at)}}
 	switch n.fn.id {
 	case fnOf:
 		w.walk.Kind, w.walk.Subject, inner.steps.foreign = OtherSubject, n.name, true

@@ -26,6 +26,9 @@ func (c *compiler) name(n *node, at context) (value, error) {
 		return value{}, err
 	}
 	place.SameSpan = in.Kind == Flow && at.steps.flows
+	if in.Kind == Flow && at.steps.yearEnds {
+		place.Flow = YearEnd
+	}
 	return value{typ: Number, varies: true, id: c.column(place, in, at)}, nil
 }
 

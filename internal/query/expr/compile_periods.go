@@ -185,6 +185,7 @@ func (c *compiler) cross(n *node, w *window, at, inner context) (value, error) {
 func (c *compiler) change(n *node, w *window, at, inner context) (now value, err error) {
 	x := func(at context) (value, error) { return c.operand(n.args[0], at, Number) }
 	if c.atStepZero(n, w, at) {
+		at.steps.yearEnds = inner.steps.yearEnds
 		now, err = x(at)
 	} else {
 		now, err = c.pick(w.step(0), at, inner, x)

@@ -30,6 +30,13 @@ func (r route) then(w *window, inner context) route {
 	return r
 }
 
+// asFiled returns a route inside fy at whose end flows are not read as YearEnd.
+func (r route) asFiled() route {
+	r.legs, r.at.steps.yearEnds = slices.Clone(r.legs), false
+	r.legs[len(r.legs)-1].inner = r.at
+	return r
+}
+
 // along compiles an expression at the end of a route.
 func (e *explainer) along(r route, compile body) (value, error) {
 	for i := len(r.legs) - 1; i >= 0; i-- {
@@ -57,6 +64,8 @@ func (e *explainer) steps(n *node, r route, depth int) error {
 			now := r
 			if !e.atStepZero(n, w, r.at) {
 				now = r.then(w.step(0), inner)
+			} else if r.at.steps.yearEnds && !inner.steps.yearEnds {
+				now = r.asFiled()
 			}
 			if err := e.arguments(n, now, depth, 0); err != nil {
 				return err

@@ -10,6 +10,9 @@ const (
 	AsFiled       Reading = iota
 	SingleQuarter         // sq
 	TrailingYear          // ttm
+	// YearEnd is a Flow inside fy. The Source reads it as TrailingYear in the second half of a
+	// fiscal year, and otherwise as AsFiled.
+	YearEnd
 )
 
 // Filing is a report with its value of one indicator; NaN = missing.
@@ -20,6 +23,7 @@ type Filing struct {
 
 const (
 	yearQuarters = 4
+	halfMonths   = 2 * quarterMonths
 	yearMonths   = yearQuarters * quarterMonths
 	// maxQuartersBack is the earliest report that a reading uses: the first quarter of last year,
 	// in the third of this one.
@@ -163,7 +167,44 @@ func (f *filings) yearOfFlow() amount {
 	if a := f.fourQuarters(); a.value == a.value {
 		return a
 	}
-	return f.rolled()
+	if a := f.rolled(); a.value == a.value {
+		return a
+	}
+	return f.withHalves()
+}
+
+// withHalves returns the trailing year of a subject that reports half years. It adds consecutive
+// reports back from the current report, and subtracts consecutive reports back from a year earlier,
+// until both sums begin in the same quarter.
+func (f *filings) withHalves() amount {
+	total, halves := amount{}, false
+	for added, subtracted := 0, yearQuarters; added != subtracted; {
+		back := min(added, subtracted)
+		if back > maxQuartersBack {
+			return noAmount
+		}
+		months := int(f.at(back).Months)
+		if months == 0 || months%quarterMonths != 0 {
+			return noAmount
+		}
+		if back == added {
+			total, added = total.plus(f.value(back)), back+months/quarterMonths
+		} else {
+			total, subtracted = total.minus(f.value(back)), back+months/quarterMonths
+		}
+		halves = halves || months == halfMonths
+	}
+	if !halves {
+		return noAmount
+	}
+	return total
+}
+
+// readsYearEnds reports whether the flows in the arguments of a call are read as YearEnd: inside
+// fy, and from there on through steps of whole years.
+func readsYearEnds(n *node, at context) bool {
+	months := n.step().Months()
+	return n.fn.id == fnFY || at.steps.yearEnds && (n.fn.id == fnOf || months > 0 && months%yearMonths == 0)
 }
 
 // readingOf returns the reading of sq or ttm.

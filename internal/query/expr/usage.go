@@ -26,6 +26,7 @@ type Usage struct {
 	Months    int         // about how far functions over time look back; 0 = none reads the table
 	Periods   bool        // some of them step through fiscal periods
 	Fiscal    bool        // a value depends on the quarter in which the fiscal year ends
+	AddsFlows bool        // sq or ttm reads a Flow, and so depends on the spans of the series
 	Spans     []SpanUsage // at most one of each kind
 
 	// Each of these is the first such call whose clock is the table.
@@ -226,6 +227,7 @@ func (w *walkForUsage) walkName(n *node, at usageContext) dimension {
 	u.Compared, u.Months = max(u.Compared, at.scope), max(u.Months, at.months)
 	u.Periods = u.Periods || at.months > 0 && !at.recent
 	u.Fiscal = u.Fiscal || at.fiscal || at.quarters && in.Kind == YTD
+	u.AddsFlows = u.AddsFlows || at.quarters && in.Kind == Flow
 	if n.span.N == 0 && !at.recent && u.Unbounded == "" {
 		u.Unbounded = string(name.dst)
 	}

@@ -28,7 +28,7 @@ func newCalendar(m *Model, t *protocol.Table, key string, reports []*protocol.Re
 }
 
 // labels are the fiscal quarters that period labels stand for.
-var labels = map[string]int{"Q1": 1, "596004": 1, "Q2": 2, "H1": 2, "596003": 2, "Q3": 3, "596002": 3, "Q4": 4, "FY": 4, "596001": 4}
+var labels = map[string]int{"Q1": 1, "596004": 1, "Q2": 2, "H1": 2, "596003": 2, "Q3": 3, "596002": 3, "Q4": 4, "H2": 4, "FY": 4, "596001": 4}
 
 func (c *calendar) infer(reports []*protocol.Report) time.Month {
 	for _, r := range reports {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/internal/base/spanname"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/detect"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
@@ -24,10 +25,6 @@ var (
 	createdAt  = detect.Role{"createdat", "insertedat", "loadedat", "createtime"}
 	dailyDate  = detect.Role{"day", "tradedate"}
 )
-
-// spans are the months that well-known report types span.
-var spans = map[string]int{"10-q": 3, "quarter": 3, "quarterly": 3, "q": 3, "q1": 3, "q2": 3, "q3": 3, "q4": 3,
-	"10-k": 12, "20-f": 12, "40-f": 12, "annual": 12, "yearly": 12, "year": 12, "fy": 12}
 
 // reports proposes the feed of a table that has subjects, dates and values; nil = it lacks them.
 func (p *proposal) reports(ctx context.Context, t *table) (*section, error) {
@@ -111,8 +108,9 @@ func (s *section) describeSeries(column string, rows [][]string) {
 	}
 	var series protocol.Series
 	var unknown []string
-	for _, typ := range slices.Sorted(maps.Keys(types)) {
-		if months := spans[strings.TrimSuffix(strings.ToLower(typ), "/a")]; months > 0 && len(series) < protocol.MaxSpans {
+	names := slices.Sorted(maps.Keys(types))
+	for _, typ := range names {
+		if months := spanname.Among(typ, names); months > 0 && len(series) < protocol.MaxSpans {
 			series = append(series, protocol.Span{Type: typ, Months: months})
 		} else if typ != "" && len(unknown) < protocol.MaxSpans {
 			unknown = append(unknown, typ)

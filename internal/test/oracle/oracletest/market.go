@@ -122,12 +122,16 @@ func (m *market) amount() float64 {
 // filings adds three years of quarterly reports. Subjects differ in whether they file annual
 // reports, label their periods, and end their quarters off the end of a month.
 func (m *market) filings(key string, yearEnd int, finance, balance *protocol.Put) {
-	labels := among(m, []string{"", "", "", ""}, []string{"Q1", "q2", "Q3", "FY"}, []string{"596004", "596003", "596002", "596001"}, []string{"Q1", "H1", "", ""})
+	labels := among(m, []string{"", "", "", ""}, []string{"Q1", "q2", "Q3", "FY"}, []string{"596004", "596003", "596002", "596001"}, []string{"Q1", "H1", "", ""},
+		[]string{"", "", "", "H2"})
 	annual, halves, yearly := !m.oneIn(3), m.oneIn(6), m.oneIn(10)
+	// Between these months, the subject reports only half years.
+	halfYearly := among(m, [2]int{}, [2]int{}, [2]int{}, [2]int{0, 37}, [2]int{0, 28}, [2]int{26, 37})
 	offsets := among(m, []int64{0}, []int64{0}, []int64{-3, 0, 2}, []int64{-28, -12, 0, 28, -29})
 	for month, last := 1, among(m, 37, 37, 37, 33, 22); month <= last; month++ {
 		quarter := (month-yearEnd+23)%12/3 + 1
-		if (month-yearEnd)%3 != 0 || m.oneIn(14) || yearly && quarter != 4 {
+		onlyHalves := month > halfYearly[0] && month <= halfYearly[1]
+		if (month-yearEnd)%3 != 0 || m.oneIn(14) || yearly && quarter != 4 || onlyHalves && quarter%2 == 1 {
 			continue
 		}
 		r := protocol.Report{Subject: key, ReportDate: monthEnd(month) + among(m, offsets...)*oneDay, Period: labels[quarter-1]}
@@ -137,7 +141,7 @@ func (m *market) filings(key string, yearEnd int, finance, balance *protocol.Put
 		m.file(balance, r)
 		if quarter == 4 && annual {
 			r.Type = "annual"
-		} else if quarter == 2 && halves {
+		} else if quarter == 2 && halves || onlyHalves {
 			r.Type = "half"
 		}
 		m.file(finance, r)

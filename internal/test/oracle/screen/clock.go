@@ -24,6 +24,8 @@ type row struct {
 	entry    *Report // the report at which the table was entered
 	entryDay int     // from which "within" measures the age of entry
 	origin   *row    // step 0 of the innermost function, if flows must have its span
+
+	wholeYears bool // inside fy, where the flow of a second half is that of its year
 }
 
 // top returns the row of a subject's current report.
@@ -141,7 +143,7 @@ func (r row) start(t *term) (zero row, ok bool) {
 			r.table = noTable // so that the clock is entered again, without later reports
 		}
 	}
-	if zero = r.in(r.world.clock(t)); zero.table != r.table {
+	if zero = r.inside(t).in(r.world.clock(t)); zero.table != r.table {
 		zero.origin = nil
 	}
 	return zero, zero.report != nil && (zero.cadence() == Daily || zero.report.Period != 0 || t.what == "fy" || t.what == "cumsum" || t.last)

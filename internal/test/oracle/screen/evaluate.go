@@ -132,6 +132,9 @@ func (r row) name(t *term) any {
 			return nil
 		}
 	}
+	if r.world.Tables[table][t.text] == "flow" && r.wholeYears && there.atSecondHalf() {
+		return quarters{row: there, name: t.text}.ttm()
+	}
 	return indicator(there.report, t.text)
 }
 

@@ -1,6 +1,10 @@
 package screen
 
-import "math"
+import (
+	"maps"
+	"math"
+	"slices"
+)
 
 // amount is a sum of reported values. It is NaN if one of them is missing.
 type amount struct {
@@ -41,7 +45,62 @@ func (r row) flow(t *term) any {
 	case t.what == "sq":
 		return number(q.single(0).settled().value)
 	}
-	return number(q.trailing().settled().value)
+	return q.ttm()
+}
+
+func (q quarters) ttm() any {
+	year := q.trailing()
+	if !year.exists() && !q.ytd {
+		year = q.fromHalves()
+	}
+	return number(year.settled().value)
+}
+
+// chain is the sum of consecutive reports.
+type chain struct {
+	amount
+	hasHalf bool
+}
+
+// chains returns all sums of consecutive reports that end k quarters back, by how many quarters
+// back they begin.
+func (q quarters) chains(k int) map[int]chain {
+	all := map[int]chain{k: {}}
+	for k <= 6 {
+		report := q.before(span{k, "q"})
+		if report == nil || report.Months%3 != 0 {
+			break
+		}
+		all[k+report.Months/3] = chain{all[k].plus(q.filed(k, 0, 0)), all[k].hasHalf || report.Months == 6}
+		k += report.Months / 3
+	}
+	return all
+}
+
+// fromHalves returns ttm by the rule for half years.
+func (q quarters) fromHalves() amount {
+	now, yearAgo := q.chains(0), q.chains(4)
+	for _, start := range slices.Sorted(maps.Keys(now)) {
+		if excess, ok := yearAgo[start]; ok {
+			if !now[start].hasHalf && !excess.hasHalf {
+				break
+			}
+			return now[start].minus(excess.amount)
+		}
+	}
+	return noAmount
+}
+
+// inside returns the row from which a function over time starts.
+func (r row) inside(t *term) row {
+	months := t.step().months()
+	r.wholeYears = t.what == "fy" || r.wholeYears && !t.last && months > 0 && months%12 == 0
+	return r
+}
+
+// atSecondHalf reports whether the row's report spans the last 6 months of a fiscal year.
+func (r row) atSecondHalf() bool {
+	return r.cadence() == Quarterly && r.report.Months == 6 && r.report.Quarter == 4
 }
 
 // filed returns the value k quarters back, if its report is that quarter of its fiscal year and

@@ -98,7 +98,7 @@ func (r row) looks(t *term) []row {
 	}
 	steps, endless := zero.steps(t), t.what == "ema" || t.what == "rma" || t.what == "cumsum"
 	if change && !ok && r.readsInPlace(t) {
-		steps[0] = r
+		steps[0] = r.inside(t)
 	}
 	switch n := len(steps); {
 	case t.what == "streak":

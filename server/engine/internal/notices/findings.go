@@ -29,7 +29,7 @@ type tableFindings struct {
 	types map[string]int // of the current reports that are compared
 
 	alternating      int            // whose report types alternate without being one series
-	alternatingTypes map[string]int // their reports of a year
+	alternatingTypes map[string]int // their reports of a year, by likely span, as in "half:6"
 
 	later, undeclared int // not known at the query's date, or perhaps not
 	rare, frequent    int // with an old window, by how often they had reports

@@ -62,8 +62,11 @@ func overlappingFlows(flow *expr.SpanUsage, rules *pit.Rules) protocol.Notice {
 	if flow.Name == "" || rules.Monthly || flow.Kind != expr.YTD && !slices.ContainsFunc(rules.Series, differs) {
 		return protocol.Notice{}
 	}
-	return notice(protocol.NoticeMixedSpans, 1, "a window with last cannot combine the reports of %s, whose spans differ; write ttm(%[1]s); "+
-		"or use sq(%[1]s) in the window", flow.Name)
+	remedy := "write ttm(" + flow.Name + ")"
+	if !rules.Halves { // a half year has no sq, so the window would leave it out
+		remedy += "; or use sq(" + flow.Name + ") in the window"
+	}
+	return notice(protocol.NoticeMixedSpans, 1, "a window with last cannot combine the reports of %s, whose spans differ; %s", flow.Name, remedy)
 }
 
 // spanRemedy returns how to compare a flow over equal spans.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -18,18 +17,10 @@ import (
 // countTypes counts the report types that are combined or compared.
 func countTypes(a *Audit, use *expr.Usage, t *tableFindings) {
 	d, names := a.reader.Table(use.Table), a.reader.Root.Types()
-	if len(names) < 2 {
-		return
-	}
 	if use.Quarters != "" {
-		t.alternatingTypes = map[string]int{}
-		for _, c := range a.Current(use.Table, use.Compared) {
-			if _, inSeries := d.Rules().Months(c.Type()); !inSeries && countAlternating(a, d, c, t.alternatingTypes) {
-				t.alternating++
-			}
-		}
+		countUndeclared(a, use, t)
 	}
-	if use.Compared == expr.Returned || d.Filter.Types != nil {
+	if len(names) < 2 || use.Compared == expr.Returned || d.Filter.Types != nil {
 		return
 	}
 	byNumber := make([]int, len(names))
@@ -159,68 +150,4 @@ func rivalTypes(a *Audit, d *pit.Table, t *tableFindings) protocol.Notice {
 	}
 	return notice(protocol.NoticeMixedTypes, t.rivals, "for %s, one of several report types of the same date%s was chosen, such as %q over %q; %s, or the other type",
 		subjects(t.rivals), a.inTable(d.Slot), chosen, other, typesRemedy(a, d, d.Rules().SeriesOf(rival)...))
-}
-
-// countAlternating reports whether the year up to a current report has several types that never
-// share a date, as those of one series do, and counts them if so. It includes hidden types.
-func countAlternating(a *Audit, d *pit.Table, c pit.Current, counts map[string]int) bool {
-	const year = 350 * protocol.SecondsPerDay // without the same quarter of the previous one
-	var found []series.Report
-	rivals := false
-	d.WithSeries(c.Number, func(of series.Cursor) {
-		all := series.Filter{HasKnown: d.Filter.HasKnown, Known: d.Filter.Known}
-		for row := of.Search(c.Date); row < of.Len() && of.Date(row) > c.Date-year; row = of.After(row, &all) {
-			switch r, last := of.Report(row), len(found)-1; {
-			case !all.Passes(r):
-			case last < 0 || found[last].Date != r.Date:
-				found = append(found, r)
-			case found[last].Type() != r.Type():
-				rivals = true
-			}
-		}
-	})
-	if rivals || !slices.ContainsFunc(found, func(r series.Report) bool { return r.Type() != c.Type() }) {
-		return false
-	}
-	for _, r := range found {
-		counts[a.reader.Root.Types()[r.Type()]]++
-	}
-	return true
-}
-
-// noSeries finds subjects whose quarters sq and ttm cannot combine, because their report types
-// alternate and are not one series.
-func noSeries(a *Audit, d *pit.Table, use *expr.Usage, found *tableFindings) protocol.Notice {
-	n := found.alternating
-	t, hidden := a.reader.Root.Catalog().Table(d.Slot), ""
-	if d.Filter.Types != nil {
-		hidden = ", and list all of them among the report types"
-	}
-	return notice(protocol.NoticeMixedTypes, n, "%s cannot combine the reports of %s, because their types are not one series; declare the months "+
-		"that each spans in the series of table %q (catalog set -series), such as %q%s",
-		use.Quarters, subjects(n), t.Name, guessSeries(t.Series, found.alternatingTypes), hidden)
-}
-
-var annualType = regexp.MustCompile(`(?i)^(10-?K|[24]0-?F|FY|annual|year|年报)`)
-
-// guessSeries adds report types to a series. A type spans a year if its name says so, or else if it
-// is the rarer of two.
-func guessSeries(declared string, counts map[string]int) string {
-	names := slices.Sorted(maps.Keys(counts))
-	spans, _ := protocol.ParseSeries(declared) // the write has checked it
-	months := map[string]int{}
-	for i, name := range names {
-		rarer := len(names) == 2 && counts[name] < counts[names[1-i]] && !annualType.MatchString(names[1-i])
-		if months[name] = pit.QuarterMonths; rarer || annualType.MatchString(name) {
-			months[name] = pit.YearMonths
-		}
-	}
-	for _, span := range spans {
-		months[span.Type] = span.Months
-	}
-	var parts []string
-	for _, name := range slices.Sorted(maps.Keys(months)) {
-		parts = append(parts, fmt.Sprintf("%s:%dm", name, months[name]))
-	}
-	return strings.Join(parts, ", ")
 }

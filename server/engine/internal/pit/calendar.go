@@ -22,7 +22,7 @@ func quarterOfLabel(label string) int {
 		return 2
 	case "Q3", "596002":
 		return 3
-	case "Q4", "FY", "596001":
+	case "Q4", "H2", "FY", "596001":
 		return lastQuarter
 	}
 	return 0

@@ -9,6 +9,9 @@ import (
 // valueAt returns an indicator at a position of a subject's series, as an expression reads it: as
 // filed, for the single quarter, or for the trailing year, and adjusted for splits.
 func (r *Reader) valueAt(d *Table, of series.Cursor, number uint32, row, column int, flow expr.Reading) float64 {
+	if flow == expr.YearEnd {
+		flow = r.calendars.yearEndReading(d, of, number, of.Report(row))
+	}
 	if flow == expr.AsFiled {
 		if from, ok := r.SplitsOf(d.Slot, column); ok {
 			x := r.splits.adjusted(from, number, of.Report(row), of.Value(row, column))
@@ -30,6 +33,14 @@ func (r *Reader) valueAt(d *Table, of series.Cursor, number uint32, row, column 
 		}
 		return expr.Filing{Report: r.calendars.reportOf(d, of, number, of.Report(at)), Value: r.valueAt(d, of, number, at, column, expr.AsFiled)}
 	})
+}
+
+// yearEndReading returns what expr.YearEnd means for a report.
+func (c *calendars) yearEndReading(d *Table, of series.Cursor, number uint32, r series.Report) expr.Reading {
+	if months, _ := d.Rules().Months(r.Type()); months == HalfMonths && c.reportOf(d, of, number, r).Quarter == lastQuarter {
+		return expr.TrailingYear
+	}
+	return expr.AsFiled
 }
 
 // kindOf returns what the values of an indicator measure. Both packages number the kinds alike.

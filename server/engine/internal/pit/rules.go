@@ -11,6 +11,7 @@ import (
 const (
 	December      = 12
 	YearMonths    = 12
+	HalfMonths    = 6
 	QuarterMonths = 3
 )
 
@@ -20,6 +21,7 @@ const lastQuarter = 4
 type Rules struct {
 	Monthly bool // periods are months; it is set for daily tables too
 	Daily   bool
+	Halves  bool       // periods are quarters, and some types of the series span 6 months
 	Series  []TypeSpan // the report types that are one series
 
 	known   bool // the other fields are set
@@ -54,6 +56,7 @@ func (t *Table) loadRules() {
 		if typ, ok := rt.FindType(span.Type); ok {
 			p.Series = append(p.Series, TypeSpan{typ, uint8(span.Months)})
 			p.annual = p.annual || span.Months == YearMonths
+			p.Halves = p.Halves || span.Months == HalfMonths && !p.Monthly
 		}
 	}
 }

@@ -84,6 +84,9 @@ func (s *stepBlock) tableOf(p *Piece) *Table {
 // Numbers implements expr.Source, as what follows does.
 func (s *stepBlock) Numbers(at expr.Place, column int, dst []float64) []float64 {
 	r := s.reader
+	if at.Flow == expr.YearEnd && !s.table.Rules().Halves {
+		at.Flow = expr.AsFiled
+	}
 	stored, adjusted := at.Flow == expr.AsFiled && at.Earlier == 0, false
 	if stored {
 		_, adjusted = r.SplitsOf(s.table.Slot, column)
