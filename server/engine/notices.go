@@ -38,6 +38,7 @@ func (p *plan) completeAudit(audited *screen.Ranking, returned []*protocol.Subje
 		}
 	}
 	audited.FormulaTables = p.formulaReads(sc).Tables
+	audited.Formulas = sc.formulas.Columns
 	if p.Newest {
 		audited.Shown = p.Table
 	}

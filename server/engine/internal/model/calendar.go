@@ -19,6 +19,8 @@ type calendar struct {
 	dates []int64 // ascending, each once; nil where there are more than maxDates
 	many  bool    // more dates than that
 	known int64   // the latest time from which a report is known
+
+	intraday bool // see Table.Intraday
 }
 
 // maxDates is the greatest number of report dates that a calendar lists.
@@ -41,10 +43,11 @@ func (c *calendar) with(s series.Cursor, old *series.Series) *calendar {
 			fresh = append(fresh, date)
 		}
 	})
-	if len(fresh) == 0 && known == c.known {
+	intraday := c.intraday || s.Intraday()
+	if len(fresh) == 0 && known == c.known && intraday == c.intraday {
 		return c // nearly always
 	}
-	return c.union(&calendar{dates: fresh, known: known})
+	return c.union(&calendar{dates: fresh, known: known, intraday: intraday})
 }
 
 // union returns the calendar of both; the dates of o need be in no order.
@@ -55,10 +58,10 @@ func (c *calendar) union(o *calendar) *calendar {
 	case c == nil:
 		c = &calendar{known: series.Earliest}
 	}
-	if len(o.dates) == 0 && o.known <= c.known && (c.many || !o.many) {
+	if len(o.dates) == 0 && o.known <= c.known && (c.many || !o.many) && (c.intraday || !o.intraday) {
 		return c
 	}
-	u := &calendar{many: c.many || o.many, known: max(c.known, o.known)}
+	u := &calendar{many: c.many || o.many, known: max(c.known, o.known), intraday: c.intraday || o.intraday}
 	if !u.many {
 		u.dates = slices.Concat(c.dates, o.dates)
 		slices.Sort(u.dates)
@@ -129,3 +132,6 @@ func (t *Table) ResolveDates(p *DateRange, f *series.Filter, timestamp protocol.
 
 // Unwritten reports whether the table has had no report since it was loaded or cleared.
 func (t *Table) Unwritten() bool { return t.calendar == nil }
+
+// Intraday reports whether a series of the table has, or had, several report dates in one day.
+func (t *Table) Intraday() bool { return t.calendar != nil && t.calendar.intraday }

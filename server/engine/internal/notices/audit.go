@@ -41,6 +41,9 @@ type Query struct {
 	AfterFresh  int             // how many of them it has kept
 	Days        [][]pit.Current // of a ranking by day: the candidates of each day; else nil
 
+	Reaches []expr.Reach     // its functions over time; may be nil unless a table is model.Table.Intraday
+	Since   protocol.Instant // of a panel or a ranking by day: its first date
+
 	Sweep Sweep // may be nil
 
 	Cache  Cache

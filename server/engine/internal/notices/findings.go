@@ -19,6 +19,9 @@ type findings struct {
 	// none.
 	seen, kept int
 	newest     int64
+
+	intraday        int    // the subjects whose windows meet several report dates in one day
+	intradayExample string // the smallest key, a zero byte, and the start of the message
 }
 
 // tableFindings is the findings of one usage of a table. Counts are of subjects.
@@ -53,7 +56,8 @@ type spanCounts struct {
 
 // first is the partial.Value of the first round.
 func (f *findings) first(m *partial.Fold) {
-	m.Sum(&f.rows, &f.seen, &f.kept)
+	m.Sum(&f.rows, &f.seen, &f.kept, &f.intraday)
+	m.Least(&f.intradayExample)
 	m.Max(&f.newest)
 	for i := range f.tables {
 		f.tables[i].first(m)

@@ -36,6 +36,7 @@ var (
 		{count: countAssumed, describe: assumedFiscalYear},
 		{describe: oneStep},
 		{count: countOldWindows, describe: oldWindow},
+		{describeQuery: intraday},
 		{describeQuery: stoppedFeed},
 		{describeQuery: nodeBehind},
 		{describeQuery: truncatedRows},
@@ -46,6 +47,7 @@ var (
 		{count: countSpans, describe: mixedSpans},
 		{count: countTypes, followUp: countRivals, describe: mixedTypes},
 		{count: countCandidates, describe: truncatedDay},
+		{describeQuery: intraday},
 		{describeQuery: stoppedFeed},
 		{describeQuery: nodeBehind},
 	}
@@ -71,6 +73,7 @@ func (a *Audit) Inspect(rows int) {
 		f.tables = make([]tableFindings, len(a.Usages))
 		countFresh(a, f)
 	}
+	countIntraday(a, a.findings)
 	a.countRound(func(r rule) counter { return r.count })
 }
 

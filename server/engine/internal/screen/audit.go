@@ -13,11 +13,13 @@ import (
 // audit collects, while a query runs, what the rules of package notices need to know of it.
 type audit struct {
 	notices.Audit
-	usages    []expr.Usage // of the whole request; nil = not computed yet
-	grouping  []expr.Usage // of the field by
-	reads     model.Reads  // only the tables, of the whole request
-	hindsight bool         // see notices.Query
-	chunked   bool         // the blocks of the result were chunks
+	usages    []expr.Usage     // of the whole request; nil = not computed yet
+	grouping  []expr.Usage     // of the field by
+	by        []expr.Item      // that field
+	since     protocol.Instant // see notices.Query
+	reads     model.Reads      // only the tables, of the whole request
+	hindsight bool             // see notices.Query
+	chunked   bool             // the blocks of the result were chunks
 }
 
 // begin starts the audit of one result.
@@ -32,6 +34,7 @@ func (a *audit) end() {
 	}
 	a.Reset()
 	a.usages, a.grouping, a.hindsight = nil, nil, false
+	a.by, a.since = nil, protocol.Instant{}
 	a.reads.Tables = a.reads.Tables[:0]
 }
 
@@ -73,6 +76,9 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		query.Sweep = sweptDays{&s.universe}
 	}
 	a.Begin(&s.reader, query)
+	if a.readsIntraday(s.Root) {
+		a.addReachesOfScreen(&s.expressions, among, screenCatalog{s.Root, s.reader.Own})
+	}
 	return nil
 }
 
@@ -81,9 +87,14 @@ func (e *expressions) usages(q *protocol.Screen, names screenCatalog) ([]expr.Us
 	if err := e.parse(q, names); err != nil {
 		return nil, err
 	}
-	firstColumn := e.firstKey() + len(e.sorts)
-	items := slices.Concat(e.picks[:min(firstColumn, len(e.picks))], e.shows)
+	items, firstColumn := e.audited()
 	return expr.Usages(names, items, firstColumn, e.shape.Constants), nil
+}
+
+// audited returns the parsed condition and keys, and from firstColumn on the output columns.
+func (e *expressions) audited() (items []expr.Item, firstColumn int) {
+	firstColumn = e.firstKey() + len(e.sorts)
+	return slices.Concat(e.picks[:min(firstColumn, len(e.picks))], e.shows), firstColumn
 }
 
 // addUsagesOfAmong adds the usages of the option among. Its matches are the universe of the screen.
@@ -113,6 +124,7 @@ type Ranking struct {
 	Bounded       bool         // its range has a start
 	Shown         *model.Table // has the current reports; nil = they are in the series
 	Column        int          // of the sort field; negative = it is no indicator
+	Formulas      []int        // the columns of its formulas
 	FormulaTables []int        // the slots that its formulas read
 	Matches       []uint32
 	Returned      []uint32
@@ -128,10 +140,11 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	if r.Shown != nil {
 		s.reader.OwnTable().Shown = r.Shown
 	}
-	usages, err := r.usages(s.Root)
+	items, err := r.items(s.Root)
 	if err != nil {
 		return 0, err
 	}
+	usages := expr.Usages(screenCatalog{s.Root, r.Slot}, items, len(items), expr.AppendConstants(nil, items))
 	a.reads.AddTables(r.FormulaTables...)
 	if r.Where != "" {
 		reads, err := s.ConditionReads(r.Slot, r.Where)
@@ -146,6 +159,9 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 		Ranking: true, Counted: r.Where != "", Bounded: r.Bounded, Days: r.Days, Cache: &s.universe,
 		Tables: a.reads.Tables, Node: s.Host.Staleness(),
 	})
+	if a.readsIntraday(s.Root) {
+		a.addReachesOfRanking(r, items, s.Root)
+	}
 	if r.Days != nil {
 		return 0, nil
 	}
@@ -167,8 +183,8 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	return rows, nil
 }
 
-// usages returns the usages of a ranking: its condition, and its field as a sort key.
-func (r *Ranking) usages(rt *model.Root) ([]expr.Usage, error) {
+// items returns the expressions of a ranking: its condition, and its field as a sort key.
+func (r *Ranking) items(rt *model.Root) ([]expr.Item, error) {
 	var items []expr.Item
 	if r.Where != "" && r.Days == nil {
 		tree, err := expr.Parse(r.Where)
@@ -180,7 +196,7 @@ func (r *Ranking) usages(rt *model.Root) ([]expr.Usage, error) {
 	if r.Column >= 0 {
 		items = append(items, expr.Item{Tree: expr.IndicatorTree(rt.Catalog().ColumnID(r.Slot, r.Column))})
 	}
-	return expr.Usages(screenCatalog{rt, r.Slot}, items, len(items), expr.AppendConstants(nil, items)), nil
+	return items, nil
 }
 
 // WithDelays replaces the notices node_behind and feed_stopped with those for all the tables that a

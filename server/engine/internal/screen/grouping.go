@@ -16,6 +16,7 @@ type grouping struct {
 	program   *expr.Program
 	machine   *expr.Machine
 	constants []expr.Constant
+	items     []expr.Item
 	usages    []expr.Usage
 	reads     model.Reads
 }
@@ -34,7 +35,7 @@ func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*gr
 		return nil, atExpression("by", err)
 	}
 	items := []expr.Item{{Tree: tree}}
-	g := &grouping{constants: expr.AppendConstants(nil, items)}
+	g := &grouping{items: items, constants: expr.AppendConstants(nil, items)}
 	if g.program, err = expr.Compile(names, items); err != nil {
 		return nil, atExpression("by", err)
 	}

@@ -115,6 +115,9 @@ func (p *panel) prepare() error {
 
 func (p *panel) beginDates(dates []int64) *timeline {
 	p.dated.Dates = dates
+	if len(dates) > 0 {
+		p.audit.since = protocol.At(slices.Min(dates))
+	}
 	t := p.Session.beginDates(&p.dated)
 	t.panel, t.uncached = true, true
 	t.expect(p.program.picks, p.program.shows)

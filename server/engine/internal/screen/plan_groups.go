@@ -82,7 +82,7 @@ func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (er
 		return err
 	}
 	if err = p.groupColumns(m.shows, program.shows, q, of, r); err == nil && q.Notices {
-		p.audit.grouping = by.usages
+		p.audit.grouping, p.audit.by = by.usages, by.items
 		p.audit.reads.AddTables(by.reads.Tables...)
 		r.Notices, err = p.screenNotices(&q.Screen, program, nil, r.Groups)
 	}

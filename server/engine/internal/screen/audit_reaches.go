@@ -1,0 +1,48 @@
+package screen
+
+import (
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
+)
+
+// The notice intraday needs the reaches of a query. Few tables have several report dates in one
+// day, so the reaches are found only for queries that read such a table.
+
+// readsIntraday reports whether the audit needs reaches.
+func (a *audit) readsIntraday(rt *model.Root) bool {
+	return slices.ContainsFunc(a.reads.Tables, func(slot int) bool { return rt.Table(slot).Intraday() })
+}
+
+// addReachesOfScreen completes an audit that has begun. The expressions have been parsed.
+func (a *audit) addReachesOfScreen(e *expressions, among *option, names screenCatalog) {
+	items, firstColumn := e.audited()
+	a.Reaches = slices.Concat(expr.Reaches(names, items, firstColumn), expr.Reaches(names, a.by, len(a.by)))
+	a.Since = a.since
+	if among.program == nil {
+		return
+	}
+	for _, reach := range expr.Reaches(names, among.picks, 1) {
+		reach.Scope = notices.BeforeAmong
+		a.Reaches = append(a.Reaches, reach)
+	}
+}
+
+// addReachesOfRanking completes an audit that has begun. items are the ranking's.
+func (a *audit) addReachesOfRanking(r *Ranking, items []expr.Item, rt *model.Root) {
+	firstColumn := len(items)
+	for _, column := range r.Formulas {
+		items = append(items, expr.Item{Tree: expr.IndicatorTree(rt.Catalog().ColumnID(r.Slot, column))})
+	}
+	a.Reaches = expr.Reaches(screenCatalog{rt, r.Slot}, items, firstColumn)
+	if len(r.Days) == 0 {
+		return
+	}
+	a.Since = protocol.At(r.Days[len(r.Days)-1][0].Date)
+	for scope := range a.Subjects {
+		a.Subjects[scope] = append(a.Subjects[scope], r.Matches...)
+	}
+}
