@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
+	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -109,6 +112,36 @@ func TestSuggestedSpansFollowNamesAndDates(t *testing.T) {
 		apply(t, l.Engine, &protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{table}}})
 		if got := l.noticesOf(q); got != "" {
 			t.Errorf("%s, after the remedy: %s", c[0], got)
+		}
+	}
+}
+
+// The subjects have all combinations of spans in the four halves before June 2024.
+func TestHalvesInNestedFunctionsAreThoseOfTheOracle(t *testing.T) {
+	s, model, put := layouts["four shards"].open(), oracle.New(), &protocol.Put{Table: "flow"}
+	t.Cleanup(func() { s.Close() })
+	const subjects = 3 * 3 * 3 * 3
+	for subject := range subjects {
+		for half, digits := 0, subject; half < 6; half, digits = half+1, digits/3 {
+			for back, typ := range [][]string{{"half"}, {"quarter", "quarter"}, {[]string{"half", "annual"}[half%2], "quarter"}}[digits%3] {
+				put.Reports = append(put.Reports, protocol.Report{Subject: marketKey(subject), Type: typ, Values: []float64{float64(1 + len(put.Reports)*7%23)},
+					ReportDate: time.Date(2024, time.Month(7-6*half-3*back), 0, 0, 0, 0, 0, time.UTC).Unix()})
+			}
+		}
+	}
+	for i, w := range []*protocol.Write{{Tables: &protocol.PutTables{Tables: fiscalTables}}, {Put: put}} {
+		if _, err := s.Apply(w); err != nil || model.Apply(uint64(i+1), w) != nil {
+			t.Fatal("write", i, err)
+		}
+	}
+	for _, column := range []string{"ttm(x)", "sum(ttm(x), 4q, 1)", "fy(x)", "fy(ttm(x))", "fy(qoq(x))", "fy(change(x, 2q))", "fy(yoy(change(x, 2q)))",
+		"fy(sum(x, 2y))", "fy(sum(x, last 1y))", "fy(cumsum(x))", "fy(eom(x, 1y))", "fy(rank(x))", fmt.Sprintf("fy(of(%q, x))", marketKey(0))} {
+		q := protocol.Screen{Table: "flow", Limit: subjects, Columns: []protocol.ScreenColumn{{As: "v", Of: column}}}
+		for _, asked := range []oracletest.Query{&q, &protocol.Explain{Screen: q, Subject: marketKey(0)}} {
+			got := oracletest.Ask(s, asked, nil)
+			if diff := oracletest.DiffAnswers(oracletest.Ask(model, asked, nil), got); diff != "" || got.Err != nil {
+				t.Errorf("%s: %v %s", column, got.Err, diff)
+			}
 		}
 	}
 }
