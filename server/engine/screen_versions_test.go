@@ -11,6 +11,7 @@ import (
 // screen has another constant, so that no column is cached.
 func BenchmarkVersionsOfToday(b *testing.B) {
 	const days, today = 400, 400 * protocol.SecondsPerDay
+	constant := 0
 	for _, versions := range []int64{1, 23_400} {
 		e := openMarket(b, 0, 0)
 		apply(b, e, &protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: "px", Cadence: protocol.CadenceDay, Splits: "px.split",
@@ -35,8 +36,9 @@ func BenchmarkVersionsOfToday(b *testing.B) {
 		} {
 			b.Run(fmt.Sprint(c.name, "/", versions), func(b *testing.B) {
 				var r protocol.ScreenResult
-				for i := 0; b.Loop(); i++ {
-					q := protocol.Screen{Table: "px", KnownAt: c.known, Notices: true, Where: fmt.Sprintf(c.key+" is not missing", i)}
+				for b.Loop() {
+					constant++
+					q := protocol.Screen{Table: "px", KnownAt: c.known, Notices: true, Where: fmt.Sprintf(c.key+" is not missing", constant)}
 					if err := e.Screen(b.Context(), &q, &r); err != nil || r.Total != 15 {
 						b.Fatal(r.Total, err)
 					}
