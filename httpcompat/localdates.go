@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/kamaitachi/kamaitachi/httpcompat/internal/dates"
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
+	"github.com/kamaitachi/kamaitachi/internal/data/dates"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )

@@ -4,33 +4,16 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/dates"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Bound is a time of a request whose meaning depends on its table. Days are not given.
-type Bound = protocol.Optional[times.Reading]
+// Bound is a time of a request, as it was written.
+type Bound = dates.Bound
 
-// Bounds are the times that a request compares with stored dates, as they were written. The decoded
-// request has their instants.
-type Bounds struct {
-	From, To                 Bound
-	DeclaredFrom, DeclaredTo Bound
-	At                       Bound   // only a local midnight in /api/v2
-	Periods                  []Bound // nil, or one for each period
-	KnownFollows             bool    // known_at is relative to at
-}
-
-// Given reports whether any bound is.
-func (b *Bounds) Given() bool {
-	return b.From.Given || b.To.Given || b.At.Given || b.DeclaredFrom.Given || b.DeclaredTo.Given || b.Periods != nil
-}
-
-// HasMidnight reports whether a bound of report dates is a local midnight.
-func (b *Bounds) HasMidnight() bool {
-	midnight := func(b Bound) bool { return b.Value.IsLocalMidnight() }
-	return midnight(b.From) || midnight(b.To) || midnight(b.At) || slices.ContainsFunc(b.Periods, midnight)
-}
+// Bounds are all such times of a request.
+type Bounds = dates.Bounds
 
 // Bounds returns those of the last body.
 func (d *Decoder) Bounds() *Bounds { return &d.reader.bounds }

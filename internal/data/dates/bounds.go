@@ -3,13 +3,12 @@ package dates
 import (
 	"context"
 
-	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Convert converts the bounds of a read or a delete in place.
-func (t *Table) Convert(ctx context.Context, request protocol.Message, b *decode.Bounds) error {
+func (t *Table) Convert(ctx context.Context, request protocol.Message, b *Bounds) error {
 	var subjects []string
 	if q, ok := request.(protocol.Query); ok {
 		_, subjects = q.Scope()
@@ -58,7 +57,7 @@ func (t *Table) reportDates(ctx context.Context, subjects []string) *probe {
 	}}
 }
 
-func (t *Table) reportRange(span *protocol.Range, b *decode.Bounds, stored *probe) {
+func (t *Table) reportRange(span *protocol.Range, b *Bounds, stored *probe) {
 	if t.Market.Daily {
 		*span = t.marketDays(*span, b)
 	} else if t.Midnights {
@@ -67,7 +66,7 @@ func (t *Table) reportRange(span *protocol.Range, b *decode.Bounds, stored *prob
 }
 
 // marketDays returns a range of whole days in the market zone.
-func (t *Table) marketDays(span protocol.Range, b *decode.Bounds) protocol.Range {
+func (t *Table) marketDays(span protocol.Range, b *Bounds) protocol.Range {
 	if _, timed := times.TimedBounds(span); span.To.Given && b.To.Given && (timed || b.To.Value.Offset != 0) {
 		span.To.Seconds = t.Market.ReportDate(b.To.Value) + day - 1
 	}
@@ -78,13 +77,13 @@ func (t *Table) marketDays(span protocol.Range, b *decode.Bounds) protocol.Range
 }
 
 // moment lets the time of a query reach the calendar day of a local midnight.
-func (t *Table) moment(at *protocol.Instant, b decode.Bound, stored *probe) {
+func (t *Table) moment(at *protocol.Instant, b Bound, stored *probe) {
 	if at.Given && b.Value.Offset > 0 && (t.Market.Daily || !stored.intraday(b.Value)) {
 		at.Seconds = b.Value.Day()
 	}
 }
 
-func (t *Table) periods(q *protocol.Recent, bounds []decode.Bound, stored *probe) {
+func (t *Table) periods(q *protocol.Recent, bounds []Bound, stored *probe) {
 	for i, b := range bounds {
 		switch read := b.Value; {
 		case !b.Given:
@@ -99,7 +98,7 @@ func (t *Table) periods(q *protocol.Recent, bounds []decode.Bound, stored *probe
 	}
 }
 
-func (t *Table) remove(ctx context.Context, w *protocol.Remove, b *decode.Bounds) error {
+func (t *Table) remove(ctx context.Context, w *protocol.Remove, b *Bounds) error {
 	reports := t.reportDates(ctx, w.Subjects)
 	t.reportRange(&w.Range, b, reports)
 	if reports.err != nil {
