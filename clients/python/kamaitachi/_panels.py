@@ -10,6 +10,7 @@ from . import _frames, _watch_task, _watch_thread
 from ._asked import Columns, Names, columns_of
 from ._calls import Attempt, Call, Patience, Request
 from ._common import Shared
+from ._market import in_market
 from ._messages import PANEL, PANEL_BATCH
 from ._msgpack import pack
 from ._notices import warn
@@ -20,13 +21,14 @@ from ._session import Demands, Reply
 from ._socket import Late
 from ._watch import Step, Steps, Subscriber
 from .errors import ClosedError, Error
-from .times import DAY, Time, bounds, day_of, moment_of, moments, upper
+from .times import DAY, Time, as_day, bounds, day_of, moment_of, moments, reader
 
 _MAX_ROWS = 1_000_000  # of a join
 _MIN_SILENCE = 3.0  # seconds: three heartbeats
 _PER_ROW, _PER_FRAME = 14, 64  # the most bytes that a row takes besides its key, and a frame besides its fields
 
 
+@in_market
 def panel(
     columns: Columns = (),
     *,
@@ -67,7 +69,7 @@ def panel(
     screen = _universe(where, topic, subjects, tag, keyword, exact, universe_now, None, day, table)
     _options(screen, among, fresh, report_types, params)
     screen.update(columns=columns_of(columns), notices=1, saved=saved)
-    fields: Dict[str, Any] = {"screen": screen, **bounds(start, end), "known": known, "lag": lag}
+    fields: Dict[str, Any] = {"screen": screen, **bounds(as_day(start), as_day(end)), "known": known, "lag": lag}
     if (start is not None or end is not None) + (dates is not None) + (rows is not None) > 1:
         raise ValueError("give only one of a range (start, end), dates and rows")
     if every and dates is None:
@@ -99,10 +101,13 @@ def _rows(rows: Any, on: Tuple[str, str]) -> Tuple[List[str], List[Optional[int]
     for subject in set(subjects):
         if not isinstance(subject, str) or not subject:
             raise ValueError(f"the subject of row {subjects.index(subject)} is {subject!r}: want its key as a string")
-    seconds = {time: upper(time) for time in set(times)}
-    if None in seconds:
-        raise ValueError(f"row {times.index(None)} has no time")
-    return subjects, list(map(seconds.__getitem__, times))
+    read = list(map(reader(), times))
+    if None in read:
+        raise ValueError(f"row {read.index(None)} has no time")
+    distinct = [time for time in set(read) if time]
+    intraday = any(time.timed for time in distinct)  # among other times of day, 00:00:00Z is one more
+    seconds = {time: time.date if time.timed or (intraday and time.offset == 0) else time.date + DAY - 1 for time in distinct}
+    return subjects, [seconds[time] for time in read if time]
 
 
 class Stream(Subscriber):

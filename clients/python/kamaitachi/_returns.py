@@ -12,7 +12,7 @@ from ._notices import Notice, notices_of
 from ._params import Params
 from ._screens import _FORMULAS, _knowledge, _options, _page, _universe
 from .table import Table
-from .times import DAY, Time, lower, moments, upper
+from .times import DAY, Time, as_day, lower, moments, upper
 
 TRADING_DAY = "trading-day"
 
@@ -103,7 +103,7 @@ def trading_range(dates: Union[str, Iterable[Time], None]) -> List[int]:
     """Returns the ends of the first and the last day of one range FIRST..LAST."""
     if isinstance(dates, str) and ".." in dates and "," not in dates:
         first, _, last = dates.partition("..")
-        start, end = lower(first), upper(last)
+        start, end = lower(as_day(first)), upper(as_day(last))
         if start is not None and end is not None:
             return [start - start % DAY + DAY - 1, end - (end + 1) % DAY]
     raise ValueError(f'every="{TRADING_DAY}" requires one range of dates, such as "2016-01..2016-12"')

@@ -16,6 +16,7 @@ FEATURE = "settings"
 AMENDMENTS = ("", "replace", "merge")
 SHARDS = "shards"  # the feature of the placement
 SHARE_COUNTS = "share_counts"  # the feature of the flag shares
+MARKET_ZONE = "market_zone"  # the feature of that setting
 PLACEMENTS = ("", "everywhere", "split")
 
 _EXPIRED = 6  # the kind of a Remove
@@ -45,7 +46,8 @@ def expired(table: Union[str, int], keep: str) -> Request[Expired]:
 
 
 def settings() -> Request[Table]:
-    """Asks for the tables with their settings, one row each. Lists are joined by commas."""
+    """Asks for the tables with their settings, one row each. Lists are joined by commas. The column market_zone is there if
+    some table has a zone."""
     return Request("TABLES", None, _listing)
 
 
@@ -64,6 +66,8 @@ def _listing(answer: Dict[str, Any], applied: int) -> Table:
         "placement": texts([PLACEMENTS[t["placement"] or 1] for t in tables]),
         "shares": texts([",".join(i["id"] for i in t["indicators"] if i["shares"] and not i["retired"]) for t in tables]),
     }
+    if any(t["market_zone"] for t in tables):
+        columns["market_zone"] = texts([t["market_zone"] for t in tables])
     listing = Table(columns, len(tables))
     listing.applied = applied
     return listing

@@ -6,6 +6,7 @@ consumer is busy. The follower holds only the newest page, which the consumer co
 
 from __future__ import annotations
 
+import inspect
 import math
 import time
 from dataclasses import replace
@@ -292,7 +293,8 @@ class Watching(Generic[T]):
 
     def watch_snapshot(self, ids: Names, **arguments: Any) -> T:
         """Follows a ranking as watch does. It takes the arguments of snapshot, except ``at`` and ``known_at``."""
-        return self._watch(replace(queries.snapshot(ids, **_one_page(arguments)), read=_ranking))
+        snapshot = inspect.unwrap(queries.snapshot)  # a watch is one request, so it cannot ask for the market zone first
+        return self._watch(replace(snapshot(ids, **_one_page(arguments)), read=_ranking))
 
 
 def _one_page(arguments: Fields) -> Fields:

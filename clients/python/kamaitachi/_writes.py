@@ -6,9 +6,9 @@ fit into one request is sent in parts, in order.
 
 from __future__ import annotations
 
-import datetime as dt
 import warnings
-from typing import Any, Callable, Dict, Generator, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple, Union
+from functools import partial
+from typing import Any, Callable, Dict, Generator, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union
 
 from . import _answers as answers
 from . import _attributes as attributes
@@ -18,18 +18,21 @@ from ._asked import Names, names
 from ._calls import Request
 from ._create import create_missing
 from ._frames import Columns, columns_of
+from ._market import Identity, in_market
 from ._messages import REPORT, SUBJECT_UPDATE, TABLE, Message
 from ._msgpack import Packed, pack
 from ._notices import warn_caller
+from ._row_dates import RowDates
 from ._scalars import calendar_value, number, text, whole
 from .errors import Error, ForbiddenError, TooLargeError
 from .table import Table
-from .times import DAY, Time, bounds, date
+from .times import Time, bounds
 
 #: What can be written: a Table, a DataFrame of pandas or polars, an Arrow table, a mapping from names to columns,
 #: or rows as mappings.
 Rows = Union[Table, Mapping[str, Sequence[Any]], Iterable[Mapping[str, Any]], Any]
 Writing = Generator[Request[Any], Any, int]
+T = TypeVar("T")
 
 # Bounds of a part: the reports or subjects of one request, and their bytes, which leaves room for the rest of it.
 _PART_ROWS, _PART_BYTES = 65_536, 1_000_000
@@ -38,6 +41,7 @@ _KEEP_ALL = 7  # values of other columns, the period and the year
 
 #: The columns that identify and label a report.
 _REPORT_COLUMNS = ("subject", "report_date", "report_type", "declare_date", "period", "year")
+_REPORT_FIELDS = ("subject", "report_date", "type", "declare_date", "period", "year", "values")
 
 
 class Removed(NamedTuple):
@@ -65,6 +69,8 @@ def put(rows: Rows, *, table: Union[str, int] = "", replace: bool = False, creat
     Subjects are updated after the reports. Returns 0 if there is nothing to write.
 
     A time of day without a zone is UTC, and of different rows for one report the last wins. Both raise a warning.
+    In a table with a market zone such a time is local. If that table is daily, a report date with a time is stored as its
+    day in the zone, and the latest time of a day wins.
     """
     columns = columns_of(rows)
     if not columns:
@@ -74,8 +80,8 @@ def put(rows: Rows, *, table: Union[str, int] = "", replace: bool = False, creat
             raise ValueError(f"rows have no column {required!r}, only {', '.join(columns) or 'none'}")
     described = attributes.subject_columns(columns)
     ids = [name for name in columns if name not in _REPORT_COLUMNS and name not in described]
-    # Every row is converted before the first request, so that an invalid one leaves nothing behind.
-    reports = _reports(columns, ids)
+    # Every row is converted before the first write, so that an invalid one leaves nothing behind.
+    reports = yield from _reports(str(table), columns, ids)
     updates = [_subject(row, values) for row, values in attributes.changes(columns, described)]
 
     applied = (yield from create_missing(str(table), ids)) if create else 0
@@ -92,38 +98,30 @@ def put(rows: Rows, *, table: Union[str, int] = "", replace: bool = False, creat
         raise
 
 
-def _reports(columns: Columns, ids: List[str]) -> List[Packed]:
-    dates = _Dates()
+def _reports(table: str, columns: Columns, ids: List[str]) -> Generator[Request[Any], Any, List[Packed]]:
+    dates = RowDates()
     absent = [None] * len(columns["subject"])
     heads = zip(*(columns.get(name, absent) for name in _REPORT_COLUMNS))
     figures = zip(*(columns[name] for name in ids)) if ids else iter(lambda: (), None)
-    latest: Dict[Tuple[Any, ...], Tuple[int, Packed]] = {}  # by the identity of a report
+    latest: Dict[Identity, Tuple[int, Packed]] = {}
     conflicts: List[str] = []
 
-    def report(row: int) -> Packed:
+    def content(_: int) -> Tuple[Any, ...]:
         subject, report_date, kind, declared, period, year = next(heads)
-        report_date, declared = calendar_value(report_date), calendar_value(declared)
-        if report_date is None:
-            raise ValueError("report_date is missing")
-        fields = {
-            "subject": text(subject, "subject"),
-            "report_date": dates.seconds(report_date),
-            "type": text(kind, "report_type"),
-            "declare_date": dates.seconds(declared),
-            "period": text(period, "period"),
-            "year": whole("year", year),
-            "values": list(map(number, ids, next(figures))),
-        }
-        packed, identity = _packed(REPORT, fields), (fields["subject"], fields["report_date"], fields["type"], fields["declare_date"])
-        earlier, content = latest.get(identity, (row, packed))
-        if content != packed:
-            conflicts.append(f"rows {earlier} and {row}, of {fields['subject']!r}")
+        dates.add(text(subject, "subject"), calendar_value(report_date), text(kind, "report_type"), calendar_value(declared))
+        return text(period, "period"), whole("year", year), list(map(number, ids, next(figures)))
+
+    def report(identity: Identity, row: int) -> Packed:
+        packed = _packed(REPORT, dict(zip(_REPORT_FIELDS, identity + contents[row])))
+        earlier, before = latest.get(identity, (row, packed))
+        if before != packed:
+            conflicts.append(f"rows {earlier} and {row}, of {identity[0]!r}")
         latest[identity] = row, packed
         return packed
 
-    reports = [_numbered(report, row) for row in range(len(absent))]
-    if dates.naive is not None:
-        warn_caller(UserWarning(f"times without a zone, such as {dates.naive}, are stored as UTC; give them one, as with tz_localize"))
+    contents = [_numbered(content, row) for row in range(len(absent))]
+    placed = yield from dates.place(table)
+    reports = [_numbered(partial(report, identity), row) for row, identity in placed]
     if conflicts:
         warn_caller(UserWarning(f"duplicate rows of one report differ, and the last one wins: {conflicts[0]} ({len(conflicts)} in all)"))
     return reports
@@ -172,6 +170,7 @@ def put_tables(tables: Iterable[Mapping[str, Any]]) -> Writing:
     ``report_types`` (for queries that name none, the preferred one first), ``amendments`` (merge or replace) and ``splits``
     (``"px.split"``); ``"none"`` clears one. An indicator may have ``per_share`` or ``shares``. What is absent stays as it is.
     ``placement`` (everywhere or split) says whether each shard holds only its own subjects' reports; with several shards, split is final.
+    ``market_zone`` (``"America/New_York"``) is the zone whose calendar days the table has.
 
     An indicator may have a display ``format``. One that exists keeps its title and unit unless it has ``"update": True``.
     ``formulas`` are mappings with ``id``, ``expression`` and the texts of ``define``; those of one write may refer to each other.
@@ -193,6 +192,7 @@ def put_tables(tables: Iterable[Mapping[str, Any]]) -> Writing:
     needs = formulas.FEATURE if any(map(formulas.are_defined, written)) else needs
     needs = settings.SHARDS if any(fields["placement"] for fields in written) else needs
     needs = settings.SHARE_COUNTS if any(i["shares"] for fields in written for i in fields["indicators"]) else needs
+    needs = settings.MARKET_ZONE if any(fields.get("market_zone") for fields in written) else needs
     applied: int = yield Request("PUT_TABLES", {"tables": [_packed(TABLE, fields) for fields in written]}, answers.index, needs=needs)
     yield from formulas.warn_of_kept_texts(written, applied)
     return applied
@@ -207,6 +207,7 @@ def _word(what: str, word: Optional[str], words: Sequence[str]) -> int:
 _REMOVABLE = {"reports": 1, "subjects": 2, "indicator": 3, "table": 4}
 
 
+@in_market
 def remove(
     what: str,
     *,
@@ -262,30 +263,11 @@ def _removed(answer: Dict[str, int], applied: int) -> Removed:
     return Removed(reports, values, subjects, indicators, tables, applied)
 
 
-class _Dates:
-    """Converts dates to seconds, each distinct one once."""
-
-    def __init__(self) -> None:
-        self._known: Dict[Any, Optional[int]] = {}
-        #: The first time of day without a zone.
-        self.naive: Any = None
-
-    def seconds(self, time: Any) -> Optional[int]:
-        # Equal values can be different dates: one moment in two zones, or a numpy month and its first day.
-        key = (type(time), time.utcoffset() if isinstance(time, dt.datetime) else getattr(time, "dtype", None), time)
-        if key not in self._known:
-            seconds = self._known[key] = date(time)
-            naive = time.utcoffset() is None if isinstance(time, dt.datetime) else getattr(key[1], "kind", "") == "M"
-            if naive and self.naive is None and seconds is not None and seconds % DAY:
-                self.naive = time
-        return self._known[key]
-
-
 def _packed(message: Message, fields: Dict[str, Any]) -> Packed:
     return Packed(pack(message.write(fields)))
 
 
-def _numbered(make: Callable[[int], Packed], row: int) -> Packed:
+def _numbered(make: Callable[[int], T], row: int) -> T:
     """Makes a row, and names it where it cannot be."""
     try:
         return make(row)

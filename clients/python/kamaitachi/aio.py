@@ -285,8 +285,15 @@ class AsyncClient(Common, Watching[AsyncGenerator[WatchEvent, None]]):
                 task.cancel()
         return results
 
-    def _batches(self, request: Request[Panel], whole: bool = False) -> AsyncGenerator[Panel, None]:
-        return _panels.Stream(request, self._shared, self._patience, self._demands, whole).async_batches()
+    async def _batches(self, request: Request[Panel], whole: bool = False) -> AsyncGenerator[Panel, None]:
+        if request.complete:  # see in_market
+            request = await self._run(request)
+        batches = _panels.Stream(request, self._shared, self._patience, self._demands, whole).async_batches()
+        try:
+            async for batch in batches:
+                yield batch
+        finally:
+            await batches.aclose()
 
     async def _panel(self, request: Request[Panel]) -> Panel:
         [whole] = [panel async for panel in self._batches(request, whole=True)]

@@ -260,6 +260,8 @@ class Client(Common, Watching[Generator[WatchEvent, None, None]]):
         return results
 
     def _batches(self, request: Request[Panel], whole: bool = False) -> Generator[Panel, None, None]:
+        if request.complete:  # see in_market
+            request = self._run(request)
         return _panels.Stream(request, self._shared, self._patience, self._demands, whole).batches()
 
     def _panel(self, request: Request[Panel]) -> Panel:

@@ -20,6 +20,7 @@ from . import _answers as answers
 from ._asked import MORE, SUPERSEDED, Names, first, limited, names, ranking, selection, view
 from ._calls import Request
 from ._feeds import feeds
+from ._market import in_market, local_range, with_local_periods
 from ._pages import MAX_PAGE, at_one_index, joined_by_day, paged, table_indexes
 from ._returns import returns
 from ._screens import backtest, explain, groups, screen
@@ -51,6 +52,7 @@ def ping() -> Request[None]:
     return Request("PING", None, answers.nothing)
 
 
+@in_market
 def snapshot(
     ids: Names,
     *,
@@ -101,6 +103,7 @@ def _ranking_page(operation: str, fields: Dict[str, Any], ids: List[str]) -> Cal
     return lambda skip, size: Request(operation, {**fields, "ranking": {**fields["ranking"], "offset": skip, "limit": size}}, read)
 
 
+@in_market
 def period(
     ids: Names,
     subjects: Names,
@@ -138,17 +141,19 @@ def recent(
 ) -> Request[Table]:
     """Asks for the newest reports of each subject, or for those of certain dates (periods)."""
     asked, keys = names(ids), names(subjects)
+    ends = [periods] if isinstance(periods, str) else list(periods)
     fields: Dict[str, Any] = {
         "view": view(asked, table, report_types, known_at, SUPERSEDED * superseded),
         "subjects": keys,
-        "periods": dates([periods] if isinstance(periods, str) else periods),
+        "periods": dates(ends),
         "limit": limited(limit),
     }
     if fields["limit"] == -1 and not fields["periods"]:  # RECENT stops at 1,000 reports; PERIOD has all, in the same order
         return period(asked, keys, known_at=known_at, superseded=superseded, report_types=fields["view"]["report_types"], table=table)
-    return Request("RECENT", fields, answers.result(asked), first(keys))
+    return with_local_periods(Request("RECENT", fields, answers.result(asked), first(keys)), ends)
 
 
+@in_market
 def select_period(
     ids: Names,
     topic: str,
@@ -203,7 +208,8 @@ def search(
 ) -> Generator[Request[Table], Table, Table]:
     """Asks for the reports of several subjects, or of all, with all indicators of a table: what it takes to
     load a table into pandas. It is fetched page by page, all at one applied index."""
-    fields = {"table": str(table), "subjects": names(subjects), "range": bounds(start, end), "limit": _PAGE}
+    span = yield from local_range(str(table), start, end)
+    fields = {"table": str(table), "subjects": names(subjects), "range": bounds(**span), "limit": _PAGE}
     read = answers.result(())
 
     def following(pages: List[Table]) -> Optional[Request[Table]]:

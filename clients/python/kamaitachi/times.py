@@ -14,7 +14,10 @@ at, known_at) its last, and as the date of a report its last day.
 
 Midnight in a time zone is that calendar day as a report or declare date, which is stored as 00:00 UTC.
 As a bound it includes both that stored date and the moment itself, so the value that wrote a report
-also finds it. For an exact bound, convert the moment to UTC.
+also finds it. For an exact bound, convert the moment to UTC. In panels, joins and the dates of backtests,
+it is the whole calendar day.
+
+A table with a market zone converts the dates of reports and the bounds of their ranges: see _market.py.
 """
 
 from __future__ import annotations
@@ -23,7 +26,7 @@ import calendar
 import datetime as dt
 import itertools
 import re
-from typing import Any, Dict, Iterable, Iterator, List, NamedTuple, Optional, Union
+from typing import Any, Callable, Dict, Iterable, Iterator, List, NamedTuple, Optional, Union
 
 from ._periods import days_of
 from ._scalars import plain
@@ -43,6 +46,27 @@ class Span(NamedTuple):
     first: int
     last: int
     date: int
+
+
+class Reading(NamedTuple):
+    """A report or declare date as it was written. Its seconds alone cannot tell a day from 19:00 in New York."""
+
+    #: UTC seconds, as a table without a market zone stores them.
+    date: int
+    #: Seconds by which its clock is ahead of UTC. None = it has no zone.
+    offset: Optional[int]
+    #: It is neither a day nor a midnight on its own clock.
+    timed: bool
+
+    @property
+    def day(self) -> int:
+        """The start of the calendar day on its own clock."""
+        return (self.date + (self.offset or 0)) // DAY * DAY if self.timed else self.date
+
+    @property
+    def midnight(self) -> int:
+        """The instant of a midnight with an offset; otherwise date."""
+        return self.date if self.timed else self.date - (self.offset or 0)
 
 
 def lower(time: Optional[Time]) -> Optional[int]:
@@ -75,6 +99,44 @@ def dates(times: Iterable[Time]) -> List[int]:
     if None in found:
         raise ValueError("a time is missing")
     return [seconds for seconds in found if seconds is not None]
+
+
+def reading(time: Optional[Time]) -> Optional[Reading]:
+    """Returns a time as it was written; None stays None."""
+    time = plain(time)
+    if time is None:
+        return None
+    span = _span(time)
+    if span.last - span.first >= DAY - 1:
+        return Reading(span.date, None, False)
+    if isinstance(time, str) and (found := _CLOCK.fullmatch(time.strip())):
+        time = _clock(found)
+    offset: Optional[int] = 0 if isinstance(time, (str, int)) else None
+    if isinstance(time, dt.datetime) and (ahead := time.utcoffset()) is not None:
+        offset = int(ahead.total_seconds())
+        if time.time() == dt.time():
+            return Reading(_days(time.year, time.month, time.day).date, offset, False)
+    return Reading(span.date, offset, bool(offset or span.date % DAY))
+
+
+def reader() -> Callable[[Any], Optional[Reading]]:
+    """Returns a function like reading, which converts each distinct time once."""
+    known: Dict[Any, Optional[Reading]] = {}
+
+    def read(time: Any) -> Optional[Reading]:
+        # Equal values can be different dates: one moment in two zones, or a numpy month and its first day.
+        key = (type(time), time.utcoffset() if isinstance(time, dt.datetime) else getattr(time, "dtype", None), time)
+        if key not in known:
+            known[key] = reading(time)
+        return known[key]
+
+    return read
+
+
+def as_day(time: Optional[Time], utc: bool = True) -> Optional[Time]:
+    """Returns a midnight in a time zone as its calendar day, and any other time as it is. Without utc, 00:00:00Z stays a moment."""
+    read = reading(time)
+    return day_of(read.date) if read and not read.timed and (read.offset or (utc and read.offset == 0)) else time
 
 
 def _edge(time: Optional[Time], edge: int) -> Optional[int]:
@@ -140,6 +202,12 @@ _QUARTER = re.compile(r"(\d{4})[Qq]([1-4])", re.ASCII)
 _CLOCK = re.compile(r"(\d{4}-\d\d-\d\d)[Tt ](\d\d:\d\d)(?::(\d\d)(\.\d+)?)?(?:[Zz]|([+-]\d\d)(?::?(\d\d))?)", re.ASCII)
 
 
+def _clock(found: re.Match[str]) -> dt.datetime:
+    day, clock, seconds, fraction, hours, minutes = found.groups()
+    fraction = (fraction or ".0")[:7].ljust(7, "0")
+    return dt.datetime.fromisoformat(f"{day}T{clock}:{seconds or '00'}{fraction}{hours or '+00'}:{minutes or '00'}")
+
+
 def _text(text: str) -> Span:
     try:
         if (found := _DAY.fullmatch(text)) and (found[2] or "1900" <= found[1] <= "2099"):
@@ -153,9 +221,7 @@ def _text(text: str) -> Span:
         if re.fullmatch(r"-?\d+", text, re.ASCII):
             return _seconds(int(text))
         if found := _CLOCK.fullmatch(text):
-            day, clock, seconds, fraction, hours, minutes = found.groups()
-            fraction = (fraction or ".0")[:7].ljust(7, "0")
-            return _moment(dt.datetime.fromisoformat(f"{day}T{clock}:{seconds or '00'}{fraction}{hours or '+00'}:{minutes or '00'}"))
+            return _moment(_clock(found))
     except (ValueError, OverflowError) as error:
         raise ValueError(f"{text!r} is not a time: {error}") from None
     raise ValueError(f"{text!r} is not a time: write {_FORMS}")
@@ -180,7 +246,8 @@ def moments(times: Union[str, Iterable[Time]], every: str = "") -> List[int]:
     ranges = False
     for time in times.split(",") if isinstance(times, str) else times:
         first, dots, last = time.partition("..") if isinstance(time, str) else (time, "", "")
-        seconds, end = lower(first) if dots and every else upper(first), upper(last if dots else first)
+        begin = as_day(first, utc=bool(dots))
+        seconds, end = lower(begin) if dots and every else upper(begin), upper(as_day(last) if dots else begin)
         if seconds is None or end is None or end < seconds:
             raise ValueError(f"{time!r} is neither a time nor a range of months")
         found += _ends(seconds, end, every) if dots else [seconds]
