@@ -26,6 +26,7 @@ type dateFlags struct {
 func (d *dateFlags) defineDates(f *pflag.FlagSet) {
 	f.Func("at", "the newest reports as of this `date` or UTC second; several dates, comma separated, or a range such as "+
 		"2015-01..2024-12, are queried in turn", func(v string) error {
+		noteWritten(f, "at", v)
 		if d.at = v; strings.Contains(v, "..") {
 			return nil
 		}
@@ -62,12 +63,13 @@ func (d *dateFlags) dates() ([]int64, error) {
 func (d *dateFlags) defineKnownAt(f *pflag.FlagSet, q *protocol.Screen) {
 	f.Func("known-at", "only reports declared by this `date` or UTC second, or by \"at\", \"at+30d\", \"at-1d\" or \"latest\"",
 		func(v string) error {
+			noteWritten(f, "known-at", v)
 			var ok bool
 			if d.known, d.lag, ok = protocol.ParseKnowledge(v); ok {
 				q.KnownAt = protocol.Instant{}
 				return nil
 			}
-			seconds, err := times.Upper(v)
+			seconds, err := reaching(v)
 			d.known, d.lag, q.KnownAt = protocol.KnownUnsaid, 0, protocol.At(seconds)
 			return err
 		})

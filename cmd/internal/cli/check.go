@@ -66,6 +66,9 @@ func (c *checker) run(ctx context.Context, format string) error {
 		return err
 	}
 	c.scope.As = c.table // a restricted user must spell the table as the users file does
+	if err := convertScope(ctx, sdkReader{conn}, &c.scope, c.set); err != nil {
+		return err
+	}
 	out := &findingPrinter{w: c.Out, format: format}
 	sum, err := check.Table(ctx, sdkReader{conn}, c.scope, c.o, out.add)
 	if err == nil {

@@ -41,6 +41,7 @@ type deletion struct {
 	wholeTable             string
 	importID               string
 	listImports            bool
+	set                    *pflag.FlagSet
 }
 
 func (d *deletion) flags(f *pflag.FlagSet, s Streams) {
@@ -125,7 +126,7 @@ func (d *deletion) printImports(ctx context.Context, s Streams) error {
 
 func deleteCommand(s Streams) *cobra.Command {
 	return command.New(deleteText, 0, func(f *pflag.FlagSet) command.Run {
-		d := &deletion{}
+		d := &deletion{set: f}
 		d.flags(f, s)
 		return func(ctx context.Context, _ []string) error { return d.run(ctx, s) }
 	})
@@ -139,7 +140,10 @@ func (d *deletion) run(ctx context.Context, s Streams) error {
 		return err
 	}
 	return d.carryOut(ctx, s, "delete", "deleted", func(ctx context.Context, c *client.Client, dry bool) (protocol.Removed, error) {
-		if dry {
+		if dry { // which precedes every delete
+			if err := d.convertBounds(ctx, c, s.Err); err != nil {
+				return protocol.Removed{}, err
+			}
 			err := warnOfUnknown(ctx, c, "delete", d.w.Subjects, s.Err)
 			if err != nil && !errors.Is(err, protocol.ErrForbidden) { // who may delete may not always read
 				return protocol.Removed{}, err
@@ -151,6 +155,19 @@ func (d *deletion) run(ctx context.Context, s Streams) error {
 		d.w.Dry = dry
 		return c.Remove(ctx, &d.w)
 	})
+}
+
+// convertBounds converts the ranges for their table. Who may delete may not always read, and a
+// local midnight then stays an instant.
+func (d *deletion) convertBounds(ctx context.Context, c *client.Client, warnings io.Writer) error {
+	converted := d.w
+	err := convertBounds(ctx, c, &converted, boundsOf(d.set))
+	if errors.Is(err, protocol.ErrForbidden) {
+		fmt.Fprintf(warnings, "kamaitachi delete: warning: a midnight with an offset is taken as that instant; for its day, omit the time: %v\n", err)
+		return nil
+	}
+	d.w = converted
+	return err
 }
 
 func subjectCommand(s Streams) *cobra.Command {

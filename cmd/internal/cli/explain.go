@@ -39,6 +39,9 @@ func explainCommand(l link) *cobra.Command {
 			}
 			var e protocol.Explanation
 			format, err := ask(ctx, q.Subjects, func(ctx context.Context, c *client.Client, format string) (*grid, error) {
+				if err := convertBounds(ctx, c, &q, boundsOf(f)); err != nil {
+					return nil, err
+				}
 				err := c.Explain(ctx, &q, &e)
 				return explanationGrid(&e, format == "table"), err
 			})

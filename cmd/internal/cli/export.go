@@ -28,11 +28,12 @@ type exporter struct {
 	table, catalog string
 	superseded     bool
 	o              export.Options
+	set            *pflag.FlagSet
 }
 
 func exportCommand(s Streams) *cobra.Command {
 	return command.New(exportText, 1, func(f *pflag.FlagSet) command.Run {
-		e := &exporter{}
+		e := &exporter{set: f}
 		e.from.flags(f, s)
 		f.StringVar(&e.table, "table", "1", "`table` by name or number")
 		e.out.flags(f)
@@ -41,7 +42,7 @@ func exportCommand(s Streams) *cobra.Command {
 		f.StringVar(&e.o.Topic, "topic", "", "only subjects of this `topic`")
 		momentVar(f, &e.o.Range.From, "from", times.Lower, "reports on or after this `date` or UTC second")
 		momentVar(f, &e.o.Range.To, "to", times.Upper, "reports up to this `date` or UTC second")
-		momentVar(f, &e.o.KnownAt, "known-at", times.Upper, "only reports declared by this `date` or UTC second")
+		momentVar(f, &e.o.KnownAt, "known-at", reaching, "only reports declared by this `date` or UTC second")
 		listVar(f, &e.o.ReportTypes, "report-type", "only these report `types`, comma separated")
 		f.BoolVar(&e.superseded, "superseded", true, "every declaration, including those that a later one of the same date and type replaces")
 		f.StringVar(&e.catalog, "catalog", "", "also write the description of the table, its indicators, formulas and saved screens to "+
@@ -92,6 +93,9 @@ func (e *exporter) runStopped(ctx context.Context, path string, s Streams) error
 // export looks the table up in catalog and writes its rows from r.
 func (e *exporter) export(ctx context.Context, catalog destination.Catalog, r export.Reader, s Streams) (err error) {
 	if e.o.Table, err = destination.TableOf(ctx, catalog, e.table, false); err != nil {
+		return err
+	}
+	if err := convertScope(ctx, r, &e.o, e.set); err != nil {
 		return err
 	}
 	e.o.Latest, e.o.Ahead = !e.superseded, true

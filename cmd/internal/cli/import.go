@@ -36,6 +36,7 @@ func layoutFlags(f *pflag.FlagSet, l *importing.Layout) {
 	choices(f, "cadence", "quarter", "month", "day")
 	f.StringVar(&l.Placement, "placement", "", "with -create: `where` the reports of a new table are: everywhere, or split over the shards")
 	choices(f, "placement", "everywhere", "split")
+	f.StringVar(&l.MarketZone, "market-zone", "", "with -create: the `zone` whose calendar days a new table has, such as America/New_York")
 }
 
 func (i *importFlags) define(f *pflag.FlagSet, s Streams) {

@@ -115,7 +115,10 @@ func (i *importReport) warn(w io.Writer, path string, sum *importer.Summary, err
 		fmt.Fprintf(w, "%s: warning: %d reports have the report_date 0, which is 1970-01-01; leave it empty where there is no date; the first is on %s\n",
 			path, sum.ZeroDates, sum.FirstZeroDate)
 	}
-	if sum.FirstSuperseded != "" {
+	for _, text := range sum.MarketDays.Warnings() {
+		fmt.Fprintf(w, "%s: warning: %s\n", path, text)
+	}
+	if merged := sum.MarketDays.Merged; sum.FirstSuperseded != "" && (merged == 0 || sum.Superseded > merged) {
 		fmt.Fprintf(w, "%s: warning: rows of one report (same subject, report_date, report_type, declare_date) differ, and the last one "+
 			"wins; the first that replaces another is on %s\n", path, sum.FirstSuperseded)
 	}

@@ -17,10 +17,12 @@ type link struct {
 	format  string         // default of -o; "" = table
 	addr    string
 	numbers numberStyle
+	set     *pflag.FlagSet // of the command
 }
 
 // flags defines -addr and the flags that say who asks. The commands of a shell have none of them.
 func (l *link) flags(f *pflag.FlagSet) {
+	l.set = f
 	if l.shared == nil {
 		addrFlag(f, l.Streams, &l.addr)
 	}

@@ -43,8 +43,8 @@ func panelCommand(l link) *cobra.Command {
 		columnFlags(f, &q.Screen)
 		f.StringVar(&q.Where, "where", "", "only rows that satisfy this `condition`")
 		f.StringVar(&q.Saved, "saved", "", "take the table, columns, universe and condition from the saved screen of this `name`")
-		momentVar(f, &q.From, "from", times.Lower, "the first `date` (default: the table's first)")
-		momentVar(f, &q.To, "to", times.Upper, "the last `date` (default: the table's last)")
+		momentVar(f, &q.From, "from", panelBound(times.Span.Lower), "the first `date` (default: the table's first)")
+		momentVar(f, &q.To, "to", panelBound(times.Span.Upper), "the last `date` (default: the table's last)")
 		f.StringVar(&dates.at, "dates", "", "these `dates` instead of the table's days, comma separated, or a range such as 2015-01..2024-12")
 		f.Func("every", "the end of each `step` instead of the table's days: day, week (Sundays) or month", func(v string) (err error) {
 			dates.every, dates.trading, err = times.ParseStep(v) // trading days are the default
@@ -64,6 +64,9 @@ func panelCommand(l link) *cobra.Command {
 				return err
 			}
 			if err := join.read(ctx, f, l.In, &q); err != nil {
+				return err
+			}
+			if err := convertPanel(ctx, &l, &q); err != nil {
 				return err
 			}
 			if err := times.SetPanelDates(&q, dates.at, dates.every); err != nil {

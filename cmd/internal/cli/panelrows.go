@@ -15,7 +15,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
-	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -24,6 +23,9 @@ type joinFile struct {
 	path, on, dateLayout string
 	form                 dataset.Form
 	layout               cells.Layout
+
+	intraday     bool  // a row has a time of day
+	utcMidnights []int // the rows at 00:00:00Z
 }
 
 // maxTitleRows is the number of rows that may precede the header.
@@ -72,6 +74,7 @@ func (j *joinFile) readRows(t dataset.Table, q *protocol.Panel) error {
 		case errors.Is(err, io.EOF) && len(q.RowTimes) == 0:
 			return errors.New("there are no rows below the header")
 		case errors.Is(err, io.EOF):
+			j.keepInstants(q)
 			return nil
 		case err != nil:
 			return fmt.Errorf("line %d: %w", row.Line, err)
@@ -88,7 +91,7 @@ func (j *joinFile) readRows(t dataset.Table, q *protocol.Panel) error {
 		if key == "" || text == "" {
 			return fmt.Errorf("line %d: a row needs both a subject and a time", row.Line)
 		}
-		at, err := j.time(cells.TypeAt(row.Types, date), text)
+		at, err := j.time(cells.TypeAt(row.Types, date), text, len(q.RowTimes))
 		if err != nil {
 			return fmt.Errorf("line %d: %.40q: %w", row.Line, text, err)
 		}
@@ -131,23 +134,30 @@ func (j *joinFile) header(t dataset.Table) (subject, date int, err error) {
 	return 0, 0, fmt.Errorf("no header has the columns %q and %q; name those of the subject and the time with -on", subjectName, dateName)
 }
 
-// zonedTime matches a time of day with a zone.
-var zonedTime = regexp.MustCompile(`:\d\d(\.\d+)?\s*([Zz]|UTC|GMT|[+-]\d\d)`)
+// utcTime matches Unix seconds, and a time of day in UTC.
+var utcTime = regexp.MustCompile(`^-?\d{9,11}$|:\d\d(\.\d+)?\s*([Zz]|UTC|GMT|[+-]00)`)
 
-// time reads a cell as -at does, so a day is its last second. Midnight without a zone is a day too,
-// because spreadsheets and pandas write days so.
-func (j *joinFile) time(kind cells.Type, text string) (int64, error) {
-	if at, err := times.Upper(text); err == nil && j.dateLayout == "" {
-		return at, nil
+// time reads the time of a row. A day is its last second, as for -at, and a midnight is a day, as
+// in an import.
+func (j *joinFile) time(kind cells.Type, text string, row int) (int64, error) {
+	date, err := j.layout.Date(kind, text)
+	if date.Kind == cells.Moment {
+		j.intraday = true
+		return date.Seconds, err
 	}
-	at, err := j.layout.Time(kind, text)
-	if at != protocol.DayStart(at) || zonedTime.MatchString(text) {
-		return at, err
+	if utcTime.MatchString(text) && j.layout.Shift(kind, text, date) == 0 {
+		j.utcMidnights = append(j.utcMidnights, row)
 	}
-	wallClock := j.layout // 08:00 in Shanghai is 00:00 UTC, but not a day
-	wallClock.Zone = time.UTC
-	if own, _ := wallClock.Time(kind, text); own == at {
-		at += protocol.SecondsPerDay - 1
+	return date.Seconds + protocol.SecondsPerDay - 1, err
+}
+
+// keepInstants makes 00:00:00Z an instant again if other rows have times of day. It is then one
+// more time, such as 19:00 in New York, and must not see the day that follows it.
+func (j *joinFile) keepInstants(q *protocol.Panel) {
+	if !j.intraday {
+		return
 	}
-	return at, err
+	for _, row := range j.utcMidnights {
+		q.RowTimes[row] = protocol.DayStart(q.RowTimes[row])
+	}
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/data/dates"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -101,6 +103,9 @@ func (a *asked) run(ctx context.Context, l *link, format string, ask asker) erro
 		return err
 	}
 	defer done()
+	if err := a.convertBounds(ctx, c, l.set); err != nil {
+		return err
+	}
 	g, err := ask(ctx, c)
 	if err != nil {
 		return err
@@ -139,7 +144,7 @@ func (a *asked) viewFlags(f *pflag.FlagSet) {
 	f.StringVar(&a.view.Table, "table", "", "`table` by name or number (default 1)")
 	listVar(f, &a.view.IDs, "ids", "indicator `ids` or codes, comma separated")
 	reportTypeFlags(f, &a.view.ReportTypes)
-	momentVar(f, &a.view.KnownAt, "known-at", times.Upper, "only reports declared by this `date` or UTC second")
+	momentVar(f, &a.view.KnownAt, "known-at", reaching, "only reports declared by this `date` or UTC second")
 	a.view.With = protocol.WithSubjects | protocol.WithReports
 }
 
@@ -233,12 +238,18 @@ func askRecent(f *pflag.FlagSet, a *asked) asker {
 	listVar(f, &periods, "periods", "period `ends` (20231231, 2023Q4, 2023), comma separated")
 	return func(ctx context.Context, c *client.Client) (*grid, error) {
 		q := protocol.Recent{View: a.view, Subjects: a.subjects, Limit: *limit}
+		var bounds []dates.Bound
 		for _, p := range periods {
 			day, err := times.Date(p)
 			if err != nil {
 				return nil, fmt.Errorf("-periods: %q: %w", p, err)
 			}
-			q.Periods = append(q.Periods, day)
+			q.Periods, bounds = append(q.Periods, day), append(bounds, boundOf(p))
+		}
+		if cmp.Or(bounds...).Given {
+			if err := convertBounds(ctx, c, &q, &dates.Bounds{Periods: bounds}); err != nil {
+				return nil, err
+			}
 		}
 		var r protocol.Result
 		err := c.Query(ctx, uncapped(&q), &r)
@@ -315,6 +326,7 @@ func momentVar(f *pflag.FlagSet, dst *protocol.Instant, name string, read func(s
 			return err
 		}
 		*dst = protocol.At(seconds)
+		noteWritten(f, name, v)
 		return nil
 	})
 }

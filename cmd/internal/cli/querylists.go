@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/client"
-	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -18,7 +17,7 @@ func askSubjects(f *pflag.FlagSet, a *asked) asker {
 	f.StringVar(&q.Topic, "topic", "", "only subjects of this `topic`")
 	f.StringVar(&q.After, "after", "", "only keys greater than this `key`")
 	f.IntVar(&q.Limit, "limit", protocol.DefaultSearchLimit, "subjects; -1 = all")
-	momentVar(f, &q.At, "at", times.Upper, "show attributes, topics and tags as of this `date`; default: today")
+	momentVar(f, &q.At, "at", reaching, "show attributes, topics and tags as of this `date`; default: today")
 	f.Func("tag", "only with this tag, `kind=text` or kind; may be repeated", func(v string) error {
 		kind, text, _ := strings.Cut(v, "=")
 		q.Tags = append(q.Tags, protocol.Tag{Kind: kind, Text: text})
@@ -77,7 +76,7 @@ func askTags(f *pflag.FlagSet, a *asked) asker {
 // askValues lists values. fill completes the query after the flags are parsed.
 func askValues(f *pflag.FlagSet, a *asked, q *protocol.ListValues, column string, fill func()) asker {
 	f.StringVar(&q.After, "after", "", "only values greater than this `text`")
-	momentVar(f, &q.At, "at", times.Upper, "tags as of this `date`; default: today")
+	momentVar(f, &q.At, "at", reaching, "tags as of this `date`; default: today")
 	f.IntVar(&q.Limit, "limit", protocol.DefaultSearchLimit, "values; -1 = all")
 	return func(ctx context.Context, c *client.Client) (*grid, error) {
 		fill()

@@ -86,7 +86,7 @@ func (o *Options) table(ctx context.Context, d *destination.Remote) (t protocol.
 		if t.Number == 0 {
 			t.Series = cmp.Or(o.Series, t.Series)
 		}
-		err = o.Layout.Apply(&t)
+		err = o.Layout.With(o.Mapping).Apply(&t)
 	}
 	if err != nil {
 		return t, fault.Stopf("the feed has no table: %w", err)

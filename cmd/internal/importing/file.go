@@ -45,13 +45,16 @@ func (f *file) load(ctx context.Context) error {
 		o.Mapping.Describe(&table)
 		pass.Kinds, pass.PerShare, pass.Shares = o.Mapping.Kinds(), o.Mapping.PerShare(), o.Mapping.Shares()
 	}
-	if err := f.o.Layout.Apply(&table); err != nil {
+	if err := f.o.Layout.With(o.Mapping).Apply(&table); err != nil {
 		return err
 	}
 	o.Table, pass.Table = table, table
 	if pass.About, err = f.o.About(); err != nil {
 		return err
 	}
+	o.Expect(pass.About)
+	pass.Latest = &f.latest
+	defer f.latest.NextFile()
 	if f.o.Mirror {
 		return f.mirrorFile(ctx, o, pass)
 	}

@@ -82,6 +82,7 @@ type Job struct {
 	report  Reporter
 
 	limits    *importer.Limits // shared by the files of a dry run
+	latest    importer.Latest
 	wouldLose shipped.Definitions
 	spare     []byte // see Load
 }

@@ -51,6 +51,7 @@ func settingsOf(t *protocol.Table) (all []setting) {
 	add("-amendments", t.Amendments.String(), "replace", protocol.Table{Amendments: t.Amendments})
 	add("-splits", t.Splits, "none", protocol.Table{Splits: t.Splits})
 	add("-placement", t.Placement.String(), "everywhere", protocol.Table{Placement: t.Placement})
+	add("-market-zone", t.MarketZone, "none", protocol.Table{MarketZone: t.MarketZone})
 	for in := range destination.Indicators(t) {
 		kind := in.Kind.String()
 		if in.PerShare {

@@ -31,6 +31,7 @@ type described struct {
 	Amendments  protocol.Amendments  `json:"amendments,omitempty"`
 	Splits      string               `json:"splits,omitempty"`
 	Placement   protocol.Placement   `json:"placement,omitempty"`
+	MarketZone  string               `json:"market_zone,omitempty"`
 	Indicators  []describedIndicator `json:"indicators"`
 	definitions
 }
@@ -51,6 +52,7 @@ type describedIndicator struct {
 func Described(t *protocol.Table) []byte {
 	d := described{Name: t.Name, ReportType: t.DefaultReportType, Series: t.Series, Cadence: t.Cadence.String(), Indicators: []describedIndicator{}}
 	d.Keep, d.ReportTypes, d.Amendments, d.Splits, d.Placement = t.Keep, t.ReportTypes, t.Amendments, t.Splits, t.Placement
+	d.MarketZone = t.MarketZone
 	for _, in := range t.Indicators {
 		own := describedIndicator{ID: in.ID, Code: in.Code, Title: in.Title, Unit: in.Unit, Format: in.Format, Kind: in.Kind.String(), Shares: in.Shares}
 		if in.PerShare != in.UnitIsPerShare() {
@@ -74,7 +76,7 @@ func ReadDescribed(text []byte) (*protocol.Table, error) {
 		return nil, fmt.Errorf("table description: %w", err)
 	}
 	t := &protocol.Table{Name: d.Name, DefaultReportType: d.ReportType, Series: d.Series,
-		Keep: d.Keep, ReportTypes: d.ReportTypes, Amendments: d.Amendments, Splits: d.Splits, Placement: d.Placement}
+		Keep: d.Keep, ReportTypes: d.ReportTypes, Amendments: d.Amendments, Splits: d.Splits, Placement: d.Placement, MarketZone: d.MarketZone}
 	if d.Cadence != "" {
 		if err := t.Cadence.UnmarshalText([]byte(d.Cadence)); err != nil {
 			return nil, fmt.Errorf("table description: cadence %.40q: %w", d.Cadence, err)

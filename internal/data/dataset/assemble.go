@@ -107,6 +107,7 @@ type assembler struct {
 	constantDeclared protocol.Instant // the declare date of all rows
 	hasKnownBy       bool             // the mapping has a column known_by
 	declared         declaration
+	dates            dating
 
 	row      int64 // number of the current record
 	report   protocol.Report
@@ -154,7 +155,7 @@ func (a *assembler) begin() {
 	a.report = protocol.Report{Values: values, Type: a.reportType, Period: a.period}
 	a.update = protocol.SubjectUpdate{Subject: protocol.Subject{Topics: topics, Tags: tags}}
 	a.dated, a.zero, a.said, a.valued, a.moment, a.join = a.constantDate.Given, false, false, false, protocol.MinTime, ""
-	a.report.ReportDate, a.report.DeclareDate, a.declared = a.constantDate.Seconds, a.constantDeclared, declaration{}
+	a.dates.row, a.report.DeclareDate.Given, a.declared = a.dates.constant, a.constantDeclared.Given, declaration{}
 	a.indicator, a.value, a.clock, a.shift = "", protocol.Missing, 0, Shift{}
 	a.noTopics, a.noTags = false, a.noTags[:0]
 }
@@ -188,7 +189,7 @@ func (a *assembler) set(act *action, text string) (err error) {
 		return a.subject(act, text)
 	case kindReportDate:
 		a.dated, a.zero = true, text == "0"
-		a.report.ReportDate, a.shift.ReportDate, err = a.time(act, text)
+		a.dates.row.report, a.shift.ReportDate, err = a.time(act, text)
 	case kindKnownBy:
 		return a.setDeclared(act, text)
 	case kindDeclareDate:
@@ -197,14 +198,9 @@ func (a *assembler) set(act *action, text string) (err error) {
 		}
 		a.said = true
 		a.report.DeclareDate.Given = true
-		a.report.DeclareDate.Seconds, a.shift.DeclareDate, err = a.time(act, text)
+		a.dates.row.declare, a.shift.DeclareDate, err = a.time(act, text)
 	case kindDeclareTime:
-		if act.layout.OfDay() {
-			a.clock, err = act.layout.Parse(text)
-			a.clockOf = &act.layout
-			return err
-		}
-		a.moment, _, err = a.time(act, text)
+		return a.setDeclareTime(act, text)
 	case kindReportType:
 		a.said = true
 		a.report.Type, err = a.types.name(act, text)
@@ -274,12 +270,6 @@ func (a *assembler) number(text string) (float64, error) {
 	return a.numbers.Parse(text)
 }
 
-// time reads a date, and returns its shift too.
-func (a *assembler) time(act *action, text string) (seconds int64, shift int32, err error) {
-	seconds, err = a.readTime(&act.layout, a.typed, text)
-	return seconds, act.layout.Shift(a.typed, text, seconds), err
-}
-
 // plainName returns the name of a subject or indicator without commas, if the user said what stands
 // in their place.
 func (a *assembler) plainName(text string) string {
@@ -344,15 +334,10 @@ func (a *assembler) finish(rec *Record) *fault {
 	if rec.NoReport && (!a.attributesOnly || a.said || a.valued || !a.describes()) {
 		return &fault{protocol.ReportDateField, ErrEmpty, a.skipNoDate}
 	}
-	if d := &a.report.DeclareDate; d.Given && a.moment > d.Seconds {
-		d.Seconds = min(a.moment, d.Seconds+protocol.SecondsPerDay-1)
-	} else if d.Given && a.clock != 0 {
-		var err error
-		if d.Seconds, err = a.clockOf.OnDay(d.Seconds, a.clock); err != nil {
-			return &fault{column: "declare_date", reason: err}
-		}
+	if f := a.finishDates(rec); f != nil {
+		return f
 	}
-	rec.Late, rec.TypeWarning = a.hasKnownBy && a.applyKnownBy(), a.mapping.typeWarning(a.report.Type)
+	rec.TypeWarning = a.mapping.typeWarning(a.report.Type)
 	if name, ok := a.names[a.join]; ok && a.update.Set&protocol.FieldName == 0 {
 		a.update.Name = name
 		a.update.Set |= protocol.FieldName

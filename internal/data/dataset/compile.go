@@ -16,7 +16,7 @@ type spread struct {
 	field   int
 	name    string // of the column
 	subject string // "" = the name is a date
-	date    int64
+	date    cells.Date
 	shift   int32 // see Shift
 }
 
@@ -153,7 +153,7 @@ func (c *compilation) spreadColumn(i int, name string) (err error) {
 		if err := protocol.CheckName(s.subject); err != nil {
 			return fmt.Errorf("%w: column %q is not a valid subject: %w", ErrHeader, name, err)
 		}
-	} else if s.date, err = c.a.readTime(&c.form.dates, cells.Text, name); err == nil {
+	} else if s.date, err = c.a.readDate(new(c.form.dates), cells.Text, name); err == nil {
 		s.shift = c.form.dates.Shift(cells.Text, name, s.date)
 	} else {
 		if !c.ignoresAll {

@@ -37,6 +37,9 @@ func NewAssembler(header []string, o SourceOptions) (*Assembler, error) {
 		width: len(header)}
 	a.assumeUTC = o.AssumeUTC
 	var err error
+	if a.dates, err = newDating(&o); err != nil {
+		return nil, fmt.Errorf("%s: %w", a.file, err)
+	}
 	if !o.Mapping.Empty() {
 		err = o.Mapping.compile(header, a, &o)
 	} else {

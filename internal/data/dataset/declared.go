@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -61,7 +62,7 @@ func (m *mappingParser) declareColumns(columns []string, constant, layoutText st
 		return err
 	}
 	if constant != "" {
-		m.constantDeclared.Given = true
+		m.constantDeclared.Given, m.declareText = true, dateText{layout, constant}
 		if m.constantDeclared.Seconds, err = layout.Parse(constant); err != nil {
 			return fmt.Errorf("%s: %w", constant, err)
 		}
@@ -90,14 +91,26 @@ func (a *assembler) setDeclared(act *action, text string) error {
 	if a.numbers.IsMissing(text) || text == "NaT" {
 		return nil
 	}
-	seconds, shift, err := a.time(act, text)
-	date := protocol.Instant{Given: true, Seconds: seconds}
+	date, shift, err := a.time(act, text)
 	a.said = true
 	if act.kind == kindKnownBy {
-		a.declared.knownBy = date
+		a.declared.knownBy = protocol.At(date.Seconds)
 	} else if a.declared.rank == 0 || act.rank < a.declared.rank {
-		a.declared.rank, a.report.DeclareDate, a.shift.DeclareDate = act.rank, date, shift
+		a.declared.rank, a.dates.row.declare, a.shift.DeclareDate = act.rank, date, shift
+		a.report.DeclareDate.Given = true
 	}
+	return err
+}
+
+// setDeclareTime uses the column with the time of the declare date.
+func (a *assembler) setDeclareTime(act *action, text string) error {
+	if act.layout.OfDay() {
+		clock, err := a.dates.read(&act.layout, cells.Text, text)
+		a.clock, a.clockOf = clock.Seconds, &act.layout
+		return err
+	}
+	date, err := a.readDate(&act.layout, a.typed, text)
+	a.moment = date.Seconds
 	return err
 }
 
@@ -114,7 +127,7 @@ const (
 func (a *assembler) applyKnownBy() (late bool) {
 	d, known := &a.report.DeclareDate, a.declared.knownBy
 	if known.Given && known.Seconds >= a.report.ReportDate && (!d.Given || d.Seconds-known.Seconds > announcementLag) {
-		*d = protocol.Instant{Given: true, Seconds: protocol.DayStart(known.Seconds)}
+		*d = protocol.Instant{Given: true, Seconds: protocol.DayStart(a.dates.Zone.DeclareTime(known.Seconds))}
 	}
 	return d.Given && d.Seconds-a.report.ReportDate > lateAfter
 }

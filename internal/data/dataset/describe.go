@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -14,6 +15,15 @@ func (m *Mapping) Describe(t *protocol.Table) {
 		t.Series, t.Cadence, t.Placement = by.Series, by.Cadence, by.Placement
 		t.Keep, t.ReportTypes, t.Amendments, t.Splits = by.Keep, slices.Clone(by.ReportTypes), by.Amendments, by.Splits
 	}
+}
+
+// MarketZone returns the market zone that the mapping requires of its table; "" = none. m may be
+// nil.
+func (m *Mapping) MarketZone() string {
+	if m == nil {
+		return ""
+	}
+	return m.settings.MarketZone
 }
 
 func (m *mappingParser) table(s section) error {
@@ -50,6 +60,9 @@ func (m *mappingParser) setting(key, text string) (err error) {
 		_, err = protocol.ParseRetention(text)
 	case key == "report_types":
 		t.ReportTypes, err = protocol.ParseReportTypes(text)
+	case key == "market_zone":
+		t.MarketZone = text
+		_, err = marketzone.Load(text)
 	case key == "splits":
 		t.Splits = text
 	}

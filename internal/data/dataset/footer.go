@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 )
 
 // fieldText returns a field without the space around it; "" if the row ends before it.
@@ -56,7 +58,7 @@ func (a *Assembler) isReportDate(text string) bool {
 		if act.kind != kindReportDate {
 			return false
 		}
-		_, err := act.layout.Parse(a.textOf(act, text))
+		_, err := a.dates.read(&act.layout, cells.Text, a.textOf(act, text))
 		return err == nil
 	})
 }

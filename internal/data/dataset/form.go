@@ -25,7 +25,7 @@ var Words = []Word{
 	{"missing", "comma-separated `strings` that mean no value, in addition to NA, N/A, NULL, None, nan, - and . (example: x,-200)"},
 	{"date-layout", "`layout` of dates: DD/MM/YYYY, M/D/YY, YYYY年MM月DD日, D-MMM-YYYY, seconds, ..."},
 	{"pivot", "first two-digit `year` of the 1900s (default: 69)"},
-	{"time-zone", "time `zone` of times that have none: UTC, Asia/Shanghai, ..."},
+	{"time-zone", "time `zone` of times that have none: UTC, Asia/Shanghai, ... (default: the market zone of the table)"},
 	{"skip", "`what` to skip: a number of leading lines, units (the line after the header), notes (lines without a subject or date), " +
 		"commas (at the ends of lines)"},
 	{"sheet", "`name` of the sheet of a workbook, or of the file in a zip archive"},

@@ -12,6 +12,8 @@ import (
 // The kinds of guesses.
 const (
 	guessZone = iota
+	guessLocalDay
+	guessNotDaily
 	guessFlags
 	guessDecimal
 	guessPoint
@@ -30,6 +32,11 @@ func (g *Guesses) Add(other *Guesses) {
 }
 
 var guessTexts = Guesses{
+	guessLocalDay: "times such as %.60q fall on another day in UTC, and count for that day; to use local days, import into a table " +
+		"with a market zone (-create -market-zone ZONE, or catalog set -market-zone)",
+	guessNotDaily: "report dates such as %.60q fall on another day in UTC than in the market zone, and only a daily table converts them; " +
+		"use -cadence day, or give dates without a time",
+
 	guessZone:    "times without a zone, such as %.60q, are read as UTC; specify their zone with -time-zone",
 	guessFlags:   "letters after a number, as in %.60q, are dropped as observation flags; if they are a unit, convert the values, else add -suffix flags",
 	guessDecimal: "the decimal separator is taken from %.60q in an ignored column; specify it with -decimal",
@@ -46,16 +53,25 @@ func (a *assembler) guess(kind int, cell string) {
 	}
 }
 
-// readTime reads a date, as UTC if it has no zone and the format allows that.
-func (a *assembler) readTime(layout *cells.Layout, t cells.Type, content string) (int64, error) {
-	seconds, err := layout.Time(t, content)
+// readDate reads a date, as UTC if it has no zone and the format allows that.
+func (a *assembler) readDate(layout *cells.Layout, t cells.Type, content string) (cells.Date, error) {
+	date, err := a.dates.read(layout, t, content)
 	if err == nil || !a.assumeUTC || !errors.Is(err, cells.ErrNoZone) {
-		return seconds, err
+		return date, err
 	}
 	a.guess(guessZone, content)
 	inUTC := *layout
 	inUTC.Zone = time.UTC
-	return inUTC.Time(t, content)
+	return inUTC.Date(t, content)
+}
+
+// readTime reads the time from which attributes count. With a market zone, that is its day there.
+func (a *assembler) readTime(layout *cells.Layout, t cells.Type, content string) (int64, error) {
+	date, err := a.readDate(layout, t, content)
+	if date.Kind == cells.Moment && a.dates.Zone.Given() {
+		return a.dates.Zone.Day(date.Seconds), err
+	}
+	return date.Seconds, err
 }
 
 // currentGuesses returns the guesses so far.

@@ -44,6 +44,8 @@ type Mapping struct {
 	optional         []string // columns that the file may lack
 	absentType       string   // the report type if the file lacks its column
 
+	reportText, declareText dateText // of constantDate and constantDeclared
+
 	skipNoSubject bool
 	skipNoDate    bool
 	nulls         []string // texts that stand for an empty field
@@ -162,7 +164,7 @@ var fixedKeys = map[string]string{
 	"names":        "file key name column",
 	"ignore":       "columns",
 	"optional":     "columns",
-	"table":        "series cadence keep report_types amendments splits placement",
+	"table":        "series cadence keep report_types amendments splits placement market_zone",
 }
 
 // freeSections are those with keys of the user's choice.

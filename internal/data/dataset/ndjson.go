@@ -41,6 +41,9 @@ func NewNDJSON(in Input, o SourceOptions) (Source, error) {
 		}
 	}
 	var err error
+	if s.dates, err = newDating(&o); err != nil {
+		return nil, fmt.Errorf("%s: %w", s.file, err)
+	}
 	if s.scan, err = newTextScanner(in); err != nil {
 		return nil, fmt.Errorf("%s: %w", s.file, err)
 	}

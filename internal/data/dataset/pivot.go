@@ -29,7 +29,8 @@ type pivot struct {
 	subject map[string]*protocol.SubjectUpdate // the last attributes of each
 	slots   map[string]int                     // by the name in the file; -1 = ignored
 	chunks  [][]cell
-	count   int // cells
+	count   int                    // cells
+	timed   map[[2]int32]timedCell // by group and slot; only values with a Recency
 
 	next    int
 	current []float64 // the values of the report of, or of all its declarations until then
@@ -50,6 +51,7 @@ type group struct {
 	period     string
 	year       int32
 	shift      Shift
+	timing     Timing
 	line       int64
 	attributes *protocol.SubjectUpdate // nil = an earlier report of the subject has them
 	first      int32                   // cell; -1 = none
@@ -66,7 +68,8 @@ type cell struct {
 const cellsPerChunk = 1 << 14
 
 func newPivot(t *tableSource) *pivot {
-	return &pivot{tableSource: t, places: map[identity]int32{}, subject: map[string]*protocol.SubjectUpdate{}, slots: map[string]int{}}
+	return &pivot{tableSource: t, places: map[identity]int32{}, subject: map[string]*protocol.SubjectUpdate{}, slots: map[string]int{},
+		timed: map[[2]int32]timedCell{}}
 }
 
 // onReadEvery is the number of rows between two calls of SourceOptions.OnRead.
@@ -105,7 +108,7 @@ func (p *pivot) Next(rec *Record) error {
 
 // fill fills rec with all of a report but its values.
 func (g *group) fill(rec *Record) {
-	*rec = Record{Line: g.line, Shift: g.shift}
+	*rec = Record{Line: g.line, Shift: g.shift, Timing: g.timing}
 	rec.Report = protocol.Report{Subject: g.subject, ReportDate: g.date, Type: g.kind, DeclareDate: g.declared, Period: g.period, Year: g.year}
 	if g.attributes != nil {
 		rec.Attributes = *g.attributes
@@ -143,6 +146,9 @@ func (p *pivot) add(rec *Record) error {
 		p.groups = append(p.groups, p.group(rec))
 		p.places[p.groups[place].identity] = place
 	}
+	if p.dates.Zone.Given() && p.merge(place, int32(slot), rec.Timing) {
+		return nil
+	}
 	if p.count%cellsPerChunk == 0 {
 		p.chunks = append(p.chunks, make([]cell, cellsPerChunk))
 	}
@@ -153,11 +159,36 @@ func (p *pivot) add(rec *Record) error {
 	return nil
 }
 
+// timedCell is the cell with the latest time of a value.
+type timedCell struct {
+	recency Recency
+	cell    int32
+}
+
+// merge reports whether a group has the current value at another time of its day, and then keeps
+// the later value. Otherwise the caller must add the value as the next cell.
+func (p *pivot) merge(place, slot int32, timing Timing) bool {
+	g, key := &p.groups[place], [2]int32{place, slot}
+	g.timing.Add(timing)
+	old, known := p.timed[key]
+	if !known || old.recency == timing.Recency {
+		if timing.Recency != 0 {
+			p.timed[key] = timedCell{timing.Recency, int32(p.count)}
+		}
+		return false
+	}
+	g.timing.Merged++
+	if old.recency < timing.Recency {
+		p.timed[key], p.at(old.cell).value = timedCell{timing.Recency, old.cell}, p.value
+	}
+	return true
+}
+
 // group returns the report of a row, without values.
 func (p *pivot) group(rec *Record) group {
 	r := &rec.Report
 	g := group{identity: identity{strings.Clone(r.Subject), r.Type, r.ReportDate, r.DeclareDate}, period: r.Period, year: r.Year, line: rec.Line, first: -1,
-		shift: rec.Shift}
+		shift: rec.Shift, timing: rec.Timing}
 	if known := p.subject[r.Subject]; rec.Attributes.Set != 0 && (known == nil || !sameAttributes(known, &rec.Attributes)) {
 		g.attributes = new(CloneAttributes(&rec.Attributes))
 		p.subject[g.subject] = g.attributes
@@ -204,7 +235,7 @@ func (p *pivot) slotOf(name string) (int, error) {
 // finish ends the reading. Declarations that have only what changed are put in order.
 func (p *pivot) finish() {
 	p.filled = true
-	p.places, p.subject = nil, nil
+	p.places, p.subject, p.timed = nil, nil, nil
 	p.current, p.seen = make([]float64, len(p.columns.ids)), make([]int, len(p.columns.ids))
 	if !p.mapping.changesOnly {
 		return

@@ -29,6 +29,8 @@ type Record struct {
 	ZeroDate bool
 	// Shift leads from the report's dates to the instants that the file has.
 	Shift Shift
+	// Timing describes the times of day that the dates had in the file.
+	Timing Timing
 	// Guesses are those that were made up to this row; nil = none.
 	Guesses *Guesses
 	// Late is set if the declare date is probably that of a later filing: see known_by in mappings.
@@ -107,6 +109,8 @@ type SourceOptions struct {
 	Plain bool
 	// AssumeUTC reads a time of day without a zone as UTC, with a guess, instead of rejecting it.
 	AssumeUTC bool
+	// Exported says that Kamaitachi wrote the file, so that its times without a zone are UTC.
+	Exported bool
 	// Waits says that a read may wait for another program, so that rows are read one by one.
 	Waits bool
 	// Live says that the rows of a stream are needed as they arrive, since it may stay open.

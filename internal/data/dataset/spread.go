@@ -46,7 +46,7 @@ func (t *tableSource) assembleCell(s *spread, v float64, rec *Record) error {
 	if s.subject != "" {
 		t.report.Subject = s.subject
 	} else {
-		t.dated, t.report.ReportDate, t.shift.ReportDate = true, s.date, s.shift
+		t.dated, t.dates.row.report, t.shift.ReportDate = true, s.date, s.shift
 	}
 	t.value, t.valued = v, true
 	err := t.fill(t.row.Line, t.row.Fields)

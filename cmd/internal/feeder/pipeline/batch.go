@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
@@ -14,6 +15,10 @@ import (
 
 // Batch turns changed rows into changes, and writes them.
 type Batch struct {
+	// Rereads says that rows may be put although they have not changed. Such a row must not replace
+	// a later row of its day: see Recheck.
+	Rereads bool
+
 	session *Session
 	feed    *Feed
 	plan    *Plan
@@ -25,6 +30,9 @@ type Batch struct {
 	touched *touched // by a running comparison; nil = there is none
 	created int      // how many of the plan's new indicators exist
 
+	timed   bool      // a row has had a time of day since checked
+	checked time.Time // see checkMarket
+
 	// described has the last attributes that report rows gave each subject. Writing them with every
 	// report would invalidate cached responses.
 	described map[string]*protocol.SubjectUpdate
@@ -35,12 +43,12 @@ type Batch struct {
 // NewBatch returns an empty batch for rows of a plan.
 func (s *Session) NewBatch(p *Plan) *Batch {
 	s.Feed.note(&s.Cursor, p) // for a cursor of an earlier release
-	return &Batch{session: s, feed: s.Feed, plan: p, mapped: p.attributes(), limit: s.Feed.Record.WriteBytes(), day: today(),
+	return &Batch{session: s, feed: s.Feed, plan: p, mapped: p.attributes(), limit: s.Feed.Record.WriteBytes(), day: p.today(),
 		described: map[string]*protocol.SubjectUpdate{}}
 }
 
-// SetDay sets the day from which the following rows count, if the source has no dates.
-func (b *Batch) SetDay(day int64) { b.day = day }
+// SetTime sets the time from whose day the following rows count, if the source has no dates.
+func (b *Batch) SetTime(seconds int64) { b.day = b.plan.Market().Zone.Day(seconds) }
 
 // Take returns the net changes of the rows since the last call.
 func (b *Batch) Take() []Change { return b.open.take() }
@@ -78,6 +86,7 @@ func (b *Batch) Remove(row *dataset.Row, version uint64) {
 	if p.HasReports() {
 		c.report, c.column = b.report()
 		c.report.Values = nil
+		c.origin = b.originOf(&c, row)
 	} else {
 		c.subject = new(b.mapped)
 		c.subject.Key, c.subject.Effective = strings.Clone(rec.Report.Subject), rec.Attributes.Effective
@@ -117,8 +126,11 @@ func (b *Batch) Put(row *dataset.Row, version uint64) error {
 		}
 	}
 	if !rec.NoReport {
-		r, column := b.report()
-		b.open.put(Change{report: r, column: column}, version)
+		var c Change
+		c.report, c.column = b.report()
+		c.origin = b.originOf(&c, row)
+		b.noteTimes()
+		b.open.put(c, version)
 	}
 	return nil
 }
@@ -137,6 +149,10 @@ func (b *Batch) reject(row *dataset.Row, bad *dataset.RowError) error {
 // Store writes changes, in several parts if they exceed a write. Only the last part has the new
 // position.
 func (b *Batch) Store(ctx context.Context, changes []Change, position string, last record.Commit) error {
+	if err := b.checkMarket(ctx); err != nil {
+		return b.feed.Named(err)
+	}
+	b.feed.warnOfMidnights()
 	return b.feed.Named(b.feed.withKeys(ctx, func() error { return b.store(ctx, changes, position, last) }))
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
@@ -46,6 +47,9 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 	} else if errors.Is(err, importer.ErrMassRemoval) {
 		err = f.massRemovalError(err)
 	}
+	if errors.Is(err, importer.ErrCadence) {
+		err = fault.Stop(err)
+	}
 	return &sum, err
 }
 
@@ -85,10 +89,11 @@ func (s *Session) Copy(ctx context.Context, why string, open func() (*Reader, er
 			return err
 		}
 	}
+	s.Feed.warnAfterCopy(&sum.Summary, why != "")
 	next := s.Cursor
 	next.Compared, next.Trusted, s.Feed.bad = time.Now().UnixMilli(), s.Feed.Configured(), r.bad
 	if next.Undated = 0; s.Feed.DatedBy != "" {
-		next.Undated = s.Feed.firstDay()
+		next.Undated = s.Feed.firstDay(r.Plan)
 	}
 	next.Approved = false
 	s.Feed.note(&next, r.Plan)

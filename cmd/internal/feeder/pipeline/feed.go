@@ -60,6 +60,7 @@ type Feed struct {
 	busySince  atomic.Pointer[time.Time] // see SetBusy
 	blocker    atomic.Pointer[error]     // see Block
 	bad        badRows
+	times      timesSeen
 	warned     sync.Map
 	tolerated  []string // the conditions that this session has found: see Tolerate
 

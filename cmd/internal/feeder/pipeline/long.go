@@ -17,7 +17,8 @@ import (
 // longReader joins the adjacent rows of each report.
 type longReader struct {
 	*Reader
-	report protocol.Report // so far; no Subject = none
+	report  protocol.Report // so far; no Subject = none
+	guesses *dataset.Guesses
 }
 
 // Next implements dataset.Source.
@@ -26,11 +27,12 @@ func (l *longReader) Next(rec *dataset.Record) error {
 		err, done := l.Reader.Next(rec), l.report
 		if err == io.EOF && done.Subject != "" {
 			done.Values = widened(done.Values, len(l.Columns()))
-			*rec, l.report = dataset.Record{Report: done}, protocol.Report{}
+			*rec, l.report = dataset.Record{Report: done, Guesses: l.guesses}, protocol.Report{}
 			return nil
 		} else if err != nil || rec.NoReport {
 			return err
 		}
+		l.guesses = rec.Guesses
 		column, value := l.Cell()
 		if protocol.IsMissing(value) {
 			continue
@@ -43,7 +45,7 @@ func (l *longReader) Next(rec *dataset.Record) error {
 		l.report.Values = widened(l.report.Values, len(l.Columns()))
 		if l.report.Values[column] = value; begins && done.Subject != "" {
 			done.Values = widened(done.Values, len(l.Columns()))
-			*rec = dataset.Record{Report: done, Line: rec.Line - 1}
+			*rec = dataset.Record{Report: done, Line: rec.Line - 1, Guesses: l.guesses}
 			return nil
 		}
 	}

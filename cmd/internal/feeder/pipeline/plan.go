@@ -30,6 +30,8 @@ type Plan struct {
 	names  []string // under which the fields are read
 	filled []string // the indicators that fields have values for
 	lost   []string // see Inspect
+
+	subject []int // the fields that have the subject
 }
 
 // descriptiveColumns are the canonical columns that an application may well add to its reports with
@@ -115,6 +117,7 @@ func (f *Feed) planWithout(table protocol.Table, columns []sqldb.Column, ignored
 		return nil, fault.Stop(err)
 	}
 	p := &Plan{Converter: c, table: table, Fields: columns, Mapped: c.Used(), Key: c.Identity(), names: names, filled: slices.Clone(c.Columns())}
+	p.subject = c.SubjectFields()
 	if f.DatedBy != "" { // a column that is renamed or dropped keeps its history
 		if err := c.Cover(&table); err != nil {
 			return nil, fault.Stop(err)
@@ -205,6 +208,9 @@ func (f *Feed) Fingerprint(p *Plan, more ...string) string {
 	}
 	if f.Configured() {
 		more = append(more, f.ID, f.References, f.Tags, f.DatedBy)
+	}
+	if zone := p.table.MarketZone; zone != "" {
+		more = append(more, zone)
 	}
 	fmt.Fprintf(h, "%q %q %q %q %q", f.query, f.mapping+f.Alias, f.Words, indicators, more)
 	for _, i := range p.Mapped {

@@ -52,7 +52,11 @@ func (f *Feed) ReadAll(ctx context.Context, snapshot string) (*Reader, error) {
 			return nil, err
 		}
 		var order []string
-		for _, name := range p.Names(p.Key) {
+		fields := p.Key
+		if p.Market().Zone.Given() { // see longDaysReader
+			fields = slices.Concat(p.subject, p.Key)
+		}
+		for _, name := range p.Names(fields) {
 			order = append(order, f.Database.Quote(name))
 		}
 		sql = f.Subquery() + " ORDER BY " + strings.Join(order, ", ")
@@ -81,6 +85,7 @@ func (r *Reader) Next(rec *dataset.Record) error {
 		r.bad.add(r.feed.hashOf(&r.Row, r.Key), bad)
 		return bad
 	}
+	r.feed.times.add(rec.Timing)
 	if d := r.feed.directory; d != nil {
 		rec.Report.Subject = d.Key(rec.Report.Subject)
 		rec.Attributes.Key = rec.Report.Subject
@@ -97,6 +102,8 @@ func (r *Reader) Progress() (done, total int64) { return r.rows.Progress() }
 // source returns the reports that the table should have.
 func (r *Reader) source(ctx context.Context) dataset.Source {
 	switch {
+	case r.IsLong() && r.Market().Zone.Given():
+		return &longDaysReader{Reader: r}
 	case r.IsLong():
 		return &longReader{Reader: r}
 	case r.feed.DatedBy != "":

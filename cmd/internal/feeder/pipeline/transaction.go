@@ -19,6 +19,7 @@ type Change struct {
 	report  protocol.Report
 	removes bool
 	column  int // in long format: that of the report's only value
+	origin
 }
 
 // identity is what a change replaces.
@@ -100,11 +101,26 @@ func (t *transaction) put(c Change, row uint64) {
 
 func (t *transaction) remove(c Change, row uint64) {
 	e := t.edit(&c)
-	if at := slices.IndexFunc(e.added, func(v version) bool { return v.row == row }); at >= 0 {
+	if at := slices.IndexFunc(e.added, func(v version) bool { return v.row == row && v.recency == c.recency }); at >= 0 {
 		e.added = slices.Delete(e.added, at, at+1)
-	} else {
+	} else if c.recency >= e.removal.recency {
 		e.removal = c
 	}
+}
+
+// latest returns the added row with the latest time, and of several such rows the last.
+func (e *edit) latest() Change {
+	best := &e.added[0]
+	for i := range e.added {
+		if e.added[i].recency >= best.recency {
+			best = &e.added[i]
+		}
+	}
+	c := best.Change
+	if e.removal.unsure && e.removal.recency > c.recency { // an unchanged row may lie in between
+		c.unsure, c.key = true, e.removal.key
+	}
+	return c
 }
 
 // take returns the net changes, and empties the transaction.
@@ -115,8 +131,8 @@ func (t *transaction) take() []Change {
 		if e.removal.removes && (len(e.added) == 0 || e.removal.subject != nil) { // a put replaces a whole report
 			changes = append(changes, e.removal)
 		}
-		if n := len(e.added); n > 0 {
-			changes = append(changes, e.added[n-1].Change)
+		if len(e.added) > 0 {
+			changes = append(changes, e.latest())
 		}
 	}
 	*t = transaction{}

@@ -18,10 +18,10 @@ import (
 // in the table: a report for each day on which they changed. Nothing may therefore delete it: a row
 // that is gone or bad ends it with a report without values.
 
-func today() int64 { return protocol.DayStart(time.Now().Unix()) }
+func (p *Plan) today() int64 { return p.Market().Zone.Day(time.Now().Unix()) }
 
 // firstDay returns the day of the feed's first copy.
-func (f *Feed) firstDay() int64 { return cmp.Or(f.Record.Known().Undated, today()) }
+func (f *Feed) firstDay(p *Plan) int64 { return cmp.Or(f.Record.Known().Undated, p.today()) }
 
 // histories returns the stored reports of the subjects of some changes, oldest first.
 func (f *Feed) histories(ctx context.Context, p *Plan, changes []Change) (map[string][]protocol.Report, error) {
@@ -35,7 +35,7 @@ func (f *Feed) histories(ctx context.Context, p *Plan, changes []Change) (map[st
 
 // extend returns a history that ends with the values of a report, and how many of its reports are
 // unchanged.
-func (f *Feed) extend(history []protocol.Report, r protocol.Report) (_ []protocol.Report, same int) {
+func (f *Feed) extend(p *Plan, history []protocol.Report, r protocol.Report) (_ []protocol.Report, same int) {
 	n := len(history)
 	if n > 0 {
 		r.Values = widened(r.Values, len(history[0].Values))
@@ -44,7 +44,7 @@ func (f *Feed) extend(history []protocol.Report, r protocol.Report) (_ []protoco
 	switch {
 	case n == 0 && r.Values == nil:
 		return nil, 0
-	case n == 0 && r.ReportDate <= f.firstDay():
+	case n == 0 && r.ReportDate <= f.firstDay(p):
 		first := r
 		first.ReportDate = record.Beginning
 		return []protocol.Report{first, r}, 0
@@ -64,7 +64,7 @@ func (b *Batch) datedReports(ctx context.Context, current []Change) (changes []C
 	for i := range current {
 		subject := current[i].report.Subject
 		b.touched.add(touch{subject: subject, whole: true})
-		history, same := b.feed.extend(all[subject], current[i].report)
+		history, same := b.feed.extend(b.plan, all[subject], current[i].report)
 		for _, r := range history[same:] {
 			changes = append(changes, Change{report: r})
 		}
@@ -94,7 +94,7 @@ func (u *undatedReader) Next(rec *dataset.Record) error {
 			return err
 		}
 		for i := range some {
-			history, _ := u.feed.extend(all[some[i].report.Subject], some[i].report)
+			history, _ := u.feed.extend(u.Plan, all[some[i].report.Subject], some[i].report)
 			u.ready = append(u.ready, history...)
 		}
 		u.current = u.current[len(some):]
@@ -106,7 +106,7 @@ func (u *undatedReader) Next(rec *dataset.Record) error {
 // fill adds some rows to current, and after the last one the subjects that have none.
 func (u *undatedReader) fill(rec *dataset.Record) error {
 	add := func(r protocol.Report) {
-		r.Subject, r.ReportDate, r.Values = strings.Clone(r.Subject), today(), slices.Clone(r.Values)
+		r.Subject, r.ReportDate, r.Values = strings.Clone(r.Subject), u.today(), slices.Clone(r.Values)
 		u.current, u.seen[r.Subject] = append(u.current, Change{report: r}), true
 	}
 	for u.seen != nil && len(u.current) < storedSubjects {

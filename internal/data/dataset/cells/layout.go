@@ -32,6 +32,8 @@ type Clock struct {
 	// Zone is that of times of day without one; nil = not said, and such a time is refused by the
 	// zero Layout and UTC in others.
 	Zone *time.Location
+	// Default stands in for a nil Zone, but only for wall-clock times.
+	Default *time.Location
 
 	exact bool // midnight in another zone than UTC is that instant, not a calendar day
 }
@@ -140,8 +142,8 @@ var common = sync.OnceValue(func() []Layout {
 	return list
 })
 
-// Parse returns UTC seconds: the start of a day, and of the last day of a month, quarter or year.
-func (l *Layout) Parse(text string) (int64, error) {
+// parse reads a text.
+func (l *Layout) parse(text string) (Date, error) {
 	switch {
 	case l.unit != 0:
 		seconds, err := parseCount(text, int64(time.Second/l.unit))
@@ -149,7 +151,7 @@ func (l *Layout) Parse(text string) (int64, error) {
 	case l.days:
 		wall, err := Serial(text, false)
 		if err != nil {
-			return 0, err
+			return Date{}, err
 		}
 		return l.fromLocal(wall)
 	case l.parts == nil:
@@ -158,9 +160,9 @@ func (l *Layout) Parse(text string) (int64, error) {
 	d, ok := l.match(text)
 	if !ok {
 		if digits, ok := Whole(text); ok {
-			return l.Parse(digits)
+			return l.parse(digits)
 		}
-		return 0, ErrLayout
+		return Date{}, ErrLayout
 	}
 	return l.seconds(&d)
 }
@@ -180,13 +182,13 @@ func (l *Layout) OfDay() bool {
 var ErrNoZone = fmt.Errorf("%w: it has a time of day but no zone: specify one, such as -time-zone UTC or -time-zone Asia/Shanghai", times.ErrForm)
 
 // any reads a text in any form that has one meaning.
-func (l *Layout) any(text string) (int64, error) {
+func (l *Layout) any(text string) (Date, error) {
 	seconds, err := times.Date(text)
-	if err == nil && (len(text) > len("2023-12-31") || l.Zone != nil) {
+	if err == nil && (len(text) > len("2023-12-31") || seconds%protocol.SecondsPerDay != 0) {
 		return l.calendar(text, seconds)
 	}
 	if err == nil || errors.Is(err, times.ErrRange) {
-		return seconds, err
+		return Date{Seconds: seconds}, err
 	}
 	if digits, ok := Whole(text); ok {
 		return l.any(digits)
@@ -195,8 +197,8 @@ func (l *Layout) any(text string) (int64, error) {
 		switch {
 		case strings.Trim(clock, "0:.") == "": // a day, as programs write it that know only times
 			return l.any(day)
-		case l.Zone == nil:
-			return 0, ErrNoZone
+		case l.wallZone() == nil:
+			return Date{}, ErrNoZone
 		}
 		timed := Layout{Clock: l.Clock, parts: dayAndTime}
 		if d, ok := timed.match(day + " " + clock[:min(len(clock), len("hh:mm:ss"))]); ok {
@@ -207,19 +209,19 @@ func (l *Layout) any(text string) (int64, error) {
 	for i := range forms {
 		i = (i + l.recent) % len(forms)
 		if d, ok := forms[i].match(text); ok {
-			if seconds, err := forms[i].seconds(&d); err == nil {
+			if found, err := forms[i].seconds(&d); err == nil {
 				l.recent = i
-				return seconds, nil
+				return found, nil
 			}
 		}
 	}
-	if seconds, known, err := l.period(text); known {
-		return seconds, err
+	if found, known, err := l.period(text); known {
+		return found, err
 	}
 	if layouts := Layouts(text); len(layouts) > 0 {
-		return 0, fmt.Errorf("%w: %s", times.ErrForm, options(layouts))
+		return Date{}, fmt.Errorf("%w: %s", times.ErrForm, options(layouts))
 	}
-	return 0, err
+	return Date{}, err
 }
 
 // dayAndTime is the layout YYYY-MM-DD hh:mm:ss.

@@ -128,19 +128,19 @@ func zone(d *date, text string) (rest string, ok bool) {
 }
 
 // seconds returns the time of a date. Without a year it is a time of day, in seconds.
-func (l *Layout) seconds(d *date) (int64, error) {
+func (l *Layout) seconds(d *date) (Date, error) {
 	if d.year == 0 {
-		return 0, times.ErrRange
+		return Date{}, times.ErrRange
 	}
 	if d.hour > 23 || d.minute > 59 || d.second > 59 {
-		return 0, ErrLayout
+		return Date{}, ErrLayout
 	}
 	clock := int64(max(d.hour, 0)*3600 + d.minute*60 + d.second)
 	var span times.Span
 	ok := false
 	switch {
 	case d.year < 0:
-		return clock, nil
+		return Date{Seconds: clock}, nil
 	case d.quarter >= 0:
 		span, ok = times.Quarter(d.year, d.quarter)
 	case d.month < 0:
@@ -152,13 +152,13 @@ func (l *Layout) seconds(d *date) (int64, error) {
 	}
 	switch {
 	case !ok:
-		return 0, ErrLayout
+		return Date{}, ErrLayout
 	case clock == 0 && (!l.exact || d.hour < 0): // a day, or midnight in the time's own zone
-		return span.Date(), nil
+		return Date{Seconds: span.Date()}, nil
 	case !d.zoned:
 		return l.fromLocal(span.Date() + clock)
 	}
-	return inRange(span.Date() + clock - int64(d.offset))
+	return moment(span.Date()+clock, int64(d.offset))
 }
 
 // Layouts returns the layouts that read a text which has several meanings, or none by itself:

@@ -87,14 +87,16 @@ var yearAndNumber = regexp.MustCompile(`^\d{4} (?:0?[1-9]|1[0-2])$`)
 
 // period reads a text that has none of the common forms. known is false if the text is not a period
 // either, and err is set if it can be several.
-func (l *Layout) period(text string) (seconds int64, known bool, err error) {
+func (l *Layout) period(text string) (_ Date, known bool, err error) {
 	if l.preferred != nil {
-		if seconds, err := l.preferred.Parse(text); err == nil {
-			return seconds, true, nil
+		own := *l.preferred // copies of l share it
+		own.Default = l.Default
+		if found, err := own.parse(text); err == nil {
+			return found, true, nil
 		}
 	}
 	if seconds, ok := namedPeriod(text); ok {
-		return seconds, true, nil
+		return Date{Seconds: seconds}, true, nil
 	}
 	switch {
 	case yearAndNumber.MatchString(text):
@@ -110,7 +112,7 @@ func (l *Layout) period(text string) (seconds int64, known bool, err error) {
 	case strings.HasPrefix(text, "FY"):
 		err = fmt.Errorf(`%w: a fiscal year can end in any month; if it ends in December, specify -date-layout "'FY'YYYY"`, times.ErrForm)
 	}
-	return 0, err != nil, err
+	return Date{}, err != nil, err
 }
 
 // literal splits quoted text, such as 'FY', from the start of a layout.

@@ -132,31 +132,35 @@ func (n *Numbers) Value(t Type, content string) (float64, error) {
 	return 0, fmt.Errorf("%w: it is a date; a date column cannot be an indicator: ignore it (-ignore)", ErrNumber)
 }
 
-// Time returns a cell as a report or declare date, in UTC seconds.
-func (l *Layout) Time(t Type, content string) (int64, error) {
+// Date returns a cell as a report or declare date.
+func (l *Layout) Date(t Type, content string) (Date, error) {
 	switch t {
 	case Text:
-		return l.Parse(content)
+		return l.parse(content)
 	case Instant, Local:
 		// The layout describes text, so it does not apply. But text in a layout with a time of day
 		// is UTC by default, and a typed time in its place must be read the same way.
 		own := Layout{Clock: l.Clock}
-		if own.Zone == nil && (l.days || l.has('h')) {
+		if own.wallZone() == nil && (l.days || l.has('h')) {
 			own.Zone = time.UTC
 		}
-		return own.any(content)
+		d, err := own.any(content)
+		if t == Instant && strings.HasSuffix(content, "T00:00:00"+unknownOffset) && (l.Zone == nil || offsetAt(d.Seconds, l.Zone) != 0) {
+			d.Kind = UTCMidnight
+		}
+		return d, err
 	}
 	text, err := t.Text(content)
 	if err != nil {
-		return 0, err
+		return Date{}, err
 	}
 	if l.parts == nil {
-		return l.Parse(text)
+		return l.parse(text)
 	}
 	// The layout may describe the digits (YYYYMM), or the text cells of a mixed column.
 	if !strings.Contains(text, ".") {
-		if seconds, err := l.Parse(text); err == nil {
-			return seconds, nil
+		if d, err := l.parse(text); err == nil {
+			return d, nil
 		}
 	}
 	return (&Layout{Clock: l.Clock}).any(text)

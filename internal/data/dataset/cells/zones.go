@@ -1,10 +1,12 @@
 package cells
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -54,58 +56,78 @@ func ownMidnight(text string) (day string, ok bool) {
 	return text[:date], true
 }
 
-// Shift returns by how many seconds the instant that a cell denotes follows the date that Time has
+// Shift returns by how many seconds the instant that a cell denotes follows the date that Date has
 // made of it. That is 0 unless the cell is midnight in another zone than UTC.
-func (l *Layout) Shift(t Type, content string, date int64) int32 {
-	if len(content) <= len("2023-12-31") && l.Zone == nil || date%protocol.SecondsPerDay != 0 || l.days {
+func (l *Layout) Shift(t Type, content string, d Date) int32 {
+	if len(content) <= len("2023-12-31") && l.Zone == nil || d.Kind != CalendarDay || l.days {
 		return 0
 	}
 	own := *l
-	own.exact = true
+	own.exact, own.Default = true, nil
 	instant, err := own.Time(t, content)
 	if err != nil {
 		return 0 // it is out of range, so no report has it
 	}
-	return int32(instant - date)
+	return int32(instant - d.Seconds)
 }
 
 // calendar returns the date of text that package times has read as seconds.
-func (l *Layout) calendar(text string, seconds int64) (int64, error) {
+func (l *Layout) calendar(text string, seconds int64) (Date, error) {
 	if day, ok := ownMidnight(text); ok && !l.exact {
 		return l.any(day)
 	}
 	if !strings.Contains(text, ":") || strings.HasSuffix(text, unknownOffset) {
 		return l.fromUTC(seconds), nil
 	}
-	return seconds, nil
+	offset := times.Offset(text)
+	if offset == 0 && l.Zone != nil {
+		offset = offsetAt(seconds, l.Zone)
+	}
+	return Date{Seconds: seconds, Offset: int32(offset), Kind: Moment}, nil
 }
 
 // fromUTC returns the date of a point in time that has no zone of its own.
-func (c *Clock) fromUTC(seconds int64) int64 {
-	if c.Zone == nil || c.exact || seconds%protocol.SecondsPerDay == 0 {
-		return seconds
+func (c *Clock) fromUTC(seconds int64) Date {
+	if seconds%protocol.SecondsPerDay == 0 {
+		return Date{Seconds: seconds}
 	}
-	if wall := seconds + offsetAt(seconds, c.Zone); wall%protocol.SecondsPerDay == 0 && wall <= protocol.MaxTime {
-		return wall
+	if c.Zone == nil || c.exact {
+		return Date{Seconds: seconds, Kind: Moment}
 	}
-	return seconds
+	offset := offsetAt(seconds, c.Zone)
+	if wall := seconds + offset; wall%protocol.SecondsPerDay == 0 && wall <= protocol.MaxTime {
+		return Date{Seconds: wall}
+	}
+	return Date{Seconds: seconds, Offset: int32(offset), Kind: Moment}
 }
+
+// wallZone returns the zone of wall-clock times; nil = there is none.
+func (c *Clock) wallZone() *time.Location { return cmp.Or(c.Zone, c.Default) }
 
 // fromLocal returns the date of a wall-clock time, given in seconds since 1970-01-01 00:00 on that
 // clock.
-func (c *Clock) fromLocal(wall int64) (int64, error) {
-	if c.Zone == nil || wall%protocol.SecondsPerDay == 0 && !c.exact {
-		return inRange(wall)
+func (c *Clock) fromLocal(wall int64) (Date, error) {
+	if wall%protocol.SecondsPerDay == 0 && !c.exact {
+		day, err := inRange(wall)
+		return Date{Seconds: day}, err
+	}
+	if c.wallZone() == nil {
+		return moment(wall, 0)
 	}
 	t := time.Unix(wall, 0).UTC()
-	return inRange(time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, c.Zone).Unix())
+	return moment(wall, wall-time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, c.wallZone()).Unix())
+}
+
+// String returns the date in RFC 3339, at its own offset.
+func (d Date) String() string {
+	return time.Unix(d.Seconds, 0).In(time.FixedZone("", int(d.Offset))).Format(time.RFC3339)
 }
 
 // OnDay returns the time that a layout of times of day has read as clock, on a day. An hour without
 // minutes only orders the declarations of one day, so no zone applies to it.
-func (l *Layout) OnDay(day, clock int64) (int64, error) {
+func (l *Layout) OnDay(day, clock int64) (Date, error) {
 	if !l.has('m') {
-		return day + clock, nil
+		return Date{Seconds: day + clock, Kind: Moment}, nil
 	}
 	return l.fromLocal(day + clock)
 }

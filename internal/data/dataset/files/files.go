@@ -180,20 +180,27 @@ func (f *file) table(ctx context.Context, kind dataset.Format, form *dataset.For
 		if err != nil {
 			return nil, err
 		}
-		if o.OnAbout != nil {
-			about, err := t.About()
-			if err != nil {
-				return nil, err
-			}
-			o.OnAbout(about)
-		}
-		return t, nil
+		return t, describe(t, o)
 	case dataset.FormatXLSX:
 		return f.workbook(at, size, form)
 	case dataset.FormatFacts:
 		return jsonrows.OpenFacts(withoutMark(at, size), size)
 	}
 	return jsonrows.Open(withoutMark(at, size), size, form.Path)
+}
+
+// describe passes on what an export says of its table.
+func describe(t *parquetfile.Table, o *dataset.SourceOptions) error {
+	about, err := t.About()
+	o.Exported = about != nil || err != nil // a newer release may have written the description
+	if o.OnAbout == nil {
+		return nil
+	}
+	if err == nil {
+		o.Expect(about)
+		o.OnAbout(about)
+	}
+	return err
 }
 
 // workbook opens a sheet of a workbook.

@@ -14,6 +14,9 @@ import (
 // a new table its settings.
 func (i *importer) create() error {
 	i.judgeDates()
+	if err := i.confirmDaily(); err != nil {
+		return err
+	}
 	i.warnOfStrayKeys()
 	i.badRow = 0
 	if err := i.createIndicators(); err != nil {
@@ -49,6 +52,7 @@ func (i *importer) createIndicators() error {
 	if i.table.Number == 0 && !i.exists { // it is new, and described by the mapping
 		t.Series, t.Cadence = i.table.Series, cmp.Or(i.table.Cadence, i.sum.Cadence)
 		t.Placement = i.table.Placement // before any row, which may not fit on every node
+		t.MarketZone, i.configured.MarketZone = i.table.MarketZone, i.table.MarketZone
 		i.exists, i.configured.Cadence, i.configured.Placement = true, t.Cadence, t.Placement
 	}
 	i.describe(&t)

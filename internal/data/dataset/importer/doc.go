@@ -24,6 +24,6 @@
 //   - The Summary counts only acknowledged writes, and is valid after an error. Every valid row up
 //     to Summary.Prefix is stored.
 //   - Repeating an interrupted import leaves the same state as an uninterrupted one.
-//   - Memory is bounded by Options.MaxIdentities, Options.WindowBytes, Kept.Limit and the number
-//     of subjects.
+//   - Memory is bounded by Options.MaxIdentities, Options.WindowBytes, Kept.Limit, the limit of
+//     Latest and the number of subjects.
 package importer

@@ -62,6 +62,8 @@ type Options struct {
 	// Instants is like Stored, and finds the reports stored at the instant of a row's local
 	// midnight (midnight.go). nil = such a row is always of its calendar day.
 	Instants func(ctx context.Context, q *protocol.Period, r *protocol.Result) error
+	// Latest lets the latest time of a day win across several files. nil = there is only one file.
+	Latest *Latest
 	// BatchRows is the maximum number of rows of one write; default 4,096, at most
 	// protocol.MaxWriteRows.
 	BatchRows int
@@ -130,6 +132,7 @@ func (o Options) withDefaults() Options {
 			*v.value = v.standby
 		}
 	}
+	o.Latest = cmp.Or(o.Latest, new(Latest))
 	o.WindowTime = cmp.Or(o.WindowTime, DefaultWindowTime)
 	if len(o.Pace.reports) > 0 {
 		o.InFlight = 1 // a node counts the writes of one log entry together
@@ -274,6 +277,9 @@ func (i *importer) add(rec *dataset.Record) error {
 		b.ordered = b.ordered || again
 		b.addSubject(&rec.Attributes)
 	}
+	if i.table.MarketZone != "" && !rec.NoReport && i.outdated(rec) {
+		return nil
+	}
 	fresh := i.seen.subject(rec.Report.Subject)
 	if rec.NoReport {
 		if b.described++; fresh {
@@ -344,6 +350,7 @@ func (i *importer) summary() Summary {
 	s := i.sum
 	s.Written, s.Superseded, s.Repeated, s.Described = i.acks.Written, i.acks.Superseded, i.acks.Repeated, i.acks.Described
 	s.Subjects, s.Changes, s.Prefix, s.Unknown = i.acks.Subjects, i.acks.Changes, i.acks.Prefix, i.acks.Unknown
+	s.Superseded += s.MarketDays.Dropped
 	s.Uncounted = s.Uncounted || i.seen.reports.full()
 	s.Hiding = cmp.Or(s.Hiding, s.Changes.Hiding)
 	if i.exists {

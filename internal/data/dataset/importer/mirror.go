@@ -92,7 +92,8 @@ func (m *MirrorSummary) example(count *int, kind string, describe func() string)
 // It reads the source once into a temporary file, compares it with the table subject by subject,
 // and then writes what differs. So nothing is written if a row is bad or too much would be removed.
 // Reports are replaced whole. Memory depends on the number of subjects and on the longest series,
-// not on the number of reports. The writes are not atomic; an interrupted mirror can be repeated.
+// not on the number of reports, apart from Latest. The writes are not atomic; an interrupted mirror
+// can be repeated.
 //
 // A source of only attributes touches no report: the attributes that it maps become equal to it
 // for all subjects. The attributes of other sources are written as by Import.

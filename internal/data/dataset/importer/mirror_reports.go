@@ -150,7 +150,7 @@ func (d *differ) distinct(rows []sourceRow) []sourceRow {
 		case sameContent(&r.Report, &rows[i+1].Report):
 			s.Repeated++
 		default:
-			if s.Superseded++; s.Superseded == 1 {
+			if s.Superseded++; s.FirstSuperseded == "" {
 				s.FirstSuperseded = "a row of " + identityText(&r.Report)
 			}
 		}

@@ -49,6 +49,8 @@ type Summary struct {
 	Rivals []string
 	// Hiding describes a declaration that lacks values of an earlier one; "" = none was found.
 	Hiding string
+	// MarketDays is zero unless the table has a market zone.
+	MarketDays MarketDays
 	// Days counts the reports by the first second of their day, if Options.CountDays is set.
 	Days map[int64]int
 	// Guesses are the warnings about cells that have several readings.

@@ -226,6 +226,7 @@ func (p *poller) readChanges(ctx context.Context, condition string) error {
 	}
 	defer r.Close()
 	b, seen := p.session.NewBatch(r.Plan), map[uint64]bool{}
+	b.Rereads = p.seen == nil || len(p.seen) == maxRemembered
 	for err = r.NextRow(); err == nil; err = r.NextRow() {
 		hash := p.feed.Hash(&r.Row)
 		if len(seen) < maxRemembered {
@@ -239,7 +240,7 @@ func (p *poller) readChanges(ctx context.Context, condition string) error {
 			return p.session.Suspend(ctx, err)
 		}
 		if b.HasPart() {
-			if err := b.Store(ctx, b.Take(), p.session.Cursor.Position, record.Commit{}); err != nil {
+			if err := store(ctx, b, p.session.Cursor.Position); err != nil {
 				return err
 			}
 		}
@@ -250,5 +251,14 @@ func (p *poller) readChanges(ctx context.Context, condition string) error {
 	if len(seen) > 0 || !p.settled { // otherwise the recent rows were not read
 		p.seen = seen
 	}
-	return b.Store(ctx, b.Take(), p.mark.position(), record.Commit{})
+	return store(ctx, b, p.mark.position())
+}
+
+// store writes the rows that a batch has collected.
+func store(ctx context.Context, b *pipeline.Batch, position string) error {
+	changes := b.Take()
+	if err := b.Recheck(ctx, changes); err != nil {
+		return err
+	}
+	return b.Store(ctx, changes, position, record.Commit{})
 }

@@ -166,7 +166,7 @@ func (s *seat) join(ctx context.Context, f *follower) error {
 		return err
 	}
 	f.copied, f.stored, f.last, f.history = nil, position, next.Last, history{position: position, last: next.Last}
-	f.batch.SetDay(s.stream.day)
+	f.batch.SetTime(s.stream.seconds)
 	s.attach(ctx, f)
 	return nil
 }

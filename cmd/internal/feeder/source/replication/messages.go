@@ -13,7 +13,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
-	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // applier applies the messages of pgoutput, from the stream or from a backlog. A follower that
@@ -24,7 +23,7 @@ type applier struct {
 
 	current   record.Commit // zero = no transaction is open
 	xid       uint32        // of current
-	day       int64         // of current
+	seconds   int64         // the time of current
 	described uint32        // the relation whose layout the last message had; 0 = none
 	received  pglogrepl.LSN // up to which every transaction is committed in a follower, or stored
 	flushAt   time.Time     // when committed changes are due; zero = there are none
@@ -39,9 +38,9 @@ func (a *applier) handle(ctx context.Context, message pglogrepl.Message) error {
 	switch m := message.(type) {
 	case *pglogrepl.BeginMessage:
 		a.current, a.xid = record.Commit{LSN: m.FinalLSN, Time: m.CommitTime.UnixMicro()}, m.Xid
-		a.day = protocol.DayStart(m.CommitTime.Unix())
+		a.seconds = m.CommitTime.Unix()
 		for _, f := range a.followers {
-			f.batch.SetDay(a.day)
+			f.batch.SetTime(a.seconds)
 		}
 	case *pglogrepl.CommitMessage:
 		return a.handleCommit(ctx, m.TransactionEndLSN)
@@ -163,7 +162,33 @@ func (a *applier) bound(ctx context.Context, f *follower) error {
 		return fault.Shared(err)
 	}
 	f.last = a.current
-	return f.batch.Store(ctx, f.batch.Take(), f.session.Cursor.Position, f.last)
+	return a.store(ctx, f, f.batch.Take(), f.session.Cursor.Position)
+}
+
+// recheckWithin limits how long the stream waits for the rows that share a day with deleted rows.
+const recheckWithin = 15 * time.Second
+
+// errRecheck means that only a copy can tell what deleted rows have left of their days.
+var errRecheck = fmt.Errorf("%w: rows were deleted", fault.ErrRestart)
+
+// store writes changes of a follower, up to its last transaction.
+func (a *applier) store(ctx context.Context, f *follower, changes []pipeline.Change, position string) error {
+	if pipeline.NeedsRecheck(changes) {
+		err := a.queries.awaitVisible(ctx, f.xid)
+		if err != nil && !errors.Is(err, errInvisible) {
+			return err
+		}
+		if err == nil {
+			limited, cancel := context.WithTimeout(ctx, recheckWithin)
+			err = f.batch.Recheck(limited, changes)
+			cancel()
+		}
+		if err != nil {
+			f.session.Cursor.Trusted = true // the source has deleted what the copy removes
+			return cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", errRecheck, err))
+		}
+	}
+	return f.batch.Store(ctx, changes, position, f.last)
 }
 
 // flush writes the committed changes. With all, it also stores positions that only other tables'
@@ -177,8 +202,8 @@ func (a *applier) flush(ctx context.Context, all bool) error {
 		if f.copied != nil {
 			position = ""
 		}
-		err := f.batch.Store(ctx, f.committed, position, f.last)
-		if err != nil && isOfFeed(err) && f.feed.Configured() {
+		err := a.store(ctx, f, f.committed, position)
+		if err != nil && isOfFeed(err) && (f.feed.Configured() || errors.Is(err, errRecheck)) {
 			err = a.remove(ctx, f, err)
 		}
 		if err != nil {
