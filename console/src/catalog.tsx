@@ -18,7 +18,7 @@ export function Catalog({ user }: PageProps) {
   if (!tables) return <Trouble error={error} />
   const table = tables.find(c => c.name === name) ?? tables[0]
   const settings = [[t("Number"), table.number], [t("Cadence"), table.cadence], [t("Series"), table.series], [t("Default report types"), table.report_types?.join(", ")],
-    [t("Retention"), table.keep], [t("Splits"), table.splits]].filter(([, v]) => v)
+    [t("Retention"), table.keep], [t("Splits"), table.splits], [t("Market zone"), table.market_zone]].filter(([, v]) => v)
   return <div class="document catalog">
     <div class="bar"><h1>{t("Catalog")}</h1><Tabs label={t("Table")} value={table.name} change={setName} options={tables.map(c => [c.name, c.name])} /></div>
     <ul class="labels">{settings.map(([setting, v]) => <li key={setting}>{setting}: {v}</li>)}</ul>

@@ -1083,7 +1083,12 @@ export interface components {
         };
         PutRowsResponse: {
             applied_index: number;
-            data: components["schemas"]["Count"];
+            data: {
+                /** Format: int64 */
+                count: number;
+                /** @description Present if the table has no market zone, and a row counts on another day than its local one */
+                warning?: string;
+            };
         };
         PutSubjectsResponse: {
             data: components["schemas"]["SubjectsWritten"];
@@ -1762,6 +1767,8 @@ export interface components {
             indicators: components["schemas"]["Indicator"][];
             /** @description The retention, such as 10y; absent = all reports are kept */
             keep?: string;
+            /** @description The IANA time zone whose calendar days are the days of the table */
+            market_zone?: string;
             name: string;
             /** Format: int64 */
             number: number;
@@ -1795,6 +1802,8 @@ export interface components {
             indicators?: components["schemas"]["IndicatorUpdate"][];
             /** @description Drops reports that are older than this before the newest one, now and later: 90d, 18m, 8q, 10y; none keeps all. POST /api/v2/delete with what = expired counts them first */
             keep?: string;
+            /** @description An IANA time zone such as America/New_York, or none. It is rejected while the table has dates that it would move */
+            market_zone?: string;
             name: string;
             /**
              * Format: int64
