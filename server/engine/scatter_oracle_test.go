@@ -47,7 +47,9 @@ type stoppedClock time.Time
 func (s stoppedClock) Now() time.Time { return time.Time(s) }
 
 func (l layout) open() *sharded {
-	l.options.Clock = stoppedClock(time.Now())
+	if l.options.Clock == nil {
+		l.options.Clock = stoppedClock(time.Now())
+	}
 	s := &sharded{layout: l}
 	for shard := range l.shards {
 		t := &target{fs: vfs.NewMem(), options: l.options, ordered: l.chunks}
@@ -108,6 +110,12 @@ func (s *sharded) Skips(w *protocol.Write) bool {
 func (s *sharded) Apply(w *protocol.Write) (index uint64, outcome error) {
 	ctx, leader, own := context.Background(), s.next(), oracletest.Placed(w, s.split)
 	index, outcome = leader.Applied()+1, leader.Check(own)
+	if local, err := leader.Localize(own); outcome == nil && err != nil {
+		outcome = err
+	} else if outcome == nil {
+		own = local
+	}
+	forTwin := *own
 	if outcome == nil && leader.NeedsSurvey(own) {
 		outcome = leader.Survey(ctx, own)
 	}
@@ -137,7 +145,11 @@ func (s *sharded) Apply(w *protocol.Write) (index uint64, outcome error) {
 		outcome = leader.Total(ctx, index, own)
 	}
 	if w.Removed = own.Removed; s.twin != nil {
-		_, err := s.twin.Engine.Apply(index, []*protocol.Write{oracletest.Placed(w, s.split)})
+		writes := []*protocol.Write{&forTwin}
+		if len(outcomes) == 0 && w.Tables != nil { // an unknown zone is rejected only before the log
+			writes = nil
+		}
+		_, err := s.twin.Engine.Apply(index, writes)
 		outcome = errors.Join(outcome, err)
 	}
 	return index, outcome

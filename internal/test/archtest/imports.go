@@ -30,7 +30,7 @@ var limits = []limit{
 	{"gateway/...", []string{"conf", "httpcompat", "protocol", "server/wire", "internal/..."}, "it reaches nodes only as a client"},
 	{"bench/...", []string{"client", "protocol", "internal/..."}, "it measures what a user sees"},
 	{"server/...", []string{"protocol", "internal/..."}, "a node is not a client, and does not read configuration"},
-	{"server/engine/...", []string{"protocol", "server/store", "internal/query/...", "internal/sys/..."}, "the engine depends on neither the network nor the log"},
+	{"server/engine/...", []string{"protocol", "server/store", "internal/data/times", "internal/query/...", "internal/sys/..."}, "the engine depends on neither the network nor the log"},
 	{"server/engine/internal/series", []string{"protocol", "internal/sys/prefetch"}, "series storage depends on neither its readers nor its writers"},
 	{"server/engine/internal/model", []string{"protocol", "server/store", "server/engine/rank", "server/engine/internal/series",
 		"server/engine/internal/validate", "internal/query/...", "internal/sys/..."}, "the data model depends on neither its readers nor its writers"},

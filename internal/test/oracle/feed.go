@@ -43,7 +43,7 @@ func (m *Model) feed(index uint64, w *protocol.FeedWrite, now int64) error {
 	if t != nil {
 		put := w.Put
 		if put.Reports = m.applyRemovals(index, t, w, now); len(put.Reports) > 0 {
-			if err := m.putChecked(index, t, columns, &put, now); err != nil {
+			if err := m.putChecked(index, t, columns, putInZone(t, &put), now); err != nil {
 				return err
 			}
 		}
@@ -106,6 +106,7 @@ func (m *Model) applyRemovals(index uint64, t *protocol.Table, w *protocol.FeedW
 		by = m.importOf(index, now, w.Put.Import, w.Put.Source, w.Put.Undoable)
 	}
 	removes := func(r protocol.Removal, o *protocol.Report) bool {
+		r.ReportDate, r.DeclareDate.Seconds = storedDate(t, r.ReportDate), storedDeclare(t, r.DeclareDate.Seconds)
 		return r.Subject == o.Subject && r.ReportDate == o.ReportDate && cmp.Or(r.Type, t.DefaultReportType) == cmp.Or(o.Type, t.DefaultReportType) &&
 			!r.DeclareDate.Before(o.DeclareDate) && !o.DeclareDate.Before(r.DeclareDate)
 	}
@@ -122,7 +123,7 @@ func (m *Model) applyRemovals(index uint64, t *protocol.Table, w *protocol.FeedW
 		}
 	}
 	for i, o := range w.Put.Reports {
-		if !slices.ContainsFunc(w.Removals, func(r protocol.Removal) bool { return r.After > i && removes(r, &o) }) {
+		if !slices.ContainsFunc(w.Removals, func(r protocol.Removal) bool { return r.After > i && removes(r, new(inZone(t, o))) }) {
 			left = append(left, o)
 		}
 	}

@@ -24,6 +24,11 @@ func (m *Model) Preview(w *protocol.Write) (protocol.Removed, error) {
 func (m *Model) remove(index uint64, r *protocol.Remove, now int64, done *protocol.Removed) error {
 	var c check
 	t := c.removal(m, r)
+	if t != nil && t.MarketZone != "" {
+		r = removeInZone(t, *r)
+		c.span(r.Range)
+		c.span(r.Declared)
+	}
 	if t != nil && r.Kind == protocol.RemoveExpired {
 		assumed := *t
 		assumed.Keep = cmp.Or(r.Keep, t.Keep)

@@ -32,7 +32,7 @@ func (m *Model) Search(q *protocol.Search, r *protocol.Result) error {
 	if err := c.err(); err != nil {
 		return err
 	}
-	keys := m.subjectsWhere(m.moment(), func(s *protocol.Subject) bool {
+	keys := m.subjectsWhere(m.moment(m.today(t)), func(s *protocol.Subject) bool {
 		asked := len(q.Subjects) == 0 || slices.Contains(q.Subjects, s.Key)
 		return asked && len(within(m.rowsOf(t, s.Key), q.Range)) > 0
 	})
@@ -72,7 +72,7 @@ func (m *Model) fillRows(r *protocol.Result, t *protocol.Table, keys []string, s
 	for _, key := range keys {
 		var group []row
 		for _, report := range within(m.rowsOf(t, key), span) {
-			group = append(group, row{m.subject(key, m.moment()), report})
+			group = append(group, row{m.subject(key, m.moment(m.today(t))), report})
 		}
 		groups = append(groups, group)
 		r.Stamps = append(r.Stamps, m.series[seriesKey{t.Number, key}].stamp)

@@ -67,9 +67,9 @@ func (c *check) universe(m *Model, q *protocol.Screen) []string {
 // universeAt returns the time whose attributes of subjects a screen sees.
 func (m *Model) universeAt(q *protocol.Screen) int64 {
 	if q.Today {
-		return m.moment()
+		return m.moment(m.today(m.tableNamed(q.Table)))
 	}
-	return m.moment(q.At, q.KnownAt)
+	return m.moment(q.At, q.KnownAt, m.today(m.tableNamed(q.Table)))
 }
 
 // screened is a screen under way.

@@ -15,7 +15,7 @@ import (
 // openWorld describes the catalog to package screen. The universe is empty until describe.
 func (s *screened) openWorld() {
 	s.described = map[string]*screen.Subject{}
-	s.world = &screen.World{Day: dayNumber(s.model.moment(s.q.At, s.q.KnownAt)), Find: s.subject, Columns: map[string]string{},
+	s.world = &screen.World{Day: dayNumber(s.model.moment(s.q.At, s.q.KnownAt, s.model.today(s.table))), Find: s.subject, Columns: map[string]string{},
 		Tables: map[string]map[string]string{}, Cadences: map[string]screen.Cadence{}, Aliases: map[string]string{}}
 	if s.world.OnDay = s.onDay(nil); s.sections == nil {
 		s.sections = map[sectionKey]*screen.World{}

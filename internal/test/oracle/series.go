@@ -67,7 +67,7 @@ func (m *Model) bySubject(r *protocol.Result, v *view, subjects []string, cut fu
 		newestFirst(reports)
 		var group []row
 		for _, report := range cut(reports) {
-			group = append(group, row{m.subject(key, m.moment(v.known)), report})
+			group = append(group, row{m.subject(key, m.moment(v.known, m.today(v.table))), report})
 		}
 		if len(group) > 0 {
 			groups = append(groups, group)
@@ -81,7 +81,7 @@ func (m *Model) bySubject(r *protocol.Result, v *view, subjects []string, cut fu
 func (m *Model) SelectPeriod(q *protocol.SelectPeriod, r *protocol.Result) error {
 	r.Reset()
 	var c check
-	keys := c.selection(m, &q.Selection, m.moment(q.KnownAt))
+	keys := c.selection(m, &q.Selection, m.moment(q.KnownAt, m.today(m.tableNamed(q.Table))))
 	v := c.view(m, &q.View)
 	by := c.ranking(&v, &q.Ranking)
 	c.span(q.Range)
@@ -93,7 +93,7 @@ func (m *Model) SelectPeriod(q *protocol.SelectPeriod, r *protocol.Result) error
 	days := map[string][]row{} // a year has four digits, so that days sort as text
 	for _, key := range keys {
 		for day, newest := range m.newestOfDays(&v, key, q.Range) {
-			days[day] = append(days[day], row{m.subject(key, m.moment(q.KnownAt)), newest})
+			days[day] = append(days[day], row{m.subject(key, m.moment(q.KnownAt, m.today(v.table))), newest})
 		}
 	}
 	var groups [][]row

@@ -7,8 +7,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// settings sets the default report types and the amendments of a table where by gives them, and
-// reports whether that changes anything.
+// settings sets the default report types, the amendments and the zone of a table where by gives
+// them, and reports whether that changes anything.
 func (c *check) settings(t, by *protocol.Table) bool {
 	before := *t
 	for _, typ := range by.ReportTypes {
@@ -28,7 +28,8 @@ func (c *check) settings(t, by *protocol.Table) bool {
 	} else if by.Amendments > 1 {
 		t.Amendments = by.Amendments
 	}
-	return t.Amendments != before.Amendments || !slices.Equal(t.ReportTypes, before.ReportTypes)
+	c.zone(t, by)
+	return t.MarketZone != before.MarketZone || t.Amendments != before.Amendments || !slices.Equal(t.ReportTypes, before.ReportTypes)
 }
 
 // flagged returns an indicator with the flags for splits that it has after a write.

@@ -17,7 +17,7 @@ func (m *Model) Snapshot(q *protocol.Snapshot, r *protocol.Result) error {
 	keys := distinct(q.Subjects)
 	if q.Topic != "" {
 		c.topicExists(m, q.Topic)
-		keys = m.subjectsOfTopic(q.Topic, m.moment(q.Timestamp, q.KnownAt))
+		keys = m.subjectsOfTopic(q.Topic, m.moment(q.Timestamp, q.KnownAt, m.today(m.tableNamed(q.Table))))
 	}
 	return m.snapshot(&c, keys, q, r)
 }
@@ -26,7 +26,7 @@ func (m *Model) Snapshot(q *protocol.Snapshot, r *protocol.Result) error {
 func (m *Model) SelectSnapshot(q *protocol.SelectSnapshot, r *protocol.Result) error {
 	r.Reset()
 	var c check
-	keys := c.selection(m, &q.Selection, m.moment(q.Timestamp, q.KnownAt))
+	keys := c.selection(m, &q.Selection, m.moment(q.Timestamp, q.KnownAt, m.today(m.tableNamed(q.Table))))
 	snapshot := protocol.Snapshot{View: q.View, Ranking: q.Ranking, Timestamp: q.Timestamp, Range: q.Range, Where: q.Where}
 	return m.snapshot(&c, keys, &snapshot, r)
 }
@@ -45,7 +45,7 @@ func (m *Model) snapshot(c *check, keys []string, q *protocol.Snapshot, r *proto
 	var rows []row
 	for _, key := range keys {
 		if newest := m.newest(&v, key, q); newest != nil {
-			rows = append(rows, row{m.subject(key, m.moment(q.Timestamp, q.KnownAt)), newest})
+			rows = append(rows, row{m.subject(key, m.moment(q.Timestamp, q.KnownAt, m.today(v.table))), newest})
 		}
 	}
 	rank(rows, by, q.Order)
@@ -65,7 +65,7 @@ func (c *check) where(m *Model, text string, v *view, timestamp protocol.Instant
 		at = span.To
 	}
 	s := screened{model: m, table: v.table, q: &protocol.Screen{Where: text, At: at, KnownAt: v.known}, types: v.types, span: span,
-		day: m.moment(timestamp, v.known)}
+		day: m.moment(timestamp, v.known, m.today(v.table))}
 	s.parse(c)
 	return func(keys []string) (kept []string) {
 		s.ranked = keys

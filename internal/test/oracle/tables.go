@@ -32,6 +32,7 @@ func (m *Model) putTables(index uint64, p *protocol.PutTables, now int64) error 
 		changed = c.splits(next, &p.Tables[i]) || changed
 	}
 	for i := range next {
+		c.unmoved(m, &next[i])
 		if old := m.tableNamed(next[i].Name); old != nil && old.Keep != next[i].Keep {
 			c.newRetention(m, &next[i], now)
 		}

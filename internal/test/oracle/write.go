@@ -46,6 +46,7 @@ func (m *Model) put(index uint64, p *protocol.Put, now int64) error {
 		return c.err()
 	}
 	columns := c.put(t, p)
+	p = putInZone(t, p)
 	c.retainedPut(m, t, p, now)
 	if err := c.err(); err != nil {
 		return err

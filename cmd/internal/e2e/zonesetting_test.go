@@ -1,0 +1,137 @@
+package e2e_test
+
+import (
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/internal/test/natstest"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+const eveningQuote = "subject,report_date,close\nus:A,2024-01-09T19:30:00-05:00,101\n"
+
+func checkEveningQuote(t *testing.T, addr string) {
+	t.Helper()
+	if got := must(t, "screen", "-table", "px", "-columns", "close", "-at", "2024-01-09", "-o", "csv", "-addr", addr); !strings.HasSuffix(got, ",101\n") {
+		t.Errorf("9 January:\n%s", got)
+	}
+	if got := must(t, "catalog", "list", "-o", "csv", "-addr", addr); !strings.Contains(got, ",America/New_York\n") {
+		t.Errorf("the catalog:\n%s", got)
+	}
+}
+
+// The test runs the commands that the error names.
+func TestRemedyOfARejectedMarketZone(t *testing.T) {
+	t.Parallel()
+	dir, addr := t.TempDir(), start(t, t.TempDir()).addrs["native"]
+	must(t, "import", fileIn(t, dir, "px.csv", eveningQuote), "-table", "px", "-create", "-cadence", "day", "-addr", addr)
+	set := []string{"catalog", "set", "-table", "px", "-market-zone", "America/New_York", "-addr", addr}
+	status, _, errs := run(t, set...)
+	commands := regexp.MustCompile(`\(kamaitachi ([^)]+)\)`).FindAllStringSubmatch(errs, -1)
+	if status != 1 || len(commands) != 3 || strings.Contains(must(t, "catalog", "list", "-o", "csv", "-addr", addr), "market_zone") {
+		t.Fatalf("status %d: %s", status, errs)
+	}
+	command := func(i int) []string {
+		return append(strings.Fields(strings.NewReplacer(`"`, "", "copy.csv", filepath.Join(dir, "copy.csv")).Replace(commands[i][1])), "-addr", addr)
+	}
+	for _, args := range [][]string{command(0), append(command(1), "-yes"), set, command(2)} {
+		must(t, args...)
+	}
+	checkEveningQuote(t, addr)
+}
+
+// The market zone is read from a killed node's directory and from its backup.
+func TestStoredMarketZoneOpens(t *testing.T) {
+	t.Parallel()
+	formats := filepath.Join(formatsDir, "market-zone")
+	killed, restored := start(t, unpack(t, formats, "lone-killed")), start(t, t.TempDir())
+	must(t, "restore", "-addr", restored.addrs["native"], filepath.Join(formats, "backup.kama"))
+	checkEveningQuote(t, killed.addrs["native"])
+	checkEveningQuote(t, restored.addrs["native"])
+}
+
+// A cluster rejects a market zone until its last old member is upgraded. The node then converts the
+// times of old clients.
+func TestMarketZoneWaitsForTheUpgrade(t *testing.T) {
+	if *oldProgram == "" {
+		t.Skip("needs the program of an older version; run make upgrade")
+	}
+	t.Parallel()
+	fixture := filepath.Join(formatsDir, "market-zone")
+	out, err := exec.CommandContext(t.Context(), *oldProgram, "verify", "-db", unpack(t, fixture, "lone-killed")).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "use the version that wrote it") {
+		t.Errorf("the old program on a store with a zone: %v\n%s", err, out)
+	}
+	c := clustertest.New(t, clustertest.Options{})
+	old := c.Nodes[2]
+	runOld(c, old)
+	c.StartEtcd()
+	c.StartAll()
+	c.AwaitReady()
+	if c.Master() == old { // it hands over when it stops
+		old.Stop()
+		old.Start()
+		c.AwaitReady()
+	}
+	dir, addr := t.TempDir(), c.Master().Native
+	must(t, "import", fileIn(t, dir, "day.csv", "subject,report_date,close\nus:A,2024-01-08,100\n"), "-table", "px", "-create", "-addr", addr)
+	set := []string{"catalog", "set", "-table", "px", "-cadence", "day", "-market-zone", "America/New_York", "-addr", addr}
+	for _, args := range [][]string{set, {"restore", "-addr", addr, "-force", filepath.Join(fixture, "backup.kama")}} {
+		if status, _, errs := run(t, args...); status != 1 || !strings.Contains(errs, "too old") || !strings.Contains(errs, "market zone") {
+			t.Errorf("%s: status %d: %s", args[0], status, errs)
+		}
+	}
+
+	old.Stop()
+	old.Program, old.Args = "", nil
+	old.Start()
+	c.AwaitReady()
+	must(t, set...)
+	quote := fileIn(t, dir, "px.csv", eveningQuote)
+	if out, err := exec.CommandContext(t.Context(), *oldProgram, "import", "-table", "px", "-addr", addr, quote).CombinedOutput(); err != nil {
+		t.Fatalf("the old program's import: %v\n%s", err, out)
+	}
+	checkEveningQuote(t, addr)
+}
+
+// Two nodes accept a put and a zone at once. Either the put is converted, or the zone is rejected.
+func TestPutRacesWithAMarketZoneOnJetStream(t *testing.T) {
+	t.Parallel()
+	s := openShardedNodes(natstest.Start(t, 1), 2)
+	defer s.Close()
+	const day, evening = 1704758400, 1704846600 // 9 January 2024, and 19:30 of it in New York
+	for round := range 20 {
+		name, placement := fmt.Sprint("px", round), []protocol.Placement{protocol.PlacementSplit, protocol.PlacementEverywhere}[round%2]
+		table := protocol.Table{Name: name, Cadence: protocol.CadenceDay, Placement: placement, Indicators: []protocol.Indicator{{ID: "close"}}}
+		if _, err := s.nodes[1].PutTables(t.Context(), &protocol.PutTables{Tables: []protocol.Table{table}}); err != nil {
+			t.Fatal(err)
+		}
+		zoned := make(chan error, 1)
+		go func() {
+			_, err := s.nodes[0].PutTables(t.Context(), &protocol.PutTables{Tables: []protocol.Table{{Name: name, MarketZone: "America/New_York"}}})
+			zoned <- err
+		}()
+		time.Sleep(time.Duration(round*round) * 50 * time.Microsecond)
+		_, put := s.nodes[1].Put(t.Context(), &protocol.Put{Table: name, Reports: []protocol.Report{{Subject: name, ReportDate: evening, Values: []float64{1}}}})
+		want, rejection := int64(day), <-zoned
+		if errors.Is(rejection, protocol.ErrBadRequest) {
+			want, rejection = evening, nil
+		}
+		var r protocol.Result
+		if err := errors.Join(put, rejection, s.nodes[1].Query(t.Context(), &protocol.Get{Table: name, Subject: name}, &r)); err != nil {
+			t.Fatal(err)
+		}
+		span := protocol.Range{From: protocol.At(evening), To: protocol.At(evening)}
+		removed, err := s.nodes[0].Remove(t.Context(), &protocol.Remove{Kind: protocol.RemoveReports, Table: name, Range: span, Dry: round%4 < 2})
+		if got := r.Heads[0].ReportDate; got != want || removed.Reports != 1 || err != nil {
+			t.Errorf("round %d: stored at %d, want %d; removed %d reports: %v", round, got, want, removed.Reports, err)
+		}
+	}
+}
