@@ -39,7 +39,7 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 	slot, _ := catalog.Find(q.Table) // Reads has found it
 	scope.Tables, scope.Shared = reads.Tables, len(reads.Subjects)+len(reads.Formulas) > 0
 	scope.Shared = scope.Shared || reads.Sections && q.Topic != "" // former members count on their days
-	scope.Separable, scope.Covers = s.Separable(slot, q), t.covers(catalog.Market(slot).Zone, q.Topic, q.Subjects)
+	scope.Separable, scope.Covers = s.Separable(slot, q), t.covers(catalog.Zone(slot), q.Topic, q.Subjects)
 	tables := rt.TableNames(slot, reads.Tables)
 	scope.Staleness = func() protocol.Staleness { return t.e.stalenessOf(tables) }
 	return scope, nil

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
-	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -17,9 +16,9 @@ type zones struct {
 }
 
 type tableZone struct {
-	market times.Market
-	err    error
-	place  int // in distinct; -1 = the table has no zone
+	zone  marketzone.Zone
+	err   error
+	place int // in distinct; -1 = the table has no zone
 }
 
 func zonesOf(tables []*protocol.Table) (z zones) {
@@ -35,12 +34,16 @@ func zonesOf(tables []*protocol.Table) (z zones) {
 	names := slices.Sorted(maps.Keys(used))
 	z.distinct = make([]marketzone.Zone, len(names))
 	for _, t := range tables {
-		market, err := times.MarketOf(t)
+		zone, err := marketzone.Load(t.MarketZone)
+		if err != nil {
+			err = protocol.Errorf(protocol.CodeUnsupported, "this node cannot tell today's date in table %q, because its time zone data lack %q; "+
+				"update them and restart the node, or set another market zone", t.Name, t.MarketZone)
+		}
 		place := slices.Index(names, t.MarketZone)
 		if place >= 0 {
-			z.distinct[place] = market.Zone
+			z.distinct[place] = zone
 		}
-		z.bySlot = append(z.bySlot, tableZone{market, err, place})
+		z.bySlot = append(z.bySlot, tableZone{zone, err, place})
 	}
 	return z
 }
@@ -56,12 +59,12 @@ func (z *zones) ZoneError(slot int) error {
 	return z.bySlot[slot].err
 }
 
-// Market returns the conversions of a table that has no ZoneError.
-func (z *zones) Market(slot int) times.Market {
+// Zone returns the market zone of a table that has no ZoneError.
+func (z *zones) Zone(slot int) marketzone.Zone {
 	if z.bySlot == nil {
-		return times.Market{}
+		return marketzone.Zone{}
 	}
-	return z.bySlot[slot].market
+	return z.bySlot[slot].zone
 }
 
 // ZoneDays returns the day of a time in each of the zones.
@@ -80,7 +83,7 @@ func (z *zones) Today(slot int, now int64, fixed []int64) int64 {
 			return fixed[place]
 		}
 	}
-	return z.Market(slot).Zone.Day(now)
+	return z.Zone(slot).Day(now)
 }
 
 // ZonedAttributes reports whether today's attributes may depend on the table of a query. Those of

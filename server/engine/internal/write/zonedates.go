@@ -21,10 +21,11 @@ func Localize(c *model.Catalog, w *protocol.Write) (*protocol.Write, error) {
 	if !ok || !needsConversion(c.Table(slot), w) {
 		return w, nil
 	}
-	if err := c.ZoneError(slot); err != nil {
+	t := c.Table(slot)
+	market, err := times.MarketOf(t)
+	if err != nil {
 		return nil, err
 	}
-	t, market := c.Table(slot), c.Market(slot)
 	local := &protocol.Write{Time: w.Time, Survey: surveyOf([]ZoneNote{noteOf(t)})}
 	switch {
 	case w.Put != nil:
