@@ -24,7 +24,7 @@ import (
 var features = withLanguageFeatures(FeatureRepeats, FeatureCredentials, FeatureNumbers, FeatureJSON, FeatureBundles, FeatureJoin, FeatureCounts,
 	FeatureOptions, FeatureNotices, FeatureSettings, FeatureFormulas, FeatureUndo, FeatureWatch, FeatureSearch,
 	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel, FeatureTableImports, FeatureParams, FeatureCursors,
-	FeaturePanel, FeatureWeights, FeatureBackupTime, FeatureFence, FeatureStaleness, FeatureMarketZone)
+	FeaturePanel, FeatureWeights, FeatureBackupTime, FeatureFence, FeatureStaleness, FeatureMarketZone, FeatureExpectedSubjects)
 
 // FeatureSet is a set of the features that this version knows. Its value is not part of the
 // protocol.

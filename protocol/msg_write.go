@@ -113,6 +113,9 @@ type PutSubjects struct {
 	// Import and Source are those of Put. With an Import the write is always undoable.
 	Import ImportID `wire:"import,feature=undo"`
 	Source string   `wire:"source,feature=undo"`
+	// Expected makes the write conditional: it fails with ErrCursorMismatch unless this is the sum
+	// of SubjectDigest over its distinct subjects, as they are stored. 0 = no condition.
+	Expected uint64 `wire:"expected,feature=expected_subjects"`
 }
 
 // Op returns OpPutSubjects.

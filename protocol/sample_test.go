@@ -177,6 +177,8 @@ func requestSamples() []sample {
 			{Subject: Subject{Key: "us:COST", FiscalYearEnd: 8}, Set: FieldFiscalYearEnd}}}},
 		{name: "put_subjects_dated", op: OpPutSubjects, empty: fresh[PutSubjects], message: &PutSubjects{Tell: true, Subjects: []SubjectUpdate{
 			{Subject: Subject{Key: "33:00000001", Status: "213002"}, Set: FieldStatus | FieldTopics, Effective: At(1703980800)}}}},
+		{name: "put_subjects_expected", op: OpPutSubjects, empty: fresh[PutSubjects], message: &PutSubjects{
+			Subjects: []SubjectUpdate{{Subject: Subject{Key: "A"}}}, Expected: 1 << 40}},
 		{name: "subjects_dated", op: OpSubjects, empty: fresh[ListSubjects], message: &ListSubjects{At: At(1703980800), History: true}},
 		{name: "put_tables", op: OpPutTables, empty: fresh[PutTables], message: &PutTables{Tables: []Table{*sampleTable()}}},
 		{name: "put_tables_repeatable", op: OpPutTables, empty: fresh[PutTables], message: &PutTables{

@@ -16,6 +16,9 @@ func TestARestoreRequiresOnlyTheLevelOfItsData(t *testing.T) {
 		if want == replica.WriteLevel(&protocol.Write{Rename: &protocol.Rename{Fence: protocol.Fence{Feed: "pg"}}}) {
 			continue // a fence is not stored
 		}
+		if want == replica.WriteLevel(&protocol.Write{Subjects: &protocol.PutSubjects{Expected: 1}}) {
+			continue // nor is a condition
+		}
 		dir := t.TempDir()
 		st, err := store.Open(dir, store.Options{})
 		if err != nil {

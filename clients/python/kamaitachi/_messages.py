@@ -265,7 +265,7 @@ SUBJECT_UPDATE = Message(
     "key str, set u8, name str, status str, listing_date str, category str, topics [str], tags [Tag], fiscal_year_end u8,"
     " effective instant",
 )
-PUT_SUBJECTS = Message("PutSubjects", "subjects [SubjectUpdate], client bin, sequence u64, tell u8, import bin, source str")
+PUT_SUBJECTS = Message("PutSubjects", "subjects [SubjectUpdate], client bin, sequence u64, tell u8, import bin, source str, expected u64")
 SHADOWED = Message("Shadowed", "subjects [str]")
 INDICATOR = Message("Indicator", "id str, code str, title str, unit str, retired u8, kind u8, per_share u8, format str, set u8, shares u8")
 FORMULA = Message("Formula", "id str, expression str, title str, unit str, format str, topic str, delete u8")

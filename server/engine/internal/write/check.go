@@ -169,6 +169,9 @@ func checkSubjects(rt *model.Root, p *protocol.PutSubjects) error {
 			return fmt.Errorf("subject %d: %w", i, err)
 		}
 	}
+	if err := checkExpected(rt, p); err != nil {
+		return err
+	}
 	if err := checkVersions(rt, p); err != nil {
 		return err
 	}
