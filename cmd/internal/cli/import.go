@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -54,6 +55,10 @@ func (i *importFlags) define(f *pflag.FlagSet, s Streams) {
 	f.BoolVar(&i.options.DryRun, "dry-run", false, "check every row and report what would change; write nothing")
 	f.BoolVar(&i.options.Replace, "replace", false, "replace stored reports entirely; by default values of columns that the file lacks are kept")
 	f.BoolVar(&i.options.Mirror, "mirror", false, "make the table equal to the file: replace reports entirely, and remove those that it lacks")
+	f.BoolVar(&i.options.Members, "members", false, "read rows of subject, topic or tag.KIND, and optionally from and to; keep all other "+
+		"topics and tags")
+	f.StringVar(&i.options.MemberDays.From, "member-from", "", "with -members: `column` with the first day in, or =DATE for all rows (default: from)")
+	f.StringVar(&i.options.MemberDays.To, "member-to", "", "with -members: `column` with the first day out, or =DATE for all rows (default: to)")
 	f.BoolVar(&i.options.Partial, "partial", false, "write rows as they are read, without checking the file first")
 	f.BoolVar(&i.options.Check, "check", false, "copy standard input or a pipe to a temporary file, and check all of it before writing")
 	f.IntVar(&i.options.MaxErrors, "max-errors", 0, "skip up to this many bad rows; -1 = any number")
@@ -78,6 +83,12 @@ func (i *importFlags) run(ctx context.Context, args []string, s Streams) error {
 	i.options.Words = i.words.given()
 	if err := cmp.Or(i.options.Validate(args), i.sources.Adopt(args)); err != nil {
 		return err
+	}
+	if i.options.Members && i.detect {
+		return usageError("-members and -detect exclude each other; -dry-run checks a file of members")
+	}
+	if i.options.Members && i.words.flags.Changed("table") {
+		fmt.Fprintln(s.Out, "-table has no effect with -members: all tables share the topics and tags of a subject")
 	}
 	if i.detect {
 		return i.describe(ctx, s, args)

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
@@ -131,7 +132,7 @@ func (i *importReport) warn(w io.Writer, path string, sum *importer.Summary, err
 			"report of %s\n", path,
 			sum.Overwritten, sum.FirstOverwritten)
 	}
-	for _, warning := range sum.Lookalikes {
+	for _, warning := range slices.Concat(sum.Lookalikes, sum.Losses) {
 		fmt.Fprintf(w, "%s: warning: %s\n", path, warning)
 	}
 	for _, name := range sum.Created {

@@ -70,6 +70,8 @@ var importText = command.Text{
 	Examples: `
   kamaitachi import reports.csv -dry-run                     # checks every row and reports what would change
   kamaitachi import reports.csv -mirror                      # afterwards the table equals the file
+  kamaitachi import -members indexes.csv                     # rows of subject, topic, from, to; other topics stay
+  kamaitachi import -members june.csv -member-from =2024-06-24 -mirror    # members that the file lacks leave on that day
   kamaitachi import -undo 1d...02                            # undoes an import; -list shows the ids
   kamaitachi import all.ndjson.gz -addr localhost:7080
   kamaitachi import -detect foreign.csv > foreign.ini        # writes a mapping to edit

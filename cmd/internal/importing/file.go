@@ -71,6 +71,7 @@ func (f *file) transfer(ctx context.Context, o dataset.SourceOptions, pass impor
 	if err != nil {
 		return err
 	}
+	pass.Subjects = limits.Subjects
 	var read importer.Kept
 	began := time.Now()
 	if f.checksFirst() {

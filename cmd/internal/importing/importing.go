@@ -37,6 +37,9 @@ type Options struct {
 	Partial   bool // rows are written without a check of the whole file
 	Check     bool // a pipe is copied, so that it can be checked first
 	MaxErrors int  // bad rows that may be skipped; -1 = any number
+
+	Members    bool // the rows are memberships in topics or tags
+	MemberDays dataset.MemberDays
 }
 
 // Validate returns why the options contradict each other, or the arguments of the import.
@@ -51,7 +54,7 @@ func (o *Options) Validate(paths []string) error {
 	case o.Mirror && o.Partial:
 		return command.UsageError("-mirror and -partial exclude each other")
 	}
-	return nil
+	return o.validateMembers()
 }
 
 // Messages receives single lines about a file.
@@ -104,6 +107,9 @@ func (j *Job) Load(ctx context.Context, path string, stdin io.Reader) error {
 		j.spare = make([]byte, 96<<20)
 	}
 	f := &file{Job: j, path: path, stdin: stdin}
+	if j.o.Members {
+		return membersFile{f}.load(ctx)
+	}
 	if !j.o.Check || readableTwice(path) {
 		return f.load(ctx)
 	}

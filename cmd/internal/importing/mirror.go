@@ -33,7 +33,7 @@ func (f *file) mirrorFile(ctx context.Context, o dataset.SourceOptions, pass imp
 	if pass.Limits, err = f.limitsFor(ctx); err != nil {
 		return err
 	}
-	pass.DryRun = f.o.DryRun
+	pass.DryRun, pass.Subjects = f.o.DryRun, pass.Limits.Subjects
 	m := &mirrorRun{importSink: newImportSink(f.target, f.path), options: importer.MirrorOptions{Subjects: pass.Limits.Subjects, Yes: f.o.Yes}}
 	sum, _, err := f.pass(ctx, m, "mirror", o, pass)
 	f.report.EndRejects(f.path)

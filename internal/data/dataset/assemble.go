@@ -104,6 +104,8 @@ type assembler struct {
 	indicator string       // kindIndicator
 	value     float64
 
+	currencies []Currency // of the values of the current row
+
 	constantDeclared protocol.Instant // the declare date of all rows
 	hasKnownBy       bool             // the mapping has a column known_by
 	declared         declaration
@@ -158,6 +160,7 @@ func (a *assembler) begin() {
 	a.dates.row, a.report.DeclareDate.Given, a.declared = a.dates.constant, a.constantDeclared.Given, declaration{}
 	a.indicator, a.value, a.clock, a.shift = "", protocol.Missing, 0, Shift{}
 	a.noTopics, a.noTags = false, a.noTags[:0]
+	a.currencies, a.numbers.Currency = nil, ""
 }
 
 // set uses a field. The record borrows the text.
@@ -174,12 +177,12 @@ func (a *assembler) set(act *action, text string) (err error) {
 	}
 	switch act.kind {
 	case kindValue:
-		v, err := a.number(text)
+		v, err := a.number(act, text)
 		a.valued = a.valued || v == v
 		a.report.Values[act.slot] = v
 		return err
 	case kindCell:
-		a.value, err = a.number(text)
+		a.value, err = a.number(act, text)
 		a.valued = a.valued || a.value == a.value
 	case kindIndicator:
 		a.indicator = text
@@ -260,14 +263,6 @@ func (a *assembler) text(dst *string, text string, field protocol.SubjectField) 
 	*dst = text
 	a.update.Set |= field
 	return protocol.CheckText(text)
-}
-
-// number reads a value.
-func (a *assembler) number(text string) (float64, error) {
-	if a.typed != cells.Text {
-		return a.numbers.Value(a.typed, text)
-	}
-	return a.numbers.Parse(text)
 }
 
 // plainName returns the name of a subject or indicator without commas, if the user said what stands

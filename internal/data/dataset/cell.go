@@ -9,6 +9,17 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
+// number reads a value.
+func (a *assembler) number(act *action, text string) (v float64, err error) {
+	if a.typed != cells.Text {
+		v, err = a.numbers.Value(a.typed, text)
+	} else {
+		v, err = a.numbers.Parse(text)
+	}
+	a.noteCurrency(act.slot, v)
+	return v, err
+}
+
 // fiscalYearEnd sets the month in which the fiscal year of the subject ends.
 func (a *assembler) fiscalYearEnd(text string) error {
 	if text == "" {

@@ -256,7 +256,7 @@ func placeOf(i int) string { return fmt.Sprintf("column %d", i+1) }
 
 // end finishes the record of a line.
 func (a *assembler) end(line int64, rec *Record) error {
-	rec.Line = line
+	rec.Line, rec.Currencies = line, a.currencies
 	if f := a.finish(rec); f != nil {
 		if errors.Is(f.reason, ErrEmpty) && IsTotal(a.report.Subject) {
 			f.reason = fmt.Errorf("%w; %s", f.reason, skipNotes)
@@ -273,7 +273,7 @@ func (a *assembler) bad(line int64, column, value string, reason error) error {
 		value = "" // the content is the cause, which the reason already has
 	case errors.Is(reason, protocol.ErrNotUTF8):
 		reason = fmt.Errorf("%w; %s", reason, toUTF8)
-	case errors.Is(reason, protocol.ErrNameComma) && column == "topics":
+	case errors.Is(reason, protocol.ErrNameComma) && (folded(column) == "topics" || folded(column) == "topic"):
 		reason = fmt.Errorf("%w; separate topics with semicolons", reason)
 	case errors.Is(reason, protocol.ErrNameComma) && !errors.Is(reason, ErrUnknownColumn):
 		reason = fmt.Errorf("%w; specify a replacement, which may be empty: -comma ''", reason)

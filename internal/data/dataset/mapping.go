@@ -57,6 +57,8 @@ type Mapping struct {
 	kinds    map[string]protocol.Measure // by indicator
 
 	typeWarnings map[string]string // by report type
+
+	members *MemberDays // nil = the rows are not memberships
 }
 
 // Empty reports whether the mapping says nothing of what is in a file, which is then canonical.
@@ -111,6 +113,10 @@ func MappingText(name string) ([]byte, error) {
 func ParseMapping(text []byte, name string) (*Mapping, error) { return parseMapping(text, name, nil) }
 
 func parseMapping(text []byte, name string, words map[string]string) (*Mapping, error) {
+	return parseMappingOf(text, name, words, nil)
+}
+
+func parseMappingOf(text []byte, name string, words map[string]string, members *MemberDays) (*Mapping, error) {
 	if len(text) > MaxMappingBytes {
 		return nil, fmt.Errorf("%w %s: larger than %d bytes", ErrMapping, name, MaxMappingBytes)
 	}
@@ -123,7 +129,7 @@ func parseMapping(text []byte, name string, words map[string]string) (*Mapping, 
 	if err != nil {
 		return nil, fmt.Errorf("%w %s: %w", ErrMapping, name, err)
 	}
-	m := &Mapping{name: name, uses: map[string][]*action{}, indicators: map[string]string{}}
+	m := &Mapping{name: name, uses: map[string][]*action{}, indicators: map[string]string{}, members: members}
 	p := mappingParser{Mapping: m, file: file, flags: words}
 	if err := p.parse(); err != nil {
 		if name == "" {
@@ -183,7 +189,8 @@ func (m *mappingParser) parse() error {
 		section string
 		read    func(section) error
 	}{
-		{"file", m.readForm}, {"rows", m.rows}, {"subject", m.subject}, {"report_date", m.reportDate}, {"declare_date", m.declareDate},
+		{"file", m.readForm}, {"file", m.memberOptions},
+		{"rows", m.rows}, {"subject", m.subject}, {"report_date", m.reportDate}, {"declare_date", m.declareDate},
 		{"report_type", m.withoutColumn}, {"report_type", m.reportTypes}, {"period", m.periods}, {"year", m.year}, {"constants", m.constant},
 		{"attributes", m.attributes}, {"names", m.names}, {"indicators", m.values}, {"optional", m.optionalColumns},
 		{"ignore", m.ignore}, {"table", m.table}, {"kinds", m.describe}, {"formulas", m.formulas},

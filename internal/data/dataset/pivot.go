@@ -31,6 +31,7 @@ type pivot struct {
 	chunks  [][]cell
 	count   int                    // cells
 	timed   map[[2]int32]timedCell // by group and slot; only values with a Recency
+	signs   subjectCurrencies
 
 	next    int
 	current []float64 // the values of the report of, or of all its declarations until then
@@ -69,7 +70,7 @@ const cellsPerChunk = 1 << 14
 
 func newPivot(t *tableSource) *pivot {
 	return &pivot{tableSource: t, places: map[identity]int32{}, subject: map[string]*protocol.SubjectUpdate{}, slots: map[string]int{},
-		timed: map[[2]int32]timedCell{}}
+		timed: map[[2]int32]timedCell{}, signs: subjectCurrencies{}}
 }
 
 // onReadEvery is the number of rows between two calls of SourceOptions.OnRead.
@@ -98,7 +99,7 @@ func (p *pivot) Next(rec *Record) error {
 		p.next++
 		if changed, overwritten := p.values(g); changed {
 			g.fill(rec)
-			rec.Guesses = p.guesses
+			rec.Guesses, rec.Currencies = p.guesses, p.signs.take(g.subject)
 			rec.Report.Values, rec.Overwritten, rec.TypeWarning = p.current, overwritten, p.mapping.typeWarning(g.kind)
 			return nil
 		}
@@ -156,6 +157,7 @@ func (p *pivot) add(rec *Record) error {
 	*p.at(int32(p.count)) = cell{p.value, int32(slot), g.first}
 	g.first = int32(p.count)
 	p.count++
+	p.signs.add(g.subject, slot, rec)
 	return nil
 }
 

@@ -44,6 +44,9 @@ type Record struct {
 	// Overwritten is the number of values of the report that the file has twice, and differently,
 	// in a form with a row for each value. The last one counts.
 	Overwritten int
+	// Currencies are those that the values were written with. In a form with a row for each value,
+	// the first report of a subject has those of all its reports.
+	Currencies []Currency
 }
 
 // Shift has, for each date that is a local midnight read as a calendar day, the seconds from that

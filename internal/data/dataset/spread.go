@@ -22,7 +22,7 @@ func (t *tableSource) nextCell(rec *Record) error {
 		if text == "" {
 			continue
 		}
-		t.cellTypes = t.row.Types
+		t.cellTypes, t.numbers.Currency = t.row.Types, ""
 		v, err := t.numbers.Value(cells.TypeAt(t.cellTypes, s.field), text)
 		cell := t.cell - 1
 		switch {
@@ -42,7 +42,10 @@ func (t *tableSource) nextCell(rec *Record) error {
 
 // assembleCell fills rec with the report of one value.
 func (t *tableSource) assembleCell(s *spread, v float64, rec *Record) error {
+	currency := t.numbers.Currency
 	t.begin()
+	t.numbers.Currency = currency
+	t.noteCurrency(t.slot, v)
 	if s.subject != "" {
 		t.report.Subject = s.subject
 	} else {

@@ -63,6 +63,9 @@ func NewTable(t Table, o SourceOptions) (Source, error) {
 		s.late = &lateSample{scan: s.csv.scan}
 	}
 	rows := s.preview()
+	if o.Mapping != nil && o.Mapping.members != nil {
+		return newMemberRows(s, rows, o)
+	}
 	if order := levelsOf(rows, o.Mapping); order != "" {
 		unstacked, m, err := stack(s, rows, order, o.Mapping)
 		if err != nil {

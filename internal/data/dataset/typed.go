@@ -27,7 +27,7 @@ func (a *assembler) setCell(act *action, t cells.Type, content string) (err erro
 		}
 		return a.set(act, times.Format(seconds))
 	case act.kind.takesType() && whole:
-		if t == cells.Number && a.nulls != nil {
+		if (t == cells.Number || t == cells.Money) && a.nulls != nil {
 			if text, err := t.Text(content); err == nil && slices.Contains(a.nulls, text) {
 				content = text
 			}

@@ -40,6 +40,8 @@ type Numbers struct {
 	Foreign bool
 	// Flagged receives the first text whose letters were dropped as flags without SuffixFlags.
 	Flagged string
+	// Currency receives the sign or code of each number that has one. The caller clears it.
+	Currency string
 
 	sentinels []float64 // the numbers in Missing
 	strict    bool      // only Decimal and Thousands apply, even to a text with a single reading
@@ -212,6 +214,7 @@ func (n *Numbers) local(text string) (float64, error) {
 	if s.flagged && n.Suffix != SuffixFlags && n.Flagged == "" {
 		n.Flagged = strings.Clone(text)
 	}
+	n.Currency = s.currency
 	return v, nil
 }
 

@@ -36,6 +36,8 @@ const (
 	// Unusable is a cell without a readable value. Its content is the cause, as a phrase for the
 	// user: "D2 is a formula without a computed value". It is an error only if its column is used.
 	Unusable
+	// Money is a Number that a workbook displays with a currency. See AppendMoney.
+	Money
 )
 
 // Reasons for which a typed cell is rejected.
@@ -91,6 +93,9 @@ func (t Type) Text(content string) (string, error) {
 	switch t {
 	case Number:
 		return positional(content)
+	case Money:
+		number, _ := cutMoney(content)
+		return positional(number)
 	case Rounded:
 		return "", ErrRounded
 	case Instant:
@@ -120,6 +125,10 @@ func (n *Numbers) Value(t Type, content string) (float64, error) {
 			return 0, err
 		}
 		return n.present(v), nil
+	case Money:
+		number, currency := cutMoney(content)
+		n.Currency = strings.Clone(currency)
+		return n.Value(Number, number)
 	case Error:
 		if n.IsMissing(content) {
 			return protocol.Missing, nil

@@ -25,5 +25,5 @@
 //     to Summary.Prefix is stored.
 //   - Repeating an interrupted import leaves the same state as an uninterrupted one.
 //   - Memory is bounded by Options.MaxIdentities, Options.WindowBytes, Kept.Limit, the limit of
-//     Latest and the number of subjects.
+//     Latest and the number of subjects and their dated versions.
 package importer

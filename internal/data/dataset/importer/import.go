@@ -64,6 +64,8 @@ type Options struct {
 	Instants func(ctx context.Context, q *protocol.Period, r *protocol.Result) error
 	// Latest lets the latest time of a day win across several files. nil = there is only one file.
 	Latest *Latest
+	// Subjects lets the import warn of the topics and tags that it replaces. May be nil.
+	Subjects Lister
 	// BatchRows is the maximum number of rows of one write; default 4,096, at most
 	// protocol.MaxWriteRows.
 	BatchRows int
@@ -195,6 +197,7 @@ type importer struct {
 	seen   tracker
 	ledger ledger
 	zeros  lostZeros
+	losses losses
 	dates  dateSample
 	hidden hiddenReports
 	hiding atomic.Bool     // a batch has Changes.Hiding
@@ -237,7 +240,7 @@ func newImporter(ctx context.Context, src dataset.Source, sink Sink, o Options) 
 	for range o.InFlight {
 		im.free <- &batch{}
 	}
-	im.current = &batch{}
+	im.current, im.losses = &batch{}, newLosses(&o)
 	return im
 }
 
@@ -276,6 +279,10 @@ func (i *importer) add(rec *dataset.Record) error {
 	if changed, again := i.seen.attributes(&rec.Attributes); changed {
 		b.ordered = b.ordered || again
 		b.addSubject(&rec.Attributes)
+		i.losses.describe(i.ctx, &b.subjects.Subjects[len(b.subjects.Subjects)-1])
+	}
+	if rec.Currencies != nil {
+		i.losses.currencies.add(rec)
 	}
 	if i.table.MarketZone != "" && !rec.NoReport && i.outdated(rec) {
 		return nil
@@ -356,6 +363,7 @@ func (i *importer) summary() Summary {
 	if i.exists {
 		s.Table = &i.configured
 	}
+	s.Losses = append(s.Losses, i.losses.remaining(i.src.Columns())...)
 	s.Created = slices.Clone(i.src.Created()[:i.put])
 	return s
 }

@@ -324,23 +324,7 @@ func (m *mirror) remove() error {
 
 // eachStoredSubject calls fn for every subject of a listing, with its dated versions if q asks.
 func (m *mirror) eachStoredSubject(q protocol.ListSubjects, fn func(*protocol.Subject, []protocol.SubjectVersion)) error {
-	lister := Limits{Subjects: m.mo.Subjects}
-	for q.Limit = subjectsPage; ; {
-		page, err := lister.page(m.ctx, &q)
-		if err != nil {
-			return fmt.Errorf("list the subjects: %w", err)
-		}
-		history := page.History
-		for _, s := range page.Subjects {
-			n := 0
-			for n < len(history) && history[n].Subject == s.Key {
-				n++
-			}
-			fn(s, history[min(1, n):n]) // the first one has the initial values
-			history, q.After = history[n:], s.Key
-		}
-		if len(page.Subjects) < q.Limit {
-			return nil
-		}
-	}
+	return Lister(m.mo.Subjects).Each(m.ctx, q, func(s *protocol.Subject, history []protocol.SubjectVersion) {
+		fn(s, history[min(1, len(history)):]) // the first one has the initial values
+	})
 }

@@ -29,6 +29,7 @@ func (i *importer) drain() error {
 			return err
 		}
 	}
+	i.losses.warnEarly(i.src.Columns(), i.o.OnWarning)
 	err := i.releaseWindow()
 	i.inFlight.Wait()
 	return cmp.Or(err, i.failed())

@@ -69,6 +69,7 @@ type Summary struct {
 	Overwritten      int
 	FirstOverwritten string
 	Lookalikes       []string // warnings about subjects and indicators that exist under another spelling
+	Losses           []string // warnings about replaced topics and tags, and mixed currencies
 	Created          []string
 	Prefix           Prefix // the part of the file whose good rows are all written
 	Uncounted        bool   // MaxIdentities was reached: Superseded and Repeated may be too low, and Written too high

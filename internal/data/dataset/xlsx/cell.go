@@ -129,6 +129,9 @@ const leapDay = 60
 // all its stored digits.
 func (t *Table) appendNumber(dst []byte, c *cell, column int) ([]byte, cells.Type) {
 	s := t.book.style(c.style)
+	if s.currency != "" {
+		return cells.AppendMoney(dst, c.value, s.currency)
+	}
 	if s.class == classNumber && s.zeros <= 1 {
 		return append(dst, c.value...), cells.Number
 	}

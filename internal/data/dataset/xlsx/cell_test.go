@@ -68,10 +68,12 @@ func TestCells(t *testing.T) {
 
 func TestStyles(t *testing.T) {
 	for want, codes := range map[style][]string{
-		{}: {"General", "0.00", "#,##0.00", `0.0"d"`, `"Day "0`, "@", `#,##0\ "€"`, "0.0E+00", "[h]:mm", "[mm]:ss", "[S]", "[]0.0", `0.0\m`, `"SZ"000000`,
-			`General" days"`, `0.0;"d"d`, "[$USD] #,##0", "", `0.0"`, `0.0\`},
+		{}: {"General", "0.00", "#,##0.00", `0.0"d"`, `"Day "0`, "@", "0.0E+00", "[h]:mm", "[mm]:ss", "[S]", "[]0.0", `0.0\m`, `"SZ"000000`,
+			`General" days"`, `0.0;"d"d`, "", `0.0"`, `0.0\`},
 		{zeros: 1}:          {"0", "[Red]0"},
 		{zeros: 6}:          {"000000", "000000_ ", "000000;@", `000000\ `},
+		{currency: "€"}:     {`#,##0\ "€"`},
+		{currency: "USD"}:   {"[$USD] #,##0"},
 		{class: classDate}:  {"yyyy-mm-dd", "d/m/yy", `yyyy"年"m"月"`, "[$-409]mmm yyyy", "MMMM", "yyyy-mm-dd h:mm AM/PM", `"Q;"yy;@`, "yyyy-mm-dd;General"},
 		{class: classClock}: {"h:mm", "mm:ss.0", "[$-F400]h:mm:ss AM/PM"},
 	} {

@@ -163,6 +163,8 @@ func displayedStyles(t *testing.T) []style {
 	for s, shown := range must(f.GetRows("a")) {
 		digits := strings.NewReplacer(",", "", ".", "").Replace(shown[0])
 		switch {
+		case strings.Contains(shown[2], "€"):
+			styles[s].currency = "€"
 		case strings.Trim(shown[2], "0") == "7":
 			styles[s].zeros = len(shown[2])
 		case strings.Contains(digits, "452"), strings.Contains(digits, "453"): // the number itself
@@ -228,6 +230,8 @@ func (o *oracle) cell(name string) string {
 	switch {
 	case s.class != classNumber:
 		return local(must(excelize.ExcelDateToTime(v, o.date1904)))
+	case s.currency != "":
+		return "m:" + value + " " + s.currency
 	case s.zeros > 1 && v == math.Trunc(v):
 		return "n:" + must(o.GetCellValue("a", name, excelize.Options{}))
 	}

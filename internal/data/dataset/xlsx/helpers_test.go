@@ -14,7 +14,7 @@ import (
 )
 
 // prefixes mark the types of cells in expected rows. Text has none.
-var prefixes = map[cells.Type]string{cells.Number: "n:", cells.Local: "l:", cells.Instant: "i:", cells.Error: "e:", cells.Unusable: "u:"}
+var prefixes = map[cells.Type]string{cells.Number: "n:", cells.Money: "m:", cells.Local: "l:", cells.Instant: "i:", cells.Error: "e:", cells.Unusable: "u:"}
 
 func openBytes(data []byte, o Options) (*Table, error) {
 	z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))

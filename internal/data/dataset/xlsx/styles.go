@@ -19,6 +19,8 @@ const (
 type style struct {
 	class class
 	zeros int // the width to which an integer is padded, as in the stock code 000001
+
+	currency string
 }
 
 // builtinStyle returns the style of a predefined format. Formats 27 to 36 and 50 to 58 are East
@@ -90,6 +92,8 @@ func styleOf(code string) style {
 		return style{class: classClock}
 	case strings.Contains(symbols, "m"): // a month, as there are no hours or seconds
 		return style{class: classDate}
+	case currencyOf(code) != "":
+		return style{currency: currencyOf(code)}
 	case !literal && strings.Trim(symbols, "0") == "":
 		return style{zeros: len(symbols)}
 	}

@@ -1,0 +1,64 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kamaitachi/kamaitachi/server"
+)
+
+// warnsOnce checks the dry run of a file and the import of a pipe. With want "" neither may warn.
+func (i importTarget) warnsOnce(text, want string, args ...string) {
+	i.t.Helper()
+	for _, source := range [][]string{{tempFile(i.t, "rows", text), "-dry-run"}, {"-"}} {
+		status, out := i.pipe(text, append(append(source, "-cadence", "day"), args...)...)
+		if status != 0 || !strings.Contains(out, want) || strings.Count(out, "warning") != min(len(want), 1) {
+			i.t.Errorf("%.200q: status %d, want %q in: %s", text, status, want, out)
+		}
+	}
+}
+
+func TestImportWarnsOfReplacedTopicsAndTags(t *testing.T) {
+	const dated = "subject,effective,topics\n"
+	onlineAndOffline(t, func(t *testing.T, target importTarget) {
+		for _, c := range [][2]string{
+			{"subject,topics\nA,large\nB,large\nA,large\n", ""},
+			{"subject,topics\nA,tech\nA,large;tech\n", ""},
+			{"subject,topics\nA,tech\nB,tech\nC,tech\n", `2 subjects lose a topic, such as "large" of A`},
+			{"subject,topics\nD,x\nE,x\nD,y\n", `rows of 1 subjects replace each other's topics or tags, such as "x" of D`},
+			{"subject,tag.j,tag.k\nD,x,\nD,,y\n", ""},
+			{"subject,tag.j,tag.k\nD,x,\nD,,y\nD,z,\n", "rows of 1 subjects"},
+			{dated + "F,,x\nF,2020-01-01,y\n", ""},
+			{dated + "F,2020-01-01,y\nF,,x\n", ""},
+			{dated + "F,2021-01-01,z\n", `1 subjects lose a topic, such as "y" of F`},
+			{dated + "F,2022-01-01,;\n", ""},
+			{"subject,topics\nF,x;new\n", `only until their first dated change of topics, such as "new" of F`},
+		} {
+			target.warnsOnce(c[0], c[1])
+		}
+		target.output("", 0, "", "import", "-table", "t", "-create", csvOf(t, "subject,topics", "s%d,x", 0, 3_500))
+		target.output("", 0, "3000 subjects lose", "import", "-table", "t", "-create", csvOf(t, "subject,topics", "s%d,y", 500, 4_000))
+	})
+}
+
+func TestImportWarnsOfMixedCurrencies(t *testing.T) {
+	target, _ := nodeTarget(t, server.Options{})
+	const wide, long = "subject,report_date,x,y\n", "subject,report_date,id,v\n"
+	const mixed = `mixed currencies in y ("£" and "$")`
+	target.warnsOnce(wide+"A,2024,$1,£1\nB,2024,2 USD,$2\n", mixed)
+	target.warnsOnce(wide+"A,2024,$1,¥1\nB,2024,US$2,2元\nC,2024,3,$-\n", "")
+	target.warnsOnce(wide+"A,2024,1,¥1\nB,2024,1,2 JPY\nC,2024,1,CNY 3\n", `("JPY" and "CNY")`)
+	target.warnsOnce("subject,report_date,tag.currency,y\nA,2024,fx:GBP,£1\nB,2024,fx:USD,$2\nA,2025,,£1\n", "")
+	target.warnsOnce("subject,report_date,tag.currency,y\nA,2024,fx:GBP,£1\nA,2025,fx:GBP,$2\n", mixed)
+	target.warnsOnce(long+"A,2024,x,$1\nA,2024,y,£1\nB,2024,y,2\n", "", "-indicator", "id", "-value", "v")
+	target.warnsOnce(long+"A,2024,x,$1\nA,2024,y,£1\nB,2024,y,$2\n", mixed, "-indicator", "id", "-value", "v")
+	target.warnsOnce("report_date,A,B\n2024,£1,$2\n", mixed, "-columns", "subjects", "-indicator", "=y")
+	target.warnsOnce(`[{"subject":"A","report_date":"2024","y":"£1"},{"subject":"B","report_date":"2024","y":"$2"}]`, mixed)
+
+	blocks := []byte(wide + "A,2024,1,£1\n") // several goroutines read them
+	for i := range 20_000 {
+		blocks = fmt.Appendf(blocks, "C,%d,1,1\n", 1_000_080_000+i*86_400)
+	}
+	target.warnsOnce(string(blocks)+"B,2024,1,$2\n", mixed)
+}

@@ -1,0 +1,105 @@
+package cli
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server"
+)
+
+func (i importTarget) members(text string, status int, want string, args ...string) string {
+	i.t.Helper()
+	return i.output(text, status, want, append([]string{"import", "-members", "-"}, args...)...)
+}
+
+func wantMembers(t *testing.T, n *server.Node, topic, day, want string) {
+	t.Helper()
+	at, _ := times.Date(day)
+	var list protocol.SubjectList
+	err := n.Subjects(t.Context(), &protocol.ListSubjects{Topic: topic, At: protocol.At(at)}, &list)
+	var keys []string
+	for _, s := range list.Subjects {
+		keys = append(keys, s.Key)
+	}
+	if got := strings.Join(keys, " "); err != nil || got != want {
+		t.Errorf("%s on %s: %q, %v; want %q", topic, day, got, err, want)
+	}
+}
+
+func TestMembersOfMonthlyLists(t *testing.T) {
+	target, n := nodeTarget(t, server.Options{})
+	list := func(keys, day string, status int, want string, args ...string) {
+		t.Helper()
+		target.members("Symbol\n"+strings.ReplaceAll(keys, " ", "\n"), status, want,
+			append(args, "-subject", "Symbol", "-topic", "=large", "-member-from", day)...)
+	}
+	target.members("subject,topic\nA,tech\n", 0, "1 subjects are new")
+	list("A B C", "=2024-05", 0, "(3 new, 0 changed, 0 unchanged)")
+	list("B C D", "=2024-06", 0, `1 members that the file lacks stay, such as A in "large"`)
+	wantMembers(t, n, "large", "2024-06-01", "A B C D")
+	list("B C D", "=2024-06", 0, "1 members that the file lacks leave", "-mirror")
+	list("B", "=2024-07", 1, "lacks 2 of the 3 members", "-mirror")
+	list("B", "=2024-07", 0, "needs -yes", "-mirror", "-dry-run")
+	list("B C D", "", 0, "warning: 4 memberships lose their stored dates", "-mirror", "-dry-run")
+	target.members("subject,topic,to\nC,large,2024-08-01\n", 0, "1 memberships end")
+	for day, want := range map[string]string{"2024-04-30": "", "2024-05-31": "A B C", "2024-07-31": "B C D", "2024-08-01": "B D"} {
+		wantMembers(t, n, "large", day, want)
+		wantMembers(t, n, "tech", day, "A")
+	}
+	list("B", "=2024-05-15", 0, "add -replace")
+	list("B", "=2024-05-15", 0, "1 changed", "-replace")
+	wantMembers(t, n, "large", "2024-05-14", "A C")
+}
+
+func TestMembersInEveryLayoutAreTheSame(t *testing.T) {
+	const canonical = "subject,topic,from,to\nus:A,x,2024-01-13,2024-03-04\nus:B,x,2024-02-01,\n"
+	const first = `{"subject":"us:A","topic":"x","from":"2024-01-13","to":"2024-03-04"}`
+	const second = `{"subject":"us:B","topic":["x"],"from":"2024-02-01","to":null}`
+	onlineAndOffline(t, func(t *testing.T, target importTarget) {
+		target.members(canonical, 0, "checked 2 rows", "-dry-run")
+		out := target.members(canonical, 0, "(2 new")
+		for text, args := range map[string][]string{
+			first + "\n" + second + "\n":     nil,
+			"[" + first + "," + second + "]": nil,
+			"Index list\n\nSubject;Topics;From;TO\nus:A;x;13.01.2024;04.03.2024\nus:B;x;01.02.2024;31.12.9999\n": nil,
+			strings.ReplaceAll(canonical, "us:", ""): {"-map", tempFile(t, "m.ini", "[subject]\nprefix = us:\n")},
+			canonical + "us:C,x,soon,\n":             {"-max-errors", "1"},
+			"Code,Name,Index,In,Out\nus:A,a,x,1/13/24,3/4/24\nus:B,b,x,2/1/24,NULL\n": {"-subject", "code", "-topic", "Index", "-ignore", "*",
+				"-member-from", "in", "-member-to", "column 5", "-date-layout", "M/D/YY"},
+		} {
+			if out := target.members(text, 0, "(0 new, 0 changed, 2 unchanged)", append(args, "-replace")...); strings.Contains(out, "warning") {
+				t.Error(out)
+			}
+		}
+		target.output("", 0, "removed 0 reports and 2 subjects", "import", "-yes", "-undo", regexp.MustCompile(`[0-9a-f]{32}`).FindString(out))
+	})
+}
+
+func TestMembersRejectBadInput(t *testing.T) {
+	target, _ := nodeTarget(t, server.Options{})
+	const good = "subject,topic,from,to\nA,x,,\n"
+	for text, want := range map[string]string{
+		good + "B,x,2024-01-02,2024-01-02\n": "-:3: from 2024-01-02, to 2024-01-02: to is the first day out",
+		good + "B,x,03/04/2024,\n":           "-date-layout",
+		good + "B,x,,0\n":                    "-missing 0",
+		good + "B,,,\n":                      "neither a topic nor a tag",
+		good + ",x,,\n":                      "column subject",
+		"subject,topic,until\nA,x,2024\n":    `unknown column "until"`,
+		"subject\nA\n":                       "-topic =NAME",
+		"ticker,topic\nA,x\n":                "-subject",
+	} {
+		target.members(text, 1, want)
+	}
+	for _, flag := range []string{"-partial", "-create", "-detect", "-cadence=day"} {
+		target.members(good, 2, "-members", flag)
+	}
+	for _, flag := range []string{"-date=from", "-value=x", "-map=tushare"} {
+		target.members(good, 1, "does not apply to -members", flag)
+	}
+	target.members(good, 1, `no column "2024-01-02"`, "-member-to", "2024-01-02")
+	target.output(good, 2, "need -members", "import", "-", "-member-to", "to")
+	target.members(good, 0, "1 subjects are new")
+}
