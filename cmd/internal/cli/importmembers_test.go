@@ -37,6 +37,7 @@ func TestMembersOfMonthlyLists(t *testing.T) {
 			append(args, "-subject", "Symbol", "-topic", "=large", "-member-from", day)...)
 	}
 	target.members("subject,topic\nA,tech\n", 0, "1 subjects are new")
+	target.members("subject,topic\nB,Tech\n", 0, `several spellings, such as "Tech" and "tech"`, "-dry-run")
 	list("A B C", "=2024-05", 0, "(3 new, 0 changed, 0 unchanged)")
 	list("B C D", "=2024-06", 0, `1 members that the file lacks stay, such as A in "large"`)
 	wantMembers(t, n, "large", "2024-06-01", "A B C D")

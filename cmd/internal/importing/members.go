@@ -97,12 +97,18 @@ func (m membersFile) summarize(list *members.List, sum *members.Summary) {
 	say(sum.Shortened, "%d memberships end or become shorter, such as %s")
 	say(sum.Removed, "%d members that the file lacks leave, such as %s")
 	say(sum.Unlisted, "%d members that the file lacks stay, such as %s; if the file is the whole list, add -mirror")
-	say(sum.Longer, "%d memberships keep stored days outside their rows, such as %s; if the rows are their whole history, add -replace")
+	if !m.o.Mirror { // a mirror is meant to keep the days before its list
+		say(sum.Longer, "%d memberships keep stored days outside their rows, such as %s; if the rows are their whole history, add -replace")
+	}
 }
 
 func (m membersFile) warn(list *members.List, sum *members.Summary) {
 	if list.Rows == 0 {
 		m.report.Warnf(m.path, "the file has a header but no rows")
+	}
+	if sum.Lookalikes.N > 0 {
+		m.report.Warnf(m.path, "%d topics or tags have several spellings, such as %s, each with its own members; if they are the same, "+
+			"use one letter case and Unicode form", sum.Lookalikes.N, sum.Lookalikes.First)
 	}
 	if sum.Undated.N > 0 {
 		m.report.Warnf(m.path, "%d memberships lose their stored dates, such as %s, because rows without from apply to all past days; "+

@@ -3,7 +3,6 @@ package members
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -24,10 +23,8 @@ func (c *Count) add(subject string, g group) {
 	case c.N > 1:
 	case g == group{}:
 		c.First = subject
-	case g.Kind == topicKind:
-		c.First = fmt.Sprintf("%s in %q", subject, g.Text)
 	default:
-		c.First = fmt.Sprintf("%s in %s%s %q", subject, protocol.TagPrefix, g.Kind, g.Text)
+		c.First = subject + " in " + nameOf(g)
 	}
 }
 
@@ -42,6 +39,7 @@ type Summary struct {
 	Undated            Count // memberships whose stored dates give way to a list without any
 	Unlisted           Count // memberships without an end that the list lacks, and that are kept
 	Removed            Count // memberships that the list lacks, and that a mirror ends or removes
+	Lookalikes         Count // new topics and tags that also exist in another spelling
 	Mirrored           int   // stored memberships on the days of a mirror
 }
 
@@ -65,12 +63,14 @@ func newPlan(ctx context.Context, l *List, o *Options) (*plan, error) {
 	}
 	slices.Sort(p.kinds)
 	p.kinds = slices.Compact(p.kinds)
-	unknown := maps.Clone(l.subjects)
+	unknown, groups := maps.Clone(l.subjects), storedGroups{}
 	var rejected error
 	err := o.Subjects.Each(ctx, protocol.ListSubjects{History: true}, func(s *protocol.Subject, versions []protocol.SubjectVersion) {
 		delete(unknown, s.Key)
 		if rejected == nil {
-			rejected = p.addSubject(s.Key, historyOf(s, versions))
+			stored := historyOf(s, versions)
+			groups.add(stored)
+			rejected = p.addSubject(s.Key, stored)
 		}
 	})
 	if err = cmp.Or(err, rejected); err != nil {
@@ -82,6 +82,7 @@ func newPlan(ctx context.Context, l *List, o *Options) (*plan, error) {
 			return nil, err
 		}
 	}
+	p.sum.Lookalikes = groups.lookalikes(l)
 	return p, nil
 }
 
