@@ -24,7 +24,8 @@ import (
 var features = withLanguageFeatures(FeatureRepeats, FeatureCredentials, FeatureNumbers, FeatureJSON, FeatureBundles, FeatureJoin, FeatureCounts,
 	FeatureOptions, FeatureNotices, FeatureSettings, FeatureFormulas, FeatureUndo, FeatureWatch, FeatureSearch,
 	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel, FeatureTableImports, FeatureParams, FeatureCursors,
-	FeaturePanel, FeatureWeights, FeatureBackupTime, FeatureFence, FeatureStaleness, FeatureMarketZone, FeatureExpectedSubjects)
+	FeaturePanel, FeatureWeights, FeatureBackupTime, FeatureFence, FeatureStaleness, FeatureMarketZone, FeatureExpectedSubjects,
+	FeatureOmitInherited)
 
 // FeatureSet is a set of the features that this version knows. Its value is not part of the
 // protocol.
@@ -67,6 +68,10 @@ func (o Op) RequestFeatures(m Message) FeatureSet {
 	switch m := m.(type) {
 	case *Snapshot:
 		if !m.Notices { // its only field with a feature; the most frequent request avoids reflection
+			return 0
+		}
+	case *Period:
+		if !m.OmitInherited { // likewise
 			return 0
 		}
 	case *Backtest:

@@ -166,6 +166,10 @@ func (p *Period) AppendTo(dst []byte) []byte {
 	w.wrote(dst, len(p.Subjects) > 0)
 	dst = p.Range.appendTo(dst)
 	w.wrote(dst, p.Range.given())
+	if p.OmitInherited {
+		dst = appendUint(dst, 1)
+		w.wrote(dst, true)
+	}
 	return w.finish(dst)
 }
 
@@ -174,7 +178,7 @@ func (p *Period) Decode(payload []byte) error {
 	p.View.reset()
 	*p = Period{View: p.View, Subjects: p.Subjects[:0]}
 	c := cursor{buf: payload, message: "Period"}
-	f := c.fields(3)
+	f := c.fields(4)
 	if f.next(&c, "view") {
 		p.View.decode(&c)
 	}
@@ -183,6 +187,9 @@ func (p *Period) Decode(payload []byte) error {
 	}
 	if f.next(&c, "range") {
 		p.Range.decode(&c)
+	}
+	if f.next(&c, "omit_inherited") {
+		p.OmitInherited = c.uint(1) != 0
 	}
 	return c.end()
 }

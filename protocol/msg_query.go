@@ -143,7 +143,14 @@ type Period struct {
 	View     `wire:"view,always"`
 	Subjects []string `wire:"subjects,max=maxList"`
 	Range    Range    `wire:"range"`
+	// OmitInherited makes per-share values and share counts missing in the declarations that
+	// inherit them, so that each appears under the date from which it is adjusted for splits
+	// (docs/semantics.md, rule 29).
+	OmitInherited bool `wire:"omit_inherited,feature=omit_inherited"`
 }
+
+// FeatureOmitInherited is the feature of HELLO for Period.OmitInherited.
+const FeatureOmitInherited = "omit_inherited"
 
 // Op returns OpPeriod.
 func (p *Period) Op() Op { return OpPeriod }
