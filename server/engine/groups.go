@@ -48,6 +48,9 @@ func (p *plan) answerBySubject(sc *scratch, r *protocol.Result) error {
 		return p.prices.visitRuns(p.Root, sc, p.columns[0])
 	}
 	p.fillRuns(sc.runs, rows, r)
+	if p.omitsInherited {
+		p.omitInherited(sc.runs, rows, r.Values)
+	}
 	return nil
 }
 

@@ -212,7 +212,7 @@ func (p *plan) resolveValues(q protocol.Query, c *protocol.Change, sc *scratch) 
 		}
 		return p.resolvePage(&q.Ranking, c)
 	case *protocol.Period:
-		p.most = math.MaxInt
+		p.most, p.omitsInherited = math.MaxInt, q.OmitInherited
 		if p.From, p.To, err = validate.Range(&q.Range); err != nil {
 			return err
 		}

@@ -117,3 +117,20 @@ func (p *plan) fillRuns(runs []series.Run, rows int, r *protocol.Result) {
 		at += int(c.To - c.From)
 	}
 }
+
+// omitInherited removes the inherited values that follow splits from what fillRuns has filled in.
+func (p *plan) omitInherited(runs []series.Run, rows int, values []float64) {
+	catalog, row := p.Root.Catalog(), 0
+	for _, run := range runs {
+		origins := p.Root.Origins(p.Slot, run.Subject)
+		for position := run.From; position < run.To && len(origins) > 0; position++ {
+			from := origins.Of(run.Cursor.Report(int(position)))
+			for c, column := range p.columns {
+				if _, inherited := from.Filed(column); inherited && catalog.FollowsSplits(p.Slot, column) {
+					values[c*rows+row+int(position-run.From)] = protocol.Missing
+				}
+			}
+		}
+		row += int(run.To - run.From)
+	}
+}

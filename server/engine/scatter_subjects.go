@@ -72,12 +72,13 @@ func (b *borrowed) addTo(j *job) error {
 	return err
 }
 
-// encodeSeries returns the reports that this engine has of the subject, oldest first.
+// encodeSeries returns the reports that this engine has of the subject, as filed and oldest first.
 func (b *borrowed) encodeSeries(j *job) (w partial.Writer, err error) {
 	s, err := j.root.OpenSeries(&j.sc.Reader, b.slot, b.number)
 	if err != nil || !s.Exists() {
 		return nil, err
 	}
+	origins := j.root.Table(b.slot).Origins(b.number)
 	for i := s.Len() - 1; i >= 0; i-- {
 		r := s.Report(i)
 		w.Int64(r.Date)
@@ -85,8 +86,9 @@ func (b *borrowed) encodeSeries(j *job) (w partial.Writer, err error) {
 		w.String(j.root.Types()[r.Type()])
 		w.String(j.root.Periods()[r.Period()])
 		w.Int(int(r.Year()))
+		from := origins.Of(r)
 		for _, column := range b.columns {
-			w.Float(s.Value(i, column))
+			w.Float(from.Own(column, s.Value(i, column)))
 		}
 	}
 	return w, nil

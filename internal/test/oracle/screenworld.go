@@ -189,13 +189,14 @@ func (h *history) report(r *protocol.Report, c *calendar) *screen.Report {
 	out := &screen.Report{Texts: map[string]string{"report_type": r.Type, "period": r.Period},
 		Day: dayNumber(r.ReportDate), Year: int(headOf(r).Year)}
 	c.place(r, out)
-	filed := out.Day
 	if r.DeclareDate.Given {
-		filed = dayNumber(r.DeclareDate.Seconds)
-		out.Declare = &filed
+		out.Declare = new(dayNumber(r.DeclareDate.Seconds))
 	}
 	out.Value = func(name string) float64 {
-		column := columnNamed(h.of, name)
+		column, filed := columnNamed(h.of, name), out.Day
+		if declared := h.model.filedIn(h.of, h.key, r, column).DeclareDate; declared.Given {
+			filed = dayNumber(declared.Seconds)
+		}
 		if h.of.Indicators[column].Shares {
 			return value(r, column) * h.splitsAfter(filed) / h.laterSplitsUpTo(filed)
 		}

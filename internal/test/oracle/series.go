@@ -17,7 +17,7 @@ func (m *Model) Period(q *protocol.Period, r *protocol.Result) error {
 	if err := c.err(); err != nil {
 		return err
 	}
-	v.all = q.With&protocol.WithSuperseded != 0
+	v.all, v.own = q.With&protocol.WithSuperseded != 0, q.OmitInherited
 	m.bySubject(r, &v, q.Subjects, func(reports []*protocol.Report) []*protocol.Report {
 		return within(reports, q.Range)
 	})
@@ -67,6 +67,9 @@ func (m *Model) bySubject(r *protocol.Result, v *view, subjects []string, cut fu
 		newestFirst(reports)
 		var group []row
 		for _, report := range cut(reports) {
+			if v.own {
+				report = m.withoutInherited(v.table, key, report)
+			}
 			group = append(group, row{m.subject(key, m.moment(v.known, m.today(v.table))), report})
 		}
 		if len(group) > 0 {

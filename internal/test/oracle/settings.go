@@ -88,21 +88,47 @@ func inheriting(t *protocol.Table, filed []protocol.Report) []protocol.Report {
 	reports := slices.Clone(filed)
 	for i := range reports {
 		r := &reports[i]
-		declarations := []*protocol.Report{&filed[i]}
-		for j := range filed {
-			o := &filed[j]
-			if o.ReportDate == r.ReportDate && o.Type == r.Type && compareDeclared(o.DeclareDate, r.DeclareDate) < 0 && known(o, r.DeclareDate) {
-				declarations = append(declarations, o)
-			}
-		}
-		newestFirst(declarations)
 		r.Values = make([]float64, len(t.Indicators))
 		for column := range r.Values {
-			has := slices.IndexFunc(declarations, func(o *protocol.Report) bool { return !protocol.IsMissing(value(o, column)) })
-			r.Values[column] = value(declarations[max(has, 0)], column)
+			r.Values[column] = value(origin(filed, r, column), column)
 		}
 	}
 	return reports
+}
+
+// origin returns the filed report that gives r its value of a column where amendments merge: the
+// latest declaration up to r that has one, or else r as it was filed (rule 29).
+func origin(filed []protocol.Report, r *protocol.Report, column int) *protocol.Report {
+	var declarations []*protocol.Report
+	for i := range filed {
+		o := &filed[i]
+		if o.ReportDate == r.ReportDate && o.Type == r.Type && compareDeclared(o.DeclareDate, r.DeclareDate) <= 0 && known(o, r.DeclareDate) {
+			declarations = append(declarations, o)
+		}
+	}
+	newestFirst(declarations)
+	has := slices.IndexFunc(declarations, func(o *protocol.Report) bool { return !protocol.IsMissing(value(o, column)) })
+	return declarations[max(has, 0)]
+}
+
+// filedIn returns the declaration in which a value of a subject's report was filed.
+func (m *Model) filedIn(t *protocol.Table, subject string, r *protocol.Report, column int) *protocol.Report {
+	if t.Amendments != protocol.AmendmentsMerge {
+		return r
+	}
+	return origin(m.series[seriesKey{t.Number, subject}].reports, r, column)
+}
+
+// withoutInherited returns a report without the per-share values and share counts that it inherits.
+func (m *Model) withoutInherited(t *protocol.Table, subject string, r *protocol.Report) *protocol.Report {
+	own := *r
+	own.Values = slices.Clone(r.Values)
+	for column := range own.Values {
+		if in := &t.Indicators[column]; (in.PerShare || in.Shares) && m.filedIn(t, subject, r, column).DeclareDate != r.DeclareDate {
+			own.Values[column] = protocol.Missing
+		}
+	}
+	return &own
 }
 
 // counting returns the reports of a subject that count in a query (rules 4 and 28), in no order.

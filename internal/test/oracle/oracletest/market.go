@@ -93,8 +93,8 @@ func (m *market) settings() *protocol.Write {
 	if m.oneIn(4) {
 		tables[0].ReportTypes = among(m, []string{"annual", "quarter", "half"}, []string{"quarter", "parent"}, []string{"none"})
 	}
-	if m.oneIn(6) {
-		tables[m.rnd.IntN(2)].Amendments = protocol.AmendmentsMerge
+	if m.oneIn(2) {
+		tables[among(m, 0, 0, 1, 2)].Amendments = protocol.AmendmentsMerge
 	}
 	return &protocol.Write{Tables: &protocol.PutTables{Tables: tables}}
 }
@@ -158,6 +158,10 @@ func (m *market) file(p *protocol.Put, r protocol.Report) {
 	if m.oneIn(7) {
 		r.DeclareDate = protocol.At(r.ReportDate + among[int64](m, 50, 130, 380)*oneDay)
 		add(r)
+		original, amendment := p.Reports[len(p.Reports)-2].Values, p.Reports[len(p.Reports)-1].Values
+		for i := range amendment { // each value is changed, filed again or left out
+			amendment[i] = among(m, amendment[i], original[i], protocol.Missing)
+		}
 	}
 	if r.Type = "parent"; m.oneIn(20) {
 		add(r)

@@ -49,10 +49,15 @@ func CheckSettings(t *rapid.T, open func() Target) {
 				Type: pick(t, "type", reportTypes), DeclareDate: pick(t, "declared", declared[:4]), Values: some(t, "values", values[:6], 0, 3)})
 		}
 		s.write(&protocol.Write{Put: p})
-		s.ask(&protocol.Period{Subjects: s.world.Keys, View: protocol.View{IDs: []string{"1001", "1002", "assets"}, With: protocol.WithSuperseded}})
+		s.ask(&protocol.Period{Subjects: s.world.Keys, View: protocol.View{IDs: []string{"1001", "1002", "assets"}, With: protocol.WithSuperseded},
+			OmitInherited: often(t, "omit inherited")})
 	}
 	for _, w := range s.world.Setup() {
 		s.write(w)
+	}
+	if often(t, "a column follows splits") {
+		s.write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{
+			{Name: "finance", Indicators: []protocol.Indicator{{ID: "assets", Shares: true}}}}}})
 	}
 	set(t)
 	put(t)

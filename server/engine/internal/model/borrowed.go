@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -14,6 +15,25 @@ type Borrowed struct {
 	Subject uint32
 	Series  *series.Series
 	Sum     uint64 // of its contents, in place of a version
+
+	origins Origins
+}
+
+// inherit gives the filed rows of the series, oldest first, their inherited values.
+func (b *Borrowed) inherit(r *Root, rows []protocol.Report) {
+	t := r.catalog.Table(b.Slot)
+	if t.Amendments != protocol.AmendmentsMerge {
+		return
+	}
+	slices.SortStableFunc(rows, func(x, y protocol.Report) int { // the order of the store
+		return cmp.Or(cmp.Compare(x.ReportDate, y.ReportDate), cmp.Compare(x.Type, y.Type))
+	})
+	var heirs []Heir
+	Inherit(t, rows, func(row *protocol.Report, from Sources) {
+		typ, _ := r.FindType(row.Type) // the conversion of the rows rejects an unknown type
+		heirs = append(heirs, Heir{series.IDOf(row, typ), from})
+	})
+	b.origins = NewOrigins(heirs)
 }
 
 // Borrowed returns a series that WithBorrowed has added, or nil.
@@ -42,6 +62,7 @@ func (r *Root) WithBorrowed(reader *series.Reader, b Borrowed, rows []protocol.R
 		typ, ok = r.FindType(row.Type) // all shards know all report types
 		return typ, period, ok
 	}
+	b.inherit(r, rows)
 	if b.Series, err = c.Flat(rows, protocol.Stamp{}); err != nil {
 		return nil, err
 	}

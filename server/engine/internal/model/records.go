@@ -16,6 +16,7 @@ type records struct {
 	sums   summaries
 
 	history uint64 // see Chunk.HistoryVersion
+	origins chunkOrigins
 }
 
 // recordsBytes is the memory that records take.
@@ -45,7 +46,7 @@ func newRecords() *records {
 // clone returns a copy that may be changed; r must not be changed any more.
 func (r *records) clone() *records {
 	n := *r
-	n.sums.own = 0
+	n.sums.own, n.origins.own = 0, false
 	return &n
 }
 

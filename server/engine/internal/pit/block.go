@@ -195,8 +195,9 @@ func (b *Block) AdjustedCurrent(d *Table, column int, dst []float64) []float64 {
 			continue
 		}
 		dst[i] = c.Value(row, column)
-		if r, last := c.Summary(row).Newest, ratios.Summary(n); last.Reports == 0 || last.Newest.Date > r.KnownFrom() {
-			dst[i] = b.reader.splits.adjusted(from, n, r, dst[i])
+		filed := b.reader.splits.filed(&from, n, c.Summary(row).Newest)
+		if last := ratios.Summary(n); last.Reports == 0 || last.Newest.Date > filed {
+			dst[i] = b.reader.splits.adjusted(&from, n, filed, dst[i])
 		}
 	}
 	return dst

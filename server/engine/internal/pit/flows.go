@@ -14,9 +14,10 @@ func (r *Reader) valueAt(d *Table, of series.Cursor, number uint32, row, column 
 	}
 	if flow == expr.AsFiled {
 		if from, ok := r.SplitsOf(d.Slot, column); ok {
-			x := r.splits.adjusted(from, number, of.Report(row), of.Value(row, column))
+			filed := r.splits.filed(&from, number, of.Report(row))
+			x := r.splits.adjusted(&from, number, filed, of.Value(row, column))
 			if d.hindsight {
-				return r.splits.beforeLaterSplits(from, number, of.Report(row), x)
+				return r.splits.beforeLaterSplits(&from, number, filed, x)
 			}
 			return x
 		}

@@ -7,9 +7,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// A per-share value counts the shares of the day on which it was declared. Dividing it by the
-// ratios of all later splits, up to the day of the query, makes it comparable with the values of
-// that day. A number of shares is multiplied by them instead.
+// A per-share value counts the shares of the day on which it was filed, also in a later declaration
+// that inherits it. Dividing it by the ratios of all later splits, up to the day of the query,
+// makes it comparable with the values of that day. A number of shares is multiplied instead.
 
 // SplitSource is the indicator that holds split ratios.
 type SplitSource struct{ Slot, Column int }
@@ -17,7 +17,9 @@ type SplitSource struct{ Slot, Column int }
 // Adjustment is how splits change the values of a column.
 type Adjustment struct {
 	SplitSource
-	shares bool // they are numbers of shares, and not per share
+	shares           bool  // they are numbers of shares, and not per share
+	merges           bool  // their table merges amendments
+	table, indicator int32 // the slot and the column of the values
 }
 
 // SplitsOf returns how a column is adjusted; ok is false if it is not.
@@ -31,8 +33,9 @@ func (r *Reader) SplitsOf(slot, column int) (from Adjustment, ok bool) {
 		c.resolved, c.table = true, slot
 		c.source.Slot, c.source.Column, c.exists = catalog.Splits(slot)
 	}
+	from = Adjustment{r.splits.source, t.Indicators[column].Shares, t.Amendments == protocol.AmendmentsMerge, int32(slot), int32(column)}
 	// The ratios themselves are never adjusted.
-	return Adjustment{r.splits.source, t.Indicators[column].Shares}, r.splits.exists && r.splits.source != SplitSource{slot, column}
+	return from, r.splits.exists && r.splits.source != SplitSource{slot, column}
 }
 
 // splitCache adjusts values. It remembers the source of one table and the splits of one subject.
@@ -119,12 +122,22 @@ func (s *splitCache) add(day int64, ratio float64) {
 	s.list = append(s.list, split{day, ratio})
 }
 
-// adjusted returns a value of a report in the shares of the query's day.
-func (s *splitCache) adjusted(from Adjustment, number uint32, r series.Report, x float64) float64 {
+// filed returns the time at which a report's value was filed.
+func (s *splitCache) filed(from *Adjustment, number uint32, r series.Report) int64 {
+	if from.merges {
+		if at, inherited := s.reader.Root.Origins(int(from.table), number).Of(r).Filed(int(from.indicator)); inherited {
+			return at
+		}
+	}
+	return r.KnownFrom()
+}
+
+// adjusted returns a value that was filed at some time in the shares of the query's day.
+func (s *splitCache) adjusted(from *Adjustment, number uint32, filed int64, x float64) float64 {
 	if x != x {
 		return x
 	}
-	day, factor := DayOf(r.KnownFrom()), 1.0
+	day, factor := DayOf(filed), 1.0
 	for _, later := range s.splitsAfter(from.SplitSource, number, day) {
 		if later.day <= day {
 			break
@@ -152,20 +165,24 @@ func scaled(x, factor float64, multiply bool) float64 {
 func (s *splitCache) adjustRange(slot, column int, of series.Cursor, number uint32, first int, values []float64) {
 	from, ok := s.reader.SplitsOf(slot, column)
 	if end := first + len(values); ok && len(values) > 1 && of.Regular(first, end) { // the oldest was declared first
+		// Only the oldest can inherit, since the others have no earlier declaration.
 		day := DayOf(of.Date(end - 1))
+		if from.merges {
+			day = DayOf(s.filed(&from, number, of.Report(end-1)))
+		}
 		splits := s.splitsAfter(from.SplitSource, number, day)
 		ok = len(splits) > 0 && splits[0].day > day
 	}
 	// From the oldest on, so that one scan finds the splits for all.
 	for i := len(values) - 1; ok && i >= 0; i-- {
-		values[i] = s.adjusted(from, number, of.Report(first+i), values[i])
+		values[i] = s.adjusted(&from, number, s.filed(&from, number, of.Report(first+i)), values[i])
 	}
 }
 
-// beforeLaterSplits returns an adjusted value that was declared after the query's day in the shares
+// beforeLaterSplits returns an adjusted value that was filed after the query's day in the shares
 // of that day, so that it compares with the values of the query.
-func (s *splitCache) beforeLaterSplits(from Adjustment, number uint32, r series.Report, x float64) float64 {
-	declared := DayOf(r.KnownFrom())
+func (s *splitCache) beforeLaterSplits(from *Adjustment, number uint32, filed int64, x float64) float64 {
+	declared := DayOf(filed)
 	if declared <= s.reader.Day || x != x {
 		return x
 	}

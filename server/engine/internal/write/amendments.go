@@ -12,49 +12,47 @@ import (
 // filed, like the store. asFiled converts a series on its way into a draft, and inheriting on its
 // way out. Every write is therefore right for amendments without knowing of them.
 
-// amended are the reports of a series that inherit values, as they were filed.
+// amended are the reports of a series that inherit values.
 type amended struct {
-	filed     []series.Put
-	inherited int // values
-}
-
-// amendedSeries is keyed by slot and subject. It describes the published root.
-type amendedSeries map[int]map[uint32]amended
-
-func (a amendedSeries) set(slot int, n uint32, to amended) {
-	switch {
-	case to.inherited == 0:
-		delete(a[slot], n)
-	case a[slot] == nil:
-		a[slot] = map[uint32]amended{n: to}
-	default:
-		a[slot][n] = to
-	}
+	heirs []model.Heir
+	puts  []series.Put // with the inherited values
 }
 
 // asFiled returns a series of the base root without its inherited values.
 func (d *draft) asFiled(slot int, n uint32, s series.Cursor) series.Cursor {
-	a, ok := d.w.amended[slot][n]
-	if !ok {
+	origins := d.base.Table(slot).Origins(n)
+	if len(origins) == 0 {
 		return s
 	}
-	return d.reader.Open(d.w.editor().Apply(s, series.Edit{Puts: slices.Clone(a.filed), Stamp: s.Stamp()}))
+	editor, puts := d.w.editor(), make([]series.Put, 0, len(origins))
+	for _, heir := range origins {
+		i := editor.Find(s, heir.ID)
+		if i < 0 {
+			continue // its block could not be loaded, and the reader has the error
+		}
+		values := s.AppendValues(nil, i)
+		for _, column := range s.Shape().Columns() {
+			values[column] = heir.From.Own(int(column), values[column])
+		}
+		puts = append(puts, series.Put{Report: s.Report(i), Values: values})
+	}
+	return d.reader.Open(editor.Apply(s, series.Edit{Puts: puts, Stamp: s.Stamp()}))
 }
 
-// inheriting returns a series for the next root: with inherited values, if its table merges
-// amendments. It may be called only for a draft that is committed.
-func (d *draft) inheriting(slot int, n uint32, changes *staged, s series.Cursor) series.Cursor {
+// inheriting returns a series for the next root: with inherited values and their origins, if its
+// table merges amendments.
+func (d *draft) inheriting(slot int, n uint32, changes *staged, s series.Cursor) (series.Cursor, model.Origins) {
+	if !s.Exists() || d.next.Catalog().Table(slot).Amendments != protocol.AmendmentsMerge {
+		return s, nil
+	}
 	var a amended
-	var puts []series.Put
-	if s.Exists() && d.next.Catalog().Table(slot).Amendments == protocol.AmendmentsMerge {
-		for _, span := range changes.amendable(s, d.w.amended[slot][n]) {
-			puts = a.inherit(puts, s, span)
-		}
+	for _, span := range changes.amendable(s, d.table(slot).base.Origins(n)) {
+		a.add(s, span)
 	}
-	if d.w.amended.set(slot, n, a); len(puts) == 0 {
-		return s
+	if len(a.puts) == 0 {
+		return s, nil
 	}
-	return d.reader.Open(d.w.editor().Apply(s, series.Edit{Puts: puts, Stamp: s.Stamp()}))
+	return d.reader.Open(d.w.editor().Apply(s, series.Edit{Puts: a.puts, Stamp: s.Stamp()})), model.NewOrigins(a.heirs)
 }
 
 // positions are the reports [first, end) of a series.
@@ -62,13 +60,16 @@ type positions struct{ first, end int }
 
 // amendable returns where the series, as it is now, may have reports that inherit values: at the
 // dates that were written, and at those that had such reports before. A span has whole dates.
-func (s *staged) amendable(now series.Cursor, before amended) (spans []positions) {
+func (s *staged) amendable(now series.Cursor, before model.Origins) (spans []positions) {
 	if s.anywhere || 2*len(s.edits) > now.Len() {
 		return []positions{{0, now.Len()}}
 	}
 	var dates []int64
-	for _, put := range slices.Concat(s.edits, before.filed) {
+	for _, put := range s.edits {
 		dates = append(dates, put.Date)
+	}
+	for _, heir := range before {
+		dates = append(dates, heir.Date)
 	}
 	slices.Sort(dates)
 	for _, date := range slices.Compact(dates) {
@@ -79,9 +80,8 @@ func (s *staged) amendable(now series.Cursor, before amended) (spans []positions
 	return spans
 }
 
-// inherit adds the reports of a span that inherit values: to a as filed, and to puts with those
-// values.
-func (a *amended) inherit(puts []series.Put, s series.Cursor, span positions) []series.Put {
+// add adds the reports of a span that inherit values.
+func (a *amended) add(s series.Cursor, span positions) {
 	for first, end := span.first, 0; first < span.end; first = end {
 		date := s.Date(first)
 		for end = first + 1; end < span.end && s.Date(end) == date; {
@@ -94,21 +94,24 @@ func (a *amended) inherit(puts []series.Put, s series.Cursor, span positions) []
 		for i := end - 1; i >= first; i-- {
 			r, own := s.Report(i), s.AppendValues(nil, i)
 			from := byType[r.Type()]
-			if values, n := from.Next(date, r.DeclareDate(), own); n > 0 {
-				a.filed, a.inherited = append(a.filed, series.Put{Report: r, Values: own}), a.inherited+n
-				puts = append(puts, series.Put{Report: r, Values: values})
+			if values, sources := from.Next(date, r.DeclareDate(), own); sources != nil {
+				a.heirs = append(a.heirs, model.Heir{ID: r.ID(), From: sources})
+				a.puts = append(a.puts, series.Put{Report: r, Values: values})
 			}
 			byType[r.Type()] = from
 		}
 	}
-	return puts
 }
 
 // restageAmended stages the series of a table whose values depend on its setting Amendments, so
 // that finish derives them again.
 func (d *draft) restageAmended(slot int) {
 	d.eachSeries(slot, func(n uint32, s series.Cursor) bool {
-		if !s.Regular(0, s.Len()) && len(new(amended).inherit(nil, s, positions{0, s.Len()})) > 0 {
+		var a amended
+		if !s.Regular(0, s.Len()) {
+			a.add(s, positions{0, s.Len()})
+		}
+		if len(a.heirs) > 0 {
 			d.table(slot).staged(n).replace(s)
 		}
 		return true
@@ -118,25 +121,20 @@ func (d *draft) restageAmended(slot int) {
 // inheritedValues counts the inherited values in those series of a table that are not staged.
 func (d *draft) inheritedValues(slot int) (values int) {
 	edit := d.table(slot)
-	for n, a := range d.w.amended[slot] {
-		if edit.series[n] == nil && edit.base.Summary(n).Reports > 0 {
-			values += a.inherited
+	for n := range d.base.SubjectLimit() {
+		if origins := edit.base.Origins(n); len(origins) > 0 && edit.series[n] == nil {
+			values += origins.Values()
 		}
 	}
 	return values
 }
 
-// inherit gives the stored rows of a subject their inherited values, and notes which were amended.
-func (l *loading) inherit(n uint32, rows []protocol.Report) {
-	var a amended
-	model.Inherit(l.info, rows, func(r *protocol.Report, inherited int) {
-		typ, period, _ := l.names(r)
-		a.filed = append(a.filed, series.Put{Report: series.ReportOf(r, typ, period), Values: slices.Clone(r.Values)})
-		a.inherited += inherited
+// inherit gives the stored rows of a subject their inherited values, and returns their origins.
+func (l *loading) inherit(rows []protocol.Report) model.Origins {
+	var heirs []model.Heir
+	model.Inherit(l.info, rows, func(r *protocol.Report, from model.Sources) {
+		typ, _, _ := l.names(r)
+		heirs = append(heirs, model.Heir{ID: series.IDOf(r, typ), From: from})
 	})
-	if a.inherited > 0 {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		l.amended.set(l.slot, n, a)
-	}
+	return model.NewOrigins(heirs)
 }

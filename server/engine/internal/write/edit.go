@@ -138,9 +138,6 @@ func (d *draft) rewrite(slot int, number uint32, now series.Cursor, derive func(
 func (t *tableEdit) finish(d *draft, slot int) error {
 	info := d.next.Catalog().Table(slot)
 	next := d.build.EditTable(slot)
-	if t.base.SeriesCount() == 0 {
-		delete(d.w.amended, slot) // the table may have been emptied
-	}
 	slices.Sort(t.numbers)
 	for i, number := range t.numbers {
 		if i%prefetchedSeries == 0 {
@@ -151,9 +148,9 @@ func (t *tableEdit) finish(d *draft, slot int) error {
 		if err != nil {
 			return err
 		}
-		after := d.inheriting(slot, number, staged, d.reader.Open(staged.merge(base, d.w.editor())))
+		after, origins := d.inheriting(slot, number, staged, d.reader.Open(staged.merge(base, d.w.editor())))
 		existed := t.base.Summary(number).Reports > 0
-		next.Set(number, after, d.next.Applied())
+		next.SetInheriting(number, after, origins, d.next.Applied())
 		d.w.lengths.loaded = max(d.w.lengths.loaded, int(next.Table().Summary(number).Reports))
 		d.admit(slot, number)
 		subject := d.next.Subject(number)

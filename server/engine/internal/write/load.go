@@ -34,7 +34,6 @@ type loader struct {
 	parts errgroup.Group
 	mu    sync.Mutex // guards the dictionaries, the tables, eviction and the fields below
 
-	amended  amendedSeries
 	retained map[int]*retained // by slot
 	residue  residue
 }
@@ -133,7 +132,7 @@ func (l *loading) subject(key string, stamp protocol.Stamp, rows []protocol.Repo
 	if l.rt.Partial(l.slot) && !l.rt.Owns(n) {
 		return fmt.Errorf("table %d has rows of subject %q, which belongs to shard %d; run kamaitachi verify", l.info.Number, key, l.rt.ShardOf(n))
 	}
-	l.inherit(n, rows)
+	origins := l.inherit(rows)
 	s, err := l.rows.Convert(rows, stamp)
 	if err != nil {
 		return fmt.Errorf("table %d, subject %q: %w", l.info.Number, key, err)
@@ -142,7 +141,7 @@ func (l *loading) subject(key string, stamp protocol.Stamp, rows []protocol.Repo
 	defer l.mu.Unlock()
 	l.noteDates(l.reader.Open(s))
 	l.noteResidue(n, l.reader.Open(s))
-	l.build.EditTable(l.slot).Set(n, l.reader.Open(s), l.rt.Applied())
+	l.build.EditTable(l.slot).SetInheriting(n, l.reader.Open(s), origins, l.rt.Applied())
 	if err := l.w.fits(int64(l.rt.ColumnBytes())); err != nil {
 		return err
 	}

@@ -59,7 +59,6 @@ type Writer struct {
 	compared     int                // see Compared
 	importTables store.ImportTables // nil until imports are kept for each table
 
-	amended  amendedSeries
 	retained map[int]*retained      // by slot
 	backlog  atomic.Pointer[string] // the name of a table with expired reports; nil = none
 
@@ -92,7 +91,7 @@ func (w *Writer) load(st *store.Store) (*loader, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &loader{w: w, rt: b.Root(), build: b, store: st, amended: amendedSeries{}, retained: map[int]*retained{}, residue: residue{}}
+	l := &loader{w: w, rt: b.Root(), build: b, store: st, retained: map[int]*retained{}, residue: residue{}}
 	if err := l.tables(); err != nil {
 		return nil, err
 	}
@@ -131,7 +130,7 @@ func (w *Writer) Load(st *store.Store) error {
 	w.lengths = lengths{unloaded, longestIn(l.rt)}
 	st.NoteLongest(w.lengths.total())
 	w.repeats.Replace(remembered)
-	w.amended, w.retained, w.sharing = l.amended, l.retained, shared
+	w.retained, w.sharing = l.retained, shared
 	w.residue, w.exams, w.importTables = l.residue, map[protocol.ImportID]*exam{}, importTables
 	w.noteUnpurged()
 	w.Headroom.setLongest(w.lengths.total())
