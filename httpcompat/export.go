@@ -44,17 +44,23 @@ func serveExport(r *request) (response, error) {
 		return response{}, err
 	}
 	o.Table, o.Described, o.Range = *table, r.form == formArrow, scope.Range
+	o.ForImport = true
 	reader := &exportReader{backend: r.backend.detach(), timeout: r.env.options.QueryTimeout, origin: r.origin(r.env.workers.Cold, connOf(r.http))}
-	return serveDownload(r, func(d *download) (uint64, error) {
+	var notice *protocol.Notice
+	res, err := serveDownload(r, func(d *download) (uint64, error) {
 		x, err := export.Open(r.env.base, reader, o)
 		if err != nil {
 			return 0, err
 		}
 		d.frames, d.page = x.Next, d.encoder.Begin(nil, x.Columns())
 		err = d.appendPage()
-		reader.patient = true
+		reader.patient, notice = true, x.Notice
 		return x.Applied, err
 	})
+	if err == nil && notice != nil {
+		res.headers = append(res.headers, headerField{string(headerNotices), string(noticeCounts([]protocol.Notice{*notice}))})
+	}
+	return res, err
 }
 
 // exportOptions reads the query parameters.

@@ -221,3 +221,26 @@ func TestHeadOfAnExportReadsOnlyTheFirstPage(t *testing.T) {
 		}
 	}
 }
+
+func TestExportOmitsInheritedValuesOrWarns(t *testing.T) {
+	b := newModelBackend().load(t)
+	table := protocol.Table{Name: "t", Amendments: protocol.AmendmentsMerge, Splits: "t.split",
+		Indicators: []protocol.Indicator{{ID: "eps", PerShare: true}, {ID: "debt"}, {ID: "split"}}}
+	put := &protocol.Put{Table: "t", Reports: []protocol.Report{
+		{Subject: "A", ReportDate: day("2023-12-31"), Values: []float64{8, 100}},
+		{Subject: "A", ReportDate: day("2023-12-31"), DeclareDate: protocol.At(day("2024-08-10"))}}}
+	for _, w := range []*protocol.Write{{Tables: &protocol.PutTables{Tables: []protocol.Table{table}}}, {Put: put}} {
+		if _, err := b.apply(t.Context(), w); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, url := start(t, b, quiet())
+	for _, c := range []struct{ query, end, notices string }{{"", ",,100,\n", ""}, {"&superseded=false", ",8,100,\n", "inherited_values=1"}} {
+		for _, path := range []string{exportPath, v2Prefix + "export"} {
+			r := send(t, "GET", url+path+"?table=t&format=csv"+c.query, "")
+			if got := r.header.Get("Kamaitachi-Notices"); got != c.notices || !strings.HasSuffix(r.body, c.end) {
+				t.Errorf("%s %s: notices %q:\n%s", path, c.query, got, r.body)
+			}
+		}
+	}
+}

@@ -98,7 +98,7 @@ func (e *exporter) export(ctx context.Context, catalog destination.Catalog, r ex
 	if err := convertScope(ctx, r, &e.o, e.set); err != nil {
 		return err
 	}
-	e.o.Latest, e.o.Ahead = !e.superseded, true
+	e.o.Latest, e.o.Ahead, e.o.ForImport = !e.superseded, true, true
 	e.o.Described = e.out.format == formatArrow || e.out.format == formatParquet
 	began := time.Now()
 	x, err := export.Open(ctx, r, e.o)
@@ -117,6 +117,9 @@ func (e *exporter) export(ctx context.Context, catalog destination.Catalog, r ex
 	took := time.Since(began).Seconds()
 	fmt.Fprintf(s.Err, "exported %d reports of %d subjects from table %s in %.2f s (%.0f reports/s)\n", x.Reports, x.Subjects, e.o.Table.Name,
 		took, float64(x.Reports)/max(took, 1e-9))
+	if x.Notice != nil {
+		fmt.Fprintf(s.Err, "warning: %s\n", x.Notice.Message)
+	}
 	return nil
 }
 

@@ -44,6 +44,7 @@ func (f *file) load(ctx context.Context) error {
 		f.definitions.offered = o.Mapping.Formulas()
 		o.Mapping.Describe(&table)
 		pass.Kinds, pass.PerShare, pass.Shares = o.Mapping.Kinds(), o.Mapping.PerShare(), o.Mapping.Shares()
+		pass.Flags = map[string]dataset.Flag{}
 	}
 	if err := f.o.Layout.With(o.Mapping).Apply(&table); err != nil {
 		return err
@@ -121,7 +122,7 @@ func (f *file) reading() (*dataset.Mapping, error) {
 // pass reads a file once. It also returns the columns of its values.
 func (f *file) pass(ctx context.Context, to destination.Target, what string, o dataset.SourceOptions,
 	pass importer.Options) (sum importer.Summary, columns []string, err error) {
-	o.Kinds = pass.Kinds
+	o.Kinds, o.Flags = pass.Kinds, pass.Flags
 	o.OnWarning = func(text string) { f.report.Warnf(f.path, "%s", text) }
 	pass.OnWarning = o.OnWarning
 	if f.o.Create && pass.About == nil {

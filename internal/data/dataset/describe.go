@@ -14,6 +14,11 @@ func (m *Mapping) Describe(t *protocol.Table) {
 	if by := &m.settings; t.Number == 0 {
 		t.Series, t.Cadence, t.Placement = by.Series, by.Cadence, by.Placement
 		t.Keep, t.ReportTypes, t.Amendments, t.Splits = by.Keep, slices.Clone(by.ReportTypes), by.Amendments, by.Splits
+		if by.Amendments == protocol.AmendmentsReplace {
+			t.Amendments = protocol.AmendmentsUnknown
+		} else if m.changesOnly && m.IsLong() { // see filings.go
+			t.Amendments = protocol.AmendmentsMerge
+		}
 	}
 }
 
@@ -43,9 +48,7 @@ func (m *mappingParser) setting(key, text string) (err error) {
 	case key == "cadence":
 		t.Cadence, err = protocol.ParseCadence(text)
 	case key == "amendments":
-		if t.Amendments, err = protocol.ParseAmendments(text); t.Amendments == protocol.AmendmentsReplace {
-			t.Amendments = protocol.AmendmentsUnknown
-		}
+		t.Amendments, err = protocol.ParseAmendments(text)
 	case key == "placement":
 		if t.Placement, err = protocol.ParsePlacement(text); t.Placement == protocol.PlacementEverywhere {
 			t.Placement = protocol.PlacementUnknown

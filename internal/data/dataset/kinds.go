@@ -11,7 +11,11 @@ import (
 
 // Kinds returns a copy of the kinds that the mapping gives to indicators. A key is a name, or a
 // pattern in which * matches any text.
-func (m *Mapping) Kinds() map[string]protocol.Measure { return maps.Clone(m.kinds) }
+func (m *Mapping) Kinds() map[string]protocol.Measure {
+	kinds := map[string]protocol.Measure{} // never nil, since a file may add to it
+	maps.Copy(kinds, m.kinds)
+	return kinds
+}
 
 // PerShare returns the names and patterns of the indicators that the mapping marks as per share.
 func (m *Mapping) PerShare() []string { return slices.Clone(m.perShare) }
@@ -42,6 +46,8 @@ func (m *mappingParser) describe(s section) error {
 				m.perShare = append(m.perShare, id)
 			} else if said.Shares {
 				m.shares = append(m.shares, id)
+			} else if said.NotPerShare || said.NotShares {
+				m.unflagged = append(m.unflagged, id)
 			}
 			if MatchesAny(m.perShare, id) && MatchesAny(m.shares, id) {
 				return fmt.Errorf("%s is both per_share and shares", id)
@@ -93,23 +99,4 @@ func matches(pattern, name string) bool {
 		}
 	}
 	return strings.HasSuffix(name, parts[len(parts)-1])
-}
-
-// addKinds adds the kinds that a table knows, by the names in its rows, to those of the options.
-// The mapping takes precedence.
-func addKinds(t Table, o *SourceOptions) {
-	source, ok := t.(interface {
-		Kinds() map[string]protocol.Measure
-	})
-	if !ok || o.Kinds == nil || o.Mapping == nil {
-		return
-	}
-	for id, kind := range source.Kinds() {
-		if renamed, ok := o.Mapping.indicators[id]; ok {
-			id = renamed
-		}
-		if KindOf(o.Mapping.kinds, id) == protocol.MeasureUnknown {
-			o.Kinds[id] = kind
-		}
-	}
 }

@@ -31,6 +31,7 @@ type Mapping struct {
 	named        string               // the column with the names of indicators, where each row has one value
 	value        string               // the column with that value
 	valueID      string               // the indicator of all values that columns named by dates or subjects have
+	unflagged    []string             // names and patterns of the indicators whose unit implies no Flag
 	changesOnly  bool                 // a later declaration has only what changed
 	uses         map[string][]*action // by column
 	constants    protocol.SubjectUpdate

@@ -37,6 +37,10 @@ type pivot struct {
 	current []float64 // the values of the report of, or of all its declarations until then
 	of      *group
 	seen    []int // per indicator the number of the last report that has it
+
+	keepsEmpty bool      // a row without a value declares its report too
+	inherits   bool      // the destination merges declarations that have only what changed
+	changes    []float64 // the values of current that the report of has changed, if inherits is set
 }
 
 // identity is what makes two values belong to one report.
@@ -101,6 +105,9 @@ func (p *pivot) Next(rec *Record) error {
 			g.fill(rec)
 			rec.Guesses, rec.Currencies = p.guesses, p.signs.take(g.subject)
 			rec.Report.Values, rec.Overwritten, rec.TypeWarning = p.current, overwritten, p.mapping.typeWarning(g.kind)
+			if p.inherits {
+				rec.Report.Values = p.changes
+			}
 			return nil
 		}
 	}
@@ -119,7 +126,7 @@ func (g *group) fill(rec *Record) {
 
 // add adds the value of a row.
 func (p *pivot) add(rec *Record) error {
-	if p.value != p.value {
+	if p.value != p.value && !p.keepsEmpty {
 		return nil
 	}
 	slot, err := p.slotOf(p.indicator)
@@ -147,7 +154,7 @@ func (p *pivot) add(rec *Record) error {
 		p.groups = append(p.groups, p.group(rec))
 		p.places[p.groups[place].identity] = place
 	}
-	if p.dates.Zone.Given() && p.merge(place, int32(slot), rec.Timing) {
+	if p.value != p.value || p.dates.Zone.Given() && p.merge(place, int32(slot), rec.Timing) {
 		return nil
 	}
 	if p.count%cellsPerChunk == 0 {
@@ -242,6 +249,9 @@ func (p *pivot) finish() {
 	if !p.mapping.changesOnly {
 		return
 	}
+	if p.inherits {
+		p.changes = make([]float64, len(p.current))
+	}
 	slices.SortStableFunc(p.groups, func(a, b group) int {
 		return cmp.Or(cmp.Compare(a.subject, b.subject), cmp.Compare(a.date, b.date), cmp.Compare(a.kind, b.kind), compareInstants(a.declared, b.declared))
 	})
@@ -272,11 +282,17 @@ func (p *pivot) values(g *group) (changed bool, overwritten int) {
 		g.period, g.year = p.of.period, p.of.year
 	}
 	p.of = g
+	for i := range p.changes {
+		p.changes[i] = protocol.Missing
+	}
 	for i := g.first; i >= 0; {
 		c := p.at(i)
 		i = c.next
 		switch {
 		case p.seen[c.slot] != p.next:
+			if p.inherits && p.current[c.slot] != c.value {
+				p.changes[c.slot] = c.value
+			}
 			changed = changed || p.current[c.slot] != c.value
 			p.seen[c.slot], p.current[c.slot] = p.next, c.value
 		case p.current[c.slot] != c.value:

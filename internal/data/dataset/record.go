@@ -105,6 +105,8 @@ type SourceOptions struct {
 	// Kinds receives the kinds that the file itself gives to its indicators when it is opened; pass
 	// importer.Options.Kinds. May be nil.
 	Kinds map[string]protocol.Measure
+	// Flags receives their flags likewise; pass importer.Options.Flags. May be nil.
+	Flags map[string]Flag
 	// Names opens the file of names of a mapping, by the name in the mapping. Default: none, and a
 	// mapping that needs one is an error.
 	Names func(name string) (Input, error)
@@ -118,7 +120,8 @@ type SourceOptions struct {
 	Waits bool
 	// Live says that the rows of a stream are needed as they arrive, since it may stay open.
 	Live bool
-	// OnWarning is called when rows of a Live stream must wait, or are read again. May be nil.
+	// OnWarning is called when rows of a Live stream must wait or are read again, and when Table
+	// cannot adjust the values for splits. May be nil.
 	OnWarning func(text string)
 	// OnRead is called from time to time while a source reads ahead, with the number of rows until
 	// then. May be nil.

@@ -44,7 +44,10 @@ type tableSource struct {
 // says.
 func NewTable(t Table, o SourceOptions) (Source, error) {
 	form := o.Mapping.Form()
-	addKinds(t, &o)
+	filings, isFilings := t.(Filings)
+	if isFilings {
+		prepareFilings(filings, &o)
+	}
 	csv, isCSV := t.(*csvTable)
 	foreign := isCSV && csv.scan.sep != ',' || !isCSV && !o.Plain
 	if form.Names == NamesReports {
@@ -78,7 +81,9 @@ func NewTable(t Table, o SourceOptions) (Source, error) {
 		return nil, err
 	}
 	if s.pivoted {
-		return newPivot(s), nil
+		p := newPivot(s)
+		p.keepsEmpty, p.inherits = isFilings, prepareChanges(s.mapping, &o)
+		return p, nil
 	}
 	return s, nil
 }

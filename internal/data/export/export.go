@@ -47,6 +47,9 @@ type Options struct {
 	Described bool
 	// Ahead has the next page asked for while the caller writes the one before.
 	Ahead bool
+	// ForImport leaves out the inherited values that an import would adjust for the wrong splits,
+	// or else sets Export.Notice.
+	ForImport bool
 }
 
 // Export reads a table. It is not safe for concurrent use.
@@ -55,6 +58,9 @@ type Export struct {
 	Subjects, Reports int
 	// Applied is the applied index of the latest answer.
 	Applied uint64
+	// Notice warns that an import of the rows would not adjust all values as the table does. It is
+	// set by Open, or by Next if an older node has answered; nil = there is none.
+	Notice *protocol.Notice
 
 	reader  Reader
 	o       Options
@@ -69,13 +75,15 @@ type Export struct {
 	counted string                // the last subject that was counted
 	ahead   chan *answer          // gets that of the next task; nil = it is not asked yet
 	spare   *answer               // whose memory is used again
+	omits   bool                  // queries set OmitInherited
 }
 
 // answer is that of a query for a task.
 type answer struct {
 	task
 	protocol.Result
-	err error
+	err    error
+	tooOld bool // the node could not omit inherited values
 }
 
 // task is a part of an export that one query may answer.
@@ -121,6 +129,9 @@ func Open(ctx context.Context, r Reader, o Options) (*Export, error) {
 	e.o.Table.Indicators = indicators // of what is exported
 	if len(o.IDs) > 0 {               // they may need other indicators, and an exported formula becomes an indicator
 		e.o.Table.Formulas, e.o.Table.Screens = nil, nil
+	}
+	if err := e.planInherited(ctx, o); err != nil {
+		return nil, err
 	}
 	return e, nil
 }
@@ -174,6 +185,9 @@ func (e *Export) Next(ctx context.Context) (*dataframe.Frame, error) {
 	if a.err != nil {
 		return nil, a.err
 	}
+	if a.tooOld {
+		e.Notice = olderNodeNotice()
+	}
 	n, cells := len(a.subjects), len(a.Values)+len(a.Heads)*e.kinds
 	e.size = max(min(n*wantedValues/max(cells, 1), 4*n, listPage), 1)
 	if e.o.Ahead {
@@ -198,7 +212,7 @@ func (e *Export) ask(ctx context.Context) error {
 		a = &answer{}
 	}
 	a.task = t
-	q := protocol.Period{View: e.view, Range: protocol.Range{From: protocol.At(t.from), To: protocol.At(t.to)}}
+	q := protocol.Period{View: e.view, Range: protocol.Range{From: protocol.At(t.from), To: protocol.At(t.to)}, OmitInherited: e.omits}
 	for _, s := range t.subjects {
 		q.Subjects = append(q.Subjects, s.Key)
 	}
@@ -206,6 +220,11 @@ func (e *Export) ask(ctx context.Context) error {
 	e.ahead = answered
 	query := func() {
 		a.err = e.reader.Query(ctx, &q, &a.Result)
+		a.tooOld = q.OmitInherited && errors.Is(a.err, protocol.ErrUnsupported)
+		if a.tooOld {
+			q.OmitInherited = false
+			a.err = e.reader.Query(ctx, &q, &a.Result)
+		}
 		answered <- a
 	}
 	if e.o.Ahead {

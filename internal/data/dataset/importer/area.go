@@ -95,8 +95,11 @@ func (c *comparison) ask(a area) error {
 		q.IDs = []string{protocol.ReportDateField} // a query needs a column, and the reports matter without values
 	}
 	widen(&q.Range)
+	keep := func(r *protocol.Result, omitted bool) {
+		c.stored, c.inherited = append(c.stored, r), c.inherited || !omitted
+	}
 	for q.Subjects = range slices.Chunk(a.subjects, compareSubjects) {
-		if err := EachStored(c.im.ctx, c.query, q, func(r *protocol.Result) { c.stored = append(c.stored, r) }); err != nil {
+		if err := eachDeclared(c.im.ctx, c.query, &c.im.o.Table, q, keep); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -71,6 +72,8 @@ type comparison struct {
 	rows    map[uint64]*candidate
 	subject hashedText
 	typ     hashedText
+
+	inherited bool // stored may have inherited values that follow splits (eachDeclared)
 }
 
 // compare counts what a write of the batch changes.
@@ -182,6 +185,9 @@ func (c *comparison) dropInherited(row *candidate, res *protocol.Result, i int) 
 		}
 	}
 	for j := 0; previous >= 0 && j < len(c.columns); j++ {
+		if !c.inherited && dataset.FlagOf(c.im.o.Table.Indicators[c.places[j]]) != "" {
+			continue
+		}
 		if column := c.columns[j]; protocol.IsMissing(valueAt(c.put.Reports[row.last].Values, column)) && res.Value(previous, j) == res.Value(i, j) {
 			row.now.values[column] = protocol.Missing
 		}

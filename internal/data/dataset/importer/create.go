@@ -59,7 +59,8 @@ func (i *importer) createIndicators() error {
 	for _, id := range created[i.put:] {
 		if !named(t.Indicators, id) {
 			t.Indicators = append(t.Indicators, protocol.Indicator{ID: id, Kind: dataset.KindOf(i.o.Kinds, id),
-				PerShare: dataset.MatchesAny(i.o.PerShare, id), Shares: dataset.MatchesAny(i.o.Shares, id)})
+				PerShare: dataset.MatchesAny(i.o.PerShare, id) || i.o.Flags[id] == dataset.FlagPerShare,
+				Shares:   dataset.MatchesAny(i.o.Shares, id) || i.o.Flags[id] == dataset.FlagShares})
 		}
 	}
 	i.put = len(created)

@@ -23,7 +23,8 @@ type sighting struct {
 	declared protocol.Instant
 	values   uint64 // bit i%64 is set if column i has a value
 	typ      string
-	_        [16]byte // a sighting fills one cache line
+	count    int     // of its values, which may share bits
+	_        [8]byte // a sighting fills one cache line
 }
 
 // sightings remembers the last report of a hash in a fixed number of slots. In a large file it
@@ -132,13 +133,14 @@ func (i *importer) watchAmendments(r *protocol.Report, key uint64) {
 	for column, v := range r.Values {
 		if v == v {
 			now.values |= 1 << (column % 64)
+			now.count++
 		}
 	}
 	earlier, ok := i.hidden.byType.swap(now)
 	if earlier.declared.Seconds > now.declared.Seconds {
 		earlier, now = now, earlier
 	}
-	if ok && earlier.declared != now.declared && earlier.values&^now.values != 0 {
+	if ok && earlier.declared != now.declared && (earlier.values&^now.values != 0 || earlier.count > now.count) {
 		i.sum.Hiding = declarationText(r.Subject, r.ReportDate, now.declared)
 	}
 }

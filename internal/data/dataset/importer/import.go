@@ -38,6 +38,8 @@ type Options struct {
 	PerShare []string
 	// Shares are those that are numbers of shares (Mapping.Shares).
 	Shares []string
+	// Flags are the flags of further indicators, by name (dataset.SourceOptions.Flags).
+	Flags map[string]dataset.Flag
 	// About is what is known of the table and of the indicators that the import creates: those of
 	// them that the table lacks are created with the first write, described so and in this order.
 	// nil = nothing is known.

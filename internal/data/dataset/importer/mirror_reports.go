@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -42,6 +43,7 @@ type differ struct {
 	unseen  map[string]bool // subjects that have stored reports and were not compared yet
 	ids     []string        // of the table
 	columns []int           // of each of ids in the source; -1 = it has none
+	flagged []bool          // whether each of ids follows splits
 	added   []int           // columns of the source that the table lacks
 
 	series  []sourceSeries
@@ -83,6 +85,7 @@ func (d *differ) matchColumns() {
 	for _, in := range d.o.Table.Indicators {
 		if !in.Retired {
 			d.columns = append(d.columns, slices.IndexFunc(names, func(name string) bool { return name == in.ID || name == in.Code }))
+			d.flagged = append(d.flagged, dataset.FlagOf(in) != "")
 		}
 	}
 	for column := range names {
@@ -214,9 +217,9 @@ func (d *differ) compare() error {
 	}
 	err := d.ctx.Err()
 	if err == nil && len(q.Subjects) > 0 {
-		err = EachStored(d.ctx, d.o.Stored, q, func(res *protocol.Result) {
+		err = eachDeclared(d.ctx, d.o.Stored, &d.o.Table, q, func(res *protocol.Result, omitted bool) {
 			for i := range res.Subjects {
-				d.match(bySubject[res.Subjects[i].Key], res, i)
+				d.match(bySubject[res.Subjects[i].Key], res, i, omitted)
 			}
 		})
 	}
@@ -233,8 +236,8 @@ func (d *differ) compare() error {
 	return nil
 }
 
-// match compares a stored report with the source.
-func (d *differ) match(s *sourceSeries, res *protocol.Result, i int) {
+// match compares a stored report with the source. For omitted, see eachDeclared.
+func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted bool) {
 	h := &res.Heads[i]
 	id := protocol.Report{Subject: s.subject, ReportDate: h.ReportDate, Type: h.Type, DeclareDate: h.DeclareDate}
 	s.stored++
@@ -248,7 +251,11 @@ func (d *differ) match(s *sourceSeries, res *protocol.Result, i int) {
 	}
 	r := &s.rows[at]
 	for j, column := range d.columns {
-		if stored, read := res.Value(i, j), valueAt(r.seen, column); !sameValue(stored, read) {
+		stored, read := res.Value(i, j), valueAt(r.seen, column)
+		if omitted && d.flagged[j] {
+			read = valueAt(r.Values, column)
+		}
+		if !sameValue(stored, read) {
 			r.values++
 			if s.subject == d.last.Subject && compareRows(&id, &d.last) == 0 && isCut(read, stored) {
 				d.sum.Cut = fmt.Sprintf("%s of %s is %s, and was %s", d.ids[j], identityText(&id), digits(read), digits(stored))

@@ -12,8 +12,39 @@ import (
 
 // report is the latest known value of each concept for one period and span.
 type report struct {
-	values  map[string]*fact
-	changed bool // since its last declaration
+	values   map[string]*fact
+	changed  bool                   // since its last declaration
+	declared map[string]json.Number // the latest values that its declarations have given
+}
+
+// isNew reports whether a declaration that inherits its other values must give a value.
+//
+// A value that a later filing repeats has not been restated for any split in between, so it keeps
+// its first date. A difference of share counts is never given, since a split may lie between the
+// filings of the two totals.
+func (r *report) isNew(v *fact) bool {
+	if v.derived && v.unit == unitShares {
+		return false
+	}
+	before, err := r.declared[v.name].Float64()
+	if err != nil {
+		return r.declared[v.name] != v.Value
+	}
+	now, err := v.Value.Float64()
+	return err != nil || now != before
+}
+
+// appendDeclaration appends the entries of the report's next declaration.
+func (r *report) appendDeclaration(rows []entry, s span, filed string, inherits bool) []entry {
+	r.changed = false
+	for _, name := range slices.Sorted(maps.Keys(r.values)) {
+		e := entry{fact: r.values[name], span: s, filed: filed}
+		if !inherits || r.isNew(e.fact) {
+			e.value, r.declared[name] = e.fact.Value, e.fact.Value
+		}
+		rows = append(rows, e)
+	}
+	return rows
 }
 
 // entry is one value of a declaration.
@@ -21,18 +52,22 @@ type entry struct {
 	fact  *fact
 	span  span
 	filed string
+	value json.Number // "" = the declaration leaves it out
 }
 
 // declare applies the facts that were filed on one day, and returns a declaration of each report
-// that they change. A declaration hides earlier ones, so it has the unchanged values too.
+// that they change. Unless a declaration inherits, it has the unchanged values too.
 //
 // Of the reports of one date, a screen takes the one that was declared last, and of those the last
 // type in byte order. So the main report is declared again with any other report of its period.
-func declare(facts []*fact) (rows []entry) {
+func declare(facts []*fact, inherits bool) (rows []entry) {
 	touched := map[int64]*period{}
 	for _, v := range facts {
 		p := v.period
 		p.set(p.report(v.span), v)
+		if r := p.reports[p.report(v.span)]; inherits && r.isNew(v) {
+			r.changed = true // also if it equals a difference that was left out
+		}
 		touched[p.end] = p
 		if p.after != nil { // its derived quarter depends on this period
 			touched[p.after.end] = p.after
@@ -47,10 +82,7 @@ func declare(facts []*fact) (rows []entry) {
 		}
 		for _, s := range slices.Sorted(maps.Keys(p.reports)) {
 			if r := p.reports[s]; r.changed || changed && s == p.main {
-				r.changed = false
-				for _, name := range slices.Sorted(maps.Keys(r.values)) {
-					rows = append(rows, entry{r.values[name], s, facts[0].Filed})
-				}
+				rows = r.appendDeclaration(rows, s, facts[0].Filed, inherits)
 			}
 		}
 	}
@@ -60,7 +92,7 @@ func declare(facts []*fact) (rows []entry) {
 func (p *period) set(s span, v *fact) {
 	r := p.reports[s]
 	if r == nil {
-		r = &report{values: map[string]*fact{}}
+		r = &report{values: map[string]*fact{}, declared: map[string]json.Number{}}
 		p.reports[s] = r
 	}
 	if old := r.values[v.name]; old == nil || old.Value != v.Value {
@@ -79,6 +111,7 @@ func (p *period) value(s span, name string) *fact {
 
 // deriveQuarter computes the second or third quarter of the flows that are reported only for the
 // year to date, as cash flows are, by subtracting the year to date of the previous period.
+// Values per share are not subtracted, since the two totals may count different shares.
 func (p *period) deriveQuarter() {
 	if p.main != quarter || p.before == nil {
 		return
@@ -88,7 +121,7 @@ func (p *period) deriveQuarter() {
 			continue
 		}
 		for name, total := range p.reports[step[0]].values {
-			if own := p.value(quarter, name); own != nil && !own.derived || total.kind() != protocol.MeasureFlow {
+			if own := p.value(quarter, name); own != nil && !own.derived || total.kind() != protocol.MeasureFlow || total.perShare() {
 				continue
 			}
 			const slack = 7 // days by which filers differ on the start of one year

@@ -14,6 +14,7 @@ import (
 
 // FactColumns are the columns of a file of company facts. Each row is one value of one declaration
 // of a report, and each declaration has all values of the report that were known on its day.
+// After Facts.OmitUnchanged, the value is empty in the rows that a declaration inherits.
 //
 // concept is the name of the value. A unit other than US dollars, shares, dollars per share or a
 // pure number is appended to it, so that currencies are not ranked together. end, span, fy and fp
@@ -53,7 +54,13 @@ type Facts struct {
 	queue     []entry             // the remaining rows of the current day
 	done      atomic.Int64
 	fields    [][]byte
+	inherits  bool // see OmitUnchanged
 }
+
+var _ dataset.Filings = (*Facts)(nil)
+
+// OmitUnchanged implements dataset.Filings.
+func (f *Facts) OmitUnchanged() { f.inherits = true }
 
 // IsFacts reports whether a document that begins so has the facts of a company.
 func IsFacts(head string) bool {
@@ -171,7 +178,7 @@ func (f *Facts) Next(row *dataset.Row) error {
 		for f.next < len(f.placed) && f.placed[f.next].filed == f.placed[first].filed {
 			f.next++
 		}
-		f.queue = declare(f.placed[first:f.next])
+		f.queue = declare(f.placed[first:f.next], f.inherits)
 		f.done.Add(int64(f.next - first))
 	}
 	if len(f.queue) == 0 {
@@ -181,7 +188,7 @@ func (f *Facts) Next(row *dataset.Row) error {
 	f.queue = f.queue[1:]
 	v, p := e.fact, e.fact.period
 	row.Line = v.line
-	for i, text := range []string{f.cik, f.name, v.taxonomy, v.name, v.unit, v.Start, p.date, string(e.span), v.Value.String(), v.Form, e.filed, p.year, p.label} {
+	for i, text := range []string{f.cik, f.name, v.taxonomy, v.name, v.unit, v.Start, p.date, string(e.span), e.value.String(), v.Form, e.filed, p.year, p.label} {
 		f.fields[i] = append(f.fields[i][:0], text...)
 	}
 	return nil
@@ -200,13 +207,50 @@ func (f *Facts) nextUnplaced() error {
 // Kinds returns the kind of each concept.
 func (f *Facts) Kinds() map[string]protocol.Measure {
 	kinds := map[string]protocol.Measure{}
-	for _, v := range f.placed {
-		if _, ok := kinds[v.name]; !ok {
-			kinds[v.name] = v.kind()
-		}
+	for name, v := range f.typical() {
+		kinds[name] = v.kind()
 	}
 	return kinds
 }
+
+// Flags returns the flags that the units of the concepts imply.
+func (f *Facts) Flags() map[string]dataset.Flag {
+	flags := map[string]dataset.Flag{}
+	for name, v := range f.typical() {
+		if v.perShare() {
+			flags[name] = dataset.FlagPerShare
+		} else if v.unit == unitShares {
+			flags[name] = dataset.FlagShares
+		}
+	}
+	return flags
+}
+
+// typical returns the first fact of each concept in its most frequent unit. Some filings give a
+// wrong unit, such as dollars for earnings per share.
+func (f *Facts) typical() map[string]*fact {
+	counts := map[[2]string]int{}
+	for _, v := range f.placed {
+		counts[[2]string{v.name, v.unit}]++
+	}
+	facts := map[string]*fact{}
+	for _, v := range f.placed {
+		if best := facts[v.name]; best == nil || counts[[2]string{v.name, v.unit}] > counts[[2]string{v.name, best.unit}] {
+			facts[v.name] = v
+		}
+	}
+	return facts
+}
+
+const unitShares = "shares"
+
+// perShare reports whether the fact is an amount of money per share.
+func (f *fact) perShare() bool {
+	amount, ok := strings.CutSuffix(f.unit, "/"+unitShares)
+	return ok && isCurrency(amount)
+}
+
+func isCurrency(unit string) bool { return len(unit) == 3 && strings.ToUpper(unit) == unit }
 
 // called returns the name of the concept, with its unit where that is another than most have.
 func (f *fact) called() string {
@@ -217,19 +261,20 @@ func (f *fact) called() string {
 	return f.concept + "_" + f.unit
 }
 
-// kind returns what a fact measures. A value over a duration is a flow if it is an amount of money
-// or shares that adds up over quarters.
+// kind returns what a fact measures. A value over a duration is a flow if it is an amount of money,
+// money per share or shares that adds up over quarters.
 func (f *fact) kind() protocol.Measure {
 	if f.span == instant {
 		return protocol.MeasureStock
 	}
-	currency := len(f.unit) == 3 && strings.ToUpper(f.unit) == f.unit
-	if !currency && f.unit != "shares" {
-		return protocol.MeasureRatio
-	}
 	words := []string{"Average", "Maximum", "Minimum"}
-	if !currency { // the share counts behind earnings per share are averages too
+	switch {
+	case f.perShare(): // earnings and dividends add up, but prices and par values do not
+		words = append(words, "Price", "Value", "Ratio")
+	case f.unit == unitShares: // the share counts behind earnings per share are averages too
 		words = append(words, "Incremental", "Dilutive", "Antidilutive")
+	case !isCurrency(f.unit):
+		return protocol.MeasureRatio
 	}
 	if slices.ContainsFunc(words, func(word string) bool { return strings.Contains(f.concept, word) }) {
 		return protocol.MeasureRatio

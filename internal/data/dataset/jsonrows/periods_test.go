@@ -189,7 +189,7 @@ EPS 2023-01-01..2023-03-31 1
 AverageDebt 2023-01-01..2023-03-31 1
 Assets 2023-03-31 1
 Shares 2023-04-20 1`)
-	want := map[string]protocol.Measure{"Sales": protocol.MeasureFlow, "EPS": protocol.MeasureRatio, "AverageDebt": protocol.MeasureRatio,
+	want := map[string]protocol.Measure{"Sales": protocol.MeasureFlow, "EPS": protocol.MeasureFlow, "AverageDebt": protocol.MeasureRatio,
 		"Assets": protocol.MeasureStock, "Shares": protocol.MeasureStock}
 	if diff := cmp.Diff(want, f.Kinds()); diff != "" {
 		t.Error(diff)

@@ -1,0 +1,114 @@
+package dataset
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// A value is adjusted for splits from the date of the declaration that stores it. So a source of
+// partial amendments leaves the unchanged values to a table that merges amendments. For any other
+// table it must copy them into each declaration, which gives them a wrong date.
+
+// Flag says how splits change an indicator, as catalog set spells it; "" = they do not.
+type Flag string
+
+// The flags.
+const (
+	FlagPerShare Flag = "per_share"
+	FlagShares   Flag = "shares"
+)
+
+// FlagOf returns the flag of an indicator.
+func FlagOf(in protocol.Indicator) Flag {
+	switch {
+	case in.Retired:
+	case in.PerShare:
+		return FlagPerShare
+	case in.Shares:
+		return FlagShares
+	}
+	return ""
+}
+
+// HasFlags reports whether any indicator of a table has a flag.
+func HasFlags(t *protocol.Table) bool {
+	return slices.ContainsFunc(t.Indicators, func(in protocol.Indicator) bool { return FlagOf(in) != "" })
+}
+
+// Filings is a Table with one value in each row, which assembles declarations from filings and
+// knows what its indicators measure.
+type Filings interface {
+	// Kinds and Flags describe the indicators, by the names in the rows.
+	Kinds() map[string]protocol.Measure
+	Flags() map[string]Flag
+	// OmitUnchanged empties the values that a declaration can inherit. It precedes the first row.
+	OmitUnchanged()
+}
+
+// prepareFilings adapts filings to the destination, and adds their kinds and flags to the options.
+// The mapping takes precedence.
+func prepareFilings(f Filings, o *SourceOptions) {
+	m := o.Mapping
+	if m == nil {
+		return
+	}
+	kinds, flags := map[string]protocol.Measure{}, map[string]Flag{}
+	implied, stated := f.Flags(), slices.Concat(m.perShare, m.shares, m.unflagged)
+	for name, kind := range f.Kinds() {
+		id := cmp.Or(m.indicators[name], name)
+		kinds[id] = cmp.Or(KindOf(m.kinds, id), kind)
+		if !MatchesAny(stated, id) {
+			flags[id] = implied[name]
+		}
+		if o.Kinds != nil {
+			o.Kinds[id] = kinds[id]
+		}
+		if o.Flags != nil {
+			o.Flags[id] = flags[id]
+		}
+	}
+	if o.Table.Amendments == protocol.AmendmentsMerge {
+		f.OmitUnchanged()
+	} else {
+		warnOfCopies(o)
+	}
+	warnOfFlags(o, kinds, flags)
+}
+
+// prepareChanges reports whether a mapping with changes_only leaves unchanged values to the
+// destination. It warns if values that follow splits may be copied instead.
+func prepareChanges(m *Mapping, o *SourceOptions) (inherits bool) {
+	merges := o.Table.Amendments == protocol.AmendmentsMerge
+	if m.changesOnly && !merges && (HasFlags(&o.Table) || len(m.perShare)+len(m.shares) > 0) {
+		warnOfCopies(o)
+	}
+	return m.changesOnly && merges
+}
+
+func warnOfCopies(o *SourceOptions) {
+	if o.OnWarning != nil {
+		o.OnWarning(fmt.Sprintf("table %s does not merge amendments, so later declarations get copies of unchanged values, and copied "+
+			"per-share values and share counts are not adjusted for the splits in between; run kamaitachi catalog set -table %[1]s "+
+			"-amendments merge, and import all its files again", o.Table.Name))
+	}
+}
+
+// warnOfFlags names the indicators of the destination that lack the flag of their unit.
+func warnOfFlags(o *SourceOptions, kinds map[string]protocol.Measure, flags map[string]Flag) {
+	const shown = 5
+	var changes []string
+	for _, in := range o.Table.Indicators {
+		if flag := flags[in.ID]; flag != "" && !in.Retired && flag != FlagOf(in) {
+			changes = append(changes, fmt.Sprintf("%s=%s,%s", in.ID, kinds[in.ID], flag))
+		}
+	}
+	if len(changes) > 0 && o.OnWarning != nil {
+		o.OnWarning(fmt.Sprintf("%d indicators of table %s lack the flag of their unit, and so are wrong after a split; import into a "+
+			"new table, or set each flag, as in kamaitachi catalog set -table %[2]s %s",
+			len(changes), o.Table.Name, strings.Join(changes[:min(len(changes), shown)], " ")))
+	}
+}
