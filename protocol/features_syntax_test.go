@@ -8,9 +8,12 @@ func TestOlderClientsGetOnlyFormulasThatTheyCanCompile(t *testing.T) {
 		{Name: "b", Formulas: []Formula{{ID: "size", Expression: "log (x)"}, {ID: "paid", Expression: "sum(x,last\n1y)"},
 			{ID: "quoted", Expression: "if(name = \"last 1y\", `log(x)`, 0)"}}},
 		{Name: "c", Number: 4, Formulas: []Formula{{ID: "f0", Expression: "rank(size)"}, {ID: "numbered", Expression: "sum(`4`.f0, 2d)"}}},
+		{Name: "d", Formulas: []Formula{{ID: "rate", Expression: `of(tag("currency"), x)`}, {ID: "usd", Expression: "x * rate"}}},
 	}}
 	for have, want := range map[FeatureSet]string{
-		AllFeatures(): "indirect plain size paid quoted f0 numbered ", AllFeatures() &^ FeatureSetOf(FeatureLogLast): "plain quoted f0 ",
+		AllFeatures(): "indirect plain size paid quoted f0 numbered rate usd ",
+		AllFeatures() &^ FeatureSetOf("computed_keys"): "indirect plain size paid quoted f0 numbered ",
+		AllFeatures() &^ FeatureSetOf(FeatureLogLast):  "plain quoted f0 ",
 	} {
 		m, err := OpTables.Downgrade(c, have)
 		if err != nil {

@@ -53,7 +53,7 @@ func TestAWriteWakesOnlyTheWatchesThatItTouches(t *testing.T) {
 	for _, c := range []struct {
 		table, id      string
 		subject, wakes int
-	}{{"news", "x", 2, 0}, {"news", "x", 1, 1}, {"finance", "assets", 2, 3}, {"finance", "assets", 9, 1}} {
+	}{{"news", "x", 2, 0}, {"news", "x", 1, 1}, {"finance", "assets", 2, 2}, {"finance", "assets", 9, 1}} {
 		before := value(t, n, "watch_evaluations")
 		put := &protocol.Put{Table: c.table, IDs: []string{c.id}, Reports: []protocol.Report{{Subject: subject(c.subject), ReportDate: day(2023), Values: []float64{0.5}}}}
 		if _, err := n.Put(t.Context(), put); err != nil {

@@ -130,12 +130,17 @@ func (p *plan) answerWithFormulas(q protocol.Query, c *protocol.Change, sc *scra
 	if err := p.Root.Catalog().FormulaError(p.Slot, e.Columns); err != nil {
 		return err
 	}
+	fewKeys, err := p.checkKeys(e.Columns)
+	if err != nil {
+		return err
+	}
 	p.setMoment(e, sc.engine, momentOf(q, c), q.Asked().KnownAt)
 	if p.grouping != ranked {
 		return p.answerFormulaRows(sc, r)
 	}
 	var in *derived.AsOfView
-	if !p.readsOtherShards(e.Columns) && sc.engine.screens.CheckFormulaCost(p.Root.FormulaCost(p.Slot, e.Columns, p.Table.SeriesCount(), 1)) == nil {
+	if fewKeys && !p.readsOtherShards(e.Columns) &&
+		sc.engine.screens.CheckFormulaCost(p.Root.FormulaCost(p.Slot, e.Columns, p.Table.SeriesCount(), 1)) == nil {
 		if in, err = sc.engine.derived.FormulaView(sc.ctx, p.TableRef, e, p.From, len(p.Numbers), &sc.Session); err != nil {
 			return err
 		}
@@ -145,6 +150,19 @@ func (p *plan) answerWithFormulas(q protocol.Query, c *protocol.Change, sc *scra
 	}
 	p.see(in)
 	return p.rankIn(in, sc, r)
+}
+
+// checkKeys rejects formulas that compute too many keys for the subjects of a plan. few says
+// that no other subjects have too many either, which a formula view requires.
+func (p *plan) checkKeys(columns []int) (few bool, err error) {
+	c := p.Root.Catalog()
+	var wide model.Reads
+	for _, column := range columns {
+		if f := c.Formula(p.Slot, column); f.Shared && f.Err == nil && !c.ReadsOf(f).FewKeys(&p.Root.Root) {
+			wide.AddFormula(c, f)
+		}
+	}
+	return len(wide.Keys) == 0, wide.CheckKeys(&p.Root.Root, func() []uint32 { return p.Numbers })
 }
 
 // readsOtherShards reports whether the values of some formulas may depend on subjects of other

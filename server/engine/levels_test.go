@@ -33,6 +33,8 @@ func TestTheGateIsAskedForTheLevelThatADefinitionNeeds(t *testing.T) {
 		"a condition":              {save("s", protocol.Screen{Where: "sum(`4`.f0, 2d) > 0"}), 9},
 		"among":                    {save("s", protocol.Screen{Among: "x > 1B"}), 9},
 		"a named column":           {save("s", protocol.Screen{Where: "sum(r, 2d) > 0", Columns: []protocol.ScreenColumn{{As: "r", Of: "rank(x)"}}}), 9},
+		"a computed key":           {defining("px", "f1 = of(category, close)"), 14},
+		"a screen's computed key":  {save("s", protocol.Screen{Where: "of(category, x) > 0"}), 14},
 		"an old formula":           {defining("px", "f1 = `4`.f0 + rank(smooth)"), 0},
 		"a deletion":               {defining("other", "twice"), 0},
 		"an old screen":            {save("s", protocol.Screen{Where: "f0 < 5", Columns: []protocol.ScreenColumn{{Of: "10k"}}}), 0},
@@ -44,7 +46,7 @@ func TestTheGateIsAskedForTheLevelThatADefinitionNeeds(t *testing.T) {
 		if level, err := e.LevelWithAllScreens(c.write); err != nil || level != c.want {
 			t.Errorf("%s: level %d, %v; want level %d", name, level, err, c.want)
 		}
-		if len(c.write.Tables.Tables[0].Screens) > 0 || name == "under a screen's window" {
+		if len(c.write.Tables.Tables[0].Screens) > 0 && c.want == 9 || name == "under a screen's window" {
 			c.want = 0 // release 0.3.0 accepts these without the gate
 		}
 		var asked uint64

@@ -199,6 +199,11 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 // satisfy keeps the subjects of a ranking whose newest report that counts satisfies its condition,
 // in their order. shards is nil unless it runs on all of them.
 func (p *plan) satisfy(q protocol.Query, c *protocol.Change, sc *scratch, shards *exchange.Exchange) (err error) {
+	if p.findFormulas(&sc.formulas.Evaluation, p.columns) { // their limit counts the subjects before the condition
+		if _, err := p.checkKeys(sc.formulas.Columns); err != nil {
+			return err
+		}
+	}
 	s := screen.Plan{Session: sc.beginScreen(p.Root), Shards: shards}
 	defer s.End()
 	condition := p.condition(q, c)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/query/backtest"
@@ -44,6 +45,7 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 	}
 	if asked.Notices {
 		sc.outset.note(sc.engine)
+		source.audited = auditedPrice(rt.Catalog(), &asked)
 	}
 	result := r.response.(*protocol.Performance)
 	if err := backtest.Run(sc.query, source, &asked, sc.engine.maxValues, result); err != nil || !asked.Notices {
@@ -66,12 +68,14 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 type backtestSource struct {
 	run      func(*request) error
 	prices   priceReader
-	screened *protocol.Backtest // the last screen, which has found the holdings and their weights
+	screened *protocol.Backtest      // the last screen, which has found the holdings and their weights
+	audited  []protocol.ScreenColumn // see auditedPrice
 }
 
 func (b *backtestSource) Backtest(q *protocol.Backtest, result *protocol.ScreenResult, matches *protocol.PanelBatch, each func() error) error {
 	part := *q
 	part.Params = usedParams(q)
+	part.Columns = slices.Concat(b.audited, q.Columns)
 	b.screened = &part
 	return b.run(&request{op: protocol.OpBacktest, message: &part, response: result, matches: matches, each: each})
 }
@@ -94,6 +98,20 @@ func priceColumn(c *model.Catalog, q *protocol.Returns) (price expr.Column, ok b
 		price.Column, ok = c.Readable(price.Table).Column(name)
 	}
 	return price, ok
+}
+
+// auditedPrice returns the price as a column, if it is a formula that reads other subjects. The
+// notices of the screen then cover the rates that convert it.
+func auditedPrice(c *model.Catalog, q *protocol.Returns) []protocol.ScreenColumn {
+	var reads model.Reads
+	price, ok := priceColumn(c, q)
+	if ok {
+		reads.AddInputs(c, expr.Inputs{Columns: []expr.Column{price}})
+	}
+	if !reads.HasOthers() {
+		return nil
+	}
+	return []protocol.ScreenColumn{{As: "price of holding", Of: expr.Qualified(c.Table(price.Table).Name, c.ColumnID(price.Table, price.Column))}}
 }
 
 // checkPrice rejects a price that only the table's split ratios would adjust. Prices are read as

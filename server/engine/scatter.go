@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -122,13 +123,11 @@ func (j *job) run(sc *scratch) error {
 
 // begin must precede reading reports. On the coordinator it starts the job on the shards that own
 // some subjects, or what they read. Then all borrow the series of the function of, which replaces
-// j.root.
-func (j *job) begin(reads *model.Reads, subjects []uint32) error {
-	var named []uint32
-	for _, key := range reads.Subjects {
-		if n, ok := j.root.Find(key); ok {
-			named = append(named, n)
-		}
+// j.root. holders returns the subjects whose computed keys are needed.
+func (j *job) begin(reads *model.Reads, subjects []uint32, holders func() []uint32) error {
+	named, err := reads.Others(&j.root.Root, holders)
+	if err != nil {
+		return err
 	}
 	if j.x == nil {
 		if len(j.root.SplitFormulas(reads)) > 0 {
@@ -152,11 +151,16 @@ func (j *job) beginScreen(s *screen.Session, asked protocol.Screening) (screen.P
 		j.invalid = err
 		return screen.Plan{Session: s}, nil
 	}
+	if j.screen != nil {
+		for _, text := range j.screenChange.Texts {
+			reads.AddConstants(expr.Constant{Text: text})
+		}
+	}
 	subjects := j.root.AllSubjects()
 	if q := asked.Question(); len(q.Subjects) > 0 && !q.Notices && j.op != protocol.OpPanel { // those look at the whole table
 		subjects = j.root.FindAll(&j.sc.Resolver, q.Subjects)
 	}
-	err = j.begin(&reads, subjects)
+	err = j.begin(&reads, subjects, func() []uint32 { return screen.KeyHolders(&j.root.Root, asked.Question()) })
 	return screen.Plan{Session: j.sc.beginScreen(j.root), Shards: j.x}, err
 }
 

@@ -33,7 +33,7 @@ func (j *job) query() error {
 	if protocol.WantsNotices(p.query) { // they look at the whole table
 		subjects = j.root.AllSubjects()
 	}
-	if err := j.begin(&reads, subjects); err != nil {
+	if err := j.begin(&reads, subjects, func() []uint32 { return p.Numbers }); err != nil {
 		return err
 	}
 	if j.root != p.Root { // borrowed reports widen the dates that count

@@ -115,7 +115,7 @@ func (j *job) subjects() error {
 	q, all := j.message.(*protocol.ListSubjects), j.root.AllSubjects()
 	slot, err := j.root.Catalog().Slot(q.Table)
 	if err == nil {
-		err = j.begin(new(model.Reads), all)
+		err = j.begin(new(model.Reads), all, nil)
 	}
 	if err != nil {
 		return err

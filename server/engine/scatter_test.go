@@ -29,7 +29,12 @@ func splitDay(i int) int64 { return int64(splitFirstDay+i) * protocol.SecondsPer
 // unsplit table finance.
 func splitMarket(t *testing.T) *sharded {
 	t.Helper()
-	s := layout{shards: 4, split: func(table string) bool { return table == "px" }}.open()
+	return marketSplitBy(t, func(table string) bool { return table == "px" })
+}
+
+func marketSplitBy(t *testing.T, split func(table string) bool) *sharded {
+	t.Helper()
+	s := layout{shards: 4, split: split}.open()
 	t.Cleanup(func() {
 		if err := s.Close(); err != nil {
 			t.Error(err)

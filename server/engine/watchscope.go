@@ -37,7 +37,11 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 	}
 	reads.Add(&more)
 	slot, _ := catalog.Find(q.Table) // Reads has found it
-	scope.Tables, scope.Shared = reads.Tables, len(reads.Subjects)+len(reads.Formulas) > 0
+	scope.Tables, scope.Shared = reads.Tables, len(reads.Formulas) > 0
+	if reads.HasOthers() {
+		scope.Others = t.others(&reads)
+		scope.Shared = scope.Shared || q.Params != "" // other values may name other subjects
+	}
 	scope.Shared = scope.Shared || reads.Sections && q.Topic != "" // former members count on their days
 	scope.Separable, scope.Covers = s.Separable(slot, q), t.covers(catalog.Zone(slot), q.Topic, q.Subjects)
 	tables := rt.TableNames(slot, reads.Tables)
@@ -72,6 +76,18 @@ func rankingAsScreen(rt *derived.Root, sc *scratch, q protocol.Query) (_ *protoc
 	s := &protocol.Screen{Table: q.Asked().Table, Where: protocol.Condition(q)}
 	s.Topic, s.Subjects = q.Scope()
 	return s, p.formulaReads(sc), nil
+}
+
+// others returns impact.Scope.Others of a query. The root may be newer than the changes, but if its
+// keys differ, the next changes have those attributes.
+func (t *tracker) others(reads *model.Reads) func(*impact.Subjects) bool {
+	return func(changed *impact.Subjects) bool {
+		rt := t.e.root.Load()
+		return changed.All || reads.MayRead(&rt.Root, func(n uint32) bool {
+			_, found := changed.Keys[rt.Key(n)]
+			return found
+		})
+	}
 }
 
 // covers returns impact.Scope.Covers of a universe.

@@ -32,6 +32,7 @@ var writeKinds = withLanguageKinds([]writeKind{
 	{"a saved screen with parameters", savesParams},
 	{"a fenced rename or change of the catalog", func(w *protocol.Write) bool { return w.Fence().Given() }},
 	{"the market zone of a table", setsMarketZone},
+	// Level 14 is the language of release 0.4.0.
 	{"a conditional write of subjects", func(w *protocol.Write) bool { return w.Subjects != nil && w.Subjects.Expected != 0 }},
 })
 

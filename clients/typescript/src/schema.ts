@@ -969,7 +969,7 @@ export interface components {
         };
         /** @description The result is valid, but probably not what was meant; see docs/screening.md */
         Notice: {
-            /** @description mixed_spans, mixed_types, look_ahead, stale, assumed_fiscal_year, one_step, old_window, intraday, unadjusted_price, zero_price, feed_stopped, node_behind or truncated; later versions may add codes */
+            /** @description mixed_spans, mixed_types, look_ahead, stale, assumed_fiscal_year, one_step, old_window, intraday, unknown_key, unadjusted_price, zero_price, feed_stopped, node_behind or truncated; later versions may add codes */
             code: string;
             /**
              * Format: int64

@@ -10,6 +10,7 @@ type Level uint8
 const (
 	V020 Level = iota
 	V030
+	V040
 )
 
 // Release says how other programs show that they understand a level.
@@ -27,6 +28,7 @@ type Release struct {
 var releases = [...]Release{
 	V020: {Name: "0.2.0"}, // every program that knows formulas understands it
 	V030: {Name: "0.3.0", Example: "log or last", Feature: "log_last", WriteLevel: 9},
+	V040: {Name: "0.4.0", Example: "a computed key in of", Feature: "computed_keys", WriteLevel: 14},
 }
 
 // Latest is the level of this program.

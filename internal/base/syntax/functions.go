@@ -91,7 +91,8 @@ type arguments struct {
 	span    Span
 	last    bool // the span follows "last"
 	every   Span
-	subject string
+	subject string // the literal key of the function of
+	key     *Node  // or else its computed key
 	count   int
 	counted bool
 	order   string // asc, desc or ""

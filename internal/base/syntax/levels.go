@@ -11,6 +11,7 @@ const (
 	ruleByExpression     = language.V030 // rank(x, by = size > 5)
 	ruleSetComparison    = language.V030 // tag("sector") = "Tech"
 	ruleUniverseOverTime = language.V030 // mean(rank(x), 5d)
+	ruleComputedKey      = language.V040 // of(tag("currency"), x)
 )
 
 // Needs describes an expression together with the formulas that it uses. The zero value describes

@@ -31,12 +31,13 @@ func TestLevelsFollowFormulas(t *testing.T) {
 	for want, texts := range map[language.Level][]string{
 		language.V020: {
 			"pct(mean(a, 5d))", "mean(max(a, b), 5d)", "sum(pct(a, 1y), 5d)", "mean(fin.place, 4q)", "mean(twice + fin.a within 5d)",
-			"place + ago(rank, 1d)", "sum(`5`.place, 2d)", "count(topic has name, 2d)", "size", "x + 1", "log(", "",
+			"place + ago(rank, 1d)", "sum(`5`.place, 2d)", "count(topic has name, 2d)", "size", "x + 1", "log(", "", `of("a", a)`,
 		},
 		language.V030: {
 			"corr(pct(a), b, 10d)", "yoy(1 + (max(a)))", "ago(min(a, by = status), 1d)", "mean(twice, 5d)", "mean(px.`place`, 5d, 2)", "log(a)",
 			"sum(`4`.place, 2d)", "sum(`004`.twice, 2d)", "sum(fin.back, 2d)", "sum(`topic`, 2d)", "fin.size", "$a",
 		},
+		language.V040: {`of(tag("currency"), a)`, `mean(of(category, log(a)), 5d)`, `of(("a"), a)`},
 	} {
 		for _, text := range texts {
 			var all Formulas

@@ -142,6 +142,9 @@ func (p *parser) called(name *token, args *arguments) (*Node, error) {
 	if f.span && args.counted && args.count < 1 {
 		return nil, ErrorAt(p.text, name.Pos, ErrSyntax, "found %d values of %s, expected at least 1", args.count, args.span)
 	}
+	if args.key != nil {
+		args.list = slices.Insert(args.list, 0, args.key)
+	}
 	n, err := p.add(OpCall, name.Pos, args.list...)
 	if err != nil {
 		return nil, err
@@ -231,13 +234,20 @@ func (p *parser) every(args *arguments) error {
 	return p.advance()
 }
 
-// subject reads the first argument of of, and the comma after it.
-func (p *parser) subject(args *arguments) error {
-	if p.tok.Kind != lex.Text {
-		return p.unexpected(`the key of a subject: of("us:QQQ", x)`)
+// subject reads the first argument of of, and the comma after it. A text or a parameter is a
+// literal key: no longer expression that begins with one is a text.
+func (p *parser) subject(args *arguments) (err error) {
+	switch p.tok.Kind {
+	case lex.Text:
+		args.subject = p.tok.Text
+		err = p.advance()
+	case lex.Number, lex.Param:
+		err = p.unexpected(`the key of a subject: of("us:QQQ", x)`)
+	default:
+		p.need(ruleComputedKey)
+		args.key, err = p.nested(PrecOr)
 	}
-	args.subject = p.tok.Text
-	if err := p.advance(); err != nil {
+	if err != nil {
 		return err
 	}
 	return p.expect(",")

@@ -20,9 +20,9 @@ type Tree struct {
 // Node is one operator, function, name or literal.
 type Node struct {
 	Op     Op
-	Quoted bool  // the name is that of an indicator or a formula for certain
-	Pos    int32 // byte offset
-	Args   []*Node
+	Quoted bool    // the name is that of an indicator or a formula for certain
+	Pos    int32   // byte offset
+	Args   []*Node // of the function of: its key comes first if that is computed
 
 	Name  string // of a name, a kind of tag, a text, a date that is not checked yet; the subject of of
 	Table string // of an indicator of another table

@@ -153,8 +153,9 @@ const wholeHistory = 1 << 22
 // plan resolves a function over time or of: which reports it reads, and how it reduces them. It
 // returns the window without arguments, and the context in which to compile them.
 func (c *compiler) plan(n *node, at context) (*window, context, error) {
-	clock, uses, step := c.clockOf(n), c.uses(n), n.step()
-	w := &window{fn: fnAgo, param: n.param, walk: Walk{Table: clock.Slot, Days: step.weekDays(), Months: step.Months(), Count: 1}}
+	stepped := n.withoutKey()
+	clock, uses, step := c.clockOf(stepped), c.uses(stepped), n.step()
+	w := &window{fn: fnAgo, keyTree: n.key(), param: n.param, walk: Walk{Table: clock.Slot, Days: step.weekDays(), Months: step.Months(), Count: 1}}
 	inner := context{pass: at.pass, steps: stepping{active: true, table: clock.Slot, clock: clock.Slot, yearEnds: readsYearEnds(n, at)}}
 	switch n.fn.id {
 	case fnOf:

@@ -168,14 +168,22 @@ func (c *code) emit(in instruction) int32 {
 	return in.dst
 }
 
-// each calls f with all instructions, including those of the arguments of windows.
+// each calls f with all instructions, including those of the arguments and keys of windows.
 func (c *code) each(f func(in *instruction)) {
 	for i := range c.list {
 		in := &c.list[i]
 		if f(in); in.window != nil {
-			in.window.args.each(f)
+			in.window.each(f)
 		}
 	}
+}
+
+// each calls f with all instructions of the window's key and arguments.
+func (w *window) each(f func(in *instruction)) {
+	if w.key != nil {
+		w.key.args.each(f)
+	}
+	w.args.each(f)
 }
 
 // bytes returns the memory that the instructions take.
@@ -185,6 +193,9 @@ func (c *code) bytes() int {
 		n += max(cap(c.list[i].args)*int(unsafe.Sizeof(int32(0))), leastBytes) + len(c.list[i].text)
 		if w := c.list[i].window; w != nil {
 			n += int(unsafe.Sizeof(*w)+unsafe.Sizeof(*w.args)) + w.args.bytes()
+			if w.key != nil {
+				n += int(unsafe.Sizeof(*w.key)+unsafe.Sizeof(*w.args)) + w.key.args.bytes()
+			}
 		}
 	}
 	return n

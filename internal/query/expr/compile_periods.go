@@ -20,7 +20,7 @@ func (c *compiler) overPeriods(n *node, at context) (value, error) {
 	if err != nil {
 		return value{}, c.firstError(n, inner, err)
 	}
-	if n.fn.id == fnOf {
+	if n.fn.id == fnOf && n.key() == nil {
 		if n.home == nil && !c.catalog.HasSubject(n.name) {
 			return value{}, c.fail(n, ErrName, "found %q, expected a subject%s", n.name, suggest.Hint(n.name, c.catalog.SubjectsNear(n.name)))
 		}
@@ -35,7 +35,7 @@ func (c *compiler) overPeriods(n *node, at context) (value, error) {
 	case n.fn.steps == 2:
 		return c.change(n, w, at, inner)
 	case w.fn == fnAgo, w.fn == fnLast:
-		return c.pick(w, at, inner, func(at context) (value, error) { return c.node(n.args[0], at) })
+		return c.pick(w, at, inner, func(at context) (value, error) { return c.node(n.withoutKey().args[0], at) })
 	}
 	args := make([]body, len(n.args))
 	for i, arg := range n.args {
@@ -73,6 +73,9 @@ func (c *compiler) into(list *code, pass int, compile func()) {
 // reduce compiles the arguments of a window into a list of their own, and emits the window. The
 // result is a number, but has the type of the last argument.
 func (c *compiler) reduce(w *window, at, inner context, args ...body) (v value, err error) {
+	if v.varies, err = c.compileKey(w, at); err != nil {
+		return v, err
+	}
 	w.args, c.walks = new(code), append(c.walks, w.walk.Kind)
 	defer func() { c.walks = c.walks[:len(c.walks)-1] }()
 	c.into(w.args, at.pass, func() {

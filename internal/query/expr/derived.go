@@ -27,8 +27,9 @@ type Inputs struct {
 	// is missing, or is not needed.
 	Tables   []int
 	Columns  []Column
-	Subjects []string // other subjects, whose reports in these tables it may read
-	Dated    bool     // it depends on the day of the query
+	Subjects []string    // other subjects, whose reports in these tables it may read
+	Keys     []KeySource // of further such subjects; they imply Attributes
+	Dated    bool        // it depends on the day of the query
 	// Newest are the tables in which it may read values of the subject's newest report. A tick in
 	// any other table does not change it.
 	Newest []int
@@ -98,7 +99,7 @@ func (c *compiler) deriveFormula(tree *node, at context) (v value, err error) {
 		return v, err
 	}
 	d.addInputs(d.code)
-	d.uncached = d.uncached || d.inputs.Attributes && len(d.inputs.Subjects) > 0
+	d.uncached = d.uncached || d.inputs.Attributes && len(d.inputs.Subjects) > 0 && len(d.inputs.Keys) == 0
 	for i := range d.list {
 		if in := &d.list[i]; in.code == codeDerived {
 			d.include(&c.program.derived[in.operand])
@@ -113,6 +114,7 @@ func (d *derived) include(part *derived) {
 	to, from := &d.inputs, &part.inputs
 	to.Tables, to.Newest = appendNew(to.Tables, from.Tables...), appendNew(to.Newest, from.Newest...)
 	to.Columns, to.Subjects = appendNew(to.Columns, from.Columns...), appendNew(to.Subjects, from.Subjects...)
+	to.Keys = appendNew(to.Keys, from.Keys...)
 	to.Dated, to.Attributes, d.uncached = to.Dated || from.Dated, to.Attributes || from.Attributes, d.uncached || part.uncached
 }
 
@@ -159,7 +161,9 @@ func (d *derived) addInputs(c *code) {
 			if walk := &in.window.walk; walk.Table != NoTable {
 				d.inputs.Tables = appendNew(d.inputs.Tables, walk.Table)
 			}
-			if walk := &in.window.walk; walk.Kind == OtherSubject {
+			if key := in.window.key; key != nil {
+				d.inputs.Keys, d.inputs.Attributes = appendNew(d.inputs.Keys, key.sources...), true
+			} else if walk := &in.window.walk; walk.Kind == OtherSubject {
 				d.inputs.Subjects = appendNew(d.inputs.Subjects, walk.Subject)
 			}
 		}
@@ -190,6 +194,9 @@ func (d *derived) describe(text []byte, c *code) []byte {
 			in.operand = 0 // its text identifies it, since formulas have no constants
 		case codeWindow:
 			text, in.text = d.describe(in.window.describe(text), in.window.args), ""
+			if key := in.window.key; key != nil {
+				text = d.describe(text, key.args)
+			}
 		}
 		text = binary.AppendVarint(in.key(text), int64(in.dst))
 	}

@@ -49,7 +49,7 @@ func (n *node) callDisplay(named func(table, name string) Display) Display {
 	case likeRest:
 		return sharedDisplay(n.args[1:], named)
 	case likeFirst:
-		return n.args[0].display(named)
+		return n.withoutKey().args[0].display(named)
 	}
 	return Display{}
 }

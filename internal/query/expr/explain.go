@@ -15,13 +15,14 @@ type Part struct {
 	Depth  int    // 0 = the whole expression
 	Column int    // of the expression's text, in characters from 1
 	// Table and Subject identify the series of the report at Position; "" is the query's subject.
+	// SubjectOf also knows computed keys.
 	Table   int
 	Subject string
 
 	op  op
 	end int // the part behind the last one inside it
-	// The results that Listed and Position read; 0 = none. They follow those of the parts.
-	exists, position int
+	// The results that Listed, Position and SubjectOf read, after those of the parts; 0 = none.
+	exists, position, key int
 }
 
 // Explain is Compile of a program whose results are all parts of the items, literals left out. It
@@ -46,7 +47,7 @@ func Explain(catalog Catalog, items []Item, most int, listed []bool) (*Program, 
 		c.show(v, needBoth)
 	}
 	for i := range e.parts {
-		for _, result := range []*int{&e.parts[i].exists, &e.parts[i].position} {
+		for _, result := range []*int{&e.parts[i].exists, &e.parts[i].position, &e.parts[i].key} {
 			if *result > 0 {
 				*result += len(e.parts) - 1
 			}

@@ -19,12 +19,13 @@ type route struct {
 	legs    []leg
 	at      context // at the end of the legs
 	subject string  // "" = the query's
+	keyed   bool    // a computed key leads to the subject instead
 }
 
 // then returns the route continued by the step that a window picks.
 func (r route) then(w *window, inner context) route {
 	if w.walk.Kind == OtherSubject {
-		r.subject = w.walk.Subject
+		r.subject, r.keyed = w.walk.Subject, w.keyTree != nil
 	}
 	r.legs, r.at = append(r.legs[:len(r.legs):len(r.legs)], leg{w, inner}), inner
 	return r
@@ -58,6 +59,12 @@ func (e *explainer) steps(n *node, r route, depth int) error {
 	w, inner, err := e.plan(n, r.at)
 	if err != nil {
 		return err
+	}
+	if key := n.key(); key != nil {
+		if err := e.add(key, r, depth); err != nil {
+			return err
+		}
+		n = n.withoutKey()
 	}
 	if w.fn == fnAgo {
 		if n.fn.steps == 2 {
@@ -173,6 +180,19 @@ func (e *explainer) locate(part int, place Place, r route) {
 	p := &e.parts[part]
 	p.Table, p.Subject = place.Table, r.subject
 	p.position = e.hide(r, func(at context) int32 { return e.read(instruction{code: codePosition, place: place}, Number, at) })
+	if r.keyed {
+		key, _ := e.along(r, func(at context) (value, error) { return e.attribute(SubjectKey, e.own, at), nil }) // it cannot fail
+		e.hidden = append(e.hidden, key)
+		p.key = len(e.hidden)
+	}
+}
+
+// SubjectOf returns the subject whose report gives a part of row i its value; "" = the row's own.
+func (p *Part) SubjectOf(r *Results, i int) string {
+	if p.key == 0 {
+		return p.Subject
+	}
+	return r.Texts(p.key)[i]
 }
 
 // Listed reports whether a part of row i is to be listed. If not, neither are the parts inside it.

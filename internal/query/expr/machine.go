@@ -83,6 +83,9 @@ func (c *code) registerBytes() int {
 	bytes := BlockSize * int(8*c.size[bankNumbers]+16*c.size[bankTexts]+32*c.size[bankSets])
 	for _, w := range c.windows {
 		bytes += w.args.registerBytes()
+		if w.key != nil {
+			bytes += w.key.args.registerBytes()
+		}
 	}
 	return bytes
 }
@@ -174,7 +177,7 @@ func (m *Machine) load(f *frame, in *instruction, number int, b *Block, n int) {
 		if state := &f.windows[in.operand]; f.stepping {
 			f.numbers[in.dst] = state.results[number*BlockSize:][:n]
 		} else {
-			f.numbers[in.dst] = m.window(in.window, state, b.Source, f.own.numbers[in.dst][:n])
+			f.numbers[in.dst] = m.windowOfBlock(in.window, state, number, b, f.own.numbers[in.dst][:n])
 		}
 	case codeUniverse:
 		f.numbers[in.dst] = m.results[in.operand][number*BlockSize:][:n]

@@ -75,7 +75,7 @@ func TestParseErrorsNameTheColumn(t *testing.T) {
 		{`name = "x`, `column 8: found an unterminated text, expected a closing "`, ErrSyntax},
 		{"ago(x, 3d, every = 1d)", "column 1: found invalid arguments for ago, expected ago(x, 1y)", ErrSyntax},
 		{"mean(x, 3y, every = 1)", `column 21: found "1", expected a step such as 1m`, ErrSyntax},
-		{"of(a, x)", `column 4: found "a", expected the key of a subject: of("us:QQQ", x)`, ErrSyntax},
+		{"of(1, x)", `column 4: found "1", expected the key of a subject: of("us:QQQ", x)`, ErrSyntax},
 		{"ago(x)", "column 1: found invalid arguments for ago, expected ago(x, 1y)", ErrSyntax},
 		{"mean(x, 8q, 0)", "column 1: found 0 values of 8q, expected at least 1", ErrSyntax},
 		{"a % b", `column 3: found "%", expected a number directly before it: 10%`, ErrSyntax},

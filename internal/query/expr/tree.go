@@ -262,7 +262,7 @@ func (w *writer) condition(n *node, not bool) {
 // call adds a function with its arguments.
 func (w *writer) call(n *node) {
 	w.add(n.fn.Name + "(")
-	if n.fn.id == fnOf {
+	if n.fn.id == fnOf && n.key() == nil {
 		w.quote(n.name, `"`)
 		w.add(", ")
 	}

@@ -47,7 +47,7 @@ func (c *compiler) textOf(pass *code) (text []byte, ok bool) {
 			return nil, false
 		case codeWindow:
 			constants := false
-			in.window.args.each(func(in *instruction) { constants = constants || in.code == codeConstant || in.code == codeConstantText })
+			in.window.each(func(in *instruction) { constants = constants || in.code == codeConstant || in.code == codeConstantText })
 			if constants {
 				return nil, false
 			}

@@ -34,6 +34,8 @@ type Usage struct {
 	LastFlow SpanUsage // the first flow in a window with last
 	OneStep  Rewrite   // a window of a single step
 	Window   Rewrite   // a daily window that ends at the latest report
+
+	Keys []*KeyUsage // the calls of the function of; only the query's own table lists them
 }
 
 // SpanUsage is a Flow or YTD indicator whose span changes the outcome of a comparison.
@@ -73,6 +75,9 @@ func Usages(catalog Catalog, items []Item, firstColumn int, constants []Constant
 		at.grouped = items[i].Grouped
 		w.compared(w.walk(root, at), at)
 	}
+	if w.others {
+		w.tables[0].Keys = keyUsages(&w.compiler, firstColumn, constants)
+	}
 	return w.tables
 }
 
@@ -89,6 +94,7 @@ type walkForUsage struct {
 	compiler
 	constants []Constant
 	tables    []Usage
+	others    bool // the function of occurs, or a formula of the universe, which may have it
 }
 
 // usageContext is what surrounds a node.
@@ -173,6 +179,8 @@ func (w *walkForUsage) walk(n *node, at usageContext) (d dimension) {
 		return w.walkName(n, at)
 	case opCall:
 		return w.walkCall(n, at)
+	case opFormula:
+		w.others = w.others || len(n.args) == 0
 	case opMultiply:
 		return w.walk(n.args[0], at).times(w.walk(n.args[1], at), 1)
 	case opDivide:
@@ -243,7 +251,11 @@ func (w *walkForUsage) walkName(n *node, at usageContext) dimension {
 func (w *walkForUsage) walkCall(n *node, at usageContext) dimension {
 	name := n.fn.Name
 	switch {
-	case name == "of": // one subject's value, the same for all
+	case name == "of": // its argument reads another subject; see KeyUsage
+		w.others = true
+		if key := n.key(); key != nil {
+			w.walk(key, at)
+		}
 		return nil
 	case n.fn.Family == syntax.OfUniverse:
 		if at.scope = WholeUniverse; at.grouped {

@@ -42,6 +42,7 @@ type Walk struct {
 	// Last is the span of a walk that counts from the row's own day instead of from step 0.
 	Last    Span
 	Subject string
+	Keys    *RowKeys // replaces Subject if the key is computed
 	// SameSpan makes a Current walk skip a report whose span differs from that of the report that
 	// the row's step 0 sees.
 	SameSpan bool

@@ -19,6 +19,9 @@ type window struct {
 	param float64   // the fraction of quantile; the weight of the newest value in ema and rma
 	// nth is the step whose value fnAgo takes. -n is the last step of a window with more than n.
 	nth int
+
+	key     *computedKey // of the function of; nil = the key is Walk.Subject
+	keyTree *node        // until key is compiled
 }
 
 // step returns a window without arguments that picks step k of w.
@@ -45,6 +48,9 @@ func (w *window) describe(dst []byte) []byte {
 // identity returns a text that is equal for equal windows of one program.
 func (w *window) identity() string {
 	text := w.describe(nil)
+	if w.key != nil {
+		text = append(text, w.key.identity()...)
+	}
 	for i := range w.args.list {
 		text = binary.AppendVarint(w.args.list[i].key(text), int64(w.args.list[i].dst))
 	}
@@ -58,6 +64,7 @@ type windowState struct {
 	walk    Walk      // under way
 	results []float64 // by row, if the rows are the steps of another window
 	open    []bool    // by row: its streak has not ended yet
+	key     *keyState // nil unless the key is computed
 }
 
 // A streak is first looked for in so many steps, and in a multiple of them while it does not end.
@@ -93,7 +100,10 @@ func fillMissing(dst []float64) {
 func (m *Machine) beginWalk(w *window, state *windowState) {
 	state.walk = w.walk
 	state.walk.Least = w.need
-	state.walk.Vectors = len(w.args.windows) + len(m.values) + 1 // the reducer has one too
+	state.walk.Vectors = len(w.args.windows) + w.args.keyVectors() + len(m.values) + 1 // the reducer has one too
+	if w.key != nil {
+		state.walk.Keys = &state.key.rows
+	}
 }
 
 // walk reduces the windows of the rows, batch by batch.
@@ -143,7 +153,7 @@ func (m *Machine) arguments(w *window, state *windowState, steps Steps) {
 	f.stepping = true
 	for i, nested := range w.args.windows {
 		of := &f.windows[i]
-		of.results = m.window(nested, of, steps, m.borrow(n))
+		of.results = m.windowOfSteps(nested, of, steps, m.borrow(n))
 	}
 	defer m.giveBack(f.windows)
 	m.values[1] = m.values[1][:0]

@@ -138,9 +138,11 @@ func (p *plan) touched(c *impact.Changes, scope *impact.Scope, wake func(*Feed))
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	// Attributes decide who belongs to a topic.
-	all := c.Everything || scope == nil || !scope.Valid() || p.wakeLists(&c.Attributes, scope.Shared, nil, wake)
+	all := c.Everything || scope == nil || !scope.Valid() || p.wakeLists(&c.Attributes, scope.Shared || scope.Others != nil, nil, wake)
 	for i := 0; !all && i < len(scope.Tables); i++ {
-		all = p.wakeLists(c.Reports[scope.Tables[i]], scope.Shared, scope.Covers, wake)
+		changed := c.Reports[scope.Tables[i]]
+		shared := scope.Shared || scope.Others != nil && !changed.Empty() && scope.Others(changed)
+		all = p.wakeLists(changed, shared, scope.Covers, wake)
 	}
 	if all {
 		for _, f := range p.feeds {

@@ -35,6 +35,8 @@ var marketFormulas = []marketFormula{
 	{table: "px", id: "inflow", text: "sum(funds.net, last 9d)"},
 	{table: "px", id: "trend", text: "close / mean(close, 5d)"},
 	{table: "px", id: "relative", text: `close - of("us:A", close)`},
+	{table: "px", id: "converted", text: `close * of(tag("peer"), funds.net)`},
+	{table: "px", id: "excess", text: `sum(close - of(if(volume > 2.5, tag("peer"), missing), close), 3d, 1)`},
 	{table: "px", id: "earlier_pe", text: "ago(finance.pe, 2d)", spelled: "ago(" + spelledPE + ", 2d)"},
 	{table: "px", id: "recent_cash", text: "finance.same within 90d", spelled: "finance.cash within 90d"},
 }

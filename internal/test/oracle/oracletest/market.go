@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -58,7 +59,7 @@ func (m *market) setup(idle int) []*protocol.Write {
 	}
 	for i, key := range m.keys {
 		u := protocol.SubjectUpdate{Subject: protocol.NewSubject(key), Set: protocol.FieldTags | protocol.FieldName | protocol.FieldFiscalYearEnd}
-		u.Name, u.Tags = "Company "+key, []protocol.Tag{{Kind: "industry", Text: tagTexts[i%2]}}
+		u.Name, u.Tags = "Company "+key, m.tags(i)
 		yearEnd := among(m, 12, 12, 12, 3, 6, 9, 1, 8)
 		if m.oneIn(3) {
 			u.FiscalYearEnd = uint8(yearEnd)
@@ -104,6 +105,19 @@ func (m *market) fiscalChange(key string) protocol.SubjectUpdate {
 		Effective: protocol.At(day(among(m, "2022-07-01", "2023-01-01", "2023-04-15", "2023-12-31")))}
 	u.FiscalYearEnd = among[uint8](m, 12, 6, 3, 9, 1)
 	return u
+}
+
+// tags returns tags for the subject at a position. Its peers are keys for the function of, and may
+// be unknown. The first subject always has a peer, so that the kind exists.
+func (m *market) tags(i int) []protocol.Tag {
+	tags := []protocol.Tag{{Kind: "industry", Text: tagTexts[i%2]}}
+	if m.oneIn(3) {
+		tags = append(tags, protocol.Tag{Kind: "peer", Text: "us:Cx"})
+	}
+	if i == 0 || !m.oneIn(6) {
+		tags = append(tags, protocol.Tag{Kind: "peer", Text: among(m, m.keys...)})
+	}
+	return tags
 }
 
 // monthEnd returns the last day of a month, counted from January 2021 as 1.
@@ -255,7 +269,7 @@ func (m *market) months(key string, macro *protocol.Put) {
 func (m *market) change() *protocol.Write {
 	key, p := among(m, m.keys...), &protocol.Put{Table: "px"}
 	recent := m.last - m.rnd.Int64N(12)*oneDay
-	switch m.rnd.IntN(10) {
+	switch m.rnd.IntN(11) {
 	case 0, 1: // the next day, of most subjects
 		m.last += oneDay
 		for _, key := range m.keys[:len(m.keys)-m.rnd.IntN(3)] {
@@ -276,6 +290,10 @@ func (m *market) change() *protocol.Write {
 			Range: protocol.Range{From: protocol.At(recent - among[int64](m, 1, 70)*oneDay), To: protocol.At(recent)}}}
 	case 8:
 		return &protocol.Write{Subjects: &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{m.fiscalChange(key)}}}
+	case 9:
+		u := protocol.SubjectUpdate{Subject: protocol.NewSubject(key), Set: protocol.FieldTags, Effective: among(m, protocol.Instant{}, protocol.At(recent))}
+		u.Tags = m.tags(slices.Index(m.keys, key))
+		return &protocol.Write{Subjects: &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{u}}}
 	default:
 		return m.settings()
 	}

@@ -90,9 +90,11 @@ var marketPhrases = map[string][]string{
 	"short":    {"3d", "5d", "1d", "2d", "6d, 2", "6d, every = 2d", "2m, every = 1m", "4w, every = 1w"},
 	"quarters": {"3q", "4q, 2", "2y", "8q, 3", "2y, 4, every = 1q", "8q, 1, every = 1y", "last 400d"},
 	"p":        {"30%", "50%", "0%", "100%", "87.5%"},
-	"key":      {`"us:A"`, `"us:B"`},
-	"by":       {"", "", `, by = tag("industry")`, ", by = {group}"},
-	"group":    {"{d}", "ntile({S}, 2)", "report_date", "report_type", "topic", `if({d}, "up", name)`},
+	"key":      {`"us:A"`, `"us:B"`, `"us:A"`, `tag("peer")`, `tag("peer")`, "{computed}"},
+	"computed": {"subject", `if(px.volume > 2.5, "us:A", "us:C")`, `if(finance.revenue > 2.5, tag("peer"), missing)`, `of(tag("peer"), tag("peer"))`,
+		`coalesce(ago(if(px.volume > 2.5, subject, missing), 1d), "us:B")`, `if(tag("peer") has "us:A", "us:B", lower(name))`},
+	"by":    {"", "", `, by = tag("industry")`, ", by = {group}"},
+	"group": {"{d}", "ntile({S}, 2)", "report_date", "report_type", "topic", `if({d}, "up", name)`},
 
 	// Numbers of one subject, numbers of any kind, and conditions.
 	"S": {"{D}", "{Q}", "{D}", "{D}", "{D}", "{Q}", "{M}", "days(report_date, at)", "days(ago(report_date, 1y), at)", "score({d}, {Q} > 2.5)", "{odd}"},
@@ -115,7 +117,7 @@ var marketPhrases = map[string][]string{
 	"odd": {"ago(year, 1q)", "ago(finance.revenue, 1m)", "mean(finance.eps, 4m, 1)", "mean(year, 3d)", "ago(finance.revenue, 2d)", "ema(px.close, 1m)",
 		"cagr(px.close, 5d)", "mean(px.close, 5d, every = 2d)", "mean(px.close, 1y, every = 5d)", "max(px.close, 3d, 4)", `of("nobody", px.close)`, "ttm(px.volume)",
 		"of({key}, rank(px.close))", "ema(px.close, last 5d)", "ago(px.close, last 1m)", "log(px.close)", "px.nothing",
-		"eom(px.close, 5d)", "eom({Q}, 1q)", "score(cross(finance.eps, 1))", "second"},
+		"eom(px.close, 5d)", "eom({Q}, 1q)", "score(cross(finance.eps, 1))", "second", "of(period, px.close)", "of(year, px.close)"},
 }
 
 var placeholder = regexp.MustCompile(`\{\w+\}`)

@@ -13,7 +13,7 @@ import (
 // "weight =", o asc or desc, t "ties =", and b "by =".
 var arguments = map[string]string{
 	"abs": "e", "sign": "e", "sqrt": "e", "ln": "e", "log": "e", "log10": "e", "exp": "e", "floor": "e", "ceil": "e", "round": "en?",
-	"coalesce": "ee+", "if": "eee", "score": "e+", "days": "ee", "lower": "e", "of": "ke",
+	"coalesce": "ee+", "if": "eee", "score": "e+", "days": "ee", "lower": "e", "of": "[ke]e",
 	"ago": "es", "ahead": "es", "cagr": "es", "streak": "es", "yoy": "e", "qoq": "e", "sq": "e", "ttm": "e", "fy": "e",
 	"ema": "esn?v?", "rma": "esn?v?", "slope": "esn?v?", "drawdown": "esn?v?", "argmax": "esn?v?t?", "argmin": "esn?v?t?",
 	"wma": "esn?v?", "trend": "esn?v?", "rsquare": "esn?v?", "avedev": "esn?v?", "product": "esn?v?", "since": "esn?v?", "last": "esn?v?",
@@ -78,7 +78,7 @@ func (r *reader) named(word string) bool {
 func (r *reader) argument(t *term, before string) string {
 	limits, takesLiteral := literalRanges[t.what]
 	switch {
-	case t.what == "of" && before == "":
+	case t.what == "of" && before == "" && strings.HasPrefix(r.peek(), `"`):
 		t.text = r.text()
 		return "k"
 	case takesLiteral && before == "e":
@@ -170,7 +170,10 @@ func (w *World) check(t *term) error {
 			return err
 		}
 	}
-	if t.what == "of" && w.Find(t.text) == nil {
+	if key := t.key(); key != nil && !w.suitsAsKey(key) {
+		return fmt.Errorf("of: %s gives no key", key.what)
+	}
+	if t.what == "of" && t.key() == nil && w.Find(t.text) == nil {
 		return fmt.Errorf("of: unknown subject %q", t.text)
 	}
 	if t.what == "of" && slices.ContainsFunc(t.args, w.usesUniverse) {

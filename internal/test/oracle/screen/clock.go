@@ -240,8 +240,13 @@ const noTable = "\x00"
 
 // other returns the row at which of() evaluates its argument.
 func (r row) other(t *term) row {
-	r.subject, r.origin, r.stepped, r.foreign = r.world.Find(t.text), nil, true, true
-	if r.report == nil || r.world.finest(t) != r.table {
+	if other := r.subjectOf(t); other != nil {
+		r.subject = other
+	} else {
+		r.report = nil
+	}
+	r.origin, r.stepped, r.foreign = nil, true, true
+	if r.report == nil || r.world.finest(t.withoutKey()) != r.table {
 		r.table = noTable
 		return r
 	}

@@ -50,7 +50,7 @@ func (r row) eval(t *term) any {
 	case "name":
 		return r.name(t)
 	case "of":
-		return r.other(t).eval(t.args[0])
+		return r.other(t).eval(t.withoutKey().args[0])
 	case "tag":
 		return set(r.subject.Tags[t.text])
 	case "and", "or", "not":

@@ -65,7 +65,7 @@ func (w *World) typ(t *term) string {
 		return cmp.Or(w.typ(t.args[1]), w.typ(t.args[2]))
 	case "coalesce", "ago", "ahead", "fy", "eom", "last", "of":
 		typ := ""
-		for _, arg := range t.args {
+		for _, arg := range t.withoutKey().args {
 			typ = cmp.Or(typ, w.typ(arg))
 		}
 		return typ

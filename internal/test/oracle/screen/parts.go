@@ -65,8 +65,13 @@ func (r row) part(t *term, depth int) *Part {
 		p.parts = r.quarters(t, depth+1)
 		return p
 	}
+	if key := t.key(); key != nil {
+		if inner := r.part(key, depth+1); inner != nil {
+			p.parts = append(p.parts, inner)
+		}
+	}
 	for _, there := range r.looks(t) {
-		for _, arg := range t.args {
+		for _, arg := range t.withoutKey().args {
 			if inner := there.part(arg, depth+1); inner != nil {
 				p.parts = append(p.parts, inner)
 			}

@@ -23,14 +23,16 @@ type Evaluator func(ctx context.Context, rt *model.Root, reader *series.Reader, 
 type formulaKey struct {
 	today    int64 // model.Evaluation.Today
 	computed bool
-	shared   bool // any write to an input drops the view
+	shared   bool // a write to a subject that the function of reads drops the view
+	across   bool // any write to an input drops the view
 }
 
 // viewFormulas are the formulas of a view.
 type viewFormulas struct {
 	catalog *model.Catalog
 	columns []int
-	reads   []int // slots of the tables
+	reads   []int       // slots of the tables
+	inputs  model.Reads // for the subjects that the function of reads
 }
 
 // newFormulaKey returns the key of the view for reports from a date on, unless there are too many
@@ -42,7 +44,7 @@ func newFormulaKey(rt *Root, e *model.Evaluation, from int64) (asOfKey, bool) {
 	}
 	key, ok := newAsOfKey(e.Slot, &e.Filter, &dates)
 	shared, _ := rt.Catalog().Traits(e.Slot, e.Columns)
-	key.formulaKey = formulaKey{today: e.Today, computed: true, shared: shared}
+	key.formulaKey = formulaKey{today: e.Today, computed: true, shared: shared, across: shared && rt.Catalog().UsesUniverse(e.Slot, e.Columns)}
 	return key, ok
 }
 
@@ -183,6 +185,9 @@ func (m *Manager) buildFormulas(ctx context.Context, rt *Root, key asOfKey, colu
 		if !slices.Contains(all.columns, column) {
 			all.columns, all.reads = append(all.columns, column), append(all.reads, rt.Catalog().Formula(key.slot, column).Reads...)
 		}
+	}
+	for _, column := range all.columns {
+		all.inputs.AddFormula(all.catalog, all.catalog.Formula(key.slot, column))
 	}
 	slices.Sort(all.reads)
 	all.reads = slices.Compact(all.reads)

@@ -40,6 +40,18 @@ func (v *viewFormulas) countRewritten(from, to *Root, changed []uint32) (count i
 	return count
 }
 
+// othersChanged reports whether the function of may read other values at a later root, so that more
+// than the changed subjects differ. These are in ascending order.
+func (v *viewFormulas) othersChanged(from, to *Root, changed []uint32) bool {
+	if !v.inputs.HasOthers() {
+		return false
+	}
+	return from.SubjectsVersion() != to.SubjectsVersion() || v.inputs.MayRead(&to.Root, func(n uint32) bool {
+		_, found := slices.BinarySearch(changed, n)
+		return found
+	})
+}
+
 // maxAdvanceCost bounds what a write computes for one view, in the unit of screen_cost.
 const maxAdvanceCost = 20_000_000
 
@@ -62,7 +74,7 @@ func (m *Manager) advanceFormulas(a *AsOfView, from, to *Root, changed []uint32,
 	next.unasked += a.formulas.countRewritten(from, to, changed)
 	subjects := to.Table(a.key.slot).SeriesCount()
 	limit := maxUnaskedChanges(subjects)
-	if a.key.shared || next.unasked > limit || next.idle > max(limit, maxIdleTicks*subjects) {
+	if a.key.across || a.formulas.othersChanged(from, to, changed) || next.unasked > limit || next.idle > max(limit, maxIdleTicks*subjects) {
 		return nil
 	}
 	if to.FormulaCost(a.key.slot, a.formulas.columns, len(changed), 0) > maxAdvanceCost {

@@ -62,6 +62,8 @@ func (d *Dictionary) Find(texts []string, text string) (uint32, bool) {
 type Dictionaries struct {
 	Types, Periods Dictionary
 	Shapes         series.Shapes
+
+	keys keySets // not a table, but shared in the same way
 }
 
 // All returns the texts by number. Only the writer calls it.

@@ -147,7 +147,7 @@ type definition struct {
 func (d *definition) describe(compiled *expr.Formula) error {
 	c, in := d.catalog, compiled.Inputs()
 	d.Reads, d.names = append(d.Reads, in.Tables...), compiled.Names()
-	d.Shared, d.Dated = compiled.AcrossUniverse() || len(in.Subjects) > 0, in.Dated
+	d.Shared, d.Dated = compiled.AcrossUniverse() || len(in.Subjects)+len(in.Keys) > 0, in.Dated
 	if d.cost = compiled.Cost(); compiled.AcrossUniverse() {
 		d.cost, d.universeCost = 1, d.cost
 	}
@@ -254,6 +254,15 @@ func (c *Catalog) Traits(slot int, columns []int) (shared, dated bool) {
 		shared, dated = shared || f.Shared, dated || f.Dated
 	}
 	return shared, dated
+}
+
+// UsesUniverse reports whether one of some formulas has a function of the universe, also through
+// another formula.
+func (c *Catalog) UsesUniverse(slot int, columns []int) bool {
+	return slices.ContainsFunc(columns, func(column int) bool {
+		f := c.Formula(slot, column)
+		return f.Err == nil && (f.AcrossUniverse() || len(c.ReadsOf(f).Formulas) > 0)
+	})
 }
 
 // FormulaError returns the errors of some formulas, which a catalog has only if it was not checked.

@@ -10,8 +10,9 @@ import (
 // Reads is what a query reads, as far as it matters where tables are split.
 type Reads struct {
 	Tables   []int
-	Columns  []expr.Column // the stored ones that its expressions read
-	Subjects []string      // that the function of names
+	Columns  []expr.Column    // the stored ones that its expressions read
+	Subjects []string         // that the function of names
+	Keys     []expr.KeySource // from which it computes further subjects
 	// Formulas are those with functions of the universe that it names itself. The other fields
 	// include what they read.
 	Formulas []*Formula
@@ -30,12 +31,14 @@ func (r *Reads) Add(other *Reads) {
 
 func (r *Reads) addData(other *Reads) {
 	r.AddTables(other.Tables...)
+	r.Keys = appendNew(r.Keys, other.Keys...)
 	r.Columns, r.Subjects = appendNew(r.Columns, other.Columns...), appendNew(r.Subjects, other.Subjects...)
 }
 
 // AddInputs adds the inputs of a program, and the split ratios that apply to them.
 func (r *Reads) AddInputs(c *Catalog, in expr.Inputs) {
 	r.AddTables(in.Tables...)
+	r.Keys = appendNew(r.Keys, in.Keys...)
 	r.Subjects, r.Sections = appendNew(r.Subjects, in.Subjects...), r.Sections || in.Sections
 	for _, read := range in.Columns {
 		if c.IsFormula(read.Table, read.Column) {

@@ -74,6 +74,8 @@ type Audit struct {
 	day      []pit.Current // of a ranking by day: the candidates that are being counted
 	findings *findings
 	old      []ReportDay // the result of older
+
+	earlierKeys keyFindings // see InspectKeys
 }
 
 // foundReports is the current reports of one scope in one table.

@@ -22,6 +22,8 @@ type findings struct {
 
 	intraday        int    // the subjects whose windows meet several report dates in one day
 	intradayExample string // the smallest key, a zero byte, and the start of the message
+
+	keys *keyFindings // nil unless HasKeys
 }
 
 // tableFindings is the findings of one usage of a table. Counts are of subjects.
@@ -59,6 +61,7 @@ func (f *findings) first(m *partial.Fold) {
 	m.Sum(&f.rows, &f.seen, &f.kept, &f.intraday)
 	m.Least(&f.intradayExample)
 	m.Max(&f.newest)
+	f.keys.first(m)
 	for i := range f.tables {
 		f.tables[i].first(m)
 	}
@@ -94,4 +97,5 @@ func (f *findings) second(m *partial.Fold) {
 		fields(&f.tables[i])
 	}
 	partial.Map(m, &f.days, fields)
+	f.keys.second(m)
 }

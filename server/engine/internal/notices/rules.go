@@ -32,7 +32,9 @@ var (
 		{count: countSpans, describe: mixedSpans},
 		{count: countTypes, followUp: countRivals, describe: mixedTypes},
 		{count: countUnknown, describe: lookAhead},
+		{followUp: countKeys, describeQuery: staleKeys},
 		{count: findAges, followUp: countStale, describe: stale},
+		{describeQuery: unknownKeys},
 		{count: countAssumed, describe: assumedFiscalYear},
 		{describe: oneStep},
 		{count: countOldWindows, describe: oldWindow},
@@ -48,6 +50,8 @@ var (
 		{count: countTypes, followUp: countRivals, describe: mixedTypes},
 		{count: countCandidates, describe: truncatedDay},
 		{describeQuery: intraday},
+		{describeQuery: staleKeys},
+		{describeQuery: unknownKeys},
 		{describeQuery: stoppedFeed},
 		{describeQuery: nodeBehind},
 	}
@@ -66,7 +70,7 @@ func (a *Audit) rules() []rule {
 // Inspect counts the first round. rows is this node's part of the number of rows before paging. All
 // shards must then get the merged FirstRound.
 func (a *Audit) Inspect(rows int) {
-	a.findings = &findings{rows: rows, newest: protocol.MinTime}
+	a.findings = &findings{rows: rows, newest: protocol.MinTime, keys: beginKeys(a)}
 	if f := a.findings; a.Days != nil {
 		f.days, f.spans = map[string]tableFindings{}, len(a.Usages[0].Spans)
 	} else {
@@ -109,14 +113,20 @@ func (a *Audit) countRound(counterOf func(rule) counter) {
 	}
 }
 
-// Describe returns the notices that the merged findings call for, at most one for each rule.
+// Describe returns the notices that the merged findings call for, at most one for each code.
+// Rules with the same code are adjacent, and share a notice.
 func (a *Audit) Describe() (all []protocol.Notice) {
 	var days []string
 	if a.Days != nil {
 		days = slices.Sorted(maps.Keys(a.findings.days))
 	}
 	for _, r := range a.rules() {
-		if n := r.apply(a, days); n.Count > 0 {
+		switch n, last := r.apply(a, days), len(all)-1; {
+		case n.Count == 0:
+		case last >= 0 && all[last].Code == n.Code:
+			all[last].Count = max(all[last].Count, n.Count)
+			all[last].Message += "; also, " + n.Message
+		default:
 			all = append(all, n)
 		}
 	}

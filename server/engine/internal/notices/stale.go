@@ -30,12 +30,18 @@ func findAges(a *Audit, use *expr.Usage, t *tableFindings) {
 	}
 }
 
+// maxAge returns the days after which a report of a table is stale.
+func maxAge(a *Audit, slot int) int64 {
+	if a.daily(slot) {
+		return staleDaily
+	}
+	return staleReports
+}
+
 // staleLimit returns the maximum age of a table's reports, and the day on which it is measured. A
 // query about now takes a table that ended long ago as an archive, whose present is its end.
 func staleLimit(a *Audit, use *expr.Usage, t *tableFindings) (age, day int64, ended bool) {
-	if age, day = staleReports, a.reader.Day; a.daily(use.Table) {
-		age = staleDaily
-	}
+	age, day = maxAge(a, use.Table), a.reader.Day
 	if ended = t.newestDay < day-age; ended && day >= pit.DayOf(a.Today) {
 		day = t.newestDay
 	}

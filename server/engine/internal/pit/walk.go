@@ -50,6 +50,7 @@ type walker struct {
 	index  dayIndex
 	entry  entry
 	spare  Table
+	keyed  keyedWalk
 }
 
 // startSpan is consecutive rows whose steps 0 are at adjacent positions, and have one view.
@@ -85,8 +86,12 @@ func (w *walker) walk(runs []stepRun, row int32) {
 		return
 	}
 	w.subject, w.group, w.spans = runs[0].subject, runs[0].group, w.spans[:0]
+	if w.spec.Keys != nil {
+		w.toKeys(runs, row)
+		return
+	}
 	if w.spec.Kind == expr.OtherSubject {
-		w.toSubject(runs, row)
+		w.toSubject(w.spec.Subject, runs, row)
 		return
 	}
 	if w.out.table.Empty {

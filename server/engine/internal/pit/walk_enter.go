@@ -179,8 +179,8 @@ func (w *walker) sameSpan(r series.Report, m moment) bool {
 }
 
 // toSubject adds the steps of the function of.
-func (w *walker) toSubject(runs []stepRun, row int32) {
-	other, exists := w.reader.Root.Find(w.spec.Subject)
+func (w *walker) toSubject(key string, runs []stepRun, row int32) {
+	other, exists := w.reader.Root.Find(key)
 	switch d := w.out.table; {
 	case !exists:
 	case d == nil:
@@ -206,7 +206,7 @@ func (w *walker) toSubject(runs []stepRun, row int32) {
 // same report of another subject. It is the only step of both groups.
 func (w *walker) shareWithPrevious(position int, m moment) {
 	if n := len(w.out.runs); n > 0 && m.to == series.Latest && w.out.runs[n-1].position == int32(position) &&
-		w.out.views[w.out.runs[n-1].view].moment == m && w.from.table == nil {
+		w.out.views[w.out.runs[n-1].view].moment == m && w.from.table == nil && w.spec.Keys == nil {
 		w.group = w.out.runs[n-1].group
 	}
 }

@@ -33,6 +33,7 @@ func (a *audit) end() {
 		*a = audit{}
 	}
 	a.Reset()
+	a.ForgetKeys()
 	a.usages, a.grouping, a.hindsight = nil, nil, false
 	a.by, a.since = nil, protocol.Instant{}
 	a.reads.Tables = a.reads.Tables[:0]
@@ -112,6 +113,9 @@ func (a *audit) addUsagesOfAmong(among *option, names screenCatalog) error {
 		for i := range u.Spans {
 			u.Spans[i].Scope++
 		}
+		for _, key := range u.Keys {
+			key.Scope = notices.BeforeAmong
+		}
 		a.usages = append(a.usages, u)
 	}
 	return nil
@@ -136,15 +140,19 @@ type Ranking struct {
 // notice can depend on that.
 func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	a := &s.audit
-	s.ofCondition(&r.Condition, r.Subjects.Numbers)
-	if r.Shown != nil {
-		s.reader.OwnTable().Shown = r.Shown
-	}
 	items, err := r.items(s.Root)
 	if err != nil {
 		return 0, err
 	}
 	usages := expr.Usages(screenCatalog{s.Root, r.Slot}, items, len(items), expr.AppendConstants(nil, items))
+	usages[0].Keys = append(usages[0].Keys, r.shownKeys(s.Root)...)
+	if err := a.inspectKeysByDay(&s.universe, r, usages); err != nil {
+		return 0, err
+	}
+	s.ofCondition(&r.Condition, r.Subjects.Numbers)
+	if r.Shown != nil {
+		s.reader.OwnTable().Shown = r.Shown
+	}
 	a.reads.AddTables(r.FormulaTables...)
 	if r.Where != "" {
 		reads, err := s.ConditionReads(r.Slot, r.Where)

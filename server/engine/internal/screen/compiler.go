@@ -70,6 +70,9 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 		if err := c.compileOption(among, condition, names, limits); err != nil {
 			return renamed(err, "where", "among")
 		}
+		if err := checkKeys(c.root, q, among.program.reads()); err != nil {
+			return err
+		}
 		own, ofColumns = among.shape.Constants[:among.columnsAt], among.shape.Constants[among.columnsAt:]
 	}
 	if c.executed.Prepared != nil {
@@ -133,6 +136,7 @@ func (c *compiler) Reads(asked protocol.Screening) (reads model.Reads, err error
 		}
 		if err == nil {
 			reads.Add(p.reads())
+			reads.AddConstants(c.shape.Constants...)
 		}
 	}
 	if add(q, grouped); q.Among != "" && grouped {
@@ -156,5 +160,11 @@ func (c *compiler) ConditionReads(slot int, where string) (*model.Reads, error) 
 	if err != nil {
 		return nil, err
 	}
-	return p.reads(), nil
+	if len(p.reads().Keys) == 0 {
+		return p.reads(), nil
+	}
+	reads := new(model.Reads)
+	reads.Add(p.reads())
+	reads.AddConstants(c.shape.Constants...)
+	return reads, nil
 }

@@ -63,7 +63,7 @@ func (s *Session) showParts(r *protocol.Explanation, p *expr.Program, parts []ex
 		part, out := &parts[k], &r.Parts[k]
 		*out = protocol.ExplainedPart{In: s.nameOfItem(part.Item), Depth: part.Depth, Column: part.Column, Value: values[k]}
 		if position, ok := part.Position(results, i); ok {
-			s.showReport(out, part, s.block.Number(i), position)
+			s.showReport(out, part, part.SubjectOf(results, i), s.block.Number(i), position)
 		}
 	}
 	if s.where {
@@ -75,9 +75,9 @@ func (s *Session) showParts(r *protocol.Explanation, p *expr.Program, parts []ex
 }
 
 // showReport fills in the report from which a part has its value.
-func (s *Session) showReport(out *protocol.ExplainedPart, part *expr.Part, number uint32, position int) {
-	if part.Subject != "" {
-		number, _ = s.Root.Find(part.Subject) // compiling has found it
+func (s *Session) showReport(out *protocol.ExplainedPart, part *expr.Part, other string, number uint32, position int) {
+	if other != "" {
+		number, _ = s.Root.Find(other) // it has the report
 	}
 	s.reader.Table(part.Table).WithSeries(number, func(of series.Cursor) {
 		from := of.Report(position)

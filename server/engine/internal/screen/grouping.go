@@ -42,7 +42,8 @@ func (c *compiler) compileGrouping(q *protocol.Groups, names screenCatalog) (*gr
 	items[0].Grouped = true // its universe functions compare the matches
 	g.machine, g.usages = expr.NewMachine(g.program), expr.Usages(names, items, len(items), g.constants)
 	g.reads.AddInputs(names.root.Catalog(), g.program.Inputs())
-	return g, nil
+	g.reads.AddConstants(g.constants...)
+	return g, checkKeys(names.root, &q.Screen, &g.reads)
 }
 
 // assign puts the matches into their groups. They are the universe of the grouping.

@@ -43,6 +43,9 @@ func (cl *columnLookup) resolveInputs(c *derivedUse, d *pit.Table, in *expr.Inpu
 				text = cl.appendSubject(text, t, key)
 			}
 		}
+		if len(in.Keys) > 0 && c.live { // only formulas have keys, and they are cached only if live
+			text, c.live = appendKeyed(text, cl.reader.Root, in.Keys, slots)
+		}
 		if in.Attributes {
 			c.subjects, c.live = cl.reader.Root, c.live && !cl.reader.PastAttributes()
 		}
@@ -61,11 +64,15 @@ func (cl *columnLookup) appendSubject(text []byte, t *pit.Table, key string) []b
 	if !exists {
 		return append(text, 0)
 	}
-	version := t.Base.Summary(number).Version
-	if b := cl.reader.Root.Borrowed(t.Slot, number); b != nil {
-		version = b.Sum
+	return binary.AppendUvarint(binary.AppendUvarint(text, uint64(number)+1), seriesVersion(cl.reader.Root, t.Slot, number))
+}
+
+// seriesVersion identifies the series of a subject, which may be borrowed from another shard.
+func seriesVersion(rt *model.Root, slot int, number uint32) uint64 {
+	if b := rt.Borrowed(slot, number); b != nil {
+		return b.Sum
 	}
-	return binary.AppendUvarint(binary.AppendUvarint(text, uint64(number)+1), version)
+	return rt.Table(slot).Summary(number).Version
 }
 
 // appendTables appends the tables that a derived column reads, and those of the split ratios that

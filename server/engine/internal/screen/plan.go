@@ -36,6 +36,9 @@ func (p Plan) collect(stage exchange.Step, v partial.Value) error {
 // narrow applies fresh and among to a universe that was just opened, and evaluates the formulas of
 // the universe that the screen reads at its date.
 func (p Plan) narrow(program *screenProgram) error {
+	if err := checkKeys(p.Root, p.question, program.reads()); err != nil {
+		return err
+	}
 	if err := p.options(); err != nil {
 		return err
 	}

@@ -125,13 +125,20 @@ func (p Plan) panelDate(r *panel, notices bool) error {
 	if err := p.functions(&p.universe, r.machines.picks, p.picked()); err != nil {
 		return err
 	}
-	if err := r.findMatches(notices); err != nil {
+	keys := !notices && r.dated.Notices && p.audit.mayHaveKeys()
+	if err := r.findMatches(notices || keys); err != nil {
 		return err
 	}
 	if err := p.functions(&p.universe, r.machines.shows, p.shown()); err != nil {
 		return err
 	}
 	err := cmp.Or(r.fillFrame(), p.reader.Failure())
+	if err == nil && keys {
+		if err = p.auditScreen(&r.single, r.program, r.matchedSubjects()); err == nil {
+			p.audit.InspectKeys()
+			err = p.reader.Failure()
+		}
+	}
 	if err == nil && notices {
 		r.notices, err = p.screenNotices(&r.single, r.program, r.matchedSubjects(), 0)
 	}

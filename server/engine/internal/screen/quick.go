@@ -22,7 +22,7 @@ func (b *budget) checkQuick(p *screenProgram) error {
 	if !b.view.Quick {
 		return nil
 	}
-	if b.view.Share != nil && len(p.reads().Subjects) > 0 {
+	if b.view.Share != nil && p.reads().HasOthers() {
 		return ErrExpensive // their series must be borrowed from other shards
 	}
 	slow := p.picks.Slow()

@@ -23,6 +23,9 @@ type Condition struct {
 
 // openCondition makes the universe of a ranking's condition.
 func (s *Session) openCondition(c *Condition, program *screenProgram) error {
+	if err := program.reads().CheckKeys(s.Root, func() []uint32 { return c.Subjects.Numbers }); err != nil {
+		return err
+	}
 	numbers := s.Root.Matching(&c.Subjects.Set, c.Subjects.Numbers, &s.resolver)
 	if !c.Subjects.Distinct {
 		numbers = s.Root.Distinct(&s.resolver, numbers)

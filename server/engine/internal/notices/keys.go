@@ -1,0 +1,221 @@
+package notices
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+)
+
+// keyFindings is what is wrong with the subjects that the function of reads. Unlike other findings,
+// it covers all dates of a panel and all days of a ranking.
+type keyFindings struct {
+	ownNewest, newest int64 // days of reports: of the query's table, and of any table that of reads
+	unknown, stale    affected
+}
+
+// affected counts the subjects of the query whose keys have one kind of fault.
+type affected struct {
+	numbers map[uint32]bool // this node's
+	count   int
+	example string // the smallest description of a fault, with its remedy
+}
+
+func (a *affected) add(number uint32, fault string) {
+	if a.numbers == nil {
+		a.numbers, a.example = map[uint32]bool{}, fault
+	}
+	a.numbers[number] = true
+	a.count, a.example = len(a.numbers), min(a.example, fault)
+}
+
+// first is the partial.Value of the first round. Without findings it is empty, as second is.
+func (k *keyFindings) first(m *partial.Fold) {
+	if k != nil {
+		m.Max(&k.ownNewest)
+		m.Max(&k.newest)
+	}
+}
+
+func (k *keyFindings) second(m *partial.Fold) {
+	if k != nil {
+		m.Sum(&k.unknown.count, &k.stale.count)
+		m.Least(&k.unknown.example)
+		m.Least(&k.stale.example)
+	}
+}
+
+// HasKeys reports whether a notice may concern a call of the function of.
+func HasKeys(usages []expr.Usage) bool {
+	return slices.ContainsFunc(usages, func(u expr.Usage) bool { return len(u.Keys) > 0 })
+}
+
+// InspectKeys takes the place of Inspect at a date that gets no notices of its own. Its findings
+// outlast Reset, and join those of the next Inspect.
+func (a *Audit) InspectKeys() {
+	for i := range a.Usages {
+		for _, use := range a.Usages[i].Keys {
+			a.earlierKeys.inspect(a, use, a.reader.Day)
+		}
+	}
+}
+
+// ForgetKeys discards the findings of InspectKeys.
+func (a *Audit) ForgetKeys() { a.earlierKeys = keyFindings{} }
+
+// beginKeys returns the findings of the first round, or nil if the query needs none.
+func beginKeys(a *Audit) *keyFindings {
+	if !HasKeys(a.Usages) {
+		return nil
+	}
+	k := a.earlierKeys
+	a.ForgetKeys()
+	k.ownNewest = a.Cache.NewestDay(a.reader.Own)
+	k.newest = k.ownNewest
+	for i := range a.Usages {
+		for _, use := range a.Usages[i].Keys {
+			for _, read := range use.Reads {
+				k.newest = max(k.newest, a.Cache.NewestDay(read.Table))
+			}
+		}
+	}
+	return &k
+}
+
+// countKeys inspects the keys at the query's date. Only the query's own table decides whether the
+// data is an archive (staleLimit), since a table of rates that has ended is what makes them stale.
+func countKeys(a *Audit, use *expr.Usage, _ *tableFindings) {
+	for _, call := range use.Keys {
+		k, day := a.findings.keys, a.reader.Day
+		if k.ownNewest < day-maxAge(a, a.reader.Own) && day >= pit.DayOf(a.Today) {
+			day = min(day, k.newest)
+		}
+		k.inspect(a, call, day)
+	}
+}
+
+// inspect adds the subjects for which a call reads nothing, or a report that is too old on a day.
+func (k *keyFindings) inspect(a *Audit, use *expr.KeyUsage, day int64) {
+	rows := &keyRows{reader: a.reader, numbers: a.Subjects[use.Scope]}
+	if a.Ranking { // its lists also have subjects without a report
+		rows.numbers = nil
+		for _, c := range a.Current(a.reader.Own, use.Scope) {
+			rows.numbers = append(rows.numbers, c.Number)
+		}
+	}
+	defer rows.source.End()
+	faults := map[string]keyFault{"": {}}
+	a.reader.Fail(use.Keys(rows, func(keys []string) {
+		for i, key := range keys {
+			fault, ok := faults[key]
+			if !ok {
+				fault = k.faultOf(a, use, key, day)
+				faults[key] = fault
+			}
+			if fault.kind != nil {
+				fault.kind.add(rows.source.Number(i), fault.text)
+			}
+		}
+	}))
+}
+
+// keyFault is what is wrong with a key. The zero value is nothing.
+type keyFault struct {
+	kind *affected
+	text string
+}
+
+func (k *keyFindings) faultOf(a *Audit, use *expr.KeyUsage, key string, day int64) keyFault {
+	rt := a.reader.Root
+	number, exists := rt.Find(key)
+	if !exists {
+		return keyFault{&k.unknown, fmt.Sprintf("no subject has the key %.80q; import its reports, or correct the key", key)}
+	}
+	reported := false
+	for _, read := range use.Reads {
+		last, ok := currentDay(a.reader.Table(read.Table), number)
+		reported = reported || ok
+		if age := maxAge(a, read.Table); ok && last < day-age && !read.Bounded && rt.UndatedBefore(read.Table) == 0 {
+			return keyFault{&k.stale, fmt.Sprintf("on %s, the latest report of %.80q%s is of %s, over %d days old; "+
+				"import newer reports, or write %s within %dd",
+				pit.DayText(day), key, a.inTable(read.Table), pit.DayText(last), age, qualified(a, read), age)}
+		}
+	}
+	if reported || use.Literal || len(use.Reads) == 0 {
+		return keyFault{}
+	}
+	return keyFault{&k.unknown, fmt.Sprintf("on %s, %.80q has no report%s; import its reports, or correct the key",
+		pit.DayText(day), key, a.inTable(use.Reads[0].Table))}
+}
+
+// qualified returns the name of an indicator with its table, which within requires.
+func qualified(a *Audit, read expr.KeyRead) string {
+	return expr.Qualified(a.reader.Root.Catalog().Table(read.Table).Name, read.Name)
+}
+
+// currentDay returns the day of a subject's current report. It reads the series, which may be
+// borrowed from another shard.
+func currentDay(t *pit.Table, number uint32) (day int64, ok bool) {
+	if t.Empty {
+		return 0, false
+	}
+	t.WithSeries(number, func(of series.Cursor) {
+		t.Visible(of, func(r series.Report) bool {
+			day, ok = pit.DayOf(r.Date), true
+			return false
+		})
+	})
+	return day, ok
+}
+
+// unknownKeys finds keys that lead to no subject, or to a subject without reports.
+func unknownKeys(a *Audit) protocol.Notice {
+	k := a.findings.keys
+	if k == nil {
+		return protocol.Notice{}
+	}
+	return notice(protocol.NoticeUnknownKey, k.unknown.count, "the function of has no value for %s: %s", subjects(k.unknown.count), k.unknown.example)
+}
+
+// staleKeys finds old reports of other subjects, such as exchange rates.
+func staleKeys(a *Audit) protocol.Notice {
+	k := a.findings.keys
+	if k == nil {
+		return protocol.Notice{}
+	}
+	return notice(protocol.NoticeStale, k.stale.count, "the function of finds only old reports for %s: %s", subjects(k.stale.count), k.stale.example)
+}
+
+// keyRows is a list of subjects as an expr.Universe that uses no cache.
+type keyRows struct {
+	reader  *pit.Reader
+	numbers []uint32
+	source  ungrouped
+}
+
+// ungrouped is a block as an expr.Source. A key has no function of the universe, so the subjects
+// need no groups.
+type ungrouped struct{ pit.Block }
+
+func (*ungrouped) Groups(_ expr.GroupKey, dst []int32) []int32 {
+	clear(dst)
+	return dst
+}
+
+func (k *keyRows) Blocks() int { return (len(k.numbers) + expr.BlockSize - 1) / expr.BlockSize }
+
+func (k *keyRows) Block(i int) (expr.Block, error) {
+	b, rest := &k.source, k.numbers[i*expr.BlockSize:]
+	b.Begin(k.reader, -1, rest[:min(len(rest), expr.BlockSize)])
+	b.Members = expr.FirstBits(b.Len)
+	return expr.Block{Source: b, Len: b.Len, Members: b.Members}, k.Check()
+}
+
+func (k *keyRows) Check() error {
+	k.reader.Proceed()
+	return k.reader.Err()
+}

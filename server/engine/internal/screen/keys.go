@@ -1,0 +1,89 @@
+package screen
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
+)
+
+// KeyHolders returns the subjects whose computed keys count towards the limit of a screen: those of
+// its list, or those that are in its topic on any day.
+func KeyHolders(rt *model.Root, q *protocol.Screen) []uint32 {
+	if len(q.Subjects) > 0 {
+		return rt.FindAll(new(model.Resolver), q.Subjects)
+	}
+	topic := cmp.Or(q.Topic, q.Selection.Topic)
+	member := func(s *protocol.Subject) bool { return topic == "" || slices.Contains(s.Topics, topic) }
+	return slices.DeleteFunc(slices.Clone(rt.AllSubjects()), func(n uint32) bool {
+		return !slices.ContainsFunc(rt.Timeline(n).States(), member)
+	})
+}
+
+// checkKeys rejects a screen whose expressions have too many computed keys.
+func checkKeys(rt *model.Root, q *protocol.Screen, reads *model.Reads) error {
+	return reads.CheckKeys(rt, func() []uint32 { return KeyHolders(rt, q) })
+}
+
+// appendKeyed appends what identifies the subjects that computed keys can name, with their
+// attributes and their series in some tables. ok is false if they are too many.
+func appendKeyed(text []byte, rt *model.Root, sources []expr.KeySource, slots []int) (_ []byte, ok bool) {
+	text = binary.AppendUvarint(text, rt.SubjectsVersion())
+	start := len(text)
+	for _, source := range sources {
+		subjects, ok := rt.KeyedSubjects(source)
+		if !ok {
+			return text, false
+		}
+		for _, number := range subjects {
+			for _, slot := range slots {
+				text = binary.AppendUvarint(text, seriesVersion(rt, slot, number))
+			}
+		}
+	}
+	return binary.LittleEndian.AppendUint64(text[:start], xxhash.Sum64(text[start:])), true
+}
+
+// mayHaveKeys reports whether a notice may concern the other subjects that the request reads.
+func (a *audit) mayHaveKeys() bool { return a.usages == nil || notices.HasKeys(a.usages) }
+
+// shownKeys returns the calls of the function of in the formulas that a ranking only shows.
+func (r *Ranking) shownKeys(rt *model.Root) (keys []*expr.KeyUsage) {
+	c := rt.Catalog()
+	for _, column := range r.Formulas {
+		if f := c.Formula(r.Slot, column); column != r.Column && f.Err == nil && c.ReadsOf(f).HasOthers() {
+			items := []expr.Item{{Tree: expr.IndicatorTree(c.ColumnID(r.Slot, column))}}
+			keys = append(keys, expr.Usages(screenCatalog{rt, r.Slot}, items, 0, nil)[0].Keys...)
+		}
+	}
+	return keys
+}
+
+// inspectKeysByDay inspects the keys of a ranking by day. It moves the universe to each day.
+func (a *audit) inspectKeysByDay(u *universe, r *Ranking, usages []expr.Usage) error {
+	if !notices.HasKeys(usages) {
+		return nil
+	}
+	for _, day := range r.Days {
+		u.openAt(r.Slot, protocol.At(pit.EndOfDay(pit.DayOf(day[0].Date))), r.Filter, r.Known)
+		a.begin()
+		for scope := range a.Subjects {
+			for _, c := range day {
+				a.Subjects[scope] = append(a.Subjects[scope], c.Number)
+			}
+		}
+		a.Begin(&u.reader, notices.Query{Usages: usages})
+		a.InspectKeys()
+		if err := u.reader.Failure(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
