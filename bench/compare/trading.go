@@ -114,6 +114,11 @@ var tradingSuite = []*benchmark{
 		sides:  []side{sideFunc{subject, openBurst}, otherBuild{sideFunc{subject, openBurst}}},
 		ratios: []ratio{{key: againstKey, of: serverCPU, peers: otherLabels}},
 	},
+	{ // last, because it adds rates and tags to the node
+		name: "trading-converted", what: "the lists of trading-native with a converted close, per event", cached: lastPages, alone: true,
+		sides:  []side{sideFunc{subject, nativeWatches.openConverted}, sideFunc{"no conversion", nativeWatches.open}},
+		ratios: []ratio{{key: "unconverted", of: serverCPU, peers: []string{"no conversion"}, floor: 1.3, aim: 1.05}},
+	},
 }
 
 // steadyBenchmark runs only if Options.Only names it.

@@ -85,7 +85,7 @@ func (t *tradingNode) page(ctx context.Context, w watchlist) ([]string, error) {
 		}
 	}
 	for i, row := range r.Rows {
-		if got, want := r.Columns[0].Numbers[i], t.quotes[slices.Index(t.market.Keys, row.Subject)].close/100; got != want {
+		if got, want := r.Columns[0].Numbers[i], t.shownClose(w, row.Subject); got != want {
 			return nil, fmt.Errorf("%w: the close of %s is %v, want %v", errMismatch, row.Subject, got, want)
 		}
 	}

@@ -26,6 +26,8 @@ type watchLoad struct {
 	conns   int // 0 = one for each list
 	stream  openStream
 	screens bool
+
+	converted bool // the lists have convertedColumns
 }
 
 func (w watchLoad) label() string { return cmp.Or(w.name, subject) }
@@ -161,9 +163,12 @@ type follower struct {
 
 // connect opens all watches and waits for their first pages. A connection that ends calls fail.
 func (c *crowd) connect(ctx context.Context, w watchLoad, fail func(error)) error {
-	all := len(c.followers)
+	all, columns := len(c.followers), liveColumns
+	if w.converted {
+		columns = convertedColumns
+	}
 	for i := range c.followers {
-		c.followers[i].watchlist = c.node.newList(liveColumns, w.screens)
+		c.followers[i].watchlist = c.node.newList(columns, w.screens)
 	}
 	for _, i := range c.node.rnd.Perm(all)[:min(all, decodedLists)] {
 		c.followers[i].decoded = true
