@@ -189,6 +189,18 @@ func TestComputedKeysOnShardsAndTheirLimit(t *testing.T) {
 	}
 }
 
+func TestShardsBorrowTheComputedKeysOfAnExecution(t *testing.T) {
+	q := &protocol.Screen{Table: "px", Where: `of(if(lot >= 0, "none", missing), close) > 0`}
+	prepared, err := splitMarket(t).PrepareScreen(q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var r protocol.ScreenResult
+	if err := prepared.Execute(&protocol.ScreenChange{Texts: []string{splitKey(3)}}, &r); err != nil || r.Total != splitSubjects {
+		t.Errorf("%d matches, %v", r.Total, err)
+	}
+}
+
 func TestATickRecomputesOnlyItsOwnComputedKeys(t *testing.T) {
 	const subjects = 600
 	d := openTradingDay(t, subjects, 3, []string{"usd = close"}, engine.Options{})

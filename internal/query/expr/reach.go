@@ -64,6 +64,10 @@ func (r *reachFinder) visit(n *node, at Reach) {
 		r.visit(r.copyOf(f.tree.root, &origin{&n.formula.table, f.table, n.pos}), at)
 	case n.op != opCall, n.fn.id == fnSQ, n.fn.id == fnTTM:
 	case n.fn.id == fnOf:
+		if key := n.key(); key != nil { // it reads the subject's own reports
+			r.visit(key, at)
+			n = n.withoutKey()
+		}
 		at.Foreign, at.Subject = true, n.name
 		if len(at.Walks) > 0 && at.Table() == r.clockOf(n).Slot {
 			r.found = append(r.found, at)
