@@ -211,7 +211,7 @@ func TestATickRecomputesOnlyItsOwnComputedKeys(t *testing.T) {
 	e.IndexAll()
 	d.work(e.Reader, d.tick, subjects, subjects)
 	// Without a query, only the upkeep of the formula view computes anything.
-	if got := d.work(e.Reader, func() { d.put(0, 5, d.today, d.today, 1) }); got.Formulas != 5 {
+	if got := d.work(e.Reader, func() { d.put(0, 5, d.today, d.today, 1) }); got.Formulas != 5 || got.Steps != 0 {
 		t.Errorf("the tick computed %+v", got)
 	}
 	if got := d.work(e.Reader, func() {}, subjects, 30); got.Formulas+got.Steps != 0 {

@@ -34,9 +34,10 @@ type Inputs struct {
 	// any other table does not change it.
 	Newest []int
 	// Formula says that its functions over time are derived columns of their own, so that the rest
-	// is worth caching only if it is read often.
+	// is worth caching only if it is read often. A call of the function of with a computed key is
+	// cached in the same way, so that a tick of a price does not look up its rate again.
 	Formula bool
-	// Attributes says that it reads attributes of the subject, as only a formula may.
+	// Attributes says that it reads attributes of the subject, which requires Formula.
 	Attributes bool
 	Sections   bool // it reads a Section, whose inputs the other fields leave out
 	Slides     bool // see Sweeper
@@ -71,7 +72,9 @@ func (c *compiler) derive(n *node, at context) (v value, err error) {
 	if c.into(d.code, at.pass, func() { v, err = c.overPeriods(n, at) }); err != nil {
 		return v, err
 	}
-	if d.addInputs(d.code); v.typ != Number && v.typ != Date || d.inputs.Attributes {
+	d.addInputs(d.code)
+	d.inputs.Formula = n.key() != nil && !slices.ContainsFunc(d.inputs.Keys, func(k KeySource) bool { return k.Origin == FromConstant })
+	if v.typ != Number && v.typ != Date || d.inputs.Attributes && !d.inputs.Formula {
 		return c.overPeriods(n, at)
 	}
 	if d.inputs.Slides = d.slides(); d.inputs.Slides && !d.rereads() {

@@ -43,7 +43,7 @@ func (cl *columnLookup) resolveInputs(c *derivedUse, d *pit.Table, in *expr.Inpu
 				text = cl.appendSubject(text, t, key)
 			}
 		}
-		if len(in.Keys) > 0 && c.live { // only formulas have keys, and they are cached only if live
+		if len(in.Keys) > 0 && c.live { // keys imply Formula, which is cached only if live
 			text, c.live = appendKeyed(text, cl.reader.Root, in.Keys, slots)
 		}
 		if in.Attributes {
