@@ -27,7 +27,7 @@ var pages = []page{
 	{"docs/tools.md", 8, true}, {"docs/concepts.md", 3, false}, {"docs/http-api.md", 2, false}, {"docs/security.md", 3, false},
 	{"docs/quickstart.md", 14, true}, {"docs/comparison.md", 2, false},
 	{"clients/python/README.md", 2, true}, {"docs/formulas.md", 12, true}, {"docs/check.md", 2, true},
-	{"docs/screening.md", 1, false}, {"docs/panels.md", 1, false}, {"docs/research.md", 9, true},
+	{"docs/screening.md", 1, false}, {"docs/panels.md", 1, false}, {"docs/research.md", 9, true}, {"docs/markets.md", 18, true},
 	{"docs/manual.md", 35, true}, {"docs/operations.md", 8, true}, {"docs/sizing.md", 1, true},
 	{"docs/backup.md", 15, true}, {"docs/deleting.md", 10, true}, {"docs/recovery.md", 27, true},
 	{"docs/importing.md", 21, true}, {"docs/import-options.md", 23, true}, {"docs/exporting.md", 9, true},
