@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"errors"
 	"testing"
 
@@ -33,8 +34,9 @@ func TestARestoreRequiresOnlyTheLevelOfItsData(t *testing.T) {
 			}
 			screens = []protocol.SavedScreen{{Name: "big", Screen: protocol.Screen{Where: "volume > $min", Params: params}}}
 		}
+		formula := cmp.Or(map[uint64]string{9: "log(volume)", 14: `of(tag("fund"), volume)`}[want], "ln(volume)")
 		b.PutTable(&protocol.Table{Number: 1, Name: "px", Screens: screens, Indicators: []protocol.Indicator{{ID: "volume", Shares: want == 8}},
-			Formulas: []protocol.Formula{{ID: "size", Expression: map[bool]string{false: "ln(volume)", true: "log(volume)"}[want == 9]}}})
+			Formulas: []protocol.Formula{{ID: "size", Expression: formula}}, MarketZone: map[uint64]string{13: "Asia/Tokyo"}[want]})
 		if want == replica.WriteLevel(logstep.Sample()) {
 			b.RequireSteps()
 		}
