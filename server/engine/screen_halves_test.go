@@ -94,6 +94,8 @@ func TestSuggestedSpansFollowNamesAndDates(t *testing.T) {
 		{"- 6-K - 20-F, 6-K 6-K 6-K 20-F", "20-F:12m, 6-K:?m"},
 		{"- interim - final", "final:?m, interim:?m"},
 		{"quarter quarter quarter other", "other:?m, quarter:3m"},
+		{"Quartal Halbjahr Quartal Quartal", "Halbjahr:?m, Quartal:3m"},
+		{"unaudited unaudited unaudited audited", "audited:?m, unaudited:3m"},
 	} {
 		table := protocol.Table{Name: fmt.Sprint("t", i), Indicators: fiscalTables[1].Indicators}
 		apply(t, l.Engine, &protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{table}}})

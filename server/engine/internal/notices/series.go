@@ -82,13 +82,11 @@ func likelySpans(year []series.Report, names []string, rules *pit.Rules) []int {
 	if step == 0 || slices.ContainsFunc(spans, func(months int) bool { return months > step && months < pit.YearMonths }) {
 		return spans // the year has gaps, or its reports may be cumulative
 	}
+	// Dates tell only the span of interim reports. The fourth report beside three of them may be a
+	// quarter, a half or the year.
 	for i, typ := range types {
-		switch {
-		case spans[i] != 0:
-		case reports[typ] == 3, longest == pit.YearMonths && len(reports) == 2: // the interim reports
+		if interim := reports[typ] == 3 || longest == pit.YearMonths && len(reports) == 2; interim && spans[i] == 0 {
 			spans[i] = step
-		case longest == 0 && len(reports) == 2 && len(year)-reports[typ] == 3 && !strings.EqualFold(typ, "Q4"):
-			spans[i] = pit.YearMonths
 		}
 	}
 	return spans
