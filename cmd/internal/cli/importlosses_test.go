@@ -62,3 +62,15 @@ func TestImportWarnsOfMixedCurrencies(t *testing.T) {
 	}
 	target.warnsOnce(string(blocks)+"B,2024,1,$2\n", mixed)
 }
+
+func TestImportWarnsOfTopicsAndTagsThatLongFormatDrops(t *testing.T) {
+	target, _ := nodeTarget(t, server.Options{})
+	for rows, want := range map[string]string{
+		"A,2024,x,1,large,\nA,2024,y,2,tech,\n":                            `of 1 subjects, and only the first row counts, so "tech" of A`,
+		"B,2024,x,1,,\nC,2024,x,1,,p\nB,2024,y,2,,q\nC,2024,y,2,,q\n":      `of 2 subjects, and only the first row counts, so "q" of B`,
+		"D,2024,x,1,large;tech,p\nD,2024,y,2,tech,\n":                      "",
+		"E,2023,x,1,a,p\nE,2024,x,1,a,p\nE,2023,y,2,a,p\nE,2024,y,2,a,p\n": "",
+	} {
+		target.warnsOnce("subject,report_date,id,v,topics,tag.k\n"+rows, want, "-indicator", "id", "-value", "v")
+	}
+}

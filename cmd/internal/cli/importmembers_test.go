@@ -104,3 +104,34 @@ func TestMembersRejectBadInput(t *testing.T) {
 	target.output(good, 2, "need -members", "import", "-", "-member-to", "to")
 	target.members(good, 0, "1 subjects are new")
 }
+
+func TestMembersCountTagsThatStayBesideANewOne(t *testing.T) {
+	target, _ := nodeTarget(t, server.Options{})
+	const header, beside = "subject,topic,tag.currency,from,to\n", "1 tags stay beside a new one"
+	target.members(header+"A,x,fx:BGN,,\nB,x,fx:HRK,,2023-01-01\n", 0, "(4 new")
+	for rows, want := range map[string]bool{
+		"A,,fx:EUR,2026-01-01,\n":                        true,
+		"A,,fx:EUR,2026-01-01,\nA,,fx:BGN,,2026-01-01\n": false,
+		"B,,fx:EUR,2023-01-01,\n":                        false,
+		"A,y,,,\n":                                       false,
+	} {
+		if out := target.members(header+rows, 0, "checked", "-dry-run"); strings.Contains(out, beside) != want {
+			t.Errorf("%q: %s", rows, out)
+		}
+	}
+}
+
+func TestMembersWithTheTimesOfADatabase(t *testing.T) {
+	target, n := nodeTarget(t, server.Options{})
+	const header = "subject,topic,from,to\n"
+	const days = header + "A,x,-infinity,infinity\nB,x,2020-06-01T00:00:00-00:00,9999-12-31T23:59:59-00:00\n"
+	const shanghai = header + "C,x,2020-05-31T16:00:00-00:00,\n"
+	target.members(header+"A,x,infinity,\n", 1, "column from")
+	target.members(shanghai, 0, "are read as UTC; specify their zone with -time-zone", "-dry-run")
+	out := target.members(days, 0, "(2 new") + target.members(shanghai, 0, "(1 new", "-time-zone", "Asia/Shanghai")
+	if strings.Contains(out, "warning") {
+		t.Error(out)
+	}
+	wantMembers(t, n, "x", "2020-05-31", "A")
+	wantMembers(t, n, "x", "2020-06-01", "A B C")
+}

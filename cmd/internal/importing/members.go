@@ -97,6 +97,8 @@ func (m membersFile) summarize(list *members.List, sum *members.Summary) {
 	say(sum.Shortened, "%d memberships end or become shorter, such as %s")
 	say(sum.Removed, "%d members that the file lacks leave, such as %s")
 	say(sum.Unlisted, "%d members that the file lacks stay, such as %s; if the file is the whole list, add -mirror")
+	say(sum.Beside, "%d tags stay beside a new one of their kind, such as %s, and of and by read only the first in byte order; "+
+		"to replace a tag, add a row that ends it in the column to, or import without -members")
 	if !m.o.Mirror { // a mirror is meant to keep the days before its list
 		say(sum.Longer, "%d memberships keep stored days outside their rows, such as %s; if the rows are their whole history, add -replace")
 	}
@@ -105,6 +107,11 @@ func (m membersFile) summarize(list *members.List, sum *members.Summary) {
 func (m membersFile) warn(list *members.List, sum *members.Summary) {
 	if list.Rows == 0 {
 		m.report.Warnf(m.path, "the file has a header but no rows")
+	}
+	for _, text := range list.Guesses {
+		if text != "" {
+			m.report.Warnf(m.path, "%s", text)
+		}
 	}
 	if sum.Lookalikes.N > 0 {
 		m.report.Warnf(m.path, "%d topics or tags have several spellings, such as %s, each with its own members; if they are the same, "+

@@ -166,6 +166,7 @@ func (m *MemberRows) Next(rec *Record) error {
 	if from, to := m.Days(); from.Given && to.Given && to.Seconds <= from.Seconds {
 		return m.bad(rec.Line, "", "", fmt.Errorf("from %s, to %s: %w", cells.Day(from.Seconds), cells.Day(to.Seconds), ErrDayOrder))
 	}
+	rec.Guesses = m.guesses
 	return nil
 }
 
@@ -176,7 +177,10 @@ func (m *MemberRows) readDay(c *dayColumn) error {
 	}
 	c.day = protocol.Instant{}
 	text := m.row.text(c.field)
+	word, _, _ := strings.Cut(text, " ") // a database's unusable time is followed by the reason
 	switch {
+	case word == "-infinity" && c == &m.from, word == "infinity" && c == &m.to: // PostgreSQL's open ends
+		return nil
 	case text == "" || text == "NaT" || m.numbers.IsMissing(text) || m.declaredEmpty(text):
 		return nil
 	case text == "99991231": // databases end an open interval so, and days of digits end in 2099
@@ -187,5 +191,8 @@ func (m *MemberRows) readDay(c *dayColumn) error {
 	}
 	day, err := m.layout.FirstDay(cells.TypeAt(m.row.Types, c.field), text)
 	c.day = protocol.At(day)
+	if err == nil && day > protocol.MinTime && day < protocol.DayStart(protocol.MaxTime) && m.layout.AssumesUTC(text) {
+		m.guess(guessZone, text)
+	}
 	return err
 }

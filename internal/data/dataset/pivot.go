@@ -32,6 +32,7 @@ type pivot struct {
 	count   int                    // cells
 	timed   map[[2]int32]timedCell // by group and slot; only values with a Recency
 	signs   subjectCurrencies
+	dropped map[string]string // by subject: Record.Dropped
 
 	next    int
 	current []float64 // the values of the report of, or of all its declarations until then
@@ -58,7 +59,8 @@ type group struct {
 	shift      Shift
 	timing     Timing
 	line       int64
-	attributes *protocol.SubjectUpdate // nil = an earlier report of the subject has them
+	attributes *protocol.SubjectUpdate // of the subject, as of the report's first row; nil = none
+	describes  bool                    // no earlier report of the subject has the attributes
 	first      int32                   // cell; -1 = none
 }
 
@@ -74,7 +76,7 @@ const cellsPerChunk = 1 << 14
 
 func newPivot(t *tableSource) *pivot {
 	return &pivot{tableSource: t, places: map[identity]int32{}, subject: map[string]*protocol.SubjectUpdate{}, slots: map[string]int{},
-		timed: map[[2]int32]timedCell{}, signs: subjectCurrencies{}}
+		timed: map[[2]int32]timedCell{}, signs: subjectCurrencies{}, dropped: map[string]string{}}
 }
 
 // onReadEvery is the number of rows between two calls of SourceOptions.OnRead.
@@ -103,7 +105,7 @@ func (p *pivot) Next(rec *Record) error {
 		p.next++
 		if changed, overwritten := p.values(g); changed {
 			g.fill(rec)
-			rec.Guesses, rec.Currencies = p.guesses, p.signs.take(g.subject)
+			rec.Guesses, rec.Currencies, rec.Dropped = p.guesses, p.signs.take(g.subject), p.dropped[g.subject]
 			rec.Report.Values, rec.Overwritten, rec.TypeWarning = p.current, overwritten, p.mapping.typeWarning(g.kind)
 			if p.inherits {
 				rec.Report.Values = p.changes
@@ -118,10 +120,25 @@ func (p *pivot) Next(rec *Record) error {
 func (g *group) fill(rec *Record) {
 	*rec = Record{Line: g.line, Shift: g.shift, Timing: g.timing}
 	rec.Report = protocol.Report{Subject: g.subject, ReportDate: g.date, Type: g.kind, DeclareDate: g.declared, Period: g.period, Year: g.year}
-	if g.attributes != nil {
+	if g.describes {
 		rec.Attributes = *g.attributes
 	}
 	rec.Attributes.Key = g.subject
+}
+
+// lacking returns a topic or tag of a later row that the report's attributes lack, or "".
+func (g *group) lacking(row *protocol.SubjectUpdate) string {
+	for _, topic := range row.Topics {
+		if g.attributes == nil || !slices.Contains(g.attributes.Topics, topic) {
+			return topic
+		}
+	}
+	for _, tag := range row.Tags {
+		if tag.Text != "" && (g.attributes == nil || !slices.Contains(g.attributes.Tags, tag)) {
+			return tag.Text
+		}
+	}
+	return ""
 }
 
 // add adds the value of a row.
@@ -153,6 +170,10 @@ func (p *pivot) add(rec *Record) error {
 		place = int32(len(p.groups))
 		p.groups = append(p.groups, p.group(rec))
 		p.places[p.groups[place].identity] = place
+	} else if g := &p.groups[place]; rec.Attributes.Set&(protocol.FieldTopics|protocol.FieldTags) != 0 {
+		if item := g.lacking(&rec.Attributes); item != "" && p.dropped[g.subject] == "" {
+			p.dropped[g.subject] = strings.Clone(item)
+		}
 	}
 	if p.value != p.value || p.dates.Zone.Given() && p.merge(place, int32(slot), rec.Timing) {
 		return nil
@@ -197,9 +218,9 @@ func (p *pivot) merge(place, slot int32, timing Timing) bool {
 func (p *pivot) group(rec *Record) group {
 	r := &rec.Report
 	g := group{identity: identity{strings.Clone(r.Subject), r.Type, r.ReportDate, r.DeclareDate}, period: r.Period, year: r.Year, line: rec.Line, first: -1,
-		shift: rec.Shift, timing: rec.Timing}
-	if known := p.subject[r.Subject]; rec.Attributes.Set != 0 && (known == nil || !sameAttributes(known, &rec.Attributes)) {
-		g.attributes = new(CloneAttributes(&rec.Attributes))
+		shift: rec.Shift, timing: rec.Timing, attributes: p.subject[r.Subject]}
+	if rec.Attributes.Set != 0 && (g.attributes == nil || !sameAttributes(g.attributes, &rec.Attributes)) {
+		g.attributes, g.describes = new(CloneAttributes(&rec.Attributes)), true
 		p.subject[g.subject] = g.attributes
 	}
 	return g

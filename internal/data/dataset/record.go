@@ -44,6 +44,9 @@ type Record struct {
 	// Overwritten is the number of values of the report that the file has twice, and differently,
 	// in a form with a row for each value. The last one counts.
 	Overwritten int
+	// Dropped is a topic or tag of the subject that is ignored in such a form, because only the
+	// first row of a report gives attributes; "" = none. It may be kept.
+	Dropped string
 	// Currencies are those that the values were written with. In a form with a row for each value,
 	// the first report of a subject has those of all its reports.
 	Currencies []Currency

@@ -45,6 +45,13 @@ func (l *Layout) FirstDay(t Type, content string) (int64, error) {
 	return l.dayOfTime(content, seconds)
 }
 
+// AssumesUTC reports whether FirstDay takes the UTC day of a time whose own zone is unknown. East
+// of Greenwich, that is the day before a local midnight.
+func (c *Clock) AssumesUTC(content string) bool {
+	_, midnight := ownMidnight(content)
+	return c.Zone == nil && !midnight && strings.HasSuffix(content, unknownOffset)
+}
+
 // matchFirstDay returns the first day of a text that is read by a layout.
 func (l *Layout) matchFirstDay(text string) (day int64, ok bool) {
 	forms := common()

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -285,6 +286,9 @@ func (i *importer) add(rec *dataset.Record) error {
 	}
 	if rec.Currencies != nil {
 		i.losses.currencies.add(rec)
+	}
+	if rec.Dropped != "" {
+		i.losses.lists.dropped.set(strings.Clone(rec.Report.Subject), rec.Dropped)
 	}
 	if i.table.MarketZone != "" && !rec.NoReport && i.outdated(rec) {
 		return nil

@@ -89,7 +89,7 @@ type replacedLists struct {
 	pending  map[string]*subjectLists // changed since they were compared with the stored topics
 	err      error                    // of the first failed lookup
 
-	lost, hidden, inFile findings
+	lost, hidden, inFile, dropped findings
 }
 
 // findings has a topic or tag for each subject that a warning counts.
@@ -115,7 +115,7 @@ func (f findings) warning(format string) string {
 
 func newReplacedLists(list Lister) replacedLists {
 	return replacedLists{stored: storedTopics{list: list}, subjects: map[string]*subjectLists{}, pending: map[string]*subjectLists{},
-		lost: findings{}, hidden: findings{}, inFile: findings{}}
+		lost: findings{}, hidden: findings{}, inFile: findings{}, dropped: findings{}}
 }
 
 // add takes the attributes of a row before they are written. It keeps their strings and lists.
@@ -172,6 +172,8 @@ func (r *replacedLists) warnings() []string {
 			"-members adds it on every date"),
 		r.inFile.warning("rows of %d subjects replace each other's topics or tags, such as %q of %s, and the last row wins; kamaitachi " +
 			"import -members takes one row for each, or separate them with ; in one cell, or date the rows in a column effective"),
+		r.dropped.warning("rows of one report differ in the topics or tags of %d subjects, and only the first row counts, so %q of %s " +
+			"is ignored; kamaitachi import -members takes one row for each, or separate them with ; in the first row"),
 		failure,
 	}
 }

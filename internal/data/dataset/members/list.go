@@ -25,6 +25,7 @@ const topicKind = ""
 // List is a file of memberships, in memory.
 type List struct {
 	Rows, Rejected, Skipped int
+	Guesses                 dataset.Guesses
 
 	subjects map[string]map[group][]stay // as the rows have them
 	groups   map[group]int64             // the earliest first day of each
@@ -41,6 +42,7 @@ func Read(ctx context.Context, src *dataset.MemberRows, maxErrors int, reject fu
 		switch {
 		case err == nil:
 			l.add(dataset.CloneAttributes(&rec.Attributes).Subject, stayOf(src.Days()))
+			l.Guesses.Add(rec.Guesses)
 		case err == io.EOF:
 			return l, nil
 		case !bad:

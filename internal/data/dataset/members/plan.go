@@ -39,6 +39,7 @@ type Summary struct {
 	Undated            Count // memberships whose stored dates give way to a list without any
 	Unlisted           Count // memberships without an end that the list lacks, and that are kept
 	Removed            Count // memberships that the list lacks, and that a mirror ends or removes
+	Beside             Count // tags that the list lacks, and that come to share days with a tag of their kind
 	Lookalikes         Count // new topics and tags that also exist in another spelling
 	Mirrored           int   // stored memberships on the days of a mirror
 }
@@ -94,6 +95,9 @@ func (p *plan) addSubject(key string, stored history) error {
 				wanted = maps.Clone(stored)
 			}
 			wanted.setMemberships(kind, all)
+			if kind != topicKind {
+				p.countBeside(key, kind, stored.memberships(kind), all)
+			}
 		}
 	}
 	if wanted == nil {
@@ -148,6 +152,24 @@ func (p *plan) apply(key, kind string, all map[string]stays) (changed bool) {
 		changed = changed || !slices.Equal(stored, all[text])
 	}
 	return changed
+}
+
+// countBeside counts the tags of a subject that stay although the list adds another of their kind.
+// For a currency or a sector, the user probably meant to replace them.
+func (p *plan) countBeside(key, kind string, stored, wanted map[string]stays) {
+	rows := p.list.subjects[key]
+	for _, text := range slices.Sorted(maps.Keys(stored)) {
+		kept := group{Kind: kind, Text: text}
+		if rows[kept] != nil {
+			continue
+		}
+		for added := range rows {
+			if added.Kind == kind && wanted[added.Text].overlaps(wanted[text]) && !stored[added.Text].overlaps(stored[text]) {
+				p.sum.Beside.add(key, kept)
+				break
+			}
+		}
+	}
 }
 
 // count counts one membership, of which the list has these rows.

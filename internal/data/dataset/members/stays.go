@@ -60,6 +60,13 @@ func (s stays) covers(other stays) bool {
 	})
 }
 
+// overlaps reports whether s has a day of other.
+func (s stays) overlaps(other stays) bool {
+	return slices.ContainsFunc(other, func(o stay) bool {
+		return slices.ContainsFunc(s, func(own stay) bool { return own.from < o.to && o.from < own.to })
+	})
+}
+
 // dated reports whether the membership ever begins or ends.
 func (s stays) dated() bool { return len(s) > 0 && s[0] != stay{beginning, never} }
 
