@@ -198,6 +198,9 @@ func (l *Layout) any(text string) (Date, error) {
 		case strings.Trim(clock, "0:.") == "": // a day, as programs write it that know only times
 			return l.any(day)
 		case l.wallZone() == nil:
+			if layouts := suggestedLayouts(text); len(layouts) > 0 {
+				return Date{}, fmt.Errorf("%w; then %s", ErrNoZone, options(layouts))
+			}
 			return Date{}, ErrNoZone
 		}
 		timed := Layout{Clock: l.Clock, parts: dayAndTime}
@@ -218,7 +221,7 @@ func (l *Layout) any(text string) (Date, error) {
 	if found, known, err := l.period(text); known {
 		return found, err
 	}
-	if layouts := Layouts(text); len(layouts) > 0 {
+	if layouts := suggestedLayouts(text); len(layouts) > 0 {
 		return Date{}, fmt.Errorf("%w: %s", times.ErrForm, options(layouts))
 	}
 	return Date{}, err

@@ -52,6 +52,8 @@ func TestRefusedDates(t *testing.T) {
 		{"days", "59", ErrLayout, ""}, {"YYYY-MM-DD hh:mm", "2023-12-31 24:00", ErrLayout, ""},
 		{"", "03/04/2023", times.ErrForm, "it can be read as DD/MM/YYYY and MM/DD/YYYY: choose one with -date-layout"},
 		{"", "31/12/2023", times.ErrForm, "-date-layout DD/MM/YYYY reads it"},
+		{"", "19/01/2024 19:30:00", times.ErrForm, "-date-layout 'DD/MM/YYYY h:mm:ss' reads it"},
+		{"", "1/9/2024 9:30", times.ErrForm, "'D/M/YYYY h:mm' and 'M/D/YYYY h:mm': choose one with -date-layout"},
 		{"", "3.4.23", times.ErrForm, "it can be read as D.M.YY and M.D.YY: choose one with -date-layout"},
 		{"", "2011/12", times.ErrForm, ""}, {"", "2023-12-31 16:00:00", times.ErrForm, "-time-zone"}, {"", "31-Feb-2023", times.ErrForm, ""},
 	} {

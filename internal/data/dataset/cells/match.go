@@ -183,15 +183,36 @@ func Layouts(text string) []string {
 	}
 	var list []string
 	for _, layout := range []string{day + sep + month + sep + year, month + sep + day + sep + year, "YY" + sep + month + sep + day} {
-		l, err := ParseLayout(layout, Clock{})
-		if err != nil {
-			continue
-		}
-		if _, err := l.Parse(text); err == nil {
+		if reads(layout, text) {
 			list = append(list, layout)
 		}
 	}
 	return list
+}
+
+// suggestedLayouts is Layouts for a text that may also have a time of day.
+func suggestedLayouts(text string) (list []string) {
+	day, _, timed := strings.Cut(text, " ")
+	if !timed {
+		return Layouts(text)
+	}
+	for _, date := range Layouts(day) {
+		for _, clock := range []string{" h:mm:ss", " h:mm", " h:mm:ssZ", " h:mmZ"} {
+			if reads(date+clock, text) {
+				list = append(list, "'"+date+clock+"'")
+				break
+			}
+		}
+	}
+	return list
+}
+
+func reads(layout, text string) bool {
+	l, err := ParseLayout(layout, Clock{})
+	if err == nil {
+		_, err = l.Parse(text)
+	}
+	return err == nil
 }
 
 // options says by which layouts a text is read.
