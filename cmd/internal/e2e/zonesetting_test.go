@@ -38,6 +38,9 @@ func TestRemedyOfARejectedMarketZone(t *testing.T) {
 	if status != 1 || len(commands) != 3 || strings.Contains(must(t, "catalog", "list", "-o", "csv", "-addr", addr), "market_zone") {
 		t.Fatalf("status %d: %s", status, errs)
 	}
+	if !strings.Contains(errs, "exactly 00:00:00Z") {
+		t.Errorf("the error does not say what a copy cannot repair: %s", errs)
+	}
 	command := func(i int) []string {
 		return append(strings.Fields(strings.NewReplacer(`"`, "", "copy.csv", filepath.Join(dir, "copy.csv")).Replace(commands[i][1])), "-addr", addr)
 	}

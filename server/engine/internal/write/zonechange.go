@@ -152,6 +152,7 @@ func (d *draft) checkUnmoved(change zoneChange, hasLeads bool) (err error) {
 func (z zoneChange) rejection(table, subject, field string, date int64) error {
 	return validate.BadRequest("table %[1]q has dates that the market zone %[2]s would move, such as the %[3]s %[4]s of %[5]q; nothing was "+
 		"changed. Import them again: save a copy (kamaitachi export -table %[1]q copy.csv), delete the reports (kamaitachi delete -table "+
-		"%[1]q -all), repeat this change, and import the original files or the copy (kamaitachi import -table %[1]q copy.csv)",
+		"%[1]q -all), repeat this change, and import the original files. Without them, import the copy (kamaitachi import -table %[1]q "+
+		"copy.csv), but a time of exactly 00:00:00Z, such as 19:00 in New York in winter, then stays on its UTC day",
 		table, z.to.Zone, field, times.Format(date), subject)
 }
