@@ -36,20 +36,17 @@ class RowDates:
         """Returns the reports that the rows write, in order. It asks about the table only if the node cannot convert them alone."""
         times = [time for time in dict.fromkeys(time for head in self._heads for time in (head[1], head[3])) if time]
         naive = next((time for time in times if time.timed and time.offset is None), None)
-        if naive:
-            example = moment_of(naive.date).replace(tzinfo=None)
-            _warn(
-                f"times without a zone, such as {example}, are stored as UTC unless the table has a market zone, in which they are then"
-                " read; give them one, as with tz_localize"
-            )
         misread = any(time.offset and (time.date % DAY == 0 or time.day != time.date // DAY * DAY) for time in times)
         may_merge = any(time.timed for time in times) and len({head[0] for head in self._heads}) < len(self._heads)
         market: Market = (yield market_of(table)) if naive or misread or may_merge else Market()
+        if naive and not market.zone:
+            example = moment_of(naive.date).replace(tzinfo=None)
+            _warn(f"times without a zone, such as {example}, are stored as UTC; give them one, as with tz_localize")
         if market.zone:
             placed = self._latest(market)
         else:
             placed = [(row, (head[0], head[1].date, head[2], head[3].date if head[3] else None)) for row, head in enumerate(self._heads)]
-        if misread and not market.daily:
+        if (misread or naive) and not market.daily:
             self._warn_of_other_days(market)
         if market.exists and any(time.midnight != time.date for time in times):
             return (yield from self._adopt_instants(table, market, placed))
@@ -79,10 +76,11 @@ class RowDates:
         """A declare time that counts on a later day needs no warning: it is never seen too early, and a zone would not move it."""
         for row, (_, reported, _, declared) in enumerate(self._heads):
             early = declared if declared and declared.date < declared.day and not market.zone else None
-            time = reported if reported.day != reported.date // DAY * DAY else early
+            time = reported if reported.day != market.instant(reported) // DAY * DAY else early
             if time:
                 remedy = 'a market_zone and the cadence "day"' if time is reported else "a market_zone"
-                _warn(f"row {row}: a time on {day_of(time.day)} counts as {day_of(time.date)}, its day in UTC; use a table with {remedy}")
+                stored = day_of(market.instant(time))
+                _warn(f"row {row}: a time on {day_of(time.day)} counts as {stored}, its day in UTC; use a table with {remedy}")
                 return
 
     def _adopt_instants(self, table: str, market: Market, placed: List[Placed]) -> Generator[Request[Any], Any, List[Placed]]:

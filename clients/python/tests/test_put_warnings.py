@@ -1,4 +1,4 @@
-"""put warns of times without a zone and of conflicting rows, before it sends anything."""
+"""put warns of times without a zone and of conflicting rows, before it writes anything."""
 
 import datetime as dt
 import unittest
@@ -7,12 +7,15 @@ import warnings
 import numpy as np
 import pandas as pd
 from kamaitachi import _writes
+from kamaitachi._market import Market
 
 
 def warnings_of(rows):
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
-        next(_writes.put(rows))
+        steps = _writes.put(rows)
+        if next(steps).operation == "TABLES":
+            steps.send(Market())
     return [str(w.message) for w in caught if w.filename == __file__]
 
 
