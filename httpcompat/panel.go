@@ -24,7 +24,7 @@ func panelRoute() route {
 // servePanel is POST /api/v2/panel. Options.QueryTimeout does not apply: the cost limit bounds a
 // panel.
 func servePanel(r *request) (response, error) {
-	q, err := r.decoder.Panel(r.body())
+	q, joinsDays, err := r.decoder.Panel(r.body())
 	if err != nil {
 		return response{}, err
 	}
@@ -37,7 +37,7 @@ func servePanel(r *request) (response, error) {
 	}
 	return serveDownload(r, func(d *download) (uint64, error) {
 		ctx, cancel := context.WithCancel(r.context())
-		p := &panelFrames{frames: make(chan *dataframe.Frame), taken: make(chan struct{}, 1)}
+		p := &panelFrames{joinsDays: joinsDays, frames: make(chan *dataframe.Frame), taken: make(chan struct{}, 1)}
 		go p.compute(ctx, r.env, r.backend.detach(), r.origin(r.env.workers.Cold, connOf(r.http)), q)
 		d.frames = p.next
 		d.stop = func() {
@@ -57,6 +57,8 @@ func servePanel(r *request) (response, error) {
 // panelFrames hands the batches of a panel from the goroutine that computes them to the one that
 // writes the response. The first waits while the second has a frame.
 type panelFrames struct {
+	joinsDays bool // see dataframe.OfPanel
+
 	frames  chan *dataframe.Frame // closed at the end
 	taken   chan struct{}         // the last frame is no longer in use
 	applied uint64                // set before each frame
@@ -72,7 +74,7 @@ func (p *panelFrames) compute(ctx context.Context, env *environment, backend ope
 		}
 	}()
 	var batch protocol.PanelBatch
-	frameOf, end := dataframe.OfPanel(q), io.ErrUnexpectedEOF
+	frameOf, end := dataframe.OfPanel(q, p.joinsDays), io.ErrUnexpectedEOF
 	err := computePiece(ctx, from, func(query *running.Query) error {
 		_, err := backend.Call(query, operation.Call{Op: protocol.OpPanel, Request: q, Response: &batch, Each: func() error {
 			f, err := frameOf(&batch)

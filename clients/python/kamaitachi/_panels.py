@@ -79,13 +79,13 @@ def panel(
     fields["dates"] = moments(() if dates is None else dates, every)
     if dates is not None and not fields["dates"]:
         raise ValueError("dates is empty: at least one is required")
-    fields["row_subjects"], fields["row_times"] = ([], []) if rows is None else _rows(rows, on)
-    days = all(time % DAY == DAY - 1 for time in {*fields["dates"], *fields["row_times"]})
+    fields["row_subjects"], fields["row_times"], joins_days = ([], [], False) if rows is None else _rows(rows, on)
+    days = joins_days or all(time % DAY == DAY - 1 for time in {*fields["dates"], *fields["row_times"]})
     return Request("PANEL", fields, lambda batch, applied: Panel(days)._add(batch, applied), needs="panel")
 
 
-def _rows(rows: Any, on: Tuple[str, str]) -> Tuple[List[str], List[Optional[int]]]:
-    """Returns the subjects and times of a join."""
+def _rows(rows: Any, on: Tuple[str, str]) -> Tuple[List[str], List[Optional[int]], bool]:
+    """Returns the subjects and times of a join, and whether all times are days."""
     if isinstance(rows, Iterator):
         rows = list(rows)
     if isinstance(rows, (list, tuple)) and all(isinstance(row, (list, tuple)) for row in rows):
@@ -106,8 +106,8 @@ def _rows(rows: Any, on: Tuple[str, str]) -> Tuple[List[str], List[Optional[int]
         raise ValueError(f"row {read.index(None)} has no time")
     distinct = [time for time in set(read) if time]
     intraday = any(time.timed for time in distinct)  # among other times of day, 00:00:00Z is one more
-    seconds = {time: time.date if time.timed or (intraday and time.offset == 0) else time.date + DAY - 1 for time in distinct}
-    return subjects, [seconds[time] for time in read if time]
+    seconds = {time: time.date if time.timed or (intraday and time.offset == 0) else time.day_end for time in distinct}
+    return subjects, [seconds[time] for time in read if time], not intraday
 
 
 class Stream(Subscriber):

@@ -64,6 +64,12 @@ class Reading(NamedTuple):
         return (self.date + (self.offset or 0)) // DAY * DAY if self.timed else self.date
 
     @property
+    def day_end(self) -> int:
+        """The last second of day, in UTC or on its own clock, whichever comes first. East of Greenwich the UTC day includes the
+        next local midnight, at which the next day's report may be stored."""
+        return self.day + DAY - 1 - max(self.offset or 0, 0)
+
+    @property
     def midnight(self) -> int:
         """The instant of a midnight with an offset; otherwise date."""
         return self.date if self.timed else self.date - (self.offset or 0)

@@ -50,6 +50,14 @@ class Market(unittest.TestCase):
         ):
             self.assertEqual(list(found["v"]), [4])
 
+    def test_a_time_without_a_zone_is_local(self) -> None:
+        self.create(market_zone="America/New_York")
+        evening = pd.to_datetime(["2024-01-09 19:30"])
+        self.assertEqual(self.put(evening, [1]), "")
+        self.assertEqual(self.stored(), [(9, 1)])
+        self.client.put_tables([{"name": "market", "cadence": "quarter"}])
+        self.assertIn("2024-01-09 counts as 2024-01-10", self.put(evening, [1]))
+
     def test_another_day_in_utc_is_a_warning(self) -> None:
         self.create()
         self.assertEqual(self.put(["2024-01-09T16:00:00-05:00"], [1]), "")
@@ -73,5 +81,7 @@ class Market(unittest.TestCase):
         self.assertEqual(self.put(days[:1], [7]), "")
         self.assertEqual(self.stored(), [(3, 7), (4, 2)])
         self.assertEqual(list(self.client.recent("v", "us:IBM", periods=days[:1], table="market")["v"]), [7])
+        joined = self.client.panel("v", table="market", rows=[("us:IBM", day) for day in days])
+        self.assertEqual((list(joined["date"]), list(joined["v"])), (list(days.date), [7, 2]))
         self.client.remove("reports", table="market", start=days[0], end=days[0])
         self.assertEqual(self.stored(), [(4, 2)])

@@ -73,12 +73,12 @@ func panelCommand(l link) *cobra.Command {
 				return usageError("%v", err)
 			}
 			q.Known, q.Lag = dates.known, dates.lag
-			return atExpression(writePanel(ctx, &l, &q, &out), &q.Screen)
+			return atExpression(writePanel(ctx, &l, &q, !join.intraday, &out), &q.Screen)
 		}
 	})
 }
 
-func writePanel(ctx context.Context, l *link, q *protocol.Panel, out *frameOutput) error {
+func writePanel(ctx context.Context, l *link, q *protocol.Panel, joinsDays bool, out *frameOutput) error {
 	c, done, err := l.connect(ctx)
 	if err != nil {
 		return err
@@ -93,7 +93,7 @@ func writePanel(ctx context.Context, l *link, q *protocol.Panel, out *frameOutpu
 	if isOutput(out.path) && progress.OnTerminal(l.Out) {
 		status = io.Discard // the bar would overwrite the rows
 	}
-	began, rows, frameOf, bar := time.Now(), 0, dataframe.OfPanel(q), progress.NewBar(status, 1, "panel", unit)
+	began, rows, frameOf, bar := time.Now(), 0, dataframe.OfPanel(q, joinsDays), progress.NewBar(status, 1, "panel", unit)
 	var notices []protocol.Notice
 	err = out.write(ctx, nil, func(context.Context) (*dataframe.Frame, error) {
 		batch, err, ok := pull()

@@ -15,6 +15,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -145,10 +146,11 @@ func (j *joinFile) time(kind cells.Type, text string, row int) (int64, error) {
 		j.intraday = true
 		return date.Seconds, err
 	}
-	if utcTime.MatchString(text) && j.layout.Shift(kind, text, date) == 0 {
+	shift := int64(j.layout.Shift(kind, text, date))
+	if utcTime.MatchString(text) && shift == 0 {
 		j.utcMidnights = append(j.utcMidnights, row)
 	}
-	return date.Seconds + protocol.SecondsPerDay - 1, err
+	return times.Reading{Seconds: date.Seconds + shift, Offset: -shift}.DayEnd(), err
 }
 
 // keepInstants makes 00:00:00Z an instant again if other rows have times of day. It is then one

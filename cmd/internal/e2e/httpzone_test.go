@@ -93,6 +93,7 @@ func TestHTTPReadsLocalDates(t *testing.T) {
 			checkDeclareTexts(table)
 			checkMidnightAmongTimes(table(""))
 			checkMidnightInQueries(table(""))
+			checkJoinOfStoredInstants(table(""), node.addrs["native"])
 			checkLatestTimeWins(table("America/New_York"))
 		})
 	}
@@ -171,6 +172,19 @@ func checkMidnightInQueries(d datedTable) {
 		body := fmt.Sprintf(`{"table":%q,"columns":["close"],%s}`, d.name, fmt.Sprintf(fields, tokyoMidnight))
 		d.says(d.post("/api/v2/panel", "text/csv", body), ",9\n")
 	}
+}
+
+// The next midnight in Tokyo is within the UTC day, and a join must not see what is stored there.
+func checkJoinOfStoredInstants(d datedTable, native string) {
+	const next, want = "2024-01-10T00:00:00+09:00", "A,2024-01-09,9\n"
+	d.save(tokyoMidnight, "")
+	d.write("9 " + tokyoMidnight)
+	d.save(tokyoMidnight, next)
+	d.save(next, "")
+	body := fmt.Sprintf(`{"table":%q,"columns":["close"],"rows":[{"subject":"A","date":%q}]}`, d.name, tokyoMidnight)
+	d.says(d.post("/api/v2/panel", "text/csv", body), want)
+	rows := fileIn(d.T, d.TempDir(), "rows.csv", "subject,date\nA,"+tokyoMidnight+"\n")
+	d.says(must(d.T, "panel", "-table", d.name, "-columns", "close", "-rows", rows, "-addr", native), want)
 }
 
 func checkLatestTimeWins(d datedTable) {

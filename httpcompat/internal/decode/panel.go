@@ -28,13 +28,14 @@ func (r *reader) panelBound(b *Bound, meaning func(times.Span) int64) protocol.I
 
 // extendMidnights makes the times of a join that are midnights the ends of their calendar days.
 // Among other times of day, 00:00:00Z stays an instant, as it does in files.
-func extendMidnights(rowTimes []int64, read []times.Reading) {
+func extendMidnights(rowTimes []int64, read []times.Reading) (allDays bool) {
 	timed := slices.ContainsFunc(read, func(r times.Reading) bool { return !r.IsDay() })
 	for i, date := range read {
 		if date.IsLocalMidnight() || !timed {
-			rowTimes[i] = date.WholeDay().Upper()
+			rowTimes[i] = date.DayEnd()
 		}
 	}
+	return !timed
 }
 
 type joinRow struct {
@@ -62,25 +63,26 @@ func (b *bodyOfScreen) readJoin(r *reader) {
 		q.RowSubjects, q.RowTimes = append(q.RowSubjects, row.subject), append(q.RowTimes, row.at.Seconds)
 		read = append(read, r.reading(row.at))
 	})
-	extendMidnights(q.RowTimes, read)
+	b.joinsDays = extendMidnights(q.RowTimes, read)
 	if len(q.RowTimes) == 0 {
 		r.Fail("at least one row is required")
 	}
 }
 
-// Panel decodes a request for a panel. The result borrows nothing.
-func (d *Decoder) Panel(data []byte) (*protocol.Panel, error) {
+// Panel decodes a request for a panel. The result borrows nothing. joinsDays says that it has
+// rows, and none with a time of day.
+func (d *Decoder) Panel(data []byte) (_ *protocol.Panel, joinsDays bool, _ error) {
 	var q, own protocol.Panel
 	b := bodyOfScreen{panel: &q}
 	if err := readFields(d.strict(data), &b, panelFields); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	if b.At.Given { // dates has only one
 		b.Dates, b.At = []int64{b.At.Seconds}, protocol.Instant{}
 	}
 	q.Screen, q.Dates, q.Known, q.Lag = b.Screen, b.Dates, b.Known, b.Lag
 	if err := times.SetPanelDates(&q, b.ranges, b.every); err != nil {
-		return nil, protocol.Errorf(protocol.CodeBadRequest, "%v", err)
+		return nil, false, protocol.Errorf(protocol.CodeBadRequest, "%v", err)
 	}
-	return &own, own.Decode(q.AppendTo(nil))
+	return &own, b.joinsDays, own.Decode(q.AppendTo(nil))
 }

@@ -113,6 +113,7 @@ type bodyOfScreen struct {
 	returns     protocol.Returns     // without its Backtest
 	saved       protocol.SavedScreen // its own fields, in POST /api/v1/tables
 	panel       *protocol.Panel      // its own fields
+	joinsDays   bool                 // no row of the panel has a time of day
 }
 
 // The fields of the endpoints: those of a screen, and their own.

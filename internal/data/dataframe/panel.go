@@ -10,10 +10,11 @@ import (
 const PanelDate = "date"
 
 // OfPanel returns what converts each batch of a panel to a frame, which shares its values. The
-// column date has days, unless the request lists a time that is not the end of a day.
-func OfPanel(q *protocol.Panel) func(*protocol.PanelBatch) (*Frame, error) {
+// column date has days, unless the request lists a time that is not the end of a day. joinsDays
+// says that all its rows were written as days, which may end before their UTC days do.
+func OfPanel(q *protocol.Panel, joinsDays bool) func(*protocol.PanelBatch) (*Frame, error) {
 	withinDay := func(at int64) bool { return protocol.DayStart(at+1) != at+1 }
-	exact := slices.ContainsFunc(q.Dates, withinDay) || slices.ContainsFunc(q.RowTimes, withinDay)
+	exact := slices.ContainsFunc(q.Dates, withinDay) || !joinsDays && slices.ContainsFunc(q.RowTimes, withinDay)
 	return func(b *protocol.PanelBatch) (*Frame, error) {
 		f := &Frame{Rows: len(b.Subjects)}
 		f.texts(protocol.SubjectKeyField, func(i int) string { return b.Keys[b.Subjects[i]] })
