@@ -115,3 +115,18 @@ func TestTextThatWroteAReportFindsIt(t *testing.T) {
 	}
 	z.says("panel -table t0 -columns close -rows"+z.file("subject,date", "a,2024-01-10T00:00:00Z", "a,2024-01-10T01:00:00Z"), "wrote 2", "!23:59:59")
 }
+
+func TestUTCMidnightAmongUTCTimesWarns(t *testing.T) {
+	s := newScript(t)
+	for _, c := range []struct{ table, zone, first, second, want string }{
+		{"text", "America/New_York", "2024-01-10T00:00:00Z", "2024-01-09T23:59:00Z", "the market's offset"},
+		{"unix", "America/New_York", "1704844740", "1704844800", "the market's offset"},
+		{"remedy", "America/New_York", "2024-01-09T19:00:00-05:00", "2024-01-09T23:59:00Z", "!warning"},
+		{"days", "America/New_York", "2024-01-10T00:00:00Z", "2024-01-09T00:00:00Z", "!warning"},
+		{"plain", "America/New_York", "2024-01-10", "2024-01-09T23:59:00Z", "!warning"},
+		{"east", "Asia/Tokyo", "2024-01-10T00:00:00Z", "2024-01-10T00:01:00Z", "!warning"},
+	} {
+		rows := "subject,report_date,close\nA," + c.first + ",1\nB," + c.second + ",2\n"
+		s.pipe(rows, 0, "import - -create -cadence day -table "+c.table+" -market-zone "+c.zone, c.want)
+	}
+}

@@ -14,6 +14,7 @@ const (
 	guessZone = iota
 	guessLocalDay
 	guessNotDaily
+	guessUTCMidnight
 	guessFlags
 	guessDecimal
 	guessPoint
@@ -36,6 +37,8 @@ var guessTexts = Guesses{
 		"with a market zone (-create -market-zone ZONE, or catalog set -market-zone)",
 	guessNotDaily: "report dates such as %.60q fall on another day in UTC than in the market zone, and only a daily table converts them; " +
 		"use -cadence day, or give dates without a time",
+	guessUTCMidnight: "the report date %.60q is read as that day, although other rows have times in UTC, and as a time it is on the day " +
+		"before in the market zone; write it with the market's offset, or as a date without a time",
 
 	guessZone:    "times without a zone, such as %.60q, are read as UTC; specify their zone with -time-zone",
 	guessFlags:   "letters after a number, as in %.60q, are dropped as observation flags; if they are a unit, convert the values, else add -suffix flags",

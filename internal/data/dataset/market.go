@@ -71,6 +71,7 @@ type dating struct {
 	times.Market
 	wall          *time.Location // see cells.Clock.Default
 	constant, row rowDates
+	utc           utcDates
 }
 
 func newDating(o *SourceOptions) (d dating, err error) {
@@ -147,6 +148,9 @@ func (d *dating) misdated() (date cells.Date, kind int, found bool) {
 // time reads a date, and returns its shift too.
 func (a *assembler) time(act *action, text string) (date cells.Date, shift int32, err error) {
 	date, err = a.readDate(&act.layout, a.typed, text)
+	if err == nil && a.dates.Daily && act.kind == kindReportDate && a.dates.utc.ambiguous(a.dates.Zone, date, text) {
+		a.guess(guessUTCMidnight, a.dates.utc.midnight)
+	}
 	return date, act.layout.Shift(a.typed, text, date), err
 }
 
@@ -195,7 +199,7 @@ func (g *Guesses) DayWarning() string {
 	if g == nil {
 		return ""
 	}
-	return g[guessLocalDay] + g[guessNotDaily] // a table has only one of the two
+	return g[guessLocalDay] + g[guessNotDaily] + g[guessUTCMidnight] // a table has only one of them
 }
 
 // Market returns the market of the converter's table.
