@@ -122,6 +122,23 @@ def _convert(market: Market, bounds: Dict[str, Reading]) -> Dict[str, Any]:
     return changed
 
 
+def _days_of_instants(panel: Dict[str, Any], bounds: Dict[str, Reading]) -> Generator[Request[Any], Any, Dict[str, Any]]:
+    """Returns the bounds of a panel that move to the day before, because midnights east of Greenwich are stored as instants."""
+
+    def stored(seconds: int) -> Request[bool]:
+        seconds = min(max(seconds, MIN_TIME), MAX_TIME)
+        fields = {"table": panel["screen"].get("table", ""), "subjects": panel["screen"].get("subjects", []), "limit": 1}
+        return Request("SEARCH", {**fields, "range": {"from": seconds, "to": seconds}}, lambda answer, _: bool(answer["total"]))
+
+    earlier: Dict[str, Any] = {}
+    for name, time in bounds.items():
+        if time.midnight < time.date and not (yield stored(time.date)):
+            inverts = name == "end" and not earlier and panel.get("from") == time.date
+            if not inverts and ((yield stored(time.midnight)) or (yield stored(time.midnight + DAY))):
+                earlier[name] = day_of(time.date - DAY)
+    return earlier
+
+
 def local_range(table: str, start: Any, end: Any) -> Generator[Request[Any], Any, Dict[str, Any]]:
     """Returns start and end as the table stores them."""
     given = {"start": start, "end": end}
@@ -149,7 +166,10 @@ def in_market(build: F) -> F:
         def steps(market: Market) -> Generator[Request[Any], Any, Any]:
             request = build(*args, **{**kwargs, **_convert(market, bounds)})
             if request.operation == "PANEL":
-                return request
+                if market.daily or not market.exists:
+                    return request
+                earlier = yield from _days_of_instants(request.fields or {}, bounds)
+                return build(*args, **{**kwargs, **_convert(market, bounds), **earlier})
             first = yield request
             return first if request.complete is None else (yield from request.complete(first))
 

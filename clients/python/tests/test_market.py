@@ -83,5 +83,6 @@ class Market(unittest.TestCase):
         self.assertEqual(list(self.client.recent("v", "us:IBM", periods=days[:1], table="market")["v"]), [7])
         joined = self.client.panel("v", table="market", rows=[("us:IBM", day) for day in days])
         self.assertEqual((list(joined["date"]), list(joined["v"])), (list(days.date), [7, 2]))
+        self.assertEqual(list(self.client.panel("v", table="market", start=days[0], end=days[0])["v"]), [7])
         self.client.remove("reports", table="market", start=days[0], end=days[0])
         self.assertEqual(self.stored(), [(4, 2)])

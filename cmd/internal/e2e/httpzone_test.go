@@ -185,6 +185,14 @@ func checkJoinOfStoredInstants(d datedTable, native string) {
 	d.says(d.post("/api/v2/panel", "text/csv", body), want)
 	rows := fileIn(d.T, d.TempDir(), "rows.csv", "subject,date\nA,"+tokyoMidnight+"\n")
 	d.says(must(d.T, "panel", "-table", d.name, "-columns", "close", "-rows", rows, "-addr", native), want)
+
+	body = fmt.Sprintf(`{"table":%q,"columns":["close"],"from":%q,"to":%[2]q}`, d.name, tokyoMidnight)
+	for _, got := range []string{d.post("/api/v2/panel", "text/csv", body),
+		must(d.T, "panel", "-table", d.name, "-columns", "close", "-from", tokyoMidnight, "-to", tokyoMidnight, "-addr", native)} {
+		if !strings.Contains(got, "A,2024-01-08,") || strings.Contains(got, "A,2024-01-09,") {
+			d.Errorf("a range of that text must have only the UTC day of its report:\n%s", got)
+		}
+	}
 }
 
 func checkLatestTimeWins(d datedTable) {

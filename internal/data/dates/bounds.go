@@ -32,10 +32,8 @@ func (t *Table) Convert(ctx context.Context, request protocol.Message, b *Bounds
 	case *protocol.Remove:
 		return t.remove(ctx, q, b)
 	case *protocol.Panel:
-		if t.Market.Daily {
-			span := t.marketDays(protocol.Range{From: q.From, To: q.To}, b)
-			q.From, q.To = span.From, span.To
-		}
+		reports = t.reportDates(ctx, q.Subjects)
+		t.panelRange(q, b, reports)
 	case protocol.Screening:
 		s := q.Question()
 		reports = t.reportDates(ctx, s.Subjects)
@@ -74,6 +72,22 @@ func (t *Table) marketDays(span protocol.Range, b *Bounds) protocol.Range {
 		span.From.Seconds = t.Market.ReportDate(b.From.Value)
 	}
 	return span
+}
+
+// panelRange converts the range of a panel, whose local midnights are whole calendar days so far.
+// Where they are stored as instants, their reports count on the UTC day before.
+func (t *Table) panelRange(q *protocol.Panel, b *Bounds, stored *probe) {
+	if t.Market.Daily {
+		span := t.marketDays(protocol.Range{From: q.From, To: q.To}, b)
+		q.From, q.To = span.From, span.To
+		return
+	}
+	if q.From.Given && stored.dayEarly(b.From.Value) {
+		q.From.Seconds -= day
+	}
+	if q.To.Given && (!q.From.Given || q.From.Seconds <= q.To.Seconds-day) && stored.dayEarly(b.To.Value) {
+		q.To.Seconds -= day
+	}
 }
 
 // moment lets the time of a query reach the calendar day of a local midnight.
@@ -146,6 +160,13 @@ func (p *probe) intraday(midnight times.Reading) bool {
 		return p.has(instant+1, start-1) || p.wholeDay && p.has(start+1, instant+day-1)
 	}
 	return p.has(start+1, instant-1) || p.wholeDay && p.has(instant-day+1, start-1)
+}
+
+// dayEarly reports whether a midnight east of Greenwich, or the midnight after it, is stored at its
+// instant, and nothing on its calendar day.
+func (p *probe) dayEarly(midnight times.Reading) bool {
+	at := func(seconds int64) bool { return p.has(seconds, seconds) }
+	return midnight.IsLocalMidnight() && midnight.Offset > 0 && !at(midnight.Day()) && (at(midnight.Seconds) || at(midnight.Seconds+day))
 }
 
 // widen extends a range to the calendar days of those bounds that are local midnights.
