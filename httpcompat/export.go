@@ -100,14 +100,23 @@ func exportOptions(args *fasthttp.Args, mode decode.Mode, bounds *decode.Bounds)
 		}
 	}
 	o.KnownAt = mode.Reaching(o.KnownAt, known.Value.Offset)
-	switch text := string(args.Peek("superseded")); text {
-	case "", "true":
-	case "false":
-		o.Latest = true
-	default:
-		return o, decode.FieldError("superseded", "%.40q is neither true nor false", text)
+	err = exportDeclarations(args, &o)
+	return o, err
+}
+
+// exportDeclarations reads the query parameters that concern amended reports.
+func exportDeclarations(args *fasthttp.Args, o *export.Options) error {
+	for _, name := range []string{"superseded", "omit_inherited"} {
+		if text := string(args.Peek(name)); text != "" && text != "true" && text != "false" {
+			return decode.FieldError(name, "%.40q is neither true nor false", text)
+		}
 	}
-	return o, nil
+	o.Latest = string(args.Peek("superseded")) == "false"
+	o.OmitInherited = string(args.Peek("omit_inherited")) == "true"
+	if o.Latest && o.OmitInherited {
+		return decode.FieldError("omit_inherited", "it needs the superseded declarations, which have the omitted values")
+	}
+	return nil
 }
 
 // exportReader asks the backend for the pages of an export, each as a request of its own that a

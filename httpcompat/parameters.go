@@ -23,7 +23,7 @@ var queryParameters = map[string][]string{
 	"sample":   {"dry_run"},
 	"values":   {"of", "topic", "after", "limit", "at"},
 	"watch":    append([]string{"min_index"}, watchQueries...),
-	"export":   {"table", "ids", "subjects", "topic", "from", "to", "known_at", "report_type", "superseded", "format"},
+	"export":   {"table", "ids", "subjects", "topic", "from", "to", "known_at", "report_type", "superseded", "omit_inherited", "format"},
 	"subjects": {"q", "topic", "after", "limit", "at", "history", protocol.TagPrefix},
 }
 

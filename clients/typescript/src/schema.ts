@@ -2100,6 +2100,8 @@ export interface operations {
                 report_type?: string;
                 /** @description false omits superseded declarations */
                 superseded?: boolean;
+                /** @description true writes per-share values and share counts only in the declaration that filed them; otherwise the header Kamaitachi-Notices has inherited_values if a row inherits such a value */
+                omit_inherited?: boolean;
                 /** @description Overrides Accept */
                 format?: "csv" | "ndjson" | "arrow";
             };

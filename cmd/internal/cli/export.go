@@ -45,6 +45,8 @@ func exportCommand(s Streams) *cobra.Command {
 		momentVar(f, &e.o.KnownAt, "known-at", reaching, "only reports declared by this `date` or UTC second")
 		listVar(f, &e.o.ReportTypes, "report-type", "only these report `types`, comma separated")
 		f.BoolVar(&e.superseded, "superseded", true, "every declaration, including those that a later one of the same date and type replaces")
+		f.BoolVar(&e.o.OmitInherited, "omit-inherited", false, "write per-share values and share counts only in the declaration that "+
+			"filed them, so that an import adjusts them for the same splits")
 		f.StringVar(&e.catalog, "catalog", "", "also write the description of the table, its indicators, formulas and saved screens to "+
 			"this `file`, for import -catalog; Arrow and Parquet files embed it")
 		f.BoolVar(&e.o.WithoutReports, "all-subjects", false, "include subjects without a report in the table")
@@ -53,6 +55,9 @@ func exportCommand(s Streams) *cobra.Command {
 }
 
 func (e *exporter) run(ctx context.Context, path string, s Streams) error {
+	if e.o.OmitInherited && !e.superseded {
+		return usageError("-omit-inherited needs the superseded declarations, which have the omitted values")
+	}
 	err := e.out.choose(path, s.Out)
 	if err == nil {
 		err = e.from.check()

@@ -93,16 +93,18 @@ func TestFactsInAnOlderTableWarnUntilItIsRepaired(t *testing.T) {
 func TestAnExportKeepsAdjustedValuesOrWarns(t *testing.T) {
 	s, dir := splitScript(t), t.TempDir()
 	s.ok(importFacts(t, splitFacts) + "t")
-	s.ok("export -table t", "warning: rows of 1 subjects", "catalog set -splits")
+	s.ok("export -table t", "warning: rows of 1 subjects", "-omit-inherited")
 	s.ok("catalog set -table t -splits px.split")
+	s.ok("export -table t", "warning: rows of 1 subjects", "-omit-inherited")
+	s.pipe("", 2, "export -table t -omit-inherited -superseded=false", "needs the superseded declarations")
 	for _, format := range []string{"csv", "ndjson", "parquet"} {
 		file := filepath.Join(dir, "t."+format) + " -catalog " + filepath.Join(dir, "t.json")
-		s.ok("export -table t "+file, "!warning")
+		s.ok("export -table t -omit-inherited "+file, "!warning")
 		s.ok("import "+file+" -create -table "+format, "!warning")
 		s.expectAdjustedFacts(format)
 		s.ok("import "+file+" -create -mirror -table t", "(0 new, 0 changed")
 	}
-	s.ok("export -table t -superseded=false -ids EPS", ",40\n", "export the superseded declarations too")
+	s.ok("export -table t -superseded=false -ids EPS", ",40\n", "export all declarations")
 	s.ok("export -table t -superseded=false -ids Assets", "!warning")
 	s.ok("export -table t -superseded=false -from 2024", "!warning")
 }

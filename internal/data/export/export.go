@@ -47,9 +47,12 @@ type Options struct {
 	Described bool
 	// Ahead has the next page asked for while the caller writes the one before.
 	Ahead bool
-	// ForImport leaves out the inherited values that an import would adjust for the wrong splits,
-	// or else sets Export.Notice.
+	// ForImport sets Export.Notice if the rows have inherited values that an import would adjust
+	// for the wrong splits.
 	ForImport bool
+	// OmitInherited leaves those values out. It must not be combined with Latest, which drops the
+	// rows that filed them.
+	OmitInherited bool
 }
 
 // Export reads a table. It is not safe for concurrent use.

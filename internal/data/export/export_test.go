@@ -180,7 +180,7 @@ func TestAnOlderNodeExportsWithAWarning(t *testing.T) {
 	node := &limited{Model: m, most: 1 << 30}
 	for _, latest := range []bool{false, true} {
 		want, _, _ := all(t, node, export.Options{Table: table, Latest: latest})
-		got, _, x := all(t, older{node}, export.Options{Table: table, Latest: latest, ForImport: true, Ahead: true})
+		got, _, x := all(t, older{node}, export.Options{Table: table, Latest: latest, OmitInherited: !latest, ForImport: true, Ahead: true})
 		if fmt.Sprint(got) != fmt.Sprint(want) || x.Notice == nil {
 			t.Errorf("latest %t: %d of %d lines, notice %v", latest, len(got), len(want), x.Notice)
 		}

@@ -13,8 +13,8 @@ import (
 
 // An import takes each value as filed on the declare date of its row, and adjusts it for the splits
 // after that day. So an inherited per-share value or share count must appear only in the row that
-// filed it. An export without superseded declarations lacks that row, and the export of a table
-// without splits has whole rows. Both keep the value and warn.
+// filed it. Other readers of an export expect whole rows, so that takes Options.OmitInherited.
+// Without it, the export warns.
 
 // NoticeInherited is the code of Export.Notice. Its count is that of the subjects, or 0 if unknown.
 const NoticeInherited = "inherited_values"
@@ -23,13 +23,13 @@ const consequence = "an import takes them as filed on the declare date of their 
 
 func olderNodeNotice() *protocol.Notice {
 	return &protocol.Notice{Code: NoticeInherited, Message: "rows may have inherited per-share values or share counts; " + consequence +
-		"; export again once all nodes and gateways are upgraded"}
+		"; export with -omit-inherited once all nodes and gateways are upgraded"}
 }
 
 // planInherited decides whether the export omits inherited values or warns of them. o has the whole
 // table.
 func (e *Export) planInherited(ctx context.Context, o Options) error {
-	if !o.ForImport || o.Table.Amendments != protocol.AmendmentsMerge {
+	if !o.ForImport && !o.OmitInherited || o.Table.Amendments != protocol.AmendmentsMerge {
 		return nil
 	}
 	o.IDs = nil
@@ -41,14 +41,11 @@ func (e *Export) planInherited(ctx context.Context, o Options) error {
 	if len(o.IDs) == 0 {
 		return nil
 	}
-	remedy := "export the superseded declarations too"
-	switch {
-	case o.Table.Splits == "":
-		remedy = "name the table's splits with kamaitachi catalog set -splits, and export all declarations"
-	case !o.Latest:
+	if o.OmitInherited {
 		e.omits = true
 		return nil
 	}
+	const remedy = "export all declarations with -omit-inherited"
 	switch n, err := countHeirs(ctx, e.reader, o); {
 	case errors.Is(err, protocol.ErrUnsupported):
 		e.Notice = olderNodeNotice()
