@@ -105,7 +105,9 @@ func TestTextThatWroteAReportFindsIt(t *testing.T) {
 		z.says("query period -subjects a -ids close"+span, "777", "!555")
 		z.says("query recent -subjects a -ids close -periods "+c.text+table, "777", "!555")
 		z.says("export"+span, "777", "!555")
-		z.says("panel -columns close -every day"+span, "a,2024-01-09,777\nwrote 1 rows")
+		row := "a," + c.written[:len("2024-01-09")] + ",777\nwrote 1 rows" // an old instant counts on its UTC day
+		z.says("panel -columns close"+span, row)
+		z.says("panel -columns close -every day"+span, row)
 		if c.flags == "" {
 			z.says("screen -columns close -known-at at -at "+c.text+table, "777")
 			z.says("panel -columns close -rows"+z.file("subject,date", "a,"+c.text, "a,2024-01-09T00:00:00Z")+table, "a,2024-01-09,777\na,2024-01-09,777")
