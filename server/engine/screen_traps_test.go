@@ -112,12 +112,14 @@ func TestRemedyOfAMissingSeriesWorks(t *testing.T) {
 	if _, notice := trapScreen(t, s, protocol.Screen{Table: "loose", ReportTypes: []string{"10-K"}}, "ttm(x)"); !strings.Contains(notice, "list all of them") {
 		t.Errorf("with only annual reports: %q", notice)
 	}
-	for _, table := range []string{"loose", "unnamed"} {
+	// The name "2" does not show that its reports are annual, so the user supplies that span.
+	for table, ending := range map[string]string{"loose": "", "unnamed": ` with the months in place of \?`} {
 		got, notice := trapScreen(t, s, protocol.Screen{Table: table}, "ttm(x)")
-		series := regexp.MustCompile(`^mixed_types: .*-series\), such as "(.*)"\n`).FindStringSubmatch(notice)
+		series := regexp.MustCompile(`^mixed_types: .*-series\), such as "(.*)"` + ending + `\n`).FindStringSubmatch(notice)
 		if got != "[NaN]" || series == nil {
 			t.Fatalf("%s: %s with %q", table, got, notice)
 		}
+		series[1] = strings.Replace(series[1], "2:?m", "2:12m", 1)
 		if _, err := s.Apply(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: table, Series: series[1]}}}}); err != nil {
 			t.Fatal(err)
 		}
