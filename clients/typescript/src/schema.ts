@@ -540,6 +540,8 @@ export interface components {
         Count: {
             /** Format: int64 */
             count: number;
+            /** @description Present after a write of rows if the table has no market zone, and a row counts on another day than its local one */
+            warning?: string;
         };
         Day: {
             date: string;
@@ -1083,12 +1085,7 @@ export interface components {
         };
         PutRowsResponse: {
             applied_index: number;
-            data: {
-                /** Format: int64 */
-                count: number;
-                /** @description Present if the table has no market zone, and a row counts on another day than its local one */
-                warning?: string;
-            };
+            data: components["schemas"]["Count"];
         };
         PutSubjectsResponse: {
             data: components["schemas"]["SubjectsWritten"];
