@@ -1,7 +1,6 @@
 package httpcompat
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
@@ -34,7 +33,7 @@ func datesOf(ctx context.Context, r *request, op protocol.Op, m protocol.Message
 	if err := r.backend.privileged().Catalog(ctx, &c); err != nil {
 		return nil, err
 	}
-	table := findTable(&c, cmp.Or(protocol.TableNamed(m), "1"))
+	table := findTable(&c, dates.TableName(c.Tables, m))
 	if table == nil {
 		return nil, nil
 	}

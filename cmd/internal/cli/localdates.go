@@ -102,13 +102,7 @@ func convertBounds(ctx context.Context, c *client.Client, request protocol.Messa
 	if err := c.Catalog(ctx, &catalog); err != nil {
 		return err
 	}
-	name := protocol.TableNamed(request)
-	if q, ok := request.(*protocol.Panel); ok && name == "" {
-		if owner, _, _ := protocol.FindSaved(catalog.Tables, q.Saved); owner != nil {
-			name = owner.Name
-		}
-	}
-	at, err := destination.FindTable(catalog.Tables, cmp.Or(name, "1"))
+	at, err := destination.FindTable(catalog.Tables, dates.TableName(catalog.Tables, request))
 	if err != nil {
 		return err
 	}

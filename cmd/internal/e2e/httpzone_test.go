@@ -95,6 +95,7 @@ func TestHTTPReadsLocalDates(t *testing.T) {
 			checkMidnightInQueries(table(""))
 			checkJoinOfStoredInstants(table(""), node.addrs["native"])
 			checkLatestTimeWins(table("America/New_York"))
+			checkRangeOfASavedScreen(table("America/New_York"))
 		})
 	}
 }
@@ -200,4 +201,15 @@ func checkLatestTimeWins(d datedTable) {
 	d.has("", "", "3")
 	d.write("5 2024-01-09T16:00:00Z", "4 2024-01-09T15:00:00Z")
 	d.has("", "", "5")
+}
+
+// A request with a saved screen need not name its table, whose zone still applies.
+func checkRangeOfASavedScreen(d datedTable) {
+	const evening = "2024-01-09T19:30:00-05:00"
+	d.write("9 "+evening, "10 2024-01-10")
+	d.post("/api/v2/tables", "*/*", fmt.Sprintf(`[{"name":%q,"screens":[{"name":%[1]q,"columns":["close"]}]}]`, d.name))
+	got := d.post("/api/v2/panel", "text/csv", fmt.Sprintf(`{"saved":%q,"from":%q,"to":%[2]q}`, d.name, evening))
+	if !strings.HasSuffix(got, "close\nA,2024-01-09,9\n") {
+		d.Errorf("the panel of that evening is %q", got)
+	}
 }

@@ -4,6 +4,7 @@
 package dates
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
@@ -24,6 +25,18 @@ type Table struct {
 	// Midnights says that a local midnight may stand for its calendar day in any table, as it does
 	// in /api/v2.
 	Midnights bool
+}
+
+// TableName returns the name or number of the table that a request reads or writes. A request with
+// a saved screen may omit it.
+func TableName(tables []*protocol.Table, request protocol.Message) string {
+	name := protocol.TableNamed(request)
+	if q, ok := request.(protocol.Screening); ok && name == "" && q.Question().Saved != "" {
+		if owner, _, _ := protocol.FindSaved(tables, q.Question().Saved); owner != nil { // the query reports an unknown screen
+			return owner.Name
+		}
+	}
+	return cmp.Or(name, "1")
 }
 
 const day = protocol.SecondsPerDay
