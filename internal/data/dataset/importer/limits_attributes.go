@@ -2,7 +2,6 @@ package importer
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"unicode/utf8"
@@ -106,18 +105,6 @@ func (l *Limits) checkChanges(s *load, stored []attributeChange) (err error) {
 // subjectsPage is the number of subjects that one query lists.
 const subjectsPage = 1_000
 
-// page lists subjects. It lowers q.Limit until the response fits.
-func (l *Limits) page(ctx context.Context, q *protocol.ListSubjects) (*protocol.SubjectList, error) {
-	for {
-		var page protocol.SubjectList
-		err := l.Subjects(ctx, q, &page)
-		if !errors.Is(err, protocol.ErrTooLarge) || q.Limit == 1 {
-			return &page, err
-		}
-		q.Limit /= 2
-	}
-}
-
 // eachSubject calls fn for those of the sorted keys that are stored, with their initial tags and
 // their dated versions. It skips the pages that have none of the keys.
 func (l *Limits) eachSubject(ctx context.Context, keys []string, fn func(*load, []protocol.SubjectVersion)) error {
@@ -125,18 +112,13 @@ func (l *Limits) eachSubject(ctx context.Context, keys []string, fn func(*load, 
 	for len(keys) > 0 {
 		_, size := utf8.DecodeLastRuneInString(keys[0])
 		q.After = max(q.After, keys[0][:len(keys[0])-size])
-		page, err := l.page(ctx, &q)
+		page, err := Lister(l.Subjects).page(ctx, &q)
 		if err != nil {
 			return fmt.Errorf("list the stored subjects: %w", err)
 		}
-		history := page.History
-		for _, s := range page.Subjects {
-			n := 0
-			for n < len(history) && history[n].Subject == s.Key {
-				n++
-			}
-			versions := history[:n]
-			if history, q.After = history[n:], s.Key; n == 0 {
+		for s, versions := range withHistory(page) {
+			q.After = s.Key
+			if len(versions) == 0 {
 				versions = []protocol.SubjectVersion{{Tags: s.Tags}}
 			}
 			for ; len(keys) > 0 && keys[0] <= s.Key; keys = keys[1:] {

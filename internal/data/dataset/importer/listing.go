@@ -2,6 +2,7 @@ package importer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -15,11 +16,23 @@ import (
 // Lister lists the subjects of a destination. It must see all earlier writes.
 type Lister func(context.Context, *protocol.ListSubjects, *protocol.SubjectList) error
 
+// page lists subjects. It lowers q.Limit until the response fits.
+func (l Lister) page(ctx context.Context, q *protocol.ListSubjects) (*protocol.SubjectList, error) {
+	for {
+		var page protocol.SubjectList
+		err := l(ctx, q, &page)
+		if !errors.Is(err, protocol.ErrTooLarge) || q.Limit == 1 {
+			return &page, err
+		}
+		q.Limit /= 2
+	}
+}
+
 // Each calls fn for every subject of a listing. If q asks for the history, a subject with dated
 // versions comes with them, after a version that has its initial values.
 func (l Lister) Each(ctx context.Context, q protocol.ListSubjects, fn func(*protocol.Subject, []protocol.SubjectVersion)) error {
 	for q.Limit = subjectsPage; ; {
-		page, err := (&Limits{Subjects: l}).page(ctx, &q)
+		page, err := l.page(ctx, &q)
 		if err != nil {
 			return fmt.Errorf("list the subjects: %w", err)
 		}
@@ -95,7 +108,7 @@ func (s *storedTopics) of(ctx context.Context, key string) (listHistory, error) 
 // load reads the page after a key.
 func (s *storedTopics) load(ctx context.Context, after string) (keyRange, error) {
 	q := protocol.ListSubjects{After: after, History: true, Limit: subjectsPage}
-	page, err := (&Limits{Subjects: s.list}).page(ctx, &q)
+	page, err := s.list.page(ctx, &q)
 	if err != nil {
 		return keyRange{}, err
 	}
