@@ -77,7 +77,7 @@ type assembler struct {
 
 	constants      protocol.SubjectUpdate // attributes of every subject, unless the row has others
 	constantKey    string                 // the subject of all rows; "" = each row has its own
-	constantDate   protocol.Instant       // the report date of all rows
+	allDated       bool                   // dates.constant has the report date of all rows
 	reportType     string                 // of rows without one
 	period         string                 // likewise
 	numbers        cells.Numbers          // how values are written
@@ -106,10 +106,10 @@ type assembler struct {
 
 	currencies []Currency // of the values of the current row
 
-	constantDeclared protocol.Instant // the declare date of all rows
-	hasKnownBy       bool             // the mapping has a column known_by
-	declared         declaration
-	dates            dating
+	allDeclared bool // dates.constant has the declare date of all rows
+	hasKnownBy  bool // the mapping has a column known_by
+	declared    declaration
+	dates       dating
 
 	row      int64 // number of the current record
 	report   protocol.Report
@@ -156,8 +156,8 @@ func (a *assembler) begin() {
 	}
 	a.report = protocol.Report{Values: values, Type: a.reportType, Period: a.period}
 	a.update = protocol.SubjectUpdate{Subject: protocol.Subject{Topics: topics, Tags: tags}}
-	a.dated, a.zero, a.said, a.valued, a.moment, a.join = a.constantDate.Given, false, false, false, protocol.MinTime, ""
-	a.dates.row, a.report.DeclareDate.Given, a.declared = a.dates.constant, a.constantDeclared.Given, declaration{}
+	a.dated, a.zero, a.said, a.valued, a.moment, a.join = a.allDated, false, false, false, protocol.MinTime, ""
+	a.dates.row, a.report.DeclareDate.Given, a.declared = a.dates.constant, a.allDeclared, declaration{}
 	a.indicator, a.value, a.clock, a.shift = "", protocol.Missing, 0, Shift{}
 	a.noTopics, a.noTags = false, a.noTags[:0]
 	a.currencies, a.numbers.Currency = nil, ""

@@ -60,15 +60,15 @@ func (m *Mapping) compile(header []string, a *Assembler, o *SourceOptions) error
 func (c *compilation) options() {
 	a, m := c.a, c.Mapping
 	a.constants, a.reportType, a.period = m.constants, m.reportType, m.period
-	a.constantKey, a.constantDate = PadCode(m.constantKey, m.form.pad), m.constantDate
-	a.constantDeclared, a.hasKnownBy = m.constantDeclared, m.knownBy
+	a.constantKey, a.allDated = PadCode(m.constantKey, m.form.pad), m.constantDate.given()
+	a.allDeclared, a.hasKnownBy = m.constantDeclared.given(), m.knownBy
 	a.skipNoSubject, a.skipNoDate, a.nulls = m.skipNoSubject, m.skipNoDate, m.nulls
 	a.numbers, a.comma, a.skipCommas = m.form.numbers, m.form.comma, m.form.Skip.Commas
-	a.attributesOnly = m.undated || m.canonical && m.constantKey == "" && !m.constantDate.Given
+	a.attributesOnly = m.undated || m.canonical && m.constantKey == "" && !m.constantDate.given()
 	a.layout, a.pad = m.form.dates, m.form.pad
 	a.mapping = m
 	a.uses[kindSubject] = m.constantKey != "" || m.form.Names == NamesSubjects
-	a.uses[kindReportDate] = m.constantDate.Given || m.form.Names == NamesDates
+	a.uses[kindReportDate] = m.constantDate.given() || m.form.Names == NamesDates
 	a.pivoted = m.named != ""
 }
 

@@ -62,8 +62,8 @@ func (m *mappingParser) declareColumns(columns []string, constant, layoutText st
 		return err
 	}
 	if constant != "" {
-		m.constantDeclared.Given, m.declareText = true, dateText{layout, constant}
-		if m.constantDeclared.Seconds, err = layout.Parse(constant); err != nil {
+		m.constantDeclared = dateText{layout, constant}
+		if _, err = layout.Parse(constant); err != nil {
 			return fmt.Errorf("%s: %w", constant, err)
 		}
 	}

@@ -37,7 +37,7 @@ func (m *Mapping) provides(k kind) bool {
 		return false
 	case k == kindSubject && (m.constantKey != "" || m.form.Names == NamesSubjects):
 		return true
-	case k == kindReportDate && (m.constantDate.Given || m.form.Names == NamesDates || m.members != nil):
+	case k == kindReportDate && (m.constantDate.given() || m.form.Names == NamesDates || m.members != nil):
 		return true
 	}
 	return !m.canonical || m.columnsOf(k) != nil

@@ -27,7 +27,7 @@ type Mapping struct {
 	ignoresAll   bool // or they have no use
 	undated      bool // the rows only describe subjects
 	constantKey  string
-	constantDate protocol.Instant
+	constantDate dateText
 	named        string               // the column with the names of indicators, where each row has one value
 	value        string               // the column with that value
 	valueID      string               // the indicator of all values that columns named by dates or subjects have
@@ -40,12 +40,10 @@ type Mapping struct {
 	indicators   map[string]string // column -> indicator
 	ignored      string            // the names of columns without a use, each between two commas
 
-	constantDeclared protocol.Instant
+	constantDeclared dateText
 	knownBy          bool     // a column has a time by which the values were known
 	optional         []string // columns that the file may lack
 	absentType       string   // the report type if the file lacks its column
-
-	reportText, declareText dateText // of constantDate and constantDeclared
 
 	skipNoSubject bool
 	skipNoDate    bool

@@ -38,8 +38,8 @@ func (m *mappingParser) reportDate(s section) error {
 	case err != nil:
 		return err
 	case constant != "":
-		m.constantDate.Given, m.reportText = true, dateText{layout, constant}
-		if m.constantDate.Seconds, err = layout.Parse(constant); err != nil {
+		m.constantDate = dateText{layout, constant}
+		if _, err = layout.Parse(constant); err != nil {
 			return fmt.Errorf("%s: %w", constant, err)
 		}
 		return nil

@@ -66,6 +66,8 @@ type dateText struct {
 	text   string // "" = there is none
 }
 
+func (d *dateText) given() bool { return d.text != "" }
+
 // dating converts the dates of rows to those that their table stores.
 type dating struct {
 	times.Market
@@ -84,15 +86,15 @@ func newDating(o *SourceOptions) (d dating, err error) {
 	if o.Mapping == nil {
 		return d, nil
 	}
-	if d.constant.report, err = d.readConstant(o.Mapping.reportText); err != nil {
+	if d.constant.report, err = d.readConstant(o.Mapping.constantDate); err != nil {
 		return d, err
 	}
-	d.constant.declare, err = d.readConstant(o.Mapping.declareText)
+	d.constant.declare, err = d.readConstant(o.Mapping.constantDeclared)
 	return d, err
 }
 
 func (d *dating) readConstant(c dateText) (cells.Date, error) {
-	if c.text == "" {
+	if !c.given() {
 		return cells.Date{}, nil
 	}
 	return d.read(&c.layout, cells.Text, c.text)
