@@ -30,12 +30,8 @@ func (t *TableBuilder) row(number uint32) (*Chunk, int) {
 }
 
 // Set replaces the series of a subject by that of a cursor, which may have none.
-func (t *TableBuilder) Set(number uint32, s series.Cursor, version uint64) {
-	t.SetInheriting(number, s, nil, version)
-}
-
-// SetInheriting is Set for a series that may have inherited values.
-func (t *TableBuilder) SetInheriting(number uint32, s series.Cursor, origins Origins, version uint64) {
+// origins is nil unless the series has inherited values.
+func (t *TableBuilder) Set(number uint32, s series.Cursor, origins Origins, version uint64) {
 	c, row := t.row(number)
 	t.t.count(c, row, -1)
 	refiled := c.origins.set(row, origins) // equal values may then be adjusted for other splits

@@ -150,7 +150,7 @@ func (t *tableEdit) finish(d *draft, slot int) error {
 		}
 		after, origins := d.inheriting(slot, number, staged, d.reader.Open(staged.merge(base, d.w.editor())))
 		existed := t.base.Summary(number).Reports > 0
-		next.SetInheriting(number, after, origins, d.next.Applied())
+		next.Set(number, after, origins, d.next.Applied())
 		d.w.lengths.loaded = max(d.w.lengths.loaded, int(next.Table().Summary(number).Reports))
 		d.admit(slot, number)
 		subject := d.next.Subject(number)
