@@ -55,7 +55,7 @@ func boundsOf(f *pflag.FlagSet) *dates.Bounds {
 // start of its calendar day, where a write of the same text is stored.
 func reaching(text string) (int64, error) {
 	if read := boundOf(text).Value; read.IsLocalMidnight() {
-		return max(read.Seconds, read.Day()), nil
+		return read.Forward(), nil
 	}
 	return times.Upper(text)
 }

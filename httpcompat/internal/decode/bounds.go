@@ -41,7 +41,7 @@ func (m Mode) BoundOf(text string, date int64) Bound {
 // reaches the start of its calendar day, where a write of the same text is stored.
 func (m Mode) Reaching(at protocol.Instant, offset int64) protocol.Instant {
 	if read := (times.Reading{Seconds: at.Seconds, Offset: offset}); m.V2 && at.Given && read.IsLocalMidnight() {
-		at.Seconds = max(at.Seconds, read.Day())
+		at.Seconds = read.Forward()
 	}
 	return at
 }

@@ -40,7 +40,7 @@ func (m Market) ReportDate(r Reading) int64 {
 // DeclareDate returns the stored form of a declare date. A local midnight does not move back.
 func (m Market) DeclareDate(r Reading) int64 {
 	if m.Zone.Given() && r.IsDay() {
-		return max(r.Seconds, r.Day())
+		return r.Forward()
 	}
 	return m.Zone.DeclareTime(r.Seconds)
 }

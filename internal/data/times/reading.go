@@ -21,6 +21,10 @@ func Offset(text string) int64 {
 // Day returns the calendar day on the clock of the text.
 func (r Reading) Day() int64 { return protocol.DayStart(r.Seconds + r.Offset) }
 
+// Forward returns the later of the instant and the start of Day. A midnight east of Greenwich thus
+// moves to its calendar day, and no time moves back.
+func (r Reading) Forward() int64 { return max(r.Seconds, r.Day()) }
+
 // WholeDay returns the span of Day.
 func (r Reading) WholeDay() Span { return days(r.Day(), r.Day()) }
 
