@@ -24,7 +24,7 @@ func noteWritten(f *pflag.FlagSet, name, text string) {
 	_ = f.SetAnnotation(name, writtenAnnotation, []string{text}) // the flag exists
 }
 
-// boundOf returns a time whose meaning depends on its table. A day is not given.
+// boundOf returns a time whose meaning depends on its table. It is empty for a plain day.
 func boundOf(text string) dates.Bound {
 	seconds, err := times.Date(text)
 	read := times.Reading{Seconds: seconds, Offset: times.Offset(text)}

@@ -19,7 +19,7 @@ type Bounds = dates.Bounds
 func (d *Decoder) Bounds() *Bounds { return &d.reader.bounds }
 
 // RowDates returns the dates of each report of the last body, or nil if none has an offset. The
-// seconds alone then say all.
+// node can convert such dates from their seconds alone.
 func (d *Decoder) RowDates() []times.RowDates {
 	if !slices.ContainsFunc(d.reader.rows, func(r times.RowDates) bool { return r.Report.Offset != 0 || r.Declare.Offset != 0 }) {
 		return nil

@@ -91,7 +91,7 @@ type arguments struct {
 	span    Span
 	last    bool // the span follows "last"
 	every   Span
-	subject string // the literal key of the function of
+	subject string // the literal key in of()
 	key     *Node  // or else its computed key
 	count   int
 	counted bool

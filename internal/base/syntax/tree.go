@@ -22,7 +22,7 @@ type Node struct {
 	Op     Op
 	Quoted bool    // the name is that of an indicator or a formula for certain
 	Pos    int32   // byte offset
-	Args   []*Node // of the function of: its key comes first if that is computed
+	Args   []*Node // in a call to of(), a computed key comes first
 
 	Name  string // of a name, a kind of tag, a text, a date that is not checked yet; the subject of of
 	Table string // of an indicator of another table

@@ -74,8 +74,8 @@ func (t *Table) marketDays(span protocol.Range, b *Bounds) protocol.Range {
 	return span
 }
 
-// panelRange converts the range of a panel, whose local midnights are whole calendar days so far.
-// Where they are stored as instants, their reports count on the UTC day before.
+// panelRange converts the range of a panel. The caller has read a local midnight as its calendar
+// day. If the table stores that midnight as an instant on the UTC day before, the bound follows it.
 func (t *Table) panelRange(q *protocol.Panel, b *Bounds, stored *probe) {
 	if t.Market.Daily {
 		span := t.marketDays(protocol.Range{From: q.From, To: q.To}, b)

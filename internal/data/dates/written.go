@@ -7,7 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Bound is a time of a request whose meaning depends on its table. Days are not given.
+// Bound is a time of a request whose meaning depends on its table. It is empty for a plain day.
 type Bound = protocol.Optional[times.Reading]
 
 // Bounds are the times that a request compares with stored dates, as they were written. The decoded
@@ -15,12 +15,12 @@ type Bound = protocol.Optional[times.Reading]
 type Bounds struct {
 	From, To                 Bound
 	DeclaredFrom, DeclaredTo Bound
-	At                       Bound   // only a local midnight in /api/v2
+	At                       Bound   // empty unless it is a local midnight
 	Periods                  []Bound // nil, or one for each period
 	KnownFollows             bool    // known_at is relative to at
 }
 
-// Given reports whether any bound is.
+// Given reports whether the request has a time to convert.
 func (b *Bounds) Given() bool {
 	return b.From.Given || b.To.Given || b.At.Given || b.DeclaredFrom.Given || b.DeclaredTo.Given || b.Periods != nil
 }

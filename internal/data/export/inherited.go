@@ -13,8 +13,8 @@ import (
 
 // An import takes each value as filed on the declare date of its row, and adjusts it for the splits
 // after that day. So an inherited per-share value or share count must appear only in the row that
-// filed it. Other readers of an export expect whole rows, so that takes Options.OmitInherited.
-// Without it, the export warns.
+// filed it. Other readers of an export expect whole rows, so the export omits such values only
+// with Options.OmitInherited, and otherwise warns.
 
 // NoticeInherited is the code of Export.Notice. Its count is that of the subjects, or 0 if unknown.
 const NoticeInherited = "inherited_values"

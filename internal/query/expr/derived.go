@@ -34,7 +34,7 @@ type Inputs struct {
 	// any other table does not change it.
 	Newest []int
 	// Formula says that its functions over time are derived columns of their own, so that the rest
-	// is worth caching only if it is read often. A call of the function of with a computed key is
+	// is worth caching only if it is read often. A call to of() with a computed key is
 	// cached in the same way, so that a tick of a price does not look up its rate again.
 	Formula bool
 	// Attributes says that it reads attributes of the subject, which requires Formula.

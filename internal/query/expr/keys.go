@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// The key of the function of may be computed for each row. No function builds a new text, so all
+// The key in of() may be computed for each row. No function builds a new text, so all
 // keys that can occur are known before a run: they are attributes of subjects, or literals. Caches,
 // watches and shards find the other subjects from these sources, without evaluating anything.
 
@@ -26,7 +26,7 @@ type KeySource struct {
 	Attribute Attribute
 	Text      string
 	Lower     bool // the key is the text in lower case
-	Foreign   bool // it is read inside of, so perhaps from a subject outside the universe
+	Foreign   bool // it is read inside of(), so perhaps from a subject outside the universe
 }
 
 // Key returns the key that a text of the source gives.
@@ -45,14 +45,14 @@ func (k KeySource) String() string {
 	return attributes[k.Attribute].name
 }
 
-// computedKey is the compiled key of a call of the function of. Its window has no walk: the only
+// computedKey is the compiled key of a call to of(). Its window has no walk: the only
 // argument runs on the rows of the call itself.
 type computedKey struct {
 	window
 	sources []KeySource // at least one
 }
 
-// key returns the computed key of a call of the function of. It is nil for any other node.
+// key returns the computed key of a call to of(). It is nil for any other node.
 func (n *node) key() *node {
 	if n.op == opCall && n.fn.id == fnOf && len(n.args) == 2 {
 		return n.args[0]

@@ -10,7 +10,7 @@ import (
 type Reach struct {
 	Written string // the call
 	Scope   Scope  // the subjects for which its value matters
-	Foreign bool   // it stands inside of, and so reads Subject in place of the subjects of Scope
+	Foreign bool   // it stands inside of(), and so reads Subject in place of the subjects of Scope
 	Subject string // "" = the key is computed, and may name any subject
 	Walks   []Walk // of the functions around it, from the outermost, and then its own
 }

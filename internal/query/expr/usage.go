@@ -35,7 +35,7 @@ type Usage struct {
 	OneStep  Rewrite   // a window of a single step
 	Window   Rewrite   // a daily window that ends at the latest report
 
-	Keys []*KeyUsage // the calls of the function of; only the query's own table lists them
+	Keys []*KeyUsage // the calls to of(); only the query's own table lists them
 }
 
 // SpanUsage is a Flow or YTD indicator whose span changes the outcome of a comparison.
@@ -94,7 +94,7 @@ type walkForUsage struct {
 	compiler
 	constants []Constant
 	tables    []Usage
-	others    bool // the function of occurs, or a formula of the universe, which may have it
+	others    bool // of() occurs, or a formula of the universe, which may have it
 }
 
 // usageContext is what surrounds a node.

@@ -7,7 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
-// KeyUsage describes a call of the function of, for notices about the subjects that it reads.
+// KeyUsage describes a call to of(), for notices about the subjects that it reads.
 type KeyUsage struct {
 	Scope   Scope     // the subjects for which the call affects the result
 	Literal bool      // the key is not computed
@@ -43,7 +43,7 @@ func (k *KeyUsage) Keys(u Universe, each func(keys []string)) error {
 	})
 }
 
-// keyFinder lists the calls of the function of in the items of a query.
+// keyFinder lists the calls to of() in the items of a query.
 type keyFinder struct {
 	*compiler
 	constants []Constant
@@ -56,7 +56,7 @@ type keyFinder struct {
 type keyContext struct {
 	scope Scope
 	path  []keyStep
-	reads *[]KeyRead // of the innermost call of the function of; nil = none are recorded
+	reads *[]KeyRead // of the innermost call to of(); nil = none are recorded
 }
 
 // keyStep is a call that decides whose key is needed: of, or if with the branch that is taken.

@@ -20,7 +20,7 @@ type window struct {
 	// nth is the step whose value fnAgo takes. -n is the last step of a window with more than n.
 	nth int
 
-	key     *computedKey // of the function of; nil = the key is Walk.Subject
+	key     *computedKey // in a call to of(); nil = the key is Walk.Subject
 	keyTree *node        // until key is compiled
 }
 

@@ -67,7 +67,7 @@ type Scope struct {
 	Tables []int
 	// Shared means that it may read any subject outside its universe.
 	Shared bool
-	// Others reports whether the function of may read one of some subjects; nil = the query lacks
+	// Others reports whether of() may read one of some subjects; nil = the query lacks
 	// that function. Any change of attributes can change which subjects it reads.
 	Others func(changed *Subjects) bool
 	// Separable means that neither a subject's row nor the order of two rows depends on the

@@ -107,7 +107,7 @@ func (m *market) fiscalChange(key string) protocol.SubjectUpdate {
 	return u
 }
 
-// tags returns tags for the subject at a position. Its peers are keys for the function of, and may
+// tags returns tags for the subject at a position. Its peers are keys for of(), and may
 // be unknown. The first subject always has a peer, so that the kind exists.
 func (m *market) tags(i int) []protocol.Tag {
 	tags := []protocol.Tag{{Kind: "industry", Text: tagTexts[i%2]}}

@@ -2,7 +2,7 @@ package screen
 
 import "slices"
 
-// key returns the computed key of a call of the function of, or nil.
+// key returns the computed key of a call to of(), or nil.
 func (t *term) key() *term {
 	if t.what == "of" && len(t.args) == 2 {
 		return t.args[0]
@@ -31,7 +31,7 @@ func (w *World) suitsAsKey(t *term) bool {
 		!slices.ContainsFunc(texts, func(text *term) bool { return !w.suitsAsKey(text) })
 }
 
-// subjectOf returns the subject that a call of the function of reads from a row, or nil.
+// subjectOf returns the subject that a call to of() reads from a row, or nil.
 func (r row) subjectOf(t *term) *Subject {
 	if t.key() == nil {
 		return r.world.Find(t.text)

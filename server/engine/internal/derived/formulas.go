@@ -23,7 +23,7 @@ type Evaluator func(ctx context.Context, rt *model.Root, reader *series.Reader, 
 type formulaKey struct {
 	today    int64 // model.Evaluation.Today
 	computed bool
-	shared   bool // a write to a subject that the function of reads drops the view
+	shared   bool // a write to a subject that of() reads drops the view
 	across   bool // any write to an input drops the view
 }
 
@@ -32,7 +32,7 @@ type viewFormulas struct {
 	catalog *model.Catalog
 	columns []int
 	reads   []int       // slots of the tables
-	inputs  model.Reads // for the subjects that the function of reads
+	inputs  model.Reads // for the subjects that of() reads
 }
 
 // newFormulaKey returns the key of the view for reports from a date on, unless there are too many

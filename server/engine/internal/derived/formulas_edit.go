@@ -40,7 +40,7 @@ func (v *viewFormulas) countRewritten(from, to *Root, changed []uint32) (count i
 	return count
 }
 
-// othersChanged reports whether the function of may read other values at a later root, so that more
+// othersChanged reports whether of() may read other values at a later root, so that more
 // than the changed subjects differ. These are in ascending order.
 func (v *viewFormulas) othersChanged(from, to *Root, changed []uint32) bool {
 	if !v.inputs.HasOthers() {

@@ -11,7 +11,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// maxKeys limits the distinct keys that the function of takes from one kind of tag or attribute.
+// maxKeys limits the distinct keys that of() takes from one kind of tag or attribute.
 // Shards exchange the series of all these subjects, and caches follow their versions.
 const maxKeys = 1_024
 
@@ -117,7 +117,7 @@ func (r *Root) KeyedSubjects(source expr.KeySource) (subjects []uint32, ok bool)
 	return set.subjects, !set.tooMany
 }
 
-// HasOthers reports whether the query has the function of.
+// HasOthers reports whether the query has of().
 func (r *Reads) HasOthers() bool { return len(r.Subjects)+len(r.Keys) > 0 }
 
 // AddConstants adds the constants of a run to the subjects, if a computed key can be a constant.
@@ -131,7 +131,7 @@ func (r *Reads) AddConstants(constants ...expr.Constant) {
 	}
 }
 
-// MayRead reports whether the function of may read a subject that matches, in any universe. It is
+// MayRead reports whether of() may read a subject that matches, in any universe. It is
 // true whenever there are too many keys to tell.
 func (r *Reads) MayRead(rt *Root, matches func(number uint32) bool) bool {
 	for _, source := range r.Keys {
@@ -155,7 +155,7 @@ func (r *Reads) CheckKeys(rt *Root, universe func() []uint32) (err error) {
 	return err
 }
 
-// Others returns the subjects that the function of may read in a query, each once and in the same
+// Others returns the subjects that of() may read in a query, each once and in the same
 // order on all shards. It fails if the subjects of the universe have too many keys.
 func (r *Reads) Others(rt *Root, universe func() []uint32) ([]uint32, error) {
 	others := appendFound(nil, rt, r.Subjects)

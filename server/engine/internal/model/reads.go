@@ -11,7 +11,7 @@ import (
 type Reads struct {
 	Tables   []int
 	Columns  []expr.Column    // the stored ones that its expressions read
-	Subjects []string         // that the function of names
+	Subjects []string         // that of() names
 	Keys     []expr.KeySource // from which it computes further subjects
 	// Formulas are those with functions of the universe that it names itself. The other fields
 	// include what they read.

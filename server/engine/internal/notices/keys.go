@@ -11,10 +11,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// keyFindings is what is wrong with the subjects that the function of reads. Unlike other findings,
+// keyFindings is what is wrong with the subjects that of() reads. Unlike other findings,
 // it covers all dates of a panel and all days of a ranking.
 type keyFindings struct {
-	ownNewest, newest int64 // days of reports: of the query's table, and of any table that of reads
+	ownNewest, newest int64 // days of reports: of the query's table, and of any table that of() reads
 	unknown, stale    affected
 }
 
@@ -49,7 +49,7 @@ func (k *keyFindings) second(m *partial.Fold) {
 	}
 }
 
-// HasKeys reports whether a notice may concern a call of the function of.
+// HasKeys reports whether a notice may concern a call to of().
 func HasKeys(usages []expr.Usage) bool {
 	return slices.ContainsFunc(usages, func(u expr.Usage) bool { return len(u.Keys) > 0 })
 }

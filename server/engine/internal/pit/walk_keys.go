@@ -12,7 +12,7 @@ type keyedStep struct {
 	position, view int32
 }
 
-// toKeys adds the steps of the function of for a group of rows, each of which has its own key.
+// toKeys adds the steps that of() takes for a group of rows, each of which has its own key.
 func (w *walker) toKeys(runs []stepRun, row int32) {
 	k, keys := &w.keyed, w.spec.Keys
 	if w.out.rows == 0 {

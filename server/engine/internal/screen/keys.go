@@ -54,7 +54,7 @@ func appendKeyed(text []byte, rt *model.Root, sources []expr.KeySource, slots []
 // mayHaveKeys reports whether a notice may concern the other subjects that the request reads.
 func (a *audit) mayHaveKeys() bool { return a.usages == nil || notices.HasKeys(a.usages) }
 
-// shownKeys returns the calls of the function of in the formulas that a ranking only shows.
+// shownKeys returns the calls to of() in the formulas that a ranking only shows.
 func (r *Ranking) shownKeys(rt *model.Root) (keys []*expr.KeyUsage) {
 	c := rt.Catalog()
 	for _, column := range r.Formulas {

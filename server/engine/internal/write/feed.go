@@ -77,7 +77,7 @@ func (d *draft) feedReports(w *protocol.FeedWrite, plan *putPlan, now int64) err
 
 // cancellations says which reports of a write a removal of their identity follows.
 type cancellations struct {
-	after       map[protocol.Removal]int // the greatest Removal.After, by identity
+	after       map[protocol.Removal]int // the largest Removal.After, by identity
 	defaultType string
 }
 
