@@ -58,6 +58,10 @@ type isolated struct {
 	admin                         *client.Client
 }
 
+// isolatedSubjects makes the longest single condition take seconds on each shard. It must outlast
+// the second that a node may take to notice a closed HTTP connection.
+const isolatedSubjects = 1_900
+
 func startIsolated(t *testing.T) *isolated {
 	dir := t.TempDir()
 	c, users := &isolated{adminFile: filepath.Join(dir, "admin"), readerFile: filepath.Join(dir, "reader")}, filepath.Join(dir, "users")
@@ -86,7 +90,7 @@ func startIsolated(t *testing.T) *isolated {
 			return slices.Contains(stats, protocol.Stat{Name: "shard_min_readers", Number: 1})
 		})
 	}
-	importPrices(t, 600, 600, "-placement", "split", "-addr", c.Nodes[0].Native, "-token-file", c.adminFile)
+	importPrices(t, isolatedSubjects, 600, "-placement", "split", "-addr", c.Nodes[0].Native, "-token-file", c.adminFile)
 	return c
 }
 
@@ -149,10 +153,10 @@ func (i *isolated) send(t *testing.T, addr, head, body string) *net.TCPConn {
 	return nc.(*net.TCPConn)
 }
 
-// verySlow is a screen that takes half a minute or more.
+// verySlow is a screen that costs nearly the maximum of screen_cost.
 func verySlow() *protocol.Screen {
 	q := &protocol.Screen{Table: "px", Where: slowCondition(36)}
-	for range 12 {
+	for range 3 {
 		q.Sort = append(q.Sort, protocol.ScreenKey{Of: strings.TrimSuffix(slowCondition(36), " > 0")})
 	}
 	return q
@@ -185,8 +189,8 @@ func (i *isolated) waysToLeave(native, web string) map[string]func(t *testing.T)
 		"connection":   bySDK(true, screen),
 		"prepare":      bySDK(false, func(ctx context.Context, c *client.Client) { _, _ = c.PrepareScreen(ctx, verySlow()) }),
 		"HTTP screen":  overHTTP("/api/v1/screen HTTP/1.1", ""),
-		"HTTP dates":   overHTTP("/api/v1/screen HTTP/1.1", `,"at":"2023-07..2023-12","known_at":"at"`),
-		"HTTP ranking": overHTTP("/kamaitachi/api/data/v1/snapshot HTTP/1.1", `,"ids":"close","field":"close","subjects":"`+strings.Join(generatedKeys(600), ",")+`"`),
+		"HTTP dates":   overHTTP("/api/v1/screen HTTP/1.1", `,"at":"2023-10..2023-12","known_at":"at"`),
+		"HTTP ranking": overHTTP("/kamaitachi/api/data/v1/snapshot HTTP/1.1", `,"ids":"close","field":"close","subjects":"`+strings.Join(generatedKeys(isolatedSubjects), ",")+`"`),
 	}
 }
 
