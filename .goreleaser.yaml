@@ -8,7 +8,7 @@ builds:
     main: ./cmd/kamaitachi
     env: [CGO_ENABLED=0]
     flags: [-trimpath, -buildvcs=false]
-    tags: [grpcnotrace]
+    tags: [grpcnotrace, arrow_json_stdlib]
     ldflags: ["-s -w -X github.com/kamaitachi/kamaitachi/internal/base/version.commit={{ .Env.COMMIT }}"]
     goos: [linux, darwin, windows]
     goarch: [amd64, arm64]
@@ -18,7 +18,7 @@ builds:
     binary: kamaitachi
     env: [CGO_ENABLED=0]
     flags: [-trimpath, -buildvcs=false]
-    tags: [grpcnotrace, slim]
+    tags: [grpcnotrace, arrow_json_stdlib, slim]
     ldflags: ["-s -w -X github.com/kamaitachi/kamaitachi/internal/base/version.commit={{ .Env.COMMIT }}"]
     goos: [linux]
     goarch: [amd64, arm64]

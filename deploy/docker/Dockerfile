@@ -6,7 +6,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 ARG COMMIT=""
-RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -tags grpcnotrace,slim \
+RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -tags grpcnotrace,arrow_json_stdlib,slim \
     -ldflags "-s -w -X github.com/kamaitachi/kamaitachi/internal/base/version.commit=${COMMIT}" -o /out/kamaitachi ./cmd/kamaitachi \
     && mkdir /out/data /out/root && mkdir -m 1777 /out/root/tmp
 
