@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # upgrade.sh COMMIT: tests this version against the nodes, gateway, CLI and Go SDK of a commit, and against the oldest supported CLI.
-# It needs the git history, PostgreSQL and nats-server, and keeps what it builds in bin/test.
+# It needs the git history, PostgreSQL, MariaDB and nats-server, and keeps what it builds in bin/test.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 release=c4584d39 # 0.1.0, the first commit whose Go API later versions keep
 sharded=42ef8975 # 0.2.0, the first release with shards, feeds and watches
+configured=e88370de # 0.3.0, the first release with feed -config
 oldest=89bf829
 sdkclient=cmd/internal/e2e/testdata/sdkclient
 work=$(mktemp -d)
@@ -55,5 +56,9 @@ read -ra go_test <<<"${GO_TEST:-go test -v} -vet=off -count=1 -timeout 15m"
 if git merge-base --is-ancestor $sharded "$from"; then
 	flags=(-old "$old")
 	git grep -q FeatureShareCounts "$from" -- protocol || flags+=(-old-lacks-shares)
-	KAMAITACHI_TEST_STRICT=1 "${go_test[@]}" ./cmd/internal/e2e/feeds -run RollingUpgrade "${flags[@]}"
+	tests=RollingUpgrade
+	if git merge-base --is-ancestor $configured "$from"; then
+		tests+='|UpgradeKeepsStoredIDs'
+	fi
+	KAMAITACHI_TEST_STRICT=1 "${go_test[@]}" ./cmd/internal/e2e/feeds -run "$tests" "${flags[@]}"
 fi

@@ -143,8 +143,8 @@ func (f *feedFlags) checkAmong(all []*feedFlags) error {
 		return errors.New("id and references exclude each other")
 	case at < 0:
 		return fmt.Errorf("references = %s: expected the name of a feed that has the key id", o.References)
-	case all[at].options.Source != o.Source || (all[at].options.Poll > 0) != (o.Poll > 0):
-		return fmt.Errorf("references = %s: both feeds must have the same source, and both be replicated or both polled", o.References)
+	case all[at].options.Source != o.Source:
+		return fmt.Errorf("references = %s: both feeds must have the same source", o.References)
 	}
 	return nil
 }

@@ -9,7 +9,7 @@
 //  4. applies changes, each write moving the cursor together with the data.
 //
 // The feeds of a group run their sessions together. Each has its own cursor and goroutine, and
-// replicated feeds share a slot.
+// replicated feeds share a slot. Groups that share subjects form an alliance, which has one feeder.
 //
 // A feed of a configuration file fails alone, and retries within its session unless it has a hold.
 // An error of the connections or of a claim ends all sessions of the group, and new sessions start

@@ -115,15 +115,15 @@ func Check(ctx context.Context, feeds []*pipeline.Feed, log *slog.Logger, compar
 		if err := g.source.Check(ctx); err != nil {
 			return err
 		}
-		for _, f := range g.feeds {
-			sum, err := f.Verify(ctx)
-			if err != nil {
-				return fmt.Errorf("%s: %w", f.Name, err)
-			}
-			compared(f.Name, sum)
-			if sum.NeedsYes() && !f.MayRemoveMost() {
-				return fmt.Errorf("%s: %w, so a copy needs -yes", f.Name, importer.ErrMassRemoval)
-			}
+	}
+	for _, f := range subjectsFirst(feeds) {
+		sum, err := f.Verify(ctx)
+		if err != nil {
+			return fmt.Errorf("%s: %w", f.Name, err)
+		}
+		compared(f.Name, sum)
+		if sum.NeedsYes() && !f.MayRemoveMost() {
+			return fmt.Errorf("%s: %w, so a copy needs -yes", f.Name, importer.ErrMassRemoval)
 		}
 	}
 	return nil

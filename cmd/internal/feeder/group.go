@@ -44,20 +44,17 @@ type group struct {
 	reach    func(context.Context) error // tests the route to the source
 	log      *slog.Logger
 	roster   *roster
+	alliance *alliance
 	standbys int // how often the slot may have been left to a dead connection
 }
 
 // groupsOf divides feeds into groups. A feed and the feed that it references must have the same
-// source, and both be polled or both replicated.
+// source.
 func groupsOf(feeds []*pipeline.Feed, log *slog.Logger) (groups []*group) {
-	feeds = slices.Clone(feeds)
-	slices.SortStableFunc(feeds, func(a, b *pipeline.Feed) int { return min(len(b.ID), 1) - min(len(a.ID), 1) })
-	byKey, byName := map[[2]string]*group{}, map[string]*pipeline.Feed{}
+	feeds = subjectsFirst(feeds)
+	pipeline.Link(feeds)
+	byKey := map[[2]string]*group{}
 	for _, f := range feeds {
-		if f.References != "" {
-			f.ReferTo(byName[f.References])
-		}
-		byName[f.Name] = f
 		key := [2]string{f.Source, ""}
 		if f.Poll > 0 {
 			key[1] = cmp.Or(f.References, f.Name)
@@ -73,7 +70,13 @@ func groupsOf(feeds []*pipeline.Feed, log *slog.Logger) (groups []*group) {
 		g.reach = g.lead.Database.Reach
 		g.openSource()
 	}
+	ally(groups)
 	return groups
+}
+
+// subjectsFirst returns the feeds with an ID column, and then the others.
+func subjectsFirst(feeds []*pipeline.Feed) []*pipeline.Feed {
+	return slices.SortedStableFunc(slices.Values(feeds), func(a, b *pipeline.Feed) int { return min(len(b.ID), 1) - min(len(a.ID), 1) })
 }
 
 func (g *group) openSource() {
@@ -93,6 +96,9 @@ func (g *group) run(ctx context.Context) {
 		switch err := g.follow(ctx); {
 		case ctx.Err() != nil:
 		case errors.Is(err, fault.ErrTakenOver) && g.lead.Configured():
+			if g.alliance != nil { // the group may have claimed its feeds before it lost its allies
+				g.release(ctx)
+			}
 			g.stepDown()
 		case errors.Is(err, fault.ErrFenced):
 			g.dismiss(ctx, err)
@@ -130,7 +136,9 @@ func (g *group) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return g.whileReachable(ctx, func(ctx context.Context) error { return g.source.Follow(ctx, &team{group: g}) })
+	ctx, restart := context.WithCancelCause(ctx)
+	defer restart(nil)
+	return g.whileReachable(ctx, func(ctx context.Context) error { return g.source.Follow(ctx, &team{group: g, restart: restart}) })
 }
 
 // report reports an error that has ended all sessions, and returns the longest wait before a retry.
@@ -138,6 +146,7 @@ func (g *group) follow(ctx context.Context) error {
 func (g *group) report(ctx context.Context, err error) time.Duration {
 	limit := maxBackoff
 	for _, f := range g.feeds {
+		f.SetBusy(false)
 		if cmp.Or(fault.Feed(err), f.Name) == f.Name {
 			limit = min(limit, g.roster.report(ctx, f, err))
 		}

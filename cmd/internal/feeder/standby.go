@@ -18,7 +18,14 @@ func (g *group) awaitTurn(ctx context.Context) error {
 		if stored.State.Released && stored.Failing {
 			g.standbys++ // its feeder may have lost the source, which then still holds the slot
 		}
-		if at++; !f.Record.HeldByOther(stored) {
+		at++
+		held := f.Record.HeldByOther(stored)
+		if f.Poll > 0 && (held || at == len(g.feeds)) {
+			if held, err = g.alliance.mustWait(ctx, held); err != nil {
+				return err
+			}
+		}
+		if !held {
 			continue
 		}
 		if !waits {

@@ -20,6 +20,7 @@ type team struct {
 	group      *group
 	members    []*source.Member
 	cancel     context.CancelCauseFunc
+	restart    context.CancelCauseFunc // like cancel, but it also works before Run
 	background sync.WaitGroup
 }
 
@@ -51,7 +52,7 @@ func (t *team) Join(ctx context.Context, members []*source.Member) error {
 		}
 		m.Err = cmp.Or(m.Err, err)
 	}
-	return nil
+	return t.group.alliance.secure(ctx, t.group, t.restart)
 }
 
 // claim claims a feed, and keeps or lifts its hold.
@@ -91,6 +92,9 @@ func (t *team) Rejoin(ctx context.Context, m *source.Member, p *pipeline.Plan) e
 		}
 		m.Session = s
 		t.beat(ctx, s)
+		if err := t.group.alliance.secure(ctx, t.group, t.restart); err != nil {
+			return err
+		}
 	case m.Session.Table() != p.Destination():
 		if m.Session.Cursor.Compared != 0 {
 			if err := m.Feed.Record.CheckClaim(ctx, p.Destination()); err != nil {

@@ -250,7 +250,8 @@ func TestBadConfigurationsAreNamed(t *testing.T) {
 	w := postgres(t, marketSchema)
 	for keys, want := range map[string]string{
 		"subjct = a": `"subject"`, "poll = often": "duration", "references = b": "a feed that has the key id", "dated-by = x": "expected commit",
-		"series = x": "series = x", "[feed b]\ntable = a": "also fills", "references = b\n[feed b]\nid = id\npoll = 1s": "both polled",
+		"series = x": "series = x", "[feed b]\ntable = a": "also fills",
+		"source = s\nreferences = b\n[source o]\nurl = " + w.url + "2\n[feed b]\nsource = o\nfrom = companies\nid = id": "the same source",
 	} {
 		w.run(2, words("feed -config "+w.file("[source s]\nurl = "+w.url+"\n[feed a]\nfrom = prices\n"+keys)), "[feed a]", want)
 	}

@@ -152,14 +152,17 @@ func (b *Batch) Store(ctx context.Context, changes []Change, position string, la
 	if err := b.checkMarket(ctx); err != nil {
 		return b.feed.Named(err)
 	}
+	if err := b.assign(ctx, changes); err != nil {
+		return b.feed.Named(err)
+	}
 	b.feed.warnOfMidnights()
 	return b.feed.Named(b.feed.withKeys(ctx, func() error { return b.store(ctx, changes, position, last) }))
 }
 
-func (b *Batch) store(ctx context.Context, changes []Change, position string, last record.Commit) error {
-	changes, err := b.resolve(ctx, changes)
+func (b *Batch) store(ctx context.Context, changes []Change, position string, last record.Commit) (err error) {
+	changes = b.resolve(changes)
 	switch {
-	case err != nil || len(changes) == 0:
+	case len(changes) == 0:
 	case b.plan.IsLong():
 		changes, err = b.wholeReports(ctx, changes)
 	case b.feed.DatedBy != "":

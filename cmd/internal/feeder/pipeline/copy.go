@@ -97,6 +97,9 @@ func (s *Session) Copy(ctx context.Context, why string, open func() (*Reader, er
 	}
 	next.Approved = false
 	s.Feed.note(&next, r.Plan)
+	if s.Feed.References != "" {
+		next.IDs = s.Feed.directory.Equality()
+	}
 	finish(&next)
 	if err := s.Advance(ctx, &protocol.FeedWrite{}, next); err != nil {
 		return err
@@ -114,6 +117,8 @@ func (s *Session) Staleness(p *Plan, setup string) string {
 		return "the source, its columns or the mapping have changed"
 	case len(p.Created()) > 0:
 		return "the table lacks indicators"
+	case s.Feed.References != "" && s.Feed.directory.Misfiled() && s.Cursor.IDs != s.Feed.directory.Equality():
+		return "rows are stored under another spelling of their ID"
 	}
 	return ""
 }

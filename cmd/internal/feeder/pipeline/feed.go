@@ -93,21 +93,17 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 	f.Record = record.New(record.Options{Name: o.Name, Definition: &f.Definition, Heartbeat: o.Heartbeat, Log: o.Log, Cluster: cluster})
 	if o.ID != "" || o.References != "" {
 		f.directory = subjects.NewDirectory(cmp.Or(o.References, o.Name), f.Record.Subjects)
+		f.directory.Profiles, f.directory.Warn = f.storedProfiles, f.WarnOnce
 	}
 	return f, nil
 }
-
-// ReferTo makes the feed use the directory of the feed that it references.
-func (f *Feed) ReferTo(other *Feed) { f.referenced, f.directory = other, other.directory }
 
 // Begin prepares the feed for a new session, before its source is checked.
 func (f *Feed) Begin() {
 	f.Record.Status.FallBehind(time.Now())
 	f.tolerated = nil
 	f.SetBusy(true)
-	if f.directory != nil {
-		f.directory.Expire()
-	}
+	f.ExpireSubjects()
 }
 
 // IsNew reports whether the feed has never read its source as it is defined now.

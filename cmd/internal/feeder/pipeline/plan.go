@@ -31,7 +31,8 @@ type Plan struct {
 	filled []string // the indicators that fields have values for
 	lost   []string // see Inspect
 
-	subject []int // the fields that have the subject
+	subject      []int // the fields that have the subject
+	refersByText bool  // the only such field has IDs that are text or bytes
 }
 
 // descriptiveColumns are the canonical columns that an application may well add to its reports with
@@ -118,6 +119,7 @@ func (f *Feed) planWithout(table protocol.Table, columns []sqldb.Column, ignored
 	}
 	p := &Plan{Converter: c, table: table, Fields: columns, Mapped: c.Used(), Key: c.Identity(), names: names, filled: slices.Clone(c.Columns())}
 	p.subject = c.SubjectFields()
+	p.refersByText = f.References != "" && len(p.subject) == 1 && columns[p.subject[0]].Kind == sqldb.Text
 	if f.DatedBy != "" { // a column that is renamed or dropped keeps its history
 		if err := c.Cover(&table); err != nil {
 			return nil, fault.Stop(err)

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,46 @@ import (
 const subjectsWait = 5 * time.Second
 
 var errRenamed = errors.New("a subject was renamed during the copy")
+
+// Link gives the feeds of a process their common directories. Each feed must come after the feed
+// that it references.
+func Link(feeds []*Feed) {
+	byName := map[string]*Feed{}
+	var first *Feed
+	for _, f := range feeds {
+		if f.directory == nil {
+			continue
+		}
+		byName[f.Name] = f
+		if other := byName[f.References]; other != nil {
+			f.referenced, f.directory = other, other.directory
+			other.SetBusy(true) // its group may start later
+		}
+		first = cmp.Or(first, f)
+		f.directory.Join(first.directory, f.Record.RevokeAbandoned)
+	}
+}
+
+// SharesSubjects reports whether two feeds use one directory.
+func (f *Feed) SharesSubjects(other *Feed) bool {
+	return f.directory != nil && f.directory == other.directory
+}
+
+// ExpireSubjects makes the feed read its directory again, as another feeder may have changed it.
+func (f *Feed) ExpireSubjects() {
+	if f.directory != nil {
+		f.directory.Expire()
+	}
+}
+
+// Wanted receives when rows have referred to IDs that this feed has not returned. It is nil for a
+// feed without an ID column.
+func (f *Feed) Wanted() <-chan struct{} {
+	if f.ID == "" {
+		return nil
+	}
+	return f.directory.Unknown()
+}
 
 // SetBusy notes whether the feed is about to read, or is reading, its source by a query.
 func (f *Feed) SetBusy(busy bool) {
@@ -51,15 +92,15 @@ func (f *Feed) AwaitSubjects(ctx context.Context) error {
 
 // withKeys runs a function during which no other feed renames this feed's subjects.
 func (f *Feed) withKeys(ctx context.Context, use func() error) error {
-	if f.References == "" {
+	if f.directory == nil {
 		return use()
 	}
 	return f.directory.Use(ctx, use)
 }
 
-// keyMoves loads the referenced directory if necessary, and returns its Moves.
+// keyMoves loads the directory if necessary, and returns its Moves.
 func (f *Feed) keyMoves(ctx context.Context) (moves int64, err error) {
-	if f.References == "" {
+	if f.directory == nil {
 		return 0, nil
 	}
 	err = f.directory.Use(ctx, func() error {
@@ -95,7 +136,7 @@ type keyedSink struct {
 
 func (k *keyedSink) guard(write func() error) error {
 	return k.Feed.withKeys(k.ctx, func() error {
-		if k.Feed.References != "" && k.Feed.directory.Moves() != k.moves {
+		if k.Feed.directory != nil && k.Feed.directory.Moves() != k.moves {
 			return errRenamed
 		}
 		return write()

@@ -77,6 +77,9 @@ func (s *Session) FinishRenames(ctx context.Context) error {
 	if s.Feed.ID == "" {
 		return nil
 	}
+	if err := s.storeProfile(ctx); err != nil {
+		return s.Feed.Named(err)
+	}
 	return s.Feed.Named(s.Feed.directory.Settle(ctx, s, nil))
 }
 

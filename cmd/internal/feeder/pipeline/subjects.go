@@ -9,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -17,7 +18,7 @@ import (
 // identify addresses the record of a subject by its ID, and makes its key a tag.
 func (p *Plan) identify(row *dataset.Row, rec *dataset.Record) error {
 	field := p.Key[0]
-	id, err := row.Types[field].Text(string(row.Fields[field]))
+	id, err := row.Types[field].Text(string(sqldb.IDText(row.Fields[field])))
 	id = cells.Key(strings.TrimSpace(id)) // as in the subject column of the tables that refer to it
 	if err = cmp.Or(err, protocol.CheckName(id)); err != nil {
 		return &dataset.RowError{File: p.keyTag, Line: row.Line, Column: p.Fields[field].Name, Reason: err}
@@ -49,6 +50,7 @@ func (f *Feed) wantedKeys(ctx context.Context, open func() (*Reader, error)) (ma
 	for err = r.NextRow(); err == nil; err = r.NextRow() {
 		if r.convert(&r.Row, &rec) == nil { // the copy reports bad rows
 			wanted[rec.Attributes.Key] = f.directory.WantedKey(&rec.Attributes.Subject)
+			f.directory.NoteName(rec.Attributes.Key, rec.Attributes.Name)
 		}
 	}
 	if err != io.EOF {
@@ -83,21 +85,27 @@ func (f *Feed) previewSubjects(ctx context.Context) error {
 	return err
 }
 
-// resolve replaces the IDs in changes by the keys of their subjects, after the renames that the
-// changes call for.
-func (b *Batch) resolve(ctx context.Context, changes []Change) ([]Change, error) {
+// assign makes the renames that the changes of a feed with an ID column call for.
+func (b *Batch) assign(ctx context.Context, changes []Change) error {
+	if b.feed.ID == "" {
+		return nil
+	}
+	d, wanted := b.feed.directory, map[string]string{}
+	for i := range changes {
+		s := &changes[i].subject.Subject
+		wanted[s.Key] = d.WantedKey(s)
+		d.NoteName(s.Key, s.Name)
+	}
+	return d.Assign(ctx, b.session, wanted)
+}
+
+// resolve replaces the IDs in changes by the keys of their subjects.
+func (b *Batch) resolve(changes []Change) []Change {
 	d := b.feed.directory
 	if d == nil {
-		return changes, nil
+		return changes
 	}
 	if b.feed.ID != "" {
-		wanted := map[string]string{}
-		for i := range changes {
-			wanted[changes[i].subject.Key] = d.WantedKey(&changes[i].subject.Subject)
-		}
-		if err := d.Assign(ctx, b.session, wanted); err != nil {
-			return nil, err
-		}
 		changes = slices.DeleteFunc(changes, func(c Change) bool { return !d.Has(c.subject.Key) }) // they came and went
 	}
 	for i := range changes {
@@ -107,5 +115,5 @@ func (b *Batch) resolve(ctx context.Context, changes []Change) ([]Change, error)
 			c.report.Subject = d.Key(c.report.Subject)
 		}
 	}
-	return changes, nil
+	return changes
 }

@@ -59,6 +59,9 @@ func hasRole(c *record.Cursor, name string) bool {
 // saved screen or splits reads one of them, or if the feeder's user cannot rule that out.
 func (f *Feed) Inspect(ctx context.Context) (*Plan, error) {
 	p, err := f.Describe(ctx)
+	if err == nil {
+		err = f.inspectIDs(ctx, p)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,9 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Cursor is the state of a feed, which the cluster stores as JSON.
@@ -35,6 +37,11 @@ type Cursor struct {
 
 	Roles string   `json:"roles,omitempty"` // short digests of the canonical columns of the last copy
 	Lost  []string `json:"lost,omitempty"`  // vanished columns; each also counts in Skipped
+
+	// These describe a feed with an ID column: see subjects.Profile. A feed that references it
+	// stores in IDs how its last copy has matched them.
+	IDs  sqldb.Equality        `json:"ids,omitempty"`
+	Sets protocol.SubjectField `json:"sets,omitempty"`
 
 	Last     Commit `json:"last,omitzero"`      // the last transaction that changed the table
 	Timeline int32  `json:"timeline,omitempty"` // of the source at the last copy

@@ -61,8 +61,12 @@ func (r *Record) inheritLag(s *Stored) {
 	if s.Name == "" || r.Claimed() && s.State.Owner == r.owner {
 		return
 	}
-	lag := time.Duration(max(0, s.Now-s.Heartbeat))*time.Second + time.Duration(s.LagMillis)*time.Millisecond
-	r.Status.SetBehind(new(time.Now().Add(-lag)))
+	r.Status.SetBehind(new(time.Now().Add(-s.lag())))
+}
+
+// lag returns the stored lag plus its age.
+func (s *Stored) lag() time.Duration {
+	return time.Duration(max(0, s.Now-s.Heartbeat))*time.Second + time.Duration(s.LagMillis)*time.Millisecond
 }
 
 // Session returns the number of this feeder's last claim; 0 = none.

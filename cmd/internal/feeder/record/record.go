@@ -59,7 +59,8 @@ type Record struct {
 	session int64  // of its last claim; 0 = none yet
 	known   atomic.Pointer[Cursor]
 
-	unfenced sync.Once // warns of a cluster that accepts no fence
+	abandoned atomic.Pointer[string] // see noteOutcome
+	unfenced  sync.Once              // warns of a cluster that accepts no fence
 }
 
 // New returns the access of a new feeder. It sends no request.
@@ -72,9 +73,8 @@ func New(o Options) *Record {
 // Known returns the last cursor that was read or written. The caller must not change it.
 func (r *Record) Known() *Cursor { return r.known.Load() }
 
-// Load reads the feed's record, and returns ErrFenced if the feeder has lost it. A cursor of an
-// earlier session or of another cluster is no loss: a backup was restored.
-func (r *Record) Load(ctx context.Context) (*Stored, error) {
+// read returns the feed's record without its State.
+func (r *Record) read(ctx context.Context) (*Stored, error) {
 	var list protocol.FeedList
 	if err := r.o.Client.Feeds(ctx, &list, client.Linearizable()); err != nil {
 		return nil, err
@@ -91,7 +91,16 @@ func (r *Record) Load(ctx context.Context) (*Stored, error) {
 			s.Others = append(s.Others, feed)
 		}
 	}
+	return s, nil
+}
+
+// Load reads the feed's record, and returns ErrFenced if the feeder has lost it. A cursor of an
+// earlier session or of another cluster is no loss: a backup was restored.
+func (r *Record) Load(ctx context.Context) (*Stored, error) {
+	s, err := r.read(ctx)
 	switch {
+	case err != nil:
+		return nil, err
 	case s.Name == "" && r.session > 0:
 		return nil, fmt.Errorf("%w: %s was dropped, or a backup from before its start was restored", fault.ErrFenced, r.o.Name)
 	case s.Name == "":

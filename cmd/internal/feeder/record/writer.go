@@ -80,6 +80,9 @@ func (w *Writer) send(ctx context.Context, req *protocol.FeedWrite, cursor strin
 	status.Error = cmp.Or(req.Status.Error, status.Error)
 	req.Status = status
 	err := w.record.o.Retry(ctx, func() error { return w.submit(ctx, req, cursor) })
+	if len(req.Put.Reports)+len(req.Removals)+len(req.Subjects) > 0 {
+		w.noteOutcome(err)
+	}
 	if err == nil {
 		w.lastWrite.Store(new(time.Now()))
 		w.lagging.Store(status.LagMillis >= time.Second.Milliseconds())
@@ -115,9 +118,10 @@ func (w *Writer) ReportRecovery(ctx context.Context) error {
 
 // fenced sends a request that expects the writer's cursor. Nodes and gateways before release 0.4.0
 // accept no fence, so there a separate write checks the cursor before each attempt.
-func (w *Writer) fenced(ctx context.Context, request func(protocol.Fence) error) error {
+func (w *Writer) fenced(ctx context.Context, request func(protocol.Fence) error) (err error) {
 	w.mutex.RLock()
 	defer w.mutex.RUnlock()
+	defer func() { w.noteOutcome(err) }()
 	r := w.record
 	return r.o.Retry(ctx, func() error {
 		rejection := request(protocol.Fence{Feed: r.o.Name, Cursor: w.expected})

@@ -16,7 +16,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
-	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
 
@@ -148,7 +147,7 @@ func (p *poller) run(ctx context.Context) error {
 			return err
 		}
 		rest := min(p.feed.Poll, p.feed.Heartbeat) // slow polls must not keep the source busy
-		if err := pause.For(ctx, max(rest, time.Until(p.due))); err != nil {
+		if err := awaitPoll(ctx, max(rest, time.Until(p.due)), time.Since(began), p.feed.Wanted()); err != nil {
 			return err
 		}
 	}
