@@ -116,7 +116,9 @@ func (d *Database) readMySQL(ctx context.Context, q Query) (*Rows, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var result driver.Rows
 	var reading sync.Mutex // the driver's connection has no lock
+	stopMeter := startMeter(ctx)
 	r := &Rows{close: func() error {
+		defer stopMeter()
 		if !reading.TryLock() {
 			cancel()
 			reading.Lock()

@@ -35,6 +35,7 @@ func (r *Rows) scan(result driver.Rows, reading sync.Locker) error {
 		r.Columns = append(r.Columns, c)
 	}
 	values, texts := make([]driver.Value, len(names)), make([][]byte, len(names))
+	columns := r.Columns // Tally shortens those of r
 	r.fetch = func() ([][]byte, error) {
 		reading.Lock()
 		defer reading.Unlock()
@@ -43,7 +44,7 @@ func (r *Rows) scan(result driver.Rows, reading sync.Locker) error {
 		}
 		for i, v := range values {
 			texts[i] = appendMySQL(texts[i][:0], v, scales[i])
-			for v != nil && len(texts[i]) < r.Columns[i].Width {
+			for v != nil && len(texts[i]) < columns[i].Width {
 				texts[i] = slices.Insert(texts[i], 0, '0')
 			}
 		}

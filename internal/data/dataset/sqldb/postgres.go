@@ -84,7 +84,9 @@ func (d *Database) readPostgres(ctx context.Context, q Query) (*Rows, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
+	stopMeter := startMeter(ctx)
 	r := &Rows{close: func() error {
+		defer stopMeter()
 		defer cancel()
 		_ = conn.Close(context.WithoutCancel(ctx)) // nothing was written
 		return nil
