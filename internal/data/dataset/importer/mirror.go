@@ -43,6 +43,13 @@ type MirrorOptions struct {
 	TempDir string
 	// SortBytes bounds the memory of rows that are being grouped by subject; default 32 MiB.
 	SortBytes int
+	// Parts says that records with one identity are parts of a report, whose values are joined.
+	Parts bool
+	// Imprint receives what the subjects have after the mirror. May be nil.
+	Imprint *Imprint
+	// Only limits a mirror of reports to the subjects that it accepts, after the source is read. It
+	// needs the Imprint of a mirror of all subjects. nil = all.
+	Only func(subject string) bool
 }
 
 const defaultSortBytes = 32 << 20
@@ -115,6 +122,9 @@ func Mirror(ctx context.Context, src dataset.Source, dst MirrorSink, o Options, 
 	} else if !o.DryRun {
 		err = m.write()
 	}
+	if err == nil && mo.Imprint != nil {
+		mo.Imprint.adopt(m)
+	}
 	m.sum.Elapsed = time.Since(start)
 	return m.sum, err
 }
@@ -131,6 +141,7 @@ type mirror struct {
 
 	rows      grouper // of the source
 	described map[string]*attributes
+	marks     map[string]mark // for MirrorOptions.Imprint
 	cutoff    int64           // older reports are not kept
 	last      protocol.Report // the identity of the source's last report, if that may be truncated
 
@@ -147,7 +158,8 @@ func (m *mirror) plan() error {
 		return err
 	}
 	s := &m.sum
-	s.OfAttributes = s.Written == 0 && (s.Described > 0 || m.mo.Attributes != nil || onlyAttributes(m.src))
+	m.markAttributes()
+	s.OfAttributes = m.mo.Only == nil && s.Written == 0 && (s.Described > 0 || m.mo.Attributes != nil || onlyAttributes(m.src))
 	err := m.findCutoff()
 	if err == nil {
 		err = m.compareAttributes()
@@ -211,6 +223,9 @@ func (m *mirror) read() (err error) {
 func (m *mirror) findCutoff() error {
 	m.cutoff = protocol.MinTime
 	keep, err := protocol.ParseRetention(m.table.Keep)
+	if err == nil && keep.N > 0 && m.mo.Only != nil {
+		return m.keepCutoff()
+	}
 	if err != nil || keep.N == 0 || len(m.sum.Days) == 0 {
 		return err
 	}

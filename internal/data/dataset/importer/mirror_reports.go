@@ -60,7 +60,11 @@ func (m *mirror) compareReports() error {
 	d.matchColumns()
 	if m.o.Table.Number != 0 {
 		err := m.eachStoredSubject(protocol.ListSubjects{Table: m.table.Name, MinReports: 1}, func(s *protocol.Subject, _ []protocol.SubjectVersion) {
-			d.unseen[strings.Clone(s.Key)] = true
+			if m.mo.Only == nil || m.mo.Only(s.Key) {
+				d.unseen[strings.Clone(s.Key)] = true
+			} else {
+				m.sum.Stored += m.mo.Imprint.marks[s.Key].reports
+			}
 		})
 		if err != nil {
 			return err
@@ -150,6 +154,7 @@ func (d *differ) distinct(rows []sourceRow) []sourceRow {
 			} else {
 				kept = append(kept, *r)
 			}
+		case d.mo.Parts && rows[i+1].join(r):
 		case sameContent(&r.Report, &rows[i+1].Report):
 			s.Repeated++
 		default:
@@ -159,6 +164,24 @@ func (d *differ) distinct(rows []sourceRow) []sourceRow {
 		}
 	}
 	return kept
+}
+
+// join adds the values that only an earlier part of the report has, and reports whether the parts
+// have no indicator in common.
+func (s *sourceRow) join(earlier *sourceRow) (disjoint bool) {
+	values := make([]float64, max(len(s.Values), len(earlier.Values)))
+	disjoint = true
+	for column := range values {
+		own, other := valueAt(s.Values, column), valueAt(earlier.Values, column)
+		if protocol.IsMissing(own) {
+			own = other
+		} else if !protocol.IsMissing(other) {
+			disjoint = false
+		}
+		values[column] = own
+	}
+	s.Values, s.seen = values, values
+	return disjoint
 }
 
 func valueAt(values []float64, column int) float64 {
@@ -201,13 +224,19 @@ func inherit(rows []sourceRow) {
 	}
 }
 
-// compare compares the series that were added, and forgets them.
-func (d *differ) compare() error {
+// allReports returns a query of whole series, which still lacks its subjects.
+func allReports(table string, ids []string) protocol.Period {
 	q := protocol.Period{Range: protocol.Range{From: protocol.At(protocol.MinTime), To: protocol.At(protocol.MaxTime)},
-		View: protocol.View{Table: d.table.Name, IDs: d.ids, With: protocol.WithReports | protocol.WithSuperseded}}
+		View: protocol.View{Table: table, IDs: ids, With: protocol.WithReports | protocol.WithSuperseded}}
 	if len(q.IDs) == 0 {
 		q.IDs = []string{protocol.ReportDateField} // a query needs a column
 	}
+	return q
+}
+
+// compare compares the series that were added, and forgets them.
+func (d *differ) compare() error {
+	q := allReports(d.table.Name, d.ids)
 	bySubject := map[string]*sourceSeries{}
 	for i := range d.series {
 		if s := &d.series[i]; d.unseen[s.subject] {
@@ -231,6 +260,7 @@ func (d *differ) compare() error {
 			return err
 		}
 		d.finish(&d.series[i])
+		d.markSeries(&d.series[i])
 	}
 	d.series, d.all, d.bytes, d.decoder.values = d.series[:0], d.all[:0], 0, d.decoder.values[:0]
 	return nil
