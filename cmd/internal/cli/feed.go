@@ -91,7 +91,8 @@ func (f *feedFlags) defineKeys(set *pflag.FlagSet) {
 	set.IntVar(&o.MaxErrors, "max-errors", 0, "skip up to this many bad rows; -1 = any number")
 	set.DurationVar(&o.Poll, "poll", 0, "poll at this `interval` (default: replicate a PostgreSQL table, and poll anything else every "+
 		defaultPoll.String()+")")
-	set.StringVar(&o.Watermark, "watermark", "", "time or integer `column` that grows with each change; without it, every poll compares all rows")
+	set.Var(&o.PollLoad, "poll-load", "delay polls so that the source is busy for at most this `share` of the time, such as 10%")
+	set.StringVar(&o.Watermark, "watermark", "", "time or integer `column` that grows with each change; without it, polls compare checksums")
 	set.StringVar(&o.Overlap, "overlap", "", "`distance` before the watermark at which a poll starts, for late commits (default: "+
 		polling.DefaultTimeOverlap+" for times, "+polling.DefaultNumberOverlap+" for integers)")
 	set.DurationVar(&o.Compare, "compare", time.Hour, "`interval` of the full comparisons, which repair differences; with replication, "+
@@ -135,8 +136,10 @@ func (f *feedFlags) complete(set *pflag.FlagSet, args []string) (err error) {
 		return usageError("-on-truncate %s: expected stop or copy", f.onTruncate)
 	case o.Poll > 0 && (set.Changed("slot") || set.Changed("on-truncate")):
 		return usageError("-slot and -on-truncate apply to replication, and this source is polled")
-	case o.Watermark == "" && (set.Changed("overlap") || set.Changed("compare") && o.Poll > 0 && o.Source == ""):
-		return usageError("-overlap, and -compare of a polled source, need -watermark")
+	case o.Watermark == "" && set.Changed("overlap"):
+		return usageError("-overlap needs -watermark")
+	case o.Poll == 0 && o.Source == "" && o.PollLoad != 0:
+		return usageError("-poll-load applies to polls, and this source is replicated")
 	}
 	return o.Layout.Apply(&protocol.Table{})
 }

@@ -25,6 +25,7 @@
 //	pipeline     turns rows into changes: plans, copies, batches, comparisons
 //	subjects     the directory that maps a source's IDs to subjects
 //	record       the stored state of a feed, and the Writer through which every write goes
+//	budget       the share of a source's time that polls may take
 //	fault        the classes of errors
 //
 // # Invariants

@@ -12,6 +12,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/polling"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/importing"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
@@ -98,6 +99,7 @@ func (o *Options) table(ctx context.Context, d *destination.Remote) (t protocol.
 func Run(ctx context.Context, feeds []*pipeline.Feed, log *slog.Logger) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	polling.ShareBudgets(feeds)
 	all := &roster{feeds: feeds, stop: cancel}
 	var running sync.WaitGroup
 	for _, g := range groupsOf(feeds, log) {

@@ -131,7 +131,7 @@ func appendSection(all []Feed, name string, s *ini.Section, isSource bool) ([]Fe
 			return nil, fmt.Errorf("%s is given twice", key)
 		case value == undecided:
 			return nil, fmt.Errorf("%s = %s: replace the question mark as its comment suggests", key, undecided)
-		case !isSource && (key == "url" || key == "slot" || key == "heartbeat"):
+		case !isSource && (key == "url" || key == "slot" || key == "heartbeat" || key == "poll-load"):
 			return nil, fmt.Errorf("%s belongs in the section of the source", key)
 		case key == "url":
 			f.URL = value

@@ -29,7 +29,8 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 	if m := f.Mapping; m != nil {
 		o.Kinds, o.PerShare, o.Shares = m.Kinds(), m.PerShare(), m.Shares()
 	}
-	m := importer.MirrorOptions{Yes: yes, Subjects: f.Record.Subjects}
+	m := importer.MirrorOptions{Yes: yes, Subjects: f.Record.Subjects, Parts: r.IsLong()}
+	r.restrict(&m)
 	m.OnExcess = func(e importer.Excess) error {
 		f.noteExcess(&r.bad, e)
 		rejected++
@@ -42,6 +43,7 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 		m.Attributes = new(r.attributes())
 	}
 	sum, err := importer.Mirror(ctx, r.source(ctx), sink, o, m)
+	r.contested = sum.Superseded > 0
 	if errors.Is(err, importer.ErrTooManyErrors) && last != nil {
 		err = f.badRowError(last)
 	} else if errors.Is(err, importer.ErrMassRemoval) {
@@ -91,7 +93,10 @@ func (s *Session) Copy(ctx context.Context, why string, open func() (*Reader, er
 	}
 	s.Feed.warnAfterCopy(&sum.Summary, why != "")
 	next := s.Cursor
-	next.Compared, next.Trusted, s.Feed.bad = time.Now().UnixMilli(), s.Feed.Configured(), r.bad
+	next.Trusted, s.Feed.bad = s.Feed.Configured(), r.bad
+	if !r.partial {
+		next.Compared = time.Now().UnixMilli()
+	}
 	if next.Undated = 0; s.Feed.DatedBy != "" {
 		next.Undated = s.Feed.firstDay(r.Plan)
 	}
@@ -101,7 +106,7 @@ func (s *Session) Copy(ctx context.Context, why string, open func() (*Reader, er
 		next.IDs = s.Feed.directory.Equality()
 	}
 	finish(&next)
-	if err := s.Advance(ctx, &protocol.FeedWrite{}, next); err != nil {
+	if err := s.Advance(ctx, &protocol.FeedWrite{}, next); err != nil || r.partial {
 		return err
 	}
 	s.Feed.Record.Status.CountCopy()

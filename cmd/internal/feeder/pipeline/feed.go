@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/budget"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/subjects"
@@ -34,6 +35,7 @@ type Options struct {
 	LikelyTable string
 
 	Poll      time.Duration // between polls; 0 = logical replication
+	PollLoad  budget.Share  // of all polls of the source
 	Compare   time.Duration // between full comparisons; with replication, 0 = none
 	Overlap   string        // how far before the watermark a poll starts; "" = the default
 	Heartbeat time.Duration // between status writes, and between checks of the source's catalog
@@ -51,6 +53,7 @@ type Options struct {
 type Feed struct {
 	Options
 	Record *record.Record
+	Budget *budget.Budget // of PollLoad, which the feeds of a source share
 
 	query      string                    // of all rows
 	mapping    string                    // the text of Map, for fingerprints

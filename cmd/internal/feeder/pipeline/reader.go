@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"hash/maphash"
+	"io"
 	"slices"
 	"strings"
 
@@ -20,18 +21,31 @@ type Reader struct {
 	OnRow func(*dataset.Row) error // may be nil
 	seen  map[string]bool          // collects the subjects of the records; may be nil
 	bad   badRows
+
+	partial   bool   // a poll has read only some rows from the source
+	scope     *scope // of a poll of reports by checksums; otherwise nil
+	contested bool   // a mirror has found different rows with one identity
 }
 
 // Read starts a query of the source. The caller closes the reader.
 func (f *Feed) Read(ctx context.Context, q sqldb.Query) (*Reader, error) {
+	rows, err := f.startQuery(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	return f.newReader(ctx, rows)
+}
+
+func (f *Feed) startQuery(ctx context.Context, q sqldb.Query) (*sqldb.Rows, error) {
 	q.Unfiltered = f.Slot != "" && (q.Snapshot != "" || !slices.Contains(f.tolerated, RowSecurity))
 	q.MayRound = func(column string) bool {
 		return f.Tolerate("float "+column, "the FLOAT column "+column+" has only six digits without a prepared statement; cast it to DOUBLE")
 	}
-	rows, err := f.Database.Read(ctx, q)
-	if err != nil {
-		return nil, err
-	}
+	return f.Database.Read(ctx, q)
+}
+
+// newReader takes over a result, and closes it after an error.
+func (f *Feed) newReader(ctx context.Context, rows *sqldb.Rows) (*Reader, error) {
 	p, err := f.NewPlan(ctx, rows.Columns)
 	if err == nil && f.References == "" {
 		err = rows.KeepStoredCodes(ctx, f.Mapping, f.Record.Subjects, f.WarnOnce)
@@ -51,17 +65,31 @@ func (f *Feed) ReadAll(ctx context.Context, snapshot string) (*Reader, error) {
 		if err != nil {
 			return nil, err
 		}
-		var order []string
-		fields := p.Key
-		if p.Market().Zone.Given() { // see longDaysReader
-			fields = slices.Concat(p.subject, p.Key)
-		}
-		for _, name := range p.Names(fields) {
-			order = append(order, f.Database.Quote(name))
-		}
-		sql = f.Subquery() + " ORDER BY " + strings.Join(order, ", ")
+		sql = f.Subquery() + f.orderBy(p)
 	}
 	return f.Read(ctx, sqldb.Query{SQL: sql, Snapshot: snapshot})
+}
+
+// orderBy returns the clause that brings the rows of each report in long format together; "" for
+// other formats. Bytes separate the texts that a collation takes for equal. The collation still
+// comes first: it can use an index, and keeps the spellings of an ID adjacent.
+func (f *Feed) orderBy(p *Plan) string {
+	if !p.IsLong() {
+		return ""
+	}
+	fields := p.Key
+	if p.Market().Zone.Given() { // see longDaysReader
+		fields = slices.Concat(p.subject, p.Key)
+	}
+	var order []string
+	for _, c := range p.columnsAt(fields) {
+		name := f.Database.Quote(c.Name)
+		order = append(order, name)
+		if c.Kind == sqldb.Text {
+			order = append(order, f.Database.Bytes(name))
+		}
+	}
+	return " ORDER BY " + strings.Join(order, ", ")
 }
 
 // Close ends the query.
@@ -70,6 +98,9 @@ func (r *Reader) Close() { _ = r.rows.Close() } // nothing was written
 // NextRow reads the next row into r.Row.
 func (r *Reader) NextRow() error {
 	err := r.rows.NextRow(&r.Row)
+	if err == io.EOF && r.scope.widen() {
+		return errOtherSpelling
+	}
 	if err == nil && r.OnRow != nil {
 		err = r.OnRow(&r.Row)
 	}
@@ -83,13 +114,18 @@ func (r *Reader) Next(rec *dataset.Record) error {
 	}
 	if bad := r.convert(&r.Row, rec); bad != nil {
 		r.bad.add(r.feed.hashOf(&r.Row, r.Key), bad)
+		if !bad.Skip {
+			r.scope.noteBadRow()
+		}
 		return bad
 	}
 	r.feed.times.add(rec.Timing)
+	id := rec.Report.Subject
 	if d := r.feed.directory; d != nil {
 		rec.Report.Subject = d.Key(rec.Report.Subject)
 		rec.Attributes.Key = rec.Report.Subject
 	}
+	r.scope.noteRow(id, rec.Report.Subject)
 	if r.seen != nil && !r.seen[rec.Report.Subject] {
 		r.seen[strings.Clone(rec.Report.Subject)] = true
 	}

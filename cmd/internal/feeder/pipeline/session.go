@@ -16,6 +16,8 @@ type Session struct {
 	// Unsent is the number of rows whose changes the source does not send. They degrade the feed.
 	Unsent       int
 	UnsentReason string // "" = not known yet
+	// Delay says why polls are late; "" = they are not.
+	Delay string
 
 	reviewed time.Time // of the last ReviewLost
 }
@@ -68,6 +70,9 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 		if rows := s.Feed.bad.summary(); rows != "" {
 			reasons = append(reasons, rows)
 		}
+	}
+	if s.Delay != "" {
+		reasons = append(reasons, s.Delay)
 	}
 	return s.Explain(ctx, w, next, strings.Join(reasons, "; "))
 }

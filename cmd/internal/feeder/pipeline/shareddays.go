@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -26,9 +25,6 @@ type origin struct {
 	key     string // the subject as the source spells it; "" = a query cannot select it
 	unsure  bool   // another row may decide the report: see Batch.Recheck
 }
-
-// plainLiteral matches the texts that need no escaping in any SQL dialect.
-var plainLiteral = regexp.MustCompile(`^[\w .:/^=&+-]+$`)
 
 // maxListedSubjects bounds the subjects that a query lists. Beyond it, the query reads all of them.
 const maxListedSubjects = 10_000
@@ -131,7 +127,7 @@ func (b *Batch) around(changes []Change) string {
 		}
 	}
 	keys := slices.Sorted(maps.Keys(subjects))
-	if len(keys) <= maxListedSubjects && !slices.ContainsFunc(keys, func(key string) bool { return !plainLiteral.MatchString(key) }) {
+	if len(keys) <= maxListedSubjects && !slices.ContainsFunc(keys, func(key string) bool { return !sqldb.IsPlain(key) }) {
 		condition += fmt.Sprintf(" AND %s IN ('%s')", db.Quote(p.Fields[p.subject[0]].Name), strings.Join(keys, "', '"))
 	}
 	return condition

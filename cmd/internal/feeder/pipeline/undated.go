@@ -117,7 +117,7 @@ func (u *undatedReader) fill(rec *dataset.Record) error {
 			return err
 		}
 		err := sqldb.Subjects(u.feed.Record.Subjects).Each(u.ctx, func(s *protocol.Subject) {
-			if !u.seen[s.Key] {
+			if !u.seen[s.Key] && u.covers(s.Key) {
 				add(protocol.Report{Subject: s.Key})
 			}
 		})

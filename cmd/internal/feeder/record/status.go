@@ -18,7 +18,7 @@ type Status struct {
 	lastSuccess atomic.Int64 // Unix seconds
 
 	puts, removals, subjects, rejected atomic.Int64
-	advances, copies, failures         atomic.Int64
+	advances, copies, polls, failures  atomic.Int64
 }
 
 // horizon is the time from which changes may be missing.
@@ -37,6 +37,9 @@ func (s *Status) CountFailure() { s.failures.Add(1) }
 
 // CountCopy counts a completed copy or full comparison.
 func (s *Status) CountCopy() { s.copies.Add(1) }
+
+// CountPoll counts a completed poll.
+func (s *Status) CountPoll() { s.polls.Add(1) }
 
 // CountRejected counts a bad row, and returns the total.
 func (s *Status) CountRejected() int64 { return s.rejected.Add(1) }
@@ -114,6 +117,7 @@ func (r *Record) Register(registry *prometheus.Registry) {
 		counter("subject_updates_total", "Updates of subjects.", &s.subjects),
 		counter("rows_rejected_total", "Invalid rows of the source.", &s.rejected),
 		counter("copies_total", "Completed copies and full comparisons.", &s.copies),
+		counter("polls_total", "Completed polls.", &s.polls),
 		counter("errors_total", "Errors that interrupted the feed.", &s.failures),
 		gauge("lag_seconds", "How far the table is behind its source.", func() float64 { return s.Lag().Seconds() }),
 		gauge("slot_bytes", "Log that the source retains for the feed.", func() float64 { return float64(s.slotBytes.Load()) }),

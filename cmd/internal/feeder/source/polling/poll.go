@@ -1,5 +1,5 @@
-// Package polling follows any SQL source by repeated queries: of all rows, or of the rows whose
-// watermark is recent.
+// Package polling follows any SQL source by repeated queries: of the subjects whose checksums have
+// changed, or of the rows whose watermark is recent.
 package polling
 
 import (
@@ -22,6 +22,8 @@ import (
 // maxRemembered bounds the rows of a poll that are remembered, so that the next poll does not write
 // its overlap again.
 const maxRemembered = 1 << 18
+
+var errColumns = fmt.Errorf("%w: the columns of the source have changed", fault.ErrRestart)
 
 // Source polls feeds that share their subjects.
 type Source struct{ feeds []*pipeline.Feed }
@@ -51,9 +53,12 @@ type poller struct {
 	feed    *pipeline.Feed
 	session *pipeline.Session
 	plan    *pipeline.Plan
-	mark    *watermark // nil = every poll is a full comparison
+	mark    *watermark // nil = polls use checksums
 	setup   string
 	due     time.Time // of the next poll; zero = the first
+	pace    pace
+
+	checksums checksumState
 
 	seen    map[uint64]bool // the rows of the previous poll
 	summary string          // of the recent watermarks at that poll
@@ -63,7 +68,7 @@ type poller struct {
 
 // newPoller checks a polled source. The result has no session yet.
 func newPoller(ctx context.Context, f *pipeline.Feed) (p *poller, err error) {
-	p = &poller{feed: f}
+	p = &poller{feed: f, pace: pace{feed: f}}
 	if p.plan, err = f.Inspect(ctx); err != nil {
 		return nil, err
 	}
@@ -126,12 +131,15 @@ func blame(ctx context.Context, f *pipeline.Feed, err error) error {
 // run polls until an error.
 func (p *poller) run(ctx context.Context) error {
 	for {
+		if err := p.pace.await(ctx); err != nil {
+			return err
+		}
 		p.feed.SetBusy(true)
 		if err := p.feed.AwaitSubjects(ctx); err != nil {
 			return err
 		}
 		began := time.Now()
-		if err := p.poll(ctx); err != nil {
+		if err := p.pace.measure(ctx, p.poll); err != nil {
 			return err
 		}
 		p.feed.SetBusy(false)
@@ -140,6 +148,10 @@ func (p *poller) run(ctx context.Context) error {
 		}
 		p.due = began.Add(p.feed.Poll)             // the rows are as old as the start of their query
 		p.feed.Record.Status.SetBehind(new(p.due)) // lag counts from when a poll is due
+		p.feed.Record.Status.CountPoll()
+		if err := p.pace.explain(ctx, p.session, began); err != nil {
+			return err
+		}
 		if err := p.session.ReportRecovery(ctx); err != nil {
 			return err
 		}
@@ -160,13 +172,16 @@ func (p *poller) poll(ctx context.Context) error {
 		if err := p.session.BeginCopy(ctx, p.plan); err != nil {
 			return err
 		}
+		if p.mark == nil {
+			return p.pollUnmarked(ctx, why)
+		}
 		return p.compare(ctx, why)
 	}
 	w, db := p.mark, p.feed.Database
 	if w == nil {
-		return p.compare(ctx, "")
+		return p.pollUnmarked(ctx, "")
 	}
-	age := time.Since(time.UnixMilli(p.session.Cursor.Compared)).Abs() // the clock may step back
+	age := p.sinceComparison()
 	uptime, err := w.readClock(ctx, db)
 	if err != nil {
 		return err
@@ -193,6 +208,11 @@ func (p *poller) poll(ctx context.Context) error {
 	return p.readChanges(ctx, condition)
 }
 
+// sinceComparison returns the age of the last full comparison. The clock may step back.
+func (p *poller) sinceComparison() time.Duration {
+	return time.Since(time.UnixMilli(p.session.Cursor.Compared)).Abs()
+}
+
 // admit checks that a query has the columns of the session.
 func (p *poller) admit(r *pipeline.Reader, err error) (*pipeline.Reader, error) {
 	if err != nil {
@@ -200,7 +220,7 @@ func (p *poller) admit(r *pipeline.Reader, err error) (*pipeline.Reader, error) 
 	}
 	if !slices.Equal(r.Fields, p.plan.Fields) {
 		r.Close()
-		return nil, fmt.Errorf("%w: the columns of the source have changed", fault.ErrRestart)
+		return nil, errColumns
 	}
 	if p.mark != nil {
 		r.OnRow = p.mark.observe
@@ -213,9 +233,11 @@ func (p *poller) compare(ctx context.Context, why string) error {
 	if p.seen, p.summary = nil, ""; p.mark != nil {
 		p.mark.known = false
 	}
-	return p.session.Copy(ctx, why, func() (*pipeline.Reader, error) { return p.admit(p.feed.ReadAll(ctx, "")) },
-		func(c *record.Cursor) { c.Position, c.Setup = p.mark.position(), p.setup })
+	return p.session.Copy(ctx, why, func() (*pipeline.Reader, error) { return p.admit(p.feed.ReadAll(ctx, "")) }, p.finish)
 }
+
+// finish completes the cursor of a comparison.
+func (p *poller) finish(c *record.Cursor) { c.Position, c.Setup = p.mark.position(), p.setup }
 
 // readChanges writes the rows of a condition, except those that the previous poll has written.
 func (p *poller) readChanges(ctx context.Context, condition string) error {

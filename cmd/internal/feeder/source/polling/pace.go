@@ -1,0 +1,73 @@
+package polling
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/budget"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// ShareBudgets gives the feeds of each source one budget for their polls.
+func ShareBudgets(feeds []*pipeline.Feed) {
+	budgets := map[string]*budget.Budget{}
+	for _, f := range feeds {
+		if budgets[f.Source] == nil {
+			budgets[f.Source] = budget.New(f.PollLoad)
+		}
+		f.Budget = budgets[f.Source]
+	}
+}
+
+// pace keeps the polls of a feed within the budget of its source. A poll that waits for the budget
+// is overdue, so the wait counts as lag.
+type pace struct {
+	feed      *pipeline.Feed
+	busy      atomic.Int64  // nanoseconds of the current poll's queries
+	explained time.Duration // the interval that the status names; 0 = none
+}
+
+func (p *pace) account() budget.Account { return p.feed.Budget.Account(p.feed.Name) }
+
+func (p *pace) charge(d time.Duration) { p.busy.Add(int64(d)) }
+
+// await waits until the feed may poll. The feeds that refer to it do not wait with it.
+func (p *pace) await(ctx context.Context) error {
+	if p.account().Wait() > 0 {
+		p.feed.SetBusy(false)
+	}
+	return p.account().Await(ctx)
+}
+
+// measure runs a poll, and charges its queries. The copy with which a feeder starts is free if it
+// succeeds, or every start would be followed by a long lag.
+func (p *pace) measure(ctx context.Context, poll func(context.Context) error) error {
+	starts := p.feed.Record.Status.Advances() == 0
+	err := poll(sqldb.WithMeter(ctx, p.charge))
+	if busy := p.busy.Swap(0); err != nil || !starts {
+		p.account().Charge(time.Duration(busy))
+	}
+	return err
+}
+
+// explain says in the log and the status if the budget delays the next poll by over a heartbeat.
+func (p *pace) explain(ctx context.Context, s *pipeline.Session, began time.Time) error {
+	f, wait := p.feed, p.account().Wait()
+	interval := time.Since(began) + wait
+	switch {
+	case wait == 0 || interval <= f.Poll:
+		s.Delay, p.explained = "", 0
+		return nil
+	case interval <= f.Poll+f.Heartbeat, interval > p.explained/2 && interval < 2*p.explained:
+		return nil
+	}
+	p.explained = interval
+	s.Delay = fmt.Sprintf("poll-load %s stretches the interval of polls from %s to about %s; make the query cheaper, or raise poll or poll-load",
+		&f.PollLoad, f.Poll, interval.Round(100*time.Millisecond))
+	f.Log.Warn(s.Delay)
+	return s.Advance(ctx, &protocol.FeedWrite{}, s.Cursor)
+}
