@@ -57,14 +57,20 @@ func startFeedSource(ctx context.Context, t *trial) (*feedSource, error) {
 
 // follow starts a feed of a table into a node, and returns once it streams.
 func (f *feedSource) follow(ctx context.Context, ends *[]func() error, n *node, table string) error {
-	c := exec.CommandContext(ctx, f.t.o.Program, "feed", f.url, "-from", table, "-table", table, "-create", "-cadence", "day",
-		"-addr", n.Addrs["native"])
+	_, err := f.startFeeder(ctx, ends, n, "streaming", "-from", table, "-table", table)
+	return err
+}
+
+// startFeeder starts a feed into a daily table, and returns its process ID once it logs a message.
+func (f *feedSource) startFeeder(ctx context.Context, ends *[]func() error, n *node, message string, flags ...string) (int, error) {
+	args := append([]string{"feed", f.url, "-create", "-cadence", "day", "-addr", n.Addrs["native"]}, flags...)
+	c := exec.CommandContext(ctx, f.t.o.Program, args...)
 	log, err := c.StderrPipe()
 	if err == nil {
 		err = c.Start()
 	}
 	if err != nil {
-		return err
+		return 0, err
 	}
 	*ends = append(*ends, func() error {
 		_ = c.Process.Kill() // it may have exited
@@ -73,13 +79,13 @@ func (f *feedSource) follow(ctx context.Context, ends *[]func() error, n *node, 
 	})
 	last := ""
 	for lines := bufio.NewScanner(log); lines.Scan(); {
-		if last = lines.Text(); strings.Contains(last, "msg=streaming") {
-			return nil
+		if last = lines.Text(); strings.Contains(last, "msg="+message) {
+			return c.Process.Pid, nil
 		} else if strings.Contains(last, "interrupted") {
 			break
 		}
 	}
-	return fmt.Errorf("the feed failed: %s", last)
+	return 0, fmt.Errorf("the feed failed: %s", last)
 }
 
 func (f *feedSource) feed(ctx context.Context, ends *[]func() error, n *node) error {

@@ -30,6 +30,7 @@ var largeSuite = slices.Concat(
 	formulaBenchmarks,
 	watchBenchmarks,
 	feedBenchmarks,
+	pollBenchmarks,
 	shardBenchmarks,
 )
 
