@@ -185,17 +185,21 @@ func TestPollsKeepTheBadRowsOfOtherSubjects(t *testing.T) {
 }
 
 func TestPollsFollowTheCutoffOfTheWholeSource(t *testing.T) {
-	w := postgres(t, unmarkedTable+"; INSERT INTO reports VALUES ('e', '2023-11-30', NULL, 1, 0)")
-	w.rows += " WHERE report_date > (SELECT max(report_date) - 100 FROM reports)"
+	w := postgres(t, unmarkedTable+`; INSERT INTO reports VALUES ('e', '2023-12-15', NULL, 1, 0);
+		INSERT INTO reports SELECT 'f', date '2023-12-14' + d, NULL, d, 0 FROM generate_series(0, 108) d`)
+	w.rows += " WHERE report_date >= (SELECT max(report_date) - 100 FROM reports)"
 	table := protocol.Table{Name: "fin", Keep: "100d", Indicators: []protocol.Indicator{{ID: "v"}}}
 	if _, err := w.sdk.PutTables(t.Context(), &protocol.PutTables{Tables: []protocol.Table{table}}); err != nil {
 		t.Fatal(err)
 	}
 	f := w.start(words(fastPolls + "-from reports -ignore id")...).says("polling")
-	w.db.Exec("UPDATE reports SET v = 9 WHERE subject IN ('a', 'e')")
-	f.hasRead(3)
-	w.change("INSERT INTO reports VALUES ('a', '2024-04-20', NULL, 1, 0)")
-	w.change("DELETE FROM reports WHERE report_date = '2024-04-20'")
+	w.db.Exec("UPDATE reports SET v = 9 WHERE subject = 'a'")
+	f.hasRead(2)
+	w.db.Exec("UPDATE reports SET v = 9 WHERE subject = 'e'")
+	f.polls("fin")
+	f.hasRead(2) // its only report has expired, so nothing was written
+	w.change("INSERT INTO reports VALUES ('a', '2024-04-02', NULL, 1, 0)")
+	w.change("DELETE FROM reports WHERE report_date = '2024-04-02'")
 }
 
 func TestPollsRepairALargeTable(t *testing.T) {

@@ -80,6 +80,10 @@ func (d *Database) groupName(keys []Column) string {
 	return "concat_ws(" + strings.Join(parts, ", ") + ")"
 }
 
+// mysqlFloat prints a DOUBLE exactly. MySQL rounds a number whose text is long, so the rounding
+// error follows such a text.
+const mysqlFloat = "concat(%[1]s, ' ', if(abs(%[1]s) BETWEEN 1e-2 AND 1e15, 0, %[1]s - concat(%[1]s)))"
+
 // rowHash returns SQL for an integer hash of a text that only equal rows share. It avoids MD5,
 // which servers in FIPS mode and recent releases of MySQL lack.
 func (d *Database) rowHash(columns []Column) string {
@@ -93,8 +97,8 @@ func (d *Database) rowHash(columns []Column) string {
 	for i, c := range columns {
 		text := d.Bytes(parts[i])
 		switch c.Kind {
-		case Float32, Float64: // a FLOAT is printed with only six digits
-			text = d.Bytes(parts[i] + " + 0e0")
+		case Float32, Float64:
+			text = d.Bytes(fmt.Sprintf(mysqlFloat, "("+parts[i]+" + 0e0)")) // a FLOAT prints only six digits
 		case Decimal, Local, Instant:
 		default: // it may contain the separator
 			text = "hex(" + text + ")"

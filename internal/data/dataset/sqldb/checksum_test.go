@@ -20,6 +20,7 @@ var subtleChanges = []string{
 	"UPDATE t SET f = 1.0000001", "UPDATE t SET f = 1.0000002", "UPDATE t SET d = 0.3", "UPDATE t SET d = 0.30000000000000004",
 	"UPDATE t SET d = -1.2345678901234567e-100", "UPDATE t SET d = -1.2345678901234569e-100",
 	"UPDATE t SET d = -0.000012345678901234568", "UPDATE t SET d = -0.000012345678901234566",
+	"UPDATE t SET d = -1.7976931348623157e308", "UPDATE t SET d = 0",
 	"UPDATE t SET j = '[1]'", "UPDATE t SET j = '[2]'", "UPDATE t SET raw = 'ü'", "UPDATE t SET raw = 'Ü'",
 	"UPDATE t SET a = concat(repeat('z', 9000), '1')", "UPDATE t SET a = concat(repeat('z', 9000), '2')",
 }
