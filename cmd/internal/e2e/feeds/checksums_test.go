@@ -256,3 +256,12 @@ func TestPollLoadDelaysOnlyTheSlowFeed(t *testing.T) {
 		t.Errorf("the slow feed has had %d polls, and the cheap feed %d", slow, cheap)
 	}
 }
+
+// At this share, charging the wait would delay the next poll beyond the timeout of the test.
+func TestPollLoadExcusesALock(t *testing.T) {
+	w := postgres(t, polledTable)
+	f := w.start(words(fastPolls + "-from reports -watermark version -ignore changed -poll-load 5%")...).says("polling")
+	f.polls("fin")
+	w.change("BEGIN; LOCK reports; UPDATE reports SET v = 7, version = 8; SELECT pg_sleep(8); COMMIT")
+	w.change("UPDATE reports SET v = 8, version = 9")
+}

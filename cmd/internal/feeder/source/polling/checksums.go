@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
 
 // maxPlainPolls bounds the polls between two attempts at checksums that the source fails.
@@ -41,8 +39,7 @@ func (p *poller) pollUnmarked(ctx context.Context, why string) error {
 }
 
 func (p *poller) pollChecksums(ctx context.Context, why string) error {
-	// This query reads no rows. If it is slow, it waits for a lock, which is no load.
-	plan, err := p.feed.Describe(sqldb.WithMeter(ctx, func(d time.Duration) { p.pace.charge(min(d, time.Second)) }))
+	plan, err := p.pace.describe(ctx)
 	if err != nil {
 		return err
 	}

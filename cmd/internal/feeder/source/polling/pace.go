@@ -43,12 +43,20 @@ func (p *pace) await(ctx context.Context) error {
 	return p.account().Await(ctx)
 }
 
+// describe is Feed.Describe as the first query of a poll. It reads no rows, so if it is slow, it
+// waits for a lock. That wait is no load, and must not be followed by a far longer pause.
+func (p *pace) describe(ctx context.Context) (*pipeline.Plan, error) {
+	const maxCharge = 250 * time.Millisecond
+	return p.feed.Describe(sqldb.WithMeter(ctx, func(d time.Duration) { p.charge(min(d, maxCharge)) }))
+}
+
 // measure runs a poll, and charges its queries. The copy with which a feeder starts is free if it
-// succeeds, or every start would be followed by a long lag.
+// succeeds, or every start would be followed by a long lag. So is a poll that ends with its
+// session, as when the source is unreachable.
 func (p *pace) measure(ctx context.Context, poll func(context.Context) error) error {
 	starts := p.feed.Record.Status.Advances() == 0
 	err := poll(sqldb.WithMeter(ctx, p.charge))
-	if busy := p.busy.Swap(0); err != nil || !starts {
+	if busy := p.busy.Swap(0); ctx.Err() == nil && (err != nil || !starts) {
 		p.account().Charge(time.Duration(busy))
 	}
 	return err

@@ -181,6 +181,11 @@ func (p *poller) poll(ctx context.Context) error {
 	if w == nil {
 		return p.pollUnmarked(ctx, "")
 	}
+	if p.feed.Budget != nil {
+		if _, err := p.pace.describe(ctx); err != nil {
+			return err
+		}
+	}
 	age := p.sinceComparison()
 	uptime, err := w.readClock(ctx, db)
 	if err != nil {
