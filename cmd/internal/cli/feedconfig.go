@@ -91,6 +91,9 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 	for name, value := range map[string]*string{"id": &o.ID, "references": &o.References, "tags": &o.Tags, "dated-by": &o.DatedBy, "series": &o.Series} {
 		set.StringVar(value, name, "", "")
 	}
+	set.BoolVar(&o.Members, "members", false, "")
+	set.StringVar(&o.MemberDays.From, "member-from", "", "")
+	set.StringVar(&o.MemberDays.To, "member-to", "", "")
 	var keys []string
 	set.VisitAll(func(flag *pflag.Flag) {
 		if flag.Name != "name" && !slices.Contains(fileWords, flag.Name) {
@@ -112,7 +115,7 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 	if feedconfig.IsRelativeMapping(one.mapping) {
 		one.mapping = filepath.Join(filepath.Dir(f.config), one.mapping)
 	}
-	if o.Yes = o.Yes || f.options.Yes; o.ID != "" {
+	if o.Yes = o.Yes || f.options.Yes; o.ID != "" || o.Members {
 		o.TableName, o.Create = noTable, true
 	}
 	if o.DatedBy != "" {
@@ -138,6 +141,10 @@ func (f *feedFlags) checkAmong(all []*feedFlags) error {
 		return fmt.Errorf("another feed also fills the table %s, and each would remove the other's reports", o.TableName)
 	case o.DatedBy != "" && (o.DatedBy != record.ByCommit || o.Words["date"] != ""):
 		return fmt.Errorf("dated-by = %s: expected %s, and no key date", o.DatedBy, record.ByCommit)
+	case o.Members && o.ID+o.DatedBy != "":
+		return errors.New("members excludes id and dated-by; a link table refers to its subjects with subject and references")
+	case !o.Members && o.MemberDays.From+o.MemberDays.To != "":
+		return errors.New("member-from and member-to need members = true")
 	case o.References == "":
 	case o.ID != "":
 		return errors.New("id and references exclude each other")

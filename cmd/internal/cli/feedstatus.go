@@ -207,6 +207,12 @@ func printDifferences(w io.Writer, name string, sum *importer.MirrorSummary) {
 	for _, example := range sum.Examples {
 		fmt.Fprintf(w, "  %s\n", example)
 	}
+	if sum.Repeats.Rows > 0 {
+		fmt.Fprintf(w, "%s: %s\n", name, pipeline.RepeatsText(sum.Repeats))
+	}
+	for _, example := range sum.Repeats.Examples {
+		fmt.Fprintf(w, "  same identity: %s\n", example)
+	}
 }
 
 func feedResumeCommand(l link) *cobra.Command {

@@ -48,7 +48,7 @@ func Open(o Options, c *client.Client, log *slog.Logger, report Reporter) (f *pi
 	remote := &destination.Remote{Client: c}
 	o.Log = log.With("feed", o.Name)
 	o.Table = func(ctx context.Context) (protocol.Table, error) { return o.table(ctx, remote) }
-	if o.ID == "" {
+	if o.ID == "" && !o.Members {
 		o.LikelyTable = o.TableName
 	}
 	o.OnCopy = func(ctx context.Context, w *record.Writer, t *protocol.Table, sum *importer.MirrorSummary) error {

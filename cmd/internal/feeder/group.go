@@ -51,6 +51,7 @@ type group struct {
 // groupsOf divides feeds into groups. A feed and the feed that it references must have the same
 // source.
 func groupsOf(feeds []*pipeline.Feed, log *slog.Logger) (groups []*group) {
+	pipeline.Introduce(feeds)
 	feeds = subjectsFirst(feeds)
 	pipeline.Link(feeds)
 	byKey := map[[2]string]*group{}

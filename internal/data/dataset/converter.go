@@ -17,6 +17,8 @@ type Converter struct {
 	*Assembler
 	long   *pivot // resolves the names of indicators; nil = a row is a whole report
 	column int    // of the last row's value
+
+	members *MemberRows // reads the days; nil = the rows are not memberships
 }
 
 // Unused replaces the name of a column that NewConverter must ignore.
@@ -43,6 +45,9 @@ func NewConverter(names []string, spare string, o SourceOptions) (*Converter, er
 		return nil, fmt.Errorf("%s: %w", o.name(), err)
 	}
 	recase(header, nil, &o)
+	if o.Mapping != nil && o.Mapping.members != nil {
+		return newMemberConverter(header, o)
+	}
 	a, err := NewAssembler(header, o)
 	if err != nil {
 		return nil, err
@@ -129,7 +134,7 @@ func (c *Converter) Used() []int {
 	for k := kindIgnore + 1; k <= kindEmpty; k++ {
 		kinds = append(kinds, k)
 	}
-	return c.sortedFields(kinds...)
+	return slices.Compact(slices.Sorted(slices.Values(append(c.fieldsOf(kinds...), c.dayFields()...))))
 }
 
 // Identity returns the fields that identify a row's report, or the version of its subject. In long

@@ -44,13 +44,8 @@ func newMemberRows(t *tableSource, rows []Row, o SourceOptions) (Source, error) 
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", o.name(), err)
 	}
-	if t.Assembler, err = NewAssembler(header, o); err != nil {
+	if err = m.assemble(header, o); err != nil {
 		return nil, err
-	}
-	t.attributesOnly, t.bareSubjects = true, true
-	if !t.uses[kindTopics] && !t.uses[kindTag] && t.constants.Set == 0 {
-		return nil, fmt.Errorf("%s: %w: there is no column topic or %sKIND; specify the column (-topic COLUMN), or the topic of all rows "+
-			"(-topic =NAME)", o.name(), ErrHeader, protocol.TagPrefix)
 	}
 	if t.csv != nil && !t.skipCommas {
 		t.csv.scan.maxFields = len(header)
@@ -60,6 +55,19 @@ func newMemberRows(t *tableSource, rows []Row, o SourceOptions) (Source, error) 
 		err = t.layout.Prefer(layout)
 	}
 	return m, err
+}
+
+// assemble prepares for the rows of a header whose columns are found.
+func (m *MemberRows) assemble(header []string, o SourceOptions) (err error) {
+	if m.Assembler, err = NewAssembler(header, o); err != nil {
+		return err
+	}
+	m.attributesOnly, m.bareSubjects = true, true
+	if !m.uses[kindTopics] && !m.uses[kindTag] && m.constants.Set == 0 {
+		return fmt.Errorf("%s: %w: there is no column topic or %sKIND; specify the column (-topic COLUMN), or the topic of all rows "+
+			"(-topic =NAME)", o.name(), ErrHeader, protocol.TagPrefix)
+	}
+	return nil
 }
 
 // readHeader finds the use of each column, and adds it to the mapping. It returns the header and
@@ -79,16 +87,21 @@ func (m *MemberRows) readHeader(rows []Row, o *SourceOptions) (header []string, 
 		}
 	}
 	recase(header, rows, o)
+	return header, rows, m.findColumns(header, mapping)
+}
+
+// findColumns adds the use of each column to a mapping.
+func (m *MemberRows) findColumns(header []string, mapping *Mapping) (err error) {
 	if !mapping.provides(kindSubject) && !slices.Contains(header, subjectColumn) {
-		return nil, nil, fmt.Errorf("%w: there is no column subject among %s; specify it with -subject", ErrHeader, quoted(header))
+		return fmt.Errorf("%w: there is no column subject among %s; specify it with -subject", ErrHeader, quoted(header))
 	}
 	if m.from, err = findDayColumn(header, mapping, "from", mapping.members.From); err != nil {
-		return nil, nil, err
+		return err
 	}
 	if m.to, err = findDayColumn(header, mapping, "to", mapping.members.To); err != nil {
-		return nil, nil, err
+		return err
 	}
-	return header, rows, useMemberColumns(header, mapping)
+	return useMemberColumns(header, mapping)
 }
 
 // findDayColumn returns the column that an option names, or else the column with the usual name.
@@ -155,6 +168,11 @@ func (m *MemberRows) Next(rec *Record) error {
 	if err := m.tableSource.Next(rec); err != nil {
 		return err
 	}
+	return m.complete(rec)
+}
+
+// complete checks the record of the current row, and reads its days.
+func (m *MemberRows) complete(rec *Record) error {
 	if rec.Attributes.Set == 0 {
 		return &RowError{File: m.file, Line: rec.Line, Reason: ErrNoTopic, Skip: m.skipNoSubject}
 	}

@@ -28,6 +28,8 @@ type Audit struct {
 
 	faults, excused atomic.Int64
 	bad             badRows
+	repeats         repeats
+	hadRepeats      bool
 }
 
 // StartAudit makes the batch note what it touches, until Detach. caughtUp waits until the batch has
@@ -35,6 +37,7 @@ type Audit struct {
 func (b *Batch) StartAudit(caughtUp func() error) *Audit {
 	a := &Audit{batch: b, touched: &touched{seed: maphash.MakeSeed()}, caughtUp: sync.OnceValue(caughtUp)}
 	b.touched = a.touched
+	a.hadRepeats, b.feed.repeats.recounted = b.feed.repeats.watched(), map[repeatID]bool{}
 	if d := b.feed.directory; d != nil {
 		d.Observe(func(key string) { a.touched.add(touch{subject: key, whole: true}) })
 	}
@@ -64,6 +67,7 @@ func (a *Audit) Accept(ctx context.Context, next record.Cursor) error {
 	}
 	maps.Copy(a.bad.full, f.bad.full)
 	f.bad = a.bad
+	f.repeats.accept(a.repeats, a.touched)
 	next.Compared = time.Now().UnixMilli()
 	f.Record.Status.CountCopy()
 	return a.batch.session.Advance(ctx, &protocol.FeedWrite{}, next)
@@ -172,6 +176,9 @@ func (a *Audit) Run(ctx context.Context) error {
 		r.seen = a.visible // a mirror reads all rows before it writes
 	}
 	_, err = f.mirror(ctx, r, a, -1, true)
-	a.bad = r.bad
+	a.bad, a.repeats = r.bad, r.repeats
+	if err == nil && a.hadRepeats { // the changes that have corrected them must still be rechecked
+		return a.caughtUp()
+	}
 	return err
 }

@@ -78,5 +78,5 @@ func (b *badRows) summary() string {
 	return b.list
 }
 
-// MustFindBadRows reports whether an earlier feeder skipped rows that only a comparison can find.
-func (f *Feed) MustFindBadRows() bool { return f.bad.unknown > 0 }
+// MustFindBadRows reports whether the feed skips rows that only a comparison can find.
+func (f *Feed) MustFindBadRows() bool { return f.bad.unknown > 0 || f.mustFindRepeats() }

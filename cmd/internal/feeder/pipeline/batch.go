@@ -18,12 +18,16 @@ type Batch struct {
 	// Rereads says that rows may be put although they have not changed. Such a row must not replace
 	// a later row of its day: see Recheck.
 	Rereads bool
+	// Unique says that the source has at most one row of each identity.
+	Unique bool
 
 	session *Session
 	feed    *Feed
 	plan    *Plan
 	mapped  protocol.SubjectUpdate // the attributes that rows can set
 	limit   int                    // bytes of a write
+
+	attributes attributeChanges
 
 	open    transaction
 	day     int64    // of its commit
@@ -43,8 +47,10 @@ type Batch struct {
 // NewBatch returns an empty batch for rows of a plan.
 func (s *Session) NewBatch(p *Plan) *Batch {
 	s.Feed.note(&s.Cursor, p) // for a cursor of an earlier release
-	return &Batch{session: s, feed: s.Feed, plan: p, mapped: p.attributes(), limit: s.Feed.Record.WriteBytes(), day: p.today(),
+	b := &Batch{session: s, feed: s.Feed, plan: p, mapped: p.attributes(), limit: s.Feed.Record.WriteBytes(), day: p.today(),
 		described: map[string]*protocol.SubjectUpdate{}}
+	b.attributes = attributeChanges{batch: b, unites: s.Feed.UnitesRows(p)}
+	return b
 }
 
 // SetTime sets the time from whose day the following rows count, if the source has no dates.
@@ -88,7 +94,7 @@ func (b *Batch) Remove(row *dataset.Row, version uint64) {
 		c.report.Values = nil
 		c.origin = b.originOf(&c, row)
 	} else {
-		c.subject = new(b.mapped)
+		c.subject, c.origin = new(b.mapped), b.attributes.originOf(row)
 		c.subject.Key, c.subject.Effective = strings.Clone(rec.Report.Subject), rec.Attributes.Effective
 	}
 	b.open.remove(c, version)
@@ -120,7 +126,7 @@ func (b *Batch) Put(row *dataset.Row, version uint64) error {
 	if rec.Attributes.Set != 0 || !b.plan.HasReports() {
 		u := new(dataset.CloneAttributes(&rec.Attributes))
 		if !b.plan.HasReports() {
-			b.open.put(Change{subject: u}, version)
+			b.open.put(Change{subject: u, origin: b.attributes.originOf(row)}, version)
 		} else if !reflect.DeepEqual(b.described[u.Key], u) {
 			b.described[u.Key], b.open.described = u, append(b.open.described, Change{subject: new(*u)})
 		}
@@ -160,6 +166,9 @@ func (b *Batch) Store(ctx context.Context, changes []Change, position string, la
 }
 
 func (b *Batch) store(ctx context.Context, changes []Change, position string, last record.Commit) (err error) {
+	if changes, err = b.attributes.apply(ctx, changes); err != nil {
+		return err
+	}
 	changes = b.resolve(changes)
 	switch {
 	case len(changes) == 0:

@@ -75,7 +75,7 @@ func (c *Checksums) Copy(ctx context.Context, p *Plan, why string) error {
 
 // Poll applies the changes since the last Copy or Poll, with a current plan.
 func (c *Checksums) Poll(ctx context.Context, p *Plan) error {
-	if c.shape != p.shape() || p.HasReports() && (p.table.Number == 0 || len(p.Created()) > 0) {
+	if c.shape != p.shape() || c.session.Feed.mustFindRepeats() || p.HasReports() && (p.table.Number == 0 || len(p.Created()) > 0) {
 		return c.Copy(ctx, p, "")
 	}
 	if c.groups.source.Ordered && c.groups.contested {

@@ -39,11 +39,15 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 		}
 		return nil
 	}
+	m.OnRepeat, m.Ordered, r.repeats.moves = r.repeatReport, r.ordered, f.moves()
+	run := importer.Mirror
 	if !r.HasReports() {
 		m.Attributes = new(r.attributes())
+		run = (&attributeCopy{reader: r}).mirror
 	}
-	sum, err := importer.Mirror(ctx, r.source(ctx), sink, o, m)
-	r.contested = sum.Superseded > 0
+	sum, err := run(ctx, r.source(ctx), sink, o, m)
+	sum.Repeats, sum.FirstSuperseded = r.repeats.describe(maxLoggedRows), ""
+	r.contested = r.ordered && r.repeats.rows > 0
 	if errors.Is(err, importer.ErrTooManyErrors) && last != nil {
 		err = f.badRowError(last)
 	} else if errors.Is(err, importer.ErrMassRemoval) {
@@ -58,7 +62,8 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 // BeginCopy stores that the table has no valid position, and which columns a plan of Inspect lacks.
 // The copy erases their values, so a crash must not erase their names.
 func (s *Session) BeginCopy(ctx context.Context, p *Plan) error {
-	s.Cursor.Skipped = s.Cursor.SkippedRows() + len(p.lost)
+	s.Cursor.Skipped = s.Cursor.SkippedRows() + len(p.lost) + s.Cursor.Repeated
+	s.Cursor.Footprint = string(s.Feed.footprintOf(p))
 	s.Cursor.Lost = p.lost
 	if len(p.lost) > 0 {
 		s.Feed.WarnOnce(s.Feed.lossText(p.lost, ""))
@@ -101,6 +106,8 @@ func (s *Session) Copy(ctx context.Context, why string, open func() (*Reader, er
 		next.Undated = s.Feed.firstDay(r.Plan)
 	}
 	next.Approved = false
+	next.Shares = r.shares
+	s.Feed.adoptRepeats(r)
 	s.Feed.note(&next, r.Plan)
 	if s.Feed.References != "" {
 		next.IDs = s.Feed.directory.Equality()

@@ -63,6 +63,8 @@ type Feed struct {
 	busySince  atomic.Pointer[time.Time] // see SetBusy
 	blocker    atomic.Pointer[error]     // see Block
 	bad        badRows
+	repeats    repeats
+	sharing    sharing
 	times      timesSeen
 	warned     sync.Map
 	tolerated  []string // the conditions that this session has found: see Tolerate
@@ -90,6 +92,7 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 		return nil, fmt.Errorf("the subject column has IDs, so pad and prefix belong to the feed %s", o.References)
 	}
 	f := &Feed{Options: o, query: query, mapping: string(mapping), seed: maphash.MakeSeed(), skipped: map[uint64]bool{}}
+	Introduce([]*Feed{f})
 	if f.aliases, err = parseAliases(o.Alias); err != nil {
 		return nil, err
 	}

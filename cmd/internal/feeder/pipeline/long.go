@@ -43,6 +43,9 @@ func (l *longReader) Next(rec *dataset.Record) error {
 			l.report.Subject, l.report.Values = strings.Clone(rec.Report.Subject), nil
 		}
 		l.report.Values = widened(l.report.Values, len(l.Columns()))
+		if !protocol.IsMissing(l.report.Values[column]) {
+			value = l.repeatValue(&l.report, column, value)
+		}
 		if l.report.Values[column] = value; begins && done.Subject != "" {
 			done.Values = widened(done.Values, len(l.Columns()))
 			*rec = dataset.Record{Report: done, Line: rec.Line - 1, Guesses: l.guesses}

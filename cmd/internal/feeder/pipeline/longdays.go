@@ -66,6 +66,11 @@ func (l *longDaysReader) add(rec *dataset.Record) {
 	if known && before != rec.Timing.Recency {
 		whole.Timing.Merged++
 	}
+	if known && before == rec.Timing.Recency {
+		value = l.repeatValue(&whole.Report, column, value)
+	} else if known && before < rec.Timing.Recency {
+		l.repeats.forget(l.feed.repeatOf(l.Plan, &r, column))
+	}
 	if before <= rec.Timing.Recency {
 		whole.Report.Values = widened(whole.Report.Values, column+1)
 		whole.Report.Values[column], l.times[id] = value, rec.Timing.Recency

@@ -32,6 +32,7 @@ type Plan struct {
 	lost   []string // see Inspect
 
 	subject      []int // the fields that have the subject
+	ordered      bool  // of the rows that share an identity, the last one wins: see ordersBeyond
 	refersByText bool  // the only such field has IDs that are text or bytes
 }
 
@@ -42,6 +43,15 @@ var descriptiveColumns = []string{"name", "status", "category", "topics", "perio
 // NewPlan returns the plan of some columns. Once a feed has a copy, it ignores new columns that it
 // cannot use. A configured feed ignores those that are no numbers from the start.
 func (f *Feed) NewPlan(ctx context.Context, columns []sqldb.Column) (*Plan, error) {
+	p, err := f.choosePlan(ctx, columns)
+	if err == nil {
+		p.ordered = !p.IsLong() && ordersBeyond(f.query, p.Names(p.Key))
+		f.sharing.footprint.Store(new(f.footprintOf(p)))
+	}
+	return p, err
+}
+
+func (f *Feed) choosePlan(ctx context.Context, columns []sqldb.Column) (*Plan, error) {
 	table, err := f.Table(ctx)
 	if err != nil {
 		return nil, err
@@ -49,6 +59,9 @@ func (f *Feed) NewPlan(ctx context.Context, columns []sqldb.Column) (*Plan, erro
 	known := f.Record.Known()
 	p, err := f.planWithout(table, columns, nil)
 	if err == nil && p.digest() == known.Columns || known.Compared == 0 && !f.Configured() {
+		return p, err
+	}
+	if f.Members && (err == nil || known.Definition != f.digest()) { // an unknown column may hold the days
 		return p, err
 	}
 	texts, numbers := f.strangers(&table, columns, known)
@@ -75,6 +88,9 @@ func (f *Feed) strangers(table *protocol.Table, columns []sqldb.Column, known *r
 			!f.Mapping.Mentions(c.Name)
 		switch {
 		case c.Name == f.Watermark || c.Name == f.ID || slices.Contains(f.tags(), c.Name):
+		case f.Members && (f.Mapping.Mentions(c.Name) || dataset.IsMemberColumn(c.Name)):
+		case f.Members: // it is ignored only if no other column has vanished
+			numbers = append(numbers, c.Name)
 		case f.Mapping.Expects(c.Name, table) && !added:
 		case c.Kind.IsNumber():
 			numbers = append(numbers, c.Name)
@@ -174,7 +190,7 @@ func (f *Feed) digest() string {
 // note records in a cursor how the table was read.
 func (f *Feed) note(c *record.Cursor, p *Plan) {
 	c.Definition, c.Columns, c.Described = f.digest(), p.digest(), descriptiveColumns
-	c.Roles = p.roles()
+	c.Roles, c.Footprint = p.roles(), string(f.footprintOf(p))
 	if p.HasReports() {
 		c.Described = slices.DeleteFunc(p.mappedNames(), func(name string) bool { return !slices.Contains(descriptiveColumns, name) })
 	}
@@ -211,6 +227,9 @@ func (f *Feed) Fingerprint(p *Plan, more ...string) string {
 	if f.Configured() {
 		more = append(more, f.ID, f.References, f.Tags, f.DatedBy)
 	}
+	if f.Members {
+		more = append(more, "members", f.MemberDays.From, f.MemberDays.To)
+	}
 	if zone := p.table.MarketZone; zone != "" {
 		more = append(more, zone)
 	}
@@ -227,6 +246,8 @@ func (p *Plan) convert(row *dataset.Row, rec *dataset.Record) *dataset.RowError 
 	err := p.Convert(row, rec)
 	if err == nil && p.keyTag != "" {
 		err = p.identify(row, rec)
+	} else if err == nil {
+		err = p.ReadMembership(row, rec)
 	}
 	if err == nil {
 		return nil

@@ -24,7 +24,10 @@ type Reader struct {
 
 	partial   bool   // a poll has read only some rows from the source
 	scope     *scope // of a poll of reports by checksums; otherwise nil
-	contested bool   // a mirror has found different rows with one identity
+	contested bool   // ORDER BY has decided between rows of one identity
+
+	repeats repeats
+	shares  bool // the mirror has treated the feed as one of several owners
 }
 
 // Read starts a query of the source. The caller closes the reader.
@@ -143,7 +146,7 @@ func (r *Reader) source(ctx context.Context) dataset.Source {
 	case r.IsLong():
 		return &longReader{Reader: r}
 	case r.feed.DatedBy != "":
-		return &undatedReader{Reader: r, ctx: ctx, seen: map[string]bool{}}
+		return &undatedReader{Reader: r, ctx: ctx, places: map[string]int{}}
 	}
 	return r
 }

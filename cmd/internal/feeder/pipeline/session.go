@@ -19,7 +19,7 @@ type Session struct {
 	// Delay says why polls are late; "" = they are not.
 	Delay string
 
-	reviewed time.Time // of the last ReviewLost
+	reviewed time.Time // of the last reviewLost
 }
 
 // Claim takes over the feed for the destination of a plan. Without a plan, the session only
@@ -36,6 +36,7 @@ func (f *Feed) Claim(ctx context.Context, p *Plan) (*Session, error) {
 	}
 	if first {
 		f.bad = badRows{unknown: w.Cursor.SkippedRows()}
+		f.repeats = repeats{inherited: w.Cursor.Repeated, outdated: w.Cursor.Watched}
 	}
 	return &Session{Writer: w, Feed: f}, nil
 }
@@ -71,10 +72,23 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 			reasons = append(reasons, rows)
 		}
 	}
+	next.Repeated, next.Watched = s.Feed.repeats.surplus(), s.Feed.repeats.watched()
+	next.Skipped += next.Repeated
+	if rows := s.Feed.repeats.summary(); rows != "" {
+		reasons = append(reasons, rows)
+	}
 	if s.Delay != "" {
 		reasons = append(reasons, s.Delay)
 	}
 	return s.Explain(ctx, w, next, strings.Join(reasons, "; "))
+}
+
+// Review checks what may change without the source: other feeds, and the accepted loss of columns.
+func (s *Session) Review(ctx context.Context, p *Plan) error {
+	if err := s.reviewSharing(ctx, p); err != nil {
+		return err
+	}
+	return s.reviewLost(ctx, p)
 }
 
 // FinishRenames completes the renames that a crash has interrupted.

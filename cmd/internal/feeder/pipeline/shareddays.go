@@ -10,6 +10,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -19,7 +20,7 @@ import (
 // must leave the latest of the others, which only the source knows. The answer may include later
 // transactions. That is harmless, since their changes follow.
 
-// origin describes the row of a change in a table with a market zone.
+// origin describes the row of a change whose identity other rows may have.
 type origin struct {
 	recency dataset.Recency
 	key     string // the subject as the source spells it; "" = a query cannot select it
@@ -33,16 +34,32 @@ const maxListedSubjects = 10_000
 func (b *Batch) originOf(c *Change, row *dataset.Row) origin {
 	p, declared := b.plan, c.report.DeclareDate
 	b.timed = b.timed || b.record.Timing.Timed || b.feed.DatedBy != ""
-	if !p.Market().Zone.Given() || b.feed.DatedBy != "" {
-		return origin{}
+	o := origin{unsure: b.mayRepeat(c)}
+	if p.Market().Zone.Given() && b.feed.DatedBy == "" {
+		shared := p.Market().Daily || declared.Given && declared.Seconds%protocol.SecondsPerDay == 0
+		clears := c.removes || p.IsLong() && protocol.IsMissing(c.report.Values[0])
+		o.recency, o.unsure = b.record.Timing.Recency, o.unsure || shared && (clears || b.Rereads)
 	}
-	shared := p.Market().Daily || declared.Given && declared.Seconds%protocol.SecondsPerDay == 0
-	clears := c.removes || p.IsLong() && protocol.IsMissing(c.report.Values[0])
-	o := origin{recency: b.record.Timing.Recency, unsure: shared && (clears || b.Rereads)}
-	if o.unsure && len(p.subject) == 1 && p.Fields[p.subject[0]].Kind <= sqldb.Decimal {
-		o.key = string(row.Fields[p.subject[0]])
+	if o.unsure {
+		o.key = p.spelling(row, p.subjectField())
 	}
 	return o
+}
+
+// subjectField returns the field that is the whole subject; -1 = there is none.
+func (p *Plan) subjectField() int {
+	if len(p.subject) != 1 {
+		return -1
+	}
+	return p.subject[0]
+}
+
+// spelling returns origin.key from a field of a row, which may be -1.
+func (p *Plan) spelling(row *dataset.Row, field int) string {
+	if field < 0 || p.Fields[field].Kind > sqldb.Decimal {
+		return ""
+	}
+	return string(row.Fields[field])
 }
 
 // NeedsRecheck reports whether Recheck would query the source.
@@ -56,33 +73,69 @@ func NeedsRecheck(changes []Change) bool {
 }
 
 // Recheck replaces each change that other rows of its day may overrule with the latest of those
-// rows. Queries of the source must already see the changes.
+// rows. For attributes, it reads the rows that the next Store needs. Queries of the source must
+// already see the changes.
 func (b *Batch) Recheck(ctx context.Context, changes []Change) error {
 	if !NeedsRecheck(changes) {
 		return nil
 	}
-	latest := map[identity]*Change{}
+	if !b.plan.HasReports() {
+		return b.attributes.read(ctx, changes)
+	}
+	latest := map[identity]*latestRow{}
 	for i := range changes {
 		if changes[i].unsure {
-			latest[changes[i].identity()] = nil
+			latest[changes[i].identity()] = &latestRow{}
 		}
 	}
-	if err := b.findLatest(ctx, b.feed.Subquery()+" WHERE "+b.around(changes), latest); err != nil {
+	if err := b.eachRow(ctx, b.around(changes), func(row *dataset.Row) { b.findLatest(row, latest) }); err != nil {
 		return fmt.Errorf("read the other rows of a day: %w", err)
 	}
 	for i := range changes {
 		c := &changes[i]
-		if found := latest[c.identity()]; c.unsure && found != nil {
-			*c = *found
+		if !c.unsure {
+			continue
+		}
+		found := latest[c.identity()]
+		if found.rows > 0 {
+			*c = found.Change
+		}
+		if found.rows > 1 || b.feed.repeats.watched() {
+			b.feed.repeats.recount(b.repeatOf(c), repeat{rows: found.rows})
 		}
 		c.unsure = false
 	}
 	return nil
 }
 
-// findLatest sets each entry of latest to the latest good row of a query that has its identity.
-func (b *Batch) findLatest(ctx context.Context, sql string, latest map[identity]*Change) error {
-	r, err := b.feed.Read(ctx, sqldb.Query{SQL: sql})
+// latestRow is the row that decides a report.
+type latestRow struct {
+	Change
+	rows int // that have its identity and its time
+}
+
+// findLatest updates the entry of latest that has the identity of a row, if there is one.
+func (b *Batch) findLatest(row *dataset.Row, latest map[identity]*latestRow) {
+	if b.plan.Convert(row, &b.record) != nil || b.record.NoReport {
+		return // a bad row is reported when it changes
+	}
+	c := Change{origin: origin{recency: b.record.Timing.Recency}}
+	c.report, c.column = b.report()
+	switch old := latest[c.identity()]; {
+	case old == nil, b.plan.IsLong() && protocol.IsMissing(c.report.Values[0]):
+	case old.rows == 0 || old.recency < c.recency:
+		*old = latestRow{c, 1}
+	case old.recency == c.recency:
+		old.rows++
+		if b.plan.ordered || importer.CompareContent(&c.report, &old.report) > 0 {
+			old.Change = c
+		}
+	}
+}
+
+// eachRow calls a function with the rows of the source that meet a condition.
+func (b *Batch) eachRow(ctx context.Context, condition string, call func(*dataset.Row)) error {
+	r, err := b.feed.Read(ctx, sqldb.Query{SQL: b.feed.Subquery() + " WHERE " + condition})
 	if err != nil {
 		return err
 	}
@@ -91,17 +144,7 @@ func (b *Batch) findLatest(ctx context.Context, sql string, latest map[identity]
 		return fmt.Errorf("%w: the columns of the source have changed", fault.ErrRestart)
 	}
 	for err = r.NextRow(); err == nil; err = r.NextRow() {
-		if b.plan.Convert(&r.Row, &b.record) != nil || b.record.NoReport {
-			continue // a bad row is reported when it changes
-		}
-		c := Change{origin: origin{recency: b.record.Timing.Recency}}
-		c.report, c.column = b.report()
-		if b.plan.IsLong() && protocol.IsMissing(c.report.Values[0]) {
-			continue
-		}
-		if old, wanted := latest[c.identity()]; wanted && (old == nil || old.recency <= c.recency) {
-			latest[c.identity()] = new(c)
-		}
+		call(&r.Row)
 	}
 	if err != io.EOF {
 		return err
@@ -126,9 +169,14 @@ func (b *Batch) around(changes []Change) string {
 			condition = fmt.Sprintf("%s BETWEEN '%s' AND '%s'", db.Quote(field.Name), times.Format(from), times.Format(to))
 		}
 	}
+	return condition + b.among(p.subjectField(), subjects)
+}
+
+// among returns a further condition that selects some values of origin.key; "" if it cannot.
+func (b *Batch) among(field int, subjects map[string]bool) string {
 	keys := slices.Sorted(maps.Keys(subjects))
-	if len(keys) <= maxListedSubjects && !slices.ContainsFunc(keys, func(key string) bool { return !sqldb.IsPlain(key) }) {
-		condition += fmt.Sprintf(" AND %s IN ('%s')", db.Quote(p.Fields[p.subject[0]].Name), strings.Join(keys, "', '"))
+	if len(keys) > maxListedSubjects || slices.ContainsFunc(keys, func(key string) bool { return !sqldb.IsPlain(key) }) {
+		return ""
 	}
-	return condition
+	return fmt.Sprintf(" AND %s IN ('%s')", b.feed.Database.Quote(b.plan.Fields[field].Name), strings.Join(keys, "', '"))
 }

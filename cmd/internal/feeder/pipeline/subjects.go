@@ -49,7 +49,9 @@ func (f *Feed) wantedKeys(ctx context.Context, open func() (*Reader, error)) (ma
 	var rec dataset.Record
 	for err = r.NextRow(); err == nil; err = r.NextRow() {
 		if r.convert(&r.Row, &rec) == nil { // the copy reports bad rows
-			wanted[rec.Attributes.Key] = f.directory.WantedKey(&rec.Attributes.Subject)
+			if key := f.directory.WantedKey(&rec.Attributes.Subject); r.ordered || key > wanted[rec.Attributes.Key] { // as members.Merge
+				wanted[rec.Attributes.Key] = key
+			}
 			f.directory.NoteName(rec.Attributes.Key, rec.Attributes.Name)
 		}
 	}
@@ -89,6 +91,9 @@ func (f *Feed) previewSubjects(ctx context.Context) error {
 func (b *Batch) assign(ctx context.Context, changes []Change) error {
 	if b.feed.ID == "" {
 		return nil
+	}
+	if b.attributes.reread { // another row may have the ID
+		changes = changesOf(b.attributes.subjectsOf(changes))
 	}
 	d, wanted := b.feed.directory, map[string]string{}
 	for i := range changes {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -77,8 +78,8 @@ func (b *Batch) datedReports(ctx context.Context, current []Change) (changes []C
 type undatedReader struct {
 	*Reader
 	ctx     context.Context
-	seen    map[string]bool // the subjects of the rows; nil = all are read
-	current []Change        // of subjects whose histories are not read yet
+	places  map[string]int // of the subjects in current; nil = all are read
+	current []Change       // of subjects whose histories are not read yet
 	ready   []protocol.Report
 }
 
@@ -103,13 +104,22 @@ func (u *undatedReader) Next(rec *dataset.Record) error {
 	return nil
 }
 
-// fill adds some rows to current, and after the last one the subjects that have none.
+// fill adds the rows to current, one for each subject, and then the subjects that have none.
 func (u *undatedReader) fill(rec *dataset.Record) error {
 	add := func(r protocol.Report) {
 		r.Subject, r.ReportDate, r.Values = strings.Clone(r.Subject), u.today(), slices.Clone(r.Values)
-		u.current, u.seen[r.Subject] = append(u.current, Change{report: r}), true
+		at, repeated := u.places[r.Subject]
+		if !repeated {
+			u.places[r.Subject] = len(u.current)
+			u.current = append(u.current, Change{report: r})
+			return
+		}
+		u.repeats.addRows(subjectID(r.Subject), 1)
+		if u.ordered || importer.CompareContent(&r, &u.current[at].report) > 0 {
+			u.current[at].report = r
+		}
 	}
-	for u.seen != nil && len(u.current) < storedSubjects {
+	for u.places != nil {
 		if err := u.Reader.Next(rec); err == nil {
 			add(rec.Report)
 			continue
@@ -117,11 +127,11 @@ func (u *undatedReader) fill(rec *dataset.Record) error {
 			return err
 		}
 		err := sqldb.Subjects(u.feed.Record.Subjects).Each(u.ctx, func(s *protocol.Subject) {
-			if !u.seen[s.Key] && u.covers(s.Key) {
+			if _, seen := u.places[s.Key]; !seen && u.covers(s.Key) {
 				add(protocol.Report{Subject: s.Key})
 			}
 		})
-		if u.seen = nil; err != nil {
+		if u.places = nil; err != nil {
 			return err
 		}
 	}

@@ -166,9 +166,9 @@ func shortened(names []string) (short []string) {
 	return short
 }
 
-// ReviewLost ends the state "degraded" once the loss of the vanished columns is accepted, and until
+// reviewLost ends the state "degraded" once the loss of the vanished columns is accepted, and until
 // then keeps them in the feed's last error. It does so at most once per heartbeat.
-func (s *Session) ReviewLost(ctx context.Context, p *Plan) error {
+func (s *Session) reviewLost(ctx context.Context, p *Plan) error {
 	if len(s.Cursor.Lost) == 0 || time.Since(s.reviewed) < s.Feed.Heartbeat {
 		return nil
 	}

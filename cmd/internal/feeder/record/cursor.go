@@ -43,6 +43,11 @@ type Cursor struct {
 	IDs  sqldb.Equality        `json:"ids,omitempty"`
 	Sets protocol.SubjectField `json:"sets,omitempty"`
 
+	Footprint string `json:"footprint,omitempty"` // the attributes that a feed of subjects writes
+	Shares    bool   `json:"shares,omitempty"`    // it owns only what it has claimed: see members.Owner
+	Repeated  int    `json:"repeated,omitempty"`  // rows that give way to another of their identity; also in Skipped
+	Watched   bool   `json:"watched,omitempty"`   // rows have shared an identity at or since the last comparison
+
 	Last     Commit `json:"last,omitzero"`      // the last transaction that changed the table
 	Timeline int32  `json:"timeline,omitempty"` // of the source at the last copy
 	Storage  string `json:"storage,omitempty"`  // a digest of the partitions' files
@@ -57,8 +62,8 @@ func (c *Cursor) String() string {
 	return string(text)
 }
 
-// SkippedRows returns Skipped without the vanished columns.
-func (c *Cursor) SkippedRows() int { return max(0, c.Skipped-len(c.Lost)) }
+// SkippedRows returns Skipped without the vanished columns and the repeated rows.
+func (c *Cursor) SkippedRows() int { return max(0, c.Skipped-len(c.Lost)-c.Repeated) }
 
 // Inherited reports whether the cursor came from another cluster, in a backup.
 func (c *Cursor) Inherited(cluster string) bool { return c.Cluster != "" && c.Cluster != cluster }

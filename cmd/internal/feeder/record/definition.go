@@ -33,6 +33,9 @@ type Definition struct {
 	References string // the feed whose IDs the subject column has
 	Tags       string // the columns that become tags, between commas
 	DatedBy    string // ByCommit, or "" = the rows have their dates
+
+	Members    bool // the rows are memberships in topics and tags
+	MemberDays dataset.MemberDays
 }
 
 // ByCommit dates the values of a source that has no date column.
@@ -46,6 +49,9 @@ func (d *Definition) Configured() bool { return d.Source != "" }
 
 // ReadMapping returns the mapping of Map and Words.
 func (d *Definition) ReadMapping() (*dataset.Mapping, error) {
+	if d.Members {
+		return dataset.ReadMembersMapping(d.Map, d.Words, d.MemberDays)
+	}
 	words := map[string]string{}
 	if maps.Copy(words, d.Words); d.DatedBy != "" {
 		words["date"] = "=" + times.Format(Beginning)
@@ -55,9 +61,12 @@ func (d *Definition) ReadMapping() (*dataset.Mapping, error) {
 
 const maxErrorsOption = "max-errors"
 
+const membersOption = "members"
+
 // fields returns the text options that are not words of the importer.
 func (d *Definition) fields() map[string]*string {
 	return map[string]*string{"from": &d.From, "map": &d.Map, "watermark": &d.Watermark, "slot": &d.Slot,
+		"member-from": &d.MemberDays.From, "member-to": &d.MemberDays.To,
 		"source": &d.Source, "id": &d.ID, "references": &d.References, "tags": &d.Tags, "dated-by": &d.DatedBy, "alias": &d.Alias}
 }
 
@@ -72,6 +81,9 @@ func (d *Definition) String() string {
 	}
 	if d.MaxErrors != 0 {
 		options[maxErrorsOption] = strconv.Itoa(d.MaxErrors)
+	}
+	if d.Members {
+		options[membersOption] = "true"
 	}
 	text := quoted(d.Database.String())
 	for _, name := range slices.Sorted(maps.Keys(options)) {
@@ -113,6 +125,8 @@ func ParseDefinition(text string) (*Definition, error) {
 		name := strings.TrimPrefix(option[0], "-")
 		if field := d.fields()[name]; field != nil {
 			*field = option[1]
+		} else if name == membersOption {
+			d.Members = true
 		} else if name != maxErrorsOption {
 			d.Words[name] = option[1]
 		} else if d.MaxErrors, err = strconv.Atoi(option[1]); err != nil {

@@ -214,6 +214,7 @@ type importer struct {
 
 	current  *batch
 	lines    []int64            // of the reports of current
+	recency  []dataset.Recency  // of those reports, for collect in a market zone
 	shifted  []shiftedRow       // of current
 	collect  func(*batch) error // takes the batches of a dry run; may be nil
 	free     chan *batch
@@ -309,6 +310,9 @@ func (i *importer) add(rec *dataset.Record) error {
 		}
 		b.addReport(&rec.Report, i.seen.last.text, flags)
 		i.lines = append(i.lines, rec.Line)
+		if i.collect != nil && i.table.MarketZone != "" {
+			i.recency = append(i.recency, rec.Timing.Recency)
+		}
 	}
 	if b.full(&i.o) || i.span.endsWith(b, &i.o) {
 		return i.flushRead()

@@ -46,6 +46,31 @@ func (l Lister) Each(ctx context.Context, q protocol.ListSubjects, fn func(*prot
 	}
 }
 
+// EachOf is Each for the subjects with some sorted keys. Its pages grow, so it reads little for a
+// few keys, and needs few requests for many.
+func (l Lister) EachOf(ctx context.Context, q protocol.ListSubjects, keys []string, fn func(*protocol.Subject, []protocol.SubjectVersion)) error {
+	for q.Limit = 32; len(keys) > 0; q.Limit = min(2*q.Limit, subjectsPage) {
+		_, size := utf8.DecodeLastRuneInString(keys[0])
+		q.After = max(q.After, keys[0][:len(keys[0])-size])
+		page, err := l.page(ctx, &q)
+		if err != nil {
+			return fmt.Errorf("list the subjects: %w", err)
+		}
+		for s, history := range withHistory(page) {
+			at, found := slices.BinarySearch(keys, s.Key)
+			if found {
+				fn(s, history)
+				at++
+			}
+			keys, q.After = keys[at:], s.Key
+		}
+		if len(page.Subjects) < q.Limit {
+			break
+		}
+	}
+	return nil
+}
+
 // withHistory yields each subject of a page with its part of the history.
 func withHistory(page *protocol.SubjectList) iter.Seq2[*protocol.Subject, []protocol.SubjectVersion] {
 	return func(yield func(*protocol.Subject, []protocol.SubjectVersion) bool) {

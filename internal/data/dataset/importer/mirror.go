@@ -39,6 +39,10 @@ type MirrorOptions struct {
 	// OnExcess receives each report or dated version that its subject has no room for. The mirror
 	// skips it as a rejected row, unless OnExcess fails. With nil, such a row fails the mirror.
 	OnExcess func(Excess) error
+	// OnRepeat receives each identity that several rows have; with Parts, for each such column. The
+	// report then stays as long as it equals any of the rows. With nil or Ordered, the last wins.
+	OnRepeat func(id *protocol.Report, column, rows int)
+	Ordered  bool
 	// TempDir is the directory for temporary files; "" = that of the system.
 	TempDir string
 	// SortBytes bounds the memory of rows that are being grouped by subject; default 32 MiB.
@@ -70,6 +74,8 @@ type MirrorSummary struct {
 	// Cut describes the last value of a source that ends within a number, if the stored value
 	// has the same digits and more. A missing line end alone is too common to mean truncation.
 	Cut string
+	// Repeats is for the caller that sets MirrorOptions.OnRepeat.
+	Repeats Repeats
 }
 
 // maxExamples bounds the examples of one kind.
@@ -205,7 +211,9 @@ func (m *mirror) read() (err error) {
 				m.last = protocol.Report{Subject: strings.Clone(r.Subject), ReportDate: r.ReportDate, DeclareDate: r.DeclareDate,
 					Type: strings.Clone(cmp.Or(r.Type, m.table.DefaultReportType, protocol.DefaultReportType))}
 			}
-			return m.rows.add(b.put.Reports)
+			recency := i.recency
+			i.recency = recency[:0]
+			return m.rows.add(b.put.Reports, recency)
 		}
 		return i.read()
 	})

@@ -133,6 +133,16 @@ func (m *mirror) mappedAttributes() (all mapped) {
 	return all
 }
 
+// CountSubject counts a subject whose attributes differ.
+func (m *MirrorSummary) CountSubject(key string, inSource bool) {
+	describe := func() string { return "the attributes of " + key }
+	if inSource {
+		m.example(&m.SubjectsChanged, "differs", describe)
+	} else {
+		m.example(&m.SubjectsCleared, "not in the source", describe)
+	}
+}
+
 // compareAttributes fills updates.
 func (m *mirror) compareAttributes() error {
 	if len(m.described) == 0 && !m.sum.OfAttributes {
@@ -156,12 +166,8 @@ func (m *mirror) compareAttributes() error {
 		if m.sum.OfAttributes && stored && (inSource || len(updates) > 0) {
 			m.sum.Stored++
 		}
-		switch key := func() string { return "the attributes of " + s.Key }; {
-		case len(updates) == 0:
-		case inSource:
-			m.sum.example(&m.sum.SubjectsChanged, "differs", key)
-		default:
-			m.sum.example(&m.sum.SubjectsCleared, "not in the source", key)
+		if len(updates) > 0 {
+			m.sum.CountSubject(s.Key, inSource)
 		}
 	}
 	err := m.eachStoredSubject(protocol.ListSubjects{At: protocol.At(protocol.MinTime), History: true},

@@ -2,6 +2,7 @@ package importer
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"maps"
 	"slices"
@@ -27,6 +28,9 @@ type sourceRow struct {
 	kind    changeKind
 	values  int  // that differ
 	rewrite bool // although it seems equal
+
+	recency      dataset.Recency
+	alternatives []protocol.Report // see findRepeats
 }
 
 // sourceSeries are the reports of a subject in the source, ordered by compareRows.
@@ -114,7 +118,11 @@ func (d *differ) add(subject string, data []byte) error {
 		r := protocol.Report{Subject: subject}
 		data = d.decoder.decode(data, &r)
 		r.Type = cmp.Or(r.Type, d.table.DefaultReportType, protocol.DefaultReportType)
-		d.all = append(d.all, sourceRow{Report: r, seen: r.Values})
+		var recency dataset.Recency
+		if d.table.MarketZone != "" {
+			recency, data = dataset.Recency(binary.LittleEndian.Uint64(data)), data[8:]
+		}
+		d.all = append(d.all, sourceRow{Report: r, seen: r.Values, recency: recency})
 	}
 	rows := d.distinct(d.all[from:])
 	if len(rows) > protocol.MaxSubjectRows && d.mo.OnExcess == nil {
@@ -145,6 +153,7 @@ func (d *differ) distinct(rows []sourceRow) []sourceRow {
 			rows[i] = unsorted[place]
 		}
 	}
+	d.findRepeats(rows)
 	kept, s := rows[:0], &d.sum
 	for i := range rows {
 		switch r := &rows[i]; {
@@ -177,6 +186,9 @@ func (s *sourceRow) join(earlier *sourceRow) (disjoint bool) {
 			own = other
 		} else if !protocol.IsMissing(other) {
 			disjoint = false
+			if s.recency == earlier.recency { // the order of the parts must not matter
+				own = max(own, other)
+			}
 		}
 		values[column] = own
 	}
@@ -280,6 +292,7 @@ func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted boo
 		return
 	}
 	r := &s.rows[at]
+	d.preferStored(r, res, i)
 	for j, column := range d.columns {
 		stored, read := res.Value(i, j), valueAt(r.seen, column)
 		if omitted && d.flagged[j] {

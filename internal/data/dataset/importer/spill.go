@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -132,8 +133,8 @@ type grouper struct {
 // heldOverhead is about the memory of a subject in grouper.held besides its rows.
 const heldOverhead = 96
 
-// add adds reports, whose subjects it may keep.
-func (g *grouper) add(reports []protocol.Report) error {
+// add adds reports, whose subjects it may keep. If they have a recency, it follows each row.
+func (g *grouper) add(reports []protocol.Report, recency []dataset.Recency) error {
 	for len(reports) > 0 {
 		subject := reports[0].Subject
 		rows, ok := g.held[subject]
@@ -143,6 +144,9 @@ func (g *grouper) add(reports []protocol.Report) error {
 		g.bytes -= cap(rows)
 		for ; len(reports) > 0 && reports[0].Subject == subject; reports = reports[1:] {
 			rows = appendRow(rows, &reports[0])
+			if len(recency) > 0 {
+				rows, recency = binary.LittleEndian.AppendUint64(rows, uint64(recency[0])), recency[1:]
+			}
 		}
 		g.held[subject] = rows
 		g.bytes += cap(rows)

@@ -29,7 +29,8 @@ type step struct {
 // stepOf returns the step between two versions of a day. It has no updates if they are equal.
 func stepOf(key string, from, to version) step {
 	s := step{result: to}
-	if slices.Equal(from.Topics, to.Topics) && slices.Equal(from.Tags, to.Tags) && (from.Set == to.Set || !to.Effective.Given) {
+	sameFields := from.Name == to.Name && from.Status == to.Status && from.Category == to.Category && from.FiscalYearEnd == to.FiscalYearEnd
+	if sameFields && slices.Equal(from.Topics, to.Topics) && slices.Equal(from.Tags, to.Tags) && (from.Set == to.Set || !to.Effective.Given) {
 		return s
 	}
 	u := protocol.SubjectUpdate{Effective: to.Effective, Set: to.Set, Subject: protocol.Subject{Key: key, Name: to.Name, Status: to.Status,

@@ -103,6 +103,17 @@ func (h history) put(v version) {
 	}
 }
 
+// setInitial replaces an initial list.
+func (h history) setInitial(kind string, texts []string) {
+	v := h[beginning]
+	if len(texts) == 0 {
+		v.unset(kind)
+	} else {
+		v.set(kind, texts)
+	}
+	h.put(v)
+}
+
 func (h history) digest(key string) uint64 {
 	var dated []protocol.SubjectVersion
 	for _, day := range h.days()[1:] {

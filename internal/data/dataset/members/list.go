@@ -4,6 +4,8 @@
 // of a kind. So the import reads each subject, computes the days of the memberships that the file
 // names, and writes the versions that differ. A write is conditional on what was read, and the
 // import starts again if another writer was faster.
+//
+// An Owner does the same for a feed, which must also remove what its source no longer has.
 package members
 
 import (

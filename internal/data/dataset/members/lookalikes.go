@@ -23,12 +23,16 @@ type storedGroups map[group]bool
 
 func (s storedGroups) add(h history) {
 	for _, v := range h {
-		for _, topic := range v.Topics {
-			s[group{Kind: topicKind, Text: topic}] = true
-		}
-		for _, tag := range v.Tags {
-			s[tag] = true
-		}
+		s.addLists(v.Topics, v.Tags)
+	}
+}
+
+func (s storedGroups) addLists(topics []string, tags []protocol.Tag) {
+	for _, topic := range topics {
+		s[group{Kind: topicKind, Text: topic}] = true
+	}
+	for _, tag := range tags {
+		s[tag] = true
 	}
 }
 

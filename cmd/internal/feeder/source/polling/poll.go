@@ -155,7 +155,7 @@ func (p *poller) run(ctx context.Context) error {
 		if err := p.session.ReportRecovery(ctx); err != nil {
 			return err
 		}
-		if err := p.session.ReviewLost(ctx, p.plan); err != nil {
+		if err := p.session.Review(ctx, p.plan); err != nil {
 			return err
 		}
 		rest := min(p.feed.Poll, p.feed.Heartbeat) // slow polls must not keep the source busy

@@ -185,7 +185,7 @@ func (r *replicator) checkTable(ctx context.Context, m *member) error {
 	case problem != "":
 		m.feed.WarnOnce(problem)
 	}
-	if !cat.isUnique(m.plan, false) {
+	if !cat.isUnique(m.plan, false) && !m.feed.UnitesRows(m.plan) {
 		m.feed.WarnOnce("no unique index covers the columns that identify a report; if two rows share them, deleting either removes the report")
 	}
 	return nil

@@ -105,6 +105,7 @@ func (f *follower) checkLayout(ctx context.Context, c *control) error {
 func (f *follower) setLayout(m *pglogrepl.RelationMessage, cat *catalog) (ok bool) {
 	f.fields, ok = fieldsIn(f.plan, m)
 	f.distinct, f.unique = nil, cat.isUnique(f.plan, true)
+	f.batch.Unique = cat.isUnique(f.plan, false)
 	used := f.plan.Names(f.plan.Mapped)
 	whole := cat.sendsOld(used...) && !slices.ContainsFunc(m.Columns, func(c *pglogrepl.RelationMessageColumn) bool { return c.Flags == 0 })
 	for at, c := range m.Columns {

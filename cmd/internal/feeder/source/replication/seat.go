@@ -117,7 +117,7 @@ func (s *seat) watch(ctx context.Context, f *follower) error {
 			if problem != nil {
 				return s.stream.abandon(ctx, f, problem)
 			}
-			return s.stream.blame(ctx, f, s.Session.ReviewLost(ctx, f.plan))
+			return s.stream.blame(ctx, f, s.Session.Review(ctx, f.plan))
 		})
 		if err != nil {
 			return err
