@@ -193,5 +193,17 @@ func checkTwoTables(w *world, keys, common string) {
 	w.run(1, w.confirmed("verify funds"), "not in the source: the attributes of d")
 	w.launch("-config", config)
 	w.describes(2024, "Alder #oil, Beech #mix, Cedar, d, e, Own #oil")
+	w.db.Exec("INSERT INTO stocks VALUES (5, 'd', 'Date', 'gas')") // after its deletion has arrived
+	w.describes(2024, "Alder #oil, Beech #mix, Cedar, Date #gas, e, Own #oil")
 	w.verifies("stocks funds")
+}
+
+func TestANewStockDoesNotAdoptADeletedFund(t *testing.T) {
+	w := postgres(t, stocksAndFunds)
+	w.launch("-config", w.sections("[feed stocks] | from = stocks | id = id | [feed funds] | from = funds | id = id"))
+	w.describes(2024, "Alder, Birch, Cedar, Date, Elm")
+	w.db.Exec("DELETE FROM funds WHERE id = 1")
+	w.describes(2024, "Alder, Birch, c, Date, Elm")
+	w.db.Exec("INSERT INTO stocks VALUES (4, 'c', 'Cherry', NULL)")
+	w.describes(2024, "Alder, Birch, c, Cherry, Date, Elm")
 }

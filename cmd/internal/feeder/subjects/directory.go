@@ -56,7 +56,7 @@ type Directory struct {
 }
 
 // The kinds of a feed's tags are its name with these suffixes.
-const idSuffix, keySuffix = "_id", "_key"
+const idSuffix, keySuffix, nameSuffix = "_id", "_key", "_last_name"
 
 // Writer stores the changes of a Directory.
 type Writer interface {
@@ -281,6 +281,9 @@ func (d *Directory) want(wanted map[string]string) (updates []protocol.SubjectUp
 		}
 		d.bind(id, key)
 		tags := []protocol.Tag{{Kind: d.idTag(), Text: id}, {Kind: d.KeyTag(), Text: wanted[id]}}
+		if name := d.peers.names[key]; name != "" && wanted[id] == "" { // the row may reappear in a peer
+			tags = append(tags, protocol.Tag{Kind: d.feed + nameSuffix, Text: name})
+		}
 		u := protocol.SubjectUpdate{Subject: protocol.Subject{Key: key, Tags: tags}, Set: protocol.FieldTags}
 		if names[id] != "" && (len(d.members) > 1 || len(d.peers.profiles) > 0) { // a peer may settle next, and compares it
 			u.Name, u.Set = names[id], u.Set|protocol.FieldName

@@ -73,7 +73,7 @@ func (d *Directory) takeNames() map[string]string {
 type claim struct {
 	feed   string
 	wanted string // the key; "" = its row is gone
-	name   string // of the subject
+	name   string // of the subject, while it had the row; "" = none
 }
 
 // peers is what the subjects say about the peers of a feed.
@@ -82,13 +82,15 @@ type peers struct {
 	profiles map[string]Profile // by feed
 	claims   map[string][]claim // by key
 	waiting  map[string]string  // the key of a subject that wants another key, by that other key
+	names    map[string]string  // of the feed's subjects that have one, by key; only if it has peers
 
 	owned          int            // the number of the feed's subjects
 	theirs, shared map[string]int // the number of subjects, by peer
 }
 
 func (d *Directory) readPeers(ctx context.Context) (p *peers, err error) {
-	p = &peers{claims: map[string][]claim{}, waiting: map[string]string{}, theirs: map[string]int{}, shared: map[string]int{}}
+	p = &peers{names: map[string]string{},
+		claims: map[string][]claim{}, waiting: map[string]string{}, theirs: map[string]int{}, shared: map[string]int{}}
 	if d.Profiles != nil {
 		if p.profiles, err = d.Profiles(ctx); err != nil {
 			return nil, err
@@ -106,11 +108,17 @@ func (p *peers) add(key string, s *protocol.Subject, owned bool) {
 	if owned {
 		p.owned++
 	}
+	if owned && len(p.profiles) > 0 && s.Name != key {
+		p.names[key] = strings.Clone(s.Name)
+	}
 	for feed := range p.profiles {
 		if tagOf(s, feed+idSuffix) == "" {
 			continue
 		}
 		c := claim{feed: feed, wanted: tagOf(s, feed+keySuffix), name: strings.Clone(s.Name)}
+		if c.wanted == "" {
+			c.name = tagOf(s, feed+nameSuffix)
+		}
 		p.claims[key] = append(p.claims[key], c)
 		p.theirs[feed]++
 		if owned {
@@ -121,11 +129,13 @@ func (p *peers) add(key string, s *protocol.Subject, owned bool) {
 	}
 }
 
-// share reports whether a subject of peers is the one that a row with this name describes.
+// share reports whether a subject of peers is the one that a row with this name describes. If
+// the peer's row is gone, it has moved here, unless the names differ.
 func (p *peers) share(key, name string) bool {
 	for _, c := range p.claims[key] {
 		mostlyShared := 2*p.shared[c.feed] > max(p.owned, p.theirs[c.feed])
-		if p.own.competes(p.profiles[c.feed]) && (name == "" || name != c.name) && !mostlyShared {
+		same := name != "" && name == c.name || c.wanted == "" && (name == "" || c.name == "")
+		if p.own.competes(p.profiles[c.feed]) && !same && !mostlyShared {
 			return false
 		}
 	}
