@@ -138,7 +138,8 @@ func TestInitGivesALiveCopy(t *testing.T) {
 
 func TestMariaDBMarket(t *testing.T) { checkMarket(mariaDB(t, marketSchema), "") }
 
-func TestLongMarketOnShardsBehindAGateway(t *testing.T) {
+// shardedWorld returns a database, and two shards behind a gateway.
+func shardedWorld(t *testing.T) *world {
 	t.Parallel()
 	c := clustertest.New(t, clustertest.Options{Nodes: 2})
 	c.Shard(2, natstest.Start(t, 1).URLs()[0])
@@ -149,9 +150,14 @@ func TestLongMarketOnShardsBehindAGateway(t *testing.T) {
 	c.Within("the gateway is ready", gateway.Ready)
 	w := worldOf(t, dbtest.Postgres(t), c)
 	w.addr = gateway.Native
+	return w
+}
+
+func TestLongMarketOnShardsBehindAGateway(t *testing.T) {
+	w := shardedWorld(t)
 	w.db.Exec(marketSchema)
 	checkMarket(w, "placement = split").kill()
-	c.Within("the notice", func() bool {
+	w.cluster.Within("the notice", func() bool {
 		return strings.Contains(w.run(0, words("screen -table prices -columns close")), "feed_stopped")
 	})
 }

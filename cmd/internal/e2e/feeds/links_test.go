@@ -96,6 +96,12 @@ func TestLinkTables(t *testing.T) { replicatedAndPolled(t, linkSchema, checkLink
 
 func TestMariaDBLinkTables(t *testing.T) { checkLinks(mariaDB(t, linkSchema), polledOften) }
 
+func TestLongLinksOnShardsBehindAGateway(t *testing.T) {
+	w := shardedWorld(t)
+	w.db.Exec(linkSchema + "; ALTER TABLE member REPLICA IDENTITY FULL; ALTER TABLE lists REPLICA IDENTITY FULL")
+	checkLinks(w, "compare = 1s\n")
+}
+
 func checkLinks(w *world, keys string) {
 	w.run(0, words("import -members -format csv "+w.file("subject,topic,from\nb,own,2021-01-01\n")))
 	text := keys + `[feed firms] | from = firms | id = id | subject = ticker | tags = sector

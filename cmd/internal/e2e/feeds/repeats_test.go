@@ -71,3 +71,15 @@ func TestRepeatedRowsInAnyOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestAComparisonFindsNewRepeatedRows(t *testing.T) {
+	w := postgres(t, reportsTable)
+	f := w.feed("-compare", "300ms").says("streaming")
+	w.db.Exec("INSERT INTO reports (subject, report_date, v) VALUES ('a', '2023-12-31', 0)")
+	w.reaches("fin", protocol.FeedDegraded, "2 rows share")
+	w.change("DELETE FROM reports WHERE v = 0")
+	w.reaches("fin", protocol.FeedOK, "")
+	if f.copies() != 1 {
+		t.Error("the source was copied again")
+	}
+}
