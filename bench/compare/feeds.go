@@ -36,6 +36,7 @@ var feedBenchmarks = []*benchmark{
 		sides:  []side{sideFunc{subject, fedDelays}, sideFunc{directWrite, writtenDelays}},
 		ratios: []ratio{{key: "p50", of: p50, peers: []string{directWrite}}, {key: "p99", of: p99, peers: []string{directWrite}}},
 	},
+	feedQuotes,
 }
 
 // feedSource is a PostgreSQL server that allows logical replication.
@@ -63,7 +64,12 @@ func (f *feedSource) follow(ctx context.Context, ends *[]func() error, n *node, 
 
 // startFeeder starts a feed into a daily table, and returns its process ID once it logs a message.
 func (f *feedSource) startFeeder(ctx context.Context, ends *[]func() error, n *node, message string, flags ...string) (int, error) {
-	args := append([]string{"feed", f.url, "-create", "-cadence", "day", "-addr", n.Addrs["native"]}, flags...)
+	return f.launch(ctx, ends, n, message, append([]string{f.url, "-create", "-cadence", "day"}, flags...)...)
+}
+
+// launch is startFeeder with any arguments.
+func (f *feedSource) launch(ctx context.Context, ends *[]func() error, n *node, message string, args ...string) (int, error) {
+	args = append([]string{"feed", "-addr", n.Addrs["native"]}, args...)
 	c := exec.CommandContext(ctx, f.t.o.Program, args...)
 	log, err := c.StderrPipe()
 	if err == nil {

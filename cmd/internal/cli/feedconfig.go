@@ -94,6 +94,7 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 	set.BoolVar(&o.Members, "members", false, "")
 	set.StringVar(&o.MemberDays.From, "member-from", "", "")
 	set.StringVar(&o.MemberDays.To, "member-to", "", "")
+	one.defineQuoteKeys(set)
 	var keys []string
 	set.VisitAll(func(flag *pflag.Flag) {
 		if flag.Name != "name" && !slices.Contains(fileWords, flag.Name) {
@@ -118,7 +119,7 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 	if o.Yes = o.Yes || f.options.Yes; o.ID != "" || o.Members {
 		o.TableName, o.Create = noTable, true
 	}
-	if o.DatedBy != "" {
+	if o.DatedBy != "" || o.Quotes.From != "" {
 		o.Layout.Cadence = cmp.Or(o.Layout.Cadence, "day")
 	}
 	series, err := protocol.ParseSeries(o.Series)
@@ -130,6 +131,14 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 		o.Slot = ""
 	}
 	return one, err
+}
+
+// defineQuoteKeys defines the keys with which quotes complete a feed's bars.
+func (f *feedFlags) defineQuoteKeys(set *pflag.FlagSet) {
+	for name, value := range f.options.Quotes.Keys() {
+		set.StringVar(value, name, "", "")
+	}
+	set.DurationVar(&f.options.QuotePoll, "quote-poll", 0, "")
 }
 
 // checkAmong checks the keys that only a configuration file has, and how its feeds fit together.
@@ -145,6 +154,10 @@ func (f *feedFlags) checkAmong(all []*feedFlags) error {
 		return errors.New("members excludes id and dated-by; a link table refers to its subjects with subject and references")
 	case !o.Members && o.MemberDays.From+o.MemberDays.To != "":
 		return errors.New("member-from and member-to need members = true")
+	case o.QuotePoll < 0 || o.QuotePoll > 0 && (o.Poll == 0 || o.Quotes.From == ""):
+		return errors.New("quote-poll must be positive, and applies to a polled feed with quotes")
+	case o.Quotes.From != "" && o.Layout.Cadence != "day":
+		return errors.New("quotes complete daily bars, and need cadence = day")
 	case o.References == "":
 	case o.ID != "":
 		return errors.New("id and references exclude each other")

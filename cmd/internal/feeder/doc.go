@@ -26,6 +26,7 @@
 //	subjects     the directory that maps a source's IDs to subjects
 //	record       the stored state of a feed, and the Writer through which every write goes
 //	budget       the share of a source's time that polls may take
+//	quotes       the rules by which latest quotes complete daily bars
 //	fault        the classes of errors
 //
 // # Invariants

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -69,6 +70,32 @@ func (c *Converter) Cover(t *protocol.Table) error {
 		}
 	}
 	return nil
+}
+
+// Reserve returns the place of an indicator in Columns, and appends it unless it was there.
+func (c *Converter) Reserve(indicator string) (column int, was bool, err error) {
+	column, was, err = c.columns.resolve(indicator)
+	if errors.Is(err, errNoIndicator) {
+		err = c.columns.unknown([]string{indicator})
+	}
+	return column, was, err
+}
+
+// SubjectKey returns the key that a cell would give in the first of SubjectFields.
+func (c *Converter) SubjectKey(t cells.Type, content string) (string, error) {
+	text, err := t.Text(content)
+	if err != nil || trim(text) == "" {
+		return "", cmp.Or(err, errors.New("it is empty"))
+	}
+	for _, actions := range c.actions {
+		for _, act := range actions {
+			if act.kind == kindSubject {
+				err := c.subject(act, trim(c.textOf(act, text)))
+				return strings.Clone(c.report.Subject), err
+			}
+		}
+	}
+	return "", fmt.Errorf("%w: no column has the subject", ErrMapping)
 }
 
 // IsLong reports whether each row has one value, and names its indicator.

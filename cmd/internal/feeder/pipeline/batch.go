@@ -30,9 +30,10 @@ type Batch struct {
 	attributes attributeChanges
 
 	open    transaction
-	day     int64    // of its commit
-	touched *touched // by a running comparison; nil = there is none
-	created int      // how many of the plan's new indicators exist
+	quoted  transaction // its rows of quotes
+	day     int64       // of its commit
+	touched *touched    // by a running comparison; nil = there is none
+	created int         // how many of the plan's new indicators exist
 
 	timed   bool      // a row has had a time of day since checked
 	checked time.Time // see checkMarket
@@ -56,14 +57,20 @@ func (s *Session) NewBatch(p *Plan) *Batch {
 // SetTime sets the time from whose day the following rows count, if the source has no dates.
 func (b *Batch) SetTime(seconds int64) { b.day = b.plan.Market().Zone.Day(seconds) }
 
-// Take returns the net changes of the rows since the last call.
-func (b *Batch) Take() []Change { return b.open.take() }
+// Take returns the net changes of the rows since the last call. Quotes come first, so that a
+// deleted bar gives way to the quote that its transaction has left.
+func (b *Batch) Take() []Change {
+	if quotes := b.quoted.take(); len(quotes) > 0 {
+		return append(quotes, b.open.take()...)
+	}
+	return b.open.take()
+}
 
 // HasPart reports whether the rows since Take are enough to be stored as a part of a transaction.
-func (b *Batch) HasPart() bool { return b.open.bytes > partBytes }
+func (b *Batch) HasPart() bool { return b.open.bytes+b.quoted.bytes > partBytes }
 
 // Overflows reports whether the rows since Take need more memory than a transaction may have.
-func (b *Batch) Overflows() bool { return b.open.bytes > transactionBytes }
+func (b *Batch) Overflows() bool { return b.open.bytes+b.quoted.bytes > transactionBytes }
 
 // Fits reports whether changes of some size fit into one write.
 func (b *Batch) Fits(bytes int) bool { return bytes <= b.limit }
@@ -177,9 +184,15 @@ func (b *Batch) store(ctx context.Context, changes []Change, position string, la
 	case b.feed.DatedBy != "":
 		changes, err = b.datedReports(ctx, changes)
 	}
-	if err == nil {
-		err = b.reviewExcess(ctx, changes)
+	if err != nil {
+		return err
 	}
+	return b.session.Quotes.pass(ctx, changes, func(changes []Change) error { return b.write(ctx, changes, position, last) })
+}
+
+// write stores changes of subjects and of whole reports.
+func (b *Batch) write(ctx context.Context, changes []Change, position string, last record.Commit) error {
+	err := b.reviewExcess(ctx, changes)
 	next := b.session.Cursor
 	next.Last = last
 	for err == nil {

@@ -45,6 +45,9 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 		m.Attributes = new(r.attributes())
 		run = (&attributeCopy{reader: r}).mirror
 	}
+	if err := f.spareQuotes(ctx, r.Plan, &m); err != nil {
+		return nil, err
+	}
 	sum, err := run(ctx, r.source(ctx), sink, o, m)
 	sum.Repeats, sum.FirstSuperseded = r.repeats.describe(maxLoggedRows), ""
 	r.contested = r.ordered && r.repeats.rows > 0

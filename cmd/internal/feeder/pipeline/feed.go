@@ -16,6 +16,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/budget"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/subjects"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
@@ -36,6 +37,7 @@ type Options struct {
 
 	Poll      time.Duration // between polls; 0 = logical replication
 	PollLoad  budget.Share  // of all polls of the source
+	QuotePoll time.Duration // between polls of the quotes
 	Compare   time.Duration // between full comparisons; with replication, 0 = none
 	Overlap   string        // how far before the watermark a poll starts; "" = the default
 	Heartbeat time.Duration // between status writes, and between checks of the source's catalog
@@ -69,6 +71,9 @@ type Feed struct {
 	warned     sync.Map
 	tolerated  []string // the conditions that this session has found: see Tolerate
 
+	quoteColumns []quotes.Column // nil = the feed has no quotes
+	badQuotes    skippedQuotes
+
 	seed maphash.Seed // of the hashes of rows
 	// skipped has the hashes of the bad rows among changes, at most MaxErrors + 1. Polls and
 	// new sessions read rows again, and each must count once.
@@ -95,6 +100,11 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 	Introduce([]*Feed{f})
 	if f.aliases, err = parseAliases(o.Alias); err != nil {
 		return nil, err
+	}
+	if o.Quotes != (quotes.Options{}) {
+		if f.quoteColumns, err = o.Quotes.Parse(); err != nil {
+			return nil, err
+		}
 	}
 	f.Record = record.New(record.Options{Name: o.Name, Definition: &f.Definition, Heartbeat: o.Heartbeat, Log: o.Log, Cluster: cluster})
 	if o.ID != "" || o.References != "" {
@@ -148,7 +158,14 @@ func (f *Feed) Verify(ctx context.Context) (*importer.MirrorSummary, error) {
 		return nil, err
 	}
 	defer r.Close()
-	return f.mirror(ctx, r, nil, f.MaxErrors, true)
+	if f.HasQuotes() {
+		r.newest = map[string]int64{}
+	}
+	sum, err := f.mirror(ctx, r, nil, f.MaxErrors, true)
+	if err != nil {
+		return sum, err
+	}
+	return sum, f.verifyQuotes(ctx, r, sum)
 }
 
 // MayRemoveMost reports whether the next copy may remove more than half of the table.

@@ -34,6 +34,7 @@ type Plan struct {
 	subject      []int // the fields that have the subject
 	ordered      bool  // of the rows that share an identity, the last one wins: see ordersBeyond
 	refersByText bool  // the only such field has IDs that are text or bytes
+	quoteSlots   []int // the place in Columns of each column of the quotes
 }
 
 // descriptiveColumns are the canonical columns that an application may well add to its reports with
@@ -136,6 +137,9 @@ func (f *Feed) planWithout(table protocol.Table, columns []sqldb.Column, ignored
 	p := &Plan{Converter: c, table: table, Fields: columns, Mapped: c.Used(), Key: c.Identity(), names: names, filled: slices.Clone(c.Columns())}
 	p.subject = c.SubjectFields()
 	p.refersByText = f.References != "" && len(p.subject) == 1 && columns[p.subject[0]].Kind == sqldb.Text
+	if err := f.reserveQuotes(p); err != nil {
+		return nil, err
+	}
 	if f.DatedBy != "" { // a column that is renamed or dropped keeps its history
 		if err := c.Cover(&table); err != nil {
 			return nil, fault.Stop(err)
@@ -229,6 +233,9 @@ func (f *Feed) Fingerprint(p *Plan, more ...string) string {
 	}
 	if f.Members {
 		more = append(more, "members", f.MemberDays.From, f.MemberDays.To)
+	}
+	if f.HasQuotes() {
+		more = append(more, Digest(f.Quotes))
 	}
 	if zone := p.table.MarketZone; zone != "" {
 		more = append(more, zone)

@@ -28,6 +28,8 @@ type Reader struct {
 
 	repeats repeats
 	shares  bool // the mirror has treated the feed as one of several owners
+
+	newest map[string]int64 // collects the last report date of each subject; may be nil
 }
 
 // Read starts a query of the source. The caller closes the reader.
@@ -129,6 +131,11 @@ func (r *Reader) Next(rec *dataset.Record) error {
 		rec.Attributes.Key = rec.Report.Subject
 	}
 	r.scope.noteRow(id, rec.Report.Subject)
+	if r.newest != nil && !rec.NoReport {
+		if date, ok := r.newest[rec.Report.Subject]; !ok || date < rec.Report.ReportDate {
+			r.newest[strings.Clone(rec.Report.Subject)] = rec.Report.ReportDate
+		}
+	}
 	if r.seen != nil && !r.seen[rec.Report.Subject] {
 		r.seen[strings.Clone(rec.Report.Subject)] = true
 	}

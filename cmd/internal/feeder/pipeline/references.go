@@ -145,6 +145,9 @@ func (k *keyedSink) guard(write func() error) error {
 
 // Put implements importer.Sink.
 func (k *keyedSink) Put(_ context.Context, w *protocol.Put) error {
+	if k.Quotes != nil {
+		return k.guard(func() error { return k.Quotes.putBars(k.ctx, w) })
+	}
 	return k.guard(func() error { return k.Writer.Put(k.ctx, w) })
 }
 
@@ -155,5 +158,8 @@ func (k *keyedSink) PutSubjects(_ context.Context, w *protocol.PutSubjects) erro
 
 // Remove implements importer.MirrorSink.
 func (k *keyedSink) Remove(_ context.Context, table string, removals []protocol.Removal) error {
+	if k.Quotes != nil {
+		return k.guard(func() error { return k.Quotes.removeBars(k.ctx, removals) })
+	}
 	return k.guard(func() error { return k.Writer.Remove(k.ctx, table, removals) })
 }

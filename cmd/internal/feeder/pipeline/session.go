@@ -13,6 +13,8 @@ import (
 type Session struct {
 	*record.Writer
 	Feed *Feed
+	// Quotes is set by OpenQuotes; nil = the feed has none.
+	Quotes *QuoteBook
 	// Unsent is the number of rows whose changes the source does not send. They degrade the feed.
 	Unsent       int
 	UnsentReason string // "" = not known yet
@@ -79,6 +81,10 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 	}
 	if s.Delay != "" {
 		reasons = append(reasons, s.Delay)
+	}
+	if bad := s.Feed.badQuotes; bad.count > 0 {
+		next.Skipped += bad.count
+		reasons = append(reasons, bad.reason)
 	}
 	return s.Explain(ctx, w, next, strings.Join(reasons, "; "))
 }

@@ -21,6 +21,7 @@ var reportFields = map[string]func(*protocol.Table, *protocol.Head) bool{
 }
 
 // storedColumns returns those of some indicators and reportFields that have a value in a table.
+// Quotes do not count: they come from other columns.
 func (f *Feed) storedColumns(ctx context.Context, t *protocol.Table, names []string) ([]string, error) {
 	if len(names) == 0 || t.Number == 0 {
 		return nil, nil
@@ -28,6 +29,12 @@ func (f *Feed) storedColumns(ctx context.Context, t *protocol.Table, names []str
 	var keys []string
 	err := sqldb.Subjects(f.Record.Subjects).Each(ctx, func(s *protocol.Subject) { keys = append(keys, strings.Clone(s.Key)) })
 	ids := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return reportFields[name] != nil })
+	marker := -1
+	if f.HasQuotes() && slices.Contains(t.IDs(), f.quoteColumns[0].Indicator) {
+		id := f.quoteColumns[0].Indicator
+		ids = append(slices.DeleteFunc(ids, func(name string) bool { return name == id }), id)
+		marker = len(ids) - 1
+	}
 	q := protocol.Period{Range: protocol.Range{From: protocol.At(protocol.MinTime), To: protocol.At(protocol.MaxTime)},
 		View: protocol.View{Table: t.Name, IDs: append(ids, protocol.ReportDateField), With: protocol.WithReports | protocol.WithSuperseded}}
 	empty := slices.Clone(names)
@@ -39,6 +46,9 @@ func (f *Feed) storedColumns(ctx context.Context, t *protocol.Table, names []str
 			empty = slices.DeleteFunc(empty, func(name string) bool {
 				column := slices.Index(ids, name)
 				for i := range r.Heads {
+					if marker >= 0 && !protocol.IsMissing(r.Value(i, marker)) {
+						continue
+					}
 					if column >= 0 && !protocol.IsMissing(r.Value(i, column)) || column < 0 && reportFields[name](t, &r.Heads[i]) {
 						return true
 					}
@@ -50,6 +60,12 @@ func (f *Feed) storedColumns(ctx context.Context, t *protocol.Table, names []str
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(empty, name) }), err
 }
 
+// subjectsToday lists subjects with the attributes that they have now.
+func (f *Feed) subjectsToday(ctx context.Context, q *protocol.ListSubjects, list *protocol.SubjectList) error {
+	q.At = protocol.Instant{}
+	return f.Record.Subjects(ctx, q, list)
+}
+
 // storedAttributes returns the canonical columns for which some subject has a value today.
 func (f *Feed) storedAttributes(ctx context.Context) ([]string, error) {
 	found := map[string]bool{protocol.EffectiveField: true} // its values are versions, which are not listed
@@ -58,11 +74,7 @@ func (f *Feed) storedAttributes(ctx context.Context) ([]string, error) {
 			found[name] = true
 		}
 	}
-	listToday := func(ctx context.Context, q *protocol.ListSubjects, list *protocol.SubjectList) error {
-		q.At = protocol.Instant{}
-		return f.Record.Subjects(ctx, q, list)
-	}
-	err := sqldb.Subjects(listToday).Each(ctx, func(s *protocol.Subject) {
+	err := sqldb.Subjects(f.subjectsToday).Each(ctx, func(s *protocol.Subject) {
 		blank := protocol.NewSubject(s.Key)
 		note("name", s.Name != blank.Name)
 		note("status", s.Status != blank.Status)

@@ -116,7 +116,7 @@ func (b *Batch) resolve(changes []Change) []Change {
 	for i := range changes {
 		if c := &changes[i]; c.subject != nil {
 			c.subject.Key = d.Key(c.subject.Key)
-		} else {
+		} else if c.quote == nil {
 			c.report.Subject = d.Key(c.report.Subject)
 		}
 	}

@@ -3,6 +3,7 @@ package pipeline
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -13,9 +14,10 @@ const (
 	valueBytes  = 9
 )
 
-// Change is an update of a subject, or else the put or removal of a report.
+// Change is an update of a subject, a row of quotes, or else the put or removal of a report.
 type Change struct {
 	subject *protocol.SubjectUpdate // with removes: the attributes to clear
+	quote   *quotes.Row             // of the ID in report.Subject; a QuoteBook turns it into reports
 	report  protocol.Report
 	removes bool
 	column  int // in long format: that of the report's only value
@@ -66,7 +68,7 @@ const (
 type transaction struct {
 	edits     []edit
 	places    map[identity]int // in edits
-	described []Change         // attributes that report rows have
+	described []Change         // precede the edits, such as the attributes that report rows have
 	bytes     int
 }
 

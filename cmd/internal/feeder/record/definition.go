@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
@@ -36,6 +37,8 @@ type Definition struct {
 
 	Members    bool // the rows are memberships in topics and tags
 	MemberDays dataset.MemberDays
+
+	Quotes quotes.Options
 }
 
 // ByCommit dates the values of a source that has no date column.
@@ -65,9 +68,11 @@ const membersOption = "members"
 
 // fields returns the text options that are not words of the importer.
 func (d *Definition) fields() map[string]*string {
-	return map[string]*string{"from": &d.From, "map": &d.Map, "watermark": &d.Watermark, "slot": &d.Slot,
+	fields := map[string]*string{"from": &d.From, "map": &d.Map, "watermark": &d.Watermark, "slot": &d.Slot,
 		"member-from": &d.MemberDays.From, "member-to": &d.MemberDays.To,
 		"source": &d.Source, "id": &d.ID, "references": &d.References, "tags": &d.Tags, "dated-by": &d.DatedBy, "alias": &d.Alias}
+	maps.Copy(fields, d.Quotes.Keys())
+	return fields
 }
 
 // String returns the definition as arguments of the command, without the password.

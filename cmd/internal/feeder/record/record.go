@@ -38,6 +38,7 @@ type Client interface {
 	Feeds(context.Context, *protocol.FeedList, ...client.CallOption) error
 	Subjects(context.Context, *protocol.ListSubjects, *protocol.SubjectList, ...client.CallOption) error
 	Period(context.Context, *protocol.Period, *protocol.Result, ...client.CallOption) error
+	Recent(context.Context, *protocol.Recent, *protocol.Result, ...client.CallOption) error
 	ClusterStatus(context.Context, ...client.CallOption) (*protocol.ClusterStatus, error)
 	Catalog(context.Context, *protocol.Catalog, ...client.CallOption) error
 	Nodes() []client.NodeStatus
@@ -140,6 +141,11 @@ func (r *Record) Subjects(ctx context.Context, q *protocol.ListSubjects, list *p
 // Reports queries reports, and sees all earlier writes.
 func (r *Record) Reports(ctx context.Context, q *protocol.Period, result *protocol.Result) error {
 	return r.o.Retry(ctx, func() error { return r.o.Client.Period(ctx, q, result, client.Linearizable()) })
+}
+
+// Recent queries the newest reports, and sees all earlier writes.
+func (r *Record) Recent(ctx context.Context, q *protocol.Recent, result *protocol.Result) error {
+	return r.o.Retry(ctx, func() error { return r.o.Client.Recent(ctx, q, result, client.Linearizable()) })
 }
 
 // Catalog returns the tables, with the formulas and saved screens that the feeder's user may see.

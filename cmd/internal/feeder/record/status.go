@@ -12,8 +12,9 @@ import (
 
 // Status is what a feeder reports with its writes and in its metrics.
 type Status struct {
-	failure     atomic.Pointer[string]  // nil = the feed makes progress
-	behind      atomic.Pointer[horizon] // nil = no change is missing
+	failure     atomic.Pointer[string]    // nil = the feed makes progress
+	behind      atomic.Pointer[horizon]   // nil = no change is missing
+	quotesDue   atomic.Pointer[time.Time] // nil = quotes are not polled
 	slotBytes   atomic.Int64
 	lastSuccess atomic.Int64 // Unix seconds
 
@@ -47,6 +48,15 @@ func (s *Status) CountRejected() int64 { return s.rejected.Add(1) }
 // Advances returns the number of writes that have made progress.
 func (s *Status) Advances() int64 { return s.advances.Load() }
 
+// SubjectUpdates returns the number of updates of subjects that were written.
+func (s *Status) SubjectUpdates() int64 { return s.subjects.Load() }
+
+// SetQuotesDue notes from when polled quotes count as late, however current the bars are.
+func (s *Status) SetQuotesDue(due time.Time) { s.quotesDue.Store(&due) }
+
+// AwaitQuotes makes the quotes as late as the feed, unless they have been polled.
+func (s *Status) AwaitQuotes() { s.quotesDue.CompareAndSwap(nil, new(time.Now().Add(-s.Lag()))) }
+
 // SetSlotBytes notes how much log the source retains for the feed.
 func (s *Status) SetSlotBytes(n int64) { s.slotBytes.Store(n) }
 
@@ -74,11 +84,14 @@ func (s *Status) Resume() { s.failure.Store(nil) }
 func (s *Status) FallBehind(since time.Time) { s.behind.CompareAndSwap(nil, &horizon{since: since}) }
 
 // Lag returns how far the table may be behind its source.
-func (s *Status) Lag() time.Duration {
+func (s *Status) Lag() (lag time.Duration) {
 	if h := s.behind.Load(); h != nil && time.Since(h.since) > h.grace {
-		return time.Since(h.since)
+		lag = time.Since(h.since)
 	}
-	return 0
+	if due := s.quotesDue.Load(); due != nil {
+		lag = max(lag, time.Since(*due))
+	}
+	return lag
 }
 
 func (s *Status) report(heartbeat time.Duration) protocol.FeedStatus {

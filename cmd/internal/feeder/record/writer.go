@@ -177,6 +177,9 @@ func (w *Writer) Put(ctx context.Context, req *protocol.Put) error {
 	return w.write(ctx, &protocol.FeedWrite{Put: *req})
 }
 
+// Write is Put and Remove in one write.
+func (w *Writer) Write(ctx context.Context, req *protocol.FeedWrite) error { return w.write(ctx, req) }
+
 // Remove implements importer.MirrorSink.
 func (w *Writer) Remove(ctx context.Context, _ string, removals []protocol.Removal) error {
 	return w.write(ctx, &protocol.FeedWrite{Removals: removals})

@@ -21,8 +21,7 @@ var ErrNeedsAll = errors.New("all subjects must be compared")
 // compare only some subjects, and finds the changes of other writers without reading the source.
 // The zero value works.
 type Imprint struct {
-	// Volatile names an indicator. Reports with a value for it may change between mirrors.
-	Volatile string
+	provisional string // see MirrorOptions; such reports may change between mirrors
 
 	marks   map[string]mark // by subject
 	reports int             // of all marks
@@ -58,7 +57,7 @@ func (i *Imprint) digest(h protocol.Head, ids []string, value func(column int) f
 	for column, id := range ids {
 		switch v := value(column); {
 		case protocol.IsMissing(v):
-		case id == i.Volatile:
+		case id == i.provisional:
 			return 0
 		case v == 0: // of either sign
 			sum += maphash.Comparable(imprintSeed, cell{report, 0, id})
@@ -104,6 +103,7 @@ func (m *mirror) markAttributes() {
 
 // adopt takes over the marks of a mirror that has been written.
 func (i *Imprint) adopt(m *mirror) {
+	i.provisional = m.mo.Provisional
 	if m.mo.Only == nil {
 		i.marks = m.marks
 	} else {
@@ -118,7 +118,7 @@ func (i *Imprint) adopt(m *mirror) {
 
 // keepCutoff is findCutoff for a mirror of some subjects. The cutoff follows the newest day of the
 // whole source, so that day must not change.
-func (m *mirror) keepCutoff() error {
+func (m *mirror) keepCutoff(keep protocol.Retention) error {
 	newest := int64(protocol.MinTime)
 	for day := range m.sum.Days {
 		newest = max(newest, day)
@@ -128,7 +128,7 @@ func (m *mirror) keepCutoff() error {
 			newest = max(newest, one.newest)
 		}
 	}
-	if newest != m.mo.Imprint.newest {
+	if newest != m.mo.Imprint.newest || m.provisionalCutoff(keep) > m.mo.Imprint.cutoff {
 		return ErrNeedsAll
 	}
 	m.cutoff, m.removeFirst = m.mo.Imprint.cutoff, true

@@ -43,6 +43,11 @@ type MirrorOptions struct {
 	// report then stays as long as it equals any of the rows. With nil or Ordered, the last wins.
 	OnRepeat func(id *protocol.Report, column, rows int)
 	Ordered  bool
+	// Provisional is an indicator that marks reports from another source; "" = none. Such a
+	// report stays if it is later than all reports that the source has for its subject.
+	Provisional string
+	// Newest is the date of the newest provisional report, from which retention may count.
+	Newest protocol.Instant
 	// TempDir is the directory for temporary files; "" = that of the system.
 	TempDir string
 	// SortBytes bounds the memory of rows that are being grouped by subject; default 32 MiB.
@@ -232,13 +237,14 @@ func (m *mirror) findCutoff() error {
 	m.cutoff = protocol.MinTime
 	keep, err := protocol.ParseRetention(m.table.Keep)
 	if err == nil && keep.N > 0 && m.mo.Only != nil {
-		return m.keepCutoff()
+		return m.keepCutoff(keep)
 	}
 	if err != nil || keep.N == 0 || len(m.sum.Days) == 0 {
 		return err
 	}
 	days := slices.Sorted(maps.Keys(m.sum.Days))
 	m.cutoff, m.removeFirst = keep.Cutoff(days[len(days)-1]), true
+	m.cutoff = max(m.cutoff, m.provisionalCutoff(keep))
 	kept, _ := slices.BinarySearch(days, m.cutoff)
 	if kept == 0 {
 		return nil

@@ -48,6 +48,7 @@ type differ struct {
 	ids     []string        // of the table
 	columns []int           // of each of ids in the source; -1 = it has none
 	flagged []bool          // whether each of ids follows splits
+	marker  int             // the place of MirrorOptions.Provisional in ids; -1 = none
 	added   []int           // columns of the source that the table lacks
 
 	series  []sourceSeries
@@ -90,8 +91,12 @@ func (m *mirror) compareReports() error {
 
 func (d *differ) matchColumns() {
 	names := d.src.Columns()
+	d.marker = -1
 	for _, in := range d.o.Table.Indicators {
 		if !in.Retired {
+			if name := d.mo.Provisional; name != "" && (name == in.ID || name == in.Code) {
+				d.marker = len(d.columns)
+			}
 			d.columns = append(d.columns, slices.IndexFunc(names, func(name string) bool { return name == in.ID || name == in.Code }))
 			d.flagged = append(d.flagged, dataset.FlagOf(in) != "")
 		}
@@ -282,8 +287,11 @@ func (d *differ) compare() error {
 func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted bool) {
 	h := &res.Heads[i]
 	id := protocol.Report{Subject: s.subject, ReportDate: h.ReportDate, Type: h.Type, DeclareDate: h.DeclareDate}
-	s.stored++
 	at, found := sortFind(s.rows, &id)
+	if at == len(s.rows) && d.isProvisional(res, i) {
+		return
+	}
+	s.stored++
 	if !found {
 		d.sum.example(&d.sum.Removed, "not in the source", func() string { return identityText(&id) })
 		d.out = appendRow(d.out[:0], &id)

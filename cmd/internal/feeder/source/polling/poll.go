@@ -59,6 +59,8 @@ type poller struct {
 	pace    pace
 
 	checksums checksumState
+	quotePlan *pipeline.QuotePlan // nil = the feed has no quotes
+	quotes    *quotePoller
 
 	seen    map[uint64]bool // the rows of the previous poll
 	summary string          // of the recent watermarks at that poll
@@ -70,6 +72,9 @@ type poller struct {
 func newPoller(ctx context.Context, f *pipeline.Feed) (p *poller, err error) {
 	p = &poller{feed: f, pace: pace{feed: f}}
 	if p.plan, err = f.Inspect(ctx); err != nil {
+		return nil, err
+	}
+	if p.quotePlan, err = f.InspectQuotes(ctx, p.plan); err != nil {
 		return nil, err
 	}
 	if p.setup = f.Fingerprint(p.plan, f.Database.String(), f.Watermark); f.Watermark == "" {
@@ -110,7 +115,7 @@ func (s *Source) Follow(ctx context.Context, supervisor source.Supervisor) error
 					}
 				}
 				p.session, checked = m.Session, false
-				return p.run(ctx)
+				return p.runWithQuotes(ctx)
 			})
 		}
 		<-ctx.Done()
@@ -131,7 +136,7 @@ func blame(ctx context.Context, f *pipeline.Feed, err error) error {
 // run polls until an error.
 func (p *poller) run(ctx context.Context) error {
 	for {
-		if err := p.pace.await(ctx); err != nil {
+		if err := p.quotes.during(func() error { return p.pace.await(ctx) }); err != nil {
 			return err
 		}
 		p.feed.SetBusy(true)
@@ -140,6 +145,9 @@ func (p *poller) run(ctx context.Context) error {
 		}
 		began := time.Now()
 		if err := p.pace.measure(ctx, p.poll); err != nil {
+			return err
+		}
+		if err := p.quotes.afterBars(ctx); err != nil {
 			return err
 		}
 		p.feed.SetBusy(false)
@@ -159,7 +167,8 @@ func (p *poller) run(ctx context.Context) error {
 			return err
 		}
 		rest := min(p.feed.Poll, p.feed.Heartbeat) // slow polls must not keep the source busy
-		if err := awaitPoll(ctx, max(rest, time.Until(p.due)), time.Since(began), p.feed.Wanted()); err != nil {
+		wait := func() error { return awaitPoll(ctx, max(rest, time.Until(p.due)), time.Since(began), p.feed.Wanted()) }
+		if err := p.quotes.during(wait); err != nil {
 			return err
 		}
 	}

@@ -36,20 +36,26 @@ func (s *seat) copy(ctx context.Context, m *member) (err error) {
 	if err := s.Feed.AwaitSubjects(ctx); err != nil {
 		return err
 	}
-	if err := s.stream.addTable(ctx, m); err != nil {
-		return err
+	for _, t := range m.tables() {
+		if err := s.stream.addTable(ctx, t); err != nil {
+			return err
+		}
 	}
+	s.Session.OpenQuotes(m.quotePlan)
 	s.why = cmp.Or(s.why, missedChanges)
 	s.Feed.Log.Info("copying the source", "reason", s.why, "slot", s.stream.slot)
 	if err := s.Session.BeginCopy(ctx, m.plan); err != nil {
 		return err
 	}
-	layout, err := s.openBacklog(m)
+	layouts, err := s.openBacklog(m)
 	if err != nil {
 		return err
 	}
 	waiting := time.AfterFunc(10*time.Second, func() { s.Feed.Log.Info("the copy waits for the transactions that are changing its table") })
 	err = s.stream.control.awaitWriters(ctx, m.catalog)
+	if err == nil && m.quotes != nil {
+		err = s.stream.control.awaitWriters(ctx, m.quotes.catalog)
+	}
 	waiting.Stop()
 	if err != nil {
 		return err
@@ -62,12 +68,16 @@ func (s *seat) copy(ctx context.Context, m *member) (err error) {
 		return err
 	}
 	f := newFollower(m)
-	f.relation, f.copied = layout, copied
+	f.copied = copied
+	for i, in := range f.inputs {
+		in.relation = layouts[i]
+	}
 	return s.catchUp(ctx, f)
 }
 
-// openBacklog starts to collect the changes of a table, and returns the layout of its next rows.
-func (s *seat) openBacklog(m *member) (layout *pglogrepl.RelationMessage, err error) {
+// openBacklog starts to collect the changes of a member, and returns the layout of the next rows of
+// each of its tables.
+func (s *seat) openBacklog(m *member) (layouts []*pglogrepl.RelationMessage, err error) {
 	b, err := newBacklog()
 	if err != nil {
 		return nil, err
@@ -76,7 +86,12 @@ func (s *seat) openBacklog(m *member) (layout *pglogrepl.RelationMessage, err er
 	defer s.stream.mutex.Unlock()
 	s.table, s.backlog = numberOf(m.catalog.table().oid), b
 	s.claimed, s.copying, s.begun = true, true, false
-	return s.stream.logOf(s.table).layout, nil
+	layouts = append(layouts, s.stream.logOf(s.table).layout)
+	if m.quotes != nil {
+		s.quotes = numberOf(m.quotes.catalog.table().oid)
+		layouts = append(layouts, s.stream.logOf(s.quotes).layout)
+	}
+	return layouts, nil
 }
 
 // mirror makes the table equal to a new snapshot, and returns that, closed.
@@ -103,9 +118,13 @@ func (s *seat) mirror(ctx context.Context, m *member) (*snapshot, error) {
 	if err := s.checkTruncated(); err != nil {
 		return nil, err
 	}
-	return state, s.Session.Copy(ctx, s.why, func() (*pipeline.Reader, error) { return s.read(ctx, m, state) }, func(c *record.Cursor) {
+	err = s.Session.Copy(ctx, s.why, func() (*pipeline.Reader, error) { return s.read(ctx, m, state) }, func(c *record.Cursor) {
 		c.Timeline, c.Storage = s.stream.system.Timeline, m.catalog.storage()
 	})
+	if err != nil {
+		return nil, err
+	}
+	return state, s.copyQuotes(ctx, m, state)
 }
 
 // read reads a table, unless it was altered, truncated or rewritten before the query got its locks.
@@ -162,6 +181,9 @@ func (s *seat) catchUp(ctx context.Context, f *follower) error {
 func (s *seat) join(ctx context.Context, f *follower) error {
 	next, position := s.Session.Cursor, s.stream.received
 	next.Position, next.Setup, next.Last = position.String(), f.setup(s.stream.system), s.stream.logOf(s.table).last
+	if f.quotes != nil && s.stream.logOf(s.quotes).last.LSN > next.Last.LSN {
+		next.Last = s.stream.logOf(s.quotes).last
+	}
 	if err := s.Session.Advance(ctx, &protocol.FeedWrite{}, next); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 
 	"github.com/jackc/pglogrepl"
 
@@ -24,12 +25,23 @@ type member struct {
 	checked   *catalog // without the conditions that the feed tolerates
 	published string   // the table's version in the publication; "" = it is not published
 	plan      *pipeline.Plan
+
+	quotes    *member // the table of the feed's quotes; nil = it has none
+	quotePlan *pipeline.QuotePlan
 }
 
 // readTable returns a member without a plan. It waits for no lock.
-func (r *replicator) readTable(ctx context.Context, f *pipeline.Feed) (m *member, err error) {
+func (r *replicator) readTable(ctx context.Context, f *pipeline.Feed) (*member, error) {
+	m, err := r.readRelation(ctx, f, f.From)
+	if err == nil && f.HasQuotes() {
+		m.quotes, err = r.readRelation(ctx, f, f.Quotes.From)
+	}
+	return m, err
+}
+
+func (r *replicator) readRelation(ctx context.Context, f *pipeline.Feed, name string) (m *member, err error) {
 	m = &member{feed: f}
-	if m.source, err = f.Database.QuoteTable(f.From); err != nil {
+	if m.source, err = f.Database.QuoteTable(name); err != nil {
 		return nil, fault.Stop(err)
 	}
 	m.catalog, err = r.control.readCatalog(ctx, m.source)
@@ -60,22 +72,27 @@ func (r *replicator) inspectTable(ctx, limited context.Context, f *pipeline.Feed
 	if old, known := r.tableOIDs.Swap(f, oid); known && old != oid && r.supervisor != nil {
 		r.supervisor.TableReplaced(f)
 	}
-	if err := r.exempt(ctx, m); err != nil {
-		return nil, err
-	}
-	if r.delaysOthers() {
-		if err := r.control.awaitReadable(ctx, m.catalog); err != nil {
+	for _, t := range m.tables() {
+		if err := r.exempt(ctx, t); err != nil {
 			return nil, err
+		}
+		if r.delaysOthers() {
+			if err := r.control.awaitReadable(ctx, t.catalog); err != nil {
+				return nil, err
+			}
 		}
 	}
 	if m.plan, err = f.Inspect(limited); err == nil {
-		if err = r.checkTable(ctx, m); err == nil {
+		if err = r.checkTable(ctx, m); err != nil {
+			err = fault.OfTable(err)
+		} else if err = r.inspectQuotes(ctx, limited, m); err == nil {
 			return m, nil
 		}
-		err = fault.OfTable(err)
 	}
 	if r.supervisor != nil {
-		r.withdraw(ctx, m)
+		for _, t := range m.tables() {
+			r.withdraw(ctx, t)
+		}
 	}
 	return nil, err
 }
@@ -92,7 +109,8 @@ var errAltered = fmt.Errorf("%w: the definition, the storage or the publication 
 // checkUnchanged returns errAltered if a member is out of date.
 func (r *replicator) checkUnchanged(ctx context.Context, m *member) error {
 	now, err := r.readTable(ctx, m.feed)
-	if err == nil && (now.published != m.published || !reflect.DeepEqual(now.catalog, m.catalog)) {
+	same := func(a, b *member) bool { return a.published == b.published && reflect.DeepEqual(a.catalog, b.catalog) }
+	if err == nil && !slices.EqualFunc(now.tables(), m.tables(), same) {
 		return errAltered
 	}
 	return err
@@ -100,7 +118,11 @@ func (r *replicator) checkUnchanged(ctx context.Context, m *member) error {
 
 // setup returns the fingerprint of a member.
 func (m *member) setup(system pglogrepl.IdentifySystemResult) string {
-	return m.feed.Fingerprint(m.plan, append(m.catalog.versions(m.plan), m.published, system.SystemID, fmt.Sprint(system.Timeline))...)
+	var parts []string
+	for _, t := range m.tables() {
+		parts = append(append(parts, t.catalog.versions(t.plan)...), t.published)
+	}
+	return m.feed.Fingerprint(m.plan, append(parts, system.SystemID, fmt.Sprint(system.Timeline))...)
 }
 
 // whyCopy returns why a member cannot continue from its position; "" if it can.

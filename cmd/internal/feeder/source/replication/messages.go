@@ -62,7 +62,7 @@ func (a *applier) handle(ctx context.Context, message pglogrepl.Message) error {
 // change applies a change of a table to its followers that lack the open transaction.
 func (a *applier) change(ctx context.Context, table uint32, apply func(*follower) error) error {
 	for _, f := range a.followers {
-		if f.table != table || f.reason != nil || f.copied != nil && f.copied.has(a.xid) {
+		if f.inputOf(table) == nil || f.reason != nil || f.copied != nil && f.copied.has(a.xid) {
 			continue
 		}
 		f.xid = a.xid
@@ -108,12 +108,12 @@ func (a *applier) handleCommit(ctx context.Context, end pglogrepl.LSN) error {
 // follows that of its table, which is then parent.
 func (a *applier) handleRelation(ctx context.Context, m *pglogrepl.RelationMessage, parent uint32) error {
 	for _, f := range a.followers {
-		if f.table == m.RelationID {
-			f.relation, f.fields = m, nil
+		if in := f.inputOf(m.RelationID); in != nil {
+			in.relation, in.fields = m, nil
 		}
 	}
 	return a.change(ctx, parent, func(f *follower) error {
-		if f.catalog.table().kind == partitionedTable && !f.catalog.has(m.RelationID) {
+		if cat := f.inputOf(parent).catalog; cat.table().kind == partitionedTable && !cat.has(m.RelationID) {
 			return fmt.Errorf("%w: the log has changes of a partition that is new or gone", fault.ErrRestart)
 		}
 		return nil
@@ -123,6 +123,11 @@ func (a *applier) handleRelation(ctx context.Context, m *pglogrepl.RelationMessa
 func (a *applier) handleTruncate(ctx context.Context, tables []uint32) error {
 	for _, table := range tables {
 		err := a.change(ctx, table, func(f *follower) error {
+			if f.inputOf(table).member == f.quotes {
+				f.changed = true
+				f.batch.Quotes().Truncate()
+				return nil
+			}
 			f.last = a.current // a replay of this transaction must not stop the feed again
 			return f.feed.Truncated(f.catalog.table().name)
 		})
@@ -135,7 +140,8 @@ func (a *applier) handleTruncate(ctx context.Context, tables []uint32) error {
 
 func (a *applier) handleRow(ctx context.Context, table uint32, before, after *pglogrepl.TupleData) error {
 	return a.change(ctx, table, func(f *follower) error {
-		err := f.apply(ctx, a.queries, before, after)
+		f.changed = true
+		err := f.inputOf(table).apply(ctx, a.queries, f.xid, before, after)
 		switch {
 		case errors.Is(err, errInvisible): // the standby that it waits for may be this stream
 			f.feed.Log.Warn("the table will be copied", "reason", err)
@@ -155,7 +161,7 @@ func (a *applier) bound(ctx context.Context, f *follower) error {
 	case f.batch.Overflows():
 		f.session.Cursor.Trusted = true // the transaction may be a DELETE
 		return fmt.Errorf("%w: a transaction is too large for a table without a unique, NOT NULL identity", fault.ErrRestart)
-	case !f.batch.HasPart() || !f.unique:
+	case !f.batch.HasPart() || !f.isUnique():
 		return nil
 	}
 	if err := a.flush(ctx, false); err != nil || f.reason != nil {

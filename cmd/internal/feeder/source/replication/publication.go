@@ -33,9 +33,28 @@ func (c *control) readPublication(ctx context.Context, name string) (publication
 	return p, err
 }
 
+// inspected returns the members, and the members of their quotes.
+func (r *replicator) inspected() (all []*member) {
+	for _, m := range r.members {
+		all = append(all, m.tables()...)
+	}
+	return all
+}
+
+// configured returns the tables of all feeds, as their options name them.
+func (r *replicator) configured() (names []string) {
+	for _, f := range r.feeds {
+		names = append(names, f.From)
+		if f.HasQuotes() {
+			names = append(names, f.Quotes.From)
+		}
+	}
+	return names
+}
+
 // tables returns the quoted names of the source's tables. Two feeds may read the same one.
 func (r *replicator) tables() (names []string) {
-	for _, m := range r.members {
+	for _, m := range r.inspected() {
 		if name := m.catalog.table().name; !slices.Contains(names, name) {
 			names = append(names, name)
 		}
@@ -47,12 +66,12 @@ func (r *replicator) tables() (names []string) {
 func (r *replicator) publishesTables() bool {
 	p := &r.publication
 	return !p.partial && len(p.versions) == len(r.tables()) &&
-		!slices.ContainsFunc(r.members, func(m *member) bool { return p.versions[m.catalog.table().oid] == "" })
+		!slices.ContainsFunc(r.inspected(), func(m *member) bool { return p.versions[m.catalog.table().oid] == "" })
 }
 
 // isPublished reports whether the publication also has the generated columns that updates need.
 func (r *replicator) isPublished() bool {
-	return r.publishesTables() && !slices.ContainsFunc(r.members, r.lacksGenerated)
+	return r.publishesTables() && !slices.ContainsFunc(r.inspected(), r.lacksGenerated)
 }
 
 func (r *replicator) lacksGenerated(m *member) bool {
@@ -63,14 +82,14 @@ func (r *replicator) lacksGenerated(m *member) bool {
 // canExtend reports whether adding and removing single tables makes the publication fit. Replacing
 // it would require a copy of every table.
 func (r *replicator) canExtend() bool {
-	p, failed := &r.publication, len(r.feeds)-len(r.members)
-	if !r.lead.Configured() || !p.exists || p.partial || slices.ContainsFunc(r.members, r.lacksGenerated) {
+	p, failed := &r.publication, len(r.configured())-len(r.inspected())
+	if !r.lead.Configured() || !p.exists || p.partial || slices.ContainsFunc(r.inspected(), r.lacksGenerated) {
 		return false
 	}
 	if r.ownsPublication {
-		return len(r.members) == 0 || slices.ContainsFunc(r.members, func(m *member) bool { return m.published != "" })
+		return len(r.members) == 0 || slices.ContainsFunc(r.inspected(), func(m *member) bool { return m.published != "" })
 	}
-	return len(p.versions) <= len(r.tables())+failed && !slices.ContainsFunc(r.members, func(m *member) bool { return m.published == "" })
+	return len(p.versions) <= len(r.tables())+failed && !slices.ContainsFunc(r.inspected(), func(m *member) bool { return m.published == "" })
 }
 
 // publishingStatement returns the statement that publishes the table of one member.
@@ -102,7 +121,7 @@ func (r *replicator) addTable(ctx context.Context, m *member) error {
 
 // tryAdding returns why addTable would fail for some member, and changes nothing.
 func (r *replicator) tryAdding(ctx context.Context) error {
-	for _, m := range r.members {
+	for _, m := range r.inspected() {
 		if m.published != "" {
 			continue
 		}
@@ -126,8 +145,8 @@ func (r *replicator) removeOtherTables(ctx context.Context) {
 		return
 	}
 	names := []string{}
-	for _, f := range r.feeds {
-		if name, err := f.Database.QuoteTable(f.From); err == nil { // otherwise the feed reports it
+	for _, table := range r.configured() {
+		if name, err := r.lead.Database.QuoteTable(table); err == nil { // otherwise the feed reports it
 			names = append(names, name)
 		}
 	}
@@ -195,7 +214,7 @@ func (r *replicator) publish(ctx context.Context, end string) (err error) {
 		return err
 	}
 	r.publication, err = r.control.readPublication(ctx, r.slot)
-	for _, m := range r.members {
+	for _, m := range r.inspected() {
 		m.published = r.publication.versions[m.catalog.table().oid]
 	}
 	r.ownsPublication = r.ownsPublication || end == "COMMIT"

@@ -27,6 +27,7 @@ type seat struct {
 
 	// The stream's mutex guards the rest.
 	table     uint32 // its OID; 0 = unknown
+	quotes    uint32 // the OID of its quotes during a copy; 0 = it has none
 	claimed   bool
 	copying   bool
 	follower  *follower // the last one
@@ -60,6 +61,9 @@ func (s *seat) attempt(ctx context.Context) error {
 		}
 	}
 	s.Feed.SetBusy(false)
+	if f := s.follower; f.quotes != nil {
+		s.stream.supervisor.Go(func() error { return s.tendQuotes(ctx, f, !continues) })
+	}
 	err := s.watch(ctx, s.follower)
 	s.why = missedChanges
 	if errors.Is(err, fault.ErrRestart) {
@@ -144,12 +148,15 @@ func (s *seat) inspectAltered(ctx context.Context) (*member, error) {
 // adopt continues with a new inspection, unless the change needs a copy.
 func (s *seat) adopt(f *follower, now *member) error {
 	switch system := s.stream.system; {
-	case now.setup(system) != f.setup(system) || len(now.plan.Created()) > 0 || s.stream.lacksGenerated(now):
+	case now.setup(system) != f.setup(system) || len(now.plan.Created()) > 0 || slices.ContainsFunc(now.tables(), s.stream.lacksGenerated):
 		return errAltered
 	case s.Feed.CopyOnTruncate && now.catalog.storage() != f.catalog.storage():
 		return fmt.Errorf("%w: a partition was truncated or rewritten", fault.ErrRestart)
 	}
-	f.catalog, f.checked, f.fields = now.catalog, now.checked, nil
+	for i, t := range now.tables() {
+		in := f.inputs[i]
+		in.catalog, in.checked, in.fields = t.catalog, t.checked, nil
+	}
 	return nil
 }
 
@@ -162,10 +169,11 @@ func (s *seat) collect(message pglogrepl.Message, data []byte, tables []uint32) 
 		}
 		s.begun = false
 	}
-	if !slices.Contains(tables, s.table) {
+	own := slices.Contains(tables, s.table)
+	if !own && (s.quotes == 0 || !slices.Contains(tables, s.quotes)) {
 		return
 	}
-	if message.Type() == pglogrepl.MessageTypeTruncate && s.mustStop() {
+	if own && message.Type() == pglogrepl.MessageTypeTruncate && s.mustStop() {
 		s.truncated, s.pinned = s.stream.current, cmp.Or(s.pinned, s.stream.received)
 	}
 	if s.backlog == nil {

@@ -1,0 +1,197 @@
+package pipeline
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
+)
+
+// quoteLedger turns changes of bars and of the source's quotes into changes of reports. The caller
+// keeps subjects from being renamed, and writes every result or discards the ledger.
+type quoteLedger struct {
+	plan   *QuotePlan
+	stored storedTails
+	zones  subjectZones
+
+	rows      QuoteRows         // the source's current quotes; a deleted row stays as a zero Row
+	truncated bool              // so rows lacks none of them
+	ids       map[string]string // the keys of rows, by subject
+	skipped   map[string]error  // why a row is not stored
+	moves     int64             // of the directory, for which the keys hold; -1 = none was read
+	outdated  bool              // the rows must all be applied again
+	now       int64
+
+	waiting map[string]quotes.Waiting // by ID
+}
+
+func newQuoteLedger(p *QuotePlan) *quoteLedger {
+	return &quoteLedger{plan: p, rows: QuoteRows{}, ids: map[string]string{}, skipped: map[string]error{}, moves: -1,
+		waiting: map[string]quotes.Waiting{}, zones: subjectZones{feed: p.feed},
+		stored: storedTails{feed: p.feed, table: p.bars.table.Name, tails: map[string]*quotes.Tail{}}}
+}
+
+func (q *quoteLedger) keyOf(id string) string {
+	if d := q.plan.feed.directory; d != nil {
+		return d.Key(id)
+	}
+	return id
+}
+
+// prepare discards what a rename has made wrong. It precedes each use.
+func (q *quoteLedger) prepare(ctx context.Context) error {
+	q.now = time.Now().Unix()
+	var moves int64
+	if d := q.plan.feed.directory; d != nil {
+		moves = d.Moves()
+	}
+	if moves == q.moves {
+		return nil
+	}
+	q.moves, q.outdated = moves, true
+	clear(q.stored.tails)
+	clear(q.ids)
+	for id, row := range q.rows {
+		if row.Values != nil {
+			q.ids[q.keyOf(id)] = id
+		}
+	}
+	_, err := q.zones.load(ctx)
+	return err
+}
+
+// takeDoubtful returns the rows that may have another result if they are applied again.
+func (q *quoteLedger) takeDoubtful() (changes []Change) {
+	ids := maps.Keys(q.skipped)
+	if q.outdated {
+		ids, q.outdated = maps.Keys(q.rows), false
+	}
+	for id := range ids {
+		changes = append(changes, quoteChange(id, q.rows[id]))
+	}
+	return changes
+}
+
+// merge returns what some changes do to the table. Bars have their keys, and quotes their IDs.
+func (q *quoteLedger) merge(ctx context.Context, changes []Change) ([]Change, error) {
+	needed := map[string]map[int64]bool{}
+	for i := range changes {
+		c := &changes[i]
+		key := c.report.Subject
+		switch {
+		case c.subject != nil, c.quote != nil && c.quote.Values == nil:
+			continue
+		case c.quote != nil:
+			key = q.keyOf(key)
+		}
+		removed := needed[key]
+		if c.removes {
+			if removed == nil {
+				removed = map[int64]bool{}
+			}
+			removed[c.report.ReportDate] = true
+		}
+		needed[key] = removed
+	}
+	if err := q.stored.load(ctx, needed); err != nil {
+		return nil, err
+	}
+	out := make([]Change, 0, len(changes))
+	for i := range changes {
+		out = q.apply(out, &changes[i])
+	}
+	for key := range needed {
+		q.stored.tails[key].Trim()
+	}
+	return out, nil
+}
+
+func (q *quoteLedger) apply(out []Change, c *Change) []Change {
+	r := &c.report
+	switch {
+	case c.subject != nil:
+		return append(out, *c)
+	case c.quote == truncatedQuotes:
+		clear(q.rows)
+		clear(q.skipped)
+		q.truncated = true
+		return out
+	case c.quote != nil:
+		q.rows[r.Subject] = *c.quote
+		return q.applyRow(out, r.Subject)
+	}
+	tail, typ := q.stored.tails[r.Subject], q.plan.reportType()
+	likeQuote := cmp.Or(r.Type, typ) == typ && !r.DeclareDate.Given
+	switch {
+	case !c.removes:
+		return append(q.appendWrites(out, r.Subject, tail.PutBar(r.ReportDate, likeQuote)), *c)
+	case likeQuote && tail.HasQuote(r.ReportDate): // the bar was never stored
+		return out
+	}
+	tail.RemoveBar(r.ReportDate)
+	out = append(out, *c)
+	if id, ok := q.ids[r.Subject]; ok {
+		return q.applyRow(out, id)
+	}
+	return out
+}
+
+// applyRow stores the current quote of an ID, or notes why that is impossible.
+func (q *quoteLedger) applyRow(out []Change, id string) []Change {
+	row, f := q.rows[id], q.plan.feed
+	delete(q.skipped, id)
+	if row.Bad != "" {
+		q.skipped[id] = errors.New(row.Bad)
+	}
+	if row.Values == nil {
+		return out
+	}
+	key, clock := q.keyOf(id), q.plan.clock
+	q.ids[key], clock.Now = id, q.now
+	if f.Quotes.Zone != "" {
+		zone, err := q.zones.of(key)
+		if err != nil {
+			q.skipped[id], q.waiting[id] = err, q.waiting[id].With(row)
+			return out
+		}
+		clock.Zone = zone
+	}
+	for _, earlier := range q.waiting[id] {
+		if quote, err := clock.Date(earlier); err == nil { // only the current row can be a fault
+			out = q.appendWrites(out, key, q.stored.tails[key].PutQuote(quote, &clock))
+		}
+	}
+	delete(q.waiting, id)
+	quote, err := clock.Date(row)
+	if err != nil {
+		q.skipped[id] = err
+		return out
+	}
+	if clock.IsAhead(quote) {
+		f.WarnOnce("a quote in " + f.Quotes.From + " has a time in the future; check the clocks and quote-time-zone")
+	}
+	return q.appendWrites(out, key, q.stored.tails[key].PutQuote(quote, &clock))
+}
+
+func (q *quoteLedger) appendWrites(out []Change, key string, writes []quotes.Quote) []Change {
+	for _, w := range writes {
+		out = append(out, q.plan.change(key, w))
+	}
+	return out
+}
+
+// faults describes the rows that are skipped, in order.
+func (q *quoteLedger) faults() (reasons []string) {
+	for id, err := range q.skipped {
+		if !errors.Is(err, errHiddenSubject) {
+			reasons = append(reasons, fmt.Sprintf("the row of %s with %s=%.60q: %v", q.plan.feed.Quotes.From, q.plan.Source.Fields[0].Name, id, err))
+		}
+	}
+	slices.Sort(reasons)
+	return reasons
+}

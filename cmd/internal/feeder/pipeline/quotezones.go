@@ -1,0 +1,113 @@
+package pipeline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// zoneHeartbeats is the number of heartbeats after which the zones are read again although the feed
+// of subjects has written nothing. Another writer may have changed the tags.
+const zoneHeartbeats = 12
+
+// errHiddenSubject is why the quote of a hidden subject waits. It is no fault.
+var errHiddenSubject = errors.New("the subject is hidden, and has no zone")
+
+// subjectZones caches the tag that has the zone of each subject.
+type subjectZones struct {
+	feed    *Feed
+	names   map[string]string // by key; "" = the subject has no such tag, and is not hidden
+	readAt  time.Time
+	updates int64 // of the feed of subjects, before that reading
+}
+
+// due reports whether the tags may have changed.
+func (s *subjectZones) due() bool {
+	age, other := time.Since(s.readAt), s.feed.referenced
+	if other == nil {
+		return age > s.feed.Heartbeat
+	}
+	return age > zoneHeartbeats*s.feed.Heartbeat || other.Record.Status.SubjectUpdates() != s.updates
+}
+
+// settled reports whether a missing zone is a fault. A new subject gets its key before its tags.
+func (s *subjectZones) settled() bool {
+	other := s.feed.referenced
+	return other == nil || s.feed.Quotes.Zone == "" || other.busySince.Load() == nil && other.Record.Status.SubjectUpdates() == s.updates
+}
+
+// load reads today's tags, and reports whether they have changed.
+func (s *subjectZones) load(ctx context.Context) (changed bool, err error) {
+	if s.feed.Quotes.Zone == "" {
+		return false, nil
+	}
+	if other := s.feed.referenced; other != nil {
+		s.updates = other.Record.Status.SubjectUpdates()
+	}
+	old := s.names
+	s.names, s.readAt = map[string]string{}, time.Now()
+	err = sqldb.Subjects(s.feed.subjectsToday).Each(ctx, s.note)
+	return !maps.Equal(old, s.names), err
+}
+
+func (s *subjectZones) note(subject *protocol.Subject) {
+	var names []string
+	for _, tag := range subject.Tags {
+		if tag.Kind == s.feed.Quotes.Zone && tag.Text != "" {
+			names = append(names, tag.Text)
+		}
+	}
+	if d := s.feed.directory; len(names) > 0 || d == nil || d.WantedKey(subject) != "" {
+		s.names[strings.Clone(subject.Key)] = strings.Clone(strings.Join(names, ";"))
+	}
+}
+
+// preview adds the zones that the feed of subjects would write, for a dry run.
+func (s *subjectZones) preview(ctx context.Context) error {
+	if s.feed.referenced == nil || s.feed.Quotes.Zone == "" {
+		return nil
+	}
+	r, err := s.feed.referenced.ReadAll(ctx, "")
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	for rec := new(dataset.Record); ; {
+		err := r.Next(rec)
+		switch _, bad := errors.AsType[*dataset.RowError](err); {
+		case err == io.EOF:
+			return nil
+		case bad: // its own feed reports it
+		case err != nil:
+			return err
+		case r.Provides(protocol.TagPrefix+s.feed.Quotes.Zone) || s.names[rec.Attributes.Key] == "":
+			s.note(&rec.Attributes.Subject)
+		}
+	}
+}
+
+// of returns the zone of a subject.
+func (s *subjectZones) of(key string) (marketzone.Zone, error) {
+	name, listed := s.names[key]
+	switch tag := s.feed.Quotes.Zone; {
+	case !listed && s.feed.directory != nil:
+		return marketzone.Zone{}, errHiddenSubject
+	case name == "":
+		return marketzone.Zone{}, fmt.Errorf("%s has no tag %s with its zone", key, tag)
+	default:
+		zone, err := marketzone.Load(name)
+		if err != nil {
+			return zone, fmt.Errorf("the tag %s of %s: %w", tag, key, err)
+		}
+		return zone, nil
+	}
+}

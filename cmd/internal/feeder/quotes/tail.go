@@ -1,0 +1,133 @@
+package quotes
+
+import (
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// Quote is the report of a quote. Its values are never changed.
+type Quote struct {
+	Day    int64
+	Values []float64 // the time in Unix seconds, and then the other columns
+}
+
+func (q Quote) time() int64 { return int64(q.Values[0]) }
+
+// Tail is the end of a subject's stored reports: its newest bars, and the quotes after them. Its
+// methods return the writes that keep the table equal to it, in which a Quote without values is a
+// removal.
+type Tail struct {
+	Whole  bool    // the subject has no older bars
+	bars   []int64 // their dates, in ascending order
+	quotes []Quote
+}
+
+// Add notes a stored report, with its values for the columns of the quotes.
+func (t *Tail) Add(date int64, values []float64) {
+	if !protocol.IsMissing(values[0]) {
+		t.quotes = append(t.quotes, Quote{date, slices.Clone(values)})
+		return
+	}
+	t.addBar(date)
+}
+
+func (t *Tail) addBar(date int64) {
+	if at, found := slices.BinarySearch(t.bars, date); !found {
+		t.bars = slices.Insert(t.bars, at, date)
+	}
+}
+
+// Survives reports whether the tail still knows the newest bar after the removal of some dates.
+func (t *Tail) Survives(removed map[int64]bool) bool {
+	return t.Whole || slices.ContainsFunc(t.bars, func(date int64) bool { return !removed[date] })
+}
+
+// Trim forgets all bars but the newest. It must follow each series of changes, because a bar that
+// was put may be older than bars that the tail does not know.
+func (t *Tail) Trim() {
+	if n := len(t.bars); n > 1 {
+		t.bars, t.Whole = []int64{t.bars[n-1]}, false
+	}
+}
+
+// Newest returns the date of the newest report; protocol.MinTime if there is none.
+func (t *Tail) Newest() int64 {
+	newest := t.newestBar()
+	for _, q := range t.quotes {
+		newest = max(newest, q.Day)
+	}
+	return newest
+}
+
+func (t *Tail) newestBar() int64 {
+	if len(t.bars) == 0 {
+		return protocol.MinTime
+	}
+	return t.bars[len(t.bars)-1]
+}
+
+func (t *Tail) find(day int64) int {
+	return slices.IndexFunc(t.quotes, func(q Quote) bool { return q.Day == day })
+}
+
+// HasQuote reports whether the report of a day is a quote that follows the bars.
+func (t *Tail) HasQuote(day int64) bool { return day > t.newestBar() && t.find(day) >= 0 }
+
+// PutBar notes a bar, and removes the quotes up to its date. If the bar has the identity of its
+// day's quote, it replaces that quote without a removal.
+func (t *Tail) PutBar(date int64, replaces bool) (writes []Quote) {
+	t.addBar(date)
+	t.quotes = slices.DeleteFunc(t.quotes, func(q Quote) bool {
+		if q.Day < date || q.Day == date && !replaces {
+			writes = append(writes, Quote{Day: q.Day})
+		}
+		return q.Day <= date
+	})
+	return writes
+}
+
+// RemoveBar notes that a report other than those of HasQuote is gone.
+func (t *Tail) RemoveBar(date int64) {
+	t.quotes = slices.DeleteFunc(t.quotes, func(q Quote) bool { return q.Day == date })
+	if at, found := slices.BinarySearch(t.bars, date); found {
+		t.bars = slices.Delete(t.bars, at, at+1)
+	}
+}
+
+// PutQuote applies the source's current quote. It also moves the stored quotes whose day a new zone
+// has changed, and removes those from the future that the source has corrected.
+func (t *Tail) PutQuote(current Quote, c *Clock) (writes []Quote) {
+	var moved []Quote
+	t.quotes = slices.DeleteFunc(t.quotes, func(q Quote) bool {
+		switch {
+		case q.Day > current.Day && q.time() > current.time() && c.IsAhead(q):
+		case !c.Local && c.Zone.Day(q.time()) != q.Day:
+			moved = append(moved, Quote{c.Zone.Day(q.time()), q.Values})
+		default:
+			return false
+		}
+		writes = append(writes, Quote{Day: q.Day})
+		return true
+	})
+	for _, q := range moved {
+		if at := t.find(q.Day); at < 0 || t.quotes[at].time() < q.time() {
+			writes = t.put(writes, q)
+		}
+	}
+	return t.put(writes, current)
+}
+
+func (t *Tail) put(writes []Quote, q Quote) []Quote {
+	switch at := t.find(q.Day); {
+	case q.Day <= t.newestBar():
+		return writes
+	case at < 0:
+		t.quotes = append(t.quotes, q)
+	case sameValues(t.quotes[at].Values, q.Values):
+		return writes
+	default:
+		t.quotes[at] = q
+	}
+	return append(writes, q)
+}
