@@ -43,5 +43,5 @@ func ErrorAt(text string, pos int, kind error, format string, args ...any) *Erro
 // TokenError returns an error of the lexer as an Error.
 func TokenError(text string, err error) *Error {
 	e, _ := errors.AsType[*lex.Error](err)
-	return ErrorAt(text, e.Pos, ErrSyntax, "%s", e.Message)
+	return ErrorAt(text, e.Pos, ErrSyntax, "%s%s", e.Message, operatorHint(text, e.Pos))
 }

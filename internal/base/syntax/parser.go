@@ -122,7 +122,7 @@ func (p *parser) found() string {
 
 // unexpected returns an error about the current token.
 func (p *parser) unexpected(expected string) error {
-	hint := ""
+	hint := operatorHint(p.text, p.tok.Pos)
 	if p.tok.Kind == lex.Name {
 		hint = suggest.Hint(p.tok.Text, slices.Values(lex.Reserved))
 	}

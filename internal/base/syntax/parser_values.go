@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
-	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 )
 
 // value reads a literal, a name, a call or brackets.
@@ -100,7 +99,7 @@ func (p *parser) call(name *token) (*Node, error) {
 		}
 		return n, err
 	case functions[name.Text] == nil:
-		return nil, ErrorAt(p.text, name.Pos, ErrName, "found %q, expected a function%s", name.Text, suggest.Hint(name.Text, slices.Values(callNames)))
+		return nil, ErrorAt(p.text, name.Pos, ErrName, "found %q, expected a function%s", name.Text, functionHint(name.Text))
 	}
 	if err := p.advance(); err != nil {
 		return nil, err
