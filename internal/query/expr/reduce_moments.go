@@ -67,10 +67,12 @@ func (w *window) ofTotals(t *totals, x []float64, origin int) (result float64, o
 	case w.fn == fnCov:
 		return finite(xy / (n * (n - 1))), true
 	case w.fn == fnCorr || w.fn == fnRSquare:
-		if result = correlation(xy, xx, yy); w.fn == fnRSquare {
-			result *= result
+		result = correlation(xy, xx, yy)
+		square := result * result
+		if w.fn == fnRSquare {
+			result = square
 		}
-		return result, true
+		return result, !(square > doubtfulSquare && square < 1)
 	}
 	return finite(xy / yy), true
 }

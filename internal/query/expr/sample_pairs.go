@@ -6,6 +6,8 @@ import "math"
 type pairSums struct {
 	a, b, ab     sum
 	meanA, meanB float64
+	// The rounding errors of the means, which matter to a correlation at a high common level.
+	errorA, errorB float64
 }
 
 func (p *pairSums) reset() {
@@ -36,13 +38,14 @@ func (s *sample) ofPairs(of *aggregate, a, b []float64, groups []int32, count in
 		for g := range s.pairs {
 			p := &s.pairs[g]
 			p.meanA, p.meanB = p.a.mean(), p.b.mean()
+			p.errorA, p.errorB = p.a.meanError(p.meanA), p.b.meanError(p.meanB)
 			p.reset()
 		}
 		each((*pairSums).addDeviations)
 	}
 	for g := range s.pairs {
 		if p := &s.pairs[g]; fn == fnCorr {
-			s.results[g] = correlation(p.ab.total(), p.a.total(), p.b.total())
+			s.results[g] = p.correlation()
 		} else { // the weighted mean, or the slope of a on b
 			s.results[g] = finite(p.ab.total() / p.b.total())
 		}
@@ -73,6 +76,20 @@ func (p *pairSums) addDeviations(x, y float64) {
 	p.ab.add(float64((x - p.meanA) * (y - p.meanB)))
 }
 
+// correlation follows addDeviations.
+func (p *pairSums) correlation() float64 {
+	n := float64(p.ab.n)
+	return correlation(p.ab.total()-float64(n*p.errorA*p.errorB), p.a.total()-float64(n*p.errorA*p.errorA), p.b.total()-float64(n*p.errorB*p.errorB))
+}
+
+// Limits of the square of a correlation.
+const (
+	// Above perfectSquare, the correlation is within 1e-12 of 1 or -1, and becomes exactly that.
+	perfectSquare = 1 - 2e-12
+	// Above doubtfulSquare, the rounding of sums in one pass may hide a perfect correlation.
+	doubtfulSquare = 1 - 2e-9
+)
+
 // correlation returns Pearson's r from the sums of products of deviations; missing if a variance is
 // 0. One root of the product gives exactly 1 for equal arguments, but needs more range than two.
 func correlation(xy, xx, yy float64) float64 {
@@ -81,7 +98,7 @@ func correlation(xy, xx, yy float64) float64 {
 		scale = math.Sqrt(xx) * math.Sqrt(yy)
 	}
 	r := finite(xy / scale)
-	if r*r > 1 {
+	if r*r > perfectSquare {
 		return math.Copysign(1, r)
 	}
 	return r

@@ -179,7 +179,7 @@ func (r *reducer) runMoments(w *window, run *windowRun) {
 	case w.fn == fnCov:
 		finishCovariances(run.dst, &t, n, n*(n-1), &momentLimits)
 	case w.fn == fnCorr:
-		finishCorrelations(run.dst, &t, n, 1, &momentLimits)
+		finishCorrelations(run.dst, &t, n, doubtfulSquare, &momentLimits)
 	default:
 		fillMissing(run.dst)
 	}
@@ -205,9 +205,9 @@ func (r *reducer) runMoments(w *window, run *windowRun) {
 }
 
 // accuracyLimits gives vector instructions the constants of ofTotals and of correlation.
-type accuracyLimits struct{ cancellation, squaredShare, minScale, maxScale float64 }
+type accuracyLimits struct{ cancellation, squaredShare, minScale, maxScale, perfectSquare, one float64 }
 
-var momentLimits = accuracyLimits{maxCancellation, minSquaredShare, minScale, maxScale}
+var momentLimits = accuracyLimits{maxCancellation, minSquaredShare, minScale, maxScale, perfectSquare, 1}
 
 // fill computes the totals about the origins that a chain would use.
 func (r *runTotals) fill(run *windowRun, onlyX bool) {

@@ -74,6 +74,12 @@ func (s *sum) mean() float64 {
 	return quotient(total, rest, float64(s.n))
 }
 
+// meanError returns the exact mean minus a rounded mean.
+func (s *sum) meanError(mean float64) float64 {
+	total, rest := s.parts()
+	return (rest + math.FMA(-mean, float64(s.n), total)) / float64(s.n)
+}
+
 // quotient divides a rounded sum and its remainder by n.
 func quotient(total, rest, n float64) float64 {
 	mean := total / n

@@ -56,7 +56,8 @@ func finishDeviations(dst []float64, t *runTotals, n, divisor float64, limits *a
 //go:noescape
 func finishCovariances(dst []float64, t *runTotals, n, divisor float64, limits *accuracyLimits)
 
-// finishCorrelations is finishDeviations for corr. The square of a result must not exceed most.
+// finishCorrelations is finishDeviations for corr. The square of a result must not exceed most,
+// unless the correlation is perfect.
 //
 //go:noescape
 func finishCorrelations(dst []float64, t *runTotals, n, most float64, limits *accuracyLimits)

@@ -167,6 +167,7 @@ TEXT ·pairMinima(SB), NOSPLIT, $0-56
 #define NOT_AT_MOST $6
 #define NOT_AT_LEAST $9
 #define NOT_GREATER $10
+#define GREATER $14
 
 // func replaceInLanes(sorted [][lanes]float64, leaving, entering *[lanes]float64)
 TEXT ·replaceInLanes(SB), NOSPLIT, $0-40
@@ -337,6 +338,16 @@ TEXT ·finishCorrelations(SB), NOSPLIT, $0-56
 	VDIVPD       Y1, Y0, Y0
 	FINITE(Y0, Y1)
 	VMULPD       Y0, Y0, Y1
+
+	// The perfect lanes, in Y2, get 1 with their own sign, and are not rejected.
+	VBROADCASTSD accuracyLimits_perfectSquare(SI), Y2
+	VCMPPD       GREATER, Y2, Y1, Y2
+	VBROADCASTSD accuracyLimits_one(SI), Y3
+	VPSRLQ       $63, Y0, Y4
+	VPSLLQ       $63, Y4, Y4
+	VORPD        Y4, Y3, Y3
+	VBLENDVPD    Y2, Y3, Y0, Y0
+	VANDNPD      Y1, Y2, Y1
 	REJECT(Y1, NOT_AT_MOST, Y9)
 	STORE
 	RET

@@ -147,7 +147,11 @@ func (r row) paired(name string, first, second []any) any {
 	margin := 2 * (x.blur()*dy + y.blur()*dx + x.blur()*y.blur())
 	switch name {
 	case "corr":
-		return rounding(cov/r.spread(x)/r.spread(y), 2*margin/dx/dy)
+		corr := cov / r.spread(x) / r.spread(y)
+		if math.Abs(math.Abs(corr)-1) < noise && x.margin+y.margin == 0 { // rule 44
+			return math.Round(corr)
+		}
+		return rounding(corr, 2*margin/dx/dy)
 	case "beta":
 		return rounding(cov/r.spread(x)/dx, 2*margin/dx/dx)
 	}
