@@ -5,11 +5,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 )
 
 // FeatureFormulas is the feature of HELLO for Table.Formulas and Screens, Indicator.Format and Set,
 // and Screen.Saved.
 const FeatureFormulas = "formulas"
+
+// FeatureFreshFormulas is the feature of HELLO for Formula.Fresh.
+const FeatureFreshFormulas = "fresh_formulas"
 
 // MaxFormulas is the maximum number of formulas of a table.
 const MaxFormulas = 1_024
@@ -25,6 +30,8 @@ type Formula struct {
 	Topic      string `wire:"topic"`  // the universe of its functions across the universe; "" = all subjects
 	// Delete makes a PutTables delete the formula of the ID. Responses never have it.
 	Delete bool `wire:"delete"`
+	// Fresh narrows the universe as Screen.Fresh does, by a span such as "10d"; "" = any age.
+	Fresh string `wire:"fresh,feature=fresh_formulas"`
 }
 
 // Check returns why the name or a text of the formula cannot be stored, or nil. It does not parse
@@ -42,6 +49,11 @@ func (f *Formula) Check() error {
 	if f.Topic != "" {
 		if err := fieldError("topic", f.Topic, CheckName(f.Topic)); err != nil {
 			return err
+		}
+	}
+	if f.Fresh != "" {
+		if _, _, err := lex.ParseAge(f.Fresh); err != nil {
+			return Errorf(CodeBadRequest, "fresh: %v", err)
 		}
 	}
 	return cmp.Or(fieldError("expression", f.Expression, CheckText(lineBreaks.Replace(f.Expression))), checkDisplay(f.Title, f.Unit, f.Format))

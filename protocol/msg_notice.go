@@ -32,6 +32,7 @@ const (
 	NoticeUnknownSubjects   = "unknown_subjects"    // a panel names subjects that do not exist
 	NoticeIntraday          = "intraday"            // a window meets several report dates in one day
 	NoticeUnknownKey        = "unknown_key"         // a computed key of the function "of" names no subject
+	NoticeStaleUniverse     = "stale_universe"      // a function of the universe counts old reports
 )
 
 // WantsNotices reports whether a query requests notices. Only rankings can.

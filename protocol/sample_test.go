@@ -193,6 +193,8 @@ func requestSamples() []sample {
 			{Name: "px", Indicators: []Indicator{{ID: "volume", Shares: true}, {ID: "trades", NotShares: true}}}}}},
 		{name: "put_tables_market_zone", op: OpPutTables, empty: fresh[PutTables], message: &PutTables{Tables: []Table{
 			{Name: "px", Cadence: CadenceDay, MarketZone: "America/New_York"}}}},
+		{name: "put_tables_fresh_formula", op: OpPutTables, empty: fresh[PutTables], message: &PutTables{Tables: []Table{
+			{Name: "px", Formulas: []Formula{{ID: "market", Expression: "mean(gain)", Fresh: "5d"}}}}}},
 		{name: "put_tables_formulas", op: OpPutTables, empty: fresh[PutTables], message: &PutTables{Tables: []Table{
 			{Name: "finance", Indicators: []Indicator{{ID: "eps", Title: "EPS", Format: "0.00", Set: SetTitle}},
 				Formulas: []Formula{{ID: "pe", Expression: "px.close / ttm(eps)", Title: "P/E", Format: "0.0"}, {ID: "pb", Delete: true}},

@@ -45,6 +45,7 @@ if git merge-base --is-ancestor $release "$from"; then
 	git grep -q OpFeed "$from" -- protocol || tests+='|FeedsWaitForTheUpgrade'
 	git grep -q FeatureShareCounts "$from" -- protocol || tests+='|ShareCountsWaitForTheUpgrade'
 	git grep -q FeatureMarketZone "$from" -- protocol || tests+='|MarketZoneWaitsForTheUpgrade'
+	git grep -q FeatureFreshFormulas "$from" -- protocol || tests+='|FreshFormulaWaitsForTheUpgrade'
 	if git merge-base --is-ancestor $sharded "$from"; then
 		git grep -q FeatureTableImports "$from" -- protocol || tests+='|StepsInClusters'
 	fi

@@ -11,9 +11,10 @@ import { fill, t } from "./words.js"
 
 const formats = ["0.0%", "0.00%", "0.00", "#,##0", "#,##0.0M", "#,##0.00B"]
 
-async function previewOf(table: Table, { expression, topic }: Formula, signal: AbortSignal): Promise<{ total: number; data: Entry[] } | null> {
+async function previewOf(table: Table, { expression, topic, fresh }: Formula, signal: AbortSignal): Promise<{ total: number; data: Entry[] } | null> {
   if (!expression.trim()) return null
-  const body = { table: table.name, ...topic && { universe: { topic } }, columns: [{ as: "previewed", of: expression }], where: "previewed is not missing", sort: [{ of: "previewed" }], limit: 3 }
+  const body = { table: table.name, ...topic && { universe: { topic } }, ...fresh && { fresh },
+    columns: [{ as: "previewed", of: expression }], where: "previewed is not missing", sort: [{ of: "previewed" }], limit: 3 }
   return get("api/v2/screen", { body, signal }).catch(error => {
     error.message = error.message.replace(/^column "previewed": /, "")
     throw error
@@ -23,7 +24,7 @@ async function previewOf(table: Table, { expression, topic }: Formula, signal: A
 export function FormulaForm({ table, formula, save, close }: { table: Table; formula: Formula; save: (f: Formula) => Promise<unknown>; close: () => void }) {
   const [f, setF] = useState(formula)
   const { act, busy, error } = useAction()
-  const preview = useLoaded(signal => previewOf(table, f, signal), [f.expression], 250)
+  const preview = useLoaded(signal => previewOf(table, f, signal), [f.expression, f.fresh], 250)
   const bind = (name: keyof Formula) => ({ name, value: f[name] ?? "", onInput: (e: Event) => setF(now => ({ ...now, [name]: (e.target as HTMLInputElement).value })) })
   const example = (format: string) => `${display(format.endsWith("%") ? 0.2038 : /[MB]$/.test(format) ? 27_061_000_000 : 1234.567, { format })}  (${format})`
   const submit = (event: Event) => {
@@ -35,6 +36,7 @@ export function FormulaForm({ table, formula, save, close }: { table: Table; for
       <Field name="Name"><input {...bind("id")} required readOnly={formula.id !== ""} placeholder="cash_ratio" spellcheck={false} autocomplete="off" /></Field>
       <Field name="Title"><input {...bind("title")} autocomplete="off" /></Field>
       <Field name="Unit"><input {...bind("unit")} placeholder="currency" /></Field>
+      <Field name="Maximum age"><input {...bind("fresh")} placeholder="10d" spellcheck={false} autocomplete="off" /></Field>
       <Field name="Format"><Choice name="format" value={f.format ?? ""} change={(format: string) => setF({ ...f, format })}
         options={[["", t("automatic")], ...[...new Set([...formats, formula.format || formats[0]])].map(format => [format, example(format)])]} /></Field>
     </div>

@@ -8,7 +8,8 @@ import { t } from "./words.js"
 function headline(code: string): string {
   return new Map([
     ["mixed_spans", t("Periods of different lengths")], ["mixed_types", t("Reports of different types")], ["look_ahead", t("Not yet known on that date")],
-    ["stale", t("Old reports")], ["assumed_fiscal_year", t("Assumed fiscal year")], ["truncated", t("Rows left out")],
+    ["stale", t("Old reports")], ["stale_universe", t("Old reports")],
+    ["assumed_fiscal_year", t("Assumed fiscal year")], ["truncated", t("Rows left out")],
     ["one_step", t("A window of one step")], ["old_window", t("A window that ended long ago")],
     ["intraday", t("Several reports in one day")], ["unknown_key", t("A key without a subject")],
     ["unadjusted_price", t("Prices that look unadjusted")], ["zero_price", t("A last price of 0")],

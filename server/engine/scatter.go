@@ -122,21 +122,21 @@ func (j *job) run(sc *scratch) error {
 }
 
 // begin must precede reading reports. On the coordinator it starts the job on the shards that own
-// some subjects, or what they read. Then all borrow the series of the function of, which replaces
-// j.root. holders returns the subjects whose computed keys are needed.
+// some subjects, or what they read. Then all share the ends of tables and borrow the series of the
+// function of, which replaces j.root. holders returns the subjects whose computed keys are needed.
 func (j *job) begin(reads *model.Reads, subjects []uint32, holders func() []uint32) error {
 	named, err := reads.Others(&j.root.Root, holders)
 	if err != nil {
 		return err
 	}
 	if j.x == nil {
-		if len(j.root.SplitFormulas(reads)) > 0 {
+		if len(j.root.SplitFormulas(reads)) > 0 || j.root.AnyPartial(reads.Ends) {
 			subjects = j.root.AllSubjects()
 		}
 		j.x = j.sc.engine.open(j.sc.ctx, j.header, otherOwners(&j.root.Root, subjects, named), j.encode())
 	}
-	if len(named) == 0 {
-		return nil
+	if err := j.shareEnds(reads); err != nil || len(named) == 0 {
+		return err
 	}
 	return j.borrow(reads, named)
 }

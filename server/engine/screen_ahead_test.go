@@ -52,6 +52,26 @@ func TestAheadSeesEverythingThatIsStored(t *testing.T) {
 	})
 }
 
+func TestAheadFollowsTheEndOfTheTable(t *testing.T) {
+	eachLedger(t, tablesWithPrices(), func(l ledger) {
+		q := l.knownOn("px", "2024-01-04", "ahead(close, 1w)")
+		for _, step := range [][2]string{{"a 2024-01-04 4", "-"}, {"a 2024-01-05 5", "-"}, {"b 2024-01-10 1", "-"}, {"b 2024-01-11 1", "5"}} {
+			l.put("px", step[0])
+			for range 3 { // a date is cached at its second use
+				var r protocol.ScreenResult
+				if err := l.Screen(l.t.Context(), &q, &r); err != nil || textOfColumn(&r.Columns[0]) != step[1] {
+					l.t.Errorf("after %s: %v, %v, want %s", step[0], r.Columns, err, step[1])
+				}
+			}
+		}
+		q = l.knownOn("px", "", "ago(ahead(close, 1w), 1d)")
+		q.Subjects = []string{"a"}
+		if scope, err := l.Tracker().Scope(&q); err != nil || !scope.Shared {
+			l.t.Errorf("a watch would miss the reports of other subjects: %+v, %v", scope, err)
+		}
+	})
+}
+
 func TestAheadIsOnlyForOutputColumns(t *testing.T) {
 	eachLedger(t, tablesWithPrices(), func(l ledger) {
 		l.put("px", "a 2024-01-31 10")

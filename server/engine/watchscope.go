@@ -37,7 +37,7 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 	}
 	reads.Add(&more)
 	slot, _ := catalog.Find(q.Table) // Reads has found it
-	scope.Tables, scope.Shared = reads.Tables, len(reads.Formulas) > 0
+	scope.Tables, scope.Shared = reads.Tables, len(reads.Formulas)+len(reads.Ends) > 0
 	if reads.HasOthers() {
 		scope.Others = t.others(&reads)
 		scope.Shared = scope.Shared || q.Params != "" // other values may name other subjects

@@ -89,7 +89,7 @@ func tableSize(t *protocol.Table) int {
 		n += 4*sizeString + len(ind.ID) + len(ind.Code) + len(ind.Title) + len(ind.Unit) + len(ind.Format)
 	}
 	for _, f := range t.Formulas {
-		n += texts([]string{f.ID, f.Expression, f.Title, f.Unit, f.Format, f.Topic})
+		n += texts([]string{f.ID, f.Expression, f.Title, f.Unit, f.Format, f.Topic, f.Fresh})
 	}
 	for i := range t.Screens {
 		n += len(t.Screens[i].AppendTo(nil))

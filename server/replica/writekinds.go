@@ -34,6 +34,7 @@ var writeKinds = withLanguageKinds([]writeKind{
 	{"the market zone of a table", setsMarketZone},
 	// Level 14 is the language of release 0.4.0.
 	{"a conditional write of subjects", func(w *protocol.Write) bool { return w.Subjects != nil && w.Subjects.Expected != 0 }},
+	{"the setting fresh of a formula", setsFresh},
 })
 
 // withLanguageKinds inserts a kind for each release of the expression language, at its write level.
@@ -82,6 +83,12 @@ func formulaLevel(tables []protocol.Table) (highest language.Level) {
 func savesParams(w *protocol.Write) bool {
 	return w.Tables != nil && slices.ContainsFunc(w.Tables.Tables, func(t protocol.Table) bool {
 		return slices.ContainsFunc(t.Screens, func(s protocol.SavedScreen) bool { return s.Screen.Params != "" })
+	})
+}
+
+func setsFresh(w *protocol.Write) bool {
+	return w.Tables != nil && slices.ContainsFunc(w.Tables.Tables, func(t protocol.Table) bool {
+		return slices.ContainsFunc(t.Formulas, func(f protocol.Formula) bool { return f.Fresh != "" })
 	})
 }
 

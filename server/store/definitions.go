@@ -46,6 +46,26 @@ func decodeFormulas(r *reader, t *protocol.Table) {
 	}
 }
 
+func encodeFresh(t *protocol.Table) (data []byte) {
+	for i := range t.Formulas {
+		if fresh := t.Formulas[i].Fresh; fresh != "" {
+			data = appendText(binary.AppendUvarint(data, uint64(i)), fresh)
+		}
+	}
+	return data
+}
+
+func decodeFresh(r *reader, t *protocol.Table) {
+	for len(r.b) > 0 {
+		at, fresh := r.uvarint(), r.text()
+		if at >= uint64(len(t.Formulas)) {
+			r.fail(fmt.Errorf("position %d of %d formulas", at, len(t.Formulas)))
+			return
+		}
+		t.Formulas[at].Fresh = fresh
+	}
+}
+
 func encodeScreens(t *protocol.Table) (data []byte) {
 	for i := range t.Screens {
 		data = appendText(data, string(t.Screens[i].AppendTo(nil)))

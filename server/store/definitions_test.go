@@ -27,7 +27,7 @@ func TestDefinitionsBytes(t *testing.T) {
 func TestDefinitionsAreReadStrictly(t *testing.T) {
 	for parts, want := range map[string]string{
 		"06 03 01 0130": "position 1 of 1", "06 02 00 00": "canonical", "07 02 0172": "its part 7", "08 02 01 c3": "saved screen 1",
-		"08 05 04 92a173a0": "canonical",
+		"08 05 04 92a173a0": "canonical", "0c 04 00 023564": "position 0 of 0 formulas", "07 07 0172 0000000000 0c 02 00 00": "canonical",
 	} {
 		if _, err := decodeTable(1, unhex(t, "04 0166 0171 00 00 01 0161 00 00 00 00"+parts)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("parts %q: %v, want %q", parts, err, want)

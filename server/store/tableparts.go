@@ -32,6 +32,7 @@ var tableParts = []tablePart{
 	{9, encodePlacement, decodePlacement},
 	{10, encodeShares, decodeShares},
 	{11, func(t *protocol.Table) []byte { return optionalText(t.MarketZone) }, func(r *reader, t *protocol.Table) { t.MarketZone = r.text() }},
+	{12, encodeFresh, decodeFresh},
 }
 
 // errUnknownPart means that a newer program wrote the record.

@@ -26,6 +26,7 @@ Steps = Generator[Request[Any], Any, T]
 Fields = Dict[str, Any]
 
 FEATURE = _FORMULAS
+FRESH = "fresh_formulas"  # the feature of that setting
 
 _TEXTS = ("title", "unit", "format")  # in the order of their bits in Indicator.set
 _BY_DAY, _AT_DATE = 1, 2  # values of known
@@ -40,15 +41,17 @@ def define(
     unit: Optional[str] = None,
     format: Optional[str] = None,
     topic: Optional[str] = None,
+    fresh: Optional[str] = None,
 ) -> Generator[Request[Any], Any, int]:
     """Defines a formula, which queries use like an indicator of the table. It returns the applied index that shows it.
 
     ``format`` is how the command line displays it, such as ``"0.0%"``. ``topic`` is the universe of functions such as pct.
+    ``fresh``, such as ``"10d"``, leaves subjects with older reports out of that universe; ``""`` clears it.
     Defining a name again replaces the expression, and keeps the texts that are not given.
     """
     stored = _table((yield _tables()), table)
     old: Fields = next((f for f in stored["formulas"] if f["id"] == name), {})
-    given = {"title": title, "unit": unit, "format": format, "topic": topic}
+    given = {"title": title, "unit": unit, "format": format, "topic": topic, "fresh": fresh}
     formula = {**old, "id": name, "expression": expression, **{key: text for key, text in given.items() if text is not None}}
     applied: int = yield _put({"name": stored["name"], "formulas": [formula]})
     return applied
@@ -62,11 +65,12 @@ def delete_formulas(ids: Names, *, table: Union[str, int] = "") -> Generator[Req
 
 
 def formulas() -> Request[Table]:
-    """Asks for the formulas of all tables, one row each."""
+    """Asks for the formulas of all tables, one row each. The column fresh is there if a formula has that setting."""
 
     def read(answer: Fields, applied: int) -> Table:
         rows = [{"table": t["name"], **f} for t in answer["tables"] for f in t["formulas"]]
-        return _listing(rows, ("table", "id", "expression", *_TEXTS, "topic"), applied)
+        fresh = ["fresh"] if any(map(have_fresh, answer["tables"])) else []
+        return _listing(rows, ("table", "id", "expression", *_TEXTS, "topic", *fresh), applied)
 
     return Request("TABLES", None, read)
 
@@ -255,6 +259,11 @@ def are_defined(table: Mapping[str, Any]) -> bool:
     return bool(table.get("formulas") or table.get("screens")) or any(i["set"] or i.get("format") for i in table["indicators"])
 
 
+def have_fresh(table: Mapping[str, Any]) -> bool:
+    """Reports whether a formula of a table has the setting fresh."""
+    return any(f.get("fresh") for f in table.get("formulas") or ())
+
+
 def warn_of_kept_texts(written: List[Fields], applied: int) -> Steps[None]:
     """Warns if a write gave an existing indicator another title or unit without asking to update it."""
     given = [(t["name"], i) for t in written for i in t["indicators"] if not i["set"] and (i.get("title") or i.get("unit"))]
@@ -274,7 +283,7 @@ def _tables() -> Request[List[Fields]]:
 
 
 def _put(*tables: Fields) -> Request[int]:
-    return Request("PUT_TABLES", {"tables": list(tables)}, answers.index, needs=FEATURE)
+    return Request("PUT_TABLES", {"tables": list(tables)}, answers.index, needs=FRESH if any(map(have_fresh, tables)) else FEATURE)
 
 
 def _table(tables: List[Fields], table: Union[str, int]) -> Fields:

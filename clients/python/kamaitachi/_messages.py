@@ -268,7 +268,7 @@ SUBJECT_UPDATE = Message(
 PUT_SUBJECTS = Message("PutSubjects", "subjects [SubjectUpdate], client bin, sequence u64, tell u8, import bin, source str, expected u64")
 SHADOWED = Message("Shadowed", "subjects [str]")
 INDICATOR = Message("Indicator", "id str, code str, title str, unit str, retired u8, kind u8, per_share u8, format str, set u8, shares u8")
-FORMULA = Message("Formula", "id str, expression str, title str, unit str, format str, topic str, delete u8")
+FORMULA = Message("Formula", "id str, expression str, title str, unit str, format str, topic str, delete u8, fresh str")
 SAVED_SCREEN = Message(
     "SavedScreen",
     "name str, title str, delete u8, dates [i64], known u8, lag i64, " + ", ".join(f"{name} {kind}" for name, kind, _ in SCREEN.fields),

@@ -16,7 +16,7 @@ class Notice:
     """A notice of a result."""
 
     #: Stable: mixed_spans, mixed_types, look_ahead, stale, assumed_fiscal_year, one_step, old_window, unadjusted_price, zero_price,
-    #: intraday, unknown_key, feed_stopped, node_behind, unknown_subjects or truncated. Later versions may add codes.
+    #: intraday, unknown_key, stale_universe, feed_stopped, node_behind, unknown_subjects or truncated. Later versions may add codes.
     code: str
     #: The number of affected subjects.
     count: int

@@ -193,6 +193,7 @@ def put_tables(tables: Iterable[Mapping[str, Any]]) -> Writing:
     needs = settings.SHARDS if any(fields["placement"] for fields in written) else needs
     needs = settings.SHARE_COUNTS if any(i["shares"] for fields in written for i in fields["indicators"]) else needs
     needs = settings.MARKET_ZONE if any(fields.get("market_zone") for fields in written) else needs
+    needs = formulas.FRESH if any(map(formulas.have_fresh, written)) else needs
     applied: int = yield Request("PUT_TABLES", {"tables": [_packed(TABLE, fields) for fields in written]}, answers.index, needs=needs)
     yield from formulas.warn_of_kept_texts(written, applied)
     return applied

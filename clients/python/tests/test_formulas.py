@@ -33,6 +33,18 @@ class Definitions(unittest.TestCase):
         self.client.delete_formulas("ratio", table="defined")
         self.assertEqual(self.listed(), [])
 
+    def test_fresh_is_kept_until_it_is_cleared(self):
+        def total():
+            return self.client.screen(table="defined", columns="total", at="2024", known_at="latest", fresh="0d")[0]["total"]
+
+        self.client.put({"subject": ["us:IBM"], "report_date": ["2024"], "a": [7]}, table="defined")
+        self.client.define("total", "sum(b)", table="defined", fresh="6m")
+        self.client.define("total", "sum(a)", table="defined")
+        self.assertEqual((total(), self.listed()[0][-1]), (7, "6m"))
+        self.client.define("total", "sum(a)", table="defined", fresh="")
+        with self.assertWarnsRegex(Warning, "formula total"):
+            self.assertEqual((total(), len(self.listed()[0])), (11, 6))
+
     def test_a_title_changes_only_on_request(self):
         def write(**more):
             self.client.put_tables([{"name": "defined", "indicators": [{"id": "a", "title": "New", **more}]}])

@@ -45,6 +45,7 @@ type catalogChange struct {
 	link                                  link
 	ask                                   confirmation
 	display                               displayFlags
+	fresh                                 freshFlag
 	table, series, cadence, placement     string
 	keep, reportTypes, amendments, splits string
 	marketZone                            string
@@ -67,6 +68,7 @@ func (c *catalogChange) flags(f *pflag.FlagSet) {
 	choices(f, "placement", "everywhere", "split")
 	f.StringVar(&c.marketZone, "market-zone", "", "IANA time `zone` whose calendar days are the table's days, such as America/New_York; or none")
 	c.display.define(f, "named indicators and formulas")
+	c.fresh.define(f)
 	f.BoolVar(&c.ask.dry, "dry-run", false, "show the result and count what -keep would drop; change nothing")
 	f.BoolVar(&c.ask.yes, "yes", false, "do not ask before -keep drops reports; required in the shell, and if standard input is not a terminal")
 }
@@ -116,6 +118,9 @@ func (c *catalogChange) preview(ctx context.Context, r *destination.Remote, w *p
 	change := &w.Tables[0]
 	change.Name = tables[at].Name
 	c.display.addTo(change, tables[at])
+	if err := c.fresh.addTo(change, tables[at], c.link.Err); err != nil {
+		return nil, err
+	}
 	for i := range change.Indicators { // nothing is created by a misspelt name
 		if err := identify(tables[at], &change.Indicators[i]); err != nil {
 			return nil, err
@@ -181,6 +186,9 @@ func (c *catalogChange) change(args []string) (t protocol.Table, err error) {
 	if len(args) == 0 && c.display.texts.Set != 0 {
 		return t, usageError("name the indicators or formulas that get this title, unit or format")
 	}
+	if len(args) == 0 && c.fresh.given {
+		return t, usageError("name the formulas that get -fresh")
+	}
 	if len(args) == 0 && cmp.Or(c.series, c.cadence, c.keep, c.reportTypes, c.amendments, c.splits, c.placement, c.marketZone) == "" {
 		return t, usageError("specify what to set: INDICATOR=KIND, -title, -unit, -format, -series, -cadence, -keep, -report-types, " +
 			"-amendments, -splits, -placement or -market-zone")
@@ -209,7 +217,7 @@ func (c *catalogChange) change(args []string) (t protocol.Table, err error) {
 	}
 	for _, arg := range args {
 		at := strings.LastIndexByte(arg, '=')
-		if at < 0 && c.display.texts.Set != 0 {
+		if at < 0 && (c.display.texts.Set != 0 || c.fresh.given) {
 			t.Indicators = append(t.Indicators, protocol.Indicator{ID: arg})
 			continue
 		}

@@ -18,10 +18,11 @@ import (
 var catalogDefineText = command.Text{
 	Name: "define", Args: "[flags] 'NAME = EXPRESSION' ...", Short: "define formulas, which queries use like indicators",
 	Long: "Stores named expressions in the catalog (docs/formulas.md). Defining a name again replaces its expression, and keeps the " +
-		"title,\nunit, format and topic that are not given. All definitions take effect together, or none does.",
+		"title,\nunit, format, topic and fresh that are not given. All definitions take effect together, or none does.",
 	Examples: `
   kamaitachi catalog define -table finance 'pe = px.close / ttm(eps_diluted)' -title 'price to earnings' -format 0.0
   kamaitachi catalog define 'size = pct(operating_income)' -topic stock_a_listing_pool -format 0%
+  kamaitachi catalog define -table px 'market = mean(close / ago(close, 1d) - 1)' -fresh 0d
 `}
 
 var catalogDeleteText = command.Text{
@@ -113,6 +114,8 @@ func defineFlags(f *pflag.FlagSet, l link) command.Run {
 	topic := f.String("topic", "", "`topic` whose subjects are the universe of functions such as pct and median; \"\" = all subjects")
 	var display displayFlags
 	display.define(f, "formulas")
+	var fresh freshFlag
+	fresh.define(f)
 	return func(ctx context.Context, args []string) error {
 		formulas, err := parseFormulas(args)
 		if err != nil {
@@ -127,11 +130,12 @@ func defineFlags(f *pflag.FlagSet, l link) command.Run {
 			for i := range formulas {
 				own, did := &formulas[i], "defined"
 				if old := tables[at].Formula(own.ID); old != nil {
-					own.Title, own.Unit, own.Format, own.Topic, did = old.Title, old.Unit, old.Format, old.Topic, "redefined"
+					own.Title, own.Unit, own.Format, own.Topic, own.Fresh, did = old.Title, old.Unit, old.Format, old.Topic, old.Fresh, "redefined"
 				}
 				if display.describe(own); f.Changed("topic") {
 					own.Topic = *topic
 				}
+				fresh.apply(own, l.Err)
 				report = append(report, fmt.Sprintf("%s %s.%s", did, tables[at].Name, formulaText(own)))
 			}
 			return []protocol.Table{{Name: tables[at].Name, Formulas: formulas}}, nil
@@ -148,6 +152,9 @@ func formulaText(f *protocol.Formula) string {
 	text := f.ID + " = " + termtext.Escape(f.Expression) + displayText(f.Title, f.Unit, f.Format)
 	if f.Topic != "" {
 		text += ", topic " + f.Topic
+	}
+	if f.Fresh != "" {
+		text += ", fresh " + f.Fresh
 	}
 	return text
 }
@@ -216,9 +223,12 @@ func askFormulas(*pflag.FlagSet, *asked) asker {
 		var catalog protocol.Catalog
 		err := c.Catalog(ctx, &catalog)
 		g := &grid{columns: []string{"table", "id", "expression", "title", "unit", "format", "topic"}}
+		if slices.ContainsFunc(catalog.Tables, hasFreshFormula) {
+			g.columns = append(g.columns, "fresh")
+		}
 		for _, t := range catalog.Tables {
 			for _, f := range t.Formulas {
-				g.rows = append(g.rows, textCells(t.Name, f.ID, f.Expression, f.Title, f.Unit, f.Format, f.Topic))
+				g.rows = append(g.rows, textCells(t.Name, f.ID, f.Expression, f.Title, f.Unit, f.Format, f.Topic, f.Fresh)[:len(g.columns)])
 			}
 		}
 		return g, err

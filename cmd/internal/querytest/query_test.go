@@ -100,5 +100,6 @@ func (n nodes) run(t *testing.T, d *datadriven.TestData) string {
 	if d.Cmd == "load" && status == 0 {
 		return ""
 	}
-	return regexp.MustCompile(`127\.0\.0\.1:\d+`).ReplaceAllString(out.String()+messages.String(), "NODE")
+	text := regexp.MustCompile(`(?m)^(wrote \d+ rows?) in .*`).ReplaceAllString(out.String()+messages.String(), "$1")
+	return regexp.MustCompile(`127\.0\.0\.1:\d+`).ReplaceAllString(text, "NODE")
 }

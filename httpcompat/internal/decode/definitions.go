@@ -10,6 +10,7 @@ var formulaFields = map[string]func(*protocol.Formula, *reader){
 	"unit":       func(f *protocol.Formula, r *reader) { f.Unit = r.OptionalText() },
 	"format":     func(f *protocol.Formula, r *reader) { f.Format = r.OptionalText() },
 	"topic":      func(f *protocol.Formula, r *reader) { f.Topic = r.OptionalText() },
+	"fresh":      func(f *protocol.Formula, r *reader) { f.Fresh = r.OptionalText() },
 	"delete":     func(f *protocol.Formula, r *reader) { f.Delete = r.OptionalBool() },
 }
 

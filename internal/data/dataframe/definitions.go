@@ -27,6 +27,7 @@ type describedFormula struct {
 	Format     string `json:"format,omitempty"`
 	Topic      string `json:"topic,omitempty"`
 	Delete     bool   `json:"-"`
+	Fresh      string `json:"fresh,omitempty"`
 }
 
 // describedScreen is a name and a title with the body of POST /api/v1/screen.

@@ -30,6 +30,8 @@ type Inputs struct {
 	Subjects []string    // other subjects, whose reports in these tables it may read
 	Keys     []KeySource // of further such subjects; they imply Attributes
 	Dated    bool        // it depends on the day of the query
+	// Ends are the tables on whose last day it depends, which a report of any subject may move.
+	Ends []int
 	// Newest are the tables in which it may read values of the subject's newest report. A tick in
 	// any other table does not change it.
 	Newest []int
@@ -117,7 +119,7 @@ func (d *derived) include(part *derived) {
 	to, from := &d.inputs, &part.inputs
 	to.Tables, to.Newest = appendNew(to.Tables, from.Tables...), appendNew(to.Newest, from.Newest...)
 	to.Columns, to.Subjects = appendNew(to.Columns, from.Columns...), appendNew(to.Subjects, from.Subjects...)
-	to.Keys = appendNew(to.Keys, from.Keys...)
+	to.Keys, to.Ends = appendNew(to.Keys, from.Keys...), appendNew(to.Ends, from.Ends...)
 	to.Dated, to.Attributes, d.uncached = to.Dated || from.Dated, to.Attributes || from.Attributes, d.uncached || part.uncached
 }
 
@@ -163,6 +165,9 @@ func (d *derived) addInputs(c *code) {
 			d.inputs.Dated = d.inputs.Dated || in.window.walk.Last.N > 0
 			if walk := &in.window.walk; walk.Table != NoTable {
 				d.inputs.Tables = appendNew(d.inputs.Tables, walk.Table)
+			}
+			if w := in.window; w.walk.Kind == Ahead && w.daily && w.walk.Reports == 0 {
+				d.inputs.Ends = appendNew(d.inputs.Ends, w.walk.Table)
 			}
 			if key := in.window.key; key != nil {
 				d.inputs.Keys, d.inputs.Attributes = appendNew(d.inputs.Keys, key.sources...), true

@@ -60,11 +60,26 @@ func (c Calendar) ends(month int64) bool {
 func lastDay(month int64) int64 { return daysOf((month+1)/12, (month+1)%12+1) - 1 }
 
 // NearestEnd returns the month, 1 to 12, whose end is nearest to a day; of two the earlier.
-func NearestEnd(day int64) int {
+func NearestEnd(day int64) int { return int(nearestMonth(day)%12) + 1 }
+
+// nearestMonth is NearestEnd with the month's number, as in Calendar.Period.
+func nearestMonth(day int64) int64 {
 	year, inYear, dayOfMonth := civil(day)
 	month := year*12 + inYear - 1
 	if dayOfMonth <= lastDay(month)-day {
 		month--
 	}
-	return int(month%12) + 1
+	return month
+}
+
+// CalendarPeriod returns the end of the calendar month or quarter that is nearest to a day. It also
+// returns the first and last day that belong to so many periods, of which that is the latest.
+func CalendarPeriod(day int64, monthly bool, periods int64) (first, end, last int64) {
+	middle := func(month int64) int64 { return monthStart(month) + (monthStart(month+1)-monthStart(month))/2 }
+	month, length := nearestMonth(day), int64(1)
+	if !monthly { // February, March and April lead to March
+		month, length = (month-1)/quarterMonths*quarterMonths+2, quarterMonths
+	}
+	next := month + length/2 + 1
+	return middle(next - periods*length), monthStart(month+1) - 1, middle(next) - 1
 }

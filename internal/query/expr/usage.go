@@ -35,7 +35,8 @@ type Usage struct {
 	OneStep  Rewrite   // a window of a single step
 	Window   Rewrite   // a daily window that ends at the latest report
 
-	Keys []*KeyUsage // the calls to of(); only the query's own table lists them
+	Keys      []*KeyUsage     // the calls to of(); only the query's own table lists them
+	Universes []UniverseUsage // likewise
 }
 
 // SpanUsage is a Flow or YTD indicator whose span changes the outcome of a comparison.
@@ -75,6 +76,9 @@ func Usages(catalog Catalog, items []Item, firstColumn int, constants []Constant
 		at.grouped = items[i].Grouped
 		w.compared(w.walk(root, at), at)
 	}
+	if w.others || w.across {
+		w.tables[0].Universes = universeUsages(&w.compiler)
+	}
 	if w.others {
 		w.tables[0].Keys = keyUsages(&w.compiler, firstColumn, constants)
 	}
@@ -95,6 +99,7 @@ type walkForUsage struct {
 	constants []Constant
 	tables    []Usage
 	others    bool // of() occurs, or a formula of the universe, which may have it
+	across    bool // a function of the universe occurs
 }
 
 // usageContext is what surrounds a node.
@@ -258,6 +263,7 @@ func (w *walkForUsage) walkCall(n *node, at usageContext) dimension {
 		}
 		return nil
 	case n.fn.Family == syntax.OfUniverse:
+		w.across = true
 		if at.scope = WholeUniverse; at.grouped {
 			at.scope = Matches
 		}

@@ -13,7 +13,7 @@ func (c *check) putFormulas(t *protocol.Table, formulas []protocol.Formula) bool
 	for _, f := range formulas {
 		c.badIf(f.Check() != nil, "formula %q", f.ID)
 		own := protocol.Formula{ID: strings.Clone(f.ID), Expression: strings.Clone(f.Expression), Title: strings.Clone(f.Title),
-			Unit: strings.Clone(f.Unit), Format: strings.Clone(f.Format), Topic: strings.Clone(f.Topic)}
+			Unit: strings.Clone(f.Unit), Format: strings.Clone(f.Format), Topic: strings.Clone(f.Topic), Fresh: strings.Clone(f.Fresh)}
 		t.Formulas = slices.Clone(t.Formulas)
 		switch have := t.Formula(f.ID); {
 		case f.Delete && have == nil:

@@ -81,6 +81,8 @@ type screened struct {
 	span  protocol.Range // likewise, of a ranking with a condition
 	day   int64          // whose attributes of subjects count
 
+	period period // of the screen of a monthly or quarterly step
+
 	where *screen.Expression
 	among *screen.Expression
 	sorts []*screen.Expression
@@ -211,6 +213,9 @@ func (s *screened) narrow() {
 		}))
 	}
 	if first, given := screen.DayBefore(s.world.Day, s.q.Fresh); given {
+		if s.period.until.Given {
+			first = min(first, s.period.first)
+		}
 		keep("fresh", screen.ReportedSince(first))
 	}
 	if s.among != nil {

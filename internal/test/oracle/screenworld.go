@@ -16,7 +16,7 @@ import (
 func (s *screened) openWorld() {
 	s.described = map[string]*screen.Subject{}
 	s.world = &screen.World{Day: dayNumber(s.model.moment(s.q.At, s.q.KnownAt, s.model.today(s.table))), Find: s.subject, Columns: map[string]string{},
-		Tables: map[string]map[string]string{}, Cadences: map[string]screen.Cadence{}, Aliases: map[string]string{}}
+		Tables: map[string]map[string]string{}, Cadences: map[string]screen.Cadence{}, Aliases: map[string]string{}, LastDay: s.lastDay}
 	if s.world.OnDay = s.onDay(nil); s.sections == nil {
 		s.sections = map[sectionKey]*screen.World{}
 	}
@@ -30,7 +30,7 @@ func (s *screened) openWorld() {
 			name = ""
 		}
 		s.world.Aliases[t.Name], s.world.Aliases[strconv.Itoa(int(t.Number))] = name, name
-		s.world.Cadences[name] = map[protocol.Cadence]screen.Cadence{protocol.CadenceMonth: screen.Monthly, protocol.CadenceDay: screen.Daily}[t.Cadence]
+		s.world.Cadences[name] = cadences[t.Cadence]
 		s.world.Tables[name] = map[string]string{}
 		for _, ind := range t.Indicators {
 			if !ind.Retired {
@@ -38,6 +38,27 @@ func (s *screened) openWorld() {
 			}
 		}
 	}
+}
+
+var cadences = map[protocol.Cadence]screen.Cadence{protocol.CadenceMonth: screen.Monthly, protocol.CadenceDay: screen.Daily}
+
+// tableOf returns a table by its name in the world.
+func (s *screened) tableOf(name string) *protocol.Table {
+	if name == "" {
+		return s.table
+	}
+	return s.model.tableNamed(name)
+}
+
+// lastDay is screen.World.LastDay.
+func (s *screened) lastDay(table string) int {
+	newest := protocol.MinTime
+	for key, of := range s.model.series {
+		for i := 0; key.table == s.tableOf(table).Number && i < len(of.reports); i++ {
+			newest = max(newest, of.reports[i].ReportDate)
+		}
+	}
+	return dayNumber(newest)
 }
 
 // describe makes the universe: those of the subjects that have a visible report.
@@ -73,16 +94,13 @@ type historyKey struct {
 }
 
 func (s *screened) history(key string, id historyKey) *history {
-	t := s.table
-	if id.table != "" {
-		t = s.model.tableNamed(id.table)
-	}
+	t := s.tableOf(id.table)
 	h := &history{screened: s, key: key, of: t, stored: s.model.reportsOf(t, key), splits: s.splits(t, key, math.MinInt, s.world.Day),
 		views: map[[2]int][]*screen.Report{}}
 	if id.hindsight {
 		unlimited, q := *s, *s.q
 		q.At, q.KnownAt = protocol.Instant{}, protocol.Instant{}
-		unlimited.q, h.screened = &q, &unlimited
+		unlimited.q, unlimited.period, h.screened = &q, period{}, &unlimited
 		h.laterSplits = unlimited.splits(t, key, s.world.Day+1, math.MaxInt)
 	}
 	return h
@@ -121,7 +139,7 @@ func (s *screened) visible(t *protocol.Table, key string, knownAt protocol.Insta
 	if t.Number == s.table.Number {
 		reports = within(s.model.counting(t, key, s.types, knownAt), s.span)
 	}
-	reports = within(reports, protocol.Range{To: s.q.At})
+	reports = within(reports, protocol.Range{To: s.atIn(t)})
 	newestFirst(reports)
 	return reports
 }

@@ -15,6 +15,7 @@ import (
 type marketFormula struct {
 	table, id, text, topic string
 	spelled                string // "" = text
+	fresh                  string
 }
 
 const spelledPE = "(px.close / ttm(finance.eps))"
@@ -32,6 +33,9 @@ var marketFormulas = []marketFormula{
 	{table: "px", id: "same", text: "volume"},
 	{table: "px", id: "daily_pe", text: "close / ttm(finance.eps)"},
 	{table: "px", id: "size", text: "rank(close * finance.revenue)"},
+	{table: "px", id: "traded", text: "rank(close) + count()", fresh: "3d"},
+	{table: "px", id: "lately", text: "sum(rank(funds.net), 3d, 1)", topic: "half", fresh: "0d"},
+	{table: "finance", id: "filed", text: "count() + sum(rank(balance.assets), 3q, 1)", fresh: "2m"},
 	{table: "px", id: "inflow", text: "sum(funds.net, last 9d)"},
 	{table: "px", id: "trend", text: "close / mean(close, 5d)"},
 	{table: "px", id: "relative", text: `close - of("us:A", close)`},
@@ -70,7 +74,7 @@ func RunFormulas(seed uint64, target Target) string {
 	}
 	for _, f := range marketFormulas {
 		s.write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: f.table,
-			Formulas: []protocol.Formula{{ID: f.id, Expression: f.text, Topic: f.topic}}}}}})
+			Formulas: []protocol.Formula{{ID: f.id, Expression: f.text, Topic: f.topic, Fresh: f.fresh}}}}}})
 	}
 	queries := []formulaQuery{s.ranking(), s.ranking(), s.ranking(), s.ranking()}
 	for range 6 {
@@ -259,7 +263,7 @@ func (s *sessionWithFormulas) expected(f marketFormula, v *protocol.View, at pro
 	var want protocol.ScreenResult
 	model := s.model.Recording(&rounding)
 	model.OfRows = ofRow
-	err := model.Screen(&protocol.Screen{Table: f.table, Topic: cmp.Or(f.topic, "all"), At: at, KnownAt: v.KnownAt,
+	err := model.Screen(&protocol.Screen{Table: f.table, Topic: cmp.Or(f.topic, "all"), Fresh: f.fresh, At: at, KnownAt: v.KnownAt,
 		ReportTypes: v.ReportTypes, Columns: []protocol.ScreenColumn{{As: "value", Of: cmp.Or(f.spelled, f.text)}}}, &want)
 	return func(key string, got float64) error {
 		if err != nil || rounding.Undecided {

@@ -133,7 +133,7 @@ func (l *loan) tables(p *protocol.PutTables) *protocol.PutTables {
 		t.Formulas = slices.Clone(t.Formulas)
 		for j, f := range t.Formulas {
 			t.Formulas[j] = protocol.Formula{ID: l.text(f.ID), Expression: l.text(f.Expression), Title: l.text(f.Title), Unit: l.text(f.Unit),
-				Format: l.text(f.Format), Topic: l.text(f.Topic), Delete: f.Delete}
+				Format: l.text(f.Format), Topic: l.text(f.Topic), Fresh: l.text(f.Fresh), Delete: f.Delete}
 		}
 		indicators := t.Indicators
 		l.spoil = append(l.spoil, func() { clear(indicators) })

@@ -87,14 +87,15 @@ func panelFormulas() *protocol.Write {
 	return &protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: "px", Formulas: []protocol.Formula{
 		{ID: "reach", Expression: "close / max(close, 15d, 1) + ttm(finance.eps)"},
 		{ID: "place", Expression: "pct(close / ago(close, 3d))", Topic: "index"},
-		{ID: "steady", Expression: "sum(rank(volume), 4d, 1) + ago(place, 1d)"}}}}}}
+		{ID: "steady", Expression: "sum(rank(volume), 4d, 1) + ago(place, 1d)", Fresh: "3d"}}}}}}
 }
 
 var panelFormula = regexp.MustCompile("reach|place|steady")
 
 var panelPhrases = []string{"{D}", "{D}", "{D}", "{Q}", "{A}", "sum(of({key}, px.close), 3d, 1)", "px.reach", "px.place", "px.steady", "mean(px.place, 5d, 1)",
 	"{fold}(pct({D}{by}), {days})", "{fold}(rank(px.close) + {D}, {months})", "rank(sum(rank(ago(pct({D}), {back})), 3d, 1))",
-	"mean(rank({Q}), {quarters})", "ahead(rank({D}), {back})", "streak(rank(px.volume) < 3, 1d)", "yoy(median({D}))"}
+	"mean(rank({Q}), {quarters})", "ahead(rank({D}), {back})", "streak(rank(px.volume) < 3, 1d)", "yoy(median({D}))",
+	"sum(rank({M}), 3m, 1)"}
 
 // panel returns a panel at some dates, or a join.
 func (m *market) panel() *protocol.Panel {

@@ -103,7 +103,8 @@ var marketPhrases = map[string][]string{
 	"W": {"ago({U}, 1y)", "ago(rank({D}{by}), {back})", "{fold}(pct({D}{by}), {short})", "corr(pct(px.close), midpct(px.volume{by}), 5d, 3)",
 		"change(demean({D}{by}), 1d)", "mean(rank({Q}{by}), 3q, 1)", "yoy(sum({M}))", "rank(max(rank(sum(pct(px.volume), 2d)), 3d, 1))",
 		"mean(px.close + ago(rank({Q}), 1q), 3d, 1)", "sum(count() + funds.net, last 6d)", "streak(rank(finance.eps) > 1, 1q)", "eom(rank({D}), 1m)",
-		"cumsum(rank(balance.assets))", "fy(median({Q}))"},
+		"cumsum(rank(balance.assets))", "fy(median({Q}))", "sum(rank({M}), 4m, 1)", "sum(rank(sum(pct({Q}), 2q, 1)), 2y, 1)",
+		"rank(corr(px.close, px.volume, 2d))"},
 	"U": {"rank({S}{by})", "pct({S}{by})", "zscore({S}{by})", "ntile({S}, 3{by})", "winsorize({S}, 20%{by})", "residual({S}, {S}{by})", "{G}", "{G}",
 		"midpct({S}{by})", "demean({S}{by})", "mad({S}{by})", "count(by = {group})"},
 	"G": {"count({S})", "median({S})", "quantile({S}, {p})", "corr({S}, {S})", "mean({S}, weight = {S})", "sum({S})", "stdev({S})", "stdevp({S})"},
@@ -179,6 +180,9 @@ func (m *market) screen() *protocol.Screen {
 	}
 	if m.oneIn(8) {
 		q.ReportTypes = among(m, []string{"annual", "close", "month"}, []string{"quarter", "annual", "close", "late"}, []string{"parent", "auction"})
+		if q.Table == "finance" && m.oneIn(2) {
+			q.ReportTypes = []string{"annual"}
+		}
 	}
 	if m.oneIn(8) {
 		q.Subjects = m.keys[1:]

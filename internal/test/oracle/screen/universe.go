@@ -52,7 +52,17 @@ func (r row) section(t *term) any {
 	if r.report == nil {
 		return nil
 	}
-	w := r.world.OnDay(Step{r.report.Day, r.table, r.cut.Hindsight})
+	step, all := Step{Day: r.report.Day, Next: Uncut.Until, Clock: r.table, Hindsight: r.cut.Hindsight}, Uncut
+	all.Hindsight = r.cut.Hindsight
+	for _, report := range r.subject.History(r.table, all) {
+		if report.Day > step.Day {
+			step.Next, step.Gap = report.Day, report.Day-step.Day
+		} else if report.Day < step.Day {
+			step.Gap = step.Day - report.Day
+			break
+		}
+	}
+	w := r.world.OnDay(step)
 	if of := w.Find(r.subject.Texts["subject"]); slices.Contains(w.Subjects, of) {
 		return Evaluator{w, r.mistake}.top(of).universe(t)
 	}

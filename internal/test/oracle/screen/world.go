@@ -24,6 +24,8 @@ type World struct {
 	Columns  map[string]string // name -> expression
 	// OnDay returns the world of the screen of a step's day.
 	OnDay func(Step) *World
+	// LastDay returns the day of the newest report that any subject has in a table.
+	LastDay func(table string) int
 	// Undecided, if not nil, is set when a result depends on what the specification leaves open.
 	Undecided *bool
 
@@ -34,6 +36,8 @@ type World struct {
 // Step is where a universe function stands inside a function over time.
 type Step struct {
 	Day       int
+	Next      int // the next day on which the query sees a report of the subject, or Uncut.Until
+	Gap       int // the days since the previous such day, or without one until Next
 	Clock     string
 	Hindsight bool // inside ahead
 }

@@ -72,3 +72,17 @@ func (r *Root) WithBorrowed(reader *series.Reader, b Borrowed, rows []protocol.R
 	with.tables[b.Slot], with.borrowed = &table, append(slices.Clip(r.borrowed), b)
 	return &with, nil
 }
+
+// WithEnds returns a copy of the root, for one query, that knows the day of the newest report on
+// any shard for the split tables in some slots.
+func (r *Root) WithEnds(days map[int]int64) *Root {
+	with := *r
+	with.ends = days
+	return &with
+}
+
+// SharedEnd returns a day that WithEnds has added.
+func (r *Root) SharedEnd(slot int) (day int64, ok bool) {
+	day, ok = r.ends[slot]
+	return day, ok
+}

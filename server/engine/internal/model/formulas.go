@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -25,7 +27,8 @@ type Formula struct {
 	*expr.Formula       // nil if Err is not
 	Err           error // why it does not compile
 	Slot, Column  int
-	Topic         string // of its functions of the universe; "" = all subjects
+	Topic         string    // of its functions of the universe; "" = all subjects
+	Fresh         expr.Span // narrows that universe, unless it is the zero value
 
 	// The following include the formulas that it uses.
 
@@ -124,7 +127,7 @@ func (c *Catalog) compileFormula(slot, column int, users []*Formula) *Formula {
 	if taken, ok := c.columns[slot].Column(stated.ID); ok {
 		err = fmt.Errorf("the name is also that of indicator %q", t.Indicators[taken].ID)
 	} else if err == nil {
-		err = d.describe(compiled)
+		err = cmp.Or(d.describe(compiled), d.setFresh(compiled, stated.Fresh))
 	}
 	switch {
 	case f.Err != nil: // a cycle, or the error of a formula that it uses
@@ -170,6 +173,15 @@ func (d *definition) describe(compiled *expr.Formula) error {
 		return fmt.Errorf("it begins a chain of %d formulas that use each other, at most %d are allowed", d.depth, maxFormulaDepth)
 	}
 	return nil
+}
+
+// setFresh follows describe. With fresh, subjects leave the universe as days pass, without a write.
+func (d *definition) setFresh(compiled *expr.Formula, text string) (err error) {
+	if text != "" && compiled.AcrossUniverse() {
+		d.Dated = true
+		d.Fresh.N, d.Fresh.Unit, err = lex.ParseAge(text)
+	}
+	return err
 }
 
 func (d *definition) Table(name string) (expr.Table, bool) { return d.catalog.TableOf(d.Slot, name) }
@@ -244,7 +256,8 @@ type Evaluation struct {
 	Filter  series.Filter // the report types of the table, and known_at
 	// OthersKnown replaces known_at in all other tables, if it is given.
 	OthersKnown protocol.Instant
-	Today       int64 // a time; it counts only for dated formulas or zoned attributes, without At and known_at
+	Today       int64  // a time; it counts only for dated formulas or zoned attributes, without At and known_at
+	Period      Period // of the cross-section that reads the formulas
 }
 
 // Traits reports whether one of some formulas is Shared, and whether one is Dated.

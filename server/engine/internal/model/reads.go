@@ -16,7 +16,8 @@ type Reads struct {
 	// Formulas are those with functions of the universe that it names itself. The other fields
 	// include what they read.
 	Formulas []*Formula
-	Sections bool // it reads the universes of other days
+	Sections bool  // it reads the universes of other days
+	Ends     []int // see expr.Inputs
 }
 
 // AddTables adds tables.
@@ -31,14 +32,14 @@ func (r *Reads) Add(other *Reads) {
 
 func (r *Reads) addData(other *Reads) {
 	r.AddTables(other.Tables...)
-	r.Keys = appendNew(r.Keys, other.Keys...)
+	r.Keys, r.Ends = appendNew(r.Keys, other.Keys...), appendNew(r.Ends, other.Ends...)
 	r.Columns, r.Subjects = appendNew(r.Columns, other.Columns...), appendNew(r.Subjects, other.Subjects...)
 }
 
 // AddInputs adds the inputs of a program, and the split ratios that apply to them.
 func (r *Reads) AddInputs(c *Catalog, in expr.Inputs) {
 	r.AddTables(in.Tables...)
-	r.Keys = appendNew(r.Keys, in.Keys...)
+	r.Keys, r.Ends = appendNew(r.Keys, in.Keys...), appendNew(r.Ends, in.Ends...)
 	r.Subjects, r.Sections = appendNew(r.Subjects, in.Subjects...), r.Sections || in.Sections
 	for _, read := range in.Columns {
 		if c.IsFormula(read.Table, read.Column) {

@@ -47,6 +47,7 @@ type Root struct {
 	sharding     sharding
 	dictionaries *Dictionaries
 	borrowed     []Borrowed      // of one query; a published root has none
+	ends         map[int]int64   // likewise; see WithEnds
 	feeds        []protocol.Feed // by name
 }
 

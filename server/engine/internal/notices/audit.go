@@ -37,6 +37,7 @@ type Query struct {
 	Bounded   bool // it limits the age of its own table's reports
 	Hindsight bool // it asks for all declarations on purpose
 
+	Fresh       expr.Span       // that option; zero = it is not given
 	BeforeFresh []uint32        // the subjects that the option fresh has seen
 	AfterFresh  int             // how many of them it has kept
 	Days        [][]pit.Current // of a ranking by day: the candidates of each day; else nil
@@ -44,7 +45,8 @@ type Query struct {
 	Reaches []expr.Reach     // its functions over time; may be nil unless a table is model.Table.Intraday
 	Since   protocol.Instant // of a panel or a ranking by day: its first date
 
-	Sweep Sweep // may be nil
+	Sweep    Sweep    // may be nil
+	Formulas Formulas // required if a usage has the universe of a formula
 
 	Cache  Cache
 	Cached bool // the query has read cached columns, so Cache.AppendCurrent pays

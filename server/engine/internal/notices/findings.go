@@ -45,6 +45,8 @@ type tableFindings struct {
 	newestDay, oldestReturned int64 // days of reports: of the whole table, and on the page
 	returnedRivals            bool  // a report on the page was chosen over one of an unrelated type
 
+	universes []universeFindings // by the usage's Universes
+
 	// Of the second round.
 	stale, rivals int
 	rivalExample  string // the smallest key, the chosen type and the other, separated by zero bytes
@@ -85,6 +87,9 @@ func (t *tableFindings) first(m *partial.Fold) {
 	m.Max(&t.newestDay)
 	m.Min(&t.oldestReturned)
 	m.Any(&t.returnedRivals)
+	for i := range t.universes {
+		m.Max(&t.universes[i].newestDay)
+	}
 }
 
 // second is the partial.Value of the second round.
@@ -92,6 +97,9 @@ func (f *findings) second(m *partial.Fold) {
 	fields := func(t *tableFindings) {
 		m.Sum(&t.stale, &t.rivals)
 		m.Least(&t.rivalExample)
+		for i := range t.universes {
+			m.Sum(&t.universes[i].stale)
+		}
 	}
 	for i := range f.tables {
 		fields(&f.tables[i])

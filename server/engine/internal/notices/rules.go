@@ -34,6 +34,7 @@ var (
 		{count: countUnknown, describe: lookAhead},
 		{followUp: countKeys, describeQuery: staleKeys},
 		{count: findAges, followUp: countStale, describe: stale},
+		{count: findUniverseEnds, followUp: countStaleMembers, describeQuery: staleUniverses},
 		{describeQuery: unknownKeys},
 		{count: countAssumed, describe: assumedFiscalYear},
 		{describe: oneStep},

@@ -23,6 +23,8 @@ type Point struct {
 	Own      int              // the slot of the query's own table; negative = it has none
 	OwnKnown protocol.Instant // Known for that table; it is later only in the history of a formula
 	Types    []string         // the report types of that table; empty = its default types
+
+	Period model.Period // of a cross-section; it may replace At in some tables
 }
 
 // Views supplies tables that hold the current reports, which saves a search in each series.
@@ -35,6 +37,12 @@ type Views interface {
 type Sections interface {
 	// Section is expr.SectionSource.Section for the pieces of a block of steps in a table.
 	Section(r *Reader, run *expr.SectionRun, t *Table, pieces []Piece, dst []float64) []float64
+}
+
+// Ends supplies the ends of tables, beyond which the function ahead is missing.
+type Ends interface {
+	// LastDay returns the day of a table's newest report, of any subject, type and shard.
+	LastDay(r *Reader, slot int) int64
 }
 
 // Work counts what a Reader has computed.
@@ -50,6 +58,7 @@ type Reader struct {
 	Root     *model.Root
 	Query    *running.Query // holds the memory of the query; may be nil
 	Sections Sections       // required only by expressions that have cross-sections
+	Ends     Ends           // required only by expressions that have expr.Inputs.Ends
 
 	ctx     context.Context
 	history *series.Reader
@@ -92,7 +101,7 @@ func (r *Reader) closeTables() {
 func (r *Reader) End() Work {
 	work := r.work
 	r.MoveTo(Point{})
-	r.ctx, r.Query, r.Sections = nil, nil, nil
+	r.ctx, r.Query, r.Sections, r.Ends = nil, nil, nil, nil
 	r.Root, r.history, r.views = nil, nil, nil
 	r.past, r.work = false, Work{}
 	r.calendars.root, r.calendars.of = nil, visibleReports{}
@@ -148,7 +157,7 @@ func (r *Reader) Table(slot int) *Table {
 		chooseTypes(r.Root, r.Types, &t.Filter)
 	}
 	r.Root.DefaultTypes(slot, &t.Filter)
-	err := t.Base.ResolveDates(&t.DateRange, &t.Filter, r.At, &protocol.Range{})
+	err := t.Base.ResolveDates(&t.DateRange, &t.Filter, r.Period.Limit(r.Root.Catalog(), slot, r.At), &protocol.Range{})
 	switch {
 	case err != nil:
 	case t.Empty:

@@ -19,7 +19,7 @@ type Slider struct {
 func (s *Slider) Start(from *Reader, own int) {
 	s.reader.Start(from.ctx, from.Root, from.history, nil)
 	s.reader.MoveTo(Point{Own: own})
-	s.reader.Sections = from.Sections
+	s.reader.Sections, s.reader.Ends = from.Sections, from.Ends
 }
 
 // End releases the root, and returns the work since Start.

@@ -8,7 +8,7 @@ import (
 
 // The function ahead finds step 0 as every function over time does, and from there on reads in
 // hindsight: without the query's at and known_at. Walks that start at its steps stay in hindsight.
-// Its cached columns need no care of their own, because they record the version of a whole series.
+// Its cached columns record the version of a whole series, and have the table's end in their key.
 
 // seeAll makes the steps read in hindsight.
 func (s *steps) seeAll() {
@@ -45,7 +45,11 @@ func (w *walker) later(whole *Table, view int32, position int) int {
 	case w.spec.Reports > 0:
 		return w.reportsLater(whole, zero, position)
 	case whole.Rules().Daily:
-		found := w.onOrBefore(whole, zero, w.spec.Back(DayOf(zero.Date), -1))
+		day := w.spec.Back(DayOf(zero.Date), -1)
+		if day > w.reader.Ends.LastDay(w.reader, whole.Slot) { // rule 44
+			return noReport
+		}
+		found := w.onOrBefore(whole, zero, day)
 		if found >= 0 && DayOf(w.of.Date(found)) == DayOf(zero.Date) { // a week is shorter than maxDaysEarlier
 			return noReport
 		}

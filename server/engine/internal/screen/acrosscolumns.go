@@ -34,11 +34,12 @@ type acrossColumn struct {
 type acrossMoment struct {
 	at, known protocol.Instant
 	day       int64
+	period    model.Period
 }
 
 // column returns the column of a formula. It is valid until the next call.
 func (a *acrossColumns) column(f *model.Formula) *acrossColumn {
-	now := acrossMoment{a.reader.At, a.reader.Known, a.reader.Day}
+	now := acrossMoment{a.reader.At, a.reader.Known, a.reader.Day, a.reader.Period}
 	if len(a.list) > 0 && a.list[0].moment != now {
 		a.list = nil
 	}

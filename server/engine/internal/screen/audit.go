@@ -69,9 +69,10 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		Usages: a.usages, At: q.At, Now: s.Host.Now(), Today: s.Host.Today(s.reader.Own), Offset: q.Offset, Limit: q.Limit,
 		Grouped: s.grouped, Among: among.program != nil, Counted: s.where || s.grouped, Bounded: q.Fresh != "", Hindsight: a.hindsight,
 		Cache: &s.universe, Cached: a.chunked && s.dates.caches(), Tables: a.reads.Tables, Node: s.Host.Staleness(),
+		Formulas: formulaMembers{&s.universe},
 	}
 	if fresh := &s.narrowing.fresh; fresh.program != nil {
-		query.BeforeFresh, query.AfterFresh = fresh.seen, len(fresh.kept)
+		query.Fresh, query.BeforeFresh, query.AfterFresh = s.narrowing.age, fresh.seen, len(fresh.kept)
 	}
 	if a.chunked && s.dates.tiled() {
 		query.Sweep = sweptDays{&s.universe}
@@ -116,6 +117,9 @@ func (a *audit) addUsagesOfAmong(among *option, names screenCatalog) error {
 		for _, key := range u.Keys {
 			key.Scope = notices.BeforeAmong
 		}
+		for i := range u.Universes {
+			u.Universes[i].Scope = notices.BeforeAmong
+		}
 		a.usages = append(a.usages, u)
 	}
 	return nil
@@ -146,6 +150,7 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	}
 	usages := expr.Usages(screenCatalog{s.Root, r.Slot}, items, len(items), expr.AppendConstants(nil, items))
 	usages[0].Keys = append(usages[0].Keys, r.shownKeys(s.Root)...)
+	usages[0].Universes = append(usages[0].Universes, r.shownUniverses(s.Root)...)
 	if err := a.inspectKeysByDay(&s.universe, r, usages); err != nil {
 		return 0, err
 	}
@@ -165,7 +170,7 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	a.Begin(&s.reader, notices.Query{
 		Usages: usages, At: r.Timestamp, Now: s.Host.Now(), Today: s.Host.Today(s.reader.Own), Offset: r.Offset, Limit: r.Limit,
 		Ranking: true, Counted: r.Where != "", Bounded: r.Bounded, Days: r.Days, Cache: &s.universe,
-		Tables: a.reads.Tables, Node: s.Host.Staleness(),
+		Tables: a.reads.Tables, Node: s.Host.Staleness(), Formulas: formulaMembers{&s.universe},
 	})
 	if a.readsIntraday(s.Root) {
 		a.addReachesOfRanking(r, items, s.Root)

@@ -70,26 +70,4 @@ func (s *subjectBlock) packedReports(d *pit.Table) []float64 {
 }
 
 // NewestDay implements notices.Cache.
-func (u *universe) NewestDay(slot int) int64 {
-	t, newest := u.Root.Table(slot), protocol.MinTime
-	for i := range t.ChunkCount() {
-		if c := t.Chunk(i); c != nil {
-			newest = max(newest, newestDate(c))
-		}
-	}
-	return pit.DayOf(newest)
-}
-
-// newestDate returns the date of the newest report in a chunk, which is cached with its views.
-func newestDate(c *model.Chunk) int64 {
-	cached := &viewsOf(c).newest
-	if date := cached.Load(); date != nil {
-		return *date
-	}
-	newest := int64(series.NoDate)
-	for row := range model.ChunkRows {
-		newest = max(newest, c.Date(row))
-	}
-	cached.Store(&newest)
-	return newest
-}
+func (u *universe) NewestDay(slot int) int64 { return NewestDay(u.Root.Table(slot)) }

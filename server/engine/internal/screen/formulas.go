@@ -84,7 +84,7 @@ func (s *Service) openEvaluation(ctx context.Context, view View, e *model.Evalua
 	}
 	view.Host = fixedHost(e.Today)
 	u.start(ctx, view)
-	return u, u.openAt(e.Slot, e.At, e.Filter, e.OthersKnown)
+	return u, u.openAt(e)
 }
 
 func (s *Service) release(u *universe) {
@@ -93,16 +93,18 @@ func (s *Service) release(u *universe) {
 }
 
 // openAt makes an empty universe of a table at a moment, and reports whether any report counts.
-func (u *universe) openAt(slot int, at protocol.Instant, filter series.Filter, othersKnown protocol.Instant) bool {
+func (u *universe) openAt(e *model.Evaluation) bool {
+	slot, at, filter := e.Slot, e.At, e.Filter
 	c := Condition{At: at, Slot: slot, Filter: filter, Known: protocol.Instant{Seconds: filter.Known, Given: filter.HasKnown}}
-	if err := u.Root.Table(slot).ResolveDates(&c.Dates, &c.Filter, at, &protocol.Range{}); err != nil {
+	if err := u.Root.Table(slot).ResolveDates(&c.Dates, &c.Filter, e.Period.Limit(u.Root.Catalog(), slot, at), &protocol.Range{}); err != nil {
 		u.reader.Fail(err)
 		return false
 	}
 	u.resolveDay(&c.Subjects, slot, at, c.Known)
 	point := pointAt(slot, at, c.Known, u.Host)
-	if othersKnown.Given {
-		point.Known = othersKnown
+	point.Period = e.Period
+	if e.OthersKnown.Given {
+		point.Known = e.OthersKnown
 	}
 	u.openResolved(point, &c, nil)
 	return !c.Dates.Empty
@@ -196,16 +198,23 @@ func (u *universe) computeAcross(f *model.Formula) []float64 {
 // its cost. With a share it has only this shard's subjects. It may have an error; release must
 // follow.
 func (u *universe) openFormula(f *model.Formula, share *Share) *universe {
+	u.budget.charge(u.Root.FormulaCost(f.Slot, []int{f.Column}, 0, 1))
+	return u.universeOf(f, share)
+}
+
+// universeOf is openFormula without the cost.
+func (u *universe) universeOf(f *model.Formula, share *Share) *universe {
 	known := u.reader.KnownIn(f.Slot)
-	e := model.Evaluation{Slot: f.Slot, At: u.reader.At, Filter: u.reader.Table(f.Slot).Filter, Today: u.reader.Day * protocol.SecondsPerDay}
+	e := model.Evaluation{Slot: f.Slot, At: u.reader.At, Filter: u.reader.Table(f.Slot).Filter, Today: u.reader.Day * protocol.SecondsPerDay,
+		Period: u.reader.Period}
 	if e.Filter.HasKnown, e.Filter.Known = known.Given, known.Seconds; u.reader.Known != known {
 		e.OthersKnown = u.reader.Known
 	}
 	own, reported := u.service.openEvaluation(u.ctx, View{Root: u.Root, History: u.History, Share: share}, &e)
-	if own.dates.manyDates, own.scope.topic = u.dates.manyDates, f.Topic; u.dates.sweep != nil {
+	own.dates.manyDates, own.scope = u.dates.manyDates, scope{topic: f.Topic, formulaAge: f.Fresh}
+	if u.dates.sweep != nil {
 		own.dates.useSweep(u.dates.sweep.of(f, f.Slot))
 	}
-	u.budget.charge(u.Root.FormulaCost(f.Slot, []int{f.Column}, 0, 1))
 	own.reader.Fail(u.reader.Err())
 	own.reader.Fail(u.reader.Query.Hold(running.Formulas, 8*len(u.across.list)*u.Root.ChunkCount()*model.ChunkRows))
 	var members []uint32
@@ -213,5 +222,32 @@ func (u *universe) openFormula(f *model.Formula, share *Share) *universe {
 		members = own.reader.TopicMembers(f.Topic)
 	}
 	own.members.dealOwned(members, f.Topic)
+	own.keepFresh()
 	return own
+}
+
+// keepFresh applies the setting fresh to the universe of a formula that was just opened (rule 42).
+func (u *universe) keepFresh() {
+	if u.scope.formulaAge == (expr.Span{}) {
+		return
+	}
+	first := float64(u.reader.Period.FirstFreshDay(u.scope.formulaAge, u.reader.Day))
+	u.freshMembers = u.freshMembers[:0]
+	u.eachReportDay(u.reader.Own, func(b *subjectBlock, days []float64) {
+		b.Keep(new(expr.AtLeast(days, first)))
+		u.freshMembers = b.AppendNumbers(u.freshMembers, b.Members)
+	})
+	u.members.restrict(u.freshMembers)
+}
+
+// eachReportDay visits all blocks with the days of their current reports in a table. Errors stay in
+// the reader.
+func (u *universe) eachReportDay(slot int, visit func(b *subjectBlock, days []float64)) {
+	for i := range u.Blocks() {
+		if _, err := u.Block(i); err != nil {
+			return
+		}
+		b := &u.block
+		visit(b, b.headsOf(u.reader.Table(slot), expr.ReportDate, b.days()))
+	}
 }

@@ -60,7 +60,7 @@ func (s *Service) alongMoments(ctx context.Context, view View, all []Rows, visit
 	for i := range all {
 		e := &all[i]
 		t.moveTo(i)
-		if u.openAt(e.Slot, e.At, e.Filter, e.OthersKnown); u.reader.Err() != nil {
+		if u.openAt(&e.Evaluation); u.reader.Err() != nil {
 			return u.reader.Err()
 		}
 		u.across.list, u.budget.charged = nil, 0 // the caller has admitted the cost of all moments

@@ -14,9 +14,9 @@ import (
 
 // A derived column belongs to the first table that it reads. Its other inputs are tracked in two
 // ways. Those that all subjects share are part of its key: the reports that the query selects in
-// each table, the versions of other subjects, and the day. A subject's own series in other tables
-// are tracked by version, like that in the first table, so that a write recomputes only that
-// subject.
+// each table, the versions of other subjects, the ends of tables, and the day. A subject's own
+// series in other tables are tracked by version, like that in the first table, so that a write
+// recomputes only that subject.
 
 // inputTable is a table that a derived column reads.
 type inputTable struct {
@@ -45,6 +45,9 @@ func (cl *columnLookup) resolveInputs(c *derivedUse, d *pit.Table, in *expr.Inpu
 		}
 		if len(in.Keys) > 0 && c.live { // keys imply Formula, which is cached only if live
 			text, c.live = appendKeyed(text, cl.reader.Root, in.Keys, slots)
+		}
+		for _, slot := range in.Ends {
+			text = binary.AppendVarint(text, cl.reader.Ends.LastDay(cl.reader, slot))
 		}
 		if in.Attributes {
 			c.subjects, c.live = cl.reader.Root, c.live && !cl.reader.PastAttributes()

@@ -72,7 +72,7 @@ func (a *audit) inspectKeysByDay(u *universe, r *Ranking, usages []expr.Usage) e
 		return nil
 	}
 	for _, day := range r.Days {
-		u.openAt(r.Slot, protocol.At(pit.EndOfDay(pit.DayOf(day[0].Date))), r.Filter, r.Known)
+		u.openAt(&model.Evaluation{Slot: r.Slot, At: protocol.At(pit.EndOfDay(pit.DayOf(day[0].Date))), Filter: r.Filter, OthersKnown: r.Known})
 		a.begin()
 		for scope := range a.Subjects {
 			for _, c := range day {

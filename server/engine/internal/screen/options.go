@@ -2,7 +2,6 @@ package screen
 
 import (
 	"errors"
-	"strconv"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
@@ -59,16 +58,13 @@ func (n *narrowing) slidingCost() float64 {
 // freshCondition is the condition of fresh. Its one constant is replaced at each date.
 var freshCondition = notices.DatedFrom(0)
 
-// parseAge parses the option fresh. Unlike the span of a function, it may be 0.
+// parseAge parses the option fresh.
 func parseAge(text string) (expr.Span, error) {
-	const maxYears = 100
-	last := len(text) - 1
-	limit := uint64(lex.MaxSpan(text[last]))
-	n, err := strconv.ParseUint(text[:last], 10, 32)
-	if err != nil || limit == 0 || n > limit {
-		return expr.Span{}, validate.BadRequest("fresh: found %.40q, expected a span of at most %d years, such as 200d, 6m, 2q or 1y", text, maxYears)
+	n, unit, err := lex.ParseAge(text)
+	if err != nil {
+		return expr.Span{}, validate.BadRequest("fresh: %v", err)
 	}
-	return expr.Span{N: int(n), Unit: text[last]}, nil
+	return expr.Span{N: n, Unit: unit}, nil
 }
 
 // renamed returns the error of an expression under another name of that expression.
@@ -81,10 +77,8 @@ func renamed(err error, from, to string) error {
 	return err
 }
 
-// firstFreshDay returns the earliest report date that fresh keeps on a day.
-func (n *narrowing) firstFreshDay(day int64) int64 {
-	return max(n.age.Start(day), pit.DayOf(protocol.MinTime))
-}
+// firstFreshDay returns the earliest report date that fresh keeps at the point of a reader.
+func (n *narrowing) firstFreshDay(r *pit.Reader) int64 { return r.Period.FirstFreshDay(n.age, r.Day) }
 
 // apply restricts the universe to the subjects that satisfy an option's condition.
 func (s *Session) apply(o *option, m *expr.Machine) error {

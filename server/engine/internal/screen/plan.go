@@ -52,7 +52,7 @@ func (p Plan) options() error {
 		clear(p.Share.formulas) // those of the previous date
 	}
 	if fresh.program != nil {
-		fresh.shape.Constants[0].Number = float64(p.narrowing.firstFreshDay(p.reader.Day))
+		fresh.shape.Constants[0].Number = float64(p.narrowing.firstFreshDay(&p.reader))
 		if err := p.option(fresh); err != nil {
 			return err
 		}

@@ -59,7 +59,7 @@ func (p Plan) explain(q *protocol.Explain, e *explaining) error {
 	case among && q.Among != "":
 		return p.explainOption(*q, q.Among, protocol.ExcludedByAmong, e)
 	case fresh && q.Fresh != "":
-		return p.explainOption(*q, notices.DatedFrom(p.narrowing.firstFreshDay(p.reader.Day)), protocol.ExcludedByFresh, e)
+		return p.explainOption(*q, notices.DatedFrom(p.narrowing.firstFreshDay(&p.reader)), protocol.ExcludedByFresh, e)
 	}
 	return nil // it is no member, or has no report
 }

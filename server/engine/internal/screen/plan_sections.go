@@ -23,21 +23,21 @@ func (p Plan) sections(u *universe, m *expr.Machine, constants []expr.Constant) 
 			f.Counts(&u.dates.sweep.sectionOf(runs[i].ID).lacking)
 		}
 	})
-	for _, formulas := range [...]bool{false, true} { // they differ in their universe
+	for _, kind := range sectionKinds {
 		if err == nil {
-			err = p.sectionScreens(u, runs, formulas, constants)
+			err = p.sectionScreens(u, runs, kind, constants)
 		}
 	}
 	return err
 }
 
 // sectionScreens runs some sections as one screen at many dates, in a session of its own.
-func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, formulas bool, constants []expr.Constant) error {
-	dates, due, err := u.takeLacking(runs, formulas)
+func (p Plan) sectionScreens(u *universe, runs []expr.SectionRun, kind sectionKind, constants []expr.Constant) error {
+	dates, due, err := u.takeLacking(runs, kind)
 	if len(dates) == 0 || err != nil {
 		return err
 	}
-	p.Session = u.beginSections(dates, formulas)
+	p.Session = u.beginSections(dates, kind)
 	defer u.service.endSections(p.Session)
 	programs := make([]*expr.Program, len(runs))
 	for i := range runs {
@@ -70,9 +70,9 @@ func (p Plan) section(task sectionTask, constants []expr.Constant) error {
 	if err := p.formulas(&p.universe, task.reads); err != nil {
 		return err
 	}
-	p.sameDay = p.reader.Table(task.Table)
-	if task.Table == p.reader.Own && p.narrowing.fresh.program != nil && p.narrowing.firstFreshDay(p.reader.Day) == p.reader.Day {
-		p.sameDay = nil // fresh has kept no other members
+	p.clock = p.reader.Table(task.Table)
+	if task.Table == p.reader.Own && p.narrowing.fresh.program != nil && p.narrowing.firstFreshDay(&p.reader) == p.reader.Day {
+		p.clock = nil // fresh has kept no other members
 	}
 	if err := p.functions(&p.universe, task.Machine, constants); err != nil {
 		return err

@@ -22,8 +22,8 @@ func (b *budget) checkQuick(p *screenProgram) error {
 	if !b.view.Quick {
 		return nil
 	}
-	if b.view.Share != nil && p.reads().HasOthers() {
-		return ErrExpensive // their series must be borrowed from other shards
+	if b.view.Share != nil && (p.reads().HasOthers() || len(p.reads().Ends) > 0) {
+		return ErrExpensive // series or ends of tables must come from other shards
 	}
 	slow := p.picks.Slow()
 	if p.shows.AcrossUniverse() {

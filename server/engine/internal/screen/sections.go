@@ -38,12 +38,9 @@ const maxPathDays = 4 * pit.MaxTile
 
 // sectionUse is how steps use a section.
 type sectionUse struct {
-	limits         sectionDate
-	daily, demands bool
+	at, known int64 // the limits of the query
+	demands   bool
 }
-
-// sectionDate is at and known_at of the screen of a step's day.
-type sectionDate struct{ at, known int64 }
 
 type sectionDay struct {
 	sectionDate
@@ -56,8 +53,9 @@ type scope struct {
 	question     *protocol.Screen
 	fresh, among *option // those of its options that have been applied
 	age          expr.Span
-	topic        string   // of a formula
-	ranked       []uint32 // the subjects of a ranking
+	topic        string    // of a formula
+	formulaAge   expr.Span // its setting fresh
+	ranked       []uint32  // the subjects of a ranking
 	ofRanking    bool
 }
 
@@ -75,10 +73,7 @@ func (s *section) demand(date sectionDate) *sectionDay {
 	if d == nil {
 		d = &sectionDay{sectionDate: date}
 		s.days[date] = d
-		var key partial.Writer
-		key.Int64(date.at)
-		key.Int64(date.known)
-		put(&s.lacking, string(key), 1)
+		put(&s.lacking, date.encode(), 1)
 	}
 	d.used = true
 	return d
@@ -103,32 +98,31 @@ type sectionTask struct {
 	day   *sectionDay
 }
 
-// takeLacking returns the ascending dates that the sections of formulas, or the others, lack on any
-// shard, and what is due at each.
-func (u *universe) takeLacking(runs []expr.SectionRun, formulas bool) (dates []pit.Date, due map[pit.Date][]sectionTask, err error) {
+// takeLacking returns the ascending dates that the sections of a kind lack on any shard, and
+// what is due at each.
+func (u *universe) takeLacking(runs []expr.SectionRun, kind sectionKind) (dates []sectionDate, due map[sectionDate][]sectionTask, err error) {
 	for i := range runs {
 		s := u.dates.sweep.sectionOf(runs[i].ID)
-		if runs[i].Formula != formulas || len(s.lacking) == 0 {
+		if kind != (sectionKind{runs[i].Formula, !isDaily(u.Root, runs[i].Table)}) || len(s.lacking) == 0 {
 			continue
 		}
 		reads := new(model.Reads)
 		reads.AddInputs(u.Root.Catalog(), runs[i].Inputs())
 		for _, key := range slices.Collect(maps.Keys(s.lacking)) {
 			in := partial.NewReader([]byte(key))
-			d := s.demand(sectionDate{in.Int64(), in.Int64()})
-			date := pit.Date{At: d.at, Known: d.known, OwnKnown: d.known}
+			date := decodeSectionDate(in)
+			d := s.demand(date)
 			put(&due, date, append(due[date], sectionTask{&runs[i], reads, d}))
 			err = cmp.Or(err, in.Close())
 		}
 		clear(s.lacking)
 		s.path = sectionPath{}
 	}
-	ascending := func(a, b pit.Date) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Known, b.Known)) }
-	return slices.SortedFunc(maps.Keys(due), ascending), due, err
+	return slices.SortedFunc(maps.Keys(due), sectionDate.compare), due, err
 }
 
 // chargeSections charges all tasks by the size of the open universe.
-func (s *Session) chargeSections(due map[pit.Date][]sectionTask) {
+func (s *Session) chargeSections(due map[sectionDate][]sectionTask) {
 	cost := s.narrowing.slidingCost() * float64(len(due))
 	for _, tasks := range due {
 		for _, task := range tasks {
@@ -142,9 +136,20 @@ func (s *Session) chargeSections(due map[pit.Date][]sectionTask) {
 // demanded, and are missing.
 func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, t *pit.Table, pieces []pit.Piece, dst []float64) []float64 {
 	all := s.sectionOf(run.ID)
-	use := sectionUse{sectionDate{limitOf(r.At), limitOf(r.KnownIn(run.Table))}, t.Rules().Daily, dst == nil}
+	use := sectionUse{limitOf(r.At), limitOf(r.KnownIn(run.Table)), dst == nil}
+	until := limitOf(r.Period.Limit(r.Root.Catalog(), run.Table, r.At))
 	if run.Hindsight {
-		use.limits = sectionDate{series.Latest, series.Latest}
+		use.at, use.known, until = series.Latest, series.Latest, series.Latest
+	}
+	if !t.Rules().Daily {
+		pit.AllMissing(dst)
+		t.EachPeriod(pieces, until, func(row int, subject uint32, period model.Period, end int64) {
+			date := sectionDate{min(use.at, end, period.Until), use.known, period}
+			if values := all.visit(date, int32(period.First), use.demands); !use.demands && int(subject) < len(values) {
+				dst[row] = values[subject]
+			}
+		})
+		return dst
 	}
 	filled := 0
 	for k := range pieces {
@@ -184,7 +189,8 @@ func (s *section) follow(use sectionUse, days []int32) [][]float64 {
 	if same := commonDays(p.days[first:], days); same < len(days) {
 		p.days, p.values = append(p.days[:first+same], days[same:]...), p.values[:first+same]
 		for _, day := range days[same:] {
-			p.values = append(p.values, s.visit(use, day))
+			end := pit.EndOfDay(int64(day))
+			p.values = append(p.values, s.visit(sectionDate{at: min(use.at, end), known: min(use.known, end)}, day, use.demands))
 		}
 	}
 	return p.values[first:]
@@ -203,19 +209,15 @@ func commonDays(a, b []int32) (n int) {
 	return n
 }
 
-// visit reads or demands the day of a step, and returns its values, which may be nil.
-func (s *section) visit(use sectionUse, day int32) []float64 {
-	end := pit.EndOfDay(int64(day))
-	date := sectionDate{min(use.limits.at, end), use.limits.known}
-	if use.daily {
-		date.known = min(date.known, end)
-	}
+// visit reads or demands the date of a step, and returns its values, which may be nil. day is the
+// date's place among the recent dates.
+func (s *section) visit(date sectionDate, day int32, demands bool) []float64 {
 	recent := &s.recent[uint32(day)%uint32(len(s.recent))]
 	if *recent == nil || (*recent).sectionDate != date {
 		*recent = s.days[date]
 	}
 	d := *recent
-	if use.demands && (d == nil || !d.used) {
+	if demands && (d == nil || !d.used) {
 		d = s.demand(date)
 	}
 	if d == nil {
@@ -225,7 +227,7 @@ func (s *section) visit(use sectionUse, day int32) []float64 {
 }
 
 // beginSections returns a session for the screens of u's sections. Service.endSections must follow.
-func (u *universe) beginSections(dates []pit.Date, formulas bool) *Session {
+func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session {
 	s, ok := u.service.sessions.Get().(*Session)
 	if !ok {
 		s = u.service.NewSession()
@@ -236,12 +238,17 @@ func (u *universe) beginSections(dates []pit.Date, formulas bool) *Session {
 	}
 	s.Start(u.ctx, view)
 	s.reader.MoveTo(pit.Point{Own: u.reader.Own})
-	if !formulas {
+	if !kind.formulas {
 		s.scope, s.narrowing.age = u.scope, u.scope.age
 		s.narrowing.fresh.adopt(u.scope.fresh)
 		s.narrowing.among.adopt(u.scope.among)
 	}
-	t := s.dates.beginTimeline(dates, len(u.members.list))
+	limits := make([]pit.Date, len(dates))
+	for i, d := range dates {
+		limits[i] = pit.Date{At: d.at, Known: d.known, OwnKnown: d.known}
+	}
+	t := s.dates.beginTimeline(limits, len(u.members.list))
+	t.sparse = kind.periods // a tile has one limit of report dates for all tables
 	t.memory, t.panel, t.uncached, s.budget.charged = u.dates.sweep.memory, u.dates.sweep.panel, true, u.budget.charged
 	return s
 }
@@ -259,11 +266,12 @@ func (o *option) adopt(from *option) {
 }
 
 // openScope opens the universe of its scope at a date, with the report types of a filter.
-func (u *universe) openScope(date pit.Date, types series.Filter) error {
-	if types.HasKnown, types.Known = date.Known != series.Latest, 0; types.HasKnown {
-		types.Known = date.Known
+func (u *universe) openScope(date sectionDate, types series.Filter) error {
+	if types.HasKnown, types.Known = date.known != series.Latest, 0; types.HasKnown {
+		types.Known = date.known
 	}
-	if u.openAt(u.reader.Own, protocol.At(date.At), types, protocol.Instant{}); u.reader.Err() != nil {
+	u.openAt(&model.Evaluation{Slot: u.reader.Own, At: protocol.At(date.at), Filter: types, Period: date.period})
+	if u.reader.Err() != nil {
 		return u.reader.Err()
 	}
 	members, topic := u.scope.ranked, u.scope.topic
@@ -277,13 +285,19 @@ func (u *universe) openScope(date pit.Date, types series.Filter) error {
 		members = u.reader.TopicMembers(topic)
 	}
 	u.members.dealOwned(members, topic)
-	u.members.foreign, u.sameDay = len(members)-len(u.members.list), nil
+	u.members.foreign, u.clock = len(members)-len(u.members.list), nil
+	u.keepFresh()
 	return u.reader.Err()
 }
 
-// keepSameDay removes the members whose current report in a table is not of the query's day.
-func (s *subjectBlock) keepSameDay(d *pit.Table) {
+// keepAligned removes the members whose current report in a table is not of the period of a
+// cross-section, or else of its day.
+func (s *subjectBlock) keepAligned(d *pit.Table) {
 	days, day := s.headsOf(d, expr.ReportDate, s.days()), float64(s.universe.reader.Day)
+	if period := s.universe.reader.Period; period.Given {
+		s.Keep(new(expr.AtLeast(days, float64(period.First))))
+		return
+	}
 	s.Keep(new(expr.AtLeast(days, day)))
 	s.Keep(new(expr.AtMost(days, day)))
 }

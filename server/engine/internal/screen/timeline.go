@@ -22,7 +22,7 @@ type timeline struct {
 
 	panel    bool // the cost limit is that of panels
 	uncached bool // its columns would only displace others from the cache of the Service
-	sparse   bool // consecutive dates have few subjects in common
+	sparse   bool // each date is a tile, as where consecutive dates have few subjects in common
 }
 
 func limitOf(i protocol.Instant) int64 {

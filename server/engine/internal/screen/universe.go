@@ -26,11 +26,13 @@ type universe struct {
 	across  acrossColumns
 	groups  groupLookup
 	block   subjectBlock
+	ends    tableEnds
 
 	resolver      model.Resolver
 	question      *protocol.Screen
 	scope         scope
-	sameDay       *pit.Table // of a cross-section: members need a report of the query's day in it
+	clock         *pit.Table // of a cross-section: members need a report of its day or period there
+	freshMembers  []uint32   // the memory of keepFresh
 	formulaValues int        // see Work.Formulas
 }
 
@@ -55,6 +57,7 @@ func (u *universe) start(ctx context.Context, view View) {
 	u.ctx, u.View = ctx, view
 	u.reader.Start(ctx, view.Root, view.History, u)
 	u.reader.UseIndex(u.service.columns.index, &u.budget)
+	u.reader.Ends, u.ends = &u.ends, tableEnds{}
 	u.members.root, u.members.share, u.members.owned = view.Root, u.service.columns.share, nil
 	if view.Share != nil {
 		u.members.owned = &u.service.owned
@@ -124,7 +127,7 @@ func (u *universe) end() {
 	u.groups.end()
 	u.service.countWork(u.formulaValues, u.reader.End())
 	u.across.list, u.budget.charged, u.formulaValues = nil, 0, 0
-	u.question, u.scope, u.sameDay = nil, scope{}, nil
+	u.question, u.scope, u.clock, u.ends = nil, scope{}, nil, tableEnds{}
 	u.ctx, u.View = nil, View{}
 }
 
@@ -188,8 +191,8 @@ func (u *universe) Block(i int) (expr.Block, error) {
 	if !u.members.paged && !reported {
 		s.dropUnreported()
 	}
-	if u.sameDay != nil {
-		s.keepSameDay(u.sameDay)
+	if u.clock != nil {
+		s.keepAligned(u.clock)
 	}
 	return s.seen(), u.reader.Failure()
 }

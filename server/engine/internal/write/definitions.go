@@ -32,7 +32,7 @@ func putFormula(t *protocol.Table, f protocol.Formula) error {
 	if err := f.Check(); err != nil {
 		return err
 	}
-	for _, text := range [...]*string{&f.ID, &f.Expression, &f.Title, &f.Unit, &f.Format, &f.Topic} {
+	for _, text := range [...]*string{&f.ID, &f.Expression, &f.Title, &f.Unit, &f.Format, &f.Topic, &f.Fresh} {
 		*text = strings.Clone(*text) // the write borrows from its frame
 	}
 	switch at := slices.IndexFunc(t.Formulas, func(have protocol.Formula) bool { return have.ID == f.ID }); {
