@@ -699,6 +699,8 @@ export interface components {
             expression?: string;
             /** @description Display format: 0, 0.00, #,##0, 0.0% or #,##0.0M */
             format?: string;
+            /** @description Leave out of that universe the subjects whose current report is older than this span, such as 10d or 6m */
+            fresh?: string;
             id: string;
             title?: string;
             /** @description The universe of its functions across the universe; absent = all subjects */
@@ -971,7 +973,7 @@ export interface components {
         };
         /** @description The result is valid, but probably not what was meant; see docs/screening.md */
         Notice: {
-            /** @description mixed_spans, mixed_types, look_ahead, stale, assumed_fiscal_year, one_step, old_window, intraday, unknown_key, unadjusted_price, zero_price, feed_stopped, node_behind or truncated; later versions may add codes */
+            /** @description mixed_spans, mixed_types, look_ahead, stale, stale_universe, assumed_fiscal_year, one_step, old_window, intraday, unknown_key, unadjusted_price, zero_price, feed_stopped, node_behind or truncated; later versions may add codes */
             code: string;
             /**
              * Format: int64

@@ -172,7 +172,7 @@ var screenText = command.Text{
 	Examples: `
   kamaitachi screen 'yoy(revenue) > 20% and net_profit / revenue > 0.1' -topic stock_a_listing_pool -limit 20
   kamaitachi screen 'net_profit > 0' -at 2022-09-30 -known-at 2022-10-31 -columns 'report_date, margin = net_profit / revenue' -sort 'margin desc'
-  kamaitachi screen 'pct(revenue, by = tag("concept")) >= 0.9' -columns revenue -top-per 3 -by 'tag("concept")' -o csv
+  kamaitachi screen 'pct(revenue, by = tag("concept")) >= 0.9' -fresh 400d -columns revenue -top-per 3 -by 'tag("concept")' -o csv
   kamaitachi screen 'yoy(net_profit) > 50%' -at 2015-01..2024-12 -known-at at -limit 5     # at the end of each month, as known then
   kamaitachi screen 'pct(net_profit) > 0.9' -among 'net_profit > 0' -fresh 200d -at 2023-01..2023-06 -every week -known-at at-1d
 `}
