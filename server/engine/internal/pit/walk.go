@@ -40,6 +40,7 @@ type walker struct {
 	searches int           // by onOrBefore, in this series
 	regular  bool          // the whole series is known to be; see series.Cursor.Regular
 	near     int           // the position that was found last
+	lastDay  int64         // of the table, in an Ahead walk by the calendar
 
 	spans  []startSpan
 	starts []start

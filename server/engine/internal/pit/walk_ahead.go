@@ -20,6 +20,9 @@ func (s *steps) seeAll() {
 // walkAhead adds the steps of an Ahead walk.
 func (w *walker) walkAhead() {
 	out, whole := &w.out, w.out.table.inHindsight()
+	if whole.Rules().Daily && w.spec.Reports == 0 {
+		w.lastDay = w.reader.Ends.LastDay(w.reader, whole.Slot)
+	}
 	for _, s := range w.spans {
 		v := out.views[s.view]
 		v.to, v.known = series.Latest, series.Latest
@@ -46,7 +49,7 @@ func (w *walker) later(whole *Table, view int32, position int) int {
 		return w.reportsLater(whole, zero, position)
 	case whole.Rules().Daily:
 		day := w.spec.Back(DayOf(zero.Date), -1)
-		if day > w.reader.Ends.LastDay(w.reader, whole.Slot) { // rule 44
+		if day > w.lastDay { // rule 44
 			return noReport
 		}
 		found := w.onOrBefore(whole, zero, day)

@@ -23,6 +23,7 @@ type section struct {
 	recent  [1024]*sectionDay // by day; it spares steps the map
 	lacking map[string]int    // the encoded dates that have no values yet
 	path    sectionPath
+	steps   []pit.PeriodStep // scratch
 }
 
 // sectionPath is the days that the last steps have read or demanded. The next subject mostly has
@@ -31,6 +32,8 @@ type sectionPath struct {
 	sectionUse
 	days   []int32     // descending
 	values [][]float64 // of each day; see sectionDay
+
+	periods []pit.PeriodStep // in place of days, under a monthly or quarterly clock
 }
 
 // maxPathDays is the length from which a sectionPath begins again.
@@ -39,6 +42,7 @@ const maxPathDays = 4 * pit.MaxTile
 // sectionUse is how steps use a section.
 type sectionUse struct {
 	at, known int64 // the limits of the query
+	until     int64 // at in the clock's table; see model.Period
 	demands   bool
 }
 
@@ -136,21 +140,12 @@ func (s *Session) chargeSections(due map[sectionDate][]sectionTask) {
 // demanded, and are missing.
 func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, t *pit.Table, pieces []pit.Piece, dst []float64) []float64 {
 	all := s.sectionOf(run.ID)
-	use := sectionUse{limitOf(r.At), limitOf(r.KnownIn(run.Table)), dst == nil}
-	until := limitOf(r.Period.Limit(r.Root.Catalog(), run.Table, r.At))
+	use := sectionUse{at: limitOf(r.At), known: limitOf(r.KnownIn(run.Table)), demands: dst == nil}
+	use.until = limitOf(r.Period.Limit(r.Root.Catalog(), run.Table, r.At))
 	if run.Hindsight {
-		use.at, use.known, until = series.Latest, series.Latest, series.Latest
+		use.at, use.known, use.until = series.Latest, series.Latest, series.Latest
 	}
-	if !t.Rules().Daily {
-		pit.AllMissing(dst)
-		t.EachPeriod(pieces, until, func(row int, subject uint32, period model.Period, end int64) {
-			date := sectionDate{min(use.at, end, period.Until), use.known, period}
-			if values := all.visit(date, int32(period.First), use.demands); !use.demands && int(subject) < len(values) {
-				dst[row] = values[subject]
-			}
-		})
-		return dst
-	}
+	daily := t.Rules().Daily
 	filled := 0
 	for k := range pieces {
 		p := &pieces[k]
@@ -158,7 +153,13 @@ func (s *sweep) Section(r *pit.Reader, run *expr.SectionRun, t *pit.Table, piece
 		if bytes > 0 {
 			s.take(r, bytes)
 		}
-		if values := all.follow(use, days); !use.demands {
+		var values [][]float64
+		if daily {
+			values = all.follow(use, days)
+		} else if values = all.followPeriods(use, t, p, days); r.Err() != nil {
+			break
+		}
+		if !use.demands {
 			pit.AllMissing(dst[filled:p.Row()])
 			filled = p.Row() + len(days)
 			gatherSubject(dst[p.Row():filled], values, p.Subject())
@@ -191,6 +192,24 @@ func (s *section) follow(use sectionUse, days []int32) [][]float64 {
 		for _, day := range days[same:] {
 			end := pit.EndOfDay(int64(day))
 			p.values = append(p.values, s.visit(sectionDate{at: min(use.at, end), known: min(use.known, end)}, day, use.demands))
+		}
+	}
+	return p.values[first:]
+}
+
+// followPeriods is follow for a piece of monthly or quarterly steps.
+func (s *section) followPeriods(use sectionUse, t *pit.Table, piece *pit.Piece, days []int32) [][]float64 {
+	p := &s.path
+	s.steps = t.AppendPeriodSteps(s.steps[:0], piece, days)
+	first := sort.Search(len(p.periods), func(i int) bool { return p.periods[i].Day <= days[0] })
+	if p.sectionUse != use || first > maxPathDays {
+		p.sectionUse, p.periods, first = use, p.periods[:0], 0
+	}
+	for i, step := range s.steps {
+		if at := first + i; at == len(p.periods) || p.periods[at] != step {
+			period, end := step.Period(t.Rules().Monthly, use.until)
+			values := s.visit(sectionDate{min(use.at, end, period.Until), use.known, period}, step.Day, use.demands)
+			p.periods, p.values = append(p.periods[:at], step), append(p.values[:at], values)
 		}
 	}
 	return p.values[first:]
