@@ -14,6 +14,7 @@ type row struct {
 
 	table   string    // that is being stepped; outside functions over time, the query's
 	foreign bool      // the row is directly inside of
+	outside string    // the table that is being stepped outside that of
 	stepped bool      // the row is inside a function over time, or of
 	history []*Report // of that table, newest first
 	seen    Cut       // under which history was read
@@ -240,7 +241,13 @@ const noTable = "\x00"
 
 // other returns the row at which of() evaluates its argument.
 func (r row) other(t *term) row {
-	if other := r.subjectOf(t); other != nil {
+	other := r.subjectOf(t)
+	if !r.foreign {
+		r.outside = r.table
+	} else if r.world.finest(t.withoutKey()) == r.outside {
+		r = r.in(r.outside) // the enclosing of may read another table
+	}
+	if other != nil {
 		r.subject = other
 	} else {
 		r.report = nil
