@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica"
 	"github.com/kamaitachi/kamaitachi/server/store"
@@ -206,10 +207,15 @@ func (r *raftMember) allowStore(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	extended, steps := st.Extended(), st.RequiresSteps()
+	extended, steps, hiding := st.Extended(), st.RequiresSteps(), st.RequiresHiding()
 	tables, err := st.Tables()
 	if err := errors.Join(err, st.Close()); err != nil || !extended {
 		return err
+	}
+	if hiding {
+		if err := r.raft.AllowLevel(ctx, replica.WriteLevel(hidden.SampleWrite())); err != nil {
+			return err
+		}
 	}
 	if steps {
 		if err := r.raft.AllowSteps(ctx); err != nil {

@@ -43,6 +43,7 @@ var formula = regexp.MustCompile(`(^|;)(['"\pZ\p{Cf}]*[-=+@＝＋－＠])`)
 // guarded puts an apostrophe before each formula, as kamaitachi export does. An import removes it.
 func guarded(name string) string { return formula.ReplaceAllString(name, "$1'$2") }
 
+// export writes the reports of a table. Unlike kamaitachi export, it omits hidden subjects.
 func export(ctx context.Context, c *client.Client, table string, out *csv.Writer) error {
 	first := true
 	for page, err := range c.Pages(ctx, &protocol.Search{Table: table, Limit: 500}) {

@@ -168,11 +168,11 @@ func (p *plan) list(q *protocol.ListRanking, sc *scratch) (ok bool) {
 		return !p.Past
 	}
 	if len(q.Numbers) == 0 {
-		p.Numbers = p.Root.FindAll(&sc.Resolver, q.Subjects)
+		p.Numbers = p.Root.DropHidden(p.Root.FindAll(&sc.Resolver, q.Subjects))
 		return true
 	}
-	var err error
-	p.Numbers, err = p.Root.FindNumbers(&sc.Resolver, q.Numbers)
+	numbers, err := p.Root.FindNumbers(&sc.Resolver, q.Numbers)
+	p.Numbers = p.Root.DropHidden(numbers)
 	return err == nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
@@ -35,14 +36,9 @@ func (e *Engine) subjects(rt *derived.Root, q *protocol.ListSubjects, enough map
 	if err != nil {
 		return err
 	}
-	from := rt.AllSubjects()
-	if q.Topic != "" {
-		if from, err = rt.Topic(q.Topic); err != nil {
-			return err
-		}
-		if p.Past {
-			from = rt.TopicAt(q.Topic, p.Day)
-		}
+	from, err := rt.Listed(q.Topic, &p.Selection, q.Query == "" || slices.ContainsFunc(q.Tags, hidden.IsTag))
+	if err != nil {
+		return err
 	}
 	if enough != nil {
 		from = slices.DeleteFunc(slices.Clone(from), func(n uint32) bool { return enough[rt.Key(n)] == 0 })

@@ -30,6 +30,7 @@ type Prepared struct {
 type resolvedNames struct {
 	numbering      uint64 // of the subjects; another one after a Swap, or after one was removed
 	catalog        uint64 // version
+	hidden         uint64 // see Root.HiddenVersion
 	subjects       uint32 // how many there were
 	unknownSubject bool   // a subject of the list was not among them: it may come to exist
 	types          int    // how many report types there were
@@ -125,7 +126,7 @@ func (p *Prepared) at(rt *derived.Root, sc *scratch, c *protocol.Change, r *prot
 // only what was not found matters. They may come from a moment after rt, and have been found then
 // though rt does not have them.
 func (r *resolvedNames) hold(rt *derived.Root) bool {
-	return r.numbering == rt.KeyNumbering() && r.catalog == rt.Catalog().Version() &&
+	return r.numbering == rt.KeyNumbering() && r.catalog == rt.Catalog().Version() && r.hidden == rt.HiddenVersion() &&
 		(r.subjects == rt.Arrivals() || r.subjects < rt.Arrivals() && !r.unknownSubject) &&
 		(r.types == len(rt.Types()) || r.types < len(rt.Types()) && !r.unknownType)
 }
@@ -137,7 +138,7 @@ func (p *Prepared) resolve(rt *derived.Root, sc *scratch, r *protocol.Result) (*
 		return nil, err
 	}
 	n := &resolvedNames{
-		numbering: rt.KeyNumbering(), catalog: rt.Catalog().Version(), subjects: rt.Arrivals(), types: len(rt.Types()),
+		numbering: rt.KeyNumbering(), catalog: rt.Catalog().Version(), hidden: rt.HiddenVersion(), subjects: rt.Arrivals(), types: len(rt.Types()),
 		slot: q.Slot, view: q.view, with: r.With &^ protocol.WithNumbers, ids: slices.Clone(r.IDs), days: q.days,
 	}
 	n.columns, n.filter.Types = slices.Clone(q.columns), slices.Clone(q.filter.Types)

@@ -44,7 +44,10 @@ func (p *plan) resolveNames(q protocol.Query, sc *scratch, r *protocol.Result) e
 	if err := p.resolveList(q, v, keys, sc, r); err != nil {
 		return err
 	}
-	if q, ok := q.(*protocol.Recent); ok {
+	switch q := q.(type) {
+	case *protocol.Snapshot:
+		p.Numbers = p.Root.DropHidden(p.Numbers)
+	case *protocol.Recent:
 		var err error
 		p.days, err = periodDays(q.Periods)
 		return err
@@ -86,7 +89,7 @@ func (p *plan) resolveRows(q protocol.Query, keys []string, sc *scratch, r *prot
 	}
 	p.columns = sc.columns
 	if len(keys) == 0 {
-		p.Numbers = p.Root.AllSubjects()
+		p.Numbers = p.Root.VisibleSubjects()
 		return nil
 	}
 	p.Numbers = p.Root.Distinct(&sc.Resolver, p.Root.FindAll(&sc.Resolver, keys))

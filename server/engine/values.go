@@ -4,8 +4,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
@@ -27,19 +29,15 @@ func listValues(rt *derived.Root, q *protocol.ListValues, l *protocol.ValueList)
 	if err := validate.Instant("at", q.At); err != nil {
 		return err
 	}
-	past := q.At.Given && !rt.IsToday(q.At.Seconds)
-	from := rt.AllSubjects()
-	if q.Topic != "" {
-		if from, err = rt.Topic(q.Topic); err != nil {
-			return err
-		}
-		if past {
-			from = rt.TopicAt(q.Topic, q.At.Seconds)
-		}
+	var day model.Selection
+	rt.ResolveDay(&day, q.At, protocol.Instant{})
+	from, err := rt.Listed(q.Topic, &day, kind == hidden.Kind)
+	if err != nil {
+		return err
 	}
 	carried := map[string]int{}
 	switch {
-	case past:
+	case day.Past:
 		for _, n := range from {
 			countValues(carried, rt.SubjectAt(n, q.At.Seconds), kind)
 		}

@@ -54,7 +54,7 @@ func (t *tracker) store(next *derived.Root) {
 	switch t.e.storeRoot(next); {
 	case !t.recording:
 		return
-	case t.changes.Everything || old.Epoch() != next.Epoch() || old.Catalog() != next.Catalog():
+	case t.changes.Everything || old.Epoch() != next.Epoch() || old.Catalog() != next.Catalog() || old.HiddenVersion() != next.HiddenVersion():
 		t.changes = impact.Changes{Everything: true}
 	case old.Draft() == next.Draft() && old.Applied() == next.Applied(): // only a view was adopted
 		return

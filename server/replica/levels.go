@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica/raftfiles"
@@ -256,6 +257,9 @@ func (r *Raft) addSupporting(ctx context.Context, s raft.Server) raft.Future {
 	}
 	if m, ok := r.o.Machine.(interface{ RequiresSteps() bool }); ok && m.RequiresSteps() {
 		required = max(required, levelOf(r.o.kinds, logstep.Sample()))
+	}
+	if m, ok := r.o.Machine.(interface{ RequiresHiding() bool }); ok && m.RequiresHiding() {
+		required = max(required, levelOf(r.o.kinds, hidden.SampleWrite()))
 	}
 	if required > 0 {
 		round := levelRound{needed: required, required: required, enabled: r.levels.enabled.Load()}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/base/language"
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
+	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -34,6 +35,7 @@ var writeKinds = withLanguageKinds([]writeKind{
 	{"the market zone of a table", setsMarketZone},
 	// Level 14 is the language of release 0.4.0.
 	{"a conditional write of subjects", func(w *protocol.Write) bool { return w.Subjects != nil && w.Subjects.Expected != 0 }},
+	{"hiding a subject", hides},
 	{"the setting fresh of a formula", setsFresh},
 })
 
@@ -113,6 +115,10 @@ func usesSettings(w *protocol.Write) bool {
 
 func defines(w *protocol.Write) bool {
 	return w.Tables != nil && slices.ContainsFunc(w.Tables.Tables, func(t protocol.Table) bool { return t.Defines() })
+}
+
+func hides(w *protocol.Write) bool {
+	return w.Subjects != nil && hidden.NamedBy(w.Subjects.Subjects) || w.Feed != nil && hidden.NamedBy(w.Feed.Subjects)
 }
 
 func places(w *protocol.Write) bool {

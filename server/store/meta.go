@@ -22,9 +22,11 @@ const (
 	// extendedFormat has, or had, a record which release 0.1.0 would report as damage.
 	extendedFormat = 2
 	// stepsFormat may have saved screens with parameters, values of deleted indicators, which
-	// release 0.2.0 would return, or more imports than it can list. It is the newest one that this
-	// program reads.
+	// release 0.2.0 would return, or more imports than it can list.
 	stepsFormat = 3
+	// hiddenFormat has, or had, a hidden subject, which release 0.3.0 would show. It is the newest
+	// format that this program reads.
+	hiddenFormat = 4
 )
 
 // extend raises the store to extendedFormat when the batch is committed.
@@ -32,13 +34,16 @@ func (b *Batch) extend() { b.format = max(b.format, extendedFormat) }
 
 // RequireSteps gives the store a format that release 0.2.0 cannot open when the batch is committed.
 // It must be called before rows keep the values of a deleted indicator.
-func (b *Batch) RequireSteps() { b.format = stepsFormat }
+func (b *Batch) RequireSteps() { b.format = max(b.format, stepsFormat) }
 
 // Extended reports whether the store has a format that release 0.1.0 cannot open.
 func (s *Store) Extended() bool { return s.format.Load() >= extendedFormat }
 
 // RequiresSteps reports whether the store has a format that release 0.2.0 cannot open.
 func (s *Store) RequiresSteps() bool { return s.format.Load() >= stepsFormat }
+
+// RequiresHiding reports whether the store has, or had, a hidden subject.
+func (s *Store) RequiresHiding() bool { return s.format.Load() >= hiddenFormat }
 
 // formatAsShare returns the format that the store needs as a share, which may be split.
 func (s *Store) formatAsShare(split bool) uint32 {
@@ -104,7 +109,7 @@ func readMeta(db pebble.Reader) (m meta, ok bool, err error) {
 		return m, false, err
 	}
 	format, m.parts = bytes.CutSuffix(format, []byte(partsFlag))
-	for version := uint32(extendedFormat); version <= stepsFormat; version++ {
+	for version := uint32(extendedFormat); version <= hiddenFormat; version++ {
 		if bytes.Equal(format, formatRecord(version, false)) {
 			m.format = version
 		}

@@ -178,7 +178,7 @@ func TestOpenRefusesNewerFormats(t *testing.T) {
 	pristine := readFiles(t, mem, "db")
 
 	t.Run("of records", func(t *testing.T) {
-		for value, text := range map[string]string{"kamaitachi/4": "kamaitachi/4", "other/1": "other/1", "kamaitachi/x": "kamaitachi/x"} {
+		for value, text := range map[string]string{"kamaitachi/5": "kamaitachi/5", "other/1": "other/1", "kamaitachi/x": "kamaitachi/x"} {
 			fsys := pristine.with(t, "", nil)
 			db, err := pebble.Open("db", &pebble.Options{FS: fsys, FormatMajorVersion: pebble.FormatNewest, Logger: pebbleLogger{log: quiet()}})
 			must(t, err)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica"
@@ -64,6 +65,9 @@ func levelOfStore(dir string, logger *slog.Logger) (uint16, error) {
 	level := replica.WriteLevel(&protocol.Write{Tables: &protocol.PutTables{Tables: tables}})
 	if st.RequiresSteps() {
 		level = max(level, replica.WriteLevel(logstep.Sample()))
+	}
+	if st.RequiresHiding() {
+		level = max(level, replica.WriteLevel(hidden.SampleWrite()))
 	}
 	return uint16(max(level, baseLevel)), errors.Join(err, st.Close())
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -23,7 +24,11 @@ func askSubjects(f *pflag.FlagSet, a *asked) asker {
 		q.Tags = append(q.Tags, protocol.Tag{Kind: kind, Text: text})
 		return nil
 	})
+	onlyHidden := f.Bool("hidden", false, "only subjects that are hidden from screens, rankings, panels and search")
 	return func(ctx context.Context, c *client.Client) (*grid, error) {
+		if *onlyHidden {
+			q.Tags = append(q.Tags, protocol.Tag{Kind: hidden.Kind})
+		}
 		usual := oneMore(f, &q.Limit)
 		subjects, err := fetchSubjects(ctx, c, q)
 		if usual && len(subjects) > protocol.DefaultSearchLimit {

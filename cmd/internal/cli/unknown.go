@@ -11,6 +11,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
+	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -32,7 +33,7 @@ func warnOfUnanswered(ctx context.Context, c *client.Client, asked []string, ans
 	return warnOfUnknown(ctx, c, "query", missing, w)
 }
 
-// warnOfUnknown prints a warning for each subject that is unknown, of a command.
+// warnOfUnknown prints a warning for each subject that is unknown or hidden, of a command.
 func warnOfUnknown(ctx context.Context, c *client.Client, command string, subjects []string, w io.Writer) error {
 	looked := 0
 	for i, key := range subjects {
@@ -48,6 +49,8 @@ func warnOfUnknown(ctx context.Context, c *client.Client, command string, subjec
 		}
 		if !known {
 			fmt.Fprintf(w, "kamaitachi %s: warning: no subject %q%s\n", command, key, near)
+		} else if near != "" {
+			fmt.Fprintf(w, "kamaitachi %s: warning: %s\n", command, near)
 		}
 	}
 	return nil
@@ -68,16 +71,19 @@ func (a *asked) noteKind(ctx context.Context, c *client.Client, kind, topic stri
 }
 
 // lookUp reports whether a subject exists, and otherwise returns a hint at a similar key. It
-// returns true if it cannot decide cheaply.
+// returns true if it cannot decide cheaply. A subject that exists has a hint only if it is hidden.
 func lookUp(ctx context.Context, c *client.Client, key string) (hint string, known bool, err error) {
-	keys, err := keysFrom(ctx, c, key, 1)
+	keys, subjects, err := keysFrom(ctx, c, key, 1)
 	if err != nil {
 		return "", false, err
+	}
+	if at := slices.Index(keys, key); at >= 0 && hidden.Is(subjects[at]) {
+		return fmt.Sprintf("the subject %q is hidden from screens, rankings, panels and search by %q", key, hidden.Owners(subjects[at])[0]), true, nil
 	}
 	if slices.Contains(keys, key) || len(keys) == neighbours && keys[len(keys)-1] < key { // it may come later
 		return "", true, nil
 	}
-	if keys, err = keysFrom(ctx, c, key, sharedEnding); err != nil {
+	if keys, _, err = keysFrom(ctx, c, key, sharedEnding); err != nil {
 		return "", false, err
 	}
 	if hint = suggest.Hint(key, slices.Values(keys)); hint == "" {
@@ -106,8 +112,8 @@ func named(ctx context.Context, c *client.Client, text string) string {
 	return "; did you mean " + strings.Join(found, " or ") + "?"
 }
 
-// keysFrom returns known keys in order. It begins at key without its last bytes.
-func keysFrom(ctx context.Context, c *client.Client, key string, less int) ([]string, error) {
+// keysFrom returns keys in order, and their subjects. It begins at key without its last bytes.
+func keysFrom(ctx context.Context, c *client.Client, key string, less int) ([]string, []*protocol.Subject, error) {
 	cut := max(len(key)-less, 0)
 	for cut > 0 && !utf8.RuneStart(key[cut]) {
 		cut--
@@ -118,5 +124,5 @@ func keysFrom(ctx context.Context, c *client.Client, key string, less int) ([]st
 	for i, s := range l.Subjects {
 		keys[i] = s.Key
 	}
-	return keys, err
+	return keys, l.Subjects, err
 }

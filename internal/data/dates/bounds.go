@@ -114,6 +114,12 @@ func (t *Table) periods(q *protocol.Recent, bounds []Bound, stored *probe) {
 
 func (t *Table) remove(ctx context.Context, w *protocol.Remove, b *Bounds) error {
 	reports := t.reportDates(ctx, w.Subjects)
+	if len(w.Subjects) == 0 { // a search would omit the hidden subjects
+		reports.count = func(span protocol.Range) (int, error) {
+			found, err := t.Backend.Remove(ctx, &protocol.Remove{Kind: protocol.RemoveReports, Table: t.Info.Name, Range: span, Dry: true})
+			return found.Reports, err
+		}
+	}
 	t.reportRange(&w.Range, b, reports)
 	if reports.err != nil {
 		return reports.err

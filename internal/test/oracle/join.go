@@ -108,7 +108,8 @@ func (m *Model) joinedSubject(from, to string) protocol.Subject {
 	if s.FiscalYearEnd == 0 {
 		s.FiscalYearEnd = theirs.FiscalYearEnd
 	}
-	s.Topics, s.Tags = distinct(slices.Concat(s.Topics, theirs.Topics)), updatedTags(theirs.Tags, s.Tags)
+	s.Topics = distinct(slices.Concat(s.Topics, theirs.Topics))
+	s.Tags = updatedTags(slices.DeleteFunc(slices.Clone(theirs.Tags), hides), s.Tags) // rule 41
 	return s
 }
 

@@ -95,9 +95,9 @@ func (m *Model) subjectsWhere(at int64, keep func(*protocol.Subject) bool) []str
 	return keys
 }
 
-// subjectsOfTopic returns the keys of a topic's subjects at a time.
+// subjectsOfTopic returns the keys of a topic's visible subjects at a time.
 func (m *Model) subjectsOfTopic(topic string, at int64) []string {
-	return m.subjectsWhere(at, func(s *protocol.Subject) bool { return slices.Contains(s.Topics, topic) })
+	return m.visibleWhere(at, func(s *protocol.Subject) bool { return slices.Contains(s.Topics, topic) })
 }
 
 // distinct returns the list with repetitions counted once, first place kept (rule 7).

@@ -40,7 +40,9 @@ func (c *check) topic(s string) {
 
 // tag checks a tag (decision 5); its text may be empty, which removes the kind.
 func (c *check) tag(t protocol.Tag) {
-	c.name("tag kind", t.Kind)
+	if !hides(t) {
+		c.name("tag kind", t.Kind)
+	}
 	c.text("tag text", t.Text)
 	c.badIf(strings.Contains(t.Text, ";"), "tag text %q has a semicolon", t.Text)
 }

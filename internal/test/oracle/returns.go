@@ -134,7 +134,7 @@ func (m *Model) exchangeOf(q *protocol.Returns) (*exchange, error) {
 		x.prices[key] = map[int]float64{}
 		for row, head := range r.Heads {
 			if day, price := dayNumber(head.ReportDate), r.Value(row, 0); price >= 0 && x.prices[key][day] == 0 {
-				if x.prices[key][day] = price; price > 0 {
+				if x.prices[key][day] = price; price > 0 && !m.Hidden(key) {
 					open[day] = true
 				}
 			}

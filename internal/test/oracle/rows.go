@@ -33,7 +33,7 @@ func (m *Model) Search(q *protocol.Search, r *protocol.Result) error {
 		return err
 	}
 	keys := m.subjectsWhere(m.moment(m.today(t)), func(s *protocol.Subject) bool {
-		asked := len(q.Subjects) == 0 || slices.Contains(q.Subjects, s.Key)
+		asked := len(q.Subjects) == 0 && !m.Hidden(s.Key) || slices.Contains(q.Subjects, s.Key)
 		return asked && len(within(m.rowsOf(t, s.Key), q.Range)) > 0
 	})
 	m.fillRows(r, t, pageOf(keys, q.Offset, q.Limit, protocol.DefaultSearchLimit, protocol.MaxLimit), q.Range)

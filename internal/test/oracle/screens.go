@@ -57,11 +57,11 @@ func (c *check) universe(m *Model, q *protocol.Screen) []string {
 		c.topicExists(m, q.Topic)
 		return m.subjectsOfTopic(q.Topic, at)
 	case len(q.Subjects) > 0:
-		return m.subjectsWhere(at, func(s *protocol.Subject) bool { return slices.Contains(q.Subjects, s.Key) })
+		return m.visibleWhere(at, func(s *protocol.Subject) bool { return slices.Contains(q.Subjects, s.Key) })
 	case given > 0:
 		return c.selection(m, &q.Selection, at)
 	}
-	return m.subjectsWhere(at, func(*protocol.Subject) bool { return true })
+	return m.visibleWhere(at, func(*protocol.Subject) bool { return true })
 }
 
 // universeAt returns the time whose attributes of subjects a screen sees.

@@ -14,7 +14,7 @@ func (m *Model) Snapshot(q *protocol.Snapshot, r *protocol.Result) error {
 	var c check
 	c.badIf(len(q.Subjects) > 0 && q.Topic != "", "both subjects and topic") // decision 11
 	c.badIf(len(q.Subjects) == 0 && q.Topic == "", "neither subjects nor topic")
-	keys := distinct(q.Subjects)
+	keys := slices.DeleteFunc(distinct(q.Subjects), m.Hidden)
 	if q.Topic != "" {
 		c.topicExists(m, q.Topic)
 		keys = m.subjectsOfTopic(q.Topic, m.moment(q.Timestamp, q.KnownAt, m.today(m.tableNamed(q.Table))))
@@ -122,7 +122,7 @@ func (c *check) selection(m *Model, s *protocol.Selection, at int64) []string {
 	if s.Topic != "" {
 		c.topicExists(m, s.Topic)
 	}
-	return m.subjectsWhere(at, func(o *protocol.Subject) bool {
+	return m.visibleWhere(at, func(o *protocol.Subject) bool {
 		tagged := slices.ContainsFunc(o.Tags, func(t protocol.Tag) bool {
 			if s.Match == protocol.MatchExact && s.Keyword != "" {
 				return t.Kind == s.Kind && t.Text == s.Keyword

@@ -36,6 +36,7 @@ func (c *check) update(u *protocol.SubjectUpdate) {
 	if u.Set&protocol.FieldTags != 0 {
 		for _, tag := range u.Tags {
 			c.tag(tag)
+			c.badIf(hides(tag) && u.Effective.Given, "a subject is hidden from a day on")
 		}
 	}
 }
@@ -154,6 +155,9 @@ func (m *Model) Values(q *protocol.ListValues, l *protocol.ValueList) error {
 	counts := map[string]int{}
 	at := m.moment(q.At)
 	for _, key := range m.subjectsWhere(at, func(s *protocol.Subject) bool { return q.Topic == "" || slices.Contains(s.Topics, q.Topic) }) {
+		if m.Hidden(key) && kind != HiddenKind {
+			continue
+		}
 		s := m.subject(key, at)
 		if !isTag {
 			for _, topic := range s.Topics {

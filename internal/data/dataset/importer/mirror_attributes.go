@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -101,11 +102,12 @@ func changes(u *protocol.SubjectUpdate, s *protocol.Subject) bool {
 // beginning, and in dated versions.
 type mapped struct{ initial, dated protocol.SubjectUpdate }
 
-// include makes dst name the attributes and kinds of tags of u.
+// include makes dst name the attributes and kinds of tags of u. A mirror never owns the tag that
+// hides a subject: an older export must not show the subjects that were hidden since.
 func include(dst, u *protocol.SubjectUpdate) {
 	dst.Set |= u.Set
 	for _, t := range u.Tags {
-		if !hasKind(dst.Tags, t.Kind) {
+		if !hasKind(dst.Tags, t.Kind) && !hidden.IsTag(t) {
 			dst.Tags = append(dst.Tags, protocol.Tag{Kind: t.Kind})
 		}
 	}

@@ -183,7 +183,7 @@ func (w *World) Everything() []Query {
 	for _, topic := range topics {
 		all = append(all, &protocol.ListSubjects{Topic: topic, Limit: protocol.MaxLimit})
 	}
-	for _, of := range append([]string{protocol.OfTopics}, tagKinds...) {
+	for _, of := range append([]string{protocol.OfTopics, oracle.HiddenKind}, tagKinds...) {
 		if of != protocol.OfTopics {
 			of = protocol.TagPrefix + of
 		}

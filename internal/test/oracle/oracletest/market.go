@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -269,7 +270,7 @@ func (m *market) months(key string, macro *protocol.Put) {
 func (m *market) change() *protocol.Write {
 	key, p := among(m, m.keys...), &protocol.Put{Table: "px"}
 	recent := m.last - m.rnd.Int64N(12)*oneDay
-	switch m.rnd.IntN(11) {
+	switch m.rnd.IntN(13) {
 	case 0, 1: // the next day, of most subjects
 		m.last += oneDay
 		for _, key := range m.keys[:len(m.keys)-m.rnd.IntN(3)] {
@@ -293,6 +294,10 @@ func (m *market) change() *protocol.Write {
 	case 9:
 		u := protocol.SubjectUpdate{Subject: protocol.NewSubject(key), Set: protocol.FieldTags, Effective: among(m, protocol.Instant{}, protocol.At(recent))}
 		u.Tags = m.tags(slices.Index(m.keys, key))
+		return &protocol.Write{Subjects: &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{u}}}
+	case 10, 11:
+		u := protocol.SubjectUpdate{Subject: protocol.NewSubject(among(m, m.keys[0], m.keys[len(m.keys)-1])), Set: protocol.FieldTags}
+		u.Tags = []protocol.Tag{{Kind: oracle.HiddenKind, Text: among(m, "listing", "")}}
 		return &protocol.Write{Subjects: &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{u}}}
 	default:
 		return m.settings()

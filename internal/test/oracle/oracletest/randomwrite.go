@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -213,6 +214,10 @@ func (w *World) subjectUpdate(t *rapid.T) protocol.SubjectUpdate {
 	}
 	if sometimes(t, "dated") {
 		u.Effective = protocol.At(pick(t, "effective", slices.Concat(moments, []int64{day("2099-01-01")})))
+	}
+	if sometimes(t, "hidden") && (!u.Effective.Given || rarely(t, "hidden from a day on")) {
+		u.Set |= protocol.FieldTags
+		u.Tags = append(u.Tags, protocol.Tag{Kind: oracle.HiddenKind, Text: pick(t, "hidden by", []string{"listing", "", "funds"})})
 	}
 	if seldom(t, "bad update") {
 		spoilUpdate(t, &u)

@@ -14,7 +14,7 @@ func (c *Chunk) Shape() *series.Shape { return c.shape }
 // Version returns the log index at which one of its series last changed.
 func (c *Chunk) Version() uint64 { return c.changed }
 
-// AllSubjects returns every subject, in key order.
+// AllSubjects returns every subject, in key order. A universe has only VisibleSubjects.
 func (r *Root) AllSubjects() Members { return r.all }
 
 // Applied returns the log index.

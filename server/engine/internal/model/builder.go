@@ -122,6 +122,7 @@ func (b *Builder) AssignNumber(n uint32) uint32 {
 // afterwards.
 func (b *Builder) Finish() {
 	b.finishSubjects()
+	b.finishHidden()
 	b.finishDefaultTypes()
 	b.next.types, b.next.periods = b.next.dictionaries.Types.texts, b.next.dictionaries.Periods.texts
 }
@@ -204,14 +205,8 @@ func (b *Builder) finishSubjects() {
 	var added, removed []uint32
 	joined, left := map[string][]uint32{}, map[string][]uint32{}
 	for n := range b.touched {
-		var before, after []string
 		was, is := b.base.LookupSubject(n), b.next.LookupSubject(n)
-		if was != nil {
-			before = was.Topics
-		}
-		if is != nil {
-			after = is.Topics
-		}
+		before, after := visibleTopics(was), visibleTopics(is)
 		switch {
 		case was == nil && is != nil:
 			added = append(added, n)

@@ -82,7 +82,7 @@ func (v *Validator) topics() {
 			v.Fail("topic %q has no member", topic)
 		}
 		if !sameMembers(v.before.topics[topic], m) {
-			v.members("topic "+topic, m, func(s *protocol.Subject) bool { return slices.Contains(s.Topics, topic) })
+			v.members("topic "+topic, m, func(s *protocol.Subject) bool { return slices.Contains(visibleTopics(s), topic) })
 		}
 	}
 }

@@ -165,7 +165,7 @@ func (d *datedSubjects) everything() (names map[string]bool, kinds []string) {
 	return p.names, p.kinds
 }
 
-// TopicAt returns the members of a topic at a time.
+// TopicAt returns the visible members of a topic at a time.
 func (r *Root) TopicAt(topic string, seconds int64) Members {
 	key, p := pastTopic{topic, r.dated.span(seconds)}, r.dated.past
 	p.mu.Lock()
@@ -176,6 +176,9 @@ func (r *Root) TopicAt(topic string, seconds int64) Members {
 	}
 	var joined, left []uint32
 	r.dated.each(func(n uint32, t *Timeline) {
+		if r.Hidden(n) {
+			return
+		}
 		was, is := slices.Contains(t.At(seconds).Topics, topic), slices.Contains(r.Subject(n).Topics, topic)
 		if was && !is {
 			joined = append(joined, n)

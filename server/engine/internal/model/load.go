@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/internal/query/keytable"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/store"
@@ -38,6 +39,7 @@ func OpenStore(st *store.Store, shared *Dictionaries, now int64, draft uint64) (
 	if err != nil {
 		return nil, err
 	}
+	rt.hidden = newHiddenSet(rt, func(n uint32) bool { return hidden.Is(rt.Subject(n)) })
 	if err := rt.loadNumbers(st); err != nil {
 		return nil, fmt.Errorf("load the numbers of subjects: %w", err)
 	}
@@ -70,7 +72,7 @@ func (r *Root) loadSubject(s *protocol.Subject, versions []protocol.SubjectVersi
 	r.subjectBytes += subjectBytes(s)
 	r.keys = r.keys.Insert(s.Key, n)
 	r.all = append(r.all, n)
-	for _, t := range s.Topics {
+	for _, t := range visibleTopics(s) {
 		r.topics[t] = append(r.topics[t], n)
 	}
 	return nil

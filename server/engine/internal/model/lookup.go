@@ -179,7 +179,7 @@ func (r *Root) HasTimelines(chunk int) bool {
 	return r.dated != nil && chunk < len(r.dated.chunks) && r.dated.chunks[chunk] != nil
 }
 
-// TopicMembers returns today's members of a topic, if any.
+// TopicMembers returns today's visible members of a topic, if any.
 func (r *Root) TopicMembers(topic string) Members { return r.topics[topic] }
 
 // AllTopics returns today's topics with their members, in no order.

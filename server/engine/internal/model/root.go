@@ -25,16 +25,18 @@ type Root struct {
 	applied      uint64
 	catalog      *Catalog
 	keys         *keytable.Table // may know subjects numbered count and above; they are not of this moment
-	numbers      numbering       // by which clients know subjects
-	subjectBytes int             // bytes of the subjects
-	count        uint32          // all numbers of subjects are below it; a full copy gives them in the order of arrival
-	gap          gap             // numbers below count that are still unused (share.go)
-	draft        uint64          // the number of the draft that it was; roots of one draft have the same data
+	hidden       *hiddenSet
+	hiddenEdit   uint64    // the number of the draft that last hid or showed a subject
+	numbers      numbering // by which clients know subjects
+	subjectBytes int       // bytes of the subjects
+	count        uint32    // all numbers of subjects are below it; a full copy gives them in the order of arrival
+	gap          gap       // numbers below count that are still unused (share.go)
+	draft        uint64    // the number of the draft that it was; roots of one draft have the same data
 	subjects     []*subjectChunk
 	subjectEdits []uint64           // of each chunk: the number of the draft that changed it last
 	yearEnds     uint64             // the same of the fiscal year end of any subject that had one, or none
 	all          Members            // every subject in key order
-	topics       map[string]Members // topic -> its subjects in key order
+	topics       map[string]Members // topic -> its visible subjects in key order
 	dated        *datedSubjects     // versions of the subjects' attributes
 	today        int64              // a time whose attributes the subjects have
 	turned       bool               // they have changed with the day, and nothing was written since

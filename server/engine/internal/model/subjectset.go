@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
+	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/internal/query/keytable"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"
@@ -24,7 +25,7 @@ func SetOf(s *protocol.Selection) SubjectSet {
 }
 
 func (ss *SubjectSet) Has(s *protocol.Subject) bool {
-	return slices.Contains(s.Topics, ss.Topic) && (ss.Kind == "" || ss.tagged(s.Tags))
+	return slices.Contains(s.Topics, ss.Topic) && (ss.Kind == "" || ss.tagged(s.Tags)) && !hidden.Is(s)
 }
 
 // tagged reports whether one of tags is of the kind and contains the keyword, or is it.
@@ -55,7 +56,7 @@ func (r *Root) Matching(ss *SubjectSet, topic Members, sc *Resolver) Members {
 
 func (r *Root) Topic(name string) (Members, error) {
 	m, ok := r.topics[name]
-	if !ok && !r.ever(name) {
+	if !ok && !r.hidden.hasTopic(name) && !r.ever(name) {
 		return nil, protocol.Errorf(protocol.CodeNotFound, "unknown topic %q%s", name, suggest.Hint(name, maps.Keys(r.topics)))
 	}
 	return m, nil

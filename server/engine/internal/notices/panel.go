@@ -42,13 +42,14 @@ func emptiedDates(p *Panel) protocol.Notice {
 		"allow for weekends and holidays, as with 5d", n, p.Dates, pit.DayText(p.Emptied[0]))
 }
 
-// unknownSubjects finds keys in the request that no subject has.
+// unknownSubjects finds keys in the request that no subject has, or that a hidden subject has.
 func unknownSubjects(p *Panel) protocol.Notice {
-	unknown := map[string]bool{}
+	unknown, anyHidden := map[string]bool{}, false
 	for _, keys := range [][]string{p.Request.Subjects, p.Request.RowSubjects} {
 		for _, key := range keys {
-			if _, ok := p.Root.Find(key); !ok {
+			if n, ok := p.Root.Find(key); !ok || p.Root.Hidden(n) {
 				unknown[key] = true
+				anyHidden = anyHidden || ok
 			}
 		}
 	}
@@ -56,6 +57,10 @@ func unknownSubjects(p *Panel) protocol.Notice {
 		return protocol.Notice{}
 	}
 	key := slices.Min(slices.Collect(maps.Keys(unknown)))
+	if anyHidden {
+		return notice(protocol.NoticeUnknownSubjects, len(unknown), "subjects that are hidden or do not exist have no values: %d, such as %.80q; "+
+			"kamaitachi query subjects -hidden lists the hidden subjects", len(unknown), key)
+	}
 	return notice(protocol.NoticeUnknownSubjects, len(unknown), "subjects that do not exist have no values: %d, such as %.80q%s",
 		len(unknown), key, suggest.Hint(key, p.Root.KeysNear(key)))
 }

@@ -24,11 +24,11 @@ func (r *Reader) Subject(number uint32) *protocol.Subject {
 	return r.Root.Subject(number)
 }
 
-// TopicMembers returns the subjects that a topic has on the day of the query; "" = all subjects.
+// TopicMembers returns the visible subjects that a topic has on the day of the query; "" = all.
 func (r *Reader) TopicMembers(topic string) []uint32 {
 	switch {
 	case topic == "":
-		return r.Root.AllSubjects()
+		return r.Root.VisibleSubjects()
 	case r.past:
 		return r.Root.TopicAt(topic, r.attributesAt)
 	}

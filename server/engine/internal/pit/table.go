@@ -113,8 +113,8 @@ func (t *Table) inHindsight() *Table {
 	return t.whole
 }
 
-// ReportDays returns the days of a range on which the table has any report, visible or not, in no
-// order. It stops soon after it has found more days than the limit.
+// ReportDays returns the days of a range on which a subject that is not hidden has any report, in
+// no order. It stops soon after it has found more days than the limit.
 func (t *Table) ReportDays(from, to protocol.Instant, limit int) (days []int64) {
 	first, last := int64(protocol.MinTime), int64(protocol.MaxTime)
 	if from.Given {
@@ -125,7 +125,7 @@ func (t *Table) ReportDays(from, to protocol.Instant, limit int) (days []int64) 
 	}
 	seen := make([]uint64, (last-first)/protocol.SecondsPerDay/64+1)
 	var dates []int64
-	for i, n := range t.reader.Root.AllSubjects() {
+	for i, n := range t.reader.Root.VisibleSubjects() {
 		if i%expr.BlockSize == 0 && !t.reader.Proceed() || len(days) > limit {
 			break
 		}

@@ -18,11 +18,11 @@ import (
 // its list, or those that are in its topic on any day.
 func KeyHolders(rt *model.Root, q *protocol.Screen) []uint32 {
 	if len(q.Subjects) > 0 {
-		return rt.FindAll(new(model.Resolver), q.Subjects)
+		return rt.DropHidden(rt.FindAll(new(model.Resolver), q.Subjects))
 	}
 	topic := cmp.Or(q.Topic, q.Selection.Topic)
 	member := func(s *protocol.Subject) bool { return topic == "" || slices.Contains(s.Topics, topic) }
-	return slices.DeleteFunc(slices.Clone(rt.AllSubjects()), func(n uint32) bool {
+	return slices.DeleteFunc(slices.Clone(rt.VisibleSubjects()), func(n uint32) bool {
 		return !slices.ContainsFunc(rt.Timeline(n).States(), member)
 	})
 }

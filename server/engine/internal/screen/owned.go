@@ -30,7 +30,7 @@ func (m *memberSet) dealOwned(subjects []uint32, topic string) {
 		m.deal(subjects)
 		return
 	}
-	stable := m.root.AllSubjects()
+	stable := m.root.VisibleSubjects()
 	if topic != "" {
 		stable = m.root.TopicMembers(topic)
 	}

@@ -101,9 +101,9 @@ func (j *joining) narrow(date int) {
 		return
 	}
 	all, wanted := j.Root.AllSubjects(), j.wanted[:0]
-	if j.members.size() == len(all) {
+	if j.members.size() == len(j.Root.VisibleSubjects()) {
 		for _, m := range j.rows[date] {
-			if m.ordinal() != unknownSubject && j.owns(all[m.ordinal()]) {
+			if m.ordinal() != unknownSubject && j.owns(all[m.ordinal()]) && !j.Root.Hidden(all[m.ordinal()]) {
 				wanted = append(wanted, all[m.ordinal()])
 			}
 		}

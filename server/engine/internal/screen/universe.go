@@ -156,14 +156,14 @@ func (u *universe) resolve(q *protocol.Screen) ([]uint32, error) {
 		err := u.Root.ResolveSet(&p, model.SubjectSet{Topic: q.Topic}, &u.resolver)
 		return p.Numbers, err
 	case len(q.Subjects) > 0:
-		return u.Root.Distinct(&u.resolver, u.Root.FindAll(&u.resolver, q.Subjects)), nil
+		return u.Root.Distinct(&u.resolver, u.Root.DropHidden(u.Root.FindAll(&u.resolver, q.Subjects))), nil
 	case selected:
 		if err := u.Root.ResolveSelection(&p, &q.Selection, &u.resolver); err != nil {
 			return nil, err
 		}
 		return u.Root.Matching(&p.Set, p.Numbers, &u.resolver), nil
 	}
-	return u.Root.AllSubjects(), nil
+	return u.Root.VisibleSubjects(), nil
 }
 
 // Blocks implements expr.Universe.

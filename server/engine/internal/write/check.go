@@ -6,6 +6,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
@@ -208,8 +209,11 @@ func checkUpdate(u *protocol.SubjectUpdate) error {
 		}
 	}
 	for _, tag := range u.Tags {
-		if err := checkName("tag kind", tag.Kind); err != nil {
+		if err := refused("tag kind", tag.Kind, hidden.CheckKind(tag.Kind)); err != nil {
 			return err
+		}
+		if hidden.IsTag(tag) && u.Effective.Given {
+			return validate.BadRequest("subject %q: the tag %q applies to all dates; write it without an effective day", u.Key, tag.Kind)
 		}
 		if err := checkListed("tag text", tag.Text, protocol.CheckText); err != nil {
 			return err

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
@@ -196,7 +197,7 @@ func (d *draft) joinCreated(table uint32, from, to string, moved series.Cursor) 
 
 // joinAttributes returns the initial attributes and the dated versions of the subject to after a
 // join. Each attribute, and each kind of tag, follows from until the day on which to first sets it.
-// The topics of a day are those of both.
+// The topics of a day are those of both. The result is hidden only if to is.
 func joinAttributes(from, to *model.Timeline) (protocol.Subject, []protocol.SubjectVersion) {
 	theirs, own := from.States()[0], to.States()[0]
 	claimed, kinds := nonDefault(own), map[string]bool{}
@@ -207,7 +208,8 @@ func joinAttributes(from, to *model.Timeline) (protocol.Subject, []protocol.Subj
 	}
 	claim(own.Tags)
 	s := model.ApplyUpdate(*own, &protocol.SubjectUpdate{Subject: *theirs, Set: nonDefault(theirs) &^ claimed})
-	s.Topics, s.Tags = model.CloneSorted(slices.Concat(theirs.Topics, own.Topics)), model.ReplaceKinds(theirs.Tags, own.Tags)
+	inherited := slices.DeleteFunc(slices.Clone(theirs.Tags), hidden.IsTag)
+	s.Topics, s.Tags = model.CloneSorted(slices.Concat(theirs.Topics, own.Topics)), model.ReplaceKinds(inherited, own.Tags)
 	versions, later := to.Versions(), to.Versions()
 	for _, v := range from.Versions() {
 		for ; len(later) > 0 && later[0].Effective.Seconds <= v.Effective.Seconds; later = later[1:] {

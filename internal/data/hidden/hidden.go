@@ -1,0 +1,67 @@
+// Package hidden defines the tag that hides a subject (docs/semantics.md, rule 41).
+//
+// A tag is listed, exported, backed up, renamed and undone like any other, and only a write that
+// names its kind changes it. So hiding needs no field in any message.
+package hidden
+
+import (
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// Kind is the kind of the tag. Each text names an owner that hides the subject, such as a feed. No
+// other kind may have a comma, so no data of an earlier release has this kind.
+const Kind = "hidden,by"
+
+// IsTag reports whether a tag has the kind.
+func IsTag(t protocol.Tag) bool { return t.Kind == Kind }
+
+// Is reports whether a stored subject is hidden. A nil subject is not.
+func Is(s *protocol.Subject) bool { return s != nil && slices.ContainsFunc(s.Tags, IsTag) }
+
+// CheckKind returns why a text cannot be the kind of a tag.
+func CheckKind(kind string) error {
+	if kind == Kind {
+		return nil
+	}
+	return protocol.CheckName(kind)
+}
+
+// Owners returns who hides a subject. The texts share their memory with the subject.
+func Owners(s *protocol.Subject) (owners []string) {
+	for _, t := range s.Tags {
+		if IsTag(t) {
+			owners = append(owners, t.Text)
+		}
+	}
+	return owners
+}
+
+// Update returns the update after which exactly these owners hide a subject. Without owners, it
+// shows the subject.
+func Update(key string, owners ...string) protocol.SubjectUpdate {
+	if len(owners) == 0 {
+		owners = []string{""}
+	}
+	u := protocol.SubjectUpdate{Subject: protocol.Subject{Key: key}, Set: protocol.FieldTags}
+	for _, owner := range owners {
+		u.Tags = append(u.Tags, protocol.Tag{Kind: Kind, Text: owner})
+	}
+	return u
+}
+
+// NamedBy reports whether one of some updates names the kind, to hide or to show a subject.
+func NamedBy(updates []protocol.SubjectUpdate) bool {
+	for i := range updates {
+		if slices.ContainsFunc(updates[i].Tags, IsTag) {
+			return true
+		}
+	}
+	return false
+}
+
+// SampleWrite returns a write that has the write level of a store with hidden subjects.
+func SampleWrite() *protocol.Write {
+	return protocol.WriteOf(&protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{Update("sample")}})
+}
