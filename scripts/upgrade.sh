@@ -57,9 +57,10 @@ read -ra go_test <<<"${GO_TEST:-go test -v} -vet=off -count=1 -timeout 15m"
 if git merge-base --is-ancestor $sharded "$from"; then
 	flags=(-old "$old")
 	git grep -q FeatureShareCounts "$from" -- protocol || flags+=(-old-lacks-shares)
+	git grep -q hiddenFormat "$from" -- server/store || flags+=(-old-lacks-hiding)
 	tests=RollingUpgrade
 	if git merge-base --is-ancestor $configured "$from"; then
-		tests+='|UpgradeKeepsStoredIDs'
+		tests+='|UpgradeKeepsStoredIDs|HidingWaits'
 	fi
 	KAMAITACHI_TEST_STRICT=1 "${go_test[@]}" ./cmd/internal/e2e/feeds -run "$tests" "${flags[@]}"
 fi

@@ -60,7 +60,7 @@ func feedCommand(s Streams) *cobra.Command {
 		return func(ctx context.Context, args []string) error { return flags.run(ctx, f, args, s) }
 	})
 	c.AddCommand(feedInitCommand(s), feedStatusCommand(link{Streams: s}), feedVerifyCommand(s), feedResumeCommand(link{Streams: s}),
-		feedDropCommand(link{Streams: s}))
+		feedDropCommand(link{Streams: s}), feedUnhideCommand(link{Streams: s}))
 	return c
 }
 
@@ -107,7 +107,7 @@ func (f *feedFlags) defineKeys(set *pflag.FlagSet) {
 func (f *feedFlags) complete(set *pflag.FlagSet, args []string) (err error) {
 	o := &f.options
 	if len(args) != 1 || !sqldb.IsURL(args[0]) {
-		return usageError("specify one postgres:// or mysql:// URL, -config FILE, or one of init, status, verify, resume, drop")
+		return usageError("specify one postgres:// or mysql:// URL, -config FILE, or one of init, status, verify, resume, drop, unhide")
 	}
 	if o.Database, err = sqldb.Parse(args[0]); err != nil {
 		return usageError("%v", err)

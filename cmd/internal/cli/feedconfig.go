@@ -95,6 +95,7 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 	set.StringVar(&o.MemberDays.From, "member-from", "", "")
 	set.StringVar(&o.MemberDays.To, "member-to", "", "")
 	one.defineQuoteKeys(set)
+	set.BoolVar(&o.HideMissing, record.HideMissingKey, false, "")
 	var keys []string
 	set.VisitAll(func(flag *pflag.Flag) {
 		if flag.Name != "name" && !slices.Contains(fileWords, flag.Name) {
@@ -112,6 +113,9 @@ func (f *feedFlags) configure(section feedconfig.Feed) (*feedFlags, error) {
 		if k.Inherited && (k.Name == "slot" || k.Name == "on-truncate") {
 			set.Lookup(k.Name).Changed = false // they are for the source's replicated feeds
 		}
+	}
+	if err := checkHideMissing(&o.Definition, section); err != nil {
+		return nil, err
 	}
 	if feedconfig.IsRelativeMapping(one.mapping) {
 		one.mapping = filepath.Join(filepath.Dir(f.config), one.mapping)
@@ -165,6 +169,21 @@ func (f *feedFlags) checkAmong(all []*feedFlags) error {
 		return fmt.Errorf("references = %s: expected the name of a feed that has the key id", o.References)
 	case all[at].options.Source != o.Source:
 		return fmt.Errorf("references = %s: both feeds must have the same source", o.References)
+	}
+	return nil
+}
+
+// checkHideMissing checks the key hide-missing. Under [source], it applies to the feeds with an ID.
+func checkHideMissing(d *record.Definition, section feedconfig.Feed) error {
+	own := slices.ContainsFunc(section.Keys, func(k feedconfig.Key) bool { return k.Name == record.HideMissingKey && !k.Inherited })
+	switch {
+	case !d.HideMissing:
+	case d.ID == "" && own:
+		return usageError("hide-missing needs the key id; set it in the feed of the subjects")
+	case d.ID == "":
+		d.HideMissing = false
+	case protocol.CheckListed(section.Name, protocol.CheckText) != nil:
+		return usageError("hide-missing stores the name of the feed in a tag, so the name cannot have a semicolon")
 	}
 	return nil
 }

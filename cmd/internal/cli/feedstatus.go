@@ -218,7 +218,7 @@ func printDifferences(w io.Writer, name string, sum *importer.MirrorSummary) {
 func feedResumeCommand(l link) *cobra.Command {
 	return command.New(feedResumeText, command.Any, func(f *pflag.FlagSet) command.Run {
 		l.flags(f)
-		yes := f.Bool("yes", false, "let the copy remove more than half of the table")
+		yes := f.Bool("yes", false, "let the copy remove more than half of the table, or hide more than half of the subjects")
 		return withFeed(&l, func(ctx context.Context, c *client.Client, stored *protocol.Feed) error {
 			if err := record.Resume(ctx, c, stored, *yes); err != nil {
 				return err
@@ -245,7 +245,7 @@ func feedDropCommand(l link) *cobra.Command {
 				return err
 			}
 			_, err := fmt.Fprintf(l.Out, "dropped the feed %s; its data stays\n", stored.Name)
-			return err
+			return cmp.Or(err, noteStillHidden(ctx, c, stored, l.Out))
 		})
 	})
 }

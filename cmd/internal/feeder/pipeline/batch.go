@@ -128,6 +128,7 @@ func (b *Batch) report() (r protocol.Report, column int) {
 func (b *Batch) Put(row *dataset.Row, version uint64) error {
 	rec := &b.record
 	if bad := b.plan.convert(row, rec); bad != nil {
+		b.keepVisible(row, version)
 		return b.reject(row, bad)
 	}
 	if rec.Attributes.Set != 0 || !b.plan.HasReports() {

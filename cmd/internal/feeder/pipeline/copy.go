@@ -65,7 +65,7 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 // BeginCopy stores that the table has no valid position, and which columns a plan of Inspect lacks.
 // The copy erases their values, so a crash must not erase their names.
 func (s *Session) BeginCopy(ctx context.Context, p *Plan) error {
-	s.Cursor.Skipped = s.Cursor.SkippedRows() + len(p.lost) + s.Cursor.Repeated
+	s.Cursor.Skipped = max(0, s.Cursor.Skipped-len(s.Cursor.Lost)) + len(p.lost)
 	s.Cursor.Footprint = string(s.Feed.footprintOf(p))
 	s.Cursor.Lost = p.lost
 	if len(p.lost) > 0 {
@@ -108,7 +108,7 @@ func (s *Session) Copy(ctx context.Context, why string, open func() (*Reader, er
 	if next.Undated = 0; s.Feed.DatedBy != "" {
 		next.Undated = s.Feed.firstDay(r.Plan)
 	}
-	next.Approved = false
+	next.Approved, next.HidesMost = false, false
 	next.Shares = r.shares
 	s.Feed.adoptRepeats(r)
 	s.Feed.note(&next, r.Plan)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/budget"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/hiding"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/subjects"
@@ -74,6 +75,9 @@ type Feed struct {
 	quoteColumns []quotes.Column // nil = the feed has no quotes
 	badQuotes    skippedQuotes
 
+	hider    *hiding.Hider // nil without HideMissing
+	yesSpent bool          // -yes no longer lets the feed hide most subjects
+
 	seed maphash.Seed // of the hashes of rows
 	// skipped has the hashes of the bad rows among changes, at most MaxErrors + 1. Polls and
 	// new sessions read rows again, and each must count once.
@@ -110,6 +114,9 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 	if o.ID != "" || o.References != "" {
 		f.directory = subjects.NewDirectory(cmp.Or(o.References, o.Name), f.Record.Subjects)
 		f.directory.Profiles, f.directory.Warn = f.storedProfiles, f.WarnOnce
+	}
+	if o.HideMissing && o.ID != "" {
+		f.hider = hiding.New(hiding.Options{Feed: o.Name, List: f.Record.Subjects, Directory: f.directory, Peers: f.Record.HidingPeers, Log: o.Log})
 	}
 	return f, nil
 }
@@ -161,7 +168,12 @@ func (f *Feed) Verify(ctx context.Context) (*importer.MirrorSummary, error) {
 	if f.HasQuotes() {
 		r.newest = map[string]int64{}
 	}
+	returned := map[string]bool{}
+	r.noteIDs(returned)
 	sum, err := f.mirror(ctx, r, nil, f.MaxErrors, true)
+	if err == nil {
+		err = f.verifyHiding(ctx, returned, sum)
+	}
 	if err != nil {
 		return sum, err
 	}

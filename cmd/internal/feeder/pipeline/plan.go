@@ -237,6 +237,9 @@ func (f *Feed) Fingerprint(p *Plan, more ...string) string {
 	if f.HasQuotes() {
 		more = append(more, Digest(f.Quotes))
 	}
+	if f.HideMissing {
+		more = append(more, record.HideMissingKey)
+	}
 	if zone := p.table.MarketZone; zone != "" {
 		more = append(more, zone)
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/hiding"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -40,6 +41,7 @@ func (f *Feed) Claim(ctx context.Context, p *Plan) (*Session, error) {
 		f.bad = badRows{unknown: w.Cursor.SkippedRows()}
 		f.repeats = repeats{inherited: w.Cursor.Repeated, outdated: w.Cursor.Watched}
 	}
+	f.attachHider(w)
 	return &Session{Writer: w, Feed: f}, nil
 }
 
@@ -85,6 +87,11 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 	if bad := s.Feed.badQuotes; bad.count > 0 {
 		next.Skipped += bad.count
 		reasons = append(reasons, bad.reason)
+	}
+	next.HidingWaits = s.Feed.hider.Behind()
+	if next.HidingWaits {
+		next.Skipped++
+		reasons = append(reasons, hiding.Waiting)
 	}
 	return s.Explain(ctx, w, next, strings.Join(reasons, "; "))
 }

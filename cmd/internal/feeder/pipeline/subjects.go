@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/hiding"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
@@ -66,11 +67,18 @@ func (s *Session) copySubjects(ctx context.Context, open func() (*Reader, error)
 	if s.Feed.ID == "" {
 		return nil
 	}
-	wanted, err := s.Feed.wantedKeys(ctx, open)
+	rows := hiding.Rows{Returned: map[string]bool{}, Whole: true}
+	wanted, err := s.Feed.wantedKeys(ctx, func() (*Reader, error) {
+		r, err := open()
+		if err == nil {
+			r.noteIDs(rows.Returned)
+		}
+		return r, err
+	})
 	if err != nil {
 		return err
 	}
-	return s.Feed.directory.Settle(ctx, s, wanted)
+	return s.withHiding(ctx, rows, func() error { return s.Feed.directory.Settle(ctx, s, wanted) })
 }
 
 // previewSubjects prepares the directory for a comparison, and writes nothing.
@@ -96,12 +104,14 @@ func (b *Batch) assign(ctx context.Context, changes []Change) error {
 		changes = changesOf(b.attributes.subjectsOf(changes))
 	}
 	d, wanted := b.feed.directory, map[string]string{}
+	rows := hiding.Rows{Returned: map[string]bool{}}
 	for i := range changes {
 		s := &changes[i].subject.Subject
+		rows.Returned[s.Key] = !changes[i].removes || changes[i].badRow
 		wanted[s.Key] = d.WantedKey(s)
 		d.NoteName(s.Key, s.Name)
 	}
-	return d.Assign(ctx, b.session, wanted)
+	return b.session.withHiding(ctx, rows, func() error { return d.Assign(ctx, b.session, wanted) })
 }
 
 // resolve replaces the IDs in changes by the keys of their subjects.

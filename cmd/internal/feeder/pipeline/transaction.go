@@ -20,7 +20,8 @@ type Change struct {
 	quote   *quotes.Row             // of the ID in report.Subject; a QuoteBook turns it into reports
 	report  protocol.Report
 	removes bool
-	column  int // in long format: that of the report's only value
+	badRow  bool // with removes: the source still has the row of the subject
+	column  int  // in long format: that of the report's only value
 	origin
 }
 

@@ -34,6 +34,11 @@ type Cursor struct {
 	Hold fault.Hold `json:"hold,omitempty"`
 	// HeldWith is a digest of the options that can lift the hold, as they were at the stop.
 	HeldWith string `json:"held_with,omitempty"`
+	// HidesMost says that the feed fails because it would hide more than half of its subjects. Unlike
+	// a hold, this ends when the rows are back.
+	HidesMost bool `json:"hides_most,omitempty"`
+	// HidingWaits says that the cluster cannot hide subjects yet. It counts once in Skipped.
+	HidingWaits bool `json:"hiding_waits,omitempty"`
 
 	Roles string   `json:"roles,omitempty"` // short digests of the canonical columns of the last copy
 	Lost  []string `json:"lost,omitempty"`  // vanished columns; each also counts in Skipped
@@ -62,8 +67,14 @@ func (c *Cursor) String() string {
 	return string(text)
 }
 
-// SkippedRows returns Skipped without the vanished columns and the repeated rows.
-func (c *Cursor) SkippedRows() int { return max(0, c.Skipped-len(c.Lost)-c.Repeated) }
+// SkippedRows returns Skipped without the vanished columns, the repeated rows and HidingWaits.
+func (c *Cursor) SkippedRows() int {
+	rows := c.Skipped - len(c.Lost) - c.Repeated
+	if c.HidingWaits {
+		rows--
+	}
+	return max(0, rows)
+}
 
 // Inherited reports whether the cursor came from another cluster, in a backup.
 func (c *Cursor) Inherited(cluster string) bool { return c.Cluster != "" && c.Cluster != cluster }

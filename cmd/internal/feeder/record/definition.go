@@ -39,6 +39,8 @@ type Definition struct {
 	MemberDays dataset.MemberDays
 
 	Quotes quotes.Options
+
+	HideMissing bool // with ID: subjects are hidden while the source lacks their IDs
 }
 
 // ByCommit dates the values of a source that has no date column.
@@ -66,6 +68,9 @@ const maxErrorsOption = "max-errors"
 
 const membersOption = "members"
 
+// HideMissingKey is the name of Definition.HideMissing.
+const HideMissingKey = "hide-missing"
+
 // fields returns the text options that are not words of the importer.
 func (d *Definition) fields() map[string]*string {
 	fields := map[string]*string{"from": &d.From, "map": &d.Map, "watermark": &d.Watermark, "slot": &d.Slot,
@@ -89,6 +94,9 @@ func (d *Definition) String() string {
 	}
 	if d.Members {
 		options[membersOption] = "true"
+	}
+	if d.HideMissing {
+		options[HideMissingKey] = "true"
 	}
 	text := quoted(d.Database.String())
 	for _, name := range slices.Sorted(maps.Keys(options)) {
@@ -132,6 +140,8 @@ func ParseDefinition(text string) (*Definition, error) {
 			*field = option[1]
 		} else if name == membersOption {
 			d.Members = true
+		} else if name == HideMissingKey {
+			d.HideMissing = true
 		} else if name != maxErrorsOption {
 			d.Words[name] = option[1]
 		} else if d.MaxErrors, err = strconv.Atoi(option[1]); err != nil {

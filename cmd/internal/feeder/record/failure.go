@@ -46,8 +46,11 @@ var ErrNotHeld = errors.New("the feed does not wait for feed resume; kamaitachi 
 // remove more than half of the table.
 func Resume(ctx context.Context, c *client.Client, f *protocol.Feed, removeMost bool) error {
 	var next Cursor
-	if json.Unmarshal([]byte(f.Cursor), &next) != nil || next.Hold == "" {
+	if json.Unmarshal([]byte(f.Cursor), &next) != nil || next.Hold == "" && !next.HidesMost {
 		return ErrNotHeld
+	}
+	if next.Hold == "" && !removeMost {
+		return errors.New("the feed would hide more than half of its subjects; -yes allows that")
 	}
 	next.Hold, next.HeldWith, next.Approved = "", "", removeMost
 	status := protocol.FeedStatus{Error: "resumed, and waiting for its feeder", LagMillis: f.LagMillis, SlotBytes: f.SlotBytes, Interval: f.Interval}

@@ -20,6 +20,8 @@ import (
 type Writer struct {
 	// Cursor is the stored cursor. A change to it is stored with the next cursor made from it.
 	Cursor Cursor
+	// Intercept, if it is set before the first write, sends each write and may add changes to it.
+	Intercept func(req *protocol.FeedWrite, send func(*protocol.FeedWrite) error) error
 
 	record    *Record
 	table     string       // "" = the feed has only attributes
@@ -79,7 +81,12 @@ func (w *Writer) send(ctx context.Context, req *protocol.FeedWrite, cursor strin
 	status := w.record.Status.report(w.record.o.Heartbeat)
 	status.Error = cmp.Or(req.Status.Error, status.Error)
 	req.Status = status
-	err := w.record.o.Retry(ctx, func() error { return w.submit(ctx, req, cursor) })
+	err := w.record.o.Retry(ctx, func() error {
+		if w.Intercept == nil {
+			return w.submit(ctx, req, cursor)
+		}
+		return w.Intercept(req, func(req *protocol.FeedWrite) error { return w.submit(ctx, req, cursor) })
+	})
 	if len(req.Put.Reports)+len(req.Removals)+len(req.Subjects) > 0 {
 		w.noteOutcome(err)
 	}

@@ -362,3 +362,6 @@ func (d *Directory) rename(ctx context.Context, w Writer, from, to string) error
 	delete(d.peers.claims, from)
 	return nil
 }
+
+// IDOf returns the ID of a subject; "" = the source has never had a good row of it.
+func (d *Directory) IDOf(s *protocol.Subject) string { return tagOf(s, d.idTag()) }
