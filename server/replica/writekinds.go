@@ -5,7 +5,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/base/language"
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
-	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
+	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )

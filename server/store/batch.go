@@ -10,7 +10,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
+	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -108,7 +108,7 @@ func (b *Batch) PutSubject(s *protocol.Subject, versions ...protocol.SubjectVers
 	if datedVersionOf(versions) == yearEndsVersion {
 		b.extend()
 	}
-	if hidden.Is(s) {
+	if slices.ContainsFunc(s.Tags, func(t protocol.Tag) bool { return t.Kind == tagkind.Hidden }) {
 		b.format = max(b.format, hiddenFormat)
 	}
 	b.key, b.value = appendSubjectKey(b.key[:0], s.Key), appendSubject(b.value[:0], s, versions)

@@ -98,6 +98,7 @@ var addressed = []struct {
 	{"watch", "-table none", 1, `unknown table "none"`},
 	{"feed status", "", 0, "lag_seconds"},
 	{"feed verify", "none", 1, `"none"`},
+	{"feed unhide", "none", 1, `"none"`},
 	{"feed resume", "none", 1, `"none"`},
 	{"feed drop", "none", 1, `"none"`},
 	{"shell", "", 0, ""},

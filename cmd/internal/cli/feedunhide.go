@@ -74,7 +74,7 @@ func releaseOf(ctx context.Context, c *client.Client, feed string) ([]protocol.S
 	}, feed)
 }
 
-// noteStillHidden says how to show the subjects that a dropped feed leaves hidden, if there are any.
+// noteStillHidden says how to show the subjects that a dropped feed leaves hidden, if any.
 func noteStillHidden(ctx context.Context, c *client.Client, dropped *protocol.Feed, out io.Writer) error {
 	if !record.HidesMissing(dropped) {
 		return nil

@@ -11,7 +11,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
-	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
+	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 

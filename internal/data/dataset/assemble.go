@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
-	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -139,7 +138,7 @@ func (a *assembler) canonicalAction(name string) (act *action, old bool, err err
 		return &action{kind: k, column: name, layout: a.layout}, false, nil
 	}
 	if tag, ok := strings.CutPrefix(name, protocol.TagPrefix); ok {
-		return &action{kind: kindTag, column: name, tag: tag}, false, hidden.CheckKind(tag)
+		return &action{kind: kindTag, column: name, tag: tag}, false, checkTagKind(tag)
 	}
 	slot, old, err := a.columns.resolve(name)
 	return &action{kind: kindValue, column: name, slot: slot}, old, err

@@ -3,6 +3,7 @@ package dataset
 import (
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -64,4 +65,12 @@ func (a *assembler) tags(kind, text string) error {
 		a.update.Set |= protocol.FieldTags
 	}
 	return nil
+}
+
+// checkTagKind returns why a text cannot be the kind of a tag.
+func checkTagKind(kind string) error {
+	if kind == tagkind.Hidden {
+		return nil
+	}
+	return protocol.CheckName(kind)
 }

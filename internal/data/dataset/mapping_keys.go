@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
-	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -188,7 +187,7 @@ func (m *mappingParser) attributes(s section) error {
 // attributeAction returns the action of an attribute of subjects.
 func attributeAction(name string) (*action, error) {
 	if tag, ok := strings.CutPrefix(name, protocol.TagPrefix); ok {
-		return &action{kind: kindTag, tag: tag}, hidden.CheckKind(tag)
+		return &action{kind: kindTag, tag: tag}, checkTagKind(tag)
 	}
 	if k := canonical[name]; k >= kindName && k <= kindTopics {
 		return &action{kind: k}, nil

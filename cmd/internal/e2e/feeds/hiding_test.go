@@ -44,7 +44,7 @@ func (w *world) screensOnly(want string) {
 	w.Helper()
 	w.eventually(func() error {
 		if got, err := w.screenedKeys(); got != want {
-			return fmt.Errorf("the screen has %q (%v), want %q", got, err, want)
+			return fmt.Errorf("the screen has %q (%w), want %q", got, err, want)
 		}
 		return nil
 	})

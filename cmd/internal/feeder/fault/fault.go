@@ -60,6 +60,13 @@ func IsPermanent(err error) bool {
 	return IsStop(err) || sqldb.IsRejection(err) || slices.ContainsFunc(permanentErrors, func(kind error) bool { return errors.Is(err, kind) })
 }
 
+// AwaitsNodes reports whether a node on a stream has rejected a write because another node does not
+// respond, as its version gate does.
+func AwaitsNodes(err error) bool {
+	rejection, ok := errors.AsType[*protocol.Error](err)
+	return ok && rejection.Detail == protocol.ShardUnavailable
+}
+
 // sharedError is a failure of something that all feeds of a group use.
 type sharedError struct{ error }
 

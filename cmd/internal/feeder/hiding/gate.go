@@ -3,11 +3,11 @@ package hiding
 import (
 	"context"
 	"errors"
-	"strings"
 	"sync/atomic"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -20,35 +20,27 @@ const probeInterval = 10 * time.Second
 // gate is what a Hider knows of the cluster's version gate.
 type gate struct {
 	open    atomic.Bool               // the cluster has accepted the tag
-	refused atomic.Pointer[time.Time] // when it last rejected the tag; nil = it has not, or is open
+	refused atomic.Pointer[time.Time] // when it last rejected the tag; nil = it has not
 	behind  atomic.Bool               // missing subjects may be visible
 }
 
-func (g *gate) closed() bool { return g.refused.Load() != nil }
+func (g *gate) closed() bool { return !g.open.Load() && g.refused.Load() != nil }
 
 // catchUp notes that all subjects have been compared with the source.
 func (g *gate) catchUp() { g.behind.Store(g.closed()) }
 
-// isRefusal reports whether a write was rejected because a node may not know the tag. An older
-// master takes its kind for an invalid name.
-func isRefusal(err error) bool {
-	return errors.Is(err, protocol.ErrUnsupported) ||
-		errors.Is(err, protocol.ErrBadRequest) && strings.Contains(err.Error(), `tag kind "`+hidden.Kind) ||
-		errors.Is(err, protocol.ErrUnavailable) && strings.Contains(err.Error(), "needs a newer version on all nodes")
+// mayRefuse reports whether the gate can explain the error of a write with the tag. An older master
+// takes the kind for an invalid name. A gate that has opened never closes.
+func (g *gate) mayRefuse(err error) bool {
+	return !g.open.Load() && (errors.Is(err, protocol.ErrUnsupported) || errors.Is(err, protocol.ErrBadRequest) || fault.AwaitsNodes(err))
 }
 
-// unlessRefusal returns the error of a write with the tag. After a refusal it closes the gate, and
-// returns nil.
-func (h *Hider) unlessRefusal(err error) error {
-	if !isRefusal(err) {
-		return err
-	}
-	h.gate.open.Store(false)
+// noteRefusal notes that the cluster has rejected the tag.
+func (h *Hider) noteRefusal(reason error) {
 	if h.gate.refused.Swap(new(time.Now())) == nil {
-		h.o.Log.Warn(Waiting, "reason", err)
+		h.o.Log.Warn(Waiting, "reason", reason)
 	}
 	h.gate.behind.Store(true)
-	return nil
 }
 
 // Supported reports whether the cluster accepts the tag. It asks with a write that changes nothing.
@@ -64,10 +56,13 @@ func (h *Hider) Supported(ctx context.Context, write Write) (bool, error) {
 	}
 	probe := hidden.Update(list.Subjects[0].Key)
 	probe.Set = 0
-	if err := write(ctx, []protocol.SubjectUpdate{probe}); err != nil {
-		return false, h.unlessRefusal(err)
+	switch err := write(ctx, []protocol.SubjectUpdate{probe}); {
+	case h.gate.mayRefuse(err):
+		h.noteRefusal(err)
+		return false, nil
+	case err != nil:
+		return false, err
 	}
-	h.gate.refused.Store(nil)
 	h.gate.open.Store(true)
 	return true, nil
 }

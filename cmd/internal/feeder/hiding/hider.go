@@ -13,7 +13,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
-	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
+	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -202,7 +202,7 @@ func (h *Hider) step(ctx context.Context, write Write, rows Rows, hideMost bool)
 		return nil
 	}
 	if err := write(ctx, updates); err != nil {
-		return h.unlessRefusal(err)
+		return err
 	}
 	h.o.Log.Info("changed which subjects are hidden", "hidden", len(p.Hide), "shown", len(updates)-len(p.Hide), "example", updates[0].Key)
 	return nil
@@ -231,10 +231,18 @@ func (h *Hider) Send(req *protocol.FeedWrite, send func(*protocol.FeedWrite) err
 	for _, key := range slices.Compact(keys) {
 		hiding.Subjects = append(hiding.Subjects, hidden.Update(key, h.o.Feed))
 	}
-	if err := send(&hiding); err == nil || h.unlessRefusal(err) != nil {
-		return err
+	rejection := send(&hiding)
+	if rejection == nil {
+		h.gate.open.Store(true)
 	}
-	return send(req)
+	if !h.gate.mayRefuse(rejection) {
+		return rejection
+	}
+	err := send(req)
+	if err == nil { // so the tag was the cause
+		h.noteRefusal(rejection)
+	}
+	return err
 }
 
 // Release returns the updates after which a feed hides no subject.

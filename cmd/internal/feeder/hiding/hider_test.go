@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
-	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
+	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 

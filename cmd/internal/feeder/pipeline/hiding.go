@@ -89,9 +89,10 @@ func (s *Session) withHiding(ctx context.Context, rows hiding.Rows, settle func(
 	return err
 }
 
-// reviewHiding requires a copy once a cluster that has refused to hide subjects is able to.
+// reviewHiding finds out whether the cluster can hide subjects. It requires a copy once a cluster
+// that has refused is able to.
 func (s *Session) reviewHiding(ctx context.Context) error {
-	if !s.Feed.hider.Behind() {
+	if s.Feed.hider == nil {
 		return nil
 	}
 	var supported bool
@@ -99,7 +100,7 @@ func (s *Session) reviewHiding(ctx context.Context) error {
 		supported, err = s.Feed.hider.Supported(ctx, s.UpdateSubjects)
 		return err
 	})
-	if !supported {
+	if !supported || !s.Feed.hider.Behind() {
 		return err
 	}
 	return s.RequireCopy(ctx, fmt.Errorf("%w: the cluster can now hide subjects", fault.ErrRestart))

@@ -34,8 +34,8 @@ type Cursor struct {
 	Hold fault.Hold `json:"hold,omitempty"`
 	// HeldWith is a digest of the options that can lift the hold, as they were at the stop.
 	HeldWith string `json:"held_with,omitempty"`
-	// HidesMost says that the feed fails because it would hide more than half of its subjects. Unlike
-	// a hold, this ends when the rows are back.
+	// HidesMost says that the feed fails because it would hide more than half of its subjects.
+	// Unlike a hold, this ends when the rows are back.
 	HidesMost bool `json:"hides_most,omitempty"`
 	// HidingWaits says that the cluster cannot hide subjects yet. It counts once in Skipped.
 	HidingWaits bool `json:"hiding_waits,omitempty"`

@@ -87,7 +87,8 @@ func (w *Writer) send(ctx context.Context, req *protocol.FeedWrite, cursor strin
 		}
 		return w.Intercept(req, func(req *protocol.FeedWrite) error { return w.submit(ctx, req, cursor) })
 	})
-	if len(req.Put.Reports)+len(req.Removals)+len(req.Subjects) > 0 {
+	// A write of subjects needs other nodes only at the version gate, which precedes the log.
+	if len(req.Put.Reports)+len(req.Removals) > 0 || len(req.Subjects) > 0 && !fault.AwaitsNodes(err) {
 		w.noteOutcome(err)
 	}
 	if err == nil {

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
+	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -107,7 +107,7 @@ type mapped struct{ initial, dated protocol.SubjectUpdate }
 func include(dst, u *protocol.SubjectUpdate) {
 	dst.Set |= u.Set
 	for _, t := range u.Tags {
-		if !hasKind(dst.Tags, t.Kind) && !hidden.IsTag(t) {
+		if !hasKind(dst.Tags, t.Kind) && t.Kind != tagkind.Hidden {
 			dst.Tags = append(dst.Tags, protocol.Tag{Kind: t.Kind})
 		}
 	}

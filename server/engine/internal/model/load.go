@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
+	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/internal/query/keytable"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/store"

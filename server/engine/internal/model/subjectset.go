@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
-	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
+	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/internal/query/keytable"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/rank"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/kamaitachi/kamaitachi/internal/data/hidden"
+	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
@@ -209,7 +209,7 @@ func checkUpdate(u *protocol.SubjectUpdate) error {
 		}
 	}
 	for _, tag := range u.Tags {
-		if err := refused("tag kind", tag.Kind, hidden.CheckKind(tag.Kind)); err != nil {
+		if err := checkName("tag kind", tag.Kind); err != nil && !hidden.IsTag(tag) {
 			return err
 		}
 		if hidden.IsTag(tag) && u.Effective.Given {

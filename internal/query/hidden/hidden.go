@@ -7,26 +7,18 @@ package hidden
 import (
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Kind is the kind of the tag. Each text names an owner that hides the subject, such as a feed. No
-// other kind may have a comma, so no data of an earlier release has this kind.
-const Kind = "hidden,by"
+// Kind is the kind of the tag. Each text names an owner that hides the subject, such as a feed.
+const Kind = tagkind.Hidden
 
 // IsTag reports whether a tag has the kind.
 func IsTag(t protocol.Tag) bool { return t.Kind == Kind }
 
 // Is reports whether a stored subject is hidden. A nil subject is not.
 func Is(s *protocol.Subject) bool { return s != nil && slices.ContainsFunc(s.Tags, IsTag) }
-
-// CheckKind returns why a text cannot be the kind of a tag.
-func CheckKind(kind string) error {
-	if kind == Kind {
-		return nil
-	}
-	return protocol.CheckName(kind)
-}
 
 // Owners returns who hides a subject. The texts share their memory with the subject.
 func Owners(s *protocol.Subject) (owners []string) {
