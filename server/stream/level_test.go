@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica"
@@ -39,6 +40,9 @@ func TestARestoreRequiresOnlyTheLevelOfItsData(t *testing.T) {
 			Formulas: []protocol.Formula{{ID: "size", Expression: formula}}, MarketZone: map[uint64]string{13: "Asia/Tokyo"}[want]})
 		if want == replica.WriteLevel(logstep.Sample()) {
 			b.RequireSteps()
+		}
+		if want == replica.WriteLevel(hidden.SampleWrite()) {
+			b.PutSubject(new(hidden.Update("a", "listing").Subject))
 		}
 		if err := errors.Join(b.Commit(1, true), b.Close(), st.Close()); err != nil {
 			t.Fatal(err)

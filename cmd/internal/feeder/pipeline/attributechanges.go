@@ -16,6 +16,7 @@ type attributeChanges struct {
 	unites bool          // see Feed.UnitesRows
 	reread bool          // rows are those of the next changes that are stored
 	rows   []members.Row // all rows of their subjects, and maybe of others
+	badIDs []string      // of the bad rows among them, if the feed hides subjects
 }
 
 // UnitesRows reports whether a subject may have several rows, whose topics and tags add up.
@@ -48,10 +49,13 @@ func (a *attributeChanges) read(ctx context.Context, changes []Change) error {
 	for i := range changes {
 		subjects[changes[i].key] = true
 	}
-	a.rows = nil
+	a.rows, a.badIDs = nil, nil
 	err := b.eachRow(ctx, "1 = 1"+b.among(a.field(), subjects), func(row *dataset.Row) {
 		if bad := b.plan.convert(row, &b.record); bad != nil { // a change of another row has cleared it
 			b.feed.bad.add(b.feed.hashOf(row, b.plan.Key), bad)
+			if id, ok := b.badRowID(row); ok {
+				a.badIDs = append(a.badIDs, id)
+			}
 		} else {
 			a.rows = append(a.rows, b.plan.rowOf(&b.record))
 		}
@@ -123,7 +127,7 @@ func (a *attributeChanges) apply(ctx context.Context, changes []Change) ([]Chang
 		return changes, err
 	}
 	subjects := a.subjectsOf(changes)
-	a.reread, a.rows = false, nil
+	a.reread, a.rows, a.badIDs = false, nil, nil
 	rows := map[string][]members.Row{}
 	for _, s := range subjects {
 		key := b.feed.keyOf(s.name)

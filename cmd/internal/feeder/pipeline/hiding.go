@@ -49,13 +49,18 @@ func (r *Reader) noteIDs(returned map[string]bool) {
 	}
 }
 
+// badRowID returns the ID in a bad row, if the feed hides subjects.
+func (b *Batch) badRowID(row *dataset.Row) (id string, ok bool) {
+	if b.feed.hider == nil {
+		return "", false
+	}
+	return b.plan.rowID(row)
+}
+
 // keepVisible notes that the ID of a bad row is not missing. Its subject loses only its attributes.
 func (b *Batch) keepVisible(row *dataset.Row, version uint64) {
-	if b.feed.hider == nil {
-		return
-	}
-	if id, ok := b.plan.rowID(row); ok {
-		c := Change{subject: new(b.mapped), removes: true, badRow: true}
+	if id, ok := b.badRowID(row); ok {
+		c := Change{subject: new(b.mapped), removes: true, badRow: true, origin: b.attributes.originOf(row)}
 		c.subject.Key, c.subject.Effective = id, protocol.Instant{}
 		b.open.put(c, version)
 	}

@@ -96,9 +96,13 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 	return s.Explain(ctx, w, next, strings.Join(reasons, "; "))
 }
 
-// Review checks what may change without the source: other feeds, and the accepted loss of columns.
+// Review checks what may change without the source: other feeds, the versions of nodes, and the
+// accepted loss of columns.
 func (s *Session) Review(ctx context.Context, p *Plan) error {
 	if err := s.reviewSharing(ctx, p); err != nil {
+		return err
+	}
+	if err := s.reviewHiding(ctx); err != nil {
 		return err
 	}
 	return s.reviewLost(ctx, p)

@@ -111,6 +111,9 @@ func (b *Batch) assign(ctx context.Context, changes []Change) error {
 		wanted[s.Key] = d.WantedKey(s)
 		d.NoteName(s.Key, s.Name)
 	}
+	for _, id := range b.attributes.badIDs {
+		rows.Returned[id] = true
+	}
 	return b.session.withHiding(ctx, rows, func() error { return d.Assign(ctx, b.session, wanted) })
 }
 
