@@ -37,7 +37,8 @@ func TestARestoreRequiresOnlyTheLevelOfItsData(t *testing.T) {
 		}
 		formula := cmp.Or(map[uint64]string{9: "log(volume)", 14: `of(tag("fund"), volume)`}[want], "ln(volume)")
 		b.PutTable(&protocol.Table{Number: 1, Name: "px", Screens: screens, Indicators: []protocol.Indicator{{ID: "volume", Shares: want == 8}},
-			Formulas: []protocol.Formula{{ID: "size", Expression: formula}}, MarketZone: map[uint64]string{13: "Asia/Tokyo"}[want]})
+			Formulas:   []protocol.Formula{{ID: "size", Expression: formula, Fresh: map[uint64]string{17: "5d"}[want]}},
+			MarketZone: map[uint64]string{13: "Asia/Tokyo"}[want]})
 		if want == replica.WriteLevel(logstep.Sample()) {
 			b.RequireSteps()
 		}
