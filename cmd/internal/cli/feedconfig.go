@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/propose"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
@@ -21,16 +22,18 @@ import (
 
 var feedInitText = command.Text{
 	Name: "init", Args: "URL", Short: "print a configuration for all tables of a database",
-	Long: "Reads keys, foreign keys and types, and prints a file for feed -config, with the SQL that the source still needs.\n" +
-		"Comments with CHECK mark what it cannot decide. It changes nothing. See docs/feed-config.md.",
+	Long: "Reads keys, types and some rows, and prints a file for feed -config, with the SQL that the source still needs.\n" +
+		"Comments with CHECK mark what it cannot decide. It changes nothing. See docs/schemas.md.",
 	Examples: `
   kamaitachi feed init postgres://app@db/market > feeds.ini
+  kamaitachi feed init -subjects listing postgres://app@db/market > feeds.ini
 `}
 
 func feedInitCommand(s Streams) *cobra.Command {
 	return command.New(feedInitText, command.Any, func(set *pflag.FlagSet) command.Run {
 		addrFlag(set, s, new(string)) // scripts pass it to all commands of feed
 		set.Lookup("addr").Hidden = true
+		subjects := set.String("subjects", "", "`table` whose rows are the subjects (default: the table that prices refer to)")
 		return func(ctx context.Context, args []string) error {
 			if len(args) != 1 {
 				return usageError("specify one postgres:// or mysql:// URL")
@@ -39,7 +42,7 @@ func feedInitCommand(s Streams) *cobra.Command {
 			if err != nil {
 				return usageError("%v", err)
 			}
-			return feedconfig.Propose(ctx, db, s.Out, s.Err)
+			return propose.Write(ctx, db, *subjects, s.Out, s.Err)
 		}
 	})
 }

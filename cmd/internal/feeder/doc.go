@@ -19,7 +19,7 @@
 //
 // Each part imports only parts below it.
 //
-//	feedconfig   reads and proposes configuration files
+//	feedconfig   reads configuration files; the packages below it propose them
 //	feeder       supervision: groups of feeds, standbys, heartbeats, retries
 //	source/...   replication and polling, behind source.Source
 //	pipeline     turns rows into changes: plans, copies, batches, comparisons

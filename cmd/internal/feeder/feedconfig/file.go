@@ -1,5 +1,5 @@
-// Package feedconfig reads the configuration file of kamaitachi feed, and proposes one for the
-// schema of a database.
+// Package feedconfig reads the configuration file of kamaitachi feed. The packages below it
+// propose such a file for the schema of a database.
 package feedconfig
 
 import (
@@ -24,8 +24,8 @@ import (
 // maxFileBytes limits the size of a file.
 const maxFileBytes = 1 << 20
 
-// undecided is the value that Propose leaves to the user.
-const undecided = "?"
+// Undecided is the value that feed init leaves to the user.
+const Undecided = "?"
 
 // Feed is a section [feed NAME].
 type Feed struct {
@@ -129,8 +129,8 @@ func appendSection(all []Feed, name string, s *ini.Section, isSource bool) ([]Fe
 			return nil, fmt.Errorf("%q is not UTF-8; save the file as UTF-8", key)
 		case seen[key] || len(k.ValueWithShadows()) > 1:
 			return nil, fmt.Errorf("%s is given twice", key)
-		case value == undecided:
-			return nil, fmt.Errorf("%s = %s: replace the question mark as its comment suggests", key, undecided)
+		case value == Undecided:
+			return nil, fmt.Errorf("%s = %s: replace the question mark as its comment suggests", key, Undecided)
 		case !isSource && (key == "url" || key == "slot" || key == "heartbeat" || key == "poll-load"):
 			return nil, fmt.Errorf("%s belongs in the section of the source", key)
 		case key == "url":

@@ -150,6 +150,8 @@ type Query struct {
 	// Unfiltered makes PostgreSQL's row security fail the query instead of hiding rows, which
 	// replication would send all the same.
 	Unfiltered bool
+	// Timeout is the time after which the server ends the query; 0 = never.
+	Timeout time.Duration
 	// MayRound reports whether a FLOAT column of MySQL may be read with six digits, if the server
 	// prepares no statements. nil = none may.
 	MayRound func(column string) bool
@@ -169,8 +171,13 @@ func (d *Database) Read(ctx context.Context, q Query) (*Rows, error) {
 }
 
 // Texts returns all cells of a small result. NULL is "".
-func (d *Database) Texts(ctx context.Context, sql string) (all [][]string, err error) {
-	r, err := d.Read(ctx, Query{SQL: sql})
+func (d *Database) Texts(ctx context.Context, sql string) ([][]string, error) {
+	return d.TextsOf(ctx, Query{SQL: sql})
+}
+
+// TextsOf is Texts for a query with options.
+func (d *Database) TextsOf(ctx context.Context, q Query) (all [][]string, err error) {
+	r, err := d.Read(ctx, q)
 	if err != nil {
 		return nil, err
 	}

@@ -10,8 +10,8 @@ import (
 type Key struct {
 	Columns []string
 	Primary bool
-	// Table and Target are what the last column of a foreign key refers to. Table is named as by
-	// Tables; "" = the key is unique.
+	// Table and Target are what the last column of a foreign key refers to. Table is named as for
+	// Statement; "" = the key is unique.
 	Table, Target string
 }
 
@@ -54,28 +54,13 @@ func (d *Database) Keys(ctx context.Context, table string) (keys []Key, err erro
 			keys = append(keys, Key{Primary: row[1] == "1"})
 		}
 		k := &keys[len(keys)-1]
-		k.Columns, k.Table, k.Target = append(k.Columns, row[2]), d.tableName(row[3]), row[4]
+		k.Columns, k.Table, k.Target = append(k.Columns, row[2]), d.TableName(row[3]), row[4]
 	}
 	return keys, err
 }
 
-// Tables returns the tables that the user may read, without partitions, named as for Statement.
-func (d *Database) Tables(ctx context.Context) (names []string, err error) {
-	sql := "SELECT table_name FROM information_schema.tables WHERE table_schema = database() AND table_type <> 'VIEW' ORDER BY 1"
-	if d.postgres {
-		sql = `SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-WHERE relkind IN ('r', 'p') AND NOT relispartition AND nspname !~ '^(pg_|information_schema$)'
-  AND has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT') ORDER BY 1`
-	}
-	rows, err := d.Texts(ctx, sql)
-	for _, row := range rows {
-		names = append(names, d.tableName(row[0]))
-	}
-	return names, err
-}
-
-// tableName quotes a name from MySQL's catalog where PostgreSQL does that itself.
-func (d *Database) tableName(name string) string {
+// TableName quotes a name from MySQL's catalog where PostgreSQL does that itself.
+func (d *Database) TableName(name string) string {
 	if d.postgres || !strings.ContainsAny(name, `."`) {
 		return name
 	}

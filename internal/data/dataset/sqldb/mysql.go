@@ -149,7 +149,7 @@ var mysqlSetup = []string{
 // queryMySQL runs a query as a prepared statement, whose result is binary. As text, a FLOAT has
 // only six digits.
 func queryMySQL(ctx context.Context, conn driver.Conn, q Query) (driver.Rows, error) {
-	for _, setup := range mysqlSetup {
+	for _, setup := range slices.Concat(mysqlSetup, q.mysqlTimeout()) {
 		if _, err := conn.(driver.ExecerContext).ExecContext(ctx, setup, nil); err != nil {
 			return nil, err
 		}

@@ -123,7 +123,7 @@ func (q *Query) begin() string {
 	if q.Unfiltered {
 		sql += "; SET LOCAL row_security = off"
 	}
-	return sql + "; " + strings.Join(TransactionSettings(), "; ")
+	return sql + "; " + strings.Join(append(TransactionSettings(), q.postgresTimeout()...), "; ")
 }
 
 // postgresColumns describes a query. That locks its tables, so the columns stay as they are.

@@ -1,0 +1,179 @@
+//go:build unix
+
+package feeds_test
+
+import (
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/probe"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/propose"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
+	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
+)
+
+// proposalCase is a schema, and texts of its file. A text after ! must be absent.
+type proposalCase struct {
+	schema string
+	texts  []string
+}
+
+const (
+	twoCompanies = `CREATE TABLE companies (id int PRIMARY KEY, ticker varchar(9) UNIQUE, name text);
+		INSERT INTO companies VALUES (1, 'A', 'Alder'), (2, 'B', 'Birch');`
+	companyBars = `CREATE TABLE bars (company_id int, day date, close float8, PRIMARY KEY (company_id, day),
+		FOREIGN KEY (company_id) REFERENCES companies (id));`
+	keylessBars = "CREATE TABLE t (ticker varchar(9), day date, close float8);"
+	keyedBars   = "CREATE TABLE t (ticker varchar(9), day date, close float8, PRIMARY KEY (ticker, day));"
+	fed, asked  = "\n[feed t]", "\n; [feed t]"
+)
+
+var commonProposals = map[string]proposalCase{
+	"an empty table needs a key": {keylessBars, []string{asked, "it has no rows"}},
+	"a key needs no rows":        {keyedBars, []string{fed}},
+	"keys differ as bytes":       {keylessBars + "INSERT INTO t VALUES ('a', '2024-01-02', 1), ('A', '2024-01-02', 2)", []string{fed}},
+	"duplicates":                 {keylessBars + "INSERT INTO t VALUES ('A', '2024-01-02', 1), ('A', '2024-01-02', 2)", []string{asked, "share ticker, day"}},
+	"a missing date":             {keylessBars + "INSERT INTO t VALUES ('A', NULL, 1)", []string{asked, "have no day", "t.day IS NOT NULL"}},
+	"NULL escapes a unique index": {`CREATE TABLE t (ticker varchar(9), day date, filed date, v int, UNIQUE (ticker, day, filed));
+		INSERT INTO t VALUES ('A', '2024-01-02', NULL, 1), ('A', '2024-01-02', NULL, 2)`, []string{asked}},
+	"another column in the key": {`CREATE TABLE t (ticker varchar(9), day date, vendor int, close int, PRIMARY KEY (ticker, day, vendor));
+		INSERT INTO t VALUES ('A', '2024-01-02', 1, 1), ('A', '2024-01-02', 2, 2)`, []string{asked, "also has vendor"}},
+	"minute bars": {`CREATE TABLE t (ticker varchar(9), ts timestamp, close int, PRIMARY KEY (ticker, ts));
+		INSERT INTO t VALUES ('A', '2024-01-02 10:00', 1), ('A', '2024-01-02 10:01', 2)`, []string{asked, "one report a day"}},
+	"a year and a quarter": {"CREATE TABLE t (ticker varchar(9), fiscal_year int, quarter int, v int, PRIMARY KEY (ticker, fiscal_year, quarter))",
+		[]string{asked, "On which day"}},
+	"two dates":        {"CREATE TABLE t (ticker varchar(9), d1 date, d2 date, v int)", []string{asked, "d1 or d2"}},
+	"matching values":  {twoCompanies + keyedBars + "INSERT INTO t VALUES ('A', '2024-01-02', 1)", []string{fed, "\n[feed companies]"}},
+	"different values": {twoCompanies + keyedBars + "INSERT INTO t VALUES ('Z', '2024-01-02', 1)", []string{"0 of 1 values", "![feed companies]"}},
+	"two subjects in a row": {twoCompanies + companyBars + `CREATE TABLE t (buyer int, target int, day date, premium int,
+		FOREIGN KEY (buyer) REFERENCES companies (id), FOREIGN KEY (target) REFERENCES companies (id))`, []string{asked, "more than once"}},
+	"free text": {twoCompanies + companyBars + `ALTER TABLE companies ADD pitch text, ADD unused text, ADD size text, ADD notes text;
+		UPDATE companies SET pitch = concat('We are ', name), size = 'small cap', notes = 'x'`, []string{"tags = size\n"}},
+	"delistings stay": {twoCompanies + companyBars + "ALTER TABLE companies ADD is_active boolean, ADD delisted_at date, ADD deleted_by int",
+		[]string{"!WHERE", "whatever companies.is_active"}},
+	"a deleted status": {twoCompanies + companyBars + "ALTER TABLE companies ADD status text; UPDATE companies SET status = 'Deleted' WHERE id = 1",
+		[]string{"\n[feed companies]", "<> 'deleted'", "hide-missing = true"}},
+	"editors do not own prices": {twoCompanies + companyBars + `CREATE TABLE users (id int PRIMARY KEY);
+		ALTER TABLE bars ADD updated_by int, ADD FOREIGN KEY (updated_by) REFERENCES users (id)`, []string{"\n[feed bars]", "; [feed users]"}},
+	"monthly lists": {twoCompanies + companyBars + `CREATE TABLE t (company_id int, index_code varchar(9), as_of date,
+		FOREIGN KEY (company_id) REFERENCES companies (id))`, []string{asked, "When does a membership begin"}},
+	"too many columns to list": {keyedBars + "ALTER TABLE t ADD deleted_at date" + manyColumns(), []string{fed, "SELECT t.*", "ignore = deleted_at"}},
+}
+
+func manyColumns() (sql string) {
+	for i := range 200 {
+		sql += fmt.Sprintf(", ADD a_line_of_the_statement_%d int", i)
+	}
+	return sql
+}
+
+var postgresProposals = map[string]proposalCase{
+	"chunks": {keyedBars + "CREATE SCHEMA _timescaledb_internal; CREATE TABLE _timescaledb_internal.chunk () INHERITS (t)",
+		[]string{fed, "poll = 30s", "!chunk"}},
+	"a key does not span children": {keyedBars + `CREATE TABLE child () INHERITS (t); INSERT INTO t VALUES ('A', '2024-01-02', 1);
+		INSERT INTO child SELECT * FROM t`, []string{asked, "!child"}},
+	"a partial index": {`CREATE TABLE t (ticker text, day date NOT NULL, v int, deleted_at date);
+		CREATE UNIQUE INDEX ON t (ticker, day) WHERE deleted_at IS NULL`, []string{fed}},
+	"only one table is polled": {twoCompanies + companyBars + "ALTER TABLE bars SET UNLOGGED", []string{"unlogged", "!30s\npoll-load"}},
+	"a generated column":       {keyedBars + "ALTER TABLE t ADD twice float8 GENERATED ALWAYS AS (2 * close) STORED", []string{fed, "poll = 30s", "!ignore ="}},
+}
+
+func connect(t *testing.T, d *dbtest.Database) *sqldb.Database {
+	t.Helper()
+	db, err := sqldb.Parse(d.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return db
+}
+
+func checkProposals(t *testing.T, d *dbtest.Database, reset string, cases map[string]proposalCase) {
+	for name, c := range cases {
+		d.Exec(reset)
+		d.Exec(c.schema)
+		var out strings.Builder
+		if err := propose.Write(t.Context(), connect(t, d), "", &out, io.Discard); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		for _, text := range c.texts {
+			if part, absent := strings.CutPrefix(text, "!"); strings.Contains(out.String(), part) == absent {
+				t.Errorf("%s: want %q in\n%s", name, text, &out)
+			}
+		}
+	}
+}
+
+func TestInitProvesWhatItProposes(t *testing.T) {
+	t.Parallel()
+	const reset = "DROP SCHEMA public CASCADE; CREATE SCHEMA public"
+	d := dbtest.Postgres(t)
+	checkProposals(t, d, reset, commonProposals)
+	checkProposals(t, d, reset, postgresProposals)
+}
+
+func TestMariaDBInitProvesWhatItProposes(t *testing.T) {
+	t.Parallel()
+	checkProposals(t, dbtest.MariaDB(t), "DROP TABLE IF EXISTS t, bars, users, companies", commonProposals)
+}
+
+func checkProbeBounds(t *testing.T, d *dbtest.Database, slow string) {
+	d.Exec("CREATE TABLE t (v int); INSERT INTO t VALUES (1), (2), (3), (4), (4)")
+	db := connect(t, d)
+	found, err := schema.Read(t.Context(), db)
+	if err != nil {
+		t.Fatal(err)
+	}
+	q, p := query.New(db, found.Tables[0]), probe.New(t.Context(), db)
+	v := q.Base.Column(found.Tables[0].Columns[0])
+	if !p.Duplicates(q, v).Found || !p.Values(q, v).Complete || !p.Nulls(q, v).RuledOut() {
+		t.Error("the probes did not read the whole table")
+	}
+	p.Rows = 2
+	if p.Duplicates(q, v).Doubt == "" || p.Values(q, v).Complete {
+		t.Error("two rows stood for all")
+	}
+	p.Timeout, q.Where = 200*time.Millisecond, []query.Expr{query.Format(slow, v)}
+	if p.Nulls(q, v).Doubt == "" || p.Err() != nil {
+		t.Errorf("a timeout left no doubt, or ended the probes: %v", p.Err())
+	}
+}
+
+func TestAProbeThatIsCutShortProvesNothing(t *testing.T) {
+	t.Parallel()
+	checkProbeBounds(t, dbtest.Postgres(t), "pg_sleep(20 * %s) IS NOT NULL")
+}
+
+func TestMariaDBProbeThatIsCutShortProvesNothing(t *testing.T) {
+	t.Parallel()
+	checkProbeBounds(t, dbtest.MariaDB(t), "sleep(20 * %s) = 0")
+}
+
+func TestInitRespectsPrivileges(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, dbtest.StartPostgres(t).PostgresDatabase(t), oneNode) // the role of RDS would affect other tests
+	w.db.Exec(twoCompanies + companyBars + "ALTER TABLE bars ENABLE ROW LEVEL SECURITY; CREATE ROLE rds_replication")
+	guest := w.reader("")
+	w.db.Exec(keyedBars)
+	command := words("feed init " + strings.Replace(w.url, "admin", guest, 1))
+	w.run(0, command, "GRANT rds_replication TO "+guest, "polled: row security applies to bars", "t is not fed: the user may not read")
+	w.db.Exec("GRANT rds_replication TO " + guest)
+	if out := w.run(0, command); regexp.MustCompile("GRANT|ALTER (ROLE|SYSTEM)").MatchString(out) {
+		t.Error(out)
+	}
+	w.run(1, append(command, "-subjects", "compnies"), "no readable table", "companies")
+	w.run(1, append(command, "-subjects", "bars"), "one row for each subject")
+}
+
+func TestMariaDBInitFollowsAKeyToAnotherDatabase(t *testing.T) {
+	t.Parallel()
+	other := dbtest.MariaDB(t)
+	other.Exec(twoCompanies + keyedBars)
+	checkProposals(t, dbtest.MariaDB(t), twoCompanies, map[string]proposalCase{"": {strings.Replace(companyBars, "companies", other.Name+".companies", 1),
+		[]string{"\nfrom = " + other.Name + ".companies", "![feed t]"}}})
+}

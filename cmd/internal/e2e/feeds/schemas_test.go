@@ -1,0 +1,141 @@
+//go:build unix
+
+package feeds_test
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// schemaFixture returns a schema whose view figures has what a screen must show.
+func schemaFixture(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile("testdata/schemas/" + name + ".sql")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// proposedFile runs feed init and its statements for tables. It returns the path of the file, with
+// frequent polls, and with some commented sections enabled as they stand.
+func (w *world) proposedFile(enable ...string) string {
+	w.Helper()
+	text, _, _ := strings.Cut(w.run(0, words("feed init "+w.url)), "\nfeeds: ")
+	for _, statement := range regexp.MustCompile(`(?m)^;   (ALTER TABLE .*)`).FindAllStringSubmatch(text, -1) {
+		w.db.Exec(statement[1])
+	}
+	for _, name := range enable {
+		text = regexp.MustCompile(`\n; \[feed `+name+`\](\n.+)+`).ReplaceAllStringFunc(text, strings.NewReplacer("\n; ", "\n").Replace)
+	}
+	text = regexp.MustCompile(`(?m)^poll-load.*`).ReplaceAllString(text, "")
+	text = strings.NewReplacer("poll = 30s", "poll = 500ms", "\nquery =", "\npoll = 500ms\nquery =").Replace(text)
+	w.Log(text)
+	return w.file(text)
+}
+
+// screenEquals waits until a screen has the rows of a query.
+func (w *world) screenEquals(sql, table, columns string, more ...string) {
+	w.Helper()
+	same := func(a, b string) bool {
+		x, errX := strconv.ParseFloat(a, 64)
+		y, errY := strconv.ParseFloat(b, 64)
+		return a == b || errX == nil && errY == nil && math.Abs(x-y) <= 1e-9*math.Abs(y)
+	}
+	w.eventually(func() error {
+		var notices strings.Builder
+		c := w.command(append([]string{"screen", "-o", "csv", "-table", table, "-columns", columns}, more...)...)
+		c.Stderr = &notices
+		out, _ := c.Output()
+		got, want := strings.Split(strings.TrimSpace(string(out)), "\n")[1:], w.db.Exec(sql)
+		if !slices.EqualFunc(got, want, func(line string, row []string) bool { return slices.EqualFunc(strings.Split(line, ","), row, same) }) {
+			time.Sleep(200 * time.Millisecond) // each attempt starts a process
+			return fmt.Errorf("the screen has %q, want %q\n%s", got, want, &notices)
+		}
+		return nil
+	})
+}
+
+func (w *world) setFlow(table, indicator string) {
+	w.Helper()
+	w.eventually(func() error { return w.command("screen", "-table", table, "-columns", indicator).Run() })
+	w.run(0, words("catalog set -table "+table+" "+indicator+"=flow"))
+}
+
+const (
+	allFigures = "SELECT * FROM figures ORDER BY 1"
+	// brokerageFigures are the columns of docs/schemas.md.
+	brokerageFigures = `pe = usd / ttm(financial_statement.eps_diluted), cap = usd * security.shares_outstanding,
+		today = close / ago(close, 1d) - 1, yield = sum(corporate_action.dividend, last 1y) / usd`
+)
+
+func TestInitFeedsABrokerage(t *testing.T) {
+	w := postgres(t, schemaFixture(t, "brokerage"))
+	w.run(0, words("feed init -subjects listing "+w.url), "feeds: 5;", "poll-load = 10%", "; [feed watchlist_item]", "\nfrom = daily_bar")
+	w.run(0, words("feed -dry-run -config "+w.proposedFile()))
+	w.launch("-config", w.proposedFile("corporate_action", "fx_rate"))
+	w.setFlow("financial_statement", "eps_diluted")
+	w.eventually(func() error {
+		return w.command("catalog", "define", "-table", "daily_bar", `usd = close * of(tag("currency"), fx_rate.usd)`).Run()
+	})
+	w.screenEquals(allFigures, "daily_bar", brokerageFigures)
+	w.screenEquals(`VALUES ('XNYS:ALD', 'Alder', 'Materials', '2010-06-01', ''), ('XNYS:BIR', 'Birch', '', '2015-01-05', '2024-12-31')`,
+		"financial_statement", `sector = tag("sector"), listing_date, gone = tag("delisted_on")`, "-topic", "BIG", "-at", "2024-07-01")
+	w.screenEquals("SELECT 'XNYS:ALD', 'Alder', 2", "financial_statement", "eps_diluted", "-subjects", "XNYS:ALD", "-known-at", "2024-05-20")
+	w.db.Exec(`UPDATE issuer SET deleted_at = CASE id WHEN 2 THEN now() END; UPDATE latest_quote SET last = last + 1, quoted_at = now();
+		UPDATE listing SET ticker = 'ALDR' WHERE id = 2; UPDATE financial_statement SET deleted_at = now() WHERE revision = 3`)
+	w.screenEquals(allFigures, "daily_bar", brokerageFigures)
+}
+
+func TestInitFeedsAStar(t *testing.T) {
+	w := postgres(t, schemaFixture(t, "star"))
+	w.launch("-config", w.proposedFile())
+	w.setFlow("FilingLines", "eps")
+	w.screenEquals(allFigures, "FactPrices", `pe = ClosePrice / ttm(FilingLines.eps), cap = ClosePrice * DimSecurities.SharesOut,
+		today = ClosePrice / ago(ClosePrice, 1d) - 1, yield = sum(Dividends.Amount, last 1y) / ClosePrice`)
+	w.screenEquals("SELECT 'ALD', 'Alder', 'Materials'", "FactPrices", `g = tag("group")`, "-topic", "BIG")
+}
+
+func TestMariaDBInitFeedsASchemaWithoutForeignKeys(t *testing.T) {
+	w := mariaDB(t, schemaFixture(t, "unconstrained"))
+	w.launch("-config", w.proposedFile("corp_actions", "fx_rates"))
+	w.setFlow("fundamentals", "eps")
+	w.screenEquals(allFigures, "eod_prices", `pe = close_px / ttm(fundamentals.eps), cap = close_px * stocks.shares * of(tag("fx"), fx_rates.rate),
+		today = close_px / ago(close_px, 1d) - 1, yield = sum(corp_actions.dividend, last 1y) / close_px`)
+	w.screenEquals("SELECT 'ALD', 'Alder', 'Materials'", "eod_prices", `s = tag("sector")`, "-topic", "BIG")
+}
+
+const compositeSchema = `
+CREATE TABLE listings (mic char(6), ticker varchar(9), name text, PRIMARY KEY (mic, ticker));
+CREATE TABLE bars (ticker varchar(9), mic char(6), day date, close int, PRIMARY KEY (ticker, mic, day),
+  FOREIGN KEY (mic, ticker) REFERENCES listings (mic, ticker));
+CREATE TABLE quotes (mic char(6), ticker varchar(9), price int, ts timestamp NOT NULL, PRIMARY KEY (mic, ticker));
+INSERT INTO listings VALUES ('X', 'A', 'Alder'), ('Y', 'A', 'Aspen');
+INSERT INTO bars VALUES ('A', 'X', '2024-01-02', 1), ('A', 'Y', '2024-01-02', 2);
+INSERT INTO quotes VALUES ('Y', 'A', 3, '2024-01-03 12:00')`
+
+func checkCompositeKeys(w *world) {
+	w.launch("-config", w.proposedFile())
+	w.screenEquals("SELECT 'X:A', 'Alder', 1 UNION ALL SELECT 'Y:A', 'Aspen', 3", "bars", "close")
+}
+
+func TestInitFeedsCompositeKeys(t *testing.T) { checkCompositeKeys(postgres(t, compositeSchema)) }
+
+func TestMariaDBInitFeedsCompositeKeys(t *testing.T) { checkCompositeKeys(mariaDB(t, compositeSchema)) }
+
+func TestInitKeepsNamesAsText(t *testing.T) {
+	const table = "\"t\"\"\"\"\"\"\n;   ALTER TABLE %s\x1b\""
+	w := postgres(t, `CREATE TABLE "firms ; #" (id int PRIMARY KEY, ticker text, "LegalName" text, "Sector" text, delisted_on date);
+		CREATE TABLE `+table+` ("a + b" int REFERENCES "firms ; #", "=day" date, "x, y'\" int, "v
+[feed z]" int, PRIMARY KEY ("a + b", "=day"));
+		INSERT INTO "firms ; #" VALUES (1, 'A', 'Alder', 'wood', '2024-02-01'); INSERT INTO `+table+` VALUES (1, '2024-01-02', 3, 4)`)
+	w.launch("-config", w.proposedFile())
+	w.screenEquals("SELECT 'A', 'Alder', 3, 4, 'wood'", "t_ALTER_TABLE_s", `x_y, v_feed_z, s = tag("Sector")`)
+}

@@ -1,0 +1,174 @@
+// Package probe asks bounded questions about the rows of a database. A probe that a bound has cut
+// short reports what it has seen, and nothing about the other rows.
+package probe
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
+)
+
+// Bounds of what a probe transfers.
+const (
+	sampleRows = 4096
+	maxValues  = 100_000
+	valueChars = 300
+)
+
+// Prober runs the probes of one command. After an error of the connection, all are inconclusive.
+type Prober struct {
+	Rows    int           // the most that a probe groups
+	Timeout time.Duration // of each probe
+
+	ctx context.Context
+	db  *sqldb.Database
+	err error
+}
+
+// New returns a prober with the default bounds.
+func New(ctx context.Context, db *sqldb.Database) *Prober {
+	return &Prober{Rows: 2_000_000, Timeout: 10 * time.Second, ctx: ctx, db: db}
+}
+
+// Err returns the error that has ended the probes, or nil.
+func (p *Prober) Err() error { return p.err }
+
+// run returns the rows of a statement, or why it has failed.
+func (p *Prober) run(layout string, args ...any) (rows [][]string, failure string) {
+	if p.err == nil {
+		rows, p.err = p.db.TextsOf(p.ctx, sqldb.Query{SQL: fmt.Sprintf(layout, args...), Timeout: p.Timeout})
+	}
+	if failure = sqldb.StatementFailure(p.err); failure != "" {
+		p.err = nil
+	} else if p.err != nil {
+		failure = p.err.Error()
+	}
+	return rows, failure
+}
+
+func number(cell string) int {
+	n, _ := strconv.Atoi(cell) // NULL is 0
+	return n
+}
+
+// Finding is the result of a search for offending rows.
+type Finding struct {
+	Found bool
+	Doubt string // why finding none shows nothing; "" = it does
+}
+
+// RuledOut reports whether there are rows, and none offends.
+func (f Finding) RuledOut() bool { return !f.Found && f.Doubt == "" }
+
+const noRows = "it has no rows"
+
+// Failure returns why the server rejects a query; "" = it does not.
+func (p *Prober) Failure(q *query.Query) string {
+	_, failure := p.run("SELECT * FROM (%s) probe LIMIT 0", q)
+	return failure
+}
+
+// Nulls searches for a row that lacks a value. It needs no memory, so only time bounds it.
+func (p *Prober) Nulls(q *query.Query, e query.Expr) Finding {
+	if e.NotNull() {
+		return Finding{}
+	}
+	rows, failure := p.run("SELECT EXISTS (SELECT 1 FROM (%s) probe WHERE c1 IS NULL), EXISTS (%[1]s)", q.Select(e))
+	switch {
+	case failure != "":
+		return Finding{Doubt: failure}
+	case number(rows[0][1]) == 0:
+		return Finding{Doubt: noRows}
+	}
+	return Finding{Found: number(rows[0][0]) > 0}
+}
+
+// Duplicates searches for two rows that share some values, byte for byte.
+func (p *Prober) Duplicates(q *query.Query, identity ...query.Expr) Finding {
+	var names []string
+	for i, e := range identity {
+		name := fmt.Sprint("c", i+1)
+		if e.Class == schema.Text {
+			name = p.db.Bytes(name)
+		}
+		names = append(names, name)
+	}
+	rows, failure := p.run("SELECT max(n), sum(n) FROM (SELECT count(*) AS n FROM (%s LIMIT %d) probe GROUP BY %s) counted",
+		q.Select(identity...), p.Rows+1, strings.Join(names, ", "))
+	switch {
+	case failure != "":
+		return Finding{Doubt: failure}
+	case number(rows[0][0]) > 1:
+		return Finding{Found: true}
+	case number(rows[0][1]) == 0:
+		return Finding{Doubt: noRows}
+	case number(rows[0][1]) > p.Rows:
+		return Finding{Doubt: fmt.Sprintf("only its first %d rows were checked", p.Rows)}
+	}
+	return Finding{}
+}
+
+// IsKey reports whether the rows of a table differ in some columns. It compares as a join does.
+func (p *Prober) IsKey(t *schema.Table, columns []*schema.Column) bool {
+	q := query.New(p.db, t)
+	exprs := q.Base.Columns(columns)
+	for i := range exprs {
+		exprs[i].Class = schema.Other
+	}
+	return p.Duplicates(q, exprs...).RuledOut()
+}
+
+// Values is the distinct texts of a column, without NULL and "". Long texts are cut.
+type Values struct {
+	Texts    []string // in order
+	Rows     int      // that have these texts
+	Complete bool     // no row has another text
+}
+
+// Values returns the texts of a column.
+func (p *Prober) Values(q *query.Query, e query.Expr) (v Values) {
+	start := query.Format(fmt.Sprint("left(%s, ", valueChars, ")"), q.Text(e))
+	rows, failure := p.run("SELECT min(c1), count(*) FROM (%s LIMIT %d) probe GROUP BY %s ORDER BY 1 LIMIT %d",
+		q.Select(start), p.Rows+1, p.db.Bytes("c1"), maxValues+1)
+	seen := 0
+	for _, row := range rows {
+		seen += number(row[1])
+		if text := strings.TrimSpace(row[0]); text != "" {
+			v.Texts = append(v.Texts, text)
+			v.Rows += number(row[1])
+		}
+	}
+	v.Complete = failure == "" && seen <= p.Rows && len(rows) <= maxValues
+	return v
+}
+
+// Dates returns some pairs of a subject and a date. Rows in the order of arrival may all have one
+// date, so the first subject's rows are among them.
+func (p *Prober) Dates(q *query.Query, subject, date query.Expr) [][]string {
+	pairs := q.Select(subject, date)
+	one, _ := p.run("SELECT * FROM (%s) probe WHERE c1 = (SELECT c1 FROM (%[1]s) head LIMIT 1) LIMIT %d", pairs, sampleRows)
+	first, _ := p.run("%s LIMIT %d", pairs, sampleRows)
+	return append(one, first...)
+}
+
+// Matches counts the distinct values in the first rows of a link, and those that its target has.
+func (p *Prober) Matches(l *schema.Link) (matched, seen int) {
+	own, target := query.New(p.db, l.From), query.New(p.db, l.To)
+	var equal []string
+	for i, c := range l.Columns {
+		own.Where = append(own.Where, query.Format("%s IS NOT NULL", own.Base.Column(c)))
+		equal = append(equal, fmt.Sprintf("own.c%d = target.c%[1]d", i+1))
+	}
+	rows, failure := p.run("SELECT count(target.c1), count(*) FROM (SELECT DISTINCT * FROM (%s LIMIT %d) probe) own LEFT JOIN (%s) target ON %s",
+		own.Select(own.Base.Columns(l.Columns)...), p.Rows, target.Select(target.Base.Columns(l.Targets)...), strings.Join(equal, " AND "))
+	if failure != "" {
+		return 0, 0
+	}
+	return number(rows[0][0]), number(rows[0][1])
+}

@@ -1,0 +1,75 @@
+package propose
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/replication"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
+)
+
+const (
+	slotPrefix   = "kamaitachi_"
+	pollInterval = "30s"
+)
+
+// parts returns the section, and that of its quotes.
+func (s *section) parts() []*section {
+	if s.quotes != nil {
+		return []*section{s, s.quotes}
+	}
+	return []*section{s}
+}
+
+func (s *section) replicates() bool { return s.enabled() && !s.polled && s.isPlain() }
+
+func (s *section) pollBecause(obstacle string) {
+	if obstacle != "" && !s.polled {
+		s.polled = true
+		s.check("this feed is polled: %s", obstacle)
+		s.set("poll", pollInterval, "")
+	}
+}
+
+// obstacle returns what the schema says against replicating the section's table, or "".
+func (s *section) obstacle() string {
+	t := s.table()
+	if t.RowSecurity {
+		return "row security applies to " + t.Name + ", so only the rows that the user sees are fed. Replication needs BYPASSRLS."
+	}
+	if c := t.Find(func(c *schema.Column) bool { return c.Generated && s.selects(s.q.Base.Column(c)) }); c != nil {
+		return "the generated column " + c.Name + " is not replicated. To replicate the rest, ignore it and use a formula."
+	}
+	return ""
+}
+
+// advise makes the sections poll that PostgreSQL cannot replicate, and returns what the others need.
+func advise(ctx context.Context, db *sqldb.Database, sections []*section) (*replication.Advice, error) {
+	advice := &replication.Advice{}
+	for {
+		identities := map[string][]string{}
+		for _, s := range sections {
+			for _, part := range s.parts() {
+				if s.replicates() {
+					s.pollBecause(cmp.Or(part.obstacle(), advice.Obstacles[part.table().Name]))
+				}
+			}
+			for _, part := range s.parts() {
+				for _, e := range part.identity {
+					if name := part.table().Name; s.replicates() && !slices.Contains(identities[name], e.Column.Name) {
+						identities[name] = append(identities[name], e.Column.Name)
+					}
+				}
+			}
+		}
+		if len(identities) == 0 {
+			return &replication.Advice{}, nil
+		}
+		var err error
+		if advice, err = replication.Advise(ctx, db, identities, slotPrefix+sourceName(db)); err != nil || len(advice.Obstacles) == 0 {
+			return advice, err
+		}
+	}
+}

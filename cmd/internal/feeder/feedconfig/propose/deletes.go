@@ -1,0 +1,73 @@
+package propose
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+)
+
+// canSayDeleted reports whether a column is an enum or a status that has the value deleted.
+func (s *section) canSayDeleted(t *schema.Table, c *schema.Column) bool {
+	labels := c.Labels
+	if labels == nil && isText(c) && wordsOf("status state").ends(c.Name) {
+		q := query.New(s.q.DB, t)
+		labels = s.probes.Values(q, q.Base.Column(c)).Texts
+	}
+	return slices.ContainsFunc(labels, func(label string) bool { return strings.EqualFold(label, "deleted") })
+}
+
+// markerWords may accompany a word for deleted. Any other makes a column such as deleted_by.
+var markerWords = wordsOf("is at on flag flg ind yn date dt time ts timestamp utc soft row record")
+
+// isMarker reports whether a column says that its row is deleted.
+func isMarker(c *schema.Column) bool {
+	rest := slices.DeleteFunc(split(c.Name), markerWords.has)
+	return len(rest) == 1 && deletedWords.has(rest[0]) && !c.Foreign
+}
+
+// alive returns the conditions that leave out the soft-deleted rows of a source. They hold for the
+// NULLs of a LEFT JOIN.
+func (s *section) alive(source *query.Source) (conditions []query.Expr) {
+	for _, c := range source.Table.Columns {
+		e, name := source.Column(c), schema.AfterDot(s.q.DB, c.Name)
+		switch {
+		case s.canSayDeleted(source.Table, c):
+			conditions = append(conditions, query.Format("lower(coalesce(%s, '')) <> 'deleted'", s.q.Text(e)))
+		case !isMarker(c):
+		case c.Class == schema.Boolean:
+			conditions = append(conditions, query.Format("%s IS NOT TRUE", e))
+			if c.NotNull {
+				source.Holds = append(source.Holds, "(NOT "+name+")", "("+name+" = false)")
+			}
+		case isNumber(c):
+			conditions = append(conditions, query.Format("coalesce(%s, 0) = 0", e))
+		case isText(c):
+			conditions = append(conditions, query.Format("lower(coalesce(%s, '')) IN ('', '0', 'n', 'no', 'f', 'false')", s.q.Text(e)))
+		case c.NotNull:
+			s.ask("%s.%s is never NULL. Which value marks the rows that are not deleted?", source.Table.Name, c.Name)
+		default:
+			conditions = append(conditions, query.Format("%s IS NULL", e))
+			source.Holds = append(source.Holds, "("+name+" IS NULL)")
+		}
+	}
+	return conditions
+}
+
+// filter leaves out the soft-deleted rows of a source.
+func (s *section) filter(source *query.Source) { s.q.Where = append(s.q.Where, s.alive(source)...) }
+
+// retiredColumn returns a column that may or may not mark soft deletes, or nil.
+func retiredColumn(t *schema.Table) *schema.Column {
+	return t.Find(func(c *schema.Column) bool {
+		rest := slices.DeleteFunc(split(c.Name), markerWords.has)
+		return len(rest) == 1 && retiredWords.has(rest[0])
+	})
+}
+
+func (s *section) checkRetired(t *schema.Table) {
+	if c := retiredColumn(t); c != nil {
+		s.check("rows are fed whatever %s.%s is. If it marks mistakes, and not delistings, filter it in a query.", t.Name, c.Name)
+	}
+}

@@ -1,0 +1,90 @@
+package propose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+)
+
+var (
+	newShareWords = wordsOf("new to numerator num after")
+	oldShareWords = wordsOf("old from denominator den denom before")
+	ratioWords    = wordsOf("ratio factor split")
+	cashWords     = wordsOf("cash amount amt dividend value")
+)
+
+// hasEvents reports whether the rows are corporate actions.
+func (r *reports) hasEvents() bool {
+	return eventWords.ends(noun(r.table())) || wordsOf("ex exdate").in(r.date.name) && !r.isSingle()
+}
+
+// addEvents completes the section of corporate actions. If rows are of several kinds, only the user
+// knows how they combine, so the section suggests the usual way.
+func (r *reports) addEvents() {
+	r.set("cadence", "day", "")
+	r.addZone()
+	kinds := r.matching(func(f field) bool { return f.isText() && kindWords.ends(stem(f.name)) })
+	if len(kinds) == 0 {
+		r.prove()
+		if r.enabled() || !r.probes.Duplicates(r.q, r.identity...).Found {
+			r.addValues(valuesOf(r.table()))
+			return
+		}
+	}
+	r.question = fmt.Sprintf("%s can have several rows for a subject and day. Is it right to add up their dividends, and to read a split as "+
+		"new shares for each old share?", r.table().Name)
+	if !r.date.NotNull() && len(kinds) > 0 {
+		r.q.Where = append(r.q.Where, query.Format("%s IS NOT NULL", r.date.Expr))
+	}
+	r.q.GroupBy = r.identity
+	r.combineEvents(kinds)
+}
+
+func (r *reports) combineEvents(kinds []field) {
+	var labels string
+	if len(kinds) > 0 {
+		all := kinds[0].Column.Labels
+		if all == nil {
+			all = r.probes.Values(r.q, kinds[0].Expr).Texts
+		}
+		labels = strings.ToLower(strings.Join(all, " "))
+		r.note("The values of %s: %.40q", kinds[0].name, all[:min(len(all), 20)])
+	}
+	only := func(kind string, e query.Expr) query.Expr {
+		if !strings.Contains(labels, kind) {
+			return e
+		}
+		return query.Format("CASE WHEN lower(%s) LIKE '%%"+kind+"%%' THEN %s END", r.q.Text(kinds[0].Expr), e)
+	}
+	values := slices.DeleteFunc(valuesOf(r.table()), func(c *schema.Column) bool { return c.Class == schema.Boolean })
+	take := func(w words) (e query.Expr, found bool) {
+		at := slices.IndexFunc(values, func(c *schema.Column) bool { return w.in(c.Name) })
+		if at >= 0 {
+			e = query.Number(r.q.Base.Column(values[at]))
+			values = slices.Delete(values, at, at+1)
+		}
+		return e, at >= 0
+	}
+	ratio, hasRatio := take(newShareWords)
+	if !hasRatio {
+		ratio, hasRatio = take(ratioWords)
+	} else if old, found := take(oldShareWords); found {
+		ratio = query.Format("1e0 * %s / nullif(%s, 0)", ratio, old)
+	}
+	if cash, found := take(cashWords); found {
+		if !hasRatio && strings.Contains(labels, "split") { // one column has both
+			ratio, hasRatio = cash, true
+			cash = only("div", cash)
+		}
+		r.outputAs(query.Format("sum(%s)", cash), "dividend")
+	}
+	if hasRatio {
+		r.outputAs(query.Format("max(%s)", only("split", ratio)), "split")
+	}
+	for _, c := range values {
+		r.outputAs(query.Format("sum(%s)", query.Number(r.q.Base.Column(c))), c.Name)
+	}
+}

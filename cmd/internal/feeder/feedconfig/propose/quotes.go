@@ -1,0 +1,113 @@
+package propose
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+)
+
+// quoteTime returns the time in a table of latest quotes; false = it is another kind of table.
+func (r *rows) quoteTime() (field, bool) {
+	times := r.matching(func(f field) bool {
+		return (f.Class == schema.Instant || f.Class == schema.LocalTime) && !wordsOf("created inserted").in(f.name)
+	})
+	if len(times) == 0 || best(r.table(), lastRole, isNumber) == nil {
+		return field{}, false
+	}
+	times = prefer(prefer(times, field.isDate), func(f field) bool { return wordsOf("quote quoted trade traded price").in(f.name) })
+	return times[0], r.isSingle() || !times[0].keyed && wordsOf("latest last current live quote snapshot realtime").in(r.table().Bare) &&
+		r.probes.Duplicates(r.q, r.identity...).RuledOut()
+}
+
+// barsFor returns the feeds of daily bars that are equally fit to take some quotes.
+func barsFor(quotes *rows, sections []*section) (bars []*section) {
+	most := 0
+	for _, s := range sections {
+		price := best(s.table(), closeRole, isNumber)
+		if !s.enabled() || s.quotes != nil || price == nil || !s.hasOutput(price.Name) || s.get("cadence") != "day" ||
+			s.get("declare-date")+s.get("report-type")+s.get("indicator") != "" || s.get("references") != quotes.get("references") {
+			continue
+		}
+		weight := weigh(!wordsOf("adj adjusted archive old backup staging").in(s.table().Bare), strings.Contains(fold(price.Name), "clos"), true)
+		if weight > most {
+			bars, most = nil, weight
+		}
+		if weight == most {
+			bars = append(bars, s)
+		}
+	}
+	return bars
+}
+
+// addQuotes lets quotes complete the bars, and reports whether they can. Otherwise it completes the
+// section of the quotes as a table of their own.
+func addQuotes(r *rows, when field, sections []*section, zoneTag string) bool {
+	r.provePresent(when)
+	stamp, values := r.output(when.Expr, when.name), r.addValues(valuesOf(r.table()))
+	switch bars := barsFor(r, sections); {
+	case len(bars) == 0:
+	case len(bars) > 1:
+		r.check("should these quotes complete the bars of %s or of %s? Name them there with the key quotes.", bars[0].name, bars[1].name)
+	case r.enabled() && r.isPlain():
+		completeBars(bars[0], r, when, values, zoneTag)
+		return true
+	default:
+		r.check("to complete the bars of %s, make these rows a view, poll that feed, and name the view there with the key quotes.", bars[0].name)
+	}
+	r.identity = append(r.identity, when.Expr)
+	r.set("date", stamp, "")
+	r.set("cadence", "day", "")
+	r.set("market-zone", "UTC", checkMark+"the zone of the trading day, such as America/New_York")
+	if when.Class == schema.LocalTime {
+		r.set("time-zone", "UTC", checkMark+"the zone of times that have none")
+	}
+	return false
+}
+
+func completeBars(bars *section, r *rows, when field, values []string, zoneTag string) {
+	bars.quotes = r.section
+	bars.set("quotes", r.table().Name, "a quote is its day's report until the bar arrives")
+	if subject := r.get("subject"); subject != bars.get("subject") {
+		bars.set("quote-subject", subject, "")
+	}
+	inBars := func(name string) bool {
+		return bars.hasOutput(name) || isReserved(name) || bars.table().Find(func(c *schema.Column) bool { return strings.EqualFold(c.Name, name) }) != nil
+	}
+	stamp := when.name
+	if inBars(stamp) {
+		stamp += "=" + freeName("quoted_at", inBars)
+	}
+	bars.set("quote-time", stamp, "")
+	last, price := best(r.table(), lastRole, isNumber), best(bars.table(), closeRole, isNumber)
+	free := slices.DeleteFunc(valuesOf(bars.table()), func(c *schema.Column) bool { return c == price })
+	for i, name := range values {
+		indicator := name
+		switch at := slices.IndexFunc(free, func(c *schema.Column) bool { return measure(c.Name) == measure(name) }); {
+		case name == last.Name:
+			indicator = price.Name
+		case at >= 0:
+			indicator = free[at].Name
+			free = slices.Delete(free, at, at+1)
+		case inBars(name):
+			indicator = freeName("quote_"+name, inBars)
+		}
+		if indicator != name {
+			values[i] += "=" + indicator
+		}
+	}
+	bars.set("quote-columns", strings.Join(values, ", "), "")
+	bars.set("quote-zone", zoneTag, "the tag with the zone of a subject's trading day")
+	if zoneTag == "" {
+		bars.set("market-zone", "UTC", checkMark+"the zone of the trading day, such as America/New_York")
+	}
+	if when.Class == schema.LocalTime {
+		bars.set("quote-time-zone", "UTC", checkMark+"the zone in which the times of quotes are written")
+	}
+}
+
+// measure returns what a column of quotes or bars measures: the same for day_volume and vol.
+func measure(name string) string {
+	rest := slices.DeleteFunc(split(name), wordsOf("day daily today session total cum cumulative price px").has)
+	return strings.Replace(strings.Join(rest, ""), "volume", "vol", 1)
+}

@@ -1,0 +1,167 @@
+package propose
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/detect"
+)
+
+// describer writes the feed of subjects.
+type describer struct {
+	*section
+	family  *family
+	tables  []*schema.Table
+	own     []*query.Source // the subjects, their owners, and tables with a row for each of them
+	lookups []lookup
+	tags    []tag
+}
+
+// lookup is a joined table that classifies subjects.
+type lookup struct {
+	*query.Source
+	link *schema.Link
+	from *query.Source
+}
+
+// describeSubjects fills the section of a family's table.
+func describeSubjects(s *section, f *family, tables []*schema.Table) {
+	d := &describer{section: s, family: f, tables: tables, own: []*query.Source{s.q.Base}}
+	d.joinOwners()
+	d.joinLookups()
+	id, key := s.q.Composite(s.q.Base.Columns(f.id)), d.key()
+	idName := s.output(id, "id")
+	keyName := idName
+	if key.SQL != id.SQL {
+		keyName = s.output(key, "subject")
+	}
+	d.addAttributes()
+	d.addTags()
+	// In MySQL, a reference may differ from its natural key in letter case.
+	if keyName != idName || !s.isPlain() || !s.q.DB.IsPostgres() {
+		f.feed = s.name
+		s.set("id", idName, "other tables refer to a subject by this column")
+	}
+	if keyName == idName {
+		s.set("subject", keyName, "")
+	} else {
+		s.set("subject", keyName, "a change renames the subject")
+	}
+	if !s.isPlain() {
+		s.set("hide-missing", "true", "hide the subjects that the query does not return")
+	}
+	var tags []string
+	for _, t := range d.tags {
+		tags = append(tags, t.Name)
+	}
+	s.set("tags", strings.Join(tags, ", "), "")
+	s.identity = s.q.Base.Columns(f.id)
+}
+
+func (d *describer) joinOwners() {
+	for i := 0; i < len(d.own); i++ {
+		s := d.own[i]
+		d.filter(s)
+		d.checkRetired(s.Table)
+		for _, l := range s.Table.Links {
+			if d.family.owns(l) {
+				d.own = append(d.own, d.q.Follow(s, l))
+			}
+		}
+	}
+	for _, s := range d.own {
+		for _, l := range linksTo(s.Table, d.tables) {
+			if !d.family.has(l.From) && l.From.IsUnique(l.Columns...) && isMainLink(l) && best(l.From, lastRole, isNumber) == nil {
+				details := d.q.Join(l.From, l.Columns, s.Columns(l.Targets))
+				details.Optional, details.On = true, d.alive(details)
+				d.own = append(d.own, details)
+			}
+		}
+	}
+}
+
+// joinLookups follows the other links. A deleted lookup takes away a tag, and not the subject.
+func (d *describer) joinLookups() {
+	level, seen := d.own, map[*schema.Table]bool{}
+	for range maxDepth {
+		var next []*query.Source
+		for _, from := range level {
+			for _, l := range from.Table.Links {
+				if d.family.has(l.To) || isCalendar(l.To) || !slices.Contains(d.tables, l.To) || seen[l.To] && l.To != l.From && !slices.Contains(d.own, from) {
+					continue
+				}
+				s := d.q.Follow(from, l)
+				s.On = d.alive(s)
+				s.Optional = s.Optional || len(s.On) > 0
+				d.lookups = append(d.lookups, lookup{s, l, from})
+				if !seen[l.To] {
+					seen[l.To], next = true, append(next, s)
+				}
+			}
+		}
+		level = next
+	}
+}
+
+// find returns the nearest own column with a role.
+func (d *describer) find(role detect.Role, fits func(*schema.Column) bool) (query.Expr, bool) {
+	for _, s := range d.own {
+		if c := best(s.Table, role, fits); c != nil {
+			return s.Column(c), true
+		}
+	}
+	return query.Expr{}, false
+}
+
+func (d *describer) addAttributes() {
+	for _, a := range []struct {
+		name string
+		role detect.Role
+		fits func(*schema.Column) bool
+	}{
+		{"name", nameRole, isText},
+		{"listing_date", listedRole, func(c *schema.Column) bool { return isDate(c) || c.Name == "listing_date" }},
+		{"status", roleOf("status"), func(c *schema.Column) bool { return canBeKey(c) && !c.Foreign }},
+		{"category", roleOf("category"), func(c *schema.Column) bool { return canBeKey(c) && !c.Foreign }},
+		{"topics", roleOf("topics"), func(c *schema.Column) bool { return !isNumber(c) }},
+	} {
+		if e, found := d.find(a.role, a.fits); found {
+			d.outputAs(query.Day(e), a.name)
+		}
+	}
+	if e, found := d.find(roleOf("fiscalyearend fiscalyearendmonth fyemonth"), isNumber); found {
+		noMonth := func(text string) bool {
+			month, err := strconv.Atoi(text)
+			return err != nil || month < 1 || month > 12
+		}
+		if slices.ContainsFunc(d.probes.Values(d.q, e).Texts, noMonth) {
+			d.check("%s is not fed, since fiscal_year_end takes a month from 1 to 12.", e.Column.Name)
+		} else {
+			d.outputAs(e, "fiscal_year_end")
+		}
+	}
+}
+
+// codeOf returns the column with the short, stable labels of a lookup's rows, or nil.
+func codeOf(t *schema.Table) *schema.Column {
+	name := best(t, nameRole, isText)
+	unique := func(c *schema.Column) bool {
+		return isText(c) && c != name && t.IsUnique(c) && !idWords.ends(c.Name) && !proseWords.in(c.Name)
+	}
+	return cmp.Or(best(t, codeRole, unique), t.Find(unique), best(t, codeRole, isText), name,
+		t.Find(func(c *schema.Column) bool {
+			return isText(c) && (fold(c.Name) == fold(noun(t)) || t.IsUnique(c) || len(t.Columns) == 2)
+		}))
+}
+
+// column returns a column of the lookup, without the join if the link has its values.
+func (l lookup) column(c *schema.Column) query.Expr {
+	if at := slices.Index(l.link.Targets, c); at >= 0 {
+		return l.from.Column(l.link.Columns[at])
+	}
+	return l.Column(c)
+}

@@ -1,0 +1,164 @@
+package propose
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/probe"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// proseWords name free text, and other texts by which nobody selects subjects.
+var proseWords = wordsOf("description desc descr note comment remark summary bio about overview profile text body memo reason detail " +
+	"headline slogan tagline address street url website homepage logo phone fax email hash token json by")
+
+// Lengths of tags, in characters.
+const (
+	maxCodeLength     = 16 // a type of this length has no room for prose
+	maxLabelLength    = 40
+	maxCategoryLength = 120
+)
+
+// tag is a selected column, and the source that it describes.
+type tag struct {
+	query.Output
+	of *query.Source
+}
+
+// addTags selects the tags. The nearest columns go first, and so get the shortest names.
+func (d *describer) addTags() {
+	var skipped []string
+	for _, s := range d.own {
+		for _, c := range s.Table.Columns {
+			e := s.Column(c)
+			switch l := s.Table.LinkOf(c); {
+			case isDate(c) && delistedRole.Rank(c.Name) >= 0:
+				d.tag(query.Day(e), c.Name, s)
+			case !isText(c) && c.Class != schema.List || d.selects(e) || isMarker(c) || l != nil || idWords.ends(c.Name):
+			case nameRole.Rank(c.Name) < 0 && d.isTag(e, lookupWords.in(c.Name) || zoneWords.in(c.Name) || s.Table.InKey(c) && c == tickerOf(s.Table)):
+				d.tag(e, c.Name, s)
+			default:
+				skipped = append(skipped, c.Name)
+			}
+		}
+		for _, l := range d.lookups {
+			if l.from == s {
+				d.addLabel(l)
+			}
+		}
+	}
+	for _, l := range d.lookups {
+		if !slices.Contains(d.own, l.from) {
+			d.addLabel(l)
+		}
+		d.addCategories(l)
+	}
+	d.chooseMarketTags()
+	if len(skipped) > 0 {
+		d.note("These columns may be free text, so they are not tags: %s.", strings.Join(skipped, ", "))
+	}
+}
+
+func (d *describer) addLabel(l lookup) {
+	name, code := linkName(l.link), codeOf(l.Table)
+	label := cmp.Or(best(l.Table, nameRole, isText), code)
+	if kind := noun(l.Table); venueWords.ends(kind) || currencyWords.in(kind) || kind == "country" {
+		label = code
+	}
+	if l.link.From == l.link.To {
+		name += "_" + noun(l.Table)
+	}
+	if label != nil && d.isTag(l.column(label), true) {
+		d.tag(l.column(label), name, l.from)
+	}
+}
+
+// addCategories adds the other columns of a lookup that classify, such as the zone of an exchange.
+func (d *describer) addCategories(l lookup) {
+	code, title := codeOf(l.Table), best(l.Table, nameRole, isText)
+	for _, c := range l.Table.Columns {
+		classifies := zoneWords.in(c.Name) || lookupWords.in(c.Name) && !words(split(noun(l.Table))).ends(stem(c.Name))
+		if isText(c) && !c.Foreign && c != code && c != title && l.link.From != l.link.To && classifies && d.isTag(l.Column(c), true) {
+			d.tag(l.Column(c), c.Name, l.Source)
+		}
+	}
+}
+
+// tag adds a tag. If its name is taken, the noun of a source goes before it.
+func (d *describer) tag(e query.Expr, name string, of *query.Source) {
+	if d.hasOutput(name) || isReserved(name) {
+		name = noun(of.Table) + "_" + name
+	}
+	d.tags = append(d.tags, tag{query.Output{Name: d.outputAs(e, name), Expr: e}, of})
+}
+
+// chooseMarketTags finds the zone and the currency of prices. Those of the exchange go before those
+// of an issuer.
+func (d *describer) chooseMarketTags() {
+	f, tags := d.family, slices.Clone(d.tags)
+	weight := func(t tag) int { return weigh(t.of == d.q.Base, venueWords.ends(noun(t.of.Table))) }
+	slices.SortStableFunc(tags, func(a, b tag) int { return weight(b) - weight(a) })
+	for _, t := range tags {
+		if f.zoneTag == "" && zoneWords.in(t.Name) && d.hasZones(t.Expr) {
+			f.zoneTag = t.Name
+		}
+		if f.rateTag == "" && currencyWords.in(t.Name) && !wordsOf("reporting report").in(t.Name) {
+			f.rateTag = t.Name
+			if !f.qualified && slices.ContainsFunc(d.tables, f.hasRates) {
+				d.tag(d.q.Concat(query.Format(ratePrefix), t.Expr), "fx", t.of)
+				f.rateTag = d.tags[len(d.tags)-1].Name
+			}
+		}
+	}
+}
+
+// valuesIn returns the texts of a column in all rows of its table, which subjects may yet refer to.
+func (d *describer) valuesIn(e query.Expr) probe.Values {
+	q := query.New(d.q.DB, e.Source.Table)
+	return d.probes.Values(q, q.Base.Column(e.Column))
+}
+
+func (d *describer) hasZones(e query.Expr) bool {
+	v := d.valuesIn(e)
+	return v.Complete && !slices.ContainsFunc(v.Texts, func(name string) bool {
+		_, err := marketzone.Load(name)
+		return err != nil
+	})
+}
+
+// isTag reports whether a column has labels, and no free text. Unless its name or use makes it a
+// category, its type or all its values must show that.
+func (d *describer) isTag(e query.Expr, category bool) bool {
+	c := e.Column
+	if c.Labels != nil {
+		return true
+	} else if proseWords.in(c.Name) {
+		return false
+	}
+	v, longest, spaced := d.valuesIn(e), 0, false
+	for _, text := range v.Texts {
+		items := []string{text}
+		if c.Class == schema.List {
+			items = strings.Split(strings.Trim(text, "{}"), ",")
+		}
+		for _, item := range items {
+			if protocol.CheckText(item) != nil || strings.HasPrefix(item, "{") || !category && isSentence(item) {
+				return false
+			}
+			longest, spaced = max(longest, utf8.RuneCountInString(item)), spaced || strings.Contains(item, " ")
+		}
+	}
+	if category || c.Class == schema.List || c.Length > 0 && c.Length <= maxCodeLength {
+		return longest <= maxCategoryLength
+	}
+	return v.Complete && v.Rows > 0 && longest <= maxLabelLength && (!spaced || 2*len(v.Texts) <= v.Rows)
+}
+
+func isSentence(text string) bool {
+	return strings.ContainsAny(text, "!?。，") || strings.Contains(text, " ") && strings.HasSuffix(text, ".") || strings.Count(text, " ") > 4
+}

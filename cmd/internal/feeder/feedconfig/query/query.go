@@ -1,0 +1,160 @@
+// Package query writes readable SELECT statements that follow foreign keys, and proves from keys
+// that their rows are unique.
+package query
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
+)
+
+// Query is a SELECT statement. A join that no expression reads is left out of its text.
+type Query struct {
+	DB      *sqldb.Database
+	Base    *Source
+	Outputs []Output
+	Where   []Expr
+	GroupBy []Expr
+
+	sources []*Source // each follows its parent
+}
+
+// Output is a column of the result.
+type Output struct {
+	Name string
+	Expr
+}
+
+// Source is one use of a table in a query.
+type Source struct {
+	Table    *schema.Table
+	Alias    string
+	Optional bool     // it is a LEFT JOIN
+	On       []Expr   // further conditions of its join
+	Holds    []string // the conditions of partial indexes that its selected rows meet
+
+	db     *sqldb.Database
+	parent *Source
+	equal  [][2]Expr // a column of its own, and one of the parent
+}
+
+// New returns a query of a table, without outputs.
+func New(db *sqldb.Database, t *schema.Table) *Query {
+	q := &Query{DB: db}
+	q.Base = q.Use(t)
+	return q
+}
+
+var notLetters = regexp.MustCompile(`[^a-z]`)
+
+// shortKeywords are the reserved words of three letters.
+const shortKeywords = "add all and any asc dec div end for get int key mod not out row set sql ssl use xor"
+
+// Use gives a table an alias of its own, such as for a subquery.
+func (q *Query) Use(t *schema.Table) *Source {
+	letters := notLetters.ReplaceAllString(strings.ToLower(t.Bare), "") + "tbl"
+	s := &Source{Table: t, Alias: letters[:1], db: q.DB}
+	taken := func(other *Source) bool { return other.Alias == s.Alias }
+	if slices.ContainsFunc(q.sources, taken) && !strings.Contains(shortKeywords, letters[:3]) {
+		s.Alias = letters[:3]
+	}
+	for n := 2; slices.ContainsFunc(q.sources, taken); n++ {
+		s.Alias = fmt.Sprint(letters[:1], n)
+	}
+	q.sources = append(q.sources, s)
+	return s
+}
+
+// Follow joins the table to which a link of a source leads. It keeps every row.
+func (q *Query) Follow(from *Source, l *schema.Link) *Source {
+	s := q.Join(l.To, l.Targets, from.Columns(l.Columns))
+	s.Optional = from.Optional || !l.Required()
+	return s
+}
+
+// Join adds the rows of a table in which some columns equal those of one source.
+func (q *Query) Join(t *schema.Table, columns []*schema.Column, others []Expr) *Source {
+	s := q.Use(t)
+	s.parent = others[0].Source
+	for i, c := range columns {
+		s.equal = append(s.equal, [2]Expr{s.Column(c), others[i]})
+	}
+	return s
+}
+
+// Select returns a query of the same rows with the outputs c1, c2 and so on.
+func (q *Query) Select(exprs ...Expr) *Query {
+	other := &Query{DB: q.DB, Base: q.Base, Where: slices.Clone(q.Where), sources: slices.Clone(q.sources)}
+	for i, e := range exprs {
+		other.Outputs = append(other.Outputs, Output{fmt.Sprint("c", i+1), e})
+	}
+	return other
+}
+
+// Sources returns the base, and the joins that the query reads.
+func (q *Query) Sources() []*Source {
+	exprs := slices.Clone(q.Where)
+	for _, o := range q.Outputs {
+		exprs = append(exprs, o.Expr)
+	}
+	read := map[*Source]bool{}
+	for _, e := range exprs {
+		for _, s := range e.reads {
+			for ; s.parent != nil; s = s.parent {
+				read[s] = true
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(q.sources), func(s *Source) bool { return s != q.Base && !read[s] })
+}
+
+// lineWidth is the width at which the list of outputs wraps.
+const lineWidth = 110
+
+// String returns the statement, with a line for each clause.
+func (q *Query) String() string {
+	lines := []string{"SELECT"}
+	for i, o := range q.Outputs {
+		text := " " + o.SQL
+		if o.Name != "" && (o.Column == nil || o.Column.Name != o.Name) {
+			text += " AS " + schema.AfterAs(q.DB, o.Name)
+		}
+		if i+1 < len(q.Outputs) {
+			text += ","
+		}
+		if i > 0 && len(lines[len(lines)-1])+len(text) > lineWidth {
+			lines = append(lines, "")
+		}
+		lines[len(lines)-1] += text
+	}
+	for _, s := range q.Sources() {
+		lines = append(lines, s.clause())
+	}
+	if len(q.Where) > 0 {
+		lines = append(lines, "WHERE "+List(q.Where, "\n AND ").SQL)
+	}
+	if len(q.GroupBy) > 0 {
+		lines = append(lines, "GROUP BY "+List(q.GroupBy, ", ").SQL)
+	}
+	return strings.Join(lines, "\n")
+}
+
+func (s *Source) clause() string {
+	table := s.Table.SQL + " " + s.Alias
+	if s.parent == nil {
+		return "FROM " + table
+	}
+	var conditions []Expr
+	for _, pair := range s.equal {
+		conditions = append(conditions, Format("%s = %s", pair[0], pair[1]))
+	}
+	join := "JOIN " + table + " ON " + List(append(conditions, s.On...), " AND ").SQL
+	if s.Optional {
+		return "LEFT " + join
+	}
+	return join
+}
