@@ -63,6 +63,8 @@ var commonProposals = map[string]proposalCase{
 		ALTER TABLE bars ADD updated_by int, ADD FOREIGN KEY (updated_by) REFERENCES users (id)`, []string{"\n[feed bars]", "; [feed users]"}},
 	"monthly lists": {twoCompanies + companyBars + `CREATE TABLE t (company_id int, index_code varchar(9), as_of date,
 		FOREIGN KEY (company_id) REFERENCES companies (id))`, []string{asked, "When does a membership begin"}},
+	"quotes in Unix seconds": {twoCompanies + companyBars + `CREATE TABLE t (company_id int PRIMARY KEY, price int, close int, ts bigint);
+		INSERT INTO t VALUES (1, 5, 4, 1700000000)`, []string{"quote-time = ts", "price=close, close=quote_close"}},
 	"too many columns to list": {keyedBars + "ALTER TABLE t ADD deleted_at date" + manyColumns(), []string{fed, "SELECT t.*", "ignore = deleted_at"}},
 }
 

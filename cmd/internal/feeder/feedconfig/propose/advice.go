@@ -39,6 +39,9 @@ func (s *section) obstacle() string {
 	if t.RowSecurity {
 		return "row security applies to " + t.Name + ", so only the rows that the user sees are fed. Replication needs BYPASSRLS."
 	}
+	if q := s.quotes; q != nil && (!q.isPlain() || !q.q.IsUnique(q.identity)) {
+		return "its quotes need a query, or lack a unique index on their subject."
+	}
 	if c := t.Find(func(c *schema.Column) bool { return c.Generated && s.selects(s.q.Base.Column(c)) }); c != nil {
 		return "the generated column " + c.Name + " is not replicated. To replicate the rest, ignore it and use a formula."
 	}

@@ -94,7 +94,7 @@ func (f *file) head() []string {
 
 // String returns the text of a setting, which has several lines if it is a query.
 func (s setting) String() string {
-	if s.key != "query" {
+	if !strings.HasSuffix(s.key, "query") {
 		s.value = oneLine(s.value)
 	}
 	if strings.ContainsAny(s.value, ";#\"'`\n") {

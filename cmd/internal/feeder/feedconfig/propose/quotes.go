@@ -12,12 +12,28 @@ func (r *rows) quoteTime() (field, bool) {
 	times := r.matching(func(f field) bool {
 		return (f.Class == schema.Instant || f.Class == schema.LocalTime) && !wordsOf("created inserted").in(f.name)
 	})
-	if len(times) == 0 || best(r.table(), lastRole, isNumber) == nil {
+	if best(r.table(), lastRole, isNumber) == nil {
 		return field{}, false
 	}
-	times = prefer(prefer(times, field.isDate), func(f field) bool { return wordsOf("quote quoted trade traded price").in(f.name) })
+	if r.isSingle() {
+		times = append(times, r.matching(r.hasUnixSeconds)...)
+	}
+	if len(times) == 0 {
+		return field{}, false
+	}
+	times = prefer(prefer(times, func(f field) bool { return !auditWords.in(f.name) }),
+		func(f field) bool { return wordsOf("quote quoted trade traded price").in(f.name) })
 	return times[0], r.isSingle() || !times[0].keyed && wordsOf("latest last current live quote snapshot realtime").in(r.table().Bare) &&
 		r.probes.Duplicates(r.q, r.identity...).RuledOut()
+}
+
+// hasUnixSeconds reports whether a field has times as numbers of ten digits.
+func (r *rows) hasUnixSeconds(f field) bool {
+	if f.Class != schema.Integer || !wordsOf("at ts time timestamp epoch unix").in(f.name) {
+		return false
+	}
+	v := r.probes.Values(r.q, f.Expr)
+	return v.Rows > 0 && !slices.ContainsFunc(v.Texts, func(text string) bool { return len(text) != 10 })
 }
 
 // barsFor returns the feeds of daily bars that are equally fit to take some quotes.
@@ -45,18 +61,23 @@ func barsFor(quotes *rows, sections []*section) (bars []*section) {
 func addQuotes(r *rows, when field, sections []*section, zoneTag string) bool {
 	r.provePresent(when)
 	stamp, values := r.output(when.Expr, when.name), r.addValues(valuesOf(r.table()))
+	r.verify()
 	switch bars := barsFor(r, sections); {
 	case len(bars) == 0:
 	case len(bars) > 1:
 		r.check("should these quotes complete the bars of %s or of %s? Name them there with the key quotes.", bars[0].name, bars[1].name)
-	case r.enabled() && r.isPlain():
+	case r.enabled():
+		when.name = stamp
 		completeBars(bars[0], r, when, values, zoneTag)
 		return true
 	default:
-		r.check("to complete the bars of %s, make these rows a view, poll that feed, and name the view there with the key quotes.", bars[0].name)
+		r.note("To complete the bars of %s instead, name this table there with the key quotes.", bars[0].name)
 	}
 	r.identity = append(r.identity, when.Expr)
 	r.set("date", stamp, "")
+	if when.Class == schema.Integer {
+		r.set("date-layout", "seconds", "")
+	}
 	r.set("cadence", "day", "")
 	r.set("market-zone", "UTC", checkMark+"the zone of the trading day, such as America/New_York")
 	if when.Class == schema.LocalTime {
@@ -67,7 +88,13 @@ func addQuotes(r *rows, when field, sections []*section, zoneTag string) bool {
 
 func completeBars(bars *section, r *rows, when field, values []string, zoneTag string) {
 	bars.quotes = r.section
-	bars.set("quotes", r.table().Name, "a quote is its day's report until the bar arrives")
+	const meaning = "a quote is its day's report until the bar arrives"
+	if r.isPlain() {
+		bars.set("quotes", r.table().Name, meaning)
+	} else {
+		bars.set("quotes", r.name, meaning)
+		bars.set("quote-query", r.q.String(), "")
+	}
 	if subject := r.get("subject"); subject != bars.get("subject") {
 		bars.set("quote-subject", subject, "")
 	}
