@@ -65,6 +65,10 @@ var commonProposals = map[string]proposalCase{
 		FOREIGN KEY (company_id) REFERENCES companies (id))`, []string{asked, "When does a membership begin"}},
 	"quotes in Unix seconds": {twoCompanies + companyBars + `CREATE TABLE t (company_id int PRIMARY KEY, price int, close int, ts bigint);
 		INSERT INTO t VALUES (1, 5, 4, 1700000000)`, []string{"quote-time = ts", "price=close, close=quote_close"}},
+	"spans in months": {`CREATE TABLE t (ticker varchar(9), period_end date, months int, eps int, removed_at date,
+		PRIMARY KEY (ticker, period_end, months))`, []string{fed, "report-type = span", "12m:12m", "removed_at IS NULL"}},
+	"a flag for years": {"CREATE TABLE t (ticker varchar(9), period_end date, is_annual boolean, eps int, PRIMARY KEY (ticker, period_end, is_annual))",
+		[]string{fed, "THEN '12m'"}},
 	"too many columns to list": {keyedBars + "ALTER TABLE t ADD deleted_at date" + manyColumns(), []string{fed, "SELECT t.*", "ignore = deleted_at"}},
 }
 

@@ -22,9 +22,11 @@ func (s *section) canSayDeleted(t *schema.Table, c *schema.Column) bool {
 var markerWords = wordsOf("is at on flag flg ind yn date dt time ts timestamp utc soft row record")
 
 // isMarker reports whether a column says that its row is deleted.
-func isMarker(c *schema.Column) bool {
+func isMarker(c *schema.Column) bool { return marks(c, deletedWords) }
+
+func marks(c *schema.Column, state words) bool {
 	rest := slices.DeleteFunc(split(c.Name), markerWords.has)
-	return len(rest) == 1 && deletedWords.has(rest[0]) && !c.Foreign
+	return len(rest) == 1 && state.has(rest[0]) && !c.Foreign
 }
 
 // alive returns the conditions that leave out the soft-deleted rows of a source. They hold for the
@@ -35,7 +37,7 @@ func (s *section) alive(source *query.Source) (conditions []query.Expr) {
 		switch {
 		case s.canSayDeleted(source.Table, c):
 			conditions = append(conditions, query.Format("lower(coalesce(%s, '')) <> 'deleted'", s.q.Text(e)))
-		case !isMarker(c):
+		case !isMarker(c) && !s.isWithdrawal(c):
 		case c.Class == schema.Boolean:
 			conditions = append(conditions, query.Format("%s IS NOT TRUE", e))
 			if c.NotNull {
@@ -56,18 +58,25 @@ func (s *section) alive(source *query.Source) (conditions []query.Expr) {
 }
 
 // filter leaves out the soft-deleted rows of a source.
-func (s *section) filter(source *query.Source) { s.q.Where = append(s.q.Where, s.alive(source)...) }
+func (s *section) filter(source *query.Source) {
+	for _, e := range s.alive(source) {
+		if !slices.ContainsFunc(s.q.Where, func(other query.Expr) bool { return other.SQL == e.SQL }) {
+			s.q.Where = append(s.q.Where, e)
+		}
+	}
+}
+
+func (s *section) isWithdrawal(c *schema.Column) bool {
+	return s.withdraws && c.Class != schema.Number && marks(c, withdrawnWords)
+}
 
 // retiredColumn returns a column that may or may not mark soft deletes, or nil.
 func retiredColumn(t *schema.Table) *schema.Column {
-	return t.Find(func(c *schema.Column) bool {
-		rest := slices.DeleteFunc(split(c.Name), markerWords.has)
-		return len(rest) == 1 && retiredWords.has(rest[0])
-	})
+	return t.Find(func(c *schema.Column) bool { return marks(c, retiredWords) })
 }
 
 func (s *section) checkRetired(t *schema.Table) {
-	if c := retiredColumn(t); c != nil {
+	if c := retiredColumn(t); c != nil && !s.isWithdrawal(c) {
 		s.check("rows are fed whatever %s.%s is. If it marks mistakes, and not delistings, filter it in a query.", t.Name, c.Name)
 	}
 }

@@ -58,6 +58,10 @@ func priceLink(tables []*schema.Table, wanted *schema.Table) (found *schema.Link
 			continue
 		}
 		links := linksTo(t, tables)
+		// The reports of an issuer can go to each of its listings, but not the other way round.
+		owned := slices.ContainsFunc(t.Links, func(up *schema.Link) bool {
+			return up.To != t && slices.ContainsFunc(linksTo(up.To, tables), func(l *schema.Link) bool { return l.From != t && isDated(l.From) })
+		})
 		for _, l := range links {
 			own, named := best(l.From, subjectRole, canBeKey), tickerOf(t) != nil
 			// A row that names its subject refers to something else, such as its exchange.
@@ -65,8 +69,8 @@ func priceLink(tables []*schema.Table, wanted *schema.Table) (found *schema.Link
 			if wanted == nil && (!isDated(l.From) && !named || elsewhere || lookupWords.ends(noun(t)) && hasTickers(tables)) {
 				continue
 			}
-			score := []int{weigh(isDated(l.From), !lookupWords.ends(noun(t)), !topicWords.ends(noun(t)), best(l.From, closeRole, isNumber) != nil, named,
-				entityWords.ends(noun(t)), l.InKey()), len(links), weigh(!l.From.IsUnique(l.Columns...))}
+			score := []int{weigh(isDated(l.From), !lookupWords.ends(noun(t)), !topicWords.ends(noun(t)), closeOf(l.From) != nil, named,
+				entityWords.ends(noun(t)), l.InKey(), owned), len(links), weigh(!l.From.IsUnique(l.Columns...))}
 			if slices.Compare(score, most) > 0 {
 				found, most = l, score
 			}

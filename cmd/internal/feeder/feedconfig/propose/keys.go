@@ -45,6 +45,9 @@ func (d *describer) key() query.Expr {
 
 func (d *describer) ticker() (query.Expr, bool) {
 	t := d.family.table
+	if c := tickerOf(t); c != nil && !c.Foreign {
+		return d.q.Base.Column(c), true
+	}
 	own := func(c *schema.Column) bool { return canBeKey(c) && (!c.Foreign || isText(c)) }
 	if e, found := d.find(tickerRole, own); found && !currencyWords.ends(noun(t)) {
 		return e, true
@@ -54,7 +57,7 @@ func (d *describer) ticker() (query.Expr, bool) {
 		return d.q.Base.Column(c), true
 	}
 	c := cmp.Or(t.Find(func(c *schema.Column) bool {
-		return isText(c) && keyed(c) && c != best(t, nameRole, isText) && !lookupWords.in(c.Name)
+		return isText(c) && keyed(c) && c != nameOf(t) && !lookupWords.in(c.Name)
 	}),
 		best(t, subjectRole, func(c *schema.Column) bool { return own(c) && !lookupWords.in(c.Name) }))
 	if c == nil {
@@ -77,7 +80,7 @@ func (d *describer) qualifiers(ticker query.Expr) (columns []*schema.Column, pro
 			proven = len(rest)+1 == len(k.Columns) && k.Where == ""
 		}
 	}
-	venue := t.Find(func(c *schema.Column) bool { return (isText(c) || c.Foreign) && venueWords.ends(stem(c.Name)) })
+	venue := venueOf(t)
 	switch {
 	case found || venue == nil:
 	case venue.Foreign || !d.probes.Duplicates(d.q, ticker).RuledOut():

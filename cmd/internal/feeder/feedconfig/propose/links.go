@@ -81,12 +81,12 @@ func targetsOf(t *schema.Table) (targets []target) {
 	// A column without a key may be unique too. In a table of reports, that is an accident.
 	if !isDated(t) || entityWords.ends(noun(t)) {
 		for _, c := range t.Columns {
-			if !t.InKey(c) && (c == tickerOf(t) && best(t, nameRole, isText) != nil || fold(c.Name) == "id" || fold(c.Name) == own+"id") {
+			if !t.InKey(c) && (c == tickerOf(t) && nameOf(t) != nil || fold(c.Name) == "id" || fold(c.Name) == own+"id") {
 				keys = append(keys, schema.Key{Columns: []*schema.Column{c}})
 			}
 		}
 	}
-	if best(t, lastRole, isNumber) != nil && best(t, nameRole, isText) == nil && !entityWords.ends(noun(t)) {
+	if lastOf(t) != nil && nameOf(t) == nil && !entityWords.ends(noun(t)) {
 		return nil // it has quotes
 	}
 	for _, k := range keys {
@@ -96,7 +96,7 @@ func targetsOf(t *schema.Table) (targets []target) {
 		}
 		to := target{table: t, columns: k.Columns}
 		to.weight = weigh(fold(stem(k.Columns[0].Name)) == own || genericNames.has(fold(k.Columns[0].Name)), entityWords.ends(noun(t)),
-			best(t, nameRole, isText) != nil, !isDated(t))
+			nameOf(t) != nil, !isDated(t))
 		for _, c := range k.Columns {
 			names := []string{own + fold(c.Name)}
 			if !genericNames.has(fold(c.Name)) && (fold(c.Name) != "code" || !lookupWords.ends(noun(t))) {

@@ -27,7 +27,7 @@ func (r *rows) topic() (field, bool) {
 	if topics = prefer(prefer(topics, field.isKeyed), named); len(topics) == 0 {
 		return field{}, false
 	}
-	if f := topics[0]; len(topics) > 1 || !named(f) && !f.link.To.IsUnique(codeOf(f.link.To)) {
+	if f := topics[0]; len(topics) > 1 || !named(f) && !wordsOf("member membership constituent component composition").in(t.Bare) {
 		r.ask("should each %s of %s become a topic?", f.name, t.Name)
 	}
 	return topics[0], true

@@ -1,6 +1,7 @@
 package propose
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -12,7 +13,7 @@ func (r *rows) quoteTime() (field, bool) {
 	times := r.matching(func(f field) bool {
 		return (f.Class == schema.Instant || f.Class == schema.LocalTime) && !wordsOf("created inserted").in(f.name)
 	})
-	if best(r.table(), lastRole, isNumber) == nil {
+	if lastOf(r.table()) == nil {
 		return field{}, false
 	}
 	if r.isSingle() {
@@ -22,7 +23,9 @@ func (r *rows) quoteTime() (field, bool) {
 		return field{}, false
 	}
 	times = prefer(prefer(times, func(f field) bool { return !auditWords.in(f.name) }),
-		func(f field) bool { return wordsOf("quote quoted trade traded price").in(f.name) })
+		func(f field) bool {
+			return wordsOf("quote quoted trade traded price").in(f.name) || venueWords.in(f.name)
+		})
 	return times[0], r.isSingle() || !times[0].keyed && wordsOf("latest last current live quote snapshot realtime").in(r.table().Bare) &&
 		r.probes.Duplicates(r.q, r.identity...).RuledOut()
 }
@@ -40,7 +43,7 @@ func (r *rows) hasUnixSeconds(f field) bool {
 func barsFor(quotes *rows, sections []*section) (bars []*section) {
 	most := 0
 	for _, s := range sections {
-		price := best(s.table(), closeRole, isNumber)
+		price := closeOf(s.table())
 		if !s.enabled() || s.quotes != nil || price == nil || !s.hasOutput(price.Name) || s.get("cadence") != "day" ||
 			s.get("declare-date")+s.get("report-type")+s.get("indicator") != "" || s.get("references") != quotes.get("references") {
 			continue
@@ -106,7 +109,7 @@ func completeBars(bars *section, r *rows, when field, values []string, zoneTag s
 		stamp += "=" + freeName("quoted_at", inBars)
 	}
 	bars.set("quote-time", stamp, "")
-	last, price := best(r.table(), lastRole, isNumber), best(bars.table(), closeRole, isNumber)
+	last, price := lastOf(r.table()), closeOf(bars.table())
 	free := slices.DeleteFunc(valuesOf(bars.table()), func(c *schema.Column) bool { return c == price })
 	for i, name := range values {
 		indicator := name
@@ -136,5 +139,6 @@ func completeBars(bars *section, r *rows, when field, values []string, zoneTag s
 // measure returns what a column of quotes or bars measures: the same for day_volume and vol.
 func measure(name string) string {
 	rest := slices.DeleteFunc(split(name), wordsOf("day daily today session total cum cumulative price px").has)
-	return strings.Replace(strings.Join(rest, ""), "volume", "vol", 1)
+	word := strings.Join(rest, "")
+	return cmp.Or(map[string]string{"o": "open", "h": "high", "l": "low", "v": "volume", "vol": "volume"}[word], word)
 }

@@ -35,7 +35,7 @@ func (r *rows) reportDates() []field {
 	}
 	dates = prefer(dates, func(f field) bool { return !isDeclared(f) })
 	dates = prefer(dates, func(f field) bool { return f.Class != schema.Text || typeRole.Rank(f.name) < 0 })
-	dates = prefer(dates, func(f field) bool { return !wordsOf("start begin pay payment record").in(f.name) })
+	dates = prefer(dates, func(f field) bool { return !wordsOf("start begin pay paid payable payment record").in(f.name) })
 	// Beside the end of a period, report_date is often the day of publication.
 	ends := func(f field) bool { return wordsOf("end ending").in(f.name) && dateRole.Rank(f.name) >= 0 }
 	return preferRole(prefer(prefer(dates, field.isKeyed), ends), dateRole)
@@ -49,6 +49,11 @@ func addReports(of *rows) {
 		r.ask("which column has the date of a report: %s?", strings.Join(fieldNames(dates), " or "))
 	}
 	r.identify("date", r.date)
+	r.withdraws = true
+	r.filter(r.q.Base)
+	if r.header != nil {
+		r.filter(r.header)
+	}
 	r.checkRetired(r.table())
 	if r.hasEvents() {
 		r.addEvents()
@@ -96,10 +101,10 @@ func (r *reports) addType() protocol.Series {
 		}
 		// A label such as 2024Q1 would make each report a series of its own. Bars of several
 		// lengths must not be mixed either.
-		return named(f) && best(r.table(), closeRole, isNumber) == nil && !slices.ContainsFunc(types[f.SQL], withYear.MatchString) || spans(f)
+		return named(f) && closeOf(r.table()) == nil && !slices.ContainsFunc(types[f.SQL], withYear.MatchString) || spans(f)
 	})
 	if len(fields) == 0 {
-		return nil
+		return r.addSpan()
 	}
 	f := preferRole(prefer(prefer(fields, field.isKeyed), spans), typeRole)[0]
 	r.identify("report-type", f)
@@ -109,6 +114,25 @@ func (r *reports) addType() protocol.Series {
 	} else if partial[f.SQL] {
 		r.check("the series has the values of %s in the first rows. Add any others.", f.name)
 	}
+	return series
+}
+
+// addSpan derives the report type from a number of months or a flag, and returns its series.
+func (r *reports) addSpan() protocol.Series {
+	spans := r.matching(func(f field) bool { return isSpan(f.Column) })
+	if len(spans) == 0 {
+		if hints := r.matching(func(f field) bool { return periodRole.Rank(f.name) >= 0 || f.isDate() && startWords.in(f.name) }); len(hints) > 0 {
+			r.check("no column names a report type, so all rows count as equally long periods. If years and quarters are mixed, select a report-type.")
+		}
+		return nil
+	}
+	e := r.q.Concat(spans[0].Expr, query.Format("'m'"))
+	if isAnnual(spans[0].Column) {
+		e = query.Format("CASE WHEN %s IN ('1', 'true') THEN '12m' ELSE '3m' END", r.q.Concat(r.q.Text(spans[0].Expr)))
+	}
+	r.set("report-type", r.outputAs(e, "span"), "")
+	r.identity = append(r.identity, spans[0].Expr)
+	series, _ := seriesOf(strings.Fields("3m 6m 9m 12m"))
 	return series
 }
 
@@ -197,7 +221,7 @@ func (r *reports) addCadence(hasSeries bool) {
 		r.set("cadence", "quarter", "")
 	case cadence != protocol.CadenceUnknown:
 		r.set("cadence", cadence.String(), "")
-	case wordsOf("day trade daily").in(r.date.name+" "+r.table().Bare) || best(r.table(), closeRole, isNumber) != nil || !r.enabled() && r.declared == nil:
+	case wordsOf("day trade daily").in(r.date.name+" "+r.table().Bare) || closeOf(r.table()) != nil || !r.enabled() && r.declared == nil:
 		r.set("cadence", "day", checkMark+"too few rows to tell: quarter, month or day")
 	default:
 		r.set("cadence", "quarter", checkMark+"too few rows to tell: quarter, month or day")

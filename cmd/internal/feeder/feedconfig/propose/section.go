@@ -26,6 +26,10 @@ type section struct {
 	identity []query.Expr // of its rows
 	quotes   *section     // the quotes that complete its bars; nil = none
 	polled   bool         // although it reads a table of a source that replicates
+
+	// withdraws is set if a column such as removed_at cannot mean a delisting or a departure from
+	// an index, and so marks a soft delete.
+	withdraws bool
 }
 
 // setting is a line of a section. The comment never has text from the database.

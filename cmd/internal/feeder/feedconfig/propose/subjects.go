@@ -31,6 +31,7 @@ type lookup struct {
 // describeSubjects fills the section of a family's table.
 func describeSubjects(s *section, f *family, tables []*schema.Table) {
 	d := &describer{section: s, family: f, tables: tables, own: []*query.Source{s.q.Base}}
+	s.withdraws = f.table.Find(func(c *schema.Column) bool { return strings.Contains(fold(c.Name), "delist") }) != nil
 	d.joinOwners()
 	d.joinLookups()
 	id, key := s.q.Composite(s.q.Base.Columns(f.id)), d.key()
@@ -75,7 +76,7 @@ func (d *describer) joinOwners() {
 	}
 	for _, s := range d.own {
 		for _, l := range linksTo(s.Table, d.tables) {
-			if !d.family.has(l.From) && l.From.IsUnique(l.Columns...) && isMainLink(l) && best(l.From, lastRole, isNumber) == nil {
+			if !d.family.has(l.From) && l.From.IsUnique(l.Columns...) && isMainLink(l) && lastOf(l.From) == nil {
 				details := d.q.Join(l.From, l.Columns, s.Columns(l.Targets))
 				details.Optional, details.On = true, d.alive(details)
 				d.own = append(d.own, details)
@@ -118,12 +119,14 @@ func (d *describer) find(role detect.Role, fits func(*schema.Column) bool) (quer
 }
 
 func (d *describer) addAttributes() {
+	if at := slices.IndexFunc(d.own, func(s *query.Source) bool { return nameOf(s.Table) != nil }); at >= 0 {
+		d.outputAs(d.own[at].Column(nameOf(d.own[at].Table)), "name")
+	}
 	for _, a := range []struct {
 		name string
 		role detect.Role
 		fits func(*schema.Column) bool
 	}{
-		{"name", nameRole, isText},
 		{"listing_date", listedRole, func(c *schema.Column) bool { return isDate(c) || c.Name == "listing_date" }},
 		{"status", roleOf("status"), func(c *schema.Column) bool { return canBeKey(c) && !c.Foreign }},
 		{"category", roleOf("category"), func(c *schema.Column) bool { return canBeKey(c) && !c.Foreign }},
@@ -133,7 +136,7 @@ func (d *describer) addAttributes() {
 			d.outputAs(query.Day(e), a.name)
 		}
 	}
-	if e, found := d.find(roleOf("fiscalyearend fiscalyearendmonth fyemonth"), isNumber); found {
+	if e, found := d.find(yearEndRole, isNumber); found {
 		noMonth := func(text string) bool {
 			month, err := strconv.Atoi(text)
 			return err != nil || month < 1 || month > 12
@@ -148,7 +151,7 @@ func (d *describer) addAttributes() {
 
 // codeOf returns the column with the short, stable labels of a lookup's rows, or nil.
 func codeOf(t *schema.Table) *schema.Column {
-	name := best(t, nameRole, isText)
+	name := nameOf(t)
 	unique := func(c *schema.Column) bool {
 		return isText(c) && c != name && t.IsUnique(c) && !idWords.ends(c.Name) && !proseWords.in(c.Name)
 	}

@@ -66,7 +66,7 @@ func (d *describer) addTags() {
 
 func (d *describer) addLabel(l lookup) {
 	name, code := linkName(l.link), codeOf(l.Table)
-	label := cmp.Or(best(l.Table, nameRole, isText), code)
+	label := cmp.Or(nameOf(l.Table), code)
 	if kind := noun(l.Table); venueWords.ends(kind) || currencyWords.in(kind) || kind == "country" {
 		label = code
 	}
@@ -80,7 +80,7 @@ func (d *describer) addLabel(l lookup) {
 
 // addCategories adds the other columns of a lookup that classify, such as the zone of an exchange.
 func (d *describer) addCategories(l lookup) {
-	code, title := codeOf(l.Table), best(l.Table, nameRole, isText)
+	code, title := codeOf(l.Table), nameOf(l.Table)
 	for _, c := range l.Table.Columns {
 		classifies := zoneWords.in(c.Name) || lookupWords.in(c.Name) && !words(split(noun(l.Table))).ends(stem(c.Name))
 		if isText(c) && !c.Foreign && c != code && c != title && l.link.From != l.link.To && classifies && d.isTag(l.Column(c), true) {

@@ -66,7 +66,7 @@ func whyPersonal(t *schema.Table) string {
 	public := entityWords.in(t.Bare) || lookupWords.ends(noun(t))
 	if c := t.Find(func(c *schema.Column) bool {
 		refers := idWords.ends(c.Name) && t.LinkOf(c) == nil && !editorWords.in(c.Name) && stem(c.Name) != noun(t)
-		return secretWords.in(c.Name) || emailWords.in(c.Name) && (!public || personWords.in(c.Name)) ||
+		return secretWords.in(c.Name) || fold(c.Name) == "firstname" || emailWords.in(c.Name) && (!public || personWords.in(c.Name)) ||
 			refers && (personWords.ends(stem(c.Name)) || personalWords.in(c.Name) || stem(c.Name) == "owner")
 	}); c != nil {
 		return "it has the column " + c.Name

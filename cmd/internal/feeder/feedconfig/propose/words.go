@@ -1,6 +1,7 @@
 package propose
 
 import (
+	"cmp"
 	"errors"
 	"regexp"
 	"slices"
@@ -88,13 +89,14 @@ var (
 		"category classification group status source vendor provider segment board rating gics sic naics tier timezone"))
 	calendarWords = wordsOf("date day calendar time period quarter month")
 	topicWords    = wordsOf("topic index idx tag theme basket list universe benchmark group label category concept sector industry")
-	eventWords    = wordsOf("action dividend split distribution")
+	eventWords    = wordsOf("action dividend split distribution payout")
 	kindWords     = wordsOf("kind type action event")
 
 	deletedWords = wordsOf("deleted isdeleted deletedat delete deletion del discarded trashed voided")
 	// These words may mean a delisting as well as a soft delete.
-	retiredWords = wordsOf("active inactive archived removed disabled enabled hidden cancelled canceled void")
-	auditWords   = wordsOf("created createdat create creation inserted updated updatedat update modified changed loaded load imported " +
+	retiredWords   = wordsOf("active inactive archived removed disabled enabled hidden cancelled canceled void retracted withdrawn")
+	withdrawnWords = wordsOf("removed cancelled canceled void retracted withdrawn")
+	auditWords     = wordsOf("created createdat create creation inserted updated updatedat update modified changed loaded load imported " +
 		"ingested synced fetched etl")
 	declaredWords = wordsOf("filed filing published publish publication announced announcement released release disclosed accepted declared " +
 		"declaration available known reported")
@@ -121,6 +123,7 @@ var (
 		"frequency freq fp")
 	periodRole    = roleOf("fiscalyear year fy calendaryear fiscalquarter quarter fq qtr fiscalperiod period month fiscalmonth")
 	indicatorRole = slices.Concat(detect.Indicator, roleOf("lineitem itemcode itemname metriccode metricname field fieldname tag account key"))
+	yearEndRole   = roleOf("fiscalyearend fiscalyearendmonth fyemonth fyendmonth")
 	listedRole    = roleOf("listingdate listedon listedat listeddate listdate listed listedsince ipodate firsttradedate")
 	delistedRole  = roleOf("delistingdate delistedon delistedat delisteddate delistdate delisted")
 )
@@ -150,6 +153,37 @@ func best(t *schema.Table, role detect.Role, fits func(*schema.Column) bool) (fo
 	return found
 }
 
+// priceWords may accompany last or close in the name of a price.
+var priceWords = wordsOf("price px prc trade traded sale raw unadjusted unadj official local amt amount value val p")
+
+// priceOf returns the column with a role, or else the price with one of some words; nil = none.
+func priceOf(t *schema.Table, role detect.Role, kind words) *schema.Column {
+	byWords := t.Find(func(c *schema.Column) bool {
+		rest := slices.DeleteFunc(split(c.Name), priceWords.has)
+		return isNumber(c) && len(rest) == 1 && kind.has(rest[0])
+	})
+	if c := best(t, role, isNumber); c != nil && (byWords == nil || kind.in(c.Name) && !strings.Contains(fold(c.Name), "adj")) {
+		return c
+	}
+	return byWords
+}
+
+func closeOf(t *schema.Table) *schema.Column {
+	return priceOf(t, closeRole, wordsOf("close closing cls"))
+}
+
+func lastOf(t *schema.Table) *schema.Column { return priceOf(t, lastRole, wordsOf("last latest")) }
+
+// otherNameWords say that a name is not that of its row.
+var otherNameWords = slices.Concat(lookupWords, zoneWords, relatedWords, wordsOf("ceo contact first last user former previous old city file parent"))
+
+// nameOf returns the column with the names of a table's rows, or nil.
+func nameOf(t *schema.Table) *schema.Column {
+	return cmp.Or(best(t, nameRole, isText), t.Find(func(c *schema.Column) bool {
+		return isText(c) && (strings.HasSuffix(fold(c.Name), "name") || wordsOf("name nm").in(c.Name)) && !otherNameWords.in(c.Name)
+	}))
+}
+
 func canBeKey(c *schema.Column) bool { return isText(c) || c.Class == schema.Integer }
 
 // tickerOf returns the column with a table's tickers, or nil.
@@ -157,11 +191,29 @@ func tickerOf(t *schema.Table) *schema.Column {
 	if lookupWords.ends(noun(t)) { // the symbol of a currency is $
 		return nil
 	}
-	return best(t, tickerRole, canBeKey)
+	venue := venueOf(t)
+	return cmp.Or(best(t, tickerRole, canBeKey), t.Find(func(c *schema.Column) bool {
+		named := wordsOf("ticker symbol code mnemonic").ends(c.Name) && !lookupWords.ends(stem(c.Name)) || wordsOf("ticker symbol").ends(c.Name)
+		return isText(c) && !c.Foreign && named && c != venue && t.InKey(c, venue)
+	}))
+}
+
+// venueOf returns the column that names the exchange of a row, or nil.
+func venueOf(t *schema.Table) *schema.Column {
+	return t.Find(func(c *schema.Column) bool { return (isText(c) || c.Foreign) && venueWords.ends(stem(c.Name)) })
 }
 
 func isRevision(c *schema.Column) bool {
 	return c.Class == schema.Integer && revisionWords.ends(stem(c.Name))
+}
+
+// isSpan reports whether a column says how long the period of a report is.
+func isSpan(c *schema.Column) bool {
+	return isNumber(c) && (wordsOf("months periodmonths durationmonths spanmonths").has(fold(c.Name)) || isAnnual(c))
+}
+
+func isAnnual(c *schema.Column) bool {
+	return fold(c.Name) == "isannual" || fold(c.Name) == "annual" && c.Class == schema.Boolean
 }
 
 // valuesOf returns the columns with numbers that measure something.
@@ -169,7 +221,7 @@ func valuesOf(t *schema.Table) []*schema.Column {
 	return slices.DeleteFunc(slices.Clone(t.Columns), func(c *schema.Column) bool {
 		counts := c.Class == schema.Integer && (idWords.ends(c.Name) || auditWords.in(c.Name) || dateRole.Rank(c.Name) >= 0)
 		return !isNumber(c) || c.Foreign || t.InKey(c) || counts || isRevision(c) || isMarker(c) || detect.Subject.Rank(c.Name) >= 0 ||
-			periodRole.Rank(c.Name) >= 0 || isReserved(c.Name)
+			periodRole.Rank(c.Name) >= 0 || isReserved(c.Name) || yearEndRole.Rank(c.Name) >= 0 || isSpan(c)
 	})
 }
 
@@ -181,7 +233,7 @@ func isReserved(name string) bool {
 // isCalendar reports whether the rows of a table are days or periods, as in a star schema.
 func isCalendar(t *schema.Table) bool {
 	return calendarWords.ends(noun(t)) && t.Find(isDate) != nil && len(t.Links) == 0 && tickerOf(t) == nil &&
-		best(t, closeRole, isNumber) == nil
+		closeOf(t) == nil
 }
 
 // isDated reports whether a table has numbers and dates.
