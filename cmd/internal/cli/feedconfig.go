@@ -161,6 +161,8 @@ func (f *feedFlags) checkAmong(all []*feedFlags) error {
 		return errors.New("members excludes id and dated-by; a link table refers to its subjects with subject and references")
 	case !o.Members && o.MemberDays.From+o.MemberDays.To != "":
 		return errors.New("member-from and member-to need members = true")
+	case o.Quotes.Query != "" && o.Poll == 0:
+		return errors.New("a quote-query cannot be replicated; set poll, such as poll = 30s")
 	case o.QuotePoll < 0 || o.QuotePoll > 0 && (o.Poll == 0 || o.Quotes.From == ""):
 		return errors.New("quote-poll must be positive, and applies to a polled feed with quotes")
 	case o.Quotes.From != "" && o.Layout.Cadence != "day":

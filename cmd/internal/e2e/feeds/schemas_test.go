@@ -124,6 +124,7 @@ INSERT INTO quotes VALUES ('Y', 'A', 3, '2024-01-03 12:00')`
 func checkCompositeKeys(w *world) {
 	w.launch("-config", w.proposedFile())
 	w.screenEquals("SELECT 'X:A', 'Alder', 1 UNION ALL SELECT 'Y:A', 'Aspen', 3", "bars", "close")
+	w.run(0, w.confirmed("verify bars"))
 }
 
 func TestInitFeedsCompositeKeys(t *testing.T) { checkCompositeKeys(postgres(t, compositeSchema)) }

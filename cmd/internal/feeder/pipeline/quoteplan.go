@@ -77,6 +77,9 @@ func (f *Feed) InspectQuotes(ctx context.Context, bars *Plan) (q *QuotePlan, err
 	if err != nil {
 		return nil, fault.Stop(err)
 	}
+	if f.Quotes.Query != "" {
+		table = "(" + strings.TrimRight(f.Quotes.Query, "; \t\r\n") + "\n) AS feed_quotes"
+	}
 	names := []string{f.Database.Quote(cmp.Or(f.Quotes.Subject, bars.Fields[bars.subject[0]].Name))}
 	for _, c := range f.quoteColumns {
 		q.Source.Mapped = append(q.Source.Mapped, len(names))

@@ -19,6 +19,7 @@ import (
 // Options are the keys of a feed that describe its quotes. The zero value means that it has none.
 type Options struct {
 	From     string // the table
+	Query    string // selects the quotes, and From only names them; "" = they are the table's rows
 	Subject  string // its column of subjects; "" = named as in the bars
 	Time     string // COLUMN or COLUMN=INDICATOR
 	Columns  string // more of those, between commas
@@ -32,7 +33,7 @@ const LocalTime = "local"
 // Keys returns the options by their names in a configuration file.
 func (o *Options) Keys() map[string]*string {
 	return map[string]*string{"quotes": &o.From, "quote-subject": &o.Subject, "quote-time": &o.Time, "quote-columns": &o.Columns,
-		"quote-zone": &o.Zone, "quote-time-zone": &o.TimeZone}
+		"quote-zone": &o.Zone, "quote-time-zone": &o.TimeZone, "quote-query": &o.Query}
 }
 
 // Column is a column of the quotes, with the indicator that it fills.
