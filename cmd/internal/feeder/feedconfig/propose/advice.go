@@ -48,7 +48,7 @@ func (s *section) obstacle() string {
 	return ""
 }
 
-// advise makes the sections poll that PostgreSQL cannot replicate, and returns what the others need.
+// advise returns what replication needs. It makes a section poll if its table has an obstacle.
 func advise(ctx context.Context, db *sqldb.Database, sections []*section) (*replication.Advice, error) {
 	advice := &replication.Advice{}
 	for {

@@ -13,7 +13,7 @@ import (
 // maxDepth is the longest chain of links that is followed from the table of subjects.
 const maxDepth = 5
 
-// family is the table of subjects, and the tables that own its rows, such as securities and issuers.
+// family is the table of subjects, and the tables that own its rows, such as issuers.
 type family struct {
 	table *schema.Table
 	id    []*schema.Column

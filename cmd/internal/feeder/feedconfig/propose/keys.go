@@ -95,7 +95,7 @@ func (d *describer) qualifiers(ticker query.Expr) (columns []*schema.Column, pro
 func (d *describer) label(c *schema.Column) query.Expr {
 	for _, l := range d.lookups {
 		if code := codeOf(l.Table); l.link == d.family.table.LinkOf(c) && code != nil {
-			// A parent that is part of the key owns the subject: deleting it must not rename the subject.
+			// Deleting a parent that is part of the key hides the subject, and does not rename it.
 			d.q.Where = append(d.q.Where, l.On...)
 			l.On, l.Optional = nil, !l.link.Required()
 			return l.column(code)

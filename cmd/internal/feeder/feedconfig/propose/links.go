@@ -10,7 +10,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 )
 
-// minMatchPercent is the share of a column's values that its target must have. Without a constraint,
+// minMatchPercent is the share of a column's values that its target must have. Without a key,
 // some rows usually refer to rows that are gone.
 const minMatchPercent = 90
 

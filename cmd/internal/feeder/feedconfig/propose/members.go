@@ -13,7 +13,7 @@ import (
 // memberWords name the numbers that a link table may have.
 var memberWords = wordsOf("weight weighting position rank order sort seq share factor primary active current")
 
-// topic returns the field that names the group in a link table; false = it is another kind of table.
+// topic returns the field that names the group in a link table; false = it is no link table.
 func (r *rows) topic() (field, bool) {
 	t := r.table()
 	if r.header != nil || r.isSingle() || len(linksTo(t, r.tables)) > 0 ||

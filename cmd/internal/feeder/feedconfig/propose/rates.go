@@ -46,7 +46,7 @@ func (r *rows) attachRates(f *family) {
 		code = r.q.Concat(query.Format(ratePrefix), code)
 	}
 	r.setSubject([]query.Expr{code}, "subject")
-	// A replicated section could need statements at the source, and this one should work as it stands.
+	// Replication could need statements at the source, and the section should work as it stands.
 	if r.q.DB.IsPostgres() && r.isPlain() {
 		r.set("poll", pollInterval, "")
 	}

@@ -37,7 +37,7 @@ func usersTables(tables []*schema.Table, subjects *schema.Table) map[*schema.Tab
 	return reasons
 }
 
-// namesEditor reports whether a link says who has entered market data. A list belongs to its creator.
+// namesEditor reports whether a link only says who has entered market data.
 func namesEditor(l *schema.Link) bool {
 	t := l.From
 	pairs := slices.ContainsFunc(t.Keys, func(k schema.Key) bool { return len(k.Columns) > 1 && k.Columns[0].Foreign && k.Columns[1].Foreign })
@@ -71,7 +71,7 @@ func whyPersonal(t *schema.Table) string {
 	}); c != nil {
 		return "it has the column " + c.Name
 	}
-	// Accounts with codes are the lines of statements, and accounts with filing dates are statements.
+	// Accounts with codes are the lines of statements. With filing dates, they are statements.
 	accounting := strings.HasSuffix(noun(t), "account") && (best(t, codeRole, isText) != nil ||
 		t.Find(func(c *schema.Column) bool { return isDate(c) && declaredWords.in(c.Name) }) != nil)
 	if personalWords.in(t.Bare) || noun(t) == "order" || personWords.ends(noun(t)) && !accounting {
