@@ -29,6 +29,7 @@ poll = 200ms
 id = id
 subject = ticker
 tags = zone
+hide-missing = true
 [feed bar]
 from = bar
 subject = listing_id
@@ -97,7 +98,7 @@ func checkQuotes(w *world) {
 	f.stop()
 	w.db.Exec("UPDATE quote SET price = 17 WHERE listing_id = 1; DELETE FROM bar WHERE listing_id = 2")
 	verify := w.confirmed("verify bar")
-	w.run(1, verify, "differs: the quote of a on 2024-01-09")
+	w.run(1, verify, "differs: the quote of a on 2024-01-09", "0 rows rejected")
 	f = w.launch("-config", config)
 	w.hasReports("a5=10 a8~15 a9~17 b9~16")
 	w.db.Exec("ALTER TABLE bar ADD high int")
@@ -149,7 +150,9 @@ func TestPolledQuotesAreIndependentOfBars(t *testing.T) {
 	w := postgres(t, "CREATE TABLE gate (open bool)")
 	config := strings.NewReplacer("from = bar", "query = SELECT * FROM bar WHERE NOT EXISTS (SELECT FROM gate)").Replace(w.quoteMarket())
 	w.db.Exec("INSERT INTO bar VALUES (3, '2024-01-05', 10, 1); INSERT INTO quote VALUES (3, 11, 1, '2024-01-08 12:00:00')")
-	w.launch("-config", w.file(config+"poll = 200ms"))
+	w.db.Exec("INSERT INTO quote VALUES (4, 11, 1, '2024-01-08 12:00:00')")
+	w.launch("-config", w.file(strings.Replace(config, "hide-missing = true", "", 1)+"poll = 200ms"))
+	w.shows("bar", protocol.FeedDegraded, "listing~4 has no tag zone")
 	w.hasReports("c5=10 c8~11")
 	lock := func(table string) (release func()) {
 		done := make(chan struct{})

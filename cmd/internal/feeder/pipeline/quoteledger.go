@@ -36,20 +36,10 @@ func newQuoteLedger(p *QuotePlan) *quoteLedger {
 		stored: storedTails{feed: p.feed, table: p.bars.table.Name, tails: map[string]*quotes.Tail{}}}
 }
 
-func (q *quoteLedger) keyOf(id string) string {
-	if d := q.plan.feed.directory; d != nil {
-		return d.Key(id)
-	}
-	return id
-}
-
 // prepare discards what a rename has made wrong. It precedes each use.
 func (q *quoteLedger) prepare(ctx context.Context) error {
 	q.now = time.Now().Unix()
-	var moves int64
-	if d := q.plan.feed.directory; d != nil {
-		moves = d.Moves()
-	}
+	moves := q.plan.feed.moves()
 	if moves == q.moves {
 		return nil
 	}
@@ -58,7 +48,7 @@ func (q *quoteLedger) prepare(ctx context.Context) error {
 	clear(q.ids)
 	for id, row := range q.rows {
 		if row.Values != nil {
-			q.ids[q.keyOf(id)] = id
+			q.ids[q.plan.feed.keyOf(id)] = id
 		}
 	}
 	_, err := q.zones.load(ctx)
@@ -87,7 +77,7 @@ func (q *quoteLedger) merge(ctx context.Context, changes []Change) ([]Change, er
 		case c.subject != nil, c.quote != nil && c.quote.Values == nil:
 			continue
 		case c.quote != nil:
-			key = q.keyOf(key)
+			key = q.plan.feed.keyOf(key)
 		}
 		removed := needed[key]
 		if c.removes {
@@ -151,7 +141,7 @@ func (q *quoteLedger) applyRow(out []Change, id string) []Change {
 	if row.Values == nil {
 		return out
 	}
-	key, clock := q.keyOf(id), q.plan.clock
+	key, clock := f.keyOf(id), q.plan.clock
 	q.ids[key], clock.Now = id, q.now
 	if f.Quotes.Zone != "" {
 		zone, err := q.zones.of(key)

@@ -9,7 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
+	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -26,6 +28,7 @@ var errHiddenSubject = errors.New("the subject is hidden, and has no zone")
 type subjectZones struct {
 	feed    *Feed
 	names   map[string]string // by key; "" = the subject has no such tag, and is not hidden
+	hides   bool              // the feed of subjects has hide-missing
 	readAt  time.Time
 	updates int64 // of the feed of subjects, before that reading
 }
@@ -51,7 +54,7 @@ func (s *subjectZones) load(ctx context.Context) (changed bool, err error) {
 		return false, nil
 	}
 	if other := s.feed.referenced; other != nil {
-		s.updates = other.Record.Status.SubjectUpdates()
+		s.updates, s.hides = other.Record.Status.SubjectUpdates(), other.HideMissing
 	}
 	old := s.names
 	s.names, s.readAt = map[string]string{}, time.Now()
@@ -61,20 +64,25 @@ func (s *subjectZones) load(ctx context.Context) (changed bool, err error) {
 
 func (s *subjectZones) note(subject *protocol.Subject) {
 	var names []string
+	hidden := false
 	for _, tag := range subject.Tags {
+		hidden = hidden || tag.Kind == tagkind.Hidden
 		if tag.Kind == s.feed.Quotes.Zone && tag.Text != "" {
 			names = append(names, tag.Text)
 		}
 	}
-	if d := s.feed.directory; len(names) > 0 || d == nil || d.WantedKey(subject) != "" {
+	if len(names) > 0 || !hidden {
 		s.names[strings.Clone(subject.Key)] = strings.Clone(strings.Join(names, ";"))
 	}
 }
 
 // preview adds the zones that the feed of subjects would write, for a dry run.
 func (s *subjectZones) preview(ctx context.Context) error {
-	if s.feed.referenced == nil || s.feed.Quotes.Zone == "" {
+	switch {
+	case s.feed.References == "" || s.feed.Quotes.Zone == "":
 		return nil
+	case s.feed.referenced == nil:
+		return s.readHiding(ctx)
 	}
 	r, err := s.feed.referenced.ReadAll(ctx, "")
 	if err != nil {
@@ -95,11 +103,25 @@ func (s *subjectZones) preview(ctx context.Context) error {
 	}
 }
 
+// readHiding sets hides in a comparison of one feed, which has no configuration file.
+func (s *subjectZones) readHiding(ctx context.Context) error {
+	stored, err := s.feed.Record.Load(ctx)
+	if err != nil {
+		return err
+	}
+	for _, other := range stored.Others {
+		if d, err := record.ParseDefinition(other.Source); other.Name == s.feed.References && err == nil {
+			s.hides = d.HideMissing
+		}
+	}
+	return nil
+}
+
 // of returns the zone of a subject.
 func (s *subjectZones) of(key string) (marketzone.Zone, error) {
 	name, listed := s.names[key]
 	switch tag := s.feed.Quotes.Zone; {
-	case !listed && s.feed.directory != nil:
+	case !listed && s.hides:
 		return marketzone.Zone{}, errHiddenSubject
 	case name == "":
 		return marketzone.Zone{}, fmt.Errorf("%s has no tag %s with its zone", key, tag)
