@@ -46,6 +46,17 @@ func IsRelativeMapping(value string) bool {
 	return value != "" && !filepath.IsAbs(value) && !slices.Contains(maps.Names(), value)
 }
 
+// Line returns the text of a key, which Read reads back. The comment may be "".
+func Line(key, value, comment string) string {
+	if strings.ContainsAny(value, ";#\"'`\n") {
+		value = `"""` + value + `"""`
+	}
+	if comment == "" {
+		return key + " = " + value
+	}
+	return fmt.Sprintf("%-31s ; %s", key+" = "+value, comment)
+}
+
 // Read returns the feeds of a file, which has at least one.
 func Read(path string) ([]Feed, error) {
 	f, err := os.Open(path)

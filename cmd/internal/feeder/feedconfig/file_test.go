@@ -10,7 +10,7 @@ const source = "[source db]\nurl = postgres://u:secret@h/d\n"
 
 func TestFeedsInheritFromTheirSource(t *testing.T) {
 	const odd = `"a ;b"."c#"`
-	got, err := parse([]byte("\ufeff" + source + "poll = 1s\t; often\r\n[Feed  a.b]\nMax_Errors = 2\u00a0# few\n" + line("from", odd, "a comment")))
+	got, err := parse([]byte("\ufeff" + source + "poll = 1s\t; often\r\n[Feed  a.b]\nMax_Errors = 2\u00a0# few\n" + Line("from", odd, "a comment")))
 	want := []Feed{{"a.b", "db", "postgres://u:secret@h/d", []Key{{"poll", "1s", true}, {"max-errors", "2", false}, {"from", odd, false}}}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v", got, err)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/replication"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/term/termtext"
@@ -97,13 +98,7 @@ func (s setting) String() string {
 	if !strings.HasSuffix(s.key, "query") {
 		s.value = oneLine(s.value)
 	}
-	if strings.ContainsAny(s.value, ";#\"'`\n") {
-		s.value = `"""` + s.value + `"""`
-	}
-	if s.comment == "" {
-		return s.key + " = " + s.value
-	}
-	return fmt.Sprintf("%-31s ; %s", s.key+" = "+s.value, s.comment)
+	return feedconfig.Line(s.key, s.value, s.comment)
 }
 
 // lines returns the text of a section. If it is commented out, only its question is marked.
