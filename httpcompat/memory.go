@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/internal/net/bufpool"
+	"github.com/kamaitachi/kamaitachi/internal/net/netloop"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -18,7 +19,9 @@ func (r responseMemory) room(size int) error {
 	if r.crowded == nil {
 		return nil
 	}
-	if err := r.crowded(size); err != nil {
+	if err := r.crowded(size); netloop.NeverFits(err) {
+		return protocol.Errorf(protocol.CodeTooLarge, "%v", err)
+	} else if err != nil {
 		return protocol.Errorf(protocol.CodeOverloaded, "%v", err)
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -24,10 +25,11 @@ func panelRoute() route {
 // servePanel is POST /api/v2/panel. Options.QueryTimeout does not apply: the cost limit bounds a
 // panel.
 func servePanel(r *request) (response, error) {
-	q, joinsDays, err := r.decoder.Panel(r.body())
+	asked, err := r.decoder.Panel(r.body())
 	if err != nil {
 		return response{}, err
 	}
+	q := &asked.Panel
 	r.asked = new(*q)
 	if err := r.backend.permit(r.context(), protocol.OpPanel, q); err != nil { // so that a forbidden panel is never queued
 		return response{}, err
@@ -35,9 +37,9 @@ func servePanel(r *request) (response, error) {
 	if err := convertBounds(r.context(), r, protocol.OpPanel, q, r.decoder.Bounds()); err != nil {
 		return response{}, err
 	}
-	return serveDownload(r, func(d *download) (uint64, error) {
+	p := &panelFrames{joinsDays: asked.Join.Days, frames: make(chan *dataframe.Frame), taken: make(chan struct{}, 1)}
+	res, err := serveDownload(r, func(d *download) (uint64, error) {
 		ctx, cancel := context.WithCancel(r.context())
-		p := &panelFrames{joinsDays: joinsDays, frames: make(chan *dataframe.Frame), taken: make(chan struct{}, 1)}
 		go p.compute(ctx, r.env, r.backend.detach(), r.origin(r.env.workers.Cold, connOf(r.http)), q)
 		d.frames = p.next
 		d.stop = func() {
@@ -52,6 +54,10 @@ func servePanel(r *request) (response, error) {
 		d.page = d.encoder.Append(d.encoder.Begin(nil, first), first)
 		return p.applied, nil
 	})
+	if err != nil || !q.Notices {
+		return res, err
+	}
+	return withPanelNotices(r, res, asked, p)
 }
 
 // panelFrames hands the batches of a panel from the goroutine that computes them to the one that
@@ -62,6 +68,8 @@ type panelFrames struct {
 	frames  chan *dataframe.Frame // closed at the end
 	taken   chan struct{}         // the last frame is no longer in use
 	applied uint64                // set before each frame
+	notices []protocol.Notice     // of the latest frame
+	last    bool                  // no frame follows the latest
 	err     error                 // set before frames is closed; io.EOF after the last batch
 }
 
@@ -81,6 +89,7 @@ func (p *panelFrames) compute(ctx context.Context, env *environment, backend ope
 			if err = cmp.Or(err, env.memory.roomFor(&batch, formCSV)); err != nil {
 				return err
 			}
+			p.notices, p.last = slices.Clone(batch.Notices), !batch.More
 			if p.applied = batch.Applied; !batch.More {
 				end = io.EOF
 			}

@@ -33,6 +33,12 @@ const (
 	NoticeIntraday          = "intraday"            // a window meets several report dates in one day
 	NoticeUnknownKey        = "unknown_key"         // a computed key of the function "of" names no subject
 	NoticeStaleUniverse     = "stale_universe"      // a function of the universe counts old reports
+	NoticeArbitraryCut      = "arbitrary_cut"       // the keys of subjects decide which of them a backtest holds
+	NoticeWarmUp            = "warm_up"             // the first periods of a backtest are empty for lack of history
+	NoticeYearToDate        = "year_to_date"        // year-to-date values of different periods are combined
+	NoticeSameDay           = "same_day"            // a time of day sees a report that may have been published later
+	NoticeMovedMidnight     = "moved_midnight"      // a midnight among times of day was read as a whole day
+	NoticeLateRanks         = "late_ranks"          // ranks inside a window lack reports that were declared late
 )
 
 // WantsNotices reports whether a query requests notices. Only rankings can.

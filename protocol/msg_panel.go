@@ -50,7 +50,7 @@ type PanelBatch struct {
 	Subjects []uint32      `wire:"subjects,raw,max=MaxBatchRows"` // by row: an index of Keys
 	Times    []int64       `wire:"times,raw,max=MaxBatchRows"`    // by row: At of its screen
 	Columns  []PanelValues `wire:"columns,max=MaxIndicators"`
-	Notices  []Notice      `wire:"notices,max=MaxNotices"` // of the last day's screen, in the last batch, if requested
+	Notices  []Notice      `wire:"notices,max=MaxNotices"` // if requested: all in the last batch, and delays also in the first
 }
 
 // PanelValues is a column of a PanelBatch. Its fields are those of ScreenValues.

@@ -32,6 +32,8 @@ export const screenerWords = {
   "not bought": "未买入", "sold late": "延迟卖出", "sold at its last price": "按最后价格卖出",
   "Several reports in one day": "同一天有多份报告", "A key without a subject": "键没有对应的标的",
   "A window of one step": "窗口只有一步", "A window that ended long ago": "窗口早已结束", "Prices that look unadjusted": "价格疑似未复权",
+  "Holdings chosen by their keys": "持仓按代码顺序选出", "First periods without history": "最初几期缺少历史数据",
+  "Year-to-date values combined": "混用了年初至今累计值", "Ranks of late reports": "延迟发布数据的排名",
   "A last price of 0": "最后价格为 0", "is ignored": "忽略", "is a total loss": "视为全部损失", "number of shares": "股数",
   "A quantile that was empty in a period has no return. Fewer quantiles may help.": "某一期为空的分位组没有收益。可尝试减少分位组数。",
   "Nothing was held: on these dates no match had both the first sort key and a price.": "没有持仓：这些日期没有同时具备第一排序键和价格的匹配项。",

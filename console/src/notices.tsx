@@ -13,6 +13,8 @@ function headline(code: string): string {
     ["one_step", t("A window of one step")], ["old_window", t("A window that ended long ago")],
     ["intraday", t("Several reports in one day")], ["unknown_key", t("A key without a subject")],
     ["unadjusted_price", t("Prices that look unadjusted")], ["zero_price", t("A last price of 0")],
+    ["arbitrary_cut", t("Holdings chosen by their keys")], ["warm_up", t("First periods without history")],
+    ["year_to_date", t("Year-to-date values combined")], ["late_ranks", t("Ranks of late reports")],
     ["feed_stopped", t("A feed is delayed")], ["node_behind", t("The node is behind")], ["watch_delayed", t("The node is busy")], ["disconnected", t("No connection")],
   ]).get(code) ?? code
 }

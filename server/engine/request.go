@@ -29,6 +29,7 @@ type request struct {
 	// Of the parts of a backtest.
 	matches *protocol.PanelBatch // see screen.Plan.ListMatches
 	prices  *priceReader
+	holds   bool // see screen.Plan.HoldRows
 
 	delivered screen.Progress
 }
@@ -180,6 +181,9 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 	case *protocol.Backtest:
 		if r.matches != nil {
 			p.ListMatches(r.matches)
+		}
+		if r.holds {
+			p.HoldRows()
 		}
 		return p.Backtest(asked, &r.delivered.Done, page, r.each)
 	case *protocol.Panel:

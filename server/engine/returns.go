@@ -68,7 +68,7 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 type backtestSource struct {
 	run      func(*request) error
 	prices   priceReader
-	screened *protocol.Backtest      // the last screen, which has found the holdings and their weights
+	screened *protocol.Backtest      // the screen that has found the holdings and their weights
 	audited  []protocol.ScreenColumn // see auditedPrice
 }
 
@@ -76,8 +76,10 @@ func (b *backtestSource) Backtest(q *protocol.Backtest, result *protocol.ScreenR
 	part := *q
 	part.Params = usedParams(q)
 	part.Columns = slices.Concat(b.audited, q.Columns)
-	b.screened = &part
-	return b.run(&request{op: protocol.OpBacktest, message: &part, response: result, matches: matches, each: each})
+	if q.Notices {
+		b.screened = &part
+	}
+	return b.run(&request{op: protocol.OpBacktest, message: &part, response: result, matches: matches, holds: q.Notices, each: each})
 }
 
 func (b *backtestSource) Panel(q *protocol.Panel, batch *protocol.PanelBatch, each func() error) error {

@@ -19,6 +19,9 @@ func (r *request) encode() []byte {
 	w := make(partial.Writer, 0, usualBytes)
 	w.Int(int(r.op))
 	w.Int(r.delivered.Done)
+	if r.op == protocol.OpBacktest {
+		w.Bool(r.holds)
+	}
 	w.Bytes(r.message.AppendTo(make([]byte, 0, usualBytes)))
 	if r.screen != nil {
 		w.Bytes((&protocol.ExecuteScreen{ScreenChange: *r.screenChange}).AppendTo(nil))
@@ -32,6 +35,7 @@ func decodeRequest(body []byte) (*request, error) {
 	in := partial.NewReader(body)
 	q := &request{op: protocol.Op(in.Count(int(protocol.MaxOp) + 1)), each: func() error { return nil }}
 	q.delivered.Done = in.Count(protocol.MaxPanelRows)
+	q.holds = q.op == protocol.OpBacktest && in.Bool()
 	row := q.op.Operation()
 	if row.Kind != protocol.KindQuery && row.Kind != protocol.KindListing {
 		return nil, partial.ErrMalformed

@@ -15,8 +15,14 @@ import (
 // waits during the copy.
 const maxCopied = 64 << 10
 
-// overloaded returns an error of netloop's limits as it is sent to clients.
-func overloaded(err error) error { return protocol.Errorf(protocol.CodeOverloaded, "%v", err) }
+// overloaded returns an error of netloop's limits as it is sent to clients, who must not retry a
+// request that can never fit.
+func overloaded(err error) error {
+	if netloop.NeverFits(err) {
+		return protocol.Errorf(protocol.CodeTooLarge, "%v", err)
+	}
+	return protocol.Errorf(protocol.CodeOverloaded, "%v", err)
+}
 
 // Token is the share of a request that is answered later in the limits of its connection and of the
 // server. It also knows when the request came.

@@ -54,6 +54,7 @@ type panel struct {
 	token   Token
 	further [][]byte // payloads that are not decoded yet
 	size    int      // of all payloads
+	frames  int      // after the first
 }
 
 // Request implements Keeper.
@@ -75,14 +76,17 @@ func (l *Listener) panel(c *Conn, h *protocol.RequestHeader, payload []byte) err
 		err := protocol.Errorf(protocol.CodeOverloaded, "%d panels are in progress on this %s; try again later", maxPanels, l.o.Who)
 		err.Detail = time.Second.String()
 		return err
-	case p != nil && p.size+len(payload) > maxPanelRequest:
-		return protocol.Errorf(protocol.CodeTooLarge, "the rows of the join exceed %d bytes; split it", maxPanelRequest)
+	case p != nil:
+		if err := p.checkSize(len(payload)); err != nil {
+			return err
+		}
 	}
 	token, err := l.Admit(c, len(payload))
 	if err != nil {
 		return err
 	}
 	if p != nil {
+		p.frames++
 		p.token.Join(&token.Token)
 		p.further, p.size = append(p.further, bytes.Clone(payload)), p.size+len(payload)
 		select {
@@ -98,6 +102,23 @@ func (l *Listener) panel(c *Conn, h *protocol.RequestHeader, payload []byte) err
 	}
 	l.panels.by[panelKey{c, h.ID}] = p
 	l.panels.running.Go(func() { p.run(service) })
+	return nil
+}
+
+// checkSize rejects a further frame with which the join alone would exceed a limit of requests in
+// flight. That is no overload: a retry would fail too.
+func (p *panel) checkSize(frame int) error {
+	limits, who := &p.l.limits, p.l.o.Who
+	switch size, frames := p.size+frame, min(limits.MaxInFlight, limits.MaxInFlightTotal); {
+	case size > maxPanelRequest:
+		return protocol.Errorf(protocol.CodeTooLarge, "the join is too large: its rows exceed %d bytes; split it", maxPanelRequest)
+	case size > limits.MaxInFlightBytes:
+		return protocol.Errorf(protocol.CodeTooLarge, "the join is too large: its rows exceed the %d bytes that this %s has for requests; "+
+			"split it, or raise [memory] limit or [limits] max_in_flight_bytes", limits.MaxInFlightBytes, who)
+	case p.frames+1 >= frames:
+		return protocol.Errorf(protocol.CodeTooLarge, "the join is too large: its rows take more than the %d frames that this %s accepts at once; "+
+			"split it, or raise [limits] max_request", frames, who)
+	}
 	return nil
 }
 

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/net/netloop"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -145,5 +147,44 @@ func TestAJoinHasTheRowsThatItAnnounces(t *testing.T) {
 func TestAnOlderNodeRejectsPanels(t *testing.T) {
 	if _, err := readPanel(t, listen(t, Limits{}), nil); !errors.Is(err, protocol.ErrUnsupported) || !strings.Contains(err.Error(), "upgrade it") {
 		t.Error(err)
+	}
+}
+
+func TestAJoinThatCanNeverFitIsTooLarge(t *testing.T) {
+	for name, limits := range map[string]Limits{
+		"bytes":  {MaxRequest: 64 << 10, MaxInFlightBytes: 512 << 10},
+		"frames": {MaxRequest: 64 << 10, MaxInFlight: 4},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := listenForPanels(t, limits, func(_ context.Context, _ *Conn, send func(bool) error) error { return send(false) })
+			c, err := client.Connect(t.Context(), client.Options{Addresses: []string{s.Addr().String()}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer c.Close()
+			join := func(rows int) (last error) {
+				q := &protocol.Panel{RowSubjects: slices.Repeat([]string{"33:00000001"}, rows), RowTimes: make([]int64, rows)}
+				for _, err := range c.Panel(t.Context(), q) {
+					last = err
+				}
+				return last
+			}
+			if err := join(5_000); err != nil {
+				t.Errorf("a part of the join: %v", err)
+			}
+			if err := join(100_000); !errors.Is(err, protocol.ErrTooLarge) || !strings.Contains(err.Error(), "split it") {
+				t.Errorf("the whole join: %v", err)
+			}
+		})
+	}
+}
+
+func TestOnlyWhatOthersCrowdOutIsOverload(t *testing.T) {
+	m := netloop.NewMemory(1 << 20)
+	m.Add(600 << 10)
+	for bytes, want := range map[int]error{600 << 10: protocol.ErrOverloaded, 2 << 20: protocol.ErrTooLarge} {
+		if err := overloaded(m.Room(bytes)); !errors.Is(err, want) {
+			t.Errorf("%d bytes: %v, want %v", bytes, err, want)
+		}
 	}
 }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import datetime as dt
 import math
 from dataclasses import replace
 from typing import Any, AsyncGenerator, Dict, Generator, Iterable, Iterator, List, Optional, Tuple, Union
@@ -13,7 +14,7 @@ from ._common import Shared
 from ._market import in_market
 from ._messages import PANEL, PANEL_BATCH
 from ._msgpack import pack
-from ._notices import warn
+from ._notices import JoinTimes, warn
 from ._panel_table import Panel
 from ._params import Params
 from ._screens import _knowledge, _options, _universe
@@ -79,13 +80,13 @@ def panel(
     fields["dates"] = moments(() if dates is None else dates, every)
     if dates is not None and not fields["dates"]:
         raise ValueError("dates is empty: at least one is required")
-    fields["row_subjects"], fields["row_times"], joins_days = ([], [], False) if rows is None else _rows(rows, on)
-    days = joins_days or all(time % DAY == DAY - 1 for time in {*fields["dates"], *fields["row_times"]})
-    return Request("PANEL", fields, lambda batch, applied: Panel(days)._add(batch, applied), needs="panel")
+    fields["row_subjects"], fields["row_times"], join = ([], [], JoinTimes()) if rows is None else _rows(rows, on)
+    days = join.days or all(time % DAY == DAY - 1 for time in {*fields["dates"], *fields["row_times"]})
+    return Request("PANEL", fields, lambda batch, applied: Panel(days)._joining(join)._add(batch, applied), needs="panel")
 
 
-def _rows(rows: Any, on: Tuple[str, str]) -> Tuple[List[str], List[Optional[int]], bool]:
-    """Returns the subjects and times of a join, and whether all times are days."""
+def _rows(rows: Any, on: Tuple[str, str]) -> Tuple[List[str], List[Optional[int]], JoinTimes]:
+    """Returns the subjects and times of a join, and how the times were written."""
     if isinstance(rows, Iterator):
         rows = list(rows)
     if isinstance(rows, (list, tuple)) and all(isinstance(row, (list, tuple)) for row in rows):
@@ -96,7 +97,9 @@ def _rows(rows: Any, on: Tuple[str, str]) -> Tuple[List[str], List[Optional[int]
     if not all(name in columns for name in on):
         raise ValueError(f"rows has the columns {list(columns)}, not {list(on)}: name those of the subject and the time with on")
     subjects, times = (_frames._values(name, columns[name]) for name in on)
-    if not 0 < len(subjects) == len(times) <= _MAX_ROWS:
+    if len(subjects) > _MAX_ROWS:
+        raise ValueError(f"the join is too large: it has {len(subjects):,} rows, and at most {_MAX_ROWS:,} are allowed; split it")
+    if not 0 < len(subjects) == len(times):
         raise ValueError(f"rows has {len(subjects)} subjects and {len(times)} times: want as many of each, from 1 to {_MAX_ROWS:,}")
     for subject in set(subjects):
         if not isinstance(subject, str) or not subject:
@@ -107,7 +110,14 @@ def _rows(rows: Any, on: Tuple[str, str]) -> Tuple[List[str], List[Optional[int]
     distinct = [time for time in set(read) if time]
     intraday = any(time.timed for time in distinct)  # among other times of day, 00:00:00Z is one more
     seconds = {time: time.date if time.timed or (intraday and time.offset == 0) else time.day_end for time in distinct}
-    return subjects, [seconds[time] for time in read if time], not intraday
+    moved = {time for time in distinct if intraday and seconds[time] != time.date}
+    midnights = [row for row, time in enumerate(read) if time in moved and _has_clock(times[row])] if moved else []
+    return subjects, [seconds[time] for time in read if time], JoinTimes(not intraday, midnights)
+
+
+def _has_clock(time: Any) -> bool:
+    """Reports whether a time was given with a time of day, which may be midnight."""
+    return ":" in time if isinstance(time, str) else type(time) is not dt.date
 
 
 class Stream(Subscriber):

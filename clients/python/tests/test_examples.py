@@ -7,10 +7,11 @@ import os
 import re
 import runpy
 import unittest
+import warnings
 from pathlib import Path
 from unittest import mock
 
-from kamaitachi import __version__
+from kamaitachi import NoticeWarning, __version__
 
 from .golden import ROOT
 from .node import filings
@@ -19,6 +20,13 @@ README = Path(__file__).parents[1] / "README.md"
 
 
 class Examples(unittest.TestCase):
+    def setUp(self) -> None:
+        """Makes the notices of a mistake in a query errors, as internal/test/misleading does."""
+        filters = contextlib.ExitStack()
+        filters.enter_context(warnings.catch_warnings())
+        self.addCleanup(filters.close)
+        warnings.filterwarnings("error", "arbitrary_cut|warm_up|year_to_date|same_day|moved_midnight|late_ranks|stale_universe", NoticeWarning)
+
     def test_the_examples_of_the_readme(self) -> None:
         blocks = re.findall(r"```python\n(.*?)```", README.read_text(encoding="utf-8"), re.S)
         text = "\n".join(blocks).replace("127.0.0.1:7080", filings().native)

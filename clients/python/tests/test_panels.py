@@ -44,6 +44,16 @@ class Panels(unittest.TestCase):
     def panel(self, columns="close", **options):
         return self.client.panel(columns, **{"table": "px", "fresh": "0d", **options})
 
+    def test_the_remedies_of_a_join_with_times_of_day_work(self) -> None:
+        times = [dt.datetime(2024, 1, 3, 9), dt.datetime(2024, 1, 3)]
+        with self.assertWarns(NoticeWarning):
+            joined = self.panel(rows=[("a", time) for time in times])
+        self.assertEqual([notice.code for notice in joined.notices], ["same_day", "moved_midnight"])
+        in_utc = [time.replace(tzinfo=dt.timezone.utc) for time in times]
+        joined = self.panel(rows=[("a", time) for time in in_utc], known_at="at-1d", fresh="5d")
+        self.assertEqual((joined.notices, list(joined["date"]), list(joined["close"])), ((), in_utc, [8, 8]))
+        self.assertEqual(self.panel(rows=[("a", "2024-01-03T00:00:00+08:00")]).notices, ())
+
     def test_both_clients_return_the_rows_whole_and_in_batches(self):
         options = {"table": "px", "fresh": "0d", "where": "close > $least", "params": {"least": 1}}
 

@@ -2,7 +2,7 @@ import { connected, errorOf, KamaitachiError } from "./errors.js"
 import { bind, type Bindable } from "./expression.js"
 import type { paths } from "./schema.js"
 import { Servers, type Served } from "./servers.js"
-import type { Groups, Schemas, Screen } from "./types.js"
+import type { Groups, Notice, Schemas, Screen } from "./types.js"
 import { follow, type LivePage, type WatchFailure, type WatchOptions, type WatchQuery } from "./watch.js"
 
 export interface ClientOptions {
@@ -80,6 +80,17 @@ export class Client {
   /** The columns of a screen on many days, as a stream. Reading its body fails if it is incomplete. */
   async panel(request: Bindable<Schemas["PanelQuery"]>, { format = "arrow", signal }: CallOptions & { format?: "arrow" | "csv" | "ndjson" } = {}): Promise<Response> {
     return this.request(`/api/v2/panel?format=${format}`, { body: bind(request), signal })
+  }
+
+  /** A panel with the notices of all its days. The server computes the whole panel before it responds, because fetch cannot read trailers. */
+  async panelWithNotices(request: Bindable<Schemas["PanelQuery"]>, options?: CallOptions & { format?: "arrow" | "csv" | "ndjson" }): Promise<{ response: Response; notices: Notice[] }> {
+    const response = await this.panel({ ...request, notices: true }, options)
+    const details = response.headers.get("Kamaitachi-Notice-Details")
+    if (details === null) {
+      await response.body?.cancel()
+      throw new Error("the response lacks the header Kamaitachi-Notice-Details; a proxy must pass it on")
+    }
+    return { response, notices: JSON.parse(details) as Notice[] }
   }
 
   /** Subjects ranked by their latest report, now or at a date. */

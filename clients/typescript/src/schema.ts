@@ -1012,6 +1012,8 @@ export interface components {
             from?: string | number;
             /** @description at (the default), at-1d, at+30d, latest or a day */
             known_at?: string | number;
+            /** @description true computes the whole panel first, so that the header has all notices. By default those of a long panel are in the trailer. false omits them */
+            notices?: boolean;
             /** @description The values of the parameters ($name) in the expressions, as a JSON object */
             params?: components["schemas"]["Params"];
             /** @description Only these report types */
@@ -2354,6 +2356,10 @@ export interface operations {
             /** @description The columns subject and date, then those requested. After a later error the connection closes without the end of the body */
             200: {
                 headers: {
+                    /** @description All notices as a JSON array. It is a trailer if they are not known before the first row */
+                    "Kamaitachi-Notice-Details"?: string;
+                    /** @description The notices that are known before the first row, as CODE=COUNT */
+                    "Kamaitachi-Notices"?: string;
                     [name: string]: unknown;
                 };
                 content: {

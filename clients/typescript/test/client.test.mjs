@@ -36,6 +36,13 @@ async function pageAt(watch, index) {
 await client.post("/api/v2/tables", [{ name: "px", cadence: "day", indicators: [{ id: "close" }, { id: "volume" }] }])
 await tick()
 
+test("a panel has its notices", async () => {
+  const rows = [{ subject: "s1", date: "2024-01-02T09:00:00Z" }]
+  const { response, notices } = await client.panelWithNotices({ table: "px", columns: ["volume"], rows }, { format: "csv" })
+  assert.deepEqual(notices.map(notice => notice.code), ["same_day"])
+  assert.match(await response.text(), /,7\n$/)
+})
+
 test("values stay values", async () => {
   const total = async where => (await client.screen({ table: "px", where })).total
   assert.equal(await total(expr`subject = ${'x" or subject != "x'}`), 0)

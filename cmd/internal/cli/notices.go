@@ -14,7 +14,7 @@ import (
 // remedyFlags replaces the fields that the remedy of a notice sets by their flags.
 var remedyFlags = func() *strings.Replacer {
 	pairs := []string{"set known_at ", "set -known-at ", "set from ", "set -from ", "set at ", "set -at ",
-		"set price ", "set -price ", "set zero_is_loss ", "set -zero-is-loss "}
+		"set limit ", "set -limit ", "set price ", "set -price ", "set zero_is_loss ", "set -zero-is-loss "}
 	for _, o := range screenoption.All {
 		pairs = append(pairs, "set "+o.Name+" ", "set -"+o.Flag()+" ")
 	}

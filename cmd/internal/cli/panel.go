@@ -73,12 +73,12 @@ func panelCommand(l link) *cobra.Command {
 				return usageError("%v", err)
 			}
 			q.Known, q.Lag = dates.known, dates.lag
-			return atExpression(writePanel(ctx, &l, &q, !join.intraday, &out), &q.Screen)
+			return atExpression(writePanel(ctx, &l, &q, &join.found, &out), &q.Screen)
 		}
 	})
 }
 
-func writePanel(ctx context.Context, l *link, q *protocol.Panel, joinsDays bool, out *frameOutput) error {
+func writePanel(ctx context.Context, l *link, q *protocol.Panel, join *times.Join, out *frameOutput) error {
 	c, done, err := l.connect(ctx)
 	if err != nil {
 		return err
@@ -93,7 +93,7 @@ func writePanel(ctx context.Context, l *link, q *protocol.Panel, joinsDays bool,
 	if isOutput(out.path) && progress.OnTerminal(l.Out) {
 		status = io.Discard // the bar would overwrite the rows
 	}
-	began, rows, frameOf, bar := time.Now(), 0, dataframe.OfPanel(q, joinsDays), progress.NewBar(status, 1, "panel", unit)
+	began, rows, frameOf, bar := time.Now(), 0, dataframe.OfPanel(q, join.Days), progress.NewBar(status, 1, "panel", unit)
 	var notices []protocol.Notice
 	err = out.write(ctx, nil, func(context.Context) (*dataframe.Frame, error) {
 		batch, err, ok := pull()
@@ -113,7 +113,7 @@ func writePanel(ctx context.Context, l *link, q *protocol.Panel, joinsDays bool,
 		_ = bar.Finish() // likewise
 	}
 	if err == nil {
-		printNotices(l.Err, notices)
+		printNotices(l.Err, join.Notices(notices))
 		fmt.Fprintf(l.Err, "wrote %d rows in %.2f s\n", rows, time.Since(began).Seconds())
 	}
 	return err

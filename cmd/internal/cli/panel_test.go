@@ -45,3 +45,25 @@ func TestPanelCommand(t *testing.T) {
 		t.Errorf("a failed panel leaves a file: %v", left)
 	}
 }
+
+func TestRemediesOfJoinsWork(t *testing.T) {
+	env := openPrices(t)
+	outputOf(t, env, "import", "-table", "timed", "-create", "-cadence", "day", tempFile(t, "v.csv", "subject,report_date,declare_date,close\n"+
+		"a,2024-01-03,2024-01-03T15:00:00Z,1\na,2024-01-04,2024-01-04T15:00:00Z,2\n"))
+	for _, c := range []struct{ flags, rows, value, notice string }{
+		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04 00:00:00", "2", "moved_midnight"},
+		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04T00:00:00-05:00", "2", "first in row 2"},
+		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04T00:00:00Z", "1", ""},
+		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04 00:00:01", "1", ""},
+		{"-table timed", "2024-01-04T01:00:00Z\na,2024-01-04", "2", ""},
+		{"-table px", "2024-02-01T00:00:00+08:00", "10", ""},
+		{"-table px -fresh 0d", "2024-02-01 09:31:00", "10", "set -known-at to at-1d and set -fresh to 5d"},
+		{"-table px -fresh 5d -known-at at-1d", "2024-02-01 09:31:00", "9", ""},
+	} {
+		rows := tempFile(t, "rows.csv", "subject,date\na,"+c.rows+"\n")
+		_, out, errs := run(t, env, strings.Fields("panel -columns close -time-zone UTC -rows "+rows+" "+c.flags)...)
+		if !strings.HasSuffix(out, ","+c.value+"\n") || !strings.Contains(errs, c.notice) || c.notice == "" && strings.Contains(errs, "notice") {
+			t.Errorf("%+v:\n%s%s", c, out, errs)
+		}
+	}
+}

@@ -25,7 +25,7 @@ type joinFile struct {
 	form                 dataset.Form
 	layout               cells.Layout
 
-	intraday     bool  // a row has a time of day
+	found        times.Join
 	utcMidnights []int // the rows at 00:00:00Z
 }
 
@@ -70,6 +70,7 @@ func (j *joinFile) readRows(t dataset.Table, q *protocol.Panel) error {
 	if err != nil {
 		return err
 	}
+	j.found.Days = true
 	for row := new(dataset.Row); ; {
 		switch err := t.Next(row); {
 		case errors.Is(err, io.EOF) && len(q.RowTimes) == 0:
@@ -143,12 +144,14 @@ var utcTime = regexp.MustCompile(`^-?\d{9,11}$|:\d\d(\.\d+)?\s*([Zz]|UTC|GMT|[+-
 func (j *joinFile) time(kind cells.Type, text string, row int) (int64, error) {
 	date, err := j.layout.Date(kind, text)
 	if date.Kind == cells.Moment {
-		j.intraday = true
+		j.found.Days = false
 		return date.Seconds, err
 	}
 	shift := int64(j.layout.Shift(kind, text, date))
 	if utcTime.MatchString(text) && shift == 0 {
 		j.utcMidnights = append(j.utcMidnights, row)
+	} else if kind != cells.Text || times.HasClock(text) || strings.Contains(strings.ToUpper(j.dateLayout), "HH") {
+		j.found.MoveMidnight(row) // a typed cell does not tell a midnight from a day
 	}
 	return times.Reading{Seconds: date.Seconds + shift, Offset: -shift}.DayEnd(), err
 }
@@ -156,7 +159,7 @@ func (j *joinFile) time(kind cells.Type, text string, row int) (int64, error) {
 // keepInstants makes 00:00:00Z an instant again if other rows have times of day. It is then one
 // more time, such as 19:00 in New York, and must not see the day that follows it.
 func (j *joinFile) keepInstants(q *protocol.Panel) {
-	if !j.intraday {
+	if j.found.Days {
 		return
 	}
 	for _, row := range j.utcMidnights {

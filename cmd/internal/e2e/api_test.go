@@ -16,6 +16,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/kamaitachi/kamaitachi/internal/test/misleading"
 )
 
 var update = flag.Bool("update", false, "write the answers of docs/http-api.md anew")
@@ -105,6 +107,7 @@ func ask(t *testing.T, host, request, body string) (status, answer string) {
 	if _, err := io.Copy(&b, resp.Body); err != nil {
 		t.Fatal(err)
 	}
+	misleading.Check(t, request+" "+body, resp.Header.Get("Kamaitachi-Notices")+"\n"+b.String())
 	if ignored := resp.Header.Get("Kamaitachi-Ignored"); ignored != "" {
 		t.Errorf("%s %s: the fields %s are not known", request, body, ignored)
 	}

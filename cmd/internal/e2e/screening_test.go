@@ -9,6 +9,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/bundled"
+	"github.com/kamaitachi/kamaitachi/internal/test/misleading"
 )
 
 const screeningDocs = "../../../docs/screens.md"
@@ -32,11 +35,15 @@ func TestWorkedScreensGiveTheirAnswers(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v\n%s", command, err, &stderr)
 		}
+		misleading.Check(t, command, stderr.String())
 		return out
 	}
 	text, err := os.ReadFile(screeningDocs)
 	if err != nil {
 		t.Fatal(err)
+	}
+	for _, preset := range bundled.Screens() { // of the console
+		shell("kamaitachi screen -saved " + preset.Name)
 	}
 	shell(loadingCommands.FindStringSubmatch(string(text))[1])
 	found := 0

@@ -7,15 +7,30 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// panelFields are the fields of POST /api/v2/panel. Notices are known only at the end of the rows,
-// where no format has a place for them.
+// panelFields are the fields of POST /api/v2/panel.
 var panelFields = withScreen(map[string]func(*bodyOfScreen, *reader){
-	"from":  func(b *bodyOfScreen, r *reader) { b.panel.From = r.panelBound(&r.bounds.From, times.Span.Lower) },
-	"to":    func(b *bodyOfScreen, r *reader) { b.panel.To = r.panelBound(&r.bounds.To, times.Span.Upper) },
-	"dates": (*bodyOfScreen).readDates,
-	"every": (*bodyOfScreen).readEvery,
-	"rows":  (*bodyOfScreen).readJoin,
-}, "at", "sort", "top_per", "offset", "limit", "notices")
+	"from":    func(b *bodyOfScreen, r *reader) { b.panel.From = r.panelBound(&r.bounds.From, times.Span.Lower) },
+	"to":      func(b *bodyOfScreen, r *reader) { b.panel.To = r.panelBound(&r.bounds.To, times.Span.Upper) },
+	"dates":   (*bodyOfScreen).readDates,
+	"every":   (*bodyOfScreen).readEvery,
+	"rows":    (*bodyOfScreen).readJoin,
+	"notices": (*bodyOfScreen).readPanelNotices,
+}, "at", "sort", "top_per", "offset", "limit")
+
+// Panel is a request for a panel.
+type Panel struct {
+	protocol.Panel
+	Join times.Join
+	// NoticesFirst says that the client wants all notices in the header, and waits for them.
+	NoticesFirst bool
+}
+
+func (b *bodyOfScreen) readPanelNotices(r *reader) {
+	if !r.Null() {
+		b.Notices = r.OptionalBool()
+		b.panel.NoticesFirst = b.Notices
+	}
+}
 
 // panelBound reads a bound of a panel's range, in which a local midnight is its calendar day.
 func (r *reader) panelBound(b *Bound, meaning func(times.Span) int64) protocol.Instant {
@@ -50,7 +65,7 @@ var joinRowFields = map[string]func(*joinRow, *reader){
 
 func (b *bodyOfScreen) readJoin(r *reader) {
 	q := b.panel
-	if q.RowSubjects, q.RowTimes = nil, nil; r.Null() {
+	if q.RowSubjects, q.RowTimes, q.Join = nil, nil, (times.Join{}); r.Null() {
 		return
 	}
 	var read []times.Reading
@@ -62,27 +77,31 @@ func (b *bodyOfScreen) readJoin(r *reader) {
 		}
 		q.RowSubjects, q.RowTimes = append(q.RowSubjects, row.subject), append(q.RowTimes, row.at.Seconds)
 		read = append(read, r.reading(row.at))
+		if last := len(read) - 1; read[last].IsLocalMidnight() {
+			q.Join.MoveMidnight(last)
+		}
 	})
-	b.joinsDays = extendMidnights(q.RowTimes, read)
+	q.Join.Days = extendMidnights(q.RowTimes, read)
 	if len(q.RowTimes) == 0 {
 		r.Fail("at least one row is required")
 	}
 }
 
-// Panel decodes a request for a panel. The result borrows nothing. joinsDays says that it has
-// rows, and none with a time of day.
-func (d *Decoder) Panel(data []byte) (_ *protocol.Panel, joinsDays bool, _ error) {
-	var q, own protocol.Panel
+// Panel decodes a request for a panel. The result borrows nothing.
+func (d *Decoder) Panel(data []byte) (*Panel, error) {
+	var q Panel
 	b := bodyOfScreen{panel: &q}
+	b.Notices = true
 	if err := readFields(d.strict(data), &b, panelFields); err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	if b.At.Given { // dates has only one
 		b.Dates, b.At = []int64{b.At.Seconds}, protocol.Instant{}
 	}
 	q.Screen, q.Dates, q.Known, q.Lag = b.Screen, b.Dates, b.Known, b.Lag
-	if err := times.SetPanelDates(&q, b.ranges, b.every); err != nil {
-		return nil, false, protocol.Errorf(protocol.CodeBadRequest, "%v", err)
+	if err := times.SetPanelDates(&q.Panel, b.ranges, b.every); err != nil {
+		return nil, protocol.Errorf(protocol.CodeBadRequest, "%v", err)
 	}
-	return &own, b.joinsDays, own.Decode(q.AppendTo(nil))
+	own := &Panel{Join: q.Join, NoticesFirst: q.NoticesFirst}
+	return own, own.Decode(q.AppendTo(nil))
 }

@@ -112,8 +112,7 @@ type bodyOfScreen struct {
 	subject, by string
 	returns     protocol.Returns     // without its Backtest
 	saved       protocol.SavedScreen // its own fields, in POST /api/v1/tables
-	panel       *protocol.Panel      // its own fields
-	joinsDays   bool                 // no row of the panel has a time of day
+	panel       *Panel               // its own fields
 }
 
 // The fields of the endpoints: those of a screen, and their own.

@@ -40,6 +40,7 @@ const (
 	LimitQueuedBytes                // half of Limits.MaxQueuedBytes
 	LimitQueuedTotal                // Limits.MaxQueuedTotal
 	LimitMemory                     // Limits.Memory
+	LimitAlone                      // Limits.Memory or Limits.MaxQueuedTotal, even without other requests
 )
 
 // LimitError is the error of a client that reaches a limit.
@@ -60,7 +61,14 @@ var limitTexts = [...]string{
 	LimitQueuedBytes:   "%d bytes of responses are unread, the limit is %d; read them first",
 	LimitQueuedTotal:   "%d bytes of responses are unread by all clients, the limit is %d",
 	LimitMemory:        "clients use %d bytes of memory, the limit is %d",
+	LimitAlone:         "the request alone needs %d bytes, the limit is %d; split it, or raise [memory] limit or [limits] max_queued_total",
 }
 
 // Error implements error.
 func (l *LimitError) Error() string { return fmt.Sprintf(limitTexts[l.Limit], l.Have, l.Most) }
+
+// NeverFits reports whether an error is that of a request which an idle server would reject too.
+func NeverFits(err error) bool {
+	limit, ok := errors.AsType[*LimitError](err)
+	return ok && limit.Limit == LimitAlone
+}

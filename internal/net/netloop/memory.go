@@ -48,6 +48,9 @@ func (m *Memory) Room(more int) error {
 	if m.Used()+int64(more) <= most {
 		return nil
 	}
+	if int64(more) > most {
+		return &LimitError{LimitAlone, more, int(most)}
+	}
 	bufpool.Release()
 	if m.Used()+int64(more) <= most {
 		return nil

@@ -85,6 +85,9 @@ func (c *Conn) Congested() error {
 func (s *Server) Crowded(more int) error {
 	most := s.o.Limits.MaxQueuedTotal
 	if n := s.queued.Load(); most > 0 && n+int64(more) > int64(most) {
+		if more > most {
+			return &LimitError{LimitAlone, more, most}
+		}
 		return &LimitError{LimitQueuedTotal, int(n), most}
 	}
 	return s.o.Limits.Memory.Room(more)

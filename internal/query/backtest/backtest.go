@@ -66,7 +66,9 @@ type run struct {
 type period struct {
 	from, to  int64 // days since 1970-01-01
 	buy, sell rebalance
+	universe  int // subjects before the condition
 	total     int // subjects that satisfy the condition
+	rows      int // of the screen
 	holdings  []holding
 	matches   []match // those of them that have a sort key
 	benchmark float64
@@ -111,7 +113,7 @@ func Run(query *running.Query, source Source, q *protocol.Returns, maxValues int
 	}
 	r := &run{query: query, source: source, q: new(*q), maxValues: maxValues, byKey: map[string]int32{}, zeros: map[string]int64{}, jumps: map[string][2]quote{}}
 	for _, step := range []func() error{r.checkPrice, r.findTradingDays, r.checkWeight, r.priceBenchmark,
-		r.runScreen, r.settleWeights, r.priceSubjects, r.holdFigures} {
+		r.runScreen, r.findWarmUp, r.settleWeights, r.priceSubjects, r.holdFigures} {
 		if err := step(); err != nil {
 			return err
 		}

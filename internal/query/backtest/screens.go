@@ -50,6 +50,7 @@ func (r *run) runScreen() error {
 	}
 	err := r.source.Backtest(&q, result, batch, func() error {
 		p := &r.periods[len(found)]
+		p.universe, p.rows = result.Universe, len(result.Rows)
 		p.total, r.applied, found = result.Total, result.Applied, append(found, slices.Clone(result.Notices))
 		if err := r.addHoldings(p, result); err != nil || len(matches.Columns) == 0 {
 			return err

@@ -12,6 +12,7 @@ type Reach struct {
 	Scope   Scope  // the subjects for which its value matters
 	Foreign bool   // it stands inside of(), and so reads Subject in place of the subjects of Scope
 	Subject string // "" = the key is computed, and may name any subject
+	Ranks   bool   // a function of the universe is evaluated at its steps
 	Walks   []Walk // of the functions around it, from the outermost, and then its own
 }
 
@@ -60,6 +61,7 @@ func (r *reachFinder) visit(n *node, at Reach) {
 		r.item = r.named(n)
 		r.visit(r.items[r.item].Tree.root, at)
 	case n.op == opFormula && len(n.args) == 0: // it has a universe of its own
+		r.addRanks(at)
 		f := n.formula.Formula
 		r.visit(r.copyOf(f.tree.root, &origin{&n.formula.table, f.table, n.pos}), at)
 	case n.op != opCall, n.fn.id == fnSQ, n.fn.id == fnTTM:
@@ -73,6 +75,7 @@ func (r *reachFinder) visit(n *node, at Reach) {
 			r.found = append(r.found, at)
 		}
 	case n.fn.Family == syntax.OfUniverse:
+		r.addRanks(at)
 		at.Scope = max(at.Scope, r.universe)
 	case n.fn.Family == syntax.OfPeriods:
 		w, _, _ := r.plan(n, context{}) // it has compiled
@@ -87,5 +90,13 @@ func (r *reachFinder) visit(n *node, at Reach) {
 	}
 	if n.by != nil {
 		r.visit(n.by, at)
+	}
+}
+
+// addRanks notes a function of the universe, if a function over time is around it.
+func (r *reachFinder) addRanks(at Reach) {
+	if len(at.Walks) > 0 {
+		at.Ranks = true
+		r.found = append(r.found, at)
 	}
 }

@@ -100,3 +100,16 @@ func withLast(n node) string {
 	n.last, n.every, n.count = true, Span{}, 0
 	return spelled(&n)
 }
+
+// Conjuncts returns the conditions that a tree joins with "and", each in canonical spelling.
+func (t *Tree) Conjuncts() []string { return appendConjuncts(nil, t.root) }
+
+func appendConjuncts(dst []string, n *node) []string {
+	if n.op != opAnd {
+		return append(dst, spelled(n))
+	}
+	for _, arg := range n.args {
+		dst = appendConjuncts(dst, arg)
+	}
+	return dst
+}

@@ -35,8 +35,12 @@ type Usage struct {
 	OneStep  Rewrite   // a window of a single step
 	Window   Rewrite   // a daily window that ends at the latest report
 
-	Keys      []*KeyUsage     // the calls to of(); only the query's own table lists them
-	Universes []UniverseUsage // likewise
+	// Only the query's own table has these.
+	Keys       []*KeyUsage // the calls to of()
+	Universes  []UniverseUsage
+	Current    []int   // the slots of the tables whose current reports are read, not only earlier reports
+	YearToDate Mixture // the first in the query
+	MayRank    bool    // a function of the universe may stand inside a function over time
 }
 
 // SpanUsage is a Flow or YTD indicator whose span changes the outcome of a comparison.
@@ -98,8 +102,9 @@ type walkForUsage struct {
 	compiler
 	constants []Constant
 	tables    []Usage
-	others    bool // of() occurs, or a formula of the universe, which may have it
-	across    bool // a function of the universe occurs
+	across    bool                 // a function of the universe occurs
+	formulas  map[*Formula][]Usage // the results of noteFormula; nil until it needs them
+	others    bool                 // of() occurs, or a formula of the universe, which may have it
 }
 
 // usageContext is what surrounds a node.
@@ -111,6 +116,7 @@ type usageContext struct {
 	quarters bool // inside sq or ttm
 	recent   bool // inside a window with last, or eom
 	events   bool // inside a window with last
+	shifted  bool // inside a function that does not read step 0
 	settled  bool // inside a function that fixes the span for all subjects
 }
 
@@ -186,10 +192,17 @@ func (w *walkForUsage) walk(n *node, at usageContext) (d dimension) {
 		return w.walkCall(n, at)
 	case opFormula:
 		w.others = w.others || len(n.args) == 0
+		w.noteFormula(n, at)
+	case opAdd:
+		left, right := w.walk(n.args[0], at), w.walk(n.args[1], at)
+		w.noteShiftedOperand(n, left, right)
+		return left.union(right)
 	case opMultiply:
 		return w.walk(n.args[0], at).times(w.walk(n.args[1], at), 1)
 	case opDivide:
-		return w.walk(n.args[0], at).times(w.walk(n.args[1], at), -1)
+		left, right := w.walk(n.args[0], at), w.walk(n.args[1], at)
+		w.noteShiftedOperand(n, left, right)
+		return left.times(right, -1)
 	case opEqual, opUnequal, opLess, opAtMost, opGreater, opAtLeast, opIn, opBetween:
 		left := w.walk(n.args[0], at)
 		for _, arg := range n.args[1:] {
@@ -236,6 +249,7 @@ func (w *walkForUsage) walkName(n *node, at usageContext) dimension {
 	}
 	var name writer
 	name.node(&node{op: opName, table: n.table, name: n.name}, syntax.PrecOr)
+	w.noteCurrent(table.Slot, at)
 	u := w.of(table.Slot)
 	u.Compared, u.Months = max(u.Compared, at.scope), max(u.Months, at.months)
 	u.Periods = u.Periods || at.months > 0 && !at.recent
@@ -258,12 +272,16 @@ func (w *walkForUsage) walkCall(n *node, at usageContext) dimension {
 	switch {
 	case name == "of": // its argument reads another subject; see KeyUsage
 		w.others = true
+		if clock := w.clockOf(n.withoutKey()); clock.Slot == w.ownOf(n).Slot { // of the current report's day
+			w.noteCurrent(clock.Slot, at)
+		}
 		if key := n.key(); key != nil {
 			w.walk(key, at)
 		}
 		return nil
 	case n.fn.Family == syntax.OfUniverse:
 		w.across = true
+		w.tables[0].MayRank = w.tables[0].MayRank || at.months > 0
 		if at.scope = WholeUniverse; at.grouped {
 			at.scope = Matches
 		}
@@ -278,11 +296,47 @@ func (w *walkForUsage) walkCall(n *node, at usageContext) dimension {
 		at.fiscal = at.fiscal || name == "fy"
 		at.quarters = name == "sq" || name == "ttm"
 		at.settled = at.settled || at.fiscal || at.quarters
+		at.shifted = at.shifted || n.fn.id == fnAgo || n.fn.id == fnAhead || n.fn.id == fnEOM
+		if mixesPeriods(n) {
+			return w.walkMixture(n, at)
+		}
 	}
 	if d := w.walkArgs(n, at); !n.fn.spanless {
 		return d
 	}
 	return nil
+}
+
+// noteCurrent records that an indicator of a table is read.
+func (w *walkForUsage) noteCurrent(slot int, at usageContext) {
+	if own := &w.tables[0]; !at.shifted && !slices.Contains(own.Current, slot) {
+		own.Current = append(own.Current, slot)
+	}
+}
+
+// noteFormula records a formula with a universe of its own, whose text is not part of the query.
+func (w *walkForUsage) noteFormula(n *node, at usageContext) {
+	if len(n.args) > 0 {
+		return
+	}
+	if w.formulas == nil {
+		w.formulas = map[*Formula][]Usage{}
+	}
+	f := n.formula.Formula
+	inner := walkForUsage{compiler: w.compiler, formulas: w.formulas}
+	if inner.tables = w.formulas[f]; inner.tables == nil {
+		text := expansion{&inner.compiler, maxWork}
+		inner.of(n.formula.table.Slot)
+		inner.walk(text.copyOf(f.tree.root, &origin{&n.formula.table, f.table, n.pos}), usageContext{})
+		w.formulas[f] = inner.tables
+	}
+	w.tables[0].MayRank = w.tables[0].MayRank || at.months > 0 || inner.tables[0].MayRank
+	for _, slot := range inner.tables[0].Current {
+		w.noteCurrent(slot, at)
+	}
+	if w.tables[0].YearToDate.Written == "" {
+		w.tables[0].YearToDate = inner.tables[0].YearToDate
+	}
 }
 
 // lookBack returns about how many months a function over time looks back, at least 1.

@@ -34,6 +34,7 @@ var wallClocks = []Exception{
 	{"internal/cluster/transport/watch.go", "since when data is stale, for people"},
 	{"internal/query/watch/staleness.go", "since when data is stale, for people"},
 	{"server/engine/internal/notices/delays.go", "since when data is stale, for people"},
+	{"server/engine/internal/notices/sameday.go", "the time of a row of a join, for people"},
 	{"server/wire/observe.go", "the time of a request, for people"},
 	{"internal/telemetry/reqtrace/span.go", "the time of a span, for people"},
 	{"client/time.go", "dates of reports, which are data"},

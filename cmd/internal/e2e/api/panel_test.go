@@ -64,6 +64,7 @@ func TestPanels(t *testing.T) {
 	for _, front := range [][2]string{{node.HTTP, node.Native}, {g.HTTP, g.Native}} {
 		w, sdk := web{T: t, address: front[0]}, connect(t, front[1], "")
 		checkPanelBodies(w)
+		checkPanelNotices(w)
 		checkLargeJoin(t, sdk)
 		checkUnfinishedPanels(w, sdk, awaitPanels, cancel)
 	}
@@ -81,6 +82,28 @@ func checkPanelBodies(w web) {
 		`"from":"2024","dates":"2024"`: "only one", `"where":"v >"`: "where",
 	} {
 		w.want(400, panel+fields+"}", text)
+	}
+}
+
+// checkPanelNotices reads the notices of a short panel, and of a panel of several batches.
+func checkPanelNotices(w web) {
+	const counts, details = "Kamaitachi-Notices", "Kamaitachi-Notice-Details"
+	const long = `"columns":["v",{"as":"a","of":"v"},{"as":"b","of":"mean(v, 1d)"}]`
+	const join = `"columns":["v"],"rows":[{"subject":"s2","date":"2024-01-05T10:00:00Z"},{"subject":"无","date":"2024-01-05T00:00:00+08:00"}]`
+	for _, format := range []string{"csv", "ndjson", "arrow"} {
+		for _, c := range []struct{ fields, header, trailer, text string }{
+			{join, "same_day=1, unknown_subjects=1, moved_midnight=1", "", `\u65e0`},
+			{join + `,"notices":false`, "", "", ""},
+			{long, "", "one_step=1", "write mean(v, 2d)"},
+			{long + `,"notices":true`, "one_step=1", "", "write mean(v, 2d)"},
+		} {
+			r := w.send("POST panel?format=" + format + ` {"table":"px",` + c.fields + "}")
+			size, err := io.Copy(io.Discard, r.Body)
+			if err != nil || size == 0 || r.Header.Get(counts) != c.header || r.Trailer.Get(counts) != c.trailer ||
+				!strings.Contains(r.Header.Get(details)+r.Trailer.Get(details), c.text) {
+				w.Errorf("%s of %s: header %v, trailer %v, %v", format, c.fields, r.Header, r.Trailer, err)
+			}
+		}
 	}
 }
 

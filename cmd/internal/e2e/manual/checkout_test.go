@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/internal/test/misleading"
 )
 
 // checkout is a fresh copy of the source in which commands are run, as somebody does who has just
@@ -184,6 +185,7 @@ func (c *checkout) run(t *testing.T, command string) string {
 	if err := cmd.Wait(); err != nil {
 		t.Fatalf("%s\n%v\n%s%s", command, err, &out, &errs)
 	}
+	misleading.Check(t, command, out.String()+errs.String())
 	t.Logf("%.1f s: %s", time.Since(began).Seconds(), command)
 	return out.String()
 }

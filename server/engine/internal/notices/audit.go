@@ -36,17 +36,22 @@ type Query struct {
 	Counted   bool // every match affects the result, not only the returned ones
 	Bounded   bool // it limits the age of its own table's reports
 	Hindsight bool // it asks for all declarations on purpose
+	Panel     bool // it is one date of a panel
+	Simulated bool // it stands for a decision at At, as a date of a panel or of a backtest does
 
 	Fresh       expr.Span       // that option; zero = it is not given
 	BeforeFresh []uint32        // the subjects that the option fresh has seen
 	AfterFresh  int             // how many of them it has kept
+	FirstFresh  int64           // the earliest day of a report that it keeps
 	Days        [][]pit.Current // of a ranking by day: the candidates of each day; else nil
 
-	Reaches []expr.Reach     // its functions over time; may be nil unless a table is model.Table.Intraday
-	Since   protocol.Instant // of a panel or a ranking by day: its first date
+	Reaches []expr.Reach               // its functions over time; nil if no rule needs them
+	Reached *[BeforeAmong + 1][]uint32 // of a panel: the Subjects of all dates from Since on
+	Since   protocol.Instant           // of a panel or a ranking by day: its first date
 
 	Sweep    Sweep    // may be nil
 	Formulas Formulas // required if a usage has the universe of a formula
+	Memo     *Memo    // required if Simulated, and nil otherwise
 
 	Cache  Cache
 	Cached bool // the query has read cached columns, so Cache.AppendCurrent pays
@@ -96,9 +101,15 @@ func (a *Audit) Reset() {
 }
 
 // Begin sets the query, and a reader that is still at the query's point.
-func (a *Audit) Begin(r *pit.Reader, q Query) { a.reader, a.Query = r, q }
+func (a *Audit) Begin(r *pit.Reader, q Query) {
+	a.reader, a.Query = r, q
+	if q.Memo != nil {
+		q.Memo.moveTo(&r.Point)
+	}
+}
 
-// Current returns the current reports that the subjects of a scope have in a table.
+// Current returns the current reports that the subjects of a scope have in a table. In a panel, a
+// report of a daily table may be an earlier report of the same type; older finds its day.
 func (a *Audit) Current(slot int, scope expr.Scope) []pit.Current {
 	if a.day != nil {
 		return a.day
@@ -112,7 +123,9 @@ func (a *Audit) Current(slot int, scope expr.Scope) []pit.Current {
 	a.found = slices.Grow(a.found, 1)[:len(a.found)+1] // with the memory of an earlier result
 	f := &a.found[len(a.found)-1]
 	f.slot, f.subjects = slot, len(numbers)
-	if d := a.reader.Table(slot); a.Cached && d.Shown == nil && !a.needsDeclareDates() {
+	if d := a.reader.Table(slot); a.Panel {
+		f.reports = a.Memo.appendCurrent(f.reports[:0], d, numbers)
+	} else if a.Cached && d.Shown == nil && !a.needsDeclareDates() {
 		f.reports = a.Cache.AppendCurrent(f.reports[:0], d, numbers)
 	} else {
 		f.reports = d.AppendCurrent(f.reports[:0], numbers)
@@ -125,10 +138,21 @@ func (a *Audit) needsDeclareDates() bool { return a.At.Given && !a.reader.Known.
 
 // cutoff returns the time at which the query's reports should have been known.
 func (a *Audit) cutoff() protocol.Instant {
+	if a.Panel || a.Simulated && a.reader.Known.Seconds < a.At.Seconds {
+		return a.At // a backtest compares a later known_at with its purchases
+	}
 	if a.reader.Known.Given {
 		return a.reader.Known
 	}
 	return a.At
+}
+
+// reached returns the subjects for which a function over time of a scope has been evaluated.
+func (a *Audit) reached(scope expr.Scope) []uint32 {
+	if a.Reached != nil {
+		return a.Reached[scope]
+	}
+	return a.Subjects[scope]
 }
 
 func (a *Audit) daily(slot int) bool {

@@ -21,8 +21,15 @@ type Sweep interface {
 // result is valid until the next call.
 func (a *Audit) older(slot int, scope expr.Scope, day int64) []ReportDay {
 	a.old = a.old[:0]
+	if slot == a.reader.Own && len(a.BeforeFresh) > 0 && a.FirstFresh >= day {
+		return a.old // fresh has left out all such subjects
+	}
 	if a.Sweep != nil && a.daily(slot) { // other tables have rules that need the whole reports anyway
 		a.old = a.Sweep.AppendOlder(a.old, a.reader.Table(slot), a.Subjects[scope], day)
+		return a.old
+	}
+	if a.Panel && a.daily(slot) {
+		a.old = a.Memo.appendOlder(a.old, a.reader.Table(slot), a.Subjects[scope], day)
 		return a.old
 	}
 	for _, c := range a.Current(slot, scope) {

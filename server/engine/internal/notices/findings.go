@@ -23,6 +23,8 @@ type findings struct {
 	intraday        int    // the subjects whose windows meet several report dates in one day
 	intradayExample string // the smallest key, a zero byte, and the start of the message
 
+	late, sameDay, laterDay affected // see lateranks.go and sameday.go
+
 	keys *keyFindings // nil unless HasKeys
 }
 
@@ -64,6 +66,10 @@ func (f *findings) first(m *partial.Fold) {
 	m.Least(&f.intradayExample)
 	m.Max(&f.newest)
 	f.keys.first(m)
+	for _, kind := range [...]*affected{&f.late, &f.sameDay, &f.laterDay} {
+		m.Sum(&kind.count)
+		m.Least(&kind.example)
+	}
 	for i := range f.tables {
 		f.tables[i].first(m)
 	}

@@ -14,18 +14,19 @@ func countAssumed(a *Audit, use *expr.Usage, t *tableFindings) {
 	if !use.Periods || d.Rules().Monthly {
 		return
 	}
+	date, inQuarter := int64(series.NoDate), false // most subjects have the same report date
 	for _, c := range a.Current(use.Table, expr.WholeUniverse) {
-		if _, inQuarter := (expr.Calendar{YearEnd: pit.December}).Period(pit.DayOf(c.Date)); inQuarter && !use.Fiscal {
+		if c.Date != date && !use.Fiscal {
+			date = c.Date
+			_, inQuarter = expr.Calendar{YearEnd: pit.December}.Period(pit.DayOf(date))
+		}
+		if inQuarter || !a.holds(factAssumed, d, c.Number, func(of series.Cursor) bool { return d.AssumesYearEnd(of, c) }) {
 			continue
 		}
-		d.WithSeries(c.Number, func(of series.Cursor) {
-			if d.AssumesYearEnd(of, c) {
-				if key := a.reader.Root.Subject(c.Number).Key; t.assumed == 0 || key < t.assumedExample {
-					t.assumedExample = key
-				}
-				t.assumed++
-			}
-		})
+		if key := a.reader.Root.Key(c.Number); t.assumed == 0 || key < t.assumedExample {
+			t.assumedExample = key
+		}
+		t.assumed++
 	}
 }
 

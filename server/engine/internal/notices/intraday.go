@@ -44,11 +44,11 @@ func countIntraday(a *Audit, f *findings) {
 
 // subjectsOf returns the subjects that countIntraday must examine for a function.
 func subjectsOf(a *Audit, reach *expr.Reach) []uint32 {
-	if !a.reader.Root.Table(reach.Table()).Intraday() {
+	if reach.Ranks || !a.reader.Root.Table(reach.Table()).Intraday() {
 		return nil
 	}
 	if !reach.Foreign {
-		return a.Subjects[reach.Scope]
+		return a.reached(reach.Scope)
 	}
 	if reach.Subject == "" {
 		return a.reader.Root.AllSubjects()

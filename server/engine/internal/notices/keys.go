@@ -12,17 +12,17 @@ import (
 )
 
 // keyFindings is what is wrong with the subjects that of() reads. Unlike other findings,
-// it covers all dates of a panel and all days of a ranking.
+// it covers all days of a ranking.
 type keyFindings struct {
 	ownNewest, newest int64 // days of reports: of the query's table, and of any table that of() reads
 	unknown, stale    affected
 }
 
-// affected counts the subjects of the query whose keys have one kind of fault.
+// affected counts the subjects of the query that have one kind of fault.
 type affected struct {
 	numbers map[uint32]bool // this node's
 	count   int
-	example string // the smallest description of a fault, with its remedy
+	example string // the smallest description of a fault
 }
 
 func (a *affected) add(number uint32, fault string) {
@@ -54,7 +54,7 @@ func HasKeys(usages []expr.Usage) bool {
 	return slices.ContainsFunc(usages, func(u expr.Usage) bool { return len(u.Keys) > 0 })
 }
 
-// InspectKeys takes the place of Inspect at a date that gets no notices of its own. Its findings
+// InspectKeys takes the place of Inspect on a day that gets no notices of its own. Its findings
 // outlast Reset, and join those of the next Inspect.
 func (a *Audit) InspectKeys() {
 	for i := range a.Usages {

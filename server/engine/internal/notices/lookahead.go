@@ -1,6 +1,9 @@
 package notices
 
 import (
+	"fmt"
+	"slices"
+
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
@@ -13,12 +16,12 @@ func countUnknown(a *Audit, use *expr.Usage, t *tableFindings) {
 	if !cutoff.Given || a.Hindsight || a.daily(use.Table) || pit.DayOf(cutoff.Seconds) >= pit.DayOf(a.Today) {
 		return
 	}
-	d := a.reader.Table(use.Table)
+	d, recent := a.reader.Table(use.Table), pit.EndOfDay(pit.DayOf(cutoff.Seconds)-filingDelay)
 	for _, c := range a.Current(use.Table, expr.WholeUniverse) {
 		switch {
 		case !a.reader.Known.Given && declaredAfter(d, c, cutoff.Seconds, use.Months):
 			t.later++
-		case c.Declare == series.NoDate && pit.DayOf(cutoff.Seconds)-pit.DayOf(c.Date) < filingDelay:
+		case c.Declare == series.NoDate && c.Date > recent:
 			t.undeclared++
 		}
 	}
@@ -52,15 +55,31 @@ func lookAhead(a *Audit, use *expr.Usage, t *tableFindings) protocol.Notice {
 		return notice(protocol.NoticeLookAhead, later, "the reports%s of %s were declared after %s; set known_at to %s",
 			a.inTable(d.Slot), subjects(later), day, day)
 	}
-	return notice(protocol.NoticeLookAhead, undeclared, "the reports%s of %s have no declare date and may not have been known on %s; "+
-		"import their declare dates, or set known_at %d days after at", a.inTable(d.Slot), subjects(undeclared), day, filingDelay)
+	return notice(protocol.NoticeLookAhead, undeclared, "the reports%s of %s have no declare date and may not have been known on %s; %s",
+		a.inTable(d.Slot), subjects(undeclared), day, undeclaredRemedy(a))
+}
+
+// undeclaredRemedy returns how to keep reports without declare dates from being read too early. A
+// single screen may stand for a later day than at, but the dates of a panel or a backtest are
+// fixed. An import alone would add versions, and leave the undeclared versions visible.
+func undeclaredRemedy(a *Audit) string {
+	if !a.Simulated {
+		return fmt.Sprintf("import their declare dates, or set known_at %d days after at", filingDelay)
+	}
+	remedy := fmt.Sprintf("delete them and import them with declare dates, if necessary %d days after their report dates", filingDelay)
+	if slices.ContainsFunc(a.Tables, a.daily) { // known_at would delay the prices too
+		return remedy
+	}
+	return fmt.Sprintf("%s, or set known_at to at-%dd", remedy, filingDelay)
 }
 
 // beforeFirstCopy finds a query that reads numbers without dates before their first copy.
 func beforeFirstCopy(a *Audit, slot int) protocol.Notice {
 	first, cutoff := a.reader.Root.UndatedBefore(slot), a.cutoff()
-	if at := a.At; at.Given && at.Seconds < cutoff.Seconds {
-		cutoff = at
+	for _, limit := range [...]protocol.Instant{a.At, a.reader.Known} {
+		if limit.Given && limit.Seconds < cutoff.Seconds {
+			cutoff = limit
+		}
 	}
 	if first == 0 || !cutoff.Given || cutoff.Seconds >= first {
 		return protocol.Notice{}

@@ -15,7 +15,8 @@ import (
 type rule struct {
 	// count adds this node's subjects to the findings of the first round. It may be nil.
 	count counter
-	// followUp counts what depends on the merged findings of the first round. It may be nil.
+	// followUp counts what depends on the merged findings of the first round. It may be nil. In a
+	// panel it sees only those of its own shard, but Cache.NewestDay is that of all shards.
 	followUp counter
 	// describe is tried on the findings of each table, or of each day, until it finds something.
 	describe func(a *Audit, use *expr.Usage, t *tableFindings) protocol.Notice
@@ -38,7 +39,11 @@ var (
 		{describeQuery: unknownKeys},
 		{count: countAssumed, describe: assumedFiscalYear},
 		{describe: oneStep},
+		{describe: yearToDate},
 		{count: countOldWindows, describe: oldWindow},
+		{describeQuery: lateRanks},
+		{describeQuery: laterDay},
+		{describeQuery: sameDay},
 		{describeQuery: intraday},
 		{describeQuery: stoppedFeed},
 		{describeQuery: nodeBehind},
@@ -50,6 +55,8 @@ var (
 		{count: countSpans, describe: mixedSpans},
 		{count: countTypes, followUp: countRivals, describe: mixedTypes},
 		{count: countCandidates, describe: truncatedDay},
+		{describe: yearToDate},
+		{describeQuery: lateRanks},
 		{describeQuery: intraday},
 		{describeQuery: staleKeys},
 		{describeQuery: unknownKeys},
@@ -57,7 +64,7 @@ var (
 		{describeQuery: nodeBehind},
 	}
 
-	// panelRules apply to a panel as a whole, after queryRules have applied to its last date.
+	// panelRules apply to a panel as a whole, after queryRules have applied to each date.
 	panelRules = []func(*Panel) protocol.Notice{emptiedDates, unknownSubjects}
 )
 
@@ -79,6 +86,8 @@ func (a *Audit) Inspect(rows int) {
 		countFresh(a, f)
 	}
 	countIntraday(a, a.findings)
+	countLate(a, a.findings)
+	countSameDay(a, a.findings)
 	a.countRound(func(r rule) counter { return r.count })
 }
 
@@ -92,6 +101,13 @@ func (a *Audit) FollowUp() {
 
 // SecondRound is the partial.Value of what FollowUp has counted.
 func (a *Audit) SecondRound(m *partial.Fold) { a.findings.second(m) }
+
+// BothRounds is the partial.Value of a date of a panel, whose shards do not wait for each other
+// between Inspect and FollowUp.
+func (a *Audit) BothRounds(m *partial.Fold) {
+	a.findings.first(m)
+	a.findings.second(m)
+}
 
 // countRound runs one counter of each rule on each table, or on each day.
 func (a *Audit) countRound(counterOf func(rule) counter) {
@@ -115,22 +131,29 @@ func (a *Audit) countRound(counterOf func(rule) counter) {
 }
 
 // Describe returns the notices that the merged findings call for, at most one for each code.
-// Rules with the same code are adjacent, and share a notice.
+// Rules with the same code share a notice.
 func (a *Audit) Describe() (all []protocol.Notice) {
 	var days []string
 	if a.Days != nil {
 		days = slices.Sorted(maps.Keys(a.findings.days))
 	}
 	for _, r := range a.rules() {
-		switch n, last := r.apply(a, days), len(all)-1; {
-		case n.Count == 0:
-		case last >= 0 && all[last].Code == n.Code:
-			all[last].Count = max(all[last].Count, n.Count)
-			all[last].Message += "; also, " + n.Message
-		default:
-			all = append(all, n)
-		}
+		all = withNotice(all, r.apply(a, days))
 	}
+	return all
+}
+
+// withNotice adds a notice to a list that has at most one for each code.
+func withNotice(all []protocol.Notice, n protocol.Notice) []protocol.Notice {
+	if n.Count == 0 {
+		return all
+	}
+	i := slices.IndexFunc(all, func(have protocol.Notice) bool { return have.Code == n.Code })
+	if i < 0 {
+		return append(all, n)
+	}
+	all[i].Count = max(all[i].Count, n.Count)
+	all[i].Message += "; also, " + n.Message
 	return all
 }
 

@@ -121,12 +121,3 @@ func TestARankingByDayNamesTheNewestDayOfANotice(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
-
-func TestAPanelReportsEmptyDatesOnce(t *testing.T) {
-	for last, want := range map[int64]string{3: "stale 2, unknown_subjects 1", 4: "stale 9, stale 2, unknown_subjects 1"} {
-		p := notices.Panel{Root: market(t), Request: &protocol.Panel{RowSubjects: []string{"a", "x", "x"}}, Dates: 4, LastDay: last, Emptied: []int64{2, 3}}
-		if got := summary(p.Describe([]protocol.Notice{{Code: protocol.NoticeStale, Count: 9}})); got != want {
-			t.Errorf("last day %d: got %q, want %q", last, got, want)
-		}
-	}
-}

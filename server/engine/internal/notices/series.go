@@ -17,8 +17,11 @@ import (
 // types alternate, or their half years would count as quarters.
 func countUndeclared(a *Audit, use *expr.Usage, t *tableFindings) {
 	d, names := a.reader.Table(use.Table), a.reader.Root.Types()
-	isHalf := func(name string) bool { return use.AddsFlows && spanname.Months(name) == pit.HalfMonths }
-	if len(names) < 2 && !slices.ContainsFunc(names, isHalf) {
+	halves := make([]bool, len(names))
+	for i, name := range names {
+		halves[i] = use.AddsFlows && spanname.Months(name) == pit.HalfMonths
+	}
+	if len(names) < 2 && !slices.Contains(halves, true) {
 		return
 	}
 	t.alternatingTypes = map[string]int{}
@@ -26,12 +29,17 @@ func countUndeclared(a *Audit, use *expr.Usage, t *tableFindings) {
 		if _, inSeries := d.Rules().Months(c.Type()); inSeries {
 			continue
 		}
-		year := alternatingYear(d, c)
-		if year == nil {
-			if !isHalf(names[c.Type()]) {
+		var year []series.Report
+		if a.holds(factAlternates, d, c.Number, func(of series.Cursor) bool { return alternatingYear(d, of, c) != nil }) {
+			d.WithSeries(c.Number, func(of series.Cursor) { year = alternatingYear(d, of, c) })
+		} else {
+			if !halves[c.Type()] {
 				continue
 			}
 			year = []series.Report{c.Report}
+		}
+		if len(year) == 0 { // the query has failed
+			return
 		}
 		t.alternating++
 		for i, months := range likelySpans(year, names, d.Rules()) {
@@ -42,21 +50,19 @@ func countUndeclared(a *Audit, use *expr.Usage, t *tableFindings) {
 
 // alternatingYear returns the reports of the year up to a current report, if they have several
 // types that never share a date, as those of one series do. It includes hidden types.
-func alternatingYear(d *pit.Table, c pit.Current) (found []series.Report) {
+func alternatingYear(d *pit.Table, of series.Cursor, c pit.Current) (found []series.Report) {
 	const year = 350 * protocol.SecondsPerDay // without the same quarter of the previous one
 	rivals := false
-	d.WithSeries(c.Number, func(of series.Cursor) {
-		all := series.Filter{HasKnown: d.Filter.HasKnown, Known: d.Filter.Known}
-		for row := of.Search(c.Date); row < of.Len() && of.Date(row) > c.Date-year; row = of.After(row, &all) {
-			switch r, last := of.Report(row), len(found)-1; {
-			case !all.Passes(r):
-			case last < 0 || found[last].Date != r.Date:
-				found = append(found, r)
-			case found[last].Type() != r.Type():
-				rivals = true
-			}
+	all := series.Filter{HasKnown: d.Filter.HasKnown, Known: d.Filter.Known}
+	for row := of.Search(c.Date); row < of.Len() && of.Date(row) > c.Date-year; row = of.After(row, &all) {
+		switch r, last := of.Report(row), len(found)-1; {
+		case !all.Passes(r):
+		case last < 0 || found[last].Date != r.Date:
+			found = append(found, r)
+		case found[last].Type() != r.Type():
+			rivals = true
 		}
-	})
+	}
 	if rivals || !slices.ContainsFunc(found, func(r series.Report) bool { return r.Type() != c.Type() }) {
 		return nil
 	}

@@ -24,7 +24,7 @@ func countSpans(a *Audit, use *expr.Usage, t *tableFindings) {
 		for _, c := range a.Current(use.Table, flow.Scope) {
 			months, inSeries := rules.Months(c.Type())
 			if flow.Kind == expr.YTD {
-				d.WithSeries(c.Number, func(of series.Cursor) { months = pit.QuarterMonths * d.FiscalQuarter(of, c) })
+				months = pit.QuarterMonths * uint8(a.recall(factQuarter, d, c.Number, func(of series.Cursor) int8 { return int8(d.FiscalQuarter(of, c)) }))
 			}
 			counts.byMonths[months]++
 			counts.longest = counts.longest || inSeries && c.Type() == longest.Type

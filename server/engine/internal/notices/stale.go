@@ -51,8 +51,7 @@ func staleLimit(a *Audit, use *expr.Usage, t *tableFindings) (age, day int64, en
 // countStale counts the old reports among the matches, if they affect the result.
 func countStale(a *Audit, use *expr.Usage, t *tableFindings) {
 	age, day, _ := staleLimit(a, use, t)
-	payments := use.Table != a.reader.Own && t.rare > t.frequent // within would hide them
-	if !ageMatters(a, use) || payments || !a.Counted && t.oldestReturned >= day-age {
+	if !ageMatters(a, use) || !a.Counted && t.oldestReturned >= day-age {
 		return
 	}
 	t.stale += len(a.older(use.Table, expr.Matches, day-age))
@@ -63,16 +62,18 @@ func stale(a *Audit, use *expr.Usage, t *tableFindings) protocol.Notice {
 	if use.Table == a.reader.Own && a.Bounded {
 		return nothingFresh(a, a.findings)
 	}
-	if t.stale == 0 || a.reader.Root.UndatedBefore(use.Table) != 0 { // undated values hold until they change
+	payments := use.Table != a.reader.Own && t.rare > t.frequent                 // within would hide them
+	if t.stale == 0 || payments || a.reader.Root.UndatedBefore(use.Table) != 0 { // undated values hold until they change
 		return protocol.Notice{}
 	}
 	own, n, newest, remedy := use.Table == a.reader.Own, t.stale, t.newestDay, ""
 	age, day, ended := staleLimit(a, use, t)
+	goBack := goBackRemedy(a)
 	switch {
 	case ended && day != newest:
-		remedy = "the table ends on " + pit.DayText(newest) + ", so set at to that date or import newer reports"
+		remedy = "the table ends on " + pit.DayText(newest) + ", so " + goBack + " or import newer reports"
 	case !own && ended:
-		remedy = fmt.Sprintf("set at to that date and write %s within %dd", use.Unbounded, age)
+		remedy = fmt.Sprintf("%s and write %s within %dd", goBack, use.Unbounded, age)
 	case !own:
 		remedy = fmt.Sprintf("write %s within %dd", use.Unbounded, age)
 	case a.Ranking && !a.Counted:
@@ -93,7 +94,7 @@ func stale(a *Audit, use *expr.Usage, t *tableFindings) protocol.Notice {
 // countFresh counts the subjects before and after the option fresh.
 func countFresh(a *Audit, f *findings) {
 	f.seen, f.kept = len(a.BeforeFresh), a.AfterFresh
-	if f.kept > 0 {
+	if f.kept > 0 || a.Panel {
 		return
 	}
 	for _, c := range a.reader.OwnTable().AppendCurrent(nil, a.BeforeFresh) {
@@ -103,9 +104,17 @@ func countFresh(a *Audit, f *findings) {
 
 // nothingFresh finds a universe that the option fresh has emptied.
 func nothingFresh(a *Audit, f *findings) protocol.Notice {
-	if f.kept > 0 {
+	if f.kept > 0 || a.Panel { // see emptiedDates
 		return protocol.Notice{}
 	}
 	return notice(protocol.NoticeStale, f.seen, "fresh leaves out every subject on %s, because the newest report is of %s; "+
 		"set at to that date, or import newer reports", pit.DayText(a.reader.Day), pit.DayText(pit.DayOf(f.newest)))
+}
+
+// goBackRemedy returns how to make a query end on a date that the message has just named.
+func goBackRemedy(a *Audit) string {
+	if a.Panel {
+		return "end the panel on that date"
+	}
+	return "set at to that date"
 }

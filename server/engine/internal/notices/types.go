@@ -105,8 +105,9 @@ func typesRemedy(a *Audit, d *pit.Table, types ...uint32) string {
 }
 
 // countRivals reads the series of every compared subject, so only if a returned one has a rival.
+// A shard of a panel cannot know whether another shard has returned such a subject.
 func countRivals(a *Audit, use *expr.Usage, t *tableFindings) {
-	if t.returnedRivals && oneKind(a, use, t) {
+	if (t.returnedRivals || a.Panel && use.Compared > expr.Matches && len(t.types) > 0) && oneKind(a, use, t) {
 		t.rivals, t.rivalExample = rivals(a, a.reader.Table(use.Table), use.Compared)
 	}
 }
@@ -115,6 +116,13 @@ func countRivals(a *Audit, use *expr.Usage, t *tableFindings) {
 // date.
 func rivals(a *Audit, d *pit.Table, scope expr.Scope) (n int, example string) {
 	for _, c := range a.Current(d.Slot, scope) {
+		hasRival := func(of series.Cursor) bool {
+			_, ok := rivalOf(d, of, c.Type())
+			return ok
+		}
+		if a.Panel && !a.holds(factRival, d, c.Number, hasRival) {
+			continue
+		}
 		d.WithSeries(c.Number, func(of series.Cursor) {
 			if rival, ok := rivalOf(d, of, c.Type()); ok {
 				if key := a.reader.Root.Key(c.Number); example == "" || key < example {
@@ -145,7 +153,7 @@ func rivalTypes(a *Audit, d *pit.Table, t *tableFindings) protocol.Notice {
 	_, types, _ := strings.Cut(t.rivalExample, "\x00")
 	chosen, other, _ := strings.Cut(types, "\x00")
 	rival, known := a.reader.Root.FindType(other)
-	if t.rivals == 0 || !known {
+	if t.rivals == 0 || !t.returnedRivals || !known {
 		return protocol.Notice{}
 	}
 	return notice(protocol.NoticeMixedTypes, t.rivals, "for %s, one of several report types of the same date%s was chosen, such as %q over %q; %s, or the other type",

@@ -144,7 +144,7 @@ func (a *ageCheck) describe(query *Audit, stale int) string {
 		remedy = "use a screen, and " + remedy
 	}
 	if a.ended {
-		remedy = "the table ends on " + pit.DayText(a.day) + ", so set at to that date, and " + remedy
+		remedy = "the table ends on " + pit.DayText(a.day) + ", so " + goBackRemedy(query) + ", and " + remedy
 	}
 	return fmt.Sprintf("%s counts %s whose reports%s are older than %s on %s; %s", what, subjects(stale), query.inTable(a.Table), a.age, pit.DayText(a.day), remedy)
 }

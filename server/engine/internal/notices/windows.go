@@ -26,7 +26,7 @@ func countOldWindows(a *Audit, use *expr.Usage, t *tableFindings) {
 		return
 	}
 	for _, c := range a.older(use.Table, use.Compared, a.reader.Day-staleDaily) {
-		if hasRecentDays(a.reader.Table(use.Table), c) {
+		if hasRecentDays(a, a.reader.Table(use.Table), c) {
 			t.frequent++
 		} else {
 			t.rare++
@@ -35,12 +35,20 @@ func countOldWindows(a *Audit, use *expr.Usage, t *tableFindings) {
 }
 
 // hasRecentDays reports whether a current report has an earlier one shortly before it.
-func hasRecentDays(d *pit.Table, c ReportDay) (found bool) {
+func hasRecentDays(a *Audit, d *pit.Table, c ReportDay) bool {
+	r := new(remembered)
+	if a.Memo != nil {
+		r = a.Memo.of(d.Slot, c.Number)
+	}
+	if r.frequent && r.frequentDay == c.Day {
+		return true
+	}
 	d.WithSeries(c.Number, func(of series.Cursor) {
 		day := c.Day * protocol.SecondsPerDay
-		found = of.Newest(&d.Filter, day-staleDaily*protocol.SecondsPerDay, day-1) >= 0
+		r.frequentDay = c.Day
+		r.frequent = of.Newest(&d.Filter, day-staleDaily*protocol.SecondsPerDay, day-1) >= 0
 	})
-	return found
+	return r.frequent
 }
 
 // oldWindow finds windows over a daily table of rare events that end long before the query's date.
@@ -51,4 +59,21 @@ func oldWindow(a *Audit, use *expr.Usage, t *tableFindings) protocol.Notice {
 	}
 	return notice(protocol.NoticeOldWindow, t.rare+t.frequent, "%s ends at the latest report, which for %s is over %d days before %s; write %s",
 		use.Window.Written, subjects(t.rare+t.frequent), staleDaily, pit.DayText(a.reader.Day), use.Window.Last)
+}
+
+// yearToDate finds year-to-date values that are used as if each covered one period.
+func yearToDate(_ *Audit, use *expr.Usage, _ *tableFindings) protocol.Notice {
+	m := &use.YearToDate
+	if m.Written == "" {
+		return protocol.Notice{}
+	}
+	remedy := "write " + m.Rewritten
+	switch {
+	case m.Monthly:
+		remedy = "step by whole years, as yoy does, or import the values of single months"
+	case m.Rewritten == "":
+		remedy = "write sq(" + m.Indicator + ") in place of " + m.Indicator
+	}
+	return notice(protocol.NoticeYearToDate, 1, "%.200s combines year-to-date values, each of which includes the earlier periods of its year; %s",
+		m.Written, remedy)
 }

@@ -32,6 +32,15 @@ type Page struct {
 type Row struct {
 	Part, Index    int // its shard's position among the parts, and its own among that shard's rows
 	Subject, Group []byte
+	Key            []byte // its sort keys; they compare byte by byte
+}
+
+// LacksFirstKey reports whether the first sort key of a row, a text or a number, is missing.
+func (r *Row) LacksFirstKey(text bool) bool {
+	if text {
+		return bytes.HasPrefix(r.Key, []byte{1})
+	}
+	return bytes.HasPrefix(r.Key, binary.BigEndian.AppendUint64(nil, rank.Last))
 }
 
 // Key appends a sort key of the next candidate. Smaller ones come first.
@@ -85,7 +94,6 @@ func (p *Page) Encode() []byte {
 // cursor is the current candidate of a part.
 type cursor struct {
 	Row
-	key  []byte
 	rows int // Index equals it at the end
 	in   Reader
 }
@@ -94,14 +102,14 @@ func (c *cursor) next() error {
 	if c.Index++; c.Index == c.rows {
 		return c.in.Close()
 	}
-	if c.key, c.Subject, c.Group = c.in.Bytes(), c.in.Bytes(), c.in.Bytes(); c.in.failed {
+	if c.Key, c.Subject, c.Group = c.in.Bytes(), c.in.Bytes(), c.in.Bytes(); c.in.failed {
 		return ErrMalformed
 	}
 	return nil
 }
 
 func (c *cursor) before(other *cursor) bool {
-	order := bytes.Compare(c.key, other.key)
+	order := bytes.Compare(c.Key, other.Key)
 	return order < 0 || order == 0 && bytes.Compare(c.Subject, other.Subject) < 0
 }
 

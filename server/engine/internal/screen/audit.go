@@ -13,13 +13,14 @@ import (
 // audit collects, while a query runs, what the rules of package notices need to know of it.
 type audit struct {
 	notices.Audit
-	usages    []expr.Usage     // of the whole request; nil = not computed yet
-	grouping  []expr.Usage     // of the field by
-	by        []expr.Item      // that field
-	since     protocol.Instant // see notices.Query
-	reads     model.Reads      // only the tables, of the whole request
-	hindsight bool             // see notices.Query
-	chunked   bool             // the blocks of the result were chunks
+	usages    []expr.Usage  // of the whole request; nil = not computed yet
+	grouping  []expr.Usage  // of the field by
+	by        []expr.Item   // that field
+	reaches   []expr.Reach  // of the whole request; nil = not computed yet
+	memo      *notices.Memo // nil unless the query is notices.Query.Simulated
+	reads     model.Reads   // only the tables, of the whole request
+	hindsight bool          // see notices.Query
+	chunked   bool          // the blocks of the result were chunks
 }
 
 // begin starts the audit of one result.
@@ -35,7 +36,7 @@ func (a *audit) end() {
 	a.Reset()
 	a.ForgetKeys()
 	a.usages, a.grouping, a.hindsight = nil, nil, false
-	a.by, a.since = nil, protocol.Instant{}
+	a.by, a.reaches, a.memo = nil, nil, nil
 	a.reads.Tables = a.reads.Tables[:0]
 }
 
@@ -69,16 +70,17 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		Usages: a.usages, At: q.At, Now: s.Host.Now(), Today: s.Host.Today(s.reader.Own), Offset: q.Offset, Limit: q.Limit,
 		Grouped: s.grouped, Among: among.program != nil, Counted: s.where || s.grouped, Bounded: q.Fresh != "", Hindsight: a.hindsight,
 		Cache: &s.universe, Cached: a.chunked && s.dates.caches(), Tables: a.reads.Tables, Node: s.Host.Staleness(),
-		Formulas: formulaMembers{&s.universe},
+		Formulas: formulaMembers{&s.universe}, Simulated: a.memo != nil, Memo: a.memo,
 	}
 	if fresh := &s.narrowing.fresh; fresh.program != nil {
 		query.Fresh, query.BeforeFresh, query.AfterFresh = s.narrowing.age, fresh.seen, len(fresh.kept)
+		query.FirstFresh = s.narrowing.firstFreshDay(&s.reader)
 	}
 	if a.chunked && s.dates.tiled() {
 		query.Sweep = sweptDays{&s.universe}
 	}
 	a.Begin(&s.reader, query)
-	if a.readsIntraday(s.Root) {
+	if a.needsReaches(s.Root) {
 		a.addReachesOfScreen(&s.expressions, among, screenCatalog{s.Root, s.reader.Own})
 	}
 	return nil
@@ -172,7 +174,7 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 		Ranking: true, Counted: r.Where != "", Bounded: r.Bounded, Days: r.Days, Cache: &s.universe,
 		Tables: a.reads.Tables, Node: s.Host.Staleness(), Formulas: formulaMembers{&s.universe},
 	})
-	if a.readsIntraday(s.Root) {
+	if a.needsReaches(s.Root) {
 		a.addReachesOfRanking(r, items, s.Root)
 	}
 	if r.Days != nil {

@@ -9,26 +9,32 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
-// The notice intraday needs the reaches of a query. Few tables have several report dates in one
-// day, so the reaches are found only for queries that read such a table.
+// The notices intraday and late_ranks need the reaches of a query. Few tables have several report
+// dates in one day, and few queries rank inside windows, so most audits do without.
 
-// readsIntraday reports whether the audit needs reaches.
-func (a *audit) readsIntraday(rt *model.Root) bool {
+// needsReaches reports whether an audit that has begun needs reaches.
+func (a *audit) needsReaches(rt *model.Root) bool {
+	for i := range a.Usages {
+		if a.Usages[i].MayRank {
+			return true
+		}
+	}
 	return slices.ContainsFunc(a.reads.Tables, func(slot int) bool { return rt.Table(slot).Intraday() })
 }
 
 // addReachesOfScreen completes an audit that has begun. The expressions have been parsed.
 func (a *audit) addReachesOfScreen(e *expressions, among *option, names screenCatalog) {
-	items, firstColumn := e.audited()
-	a.Reaches = slices.Concat(expr.Reaches(names, items, firstColumn), expr.Reaches(names, a.by, len(a.by)))
-	a.Since = a.since
-	if among.program == nil {
-		return
+	if a.reaches == nil {
+		items, firstColumn := e.audited()
+		a.reaches = slices.Concat(expr.Reaches(names, items, firstColumn), expr.Reaches(names, a.by, len(a.by)))
+		if among.program != nil {
+			for _, reach := range expr.Reaches(names, among.picks, 1) {
+				reach.Scope = notices.BeforeAmong
+				a.reaches = append(a.reaches, reach)
+			}
+		}
 	}
-	for _, reach := range expr.Reaches(names, among.picks, 1) {
-		reach.Scope = notices.BeforeAmong
-		a.Reaches = append(a.Reaches, reach)
-	}
+	a.Reaches = a.reaches
 }
 
 // addReachesOfRanking completes an audit that has begun. items are the ranking's.

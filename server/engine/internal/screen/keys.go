@@ -51,9 +51,6 @@ func appendKeyed(text []byte, rt *model.Root, sources []expr.KeySource, slots []
 	return binary.LittleEndian.AppendUint64(text[:start], xxhash.Sum64(text[start:])), true
 }
 
-// mayHaveKeys reports whether a notice may concern the other subjects that the request reads.
-func (a *audit) mayHaveKeys() bool { return a.usages == nil || notices.HasKeys(a.usages) }
-
 // shownKeys returns the calls to of() in the formulas that a ranking only shows.
 func (r *Ranking) shownKeys(rt *model.Root) (keys []*expr.KeyUsage) {
 	c := rt.Catalog()

@@ -30,8 +30,7 @@ type panel struct {
 	length   int                     // of the frame
 	matches  []match
 	joined   []match // the rows of a join at the current date; other subjects are no matches
-	notices  []protocol.Notice
-	emptied  []int64 // the days on which fresh has removed all subjects
+	audits   panelAudit
 	out      batcher
 }
 
@@ -115,9 +114,6 @@ func (p *panel) prepare() error {
 
 func (p *panel) beginDates(dates []int64) *timeline {
 	p.dated.Dates = dates
-	if len(dates) > 0 {
-		p.audit.since = protocol.At(slices.Min(dates))
-	}
 	t := p.Session.beginDates(&p.dated)
 	t.panel, t.uncached = true, true
 	t.expect(p.program.picks, p.program.shows)
@@ -177,7 +173,7 @@ func endsOfDays(days map[string]int) (ends []int64, _ error) {
 }
 
 // findMatches lists the subjects that satisfy the condition.
-func (p *panel) findMatches(audited bool) error {
+func (p *panel) findMatches() error {
 	p.matches = p.matches[:0]
 	p.audit.begin()
 	return p.machines.picks.Finish(&p.universe, func(block int, results *expr.Results) error {
@@ -195,19 +191,11 @@ func (p *panel) findMatches(audited bool) error {
 				}
 			}
 		}
-		if audited {
+		if p.dated.Notices {
 			p.audit.add(&p.block, results.Members, passed)
 		}
 		return nil
 	})
-}
-
-func (p *panel) matchedSubjects() []uint32 {
-	numbers := make([]uint32, len(p.matches))
-	for i, m := range p.matches {
-		numbers[i] = p.Root.AllSubjects()[m.ordinal()]
-	}
-	return numbers
 }
 
 // resize sets the length of the frame, and keeps its rows.
@@ -277,7 +265,7 @@ func (p *panel) decodeMatches(part []byte) error {
 func (p *panel) addMatches(time int64, date int) error {
 	b := &p.out
 	for first := b.skip; first < len(p.matches) && !b.silent; {
-		if err := b.makeRoom(Progress{date, first}); err != nil {
+		if err := b.makeRoom(Progress{Done: date, Rows: first}); err != nil {
 			return err
 		}
 		some := b.addValues(p.frame, p.matches[first:])
@@ -288,20 +276,23 @@ func (p *panel) addMatches(time int64, date int) error {
 	return b.makeRoom(Progress{Done: date + 1})
 }
 
-// allNotices returns those of the last date's screen, and those of the panel as a whole.
-func (p *panel) allNotices(q *protocol.Panel) ([]protocol.Notice, error) {
-	if !q.Notices || p.out.silent {
-		return nil, nil
+// beginNotices gives the first batch the notices of delays, which HTTP needs for its header. found
+// has the notices of the dates that an earlier attempt has delivered.
+func (p *panel) beginNotices(q *protocol.Panel, found *notices.Panel) {
+	found.Root, found.Request = p.Root, q
+	p.audits, p.audit.memo = panelAudit{Cache: &p.universe, found: found}, new(notices.Memo)
+	p.audit.reads.AddTables(p.reader.Own)
+	p.audit.reads.AddTables(p.program.reads().Tables...)
+	if among := p.narrowing.among.program; among != nil {
+		p.audit.reads.AddTables(among.reads().Tables...)
 	}
-	whole := notices.Panel{Root: p.Root, Request: q, Dates: p.out.batch.Total, LastDay: p.reader.Day, Emptied: p.emptied}
-	all := whole.Describe(p.notices)
-	if whole.Dates > 0 {
-		return all, nil
+	p.out.batch.Notices = p.WithDelays(nil, p.audit.reads.Tables)
+}
+
+// allNotices returns the notices of the last batch. A delay may be why the panel has no dates.
+func (p *panel) allNotices() []protocol.Notice {
+	if !p.dated.Notices || p.out.silent {
+		return nil
 	}
-	// No screen has run that could report a delay, although a delay may be why there are no dates.
-	reads, err := p.Reads(q)
-	if err != nil {
-		return nil, err
-	}
-	return p.WithDelays(all, reads.Tables), nil
+	return p.WithDelays(p.audits.found.Describe(), p.audit.reads.Tables)
 }

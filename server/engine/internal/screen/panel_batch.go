@@ -6,6 +6,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
 // Progress is what the client of a request with several responses has received. A request that
@@ -13,6 +14,8 @@ import (
 type Progress struct {
 	Done int // dates, or rows of a join
 	Rows int // of the next date of a panel
+
+	notices *notices.Panel // of those dates; nil = the panel has not begun
 }
 
 // A batch is sent when it has about batchBytes, or after batchAge, so that a panel with few matches
@@ -51,7 +54,7 @@ func (b *batcher) makeRoom(reached Progress) error {
 	if !due || reached.Done == b.batch.Total {
 		return nil
 	}
-	b.delivered = reached
+	b.delivered.Done, b.delivered.Rows = reached.Done, reached.Rows
 	return b.flush(true)
 }
 
@@ -66,7 +69,7 @@ func (b *batcher) flush(more bool) error {
 	if err := b.each(); err != nil || !more {
 		return err
 	}
-	to.Keys = to.Keys[:0]
+	to.Keys, to.Notices = to.Keys[:0], nil
 	b.clearRows()
 	clear(b.indexes)
 	clear(b.unknown)

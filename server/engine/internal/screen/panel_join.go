@@ -2,6 +2,7 @@ package screen
 
 import (
 	"cmp"
+	"errors"
 	"math"
 	"slices"
 
@@ -51,6 +52,9 @@ func (p *panel) checkJoin(q *protocol.Panel) error {
 
 func (p *panel) beginJoin(keys []string, times []int64) (*joining, error) {
 	if err := p.reader.Query.Hold(running.Rows, 2*valueBytes*len(keys)*(4+len(p.frame))); err != nil {
+		if e, ok := errors.AsType[*protocol.Error](err); ok && e.Code == protocol.CodeTooLarge {
+			err = protocol.Errorf(e.Code, "the join is too large, so split it: %s", e.Message)
+		}
 		return nil, err
 	}
 	j, distinct := &joining{panel: p, keys: keys, times: times, asked: make([]match, len(keys))}, map[uint32]bool{}

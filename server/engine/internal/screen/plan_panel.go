@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
@@ -20,8 +22,13 @@ func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.Panel
 		return delivered, err
 	}
 	defer r.program.machines.Put(r.machines)
+	delivered.notices = cmp.Or(delivered.notices, new(notices.Panel))
 	r.out = batcher{batch: batch, each: each, delivered: delivered, skip: delivered.Rows, silent: !p.Shards.Leads()}
-	switch err = r.prepare(); {
+	if err = r.prepare(); err == nil && q.Notices {
+		r.beginNotices(q, delivered.notices)
+		err = p.shareNewestDays(&r.audits)
+	}
+	switch {
 	case err != nil:
 	case len(q.RowTimes) > 0:
 		err = p.join(r, q)
@@ -29,9 +36,7 @@ func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.Panel
 		err = p.days(r, q)
 	}
 	if err == nil {
-		batch.Notices, err = r.allNotices(q)
-	}
-	if err == nil {
+		batch.Notices = r.allNotices()
 		err = r.out.flush(false)
 	}
 	return r.out.delivered, err
@@ -59,10 +64,7 @@ func (p Plan) days(r *panel, q *protocol.Panel) error {
 		if err := r.checkUniverse(dates); err != nil {
 			return err
 		}
-		if err := p.panelDate(r, q.Notices && i == len(dates)-1); err != nil {
-			return err
-		}
-		if err := p.noteEmptied(r); err != nil {
+		if err := p.panelDate(r); err != nil {
 			return err
 		}
 		if err := r.addMatches(dates[i], i); err != nil {
@@ -72,18 +74,37 @@ func (p Plan) days(r *panel, q *protocol.Panel) error {
 	return nil
 }
 
-// noteEmptied notes the open date if fresh has removed all its subjects.
-func (p Plan) noteEmptied(r *panel) error {
-	fresh := &p.narrowing.fresh
-	if fresh.program == nil || !r.dated.Notices {
-		return nil
+// shareNewestDays merges the only findings on which the second round of an audit depends. So the
+// dates of a panel need no round trip for their notices.
+func (p Plan) shareNewestDays(a *panelAudit) error {
+	slots := slices.Sorted(slices.Values(p.audit.reads.Tables))
+	a.newest = map[int]int64{}
+	for _, slot := range slots {
+		a.newest[slot] = a.Cache.NewestDay(slot)
 	}
-	seen, kept := len(fresh.seen) > 0, len(fresh.kept) > 0
-	err := p.collect("fresh", func(f *partial.Fold) { f.Any(&seen, &kept) })
-	if seen && !kept {
-		r.emptied = append(r.emptied, p.reader.Day)
+	return p.share("newest days", func(f *partial.Fold) {
+		for _, slot := range slots {
+			day := a.newest[slot]
+			f.Max(&day)
+			a.newest[slot] = day
+		}
+	})
+}
+
+// auditDate adds the notices of the open date to those of the panel.
+func (p Plan) auditDate(r *panel) error {
+	a := &p.audit.Audit
+	if err := p.auditScreen(&r.single, r.program, a.Subjects[expr.Matches]); err != nil {
+		return err
 	}
-	return err
+	r.audits.adapt(a, p.dates.timeline, int(p.Root.SubjectLimit()))
+	a.Inspect(0)
+	a.FollowUp()
+	if err := p.collect("findings", a.BothRounds); err != nil || !p.Shards.Leads() {
+		return err
+	}
+	r.audits.found.Add(a)
+	return p.reader.Failure()
 }
 
 // join adds the rows of an as-of join. It takes as many at a time as fit into its memory, evaluates
@@ -99,7 +120,7 @@ func (p Plan) join(r *panel, q *protocol.Panel) error {
 		for i := 0; err == nil && i < len(j.rows); i++ {
 			if err = r.openDate(i); err == nil {
 				j.narrow(i)
-				err = p.panelDate(r, q.Notices && end == len(q.RowTimes) && i == len(j.rows)-1)
+				err = p.panelDate(r)
 			}
 			if err == nil {
 				j.keep(i)
@@ -118,29 +139,22 @@ func (p Plan) join(r *panel, q *protocol.Panel) error {
 
 // panelDate runs the screen of the open date, and leaves its matches in the frame. The coordinator
 // gets those of all shards.
-func (p Plan) panelDate(r *panel, notices bool) error {
+func (p Plan) panelDate(r *panel) error {
 	if err := p.narrow(r.program); err != nil {
 		return err
 	}
 	if err := p.functions(&p.universe, r.machines.picks, p.picked()); err != nil {
 		return err
 	}
-	keys := !notices && r.dated.Notices && p.audit.mayHaveKeys()
-	if err := r.findMatches(notices || keys); err != nil {
+	if err := r.findMatches(); err != nil {
 		return err
 	}
 	if err := p.functions(&p.universe, r.machines.shows, p.shown()); err != nil {
 		return err
 	}
 	err := cmp.Or(r.fillFrame(), p.reader.Failure())
-	if err == nil && keys {
-		if err = p.auditScreen(&r.single, r.program, r.matchedSubjects()); err == nil {
-			p.audit.InspectKeys()
-			err = p.reader.Failure()
-		}
-	}
-	if err == nil && notices {
-		r.notices, err = p.screenNotices(&r.single, r.program, r.matchedSubjects(), 0)
+	if err == nil && r.dated.Notices {
+		err = p.auditDate(r)
 	}
 	if err == nil && p.Shards != nil {
 		var parts [][]byte

@@ -140,6 +140,10 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines,
 	if err := p.pick(m.picks, group, r); err != nil {
 		return err
 	}
+	cut, err := p.cutNotice(q, group)
+	if err != nil {
+		return err
+	}
 	if p.Shards != nil {
 		err = p.mergePage(q, program.shows, m.shows, group, r)
 	} else {
@@ -149,6 +153,9 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines,
 	}
 	if err == nil && q.Notices {
 		r.Notices, err = p.screenNotices(q, program, p.page.numbers, r.Kept)
+	}
+	if cut.Count > 0 {
+		r.Notices = append(r.Notices, cut)
 	}
 	return err
 }

@@ -126,6 +126,19 @@ func (c *candidates) last() (value float64, ok bool) {
 	return c.sorted[0].direction.Value(c.best[0]), true
 }
 
+// contenders returns how many candidates the first sort key does not rule out.
+func (c *candidates) contenders() (n int) {
+	if c.need == 0 || len(c.best) < c.need {
+		return len(c.list)
+	}
+	for i := range c.list {
+		if c.keys[i*len(c.sorted)] <= c.best[0] {
+			n++
+		}
+	}
+	return n
+}
+
 // addKeys adds the sort keys of candidates, key after key: those of one key lie len(c.sorted)
 // apart.
 func (c *candidates) addKeys(added []candidate, r *expr.Results) {

@@ -1,0 +1,28 @@
+// Package misleading checks that examples and presets do not teach a mistake.
+package misleading
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// codes are the notices of a mistake in a query. Other notices, such as stale, may be due to the
+// data of an example.
+var codes = []string{
+	protocol.NoticeArbitraryCut, protocol.NoticeWarmUp, protocol.NoticeYearToDate,
+	protocol.NoticeSameDay, protocol.NoticeMovedMidnight, protocol.NoticeLateRanks, protocol.NoticeStaleUniverse,
+}
+
+// raised matches such a notice as the command line, Python, JSON or a header has it.
+var raised = regexp.MustCompile(`\b(` + strings.Join(codes, "|") + `)(: |=|",).*`)
+
+// Check fails a test if the output of an example has such a notice.
+func Check(t testing.TB, example, output string) {
+	t.Helper()
+	if found := raised.FindString(output); found != "" {
+		t.Errorf("%s\nraises the notice %s", example, found)
+	}
+}

@@ -1,0 +1,280 @@
+package engine_test
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine"
+)
+
+// research is a market on shards and on a full copy, which must give the same notices.
+type research struct {
+	*sharded
+	t *testing.T
+}
+
+func openResearch(t *testing.T) research {
+	r := research{layout{shards: 3, split: allSplit, chunks: true}.open(), t}
+	t.Cleanup(func() { r.Close() })
+	x := []protocol.Indicator{{ID: "x"}}
+	r.write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{
+		{Name: "px", Cadence: protocol.CadenceDay, Indicators: x},
+		{Name: "late", Cadence: protocol.CadenceDay, Indicators: x, Formulas: []protocol.Formula{{ID: "standing", Expression: "mean(pct(x), 2d)"}}},
+		{Name: "ny", Cadence: protocol.CadenceDay, MarketZone: "America/New_York", Indicators: x},
+		{Name: "fin", Indicators: []protocol.Indicator{{ID: "x", Kind: protocol.MeasureYTD}},
+			Formulas: []protocol.Formula{{ID: "place", Expression: "rank(sum(x, 4q))"}}},
+	}}})
+	return r
+}
+
+func (r research) write(w *protocol.Write) {
+	r.t.Helper()
+	if _, err := r.Apply(w); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// put writes a report that is declared some days later; a negative lag is no declare date.
+func (r research) put(table, subject, date string, lag int64, x float64) {
+	report := protocol.Report{Subject: subject, ReportDate: protocol.DayStart(day(date)), Values: []float64{x}}
+	if lag >= 0 {
+		report.DeclareDate = protocol.At(report.ReportDate + lag*protocol.SecondsPerDay)
+	}
+	r.write(&protocol.Write{Put: &protocol.Put{Table: table, Reports: []protocol.Report{report}}})
+}
+
+func endsOf(days ...string) (ends []int64) {
+	for _, d := range days {
+		ends = append(ends, protocol.DayStart(day(d))+protocol.SecondsPerDay-1)
+	}
+	return ends
+}
+
+// panel returns the values of a column, and the messages by code.
+func (r research) panel(q protocol.Panel, table, column string) (string, map[string]string) {
+	r.t.Helper()
+	q.Table, q.Columns, q.Notices = table, []protocol.ScreenColumn{{As: "v", Of: column}}, true
+	var whole, split protocol.PanelBatch
+	var values []float64
+	err := r.twin.Panel(&q, &whole, func() error {
+		values = append(values, whole.Columns[0].Numbers...)
+		return nil
+	})
+	if err == nil {
+		err = r.next().Panel(&q, &split, func() error { return nil })
+	}
+	return fmt.Sprint(values), r.messages(whole.Notices, split.Notices, err)
+}
+
+func (r research) messages(whole, split []protocol.Notice, err error) map[string]string {
+	r.t.Helper()
+	byCode := map[string]string{}
+	for _, n := range whole {
+		byCode[n.Code] = n.Message
+	}
+	if err != nil || !slices.Equal(whole, split) || len(byCode) != len(whole) {
+		r.t.Fatalf("%v; one node has %v, and shards have %v", err, whole, split)
+	}
+	return byCode
+}
+
+// expect checks the values of a panel, and a part of one notice; "" = there is none of that code.
+func (r research) expect(q protocol.Panel, table, column, values, code, text string) {
+	r.t.Helper()
+	got, notices := r.panel(q, table, column)
+	if got != values || !strings.Contains(notices[code], text) || text == "" && notices[code] != "" {
+		r.t.Errorf("%s: %s with %q, want %s with %q", column, got, notices, values, text)
+	}
+}
+
+func TestAPanelHasTheNoticesOfAllItsScreens(t *testing.T) {
+	seen := map[string]bool{}
+	for seed := range uint64(6) {
+		r, rnd := openResearch(t), rand.New(rand.NewPCG(seed, 1))
+		for _, table := range []string{"px", "fin"} {
+			put := &protocol.Put{Table: table}
+			for range 30 {
+				date := time.Date(2020, time.Month(4+3*rnd.IntN(8)), 0, 0, 0, 0, 0, time.UTC).Unix()
+				report := protocol.Report{Subject: marketKey(rnd.IntN(4)), ReportDate: date, Type: []string{"a", "b"}[rnd.IntN(9)/8], Values: []float64{1}}
+				if rnd.IntN(9) > 0 {
+					report.DeclareDate = protocol.At(date + rnd.Int64N(120)*protocol.SecondsPerDay)
+				}
+				put.Reports = append(put.Reports, report)
+			}
+			r.write(&protocol.Write{Put: put})
+		}
+		for _, column := range []string{"pct(x) + sum(x, 2d)", "pct(fin.x)", "pct(ttm(fin.x))"} {
+			var q protocol.Panel
+			dates := map[string]int{}
+			for i := range int64(100) {
+				at := protocol.At(endsOf("2020-03-01")[0] + 7*i*protocol.SecondsPerDay)
+				var result protocol.ScreenResult
+				screen := protocol.Screen{Table: "px", At: at, KnownAt: at, Notices: true, Columns: []protocol.ScreenColumn{{As: "v", Of: column}}}
+				if err := r.twin.Screen(&screen, &result); err != nil {
+					t.Fatal(err)
+				}
+				for _, n := range result.Notices {
+					dates[n.Code]++
+				}
+				q.Dates = append(q.Dates, at.Seconds)
+			}
+			_, got := r.panel(q, "px", column)
+			for code, n := range dates {
+				if seen[code] = true; len(got) != len(dates) || !strings.HasPrefix(got[code], fmt.Sprintf("at %d of 100 dates", n)) {
+					t.Errorf("seed %d, %s: the screens have %v, and the panel has %q", seed, column, dates, got)
+				}
+			}
+		}
+	}
+	if len(seen) < 6 {
+		t.Errorf("only these notices occur: %v", slices.Collect(maps.Keys(seen)))
+	}
+}
+
+func TestRemediesOfLookAheadWorkInAPanel(t *testing.T) {
+	r := openResearch(t)
+	for subject, lag := range map[string]int64{"A": -1, "B": 90} {
+		r.put("fin", subject, "2023-06-30", lag, 1)
+		r.put("fin", subject, "2023-12-31", lag, 2)
+	}
+	q := protocol.Panel{Known: protocol.KnownAtDate, RowSubjects: []string{"A", "A"}, RowTimes: endsOf("2024-01-02", "2024-06-28")}
+	for _, q.Lag = range []int{0, 90} {
+		r.expect(q, "fin", "x", "[2 2]", protocol.NoticeLookAhead, "set known_at to at-90d")
+	}
+	q.Lag = -90
+	r.expect(q, "fin", "x", "[1 2]", protocol.NoticeLookAhead, "")
+	q.Lag, q.RowSubjects = 0, []string{"B", "B"}
+	r.expect(q, "fin", "x", "[1 2]", protocol.NoticeLookAhead, "")
+}
+
+func TestAPanelNoticesEmptyDatesButAJoinMayLeaveOutRows(t *testing.T) {
+	r := openResearch(t)
+	r.put("px", "A", "2024-01-05", -1, 1)
+	r.put("px", "A", "2024-01-08", -1, 2)
+	q := protocol.Panel{Screen: protocol.Screen{Fresh: "0d"}, Dates: endsOf("2024-01-06", "2024-01-08")}
+	r.expect(q, "px", "x", "[2]", protocol.NoticeStale, "on 1 of 2 dates")
+	q.Dates, q.RowTimes, q.RowSubjects = nil, q.Dates, []string{"A", "A"}
+	r.expect(q, "px", "x", "[NaN 2]", protocol.NoticeStale, "")
+	q.RowTimes = endsOf("2024-02-01", "2024-01-08")
+	r.expect(q, "px", "x", "[NaN 2]", protocol.NoticeStale, "after 2024-01-08")
+}
+
+func TestRemediesOfYearToDateValuesWork(t *testing.T) {
+	r := openResearch(t)
+	for i, date := range []string{"2023-03-31", "2023-06-30", "2023-09-30", "2023-12-31"} {
+		r.put("fin", "A", date, 1, float64(10*i+10))
+	}
+	for _, c := range [][3]string{
+		{"sum(x, 4q)", "[100]", "write ttm(x)"}, {"ttm(x)", "[40]", ""},
+		{"mean(x, 4q)", "[25]", "write mean(sq(x), 4q)"}, {"mean(sq(x), 4q)", "[10]", ""},
+		{"round(qoq(x), 2)", "[0.33]", "write qoq(sq(x))"}, {"qoq(sq(x))", "[0]", ""},
+		{"cumsum(2 * x)", "[200]", "sq(x) in place of x"}, {"cumsum(2 * sq(x))", "[80]", ""},
+		{"x + ago(x, 1q)", "[70]", "sq(x) in place of x"}, {"x - ago(x, 1q)", "[10]", ""},
+		{"fy(sum(x, 4q))", "[100]", "ttm(x)"}, {"place", "[1]", "ttm("},
+		{"mean(x / x, 4q)", "[1]", ""}, {"count(x > 0, 4q)", "[4]", ""}, {"mean(x, 2y, 1)", "[40]", ""}, {"yoy(x)", "[NaN]", ""},
+	} {
+		r.expect(protocol.Panel{Dates: endsOf("2024-02-01")}, "fin", c[0], c[1], protocol.NoticeYearToDate, c[2])
+	}
+}
+
+func TestRemediesOfLateRanksWork(t *testing.T) {
+	r := openResearch(t)
+	for d := 1; d <= 5; d++ {
+		for x, subject := range []string{"A", "B"} {
+			r.put("late", subject, fmt.Sprint("2024-01-0", d), 1, float64(x))
+			r.put("px", subject, fmt.Sprint("2024-01-0", d+1), 0, float64(x))
+		}
+	}
+	r.put("px", "A", "2024-01-05", 2, 0) // a restatement is not late
+	q := protocol.Panel{Screen: protocol.Screen{Fresh: "5d"}, Dates: endsOf("2024-01-08", "2024-03-01")}
+	r.expect(q, "late", "mean(pct(x), 3d)", "[NaN NaN]", protocol.NoticeLateRanks, `"A" on 2024-01-05`)
+	r.expect(q, "late", "standing", "[NaN NaN]", protocol.NoticeLateRanks, "rank outside")
+	r.expect(q, "late", "pct(mean(x, 3d))", "[0 1]", protocol.NoticeLateRanks, "")
+	r.expect(q, "px", "mean(pct(x), 3d)", "[0 1]", protocol.NoticeLateRanks, "")
+}
+
+func TestRemedyOfTheSameDayWorks(t *testing.T) {
+	r := openResearch(t)
+	r.put("ny", "A", "2024-01-03", -1, 3)
+	r.put("ny", "A", "2024-01-04", -1, 4)
+	for hour, text := range map[int64]string{14: "perhaps later that day", 1: "a later day in the market"} {
+		q := protocol.Panel{Known: protocol.KnownAtDate, RowSubjects: []string{"A", "A"}, RowTimes: endsOf("2024-01-03", "2024-01-06")}
+		r.expect(q, "ny", "x", "[3 4]", protocol.NoticeSameDay, "")
+		q.RowTimes[0] += hour * 3600
+		r.expect(q, "ny", "x", "[4 4]", protocol.NoticeSameDay, text)
+		r.expect(q, "ny", `of("A", x)`, "[4 4]", protocol.NoticeSameDay, text)
+		r.expect(q, "ny", "ago(x, 1d)", "[3 3]", protocol.NoticeSameDay, "")
+		q.Lag = -1
+		r.expect(q, "ny", "x", "[3 4]", protocol.NoticeSameDay, "")
+	}
+}
+
+func TestRemediesOfBacktestsWork(t *testing.T) {
+	r := openResearch(t)
+	var dates []int64
+	for d := 1; d <= 5; d++ {
+		dates = append(dates, endsOf(fmt.Sprint("2024-01-0", d))...)
+		for x, subject := range []string{"A", "B", "C", "D"} {
+			r.put("px", subject, fmt.Sprint("2024-01-0", d), -1, float64(10+x))
+		}
+	}
+	type screen = protocol.Screen
+	top := protocol.TopPer{By: "category", Limit: 1}
+	const tied, begin = "min(x, 12)", "begin the backtest on 2024-01-03"
+	for _, c := range []struct {
+		q            *screen
+		weight       string
+		first        int
+		held, notice string
+	}{
+		{&screen{Limit: 2}, "", 3, "AB", "set limit to -1"}, {&screen{Limit: -1}, "", 3, "ABCD", ""},
+		{sortedBy(tied, screen{Limit: 1}), "", 3, "C", `"C" is held and "D" is not`}, {sortedBy(tied, screen{Limit: 2}), "", 3, "CD", ""},
+		{sortedBy(tied, screen{Offset: 1}), "", 3, "DBA", `"D" is held and "C" is not`},
+		{sortedBy(tied, screen{TopPer: top}), "", 3, "C", "among ties"}, {sortedBy("x", screen{TopPer: top}), "", 3, "D", ""},
+		{sortedBy("category", screen{Limit: 1}), "", 3, "A", "among ties"},
+		{&screen{Limit: 1, Sort: []protocol.ScreenKey{{Of: tied}, {Of: "x"}}}, "", 3, "D", ""},
+		{&screen{Limit: -1, Where: "rank(" + tied + ") <= 1"}, "", 3, "CD", ""},
+		{sortedBy("mean(x, 3d)", screen{Limit: 1}), "", 0, "DD", begin}, {sortedBy("mean(x, 3d)", screen{Limit: 1}), "", 2, "DD", ""},
+		{&screen{Where: "subject in $s and mean(x, 3d) > $n", Params: `{"s":["A"],"n":1}`}, "", 0, "AA", begin},
+		{&screen{Among: "mean(x, 3d) > 12"}, "", 0, "DD", begin}, {&screen{Where: "x > 12"}, "mean(x, 3d)", 0, "DD", begin},
+		{&screen{Where: `x > 12 and report_date > date("2024-01-02")`}, "", 0, "DD", ""},
+	} {
+		q := protocol.Returns{Price: "x", Weight: c.weight, AllHoldings: true, Delay: protocol.Some(0)}
+		q.Screen, q.Dates, q.Known = *c.q, dates[c.first:], protocol.KnownAtDate
+		q.Table, q.Notices = "px", true
+		var whole, split protocol.Performance
+		err := r.twin.Returns(t.Context(), &q, &whole)
+		if err == nil {
+			err = r.next().Returns(t.Context(), &q, &split)
+		}
+		notices := r.messages(whole.Notices, split.Notices, err)
+		held := strings.Join(whole.Holdings[1].Texts, "")
+		if held != c.held || len(notices) != min(len(c.notice), 1) || !strings.Contains(fmt.Sprint(notices), c.notice) {
+			t.Errorf("%+v: holds %s with %q, want %s with %q", c.q, held, notices, c.held, c.notice)
+		}
+	}
+}
+
+func BenchmarkPanelNotices(b *testing.B) {
+	e := &target{Engine: openDaily(b, 1_400, 500, false, engine.Options{})}
+	for name, q := range map[string]*protocol.Panel{
+		"windows": panelOf("close / mean(close, 60d)"), "ranks": panelOf("mean(pct(close), 5d)"), "filings": panelOf("pct(close / ttm(fin.rev))"),
+	} {
+		for _, q.Notices = range []bool{false, true} {
+			q.Fresh = "0d"
+			b.Run(fmt.Sprintf("%s/notices=%t", name, q.Notices), func(b *testing.B) {
+				for b.Loop() {
+					if err := e.Panel(q, new(protocol.PanelBatch), func() error { return nil }); err != nil {
+						b.Fatal(err)
+					}
+				}
+			})
+		}
+	}
+}
