@@ -83,7 +83,7 @@ func readItems(r *reader, most int, read func()) {
 	}
 }
 
-// readColumn reads a column: a name, or an object with an expression and its name.
+// readColumn reads a column: a name or an expression, or an object with an expression and its name.
 func readColumn(r *reader) (c protocol.ScreenColumn) {
 	if r.Peek() == '"' {
 		c.Of = r.Text()

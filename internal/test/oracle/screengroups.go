@@ -19,7 +19,7 @@ func (m *Model) groupsAt(q *protocol.Groups, l *protocol.GroupList) error {
 	s, _, err := m.ask(&condition, func(c *check, s *screened) {
 		by = s.readSelecting(c, q.By)
 		c.badIf(q.TopPer != protocol.TopPer{}, "top_per of groups")
-		for _, column := range q.Columns {
+		for _, column := range s.namedAfterText(q.Columns) {
 			c.badIf(column.As == "", "column %q differs within a group", column.Of)
 		}
 		s.q = &protocol.Screen{Columns: q.Columns}

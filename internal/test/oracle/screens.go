@@ -130,7 +130,8 @@ func (s *screened) parse(c *check) {
 // a name may refer to any other.
 func (s *screened) parseColumns(c *check) {
 	s.shows = make([]*screen.Expression, len(s.q.Columns))
-	for i, column := range s.q.Columns {
+	columns := s.namedAfterText(s.q.Columns)
+	for i, column := range columns {
 		if column.As == "" {
 			continue
 		}
@@ -141,7 +142,7 @@ func (s *screened) parseColumns(c *check) {
 		}
 	}
 	seen := map[string]bool{}
-	for i, column := range s.q.Columns {
+	for i, column := range columns {
 		name := cmp.Or(column.As, column.Of)
 		c.badIf(seen[name], "column %q twice", name)
 		if seen[name] = true; column.As != "" {
@@ -151,8 +152,18 @@ func (s *screened) parseColumns(c *check) {
 			name = "`" + strings.ReplaceAll(name, "`", "``") + "`"
 		}
 		s.shows[i] = s.read(c, name)
-		c.badIf(s.shows[i] != nil && !s.shows[i].IsName(), "column %q is no name", name)
 	}
+}
+
+// namedAfterText gives each expression without a name its text as the name.
+func (s *screened) namedAfterText(columns []protocol.ScreenColumn) (named []protocol.ScreenColumn) {
+	for _, column := range columns {
+		if x, err := screen.Parse(column.Of); err == nil && !x.IsName() && columnNamed(s.table, column.Of) < 0 {
+			column.As = cmp.Or(column.As, column.Of)
+		}
+		named = append(named, column)
+	}
+	return named
 }
 
 // read parses an expression and checks it against the catalog. It returns nil if it is rejected.

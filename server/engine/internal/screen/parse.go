@@ -96,11 +96,13 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool
 	for i := range q.Columns {
 		c := &q.Columns[i]
 		s.AddName(c.As)
-		if c.As == "" { // a name, and so without constants
-			if s.AddName(c.Of); strings.Contains(c.Of, "$") { // as in tag($kind)
-				s.AddName(string(q.Params))
+		if c.As == "" {
+			s.AddName(c.Of)
+			if _, isID := names.Indicator(names.own, c.Of); isID { // such as 10k, which is no constant
+				continue
 			}
-		} else if err := s.Add(c.Of); err != nil {
+		}
+		if err := s.Add(c.Of); err != nil {
 			return atExpression(nameOfColumn(c), err)
 		}
 	}
@@ -148,7 +150,7 @@ func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
 	return nil
 }
 
-// parseColumn parses a column. One that has no name of its own is a name, mostly of an indicator.
+// parseColumn parses a column. An expression without a name is named after its text.
 func parseColumn(c *protocol.ScreenColumn, names screenCatalog, params expr.Params) (expr.Item, error) {
 	if c.As == "" {
 		if _, ok := names.Indicator(names.own, c.Of); ok {
@@ -156,10 +158,11 @@ func parseColumn(c *protocol.ScreenColumn, names screenCatalog, params expr.Para
 		}
 	}
 	tree, err := expr.Bind(c.Of, params)
-	if err == nil && c.As == "" && !tree.IsName() {
-		err = errors.New(`found an expression, expected a name; give the expression a name: {"as": "margin", "of": "net_profit / revenue"}`)
+	item := expr.Item{Tree: tree, As: c.As, Future: true}
+	if err == nil && !tree.IsName() {
+		item.As = columnName(c)
 	}
-	return expr.Item{Tree: tree, As: c.As, Future: true}, err
+	return item, err
 }
 
 // firstKey returns the item of picks that is the first sort key.
