@@ -92,7 +92,7 @@ func (g *grid) print(w io.Writer, format string) error {
 	if format == "table" {
 		return g.printTable(w)
 	}
-	w = termtext.Data(w)
+	w, g.columns = termtext.Data(w), dataframe.UniqueNames(g.columns)
 	switch format {
 	case "json":
 		return g.printJSON(w)

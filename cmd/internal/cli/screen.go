@@ -180,12 +180,12 @@ func splitExpressions(text string) []string {
 // that is only a name, such as owners' equity, it does not.
 func opensText(before string) bool { return strings.ContainsAny(before, "=(") }
 
-// columnOf reads a column: a name, or NAME = EXPRESSION.
+// columnOf reads a column: a name, an expression, or NAME = EXPRESSION.
 func columnOf(item string) protocol.ScreenColumn {
 	name, of, found := strings.Cut(item, "=")
 	name = strings.TrimSpace(name)
 	odd := func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) && c != '_' }
-	if !found || name == "" || strings.IndexFunc(name, odd) >= 0 {
+	if !found || name == "" || strings.HasPrefix(of, "=") || strings.IndexFunc(name, odd) >= 0 {
 		return protocol.ScreenColumn{Of: item}
 	}
 	return protocol.ScreenColumn{As: name, Of: strings.TrimSpace(of)}
@@ -193,8 +193,7 @@ func columnOf(item string) protocol.ScreenColumn {
 
 // screenGrid returns the answer to a screen as a grid.
 func screenGrid(r *protocol.ScreenResult, grouped bool) *grid {
-	g := &grid{columns: []string{"subject", "name"}, frame: dataframe.OfScreen(r, grouped), notices: r.Notices}
-	g.frame.Without("status", "listing_date", "category")
+	g := &grid{columns: []string{"subject", "name"}, frame: dataframe.OfBriefScreen(r, grouped), notices: r.Notices}
 	if grouped {
 		g.columns = append(g.columns, "group")
 	}

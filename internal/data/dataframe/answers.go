@@ -83,17 +83,25 @@ func (f *Frame) rowField(name string, r *protocol.Result) {
 }
 
 // OfScreen returns the rows of a screen. grouped shows the group of each.
-func OfScreen(r *protocol.ScreenResult, grouped bool) *Frame {
+func OfScreen(r *protocol.ScreenResult, grouped bool) *Frame { return ofScreen(r, grouped, true) }
+
+// OfBriefScreen is OfScreen without the attributes other than the name.
+func OfBriefScreen(r *protocol.ScreenResult, grouped bool) *Frame { return ofScreen(r, grouped, false) }
+
+func ofScreen(r *protocol.ScreenResult, grouped, attributes bool) *Frame {
 	f := &Frame{Rows: len(r.Rows)}
 	f.texts(protocol.SubjectKeyField, func(i int) string { return r.Rows[i].Subject })
 	f.texts(protocol.NameField, func(i int) string { return r.Rows[i].Name })
-	f.texts("status", func(i int) string { return r.Rows[i].Status })
-	f.texts("listing_date", func(i int) string { return r.Rows[i].ListingDate })
-	f.texts("category", func(i int) string { return r.Rows[i].Category })
+	if attributes {
+		f.texts("status", func(i int) string { return r.Rows[i].Status })
+		f.texts("listing_date", func(i int) string { return r.Rows[i].ListingDate })
+		f.texts("category", func(i int) string { return r.Rows[i].Category })
+	}
 	if grouped {
 		f.texts("group", func(i int) string { return r.Rows[i].Group })
 	}
 	f.Computed(r.Columns)
+	f.suffixRepeats()
 	return f
 }
 
@@ -102,6 +110,7 @@ func OfGroups(r *protocol.GroupList) *Frame {
 	f := &Frame{Rows: len(r.Names)}
 	f.add(Column{Name: "group", Type: Text, Texts: r.Names})
 	f.Computed(r.Columns)
+	f.suffixRepeats()
 	return f
 }
 

@@ -14,6 +14,7 @@ func OfGroupDates(l *protocol.GroupList) *Frame {
 	columns := GroupDateColumns(l)
 	f := &Frame{Rows: len(columns[0].Numbers)}
 	f.Computed(columns)
+	f.suffixRepeats()
 	return f
 }
 
