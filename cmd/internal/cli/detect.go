@@ -20,6 +20,9 @@ func (i *importFlags) describe(ctx context.Context, s Streams, paths []string) e
 		if len(m.Questions) > 0 {
 			fmt.Fprintf(s.Err, "%s: the mapping has unresolved settings, marked with ?: %s\n", path, strings.Join(m.Questions, ", "))
 		}
+		for _, warning := range m.Warnings {
+			fmt.Fprintf(s.Err, "%s: warning: %s\n", path, warning)
+		}
 		if len(m.IgnoredDates) > 0 {
 			fmt.Fprintf(s.Err, "%s: warning: the mapping ignores these date columns: %s\n", path, strings.Join(m.IgnoredDates, ", "))
 		}

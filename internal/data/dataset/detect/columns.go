@@ -40,6 +40,7 @@ type column struct {
 	percent bool
 	local   bool           // dates have a time of day but no zone
 	words   map[string]int // texts in a column of numbers
+	marked  bool           // a field says that its value is missing
 	used    bool
 }
 
@@ -68,10 +69,11 @@ func (g *guess) readColumns() {
 			continue
 		}
 		for i := range g.columns {
+			c := &g.columns[i]
 			if i >= len(r.Fields) || isMissing(r.Fields[i]) {
+				c.marked = c.marked || i < len(r.Fields) && r.Fields[i] != ""
 				continue
 			}
-			c := &g.columns[i]
 			c.all = append(c.all, r.Fields[i])
 			if t := cells.TypeAt(r.Types, i); t != cells.Text && t != cells.Error {
 				c.exact++
@@ -105,17 +107,21 @@ func (c *column) classify() {
 	if len(c.all) == 0 || c.classifyNumbers() || len(c.texts) == 0 || c.dates() {
 		return
 	}
-	others := 0
+	others, marks := 0, 0
 	for _, text := range c.texts {
 		if !looksNumeric(text) {
 			c.words[text]++
-			others++
+			if isMarker(text) {
+				marks++
+			} else {
+				others++
+			}
 		}
 		c.percent = c.percent || strings.ContainsAny(text, "%％")
 	}
 	const rare = 10 // of so many fields in a column of numbers one may be a word
 	switch {
-	case others*rare <= len(c.texts)+c.exact:
+	case others*rare <= len(c.texts)+c.exact-marks && (marks < len(c.all) || !c.hasTextName()):
 		c.kind = kindNumber
 	default:
 		c.kind = kindText
@@ -239,7 +245,11 @@ func (g *guess) missing() {
 	}
 	slices.Sort(words)
 	if len(words) > 0 {
-		g.say("missing", strings.Join(words, ","), "these appear among numbers")
+		list := strings.Join(words, ",")
+		if strings.ContainsAny(list, "#;") { // either would begin a comment
+			list = "`" + list + "`"
+		}
+		g.say("missing", list, "these appear among numbers")
 		return
 	}
 	for i := range g.columns {

@@ -25,7 +25,12 @@ type Sample struct {
 	// AssumeUTC says that an import reads times without a zone as UTC, so that none must be given.
 	AssumeUTC bool
 	Keys      Keys
+	// Cut says that the file continues, although the sample may have fewer than MaxRows rows.
+	Cut bool
 }
+
+// isPartial reports whether the file may have more rows.
+func (s *Sample) isPartial() bool { return s.Cut || len(s.Rows) == MaxRows }
 
 // Keys are what a database declares about the columns of a table.
 type Keys struct {
@@ -63,6 +68,7 @@ type Mapping struct {
 	Questions []string // the keys that are open
 	// IgnoredDates are the columns of dates that the mapping does not use.
 	IgnoredDates []string
+	Warnings     []string
 }
 
 // guess is what a file is taken for.
@@ -81,6 +87,9 @@ type guess struct {
 	pivoted bool
 	// stacked is set if the header has two rows.
 	stacked bool
+	// list is set if the file describes subjects, by these attributes.
+	list       bool
+	attributes []line
 }
 
 // line is a word of section [file] with its value and a comment.
@@ -99,6 +108,12 @@ func Describe(s Sample) (*Mapping, error) {
 	g.readColumns()
 	g.useGiven()
 	g.useKeys()
+	g.list = !g.canonical && g.isList()
+	if g.list {
+		g.attributes = g.findAttributes()
+		return g.write(), nil
+	}
+	g.declareByRestatement()
 	g.numbers()
 	if g.canonical {
 		g.dates()

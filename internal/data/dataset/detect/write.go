@@ -40,12 +40,18 @@ func (g *guess) write() *Mapping {
 		b.WriteString(text + "\n")
 	}
 	g.writeDeclared(&b, m)
-	if g.canonical {
+	switch {
+	case g.canonical:
 		b.WriteString("; The columns have the canonical names and need no mapping.\n")
-	} else if !g.stacked {
+	case g.list:
+		g.writeAttributes(&b)
+	case !g.stacked:
 		g.writeColumns(&b)
 	}
 	g.writeIgnored(&b, m)
+	if !g.list {
+		m.Warnings = g.restatementWarnings()
+	}
 	m.Text = b.String()
 	return m
 }
@@ -74,14 +80,10 @@ func (g *guess) writeIgnored(b *strings.Builder, m *Mapping) {
 		if g.canonical && c.kind != kindDate && (c.kind != kindLabel || !indexName.MatchString(c.header)) {
 			continue
 		}
-		if c.isDates() {
+		if c.isDates() && !g.list {
 			m.IgnoredDates = append(m.IgnoredDates, c.name)
 		}
-		name := c.name
-		if strings.ContainsAny(name, "#;`\"") {
-			name = fmt.Sprintf("column %d", i+1)
-		}
-		ignored = append(ignored, name)
+		ignored = append(ignored, c.reference())
 	}
 	if len(ignored) > 0 {
 		fmt.Fprintf(b, "\n[ignore]                        ; unused columns\ncolumns = %s\n", strings.Join(ignored, ", "))
@@ -89,6 +91,14 @@ func (g *guess) writeIgnored(b *strings.Builder, m *Mapping) {
 	if len(m.IgnoredDates) > 0 {
 		fmt.Fprintf(b, "; These ignored columns have dates: %s\n", strings.Join(m.IgnoredDates, ", "))
 	}
+}
+
+// reference returns how the value of a key names a column.
+func (c *column) reference() string {
+	if strings.ContainsAny(c.name, "#;`\"") {
+		return fmt.Sprintf("column %d", c.index+1)
+	}
+	return c.name
 }
 
 // writeIndicators writes which columns are indicators.
@@ -99,7 +109,8 @@ func (g *guess) writeIndicators(b *strings.Builder) {
 		}
 		return
 	}
-	numbers := slices.DeleteFunc(append(g.of(kindNumber), g.of(kindYear)...), func(c *column) bool { return indicator(c.name) == "" || c.isDates() })
+	numbers := slices.Concat(g.of(kindNumber), g.of(kindYear), g.sparse())
+	numbers = slices.DeleteFunc(numbers, func(c *column) bool { return indicator(c.name) == "" || c.isDates() })
 	for _, c := range numbers {
 		c.used = true
 	}
@@ -110,7 +121,11 @@ func (g *guess) writeIndicators(b *strings.Builder) {
 		return
 	}
 	for _, c := range numbers {
-		fmt.Fprintf(b, "%s = %s\n", key(c.name), indicator(c.name))
+		text := key(c.name) + " = " + indicator(c.name)
+		if c.kind == kindEmpty {
+			text = fmt.Sprintf("%-31s ; no value in the first rows; move it to [ignore] if it has text", text)
+		}
+		b.WriteString(text + "\n")
 	}
 }
 

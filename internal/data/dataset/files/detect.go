@@ -48,7 +48,11 @@ func Detect(ctx context.Context, path string, stdin io.Reader, words map[string]
 			return nil, fmt.Errorf("%s: %w: specify what to read from the database: -query 'SELECT * FROM ...'", path, ErrForm)
 		}
 		form.Skip = dataset.Skip{} // the sample shows where the header is
-		if t, err = f.table(ctx, kind, &form, &dataset.SourceOptions{}); err == nil {
+		var o dataset.SourceOptions
+		if kind == dataset.FormatJSON && words["subject"] != "" && words["date"] != "" { // they may describe a single row
+			o.Mapping = m
+		}
+		if t, err = f.table(ctx, kind, &form, &o); err == nil {
 			s.Rows, err = sampleTable(t)
 		}
 	}
@@ -101,6 +105,7 @@ func (f *file) sampleText(s *detect.Sample, form *dataset.Form) ([]byte, error) 
 	if err != nil {
 		return nil, err
 	}
+	s.Cut = len(text) == maxSample
 	best, found := 0, byte(',')
 	for _, separator := range []byte(separators) {
 		if form.Delimiter != 0 && separator != form.Delimiter {

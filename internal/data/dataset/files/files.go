@@ -186,6 +186,9 @@ func (f *file) table(ctx context.Context, kind dataset.Format, form *dataset.For
 	case dataset.FormatFacts:
 		return jsonrows.OpenFacts(withoutMark(at, size), size)
 	}
+	if form.Path == "" && jsonrows.IsKeyed(withoutMark(at, size), o.Mapping) {
+		form.Path = jsonrows.RootPath
+	}
 	return jsonrows.Open(withoutMark(at, size), size, form.Path)
 }
 

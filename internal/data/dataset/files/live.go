@@ -152,7 +152,8 @@ func try(ctx context.Context, name string, lines []byte, o dataset.SourceOptions
 	if err != nil {
 		return kind, len(text) + 1, err // the reader of the stream must reach the error too
 	}
-	if kind == dataset.FormatNDJSON && !o.Mapping.Empty() && (form.Path != "" || jsonrows.IsDocument(text)) {
+	if kind == dataset.FormatNDJSON && !o.Mapping.Empty() &&
+		(form.Path != "" || jsonrows.IsDocument(text) || jsonrows.IsKeyed(bytes.NewReader(text), o.Mapping)) {
 		return kind, 0, errNeedsEnd
 	}
 	f.r, f.sample = bufio.NewReaderSize(bytes.NewReader(text), headBytes), len(text)

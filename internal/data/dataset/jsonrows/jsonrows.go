@@ -1,5 +1,6 @@
 // Package jsonrows reads JSON documents as tables: a list of objects or of lists anywhere in a
-// document, one document after the other, and the facts of a company as the SEC publishes them.
+// document, an object with a row under each key, one document after the other, and the facts of a
+// company as the SEC publishes them.
 // Members of objects within a row are columns named by their path: "indicator.id".
 package jsonrows
 
@@ -43,6 +44,7 @@ type Table struct {
 	headed  bool // whose names stand elsewhere in the document, and not in the first row
 	named   bool
 	many    bool // the rows are in a list, and not one document after the other
+	keyed   bool // that list is an object, with a row under each key
 	texts   []text
 	buf     []byte
 	done    atomic.Int64
@@ -58,7 +60,9 @@ type text struct {
 // it has, or else the documents themselves.
 func Open(in io.ReadSeeker, size int64, path string) (*Table, error) {
 	t := &Table{in: in, size: size, columns: map[string]int{}}
-	if path != "" {
+	if path == RootPath {
+		t.path = []string{""}
+	} else if path != "" {
 		t.path = strings.Split(path, ".")
 	} else if err := t.find(); err != nil {
 		return nil, err
@@ -122,8 +126,12 @@ func (t *Table) descend() error {
 		}
 	}
 	open, err := t.r.inside()
-	if err == nil && open != json.Delim('[') {
-		err = fmt.Errorf("%w: %s is not an array", ErrPath, strings.Join(t.path, "."))
+	t.keyed = open == json.Delim('{')
+	if t.keyed && t.headed { // names beside the rows apply only to arrays
+		t.names, t.headed = t.names[:len(t.columns)], false
+	}
+	if err == nil && open != json.Delim('[') && !t.keyed {
+		err = fmt.Errorf("%w: %s is not an array or an object", ErrPath, strings.Join(t.path, "."))
 	}
 	return err
 }
@@ -217,6 +225,9 @@ func (t *Table) row() error {
 			return err
 		}
 		return io.EOF
+	}
+	if t.keyed {
+		return t.keyedRow()
 	}
 	open, err := t.r.token()
 	if err != nil {
