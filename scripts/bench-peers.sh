@@ -15,8 +15,8 @@ for program in redis-server haproxy tarantool sqlite3 postgresql; do
 done
 [ ${#missing[@]} = 0 ] || apt_install "${missing[@]}"
 
-if [ ! -x "$dir/bin/valkey-server" ] || ! "$dir/bin/python3" -c 'import duckdb, numpy, polars' 2>/dev/null; then
+if [ ! -x "$dir/bin/valkey-server" ] || ! "$dir/bin/python3" -c 'import duckdb, numpy, pandas, polars' 2>/dev/null; then
 	command -v micromamba >/dev/null || { echo "$0: Valkey, polars and DuckDB are installed with micromamba, which is not on PATH" >&2; exit 1; }
 	if [ -d "$dir/conda-meta" ]; then action=install; else action=create; fi
-	micromamba $action -qy -p "$dir" -c conda-forge valkey-server=9.1.0 python=3.13 polars=1.44.2 python-duckdb=1.5.1 numpy
+	micromamba $action -qy -p "$dir" -c conda-forge valkey-server=9.1.0 python=3.13 polars=1.44.2 python-duckdb=1.5.1 numpy pandas
 fi

@@ -64,6 +64,7 @@ var (
 	throughput = metric{name: "throughput", take: func(s *sample) float64 { return s.QPS() }, higherIsBetter: true}
 	serverCPU  = metric{name: "CPU", take: func(s *sample) float64 { return s.CPUMicros() }}
 	totalCPU   = metric{name: "CPU with the client", take: func(s *sample) float64 { return s.CPUMicros() + s.ClientMicros() }}
+	clientCPU  = metric{name: "CPU of the client", take: func(s *sample) float64 { return s.ClientMicros() }}
 	wallTime   = metric{name: "wall time", take: func(s *sample) float64 { return s.Elapsed.Seconds() / float64(max(1, s.Requests)) }}
 	p50        = metric{name: "p50", take: func(s *sample) float64 { return s.Millis(50) }}
 	p99        = metric{name: "p99", take: func(s *sample) float64 { return s.Millis(99) }}

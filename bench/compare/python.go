@@ -35,3 +35,26 @@ func (l *lab) startPython(ctx context.Context, name string) (*shell, error) {
 	}
 	return nil, absent("no python3 on PATH can import %s; %s", module, installHint)
 }
+
+// startClient starts a Python that has imported polars, our client and another module. It stops
+// with the benchmark.
+func (t *trial) startClient(ctx context.Context, module string) (*shell, error) {
+	s, err := t.startPython(ctx, "polars")
+	if err != nil {
+		return nil, err
+	}
+	t.ends = append(t.ends, s.stop)
+	if _, err := s.ask("import kamaitachi, " + module); err != nil {
+		return nil, absent("the Python with polars also needs %s, and clients/python in PYTHONPATH; %s", module, installHint)
+	}
+	return s, nil
+}
+
+// request measures a statement with which the shell is the client of a node.
+func (s *shell) request(ctx context.Context, n *node, statement string) (*sample, error) {
+	before, _ := cpuOf([]int{s.pid}) // 0 where the system does not provide it
+	one, err := once(ctx, n.PID(), s.caller(statement))
+	after, _ := cpuOf([]int{s.pid})
+	one.ClientCPU = after - before
+	return one, err
+}

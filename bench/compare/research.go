@@ -23,7 +23,7 @@ var researchSuite = []*benchmark{
 	researchTask{"ranks", rankFactors}.benchmark("10 factors with ranks inside windows", 1, 0.6),
 	researchTask{"join", []string{"price = close", quarterFactor, stretchFactor, riskFactor}}.benchmark("an as-of join of 20,000 rows", 8, 1),
 	researchTask{"backtest", []string{volatility}}.benchmark("a daily backtest of a 250-day volatility", 1, 0.5),
-	panelTimeBenchmark, panelMemoryBenchmark,
+	panelTimeBenchmark, panelMemoryBenchmark, putBenchmark,
 }
 
 // research.py has each factor for polars, under the same name.
@@ -87,13 +87,9 @@ func (t *trial) startResearch(ctx context.Context) (*shell, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := t.startPython(ctx, "polars")
+	s, err := t.startClient(ctx, "numpy")
 	if err != nil {
 		return nil, err
-	}
-	t.ends = append(t.ends, s.stop)
-	if _, err := s.ask("import kamaitachi, numpy"); err != nil {
-		return nil, absent("the Python with polars also needs NumPy, and clients/python in PYTHONPATH; %s", installHint)
 	}
 	_, err = s.ask(fmt.Sprintf("exec(%+q); peer = Polars(%+q)", researchTasks, file))
 	return s, err
@@ -113,11 +109,7 @@ func (r researchTask) openOurs(ctx context.Context, t *trial) (meter, error) {
 			if _, err := s.ask(fmt.Sprintf("ours = Ours(%q, %q, peer)", n.Addrs["native"], strings.Join(r.columns, ", "))); err != nil {
 				return nil, err
 			}
-			before, _ := cpuOf([]int{s.pid}) // 0 where the system does not provide it
-			one, err := once(ctx, n.PID(), s.caller(statement+"; ours.client.close()"))
-			after, _ := cpuOf([]int{s.pid})
-			one.ClientCPU = after - before
-			return one, err
+			return s.request(ctx, n, statement+"; ours.client.close()")
 		})
 	}
 	_, err = meterOf(fmt.Sprintf("check(%q, ours, peer)", r.name))(ctx)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, Dict, Iterator, List, Tuple
+from typing import Any, Dict, Iterable, Iterator, List, Tuple
 
 from ._frames import Columns
 from ._scalars import calendar_value, text, whole
@@ -28,13 +28,13 @@ def subject_columns(columns: Columns) -> List[str]:
     return found
 
 
-def changes(columns: Columns, names: List[str]) -> Iterator[Tuple[int, Dict[str, Any]]]:
+def changes(subjects: Iterable[str], columns: Columns, names: List[str]) -> Iterator[Tuple[int, Dict[str, Any]]]:
     """Yields the number and the attributes of each row that differs from the previous row of its subject.
 
     As in an import, an empty string leaves an attribute unchanged.
     """
     previous: Dict[str, Tuple[Any, ...]] = {}
-    for row, (subject, values) in enumerate(zip(columns["subject"], zip(*(columns[name] for name in names)))):
+    for row, (subject, values) in enumerate(zip(subjects, zip(*(columns[name] for name in names)))):
         if previous.get(subject) != values:
             previous[subject] = values
             given = {name: value for name, value in zip(names, values) if value is not None and value != ""}

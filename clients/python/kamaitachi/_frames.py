@@ -20,17 +20,41 @@ _UNNAMED_INDEX = re.compile(r"__index_level_\d+__")
 
 def columns_of(rows: Any) -> Columns:
     """Returns rows as columns of equal length, with None for missing values."""
-    columns: Columns = {}
+    return {name: _values(name, column) for name, column in given_columns(rows).items()}
+
+
+def given_columns(rows: Any) -> Dict[str, Any]:
+    """Returns rows as columns of equal length. Arrays keep their types."""
+    columns: Dict[str, Any] = {}
     for key, column in _named_columns(rows):
         name = str(key)
         if _UNNAMED_INDEX.fullmatch(name) and not isinstance(rows, Table):
             continue
         if name in columns:
             raise ValueError(f"column {name!r} appears twice")
-        columns[name] = _values(name, column)
+        columns[name] = column if type(column) is list or type_name(column) else _values(name, column)
     if len({len(column) for column in columns.values()}) > 1:
         raise ValueError(f"the columns have different lengths: {', '.join(f'{n} {len(c)}' for n, c in columns.items())}")
     return columns
+
+
+def type_name(column: Any) -> str:
+    """Returns the name of the type of an array's values; "" unless it is a flat array of NumPy, pandas, Polars or Arrow."""
+    module = type(column).__module__  # that of a masked array is numpy.ma
+    if module != "numpy" and module.partition(".")[0] not in ("pandas", "polars", "pyarrow"):
+        return ""
+    if getattr(column, "ndim", 1) != 1 or not hasattr(column, "__len__"):
+        return ""
+    return str(column.dtype if hasattr(column, "dtype") else getattr(column, "type", ""))
+
+
+def numpy_or_none() -> Any:
+    """Returns NumPy if it is installed. Polars and Arrow do not require it."""
+    try:
+        import numpy
+    except ImportError:
+        return None
+    return numpy
 
 
 def _named_columns(rows: Any) -> Iterable[Tuple[Any, Any]]:

@@ -129,8 +129,8 @@ def _integer(least: int, most: int) -> Tuple[Callable[[Any], int], Callable[[Any
 
 
 def _list(of: _Type) -> _Type:
-    def write(values: Any) -> List[Any]:
-        return [of.write(value) for value in values or ()]
+    def write(values: Any) -> Any:
+        return values if type(values) is Packed else [of.write(value) for value in values or ()]
 
     def read(wire: Any) -> List[Any]:
         if type(wire) is not list:

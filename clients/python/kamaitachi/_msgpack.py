@@ -46,10 +46,7 @@ def _pack(value: Any, out: bytearray) -> None:
             out += _length(0xD9, len(raw))
         out += raw
     elif kind is list:
-        if len(value) < 16:
-            out.append(0x90 | len(value))
-        else:
-            out += _length(0xDB, len(value))  # there is no array of 8 bits: 0xDC has 16
+        out += array_head(len(value))
         for element in value:
             _pack(element, out)
     elif kind is Packed:
@@ -58,6 +55,19 @@ def _pack(value: Any, out: bytearray) -> None:
         out += _length(0xC4, len(value)) + value
     else:
         raise TypeError(f"{value!r} cannot be encoded in the protocol")
+
+
+_SHORT_ARRAYS = [bytes([0x90 | n]) for n in range(16)]
+
+
+def array_head(n: int) -> bytes:
+    """Returns what precedes the n elements of an array."""
+    return _SHORT_ARRAYS[n] if n < 16 else _length(0xDB, n)  # there is no array of 8 bits: 0xDC has 16
+
+
+def array_of(elements: List[bytes]) -> Packed:
+    """Returns the array of some packed values."""
+    return Packed(array_head(len(elements)) + b"".join(elements))
 
 
 def _length(form: int, n: int) -> bytes:

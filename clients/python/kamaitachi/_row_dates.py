@@ -2,114 +2,137 @@
 
 from __future__ import annotations
 
-import functools
 import math
-from typing import Any, Dict, Generator, List, Optional, Set, Tuple
+from itertools import compress, islice
+from typing import Any, Dict, Generator, List, Optional, Sequence, Set, Tuple
 
 from ._calls import Request
+from ._distinct import Distinct
 from ._market import Identity, Market, market_of, stored_near
 from ._notices import warn_caller
+from ._scalars import calendar_value
 from .errors import ForbiddenError
 from .times import DAY, Reading, day_of, moment_of, reader
 
-#: The subject, report date, report type and declare date of a row, as it has them.
-Head = Tuple[str, Reading, str, Optional[Reading]]
-#: The number of a row, and a report that it writes.
-Placed = Tuple[int, Identity]
+#: The number of a row, and a report that it writes; None = the report of its converted dates.
+Placed = Tuple[int, Optional[Identity]]
+
+# The sample from which an import infers a cadence, and the longest step of a daily table.
+_SAMPLED_SUBJECTS, _SAMPLED_ROWS, _MAX_DAILY_STEP = 8, 4_096, 7 * DAY
 
 
 class RowDates:
-    """Collects the identities of rows, and converts them."""
+    """Converts the identities of rows."""
 
-    def __init__(self) -> None:
-        self._read = reader()
-        self._heads: List[Head] = []
+    #: The columns of an Identity, after convert.
+    identities: Sequence[Distinct[Any]]
 
-    def add(self, subject: str, report_date: Any, kind: str, declare_date: Any) -> None:
-        """Adds the next row."""
-        reported = self._read(report_date)
-        if reported is None:
-            raise ValueError("report_date is missing")
-        self._heads.append((subject, reported, kind, self._read(declare_date)))
+    def __init__(self, subjects: Distinct[str], reported: Distinct[Any], kinds: Distinct[str], declared: Distinct[Any]) -> None:
+        read = reader()
 
-    def place(self, table: str) -> Generator[Request[Any], Any, List[Placed]]:
-        """Returns the reports that the rows write, in order. It asks about the table only if the node cannot convert them alone."""
-        times = [time for time in dict.fromkeys(time for head in self._heads for time in (head[1], head[3])) if time]
+        def required(value: Any) -> Reading:
+            time = read(calendar_value(value))
+            if time is None:
+                raise ValueError("report_date is missing")
+            return time
+
+        self._subjects, self._kinds, self._market = subjects, kinds, Market()
+        self._reported, self._declared = reported.map(required), declared.map(lambda value: read(calendar_value(value)))
+        self._times = [time for time in dict.fromkeys((*self._reported.values.values(), *self._declared.values.values())) if time]
+
+    def are_daily(self) -> bool:
+        """Reports whether the median step between the report days of the first subjects is at most a week."""
+        keys = self._subjects.keys
+        days: Dict[Any, Set[int]] = {key: set() for key in islice(self._subjects.values, _SAMPLED_SUBJECTS)}
+        for row in islice(compress(range(len(keys)), map(days.__contains__, keys)), _SAMPLED_ROWS):
+            days[keys[row]].add(self._reported[row].day)
+        steps = sorted(later - day for some in map(sorted, days.values()) for day, later in zip(some, some[1:]))
+        return len(steps) > 1 and steps[len(steps) // 2] <= _MAX_DAILY_STEP  # one step may be a corrected end of a quarter
+
+    def convert(self, table: str) -> Generator[Request[Any], Any, None]:
+        """Sets identities. It asks about the table only if the node cannot convert the dates alone."""
+        times = self._times
         naive = next((time for time in times if time.timed and time.offset is None), None)
         misread = any(time.offset and (time.date % DAY == 0 or time.day != time.date // DAY * DAY) for time in times)
-        may_merge = any(time.timed for time in times) and len({head[0] for head in self._heads}) < len(self._heads)
-        market: Market = (yield market_of(table)) if naive or misread or may_merge else Market()
+        may_merge = any(time.timed for time in times) and len(set(self._subjects.values.values())) < len(self._subjects)
+        if naive or misread or may_merge:
+            self._market = yield market_of(table)
+        market = self._market
         if naive and not market.zone:
             example = moment_of(naive.date).replace(tzinfo=None)
             _warn(f"times without a zone, such as {example}, are stored as UTC; give them one, as with tz_localize")
-        if market.zone:
-            placed = self._latest(market)
-        else:
-            placed = [(row, (head[0], head[1].date, head[2], head[3].date if head[3] else None)) for row, head in enumerate(self._heads)]
         if (misread or naive) and not market.daily:
-            self._warn_of_other_days(market)
-        if market.exists and any(time.midnight != time.date for time in times):
-            return (yield from self._adopt_instants(table, market, placed))
-        return placed
+            self._warn_of_other_days()
+        kinds = self._kinds.map(lambda kind: kind or market.default_type)
+        declared = self._declared.map(lambda time: market.declare_date(time) if time else None)
+        self.identities = (self._subjects, self._reported.map(market.report_date), kinds, declared)
 
-    def _latest(self, market: Market) -> List[Placed]:
-        """Converts the rows, and keeps those with the latest time of each report. A day precedes all its times."""
+    def place(self, table: str, repeats: bool) -> Generator[Request[Any], Any, Optional[List[Placed]]]:
+        """Returns the reports that the rows write, in order; None = each row writes a report of its own, at its converted dates.
+        repeats says that some rows have equal identities."""
+        rows = self._latest() if repeats and self._market.zone else range(len(self._subjects))
+        stored = yield from self._stored_at_instants(table)
+        if stored:
+            return self._adopt_instants(rows, stored)
+        return [(row, None) for row in rows] if repeats else None
 
-        @functools.cache
-        def convert(reported: Reading, declared: Optional[Reading]) -> Tuple[int, Optional[int], List[float]]:
-            order = [market.instant(time) if time and time.timed else -math.inf for time in (reported, declared)]
-            return market.report_date(reported), market.declare_date(declared) if declared else None, order
+    def _latest(self) -> Sequence[int]:
+        """Returns the rows with the latest time of each report. A day precedes all its times."""
 
-        rows: List[Tuple[Identity, List[float]]] = []
-        latest: Dict[Identity, List[float]] = {}
-        for subject, reported, kind, declared in self._heads:
-            date, known, order = convert(reported, declared)
-            identity = (subject, date, kind or market.default_type, known)
-            rows.append((identity, order))
-            latest[identity] = max(order, latest.get(identity, order))
-        merged = [row for row, (identity, order) in enumerate(rows) if order < latest[identity]]
+        def order(time: Optional[Reading]) -> float:
+            return self._market.instant(time) if time and time.timed else -math.inf
+
+        rows = list(zip(zip(*self.identities), zip(self._reported.map(order), self._declared.map(order))))
+        latest: Dict[Identity, Tuple[float, float]] = {}
+        for identity, times in rows:
+            latest[identity] = max(times, latest.get(identity, times))
+        merged = [row for row, (identity, times) in enumerate(rows) if times < latest[identity]]
         if merged:
             _warn(f"rows of one day in the market zone are merged, and the latest time wins over row {merged[0]} ({len(merged)} in all)")
-        return [(row, identity) for row, (identity, order) in enumerate(rows) if order == latest[identity]]
+        return [row for row, (identity, times) in enumerate(rows) if times == latest[identity]]
 
-    def _warn_of_other_days(self, market: Market) -> None:
+    def _warn_of_other_days(self) -> None:
         """A declare time that counts on a later day needs no warning: it is never seen too early, and a zone would not move it."""
-        for row, (_, reported, _, declared) in enumerate(self._heads):
-            early = declared if declared and declared.date < declared.day and not market.zone else None
-            time = reported if reported.day != market.instant(reported) // DAY * DAY else early
-            if time:
-                remedy = 'a market_zone and the cadence "day"' if time is reported else "a market_zone"
+        market = self._market
+        moved = self._reported.find(lambda time: time.day != market.instant(time) // DAY * DAY)
+        early = self._declared.find(lambda time: time and time.date < time.day and not market.zone)
+        for row, column, remedy in ((moved, self._reported, ' and the cadence "day"'), (early, self._declared, "")):
+            if row is not None and (time := column[row]):
                 stored = day_of(market.instant(time))
-                _warn(f"row {row}: a time on {day_of(time.day)} counts as {stored}, its day in UTC; use a table with {remedy}")
+                _warn(f"row {row}: a time on {day_of(time.day)} counts as {stored}, its day in UTC; use a table with a market_zone{remedy}")
                 return
 
-    def _adopt_instants(self, table: str, market: Market, placed: List[Placed]) -> Generator[Request[Any], Any, List[Placed]]:
-        """Makes a row update the report at the instant of its local midnight, where HTTP or an earlier release may have stored it.
-        A copy on the calendar day is updated too, unless the subject has other times of day."""
-        forms: Dict[int, Set[Identity]] = {}
-        for row, (subject, date, kind, known) in placed:
-            _, reported, _, declared = self._heads[row]
-            dates = {date} if reported.timed or market.daily else {date, reported.midnight}
-            declares = {known, declared.midnight} if declared and not declared.timed else {known}
-            if len(dates) * len(declares) > 1:
-                forms[row] = {(subject, d, kind or market.default_type, k) for d in dates for k in declares}
-        wanted = {identity for some in forms.values() for identity in some}
-        if not wanted:
-            return placed
+    def _stored_at_instants(self, table: str) -> Generator[Request[Any], Any, Set[Identity]]:
+        """Returns the stored reports near the rows, if any of them is at the instant of a local midnight that a row has.
+        HTTP or an earlier release may have stored it there."""
+        times = self._declared.values.values() if self._market.daily else self._times
+        instants = {time.midnight for time in times if time and time.midnight != time.date}
+        if not instants or not self._market.exists:
+            return set()
+        dates = [*self.identities[1].values.values(), *(time.midnight for time in self._reported.values.values())]
         try:
-            stored = yield from stored_near(table, sorted({identity[0] for identity in wanted}), [identity[1] for identity in wanted])
+            stored = yield from stored_near(table, sorted(set(self._subjects.values.values())), dates)
         except ForbiddenError:  # a user may be allowed to write only
-            return placed
+            return set()
+        return stored if any(date in instants or known in instants for _, date, _, known in stored) else set()
+
+    def _adopt_instants(self, rows: Sequence[int], stored: Set[Identity]) -> List[Placed]:
+        """Makes a row update the report at the instant of its local midnight. A copy on the calendar day is updated too, unless
+        the subject has other times of day."""
         timed: Dict[Tuple[str, int], Set[int]] = {}
         for subject, date, _, _ in stored:
             if date % DAY:
                 timed.setdefault((subject, date // DAY), set()).add(date)
         adopted: List[Placed] = []
-        for row, identity in placed:
-            found, instant = forms.get(row, set()) & stored, self._heads[row][1].midnight
-            if len(found) > 1 and len(timed.get((identity[0], instant // DAY), ())) > 1:
-                found = {form for form in found if form[1] == instant}
-            adopted += [(row, form) for form in sorted(found) or [identity]]
+        for row in rows:
+            subject, date, kind, known = (column[row] for column in self.identities)
+            reported, declared = self._reported[row], self._declared[row]
+            dates = {date} if reported.timed or self._market.daily else {date, reported.midnight}
+            declares = {known, declared.midnight} if declared and not declared.timed else {known}
+            found = {(subject, d, kind, k) for d in dates for k in declares} & stored
+            if len(found) > 1 and len(timed.get((subject, reported.midnight // DAY), ())) > 1:
+                found = {form for form in found if form[1] == reported.midnight}
+            adopted += [(row, form) for form in sorted(found)] if found else [(row, None)]
         return adopted
 
 

@@ -7,8 +7,8 @@ fit into one request is sent in parts, in order.
 from __future__ import annotations
 
 import warnings
-from functools import partial
-from typing import Any, Callable, Dict, Generator, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union
+from itertools import accumulate, takewhile
+from typing import Any, Callable, Dict, Generator, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Union
 
 from . import _answers as answers
 from . import _attributes as attributes
@@ -16,14 +16,13 @@ from . import _formulas as formulas
 from . import _settings as settings
 from ._asked import Names, names
 from ._calls import Request
-from ._create import create_missing
-from ._frames import Columns, columns_of
-from ._market import Identity, in_market
-from ._messages import REPORT, SUBJECT_UPDATE, TABLE, Message
-from ._msgpack import Packed, pack
-from ._notices import warn_caller
-from ._row_dates import RowDates
-from ._scalars import calendar_value, number, text, whole
+from ._create import prepare_table
+from ._distinct import distinct, numbered
+from ._frames import columns_of, given_columns
+from ._market import in_market
+from ._messages import SUBJECT_UPDATE, TABLE, Message
+from ._msgpack import Packed, array_of, pack
+from ._reports import REPORT_COLUMNS, Reports
 from .errors import Error, ForbiddenError, TooLargeError
 from .table import Table
 from .times import Time, bounds
@@ -32,16 +31,11 @@ from .times import Time, bounds
 #: or rows as mappings.
 Rows = Union[Table, Mapping[str, Sequence[Any]], Iterable[Mapping[str, Any]], Any]
 Writing = Generator[Request[Any], Any, int]
-T = TypeVar("T")
 
 # Bounds of a part: the reports or subjects of one request, and their bytes, which leaves room for the rest of it.
 _PART_ROWS, _PART_BYTES = 65_536, 1_000_000
 
 _KEEP_ALL = 7  # values of other columns, the period and the year
-
-#: The columns that identify and label a report.
-_REPORT_COLUMNS = ("subject", "report_date", "report_type", "declare_date", "period", "year")
-_REPORT_FIELDS = ("subject", "report_date", "type", "declare_date", "period", "year", "values")
 
 
 class Removed(NamedTuple):
@@ -56,7 +50,7 @@ class Removed(NamedTuple):
     applied: int
 
 
-def put(rows: Rows, *, table: Union[str, int] = "", replace: bool = False, create: bool = False) -> Writing:
+def put(rows: Rows, *, table: Union[str, int] = "", replace: bool = False, create: bool = False, cadence: str = "") -> Writing:
     """Writes reports, and returns the applied index that shows them once they are durable.
 
     ``subject`` and ``report_date`` are required columns; ``report_type``, ``declare_date``, ``period`` and ``year`` are
@@ -65,6 +59,9 @@ def put(rows: Rows, *, table: Union[str, int] = "", replace: bool = False, creat
     values. A stored report of the same subject, dates and type keeps the values of other columns, unless ``replace`` is
     set. ``create`` adds indicators for unknown columns, and the table if it is unknown.
 
+    The ``date`` of a panel serves as ``report_date``. ``cadence`` is that of the table: "day", "month", or "quarter", which a new
+    table has by default. Without it, daily rows for a table that is not daily raise a warning.
+
     Reports that fit into one request, about a megabyte, take effect all or none; more are written in parts, in order.
     Subjects are updated after the reports. Returns 0 if there is nothing to write.
 
@@ -72,21 +69,26 @@ def put(rows: Rows, *, table: Union[str, int] = "", replace: bool = False, creat
     In a table with a market zone such a time is local. If that table is daily, a report date with a time is stored as its
     day in the zone, and the latest time of a day wins.
     """
-    columns = columns_of(rows)
+    columns = given_columns(rows)
     if not columns:
         return 0
-    for required in _REPORT_COLUMNS[:2]:
+    if "report_date" not in columns and "date" in columns:
+        columns["report_date"] = columns.pop("date")
+    for required in REPORT_COLUMNS[:2]:
         if required not in columns:
             raise ValueError(f"rows have no column {required!r}, only {', '.join(columns) or 'none'}")
-    described = attributes.subject_columns(columns)
-    ids = [name for name in columns if name not in _REPORT_COLUMNS and name not in described]
+    _word("cadence", cadence, answers.CADENCES)
+    given = {name: list(distinct(name, column)) for name, column in columns.items() if attributes.describes_subject(name)}
+    described = attributes.subject_columns(given)
+    ids = [name for name in columns if name not in REPORT_COLUMNS and name not in described]
     # Every row is converted before the first write, so that an invalid one leaves nothing behind.
-    reports = yield from _reports(str(table), columns, ids)
-    updates = [_subject(row, values) for row, values in attributes.changes(columns, described)]
+    reports = Reports(columns, ids)
+    packed = yield from reports.packed(str(table))
+    updates = [_subject(row, values) for row, values in attributes.changes(reports.subjects, given, described)]
 
-    applied = (yield from create_missing(str(table), ids)) if create else 0
+    applied = yield from prepare_table(str(table), ids if create else None, cadence, reports.dates.are_daily())
     fields = {"table": str(table), "ids": ids, "keep": 0 if replace else _KEEP_ALL}
-    applied = (yield from _in_parts(reports, lambda part: Request("PUT", {**fields, "reports": part}, answers.index))) or applied
+    applied = (yield from _in_parts(packed, lambda part: Request("PUT", {**fields, "reports": array_of(part)}, answers.index))) or applied
     try:
         return (yield from _update_subjects(updates)) or applied
     except Error as error:
@@ -96,35 +98,6 @@ def put(rows: Rows, *, table: Union[str, int] = "", replace: bool = False, creat
             return applied
         error.message += f"; the reports are written, but updating their subjects ({', '.join(described)}) failed"
         raise
-
-
-def _reports(table: str, columns: Columns, ids: List[str]) -> Generator[Request[Any], Any, List[Packed]]:
-    dates = RowDates()
-    absent = [None] * len(columns["subject"])
-    heads = zip(*(columns.get(name, absent) for name in _REPORT_COLUMNS))
-    figures = zip(*(columns[name] for name in ids)) if ids else iter(lambda: (), None)
-    latest: Dict[Identity, Tuple[int, Packed]] = {}
-    conflicts: List[str] = []
-
-    def content(_: int) -> Tuple[Any, ...]:
-        subject, report_date, kind, declared, period, year = next(heads)
-        dates.add(text(subject, "subject"), calendar_value(report_date), text(kind, "report_type"), calendar_value(declared))
-        return text(period, "period"), whole("year", year), list(map(number, ids, next(figures)))
-
-    def report(identity: Identity, row: int) -> Packed:
-        packed = _packed(REPORT, dict(zip(_REPORT_FIELDS, identity + contents[row])))
-        earlier, before = latest.get(identity, (row, packed))
-        if before != packed:
-            conflicts.append(f"rows {earlier} and {row}, of {identity[0]!r}")
-        latest[identity] = row, packed
-        return packed
-
-    contents = [_numbered(content, row) for row in range(len(absent))]
-    placed = yield from dates.place(table)
-    reports = [_numbered(partial(report, identity), row) for row, identity in placed]
-    if conflicts:
-        warn_caller(UserWarning(f"duplicate rows of one report differ, and the last one wins: {conflicts[0]} ({len(conflicts)} in all)"))
-    return reports
 
 
 def put_subjects(rows: Rows) -> Writing:
@@ -145,11 +118,14 @@ def put_subjects(rows: Rows) -> Writing:
     return (yield from _update_subjects(updates))
 
 
-def _subject(row: int, values: Dict[str, Any]) -> Packed:
-    return _numbered(lambda _: _packed(SUBJECT_UPDATE, attributes.update(values)), row)
+def _subject(row: int, values: Dict[str, Any]) -> bytes:
+    try:
+        return _packed(SUBJECT_UPDATE, attributes.update(values))
+    except (ValueError, TypeError, OverflowError) as error:
+        raise numbered(row, error) from None
 
 
-def _update_subjects(packed: List[Packed]) -> Writing:
+def _update_subjects(packed: List[bytes]) -> Writing:
     def shadowed(answer: Dict[str, Any], applied: int) -> int:
         if answer["subjects"]:
             some = ", ".join(answer["subjects"][:3])
@@ -268,16 +244,7 @@ def _packed(message: Message, fields: Dict[str, Any]) -> Packed:
     return Packed(pack(message.write(fields)))
 
 
-def _numbered(make: Callable[[int], T], row: int) -> T:
-    """Makes a row, and names it where it cannot be."""
-    try:
-        return make(row)
-    except (ValueError, TypeError, OverflowError) as error:
-        kind = TypeError if isinstance(error, TypeError) else ValueError
-        raise kind(f"row {row}: {error}") from None
-
-
-def _in_parts(packed: List[Packed], request: Callable[[List[Packed]], Request[int]]) -> Writing:
+def _in_parts(packed: List[bytes], request: Callable[[List[bytes]], Request[int]]) -> Writing:
     """Sends what is packed in parts that a node accepts, smaller ones where its limit is smaller."""
     parts = list(_cut(packed))[::-1]
     applied = done = 0
@@ -297,14 +264,10 @@ def _in_parts(packed: List[Packed], request: Callable[[List[Packed]], Request[in
     return applied
 
 
-def _cut(packed: List[Packed]) -> Iterator[List[Packed]]:
-    part: List[Packed] = []
-    size = 0
-    for row in packed:
-        if part and (size + len(row) > _PART_BYTES or len(part) == _PART_ROWS):
-            yield part
-            part, size = [], 0
-        part.append(row)
-        size += len(row)
-    if part:
-        yield part
+def _cut(packed: List[bytes]) -> Iterator[List[bytes]]:
+    first = 0
+    while first < len(packed):
+        rows = packed[first : first + _PART_ROWS]
+        count = len(list(takewhile(_PART_BYTES.__ge__, accumulate(map(len, rows))))) or 1
+        yield rows[:count]
+        first += count
