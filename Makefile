@@ -8,7 +8,8 @@ export CGO_ENABLED = 0
 export GOFLAGS += -buildvcs=false -trimpath -ldflags=-w
 
 COMMIT      := $(shell git describe --always --dirty --exclude '*' 2>/dev/null)
-BUILD        = go build -ldflags '-X github.com/kamaitachi/kamaitachi/internal/base/version.commit=$(COMMIT)' -o bin/
+STAMP        = -X github.com/kamaitachi/kamaitachi/internal/base/version.commit=$(COMMIT)
+BUILD        = go build -ldflags '$(STAMP)' -o bin/
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.11.0
 GOLANGCI    := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 # Prints a line for each package as it is done, and the whole output of what failed; SUM_ARGS go to it.
@@ -86,7 +87,7 @@ python-frames: program ## test the Python client with pandas, Arrow, Polars, TA-
 		micromamba create -qy -p '$(FRAMES)' -c conda-forge python=3.14 pandas polars pyarrow ta-lib 'setuptools>=77'
 	'$(FRAMES)/bin/python' -c 'import pandas, polars, pyarrow, talib'
 	cd clients/python && PYTHONDONTWRITEBYTECODE=1 '$(FRAMES)/bin/python' -m unittest tests.test_table tests.test_frames tests.test_calendar \
-		tests.test_packaging tests.test_panels tests.test_functions
+		tests.test_packaging tests.test_panels tests.test_functions tests.test_put_columns
 
 TS_MODULES := clients/typescript/node_modules/.package-lock.json
 %/node_modules/.package-lock.json: %/package-lock.json
@@ -208,9 +209,20 @@ vet-others: ## go vet of everything for Windows and for macOS
 deploy: ## check manifests, units and images; install and start the package
 	cd deploy/lint && go vet ./... && $(VERBOSE) -timeout $(TIMEOUT) ./...
 
-release: ## archives and packages of all systems, with checksums and bills of materials, in bin/release (needs the network)
+release: ## archives, packages and wheels of all systems, with checksums and bills of materials, in bin/release (needs the network)
 	VERSION=$$(cat internal/base/version/VERSION) COMMIT=$(COMMIT) MTIME=$$(git log -1 --format=%ct) DATE=$$(git log -1 --format=%cI) \
 		$(GORELEASER) release --snapshot --clean --timeout 3h $(ARGS)
+	PYTHON='$(PYTHON)' scripts/wheels.sh bin/release bin/release/kamaitachi_*/kamaitachi*
+	cd bin/release && shasum -a 256 *.whl >>SHA256SUMS
+
+.PHONY: wheels wheels-test
+wheels: ## Python wheels of the client, and of the program for this platform, in bin/wheels
+	rm -rf bin/wheels
+	go build -ldflags '-s -w $(STAMP)' -o bin/stripped/kamaitachi ./cmd/kamaitachi
+	PYTHON='$(PYTHON)' scripts/wheels.sh bin/wheels bin/stripped/kamaitachi
+
+wheels-test: wheels ## install the wheels into a new environment, and run the first example of docs/research.md
+	scripts/wheels-test.sh bin/wheels
 
 ci-full: ## the suites that are too long for .ci/run (PART='upgrade torture' selects parts; PART=-list names them)
 	@scripts/ci-full.sh $(PART)

@@ -33,7 +33,7 @@ part() {
 	torture) make -k soak torture ROUNDS=20 ;;
 	freshness) make freshness ;;
 	simulation) make simulation MINUTES=10 ;;
-	python) make python-frames ;;
+	python) make -k python-frames wheels-test ;;
 	release) make -k release vet-others ;;
 	*-mutants) make "$1" ;;
 	windows | arm) make "$1-test" ;;

@@ -9,11 +9,12 @@
         print(largest)
         frame = largest.to_pandas()
 
-AsyncClient has the same methods for asyncio. README.md has more examples.
+kamaitachi.local starts a private node, and returns its client. AsyncClient has the same methods for asyncio. README.md has more examples.
 """
 
 from . import errors, request
 from ._events import RowChange, Staleness, WatchEvent
+from ._local import LocalClient, local
 from ._notices import Notice, NoticeWarning
 from ._panel_table import Panel
 from ._returns import Performance
@@ -39,6 +40,7 @@ from .errors import (
     NotMasterError,
     OverloadedError,
     ProtocolError,
+    StartError,
     TooLargeError,
     UnauthenticatedError,
     UnavailableError,
@@ -66,6 +68,7 @@ __all__ = [
     "ForeignServerError",
     "Import",
     "InternalError",
+    "LocalClient",
     "NodeError",
     "NotFoundError",
     "NotMasterError",
@@ -79,6 +82,7 @@ __all__ = [
     "Row",
     "RowChange",
     "Staleness",
+    "StartError",
     "Table",
     "TooLargeError",
     "UnauthenticatedError",
@@ -93,5 +97,6 @@ __all__ = [
     "WrongClusterError",
     "__version__",
     "errors",
+    "local",
     "request",
 ]

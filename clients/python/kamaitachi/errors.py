@@ -53,6 +53,10 @@ class UnguardedError(Error):
     """Credentials were given, and the node does not check any."""
 
 
+class StartError(Error):
+    """``local`` could not start its node."""
+
+
 class ClosedError(Error):
     """The client was closed."""
 
