@@ -63,12 +63,14 @@ INSERT INTO watchlist_item VALUES (1, 1, 1);
 CREATE VIEW figures AS
 WITH eps AS (SELECT DISTINCT ON (issuer_id, period_end) * FROM financial_statement WHERE deleted_at IS NULL ORDER BY issuer_id, period_end, revision DESC)
 SELECT mic || ':' || ticker AS subject, legal_name,
-  last * usd / (SELECT sum(eps_diluted * CASE period_end WHEN '2023-03-31' THEN -1 ELSE 1 END) FROM eps
+  price * usd / (SELECT sum(eps_diluted * CASE period_end WHEN '2023-03-31' THEN -1 ELSE 1 END) FROM eps
     WHERE issuer_id = i.id AND fiscal_period IN ('Q1', 'FY')) AS pe,
-  last * usd * shares_outstanding AS cap,
-  last / (SELECT close FROM daily_bar WHERE listing_id = l.id ORDER BY trade_date DESC LIMIT 1) - 1 AS change,
+  price * usd * shares_outstanding AS cap,
+  price / (SELECT close FROM daily_bar WHERE listing_id = l.id AND trade_date < today ORDER BY trade_date DESC LIMIT 1) - 1 AS change,
   (SELECT coalesce(sum(cash_amount), 0) FROM corporate_action
-    WHERE security_id = s.id AND deleted_at IS NULL AND ex_date BETWEEN current_date - 364 AND current_date) / (last * usd) AS yield
+    WHERE security_id = s.id AND deleted_at IS NULL AND ex_date BETWEEN current_date - 364 AND current_date) / (price * usd) AS yield
 FROM listing l JOIN security s ON s.id = security_id JOIN issuer i ON i.id = issuer_id JOIN exchange e ON e.id = exchange_id
-JOIN latest_quote ON listing_id = l.id, LATERAL (SELECT usd FROM fx_rate WHERE currency = l.currency ORDER BY rate_date DESC LIMIT 1) fx
+JOIN latest_quote ON listing_id = l.id, LATERAL (SELECT usd FROM fx_rate WHERE currency = l.currency ORDER BY rate_date DESC LIMIT 1) fx,
+LATERAL (SELECT (quoted_at AT TIME ZONE timezone)::date AS today) d,
+LATERAL (SELECT coalesce((SELECT close FROM daily_bar WHERE listing_id = l.id AND trade_date = today), last) AS price) p
 WHERE coalesce(l.deleted_at, s.deleted_at, i.deleted_at) IS NULL;
