@@ -110,6 +110,9 @@ func (b *Batch) Remove(row *dataset.Row, version uint64) {
 // report returns a copy of the report of the last row, and in long format the column of its value.
 func (b *Batch) report() (r protocol.Report, column int) {
 	r = b.record.Report
+	if b.feed.References != "" { // so that all rows of a report have one identity
+		r.Subject = b.feed.directory.Spelling(r.Subject)
+	}
 	r.Subject, r.Type = strings.Clone(r.Subject), cmp.Or(r.Type, b.plan.table.DefaultReportType, protocol.DefaultReportType)
 	if b.feed.DatedBy != "" {
 		r.ReportDate = b.day

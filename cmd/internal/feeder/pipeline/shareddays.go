@@ -121,6 +121,9 @@ func (b *Batch) findLatest(row *dataset.Row, latest map[identity]*latestRow) {
 	}
 	c := Change{origin: origin{recency: b.record.Timing.Recency}}
 	c.report, c.column = b.report()
+	if latest[c.identity()] == nil { // the ID may have been unknown at the change
+		c.report.Subject = strings.Clone(b.record.Report.Subject)
+	}
 	switch old := latest[c.identity()]; {
 	case old == nil, b.plan.IsLong() && protocol.IsMissing(c.report.Values[0]):
 	case old.rows == 0 || old.recency < c.recency:

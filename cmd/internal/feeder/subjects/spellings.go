@@ -1,6 +1,7 @@
 package subjects
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
@@ -41,6 +42,16 @@ func (d *Directory) Key(id string) string {
 		}
 	}
 	return d.keyIn(nil, d.strays.find(id))
+}
+
+// Spelling returns an ID as its subject spells it. An unknown ID stays as it is.
+func (d *Directory) Spelling(id string) string {
+	d.mutex.Lock()
+	defer d.mutex.Unlock()
+	if _, exact := d.keys[id]; exact {
+		return id
+	}
+	return cmp.Or(d.known.find(id), id)
 }
 
 // Unknown receives after Key has met unknown IDs. Each ID counts once.
