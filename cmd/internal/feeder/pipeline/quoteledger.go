@@ -22,7 +22,7 @@ type quoteLedger struct {
 	rows      QuoteRows         // the source's current quotes; a deleted row stays as a zero Row
 	truncated bool              // so rows lacks none of them
 	ids       map[string]string // the keys of rows, by subject
-	skipped   map[string]error  // why a row is not stored
+	skipped   map[string]error  // why a row is not stored, or only for a future day
 	moves     int64             // of the directory, for which the keys hold; -1 = none was read
 	outdated  bool              // the rows must all be applied again
 	now       int64
@@ -162,7 +162,9 @@ func (q *quoteLedger) applyRow(out []Change, id string) []Change {
 		q.skipped[id] = err
 		return out
 	}
-	if clock.IsAhead(quote) {
+	if err := clock.CheckDay(quote); err != nil {
+		q.skipped[id] = err
+	} else if clock.IsAhead(quote) {
 		f.WarnOnce("a quote in " + f.Quotes.From + " has a time in the future; check the clocks and quote-time-zone")
 	}
 	return q.appendWrites(out, key, q.stored.tails[key].PutQuote(quote, &clock))

@@ -107,6 +107,15 @@ func (c *Clock) Date(r Row) (Quote, error) {
 // IsAhead reports whether the time of a quote has not come yet.
 func (c *Clock) IsAhead(q Quote) bool { return q.time() > c.Now+clockSkew }
 
+// CheckDay returns an error if the day of a quote has not begun.
+func (c *Clock) CheckDay(q Quote) error {
+	if q.Day <= c.Zone.Day(c.Now+clockSkew) {
+		return nil
+	}
+	return fmt.Errorf("its time, %s UTC, is on a day that has not begun, so it is stored for that day and not for today; "+
+		"check the clocks and quote-time-zone", protocol.AppendTime(nil, q.time()))
+}
+
 // Waiting has the rows of a subject whose zone is not known yet. It keeps the last row of each
 // quarter of an hour, since the day of any zone ends with such a quarter.
 type Waiting []Row
