@@ -14,6 +14,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // randomRun changes a PostgreSQL or MySQL source while its feeders are killed.
@@ -67,8 +68,8 @@ func (w *world) survives(run randomRun) {
 			}
 			return nil
 		})
+		w.shows(name, protocol.FeedOK)
 	}
-	w.verifies(run.feeds)
 }
 
 // largerBrokerage has twelve listings with different tickers. All quotes keep one time, so that a
@@ -133,13 +134,13 @@ func (w *world) showsListings(condition string, flags ...string) {
 		"daily_bar", `sector = tag("sector")`, append(words("-limit 1000"), flags...)...)
 }
 
-func surviveInBrokerage(w *world, barKeys string) {
+func surviveInBrokerage(w *world, sourceKeys, barKeys string) {
 	w.db.Exec(schemaFixture(w.T, "brokerage"))
 	text, err := os.ReadFile(w.proposedFile("corporate_action", "fx_rate"))
 	if err != nil {
 		w.Fatal(err)
 	}
-	config := w.file(strings.Replace(string(text), "[feed daily_bar]", "[feed daily_bar]\n"+barKeys, 1))
+	config := w.file(strings.NewReplacer("\nurl =", "\n"+sourceKeys+"\nurl =", "[feed daily_bar]", "[feed daily_bar]\n"+barKeys).Replace(string(text)))
 	w.db.Exec(largerBrokerage)
 	w.survives(randomRun{config: config, changes: brokerageChanges, ids: 12,
 		feeds: "listing security daily_bar financial_statement index_member corporate_action fx_rate",
@@ -161,7 +162,7 @@ func surviveInBrokerage(w *world, barKeys string) {
 func TestLongBrokerageSurvivesKills(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, dbtest.Postgres(t), clustertest.Options{Nodes: 1, Alone: true, Args: words("-set memory.limit=700MiB")})
-	surviveInBrokerage(w, "")
+	surviveInBrokerage(w, "", "")
 
 	w.db.Exec("UPDATE listing SET deleted_at = now() WHERE id = 12")
 	w.showsListings("true")
@@ -180,5 +181,9 @@ func TestLongBrokerageSurvivesKills(t *testing.T) {
 }
 
 func TestLongBrokerageSurvivesKillsOnShards(t *testing.T) {
-	surviveInBrokerage(shardedWorld(t), "placement = split")
+	surviveInBrokerage(shardedWorld(t), "", "placement = split")
+}
+
+func TestLongBrokerageSurvivesKillsWithPolledBars(t *testing.T) {
+	surviveInBrokerage(postgres(t, "SELECT 1"), "poll-load = 100%", "poll = 500ms")
 }
