@@ -31,6 +31,7 @@ const (
 		FOREIGN KEY (company_id) REFERENCES companies (id));`
 	keylessBars = "CREATE TABLE t (ticker varchar(9), day date, close float8);"
 	keyedBars   = "CREATE TABLE t (ticker varchar(9), day date, close float8, PRIMARY KEY (ticker, day));"
+	earnings    = "CREATE TABLE t (ticker varchar(9), qtr_end_date date, report_date date, fiscal_qtr int, eps int);"
 	fed, asked  = "\n[feed t]", "\n; [feed t]"
 )
 
@@ -69,7 +70,13 @@ var commonProposals = map[string]proposalCase{
 		PRIMARY KEY (ticker, period_end, months))`, []string{fed, "report-type = span", "12m:12m", "removed_at IS NULL"}},
 	"a flag for years": {"CREATE TABLE t (ticker varchar(9), period_end date, is_annual boolean, eps int, PRIMARY KEY (ticker, period_end, is_annual))",
 		[]string{fed, "THEN '12m'"}},
-	"too many columns to list": {keyedBars + "ALTER TABLE t ADD deleted_at date" + manyColumns(), []string{fed, "SELECT t.*", "ignore = deleted_at"}},
+	"a report follows its quarter": {earnings + "INSERT INTO t VALUES ('A', '2024-03-31', '2024-05-02', 1, 1)",
+		[]string{fed, "\ndate = qtr_end_date", "declare-date = report_date", "Q4:3m"}},
+	"a report is dated by its year": {earnings + "INSERT INTO t VALUES ('A', '2024-12-31', '2024-12-31', 0, 1)",
+		[]string{fed, "!declare-date =", "If report_date says", "!Q4:3m"}},
+	"an unused end of a period": {earnings + "ALTER TABLE t ADD PRIMARY KEY (ticker, report_date)", []string{"the period up to qtr_end_date"}},
+	"the quarter of a dividend": {"CREATE TABLE t (ticker varchar(9), period_end date, ex_date date, amount int)", []string{"date = ex_date"}},
+	"too many columns to list":  {keyedBars + "ALTER TABLE t ADD deleted_at date" + manyColumns(), []string{fed, "SELECT t.*", "ignore = deleted_at"}},
 }
 
 func manyColumns() (sql string) {

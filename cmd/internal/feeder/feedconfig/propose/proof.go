@@ -63,7 +63,8 @@ func (r *rows) provePresent(date field) {
 func (r *reports) otherKeyFields() []string {
 	return fieldNames(r.matching(func(f field) bool {
 		alone := r.table().IsUnique(f.via) || r.header != nil && r.header.Table.IsUnique(f.via)
-		return f.keyed && !alone && f.via != r.date.via && !isRevision(f.via)
+		used := slices.ContainsFunc(r.identity, func(e query.Expr) bool { return e.SQL == f.SQL })
+		return f.keyed && !used && !alone && f.via != r.date.via && !isRevision(f.via)
 	}))
 }
 

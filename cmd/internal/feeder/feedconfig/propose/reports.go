@@ -36,9 +36,9 @@ func (r *rows) reportDates() []field {
 	dates = prefer(dates, func(f field) bool { return !isDeclared(f) })
 	dates = prefer(dates, func(f field) bool { return f.Class != schema.Text || typeRole.Rank(f.name) < 0 })
 	dates = prefer(dates, func(f field) bool { return !wordsOf("start begin pay paid payable payment record").in(f.name) })
+	dates = prefer(prefer(dates, field.isKeyed), func(f field) bool { return wordsOf("ex exdate").in(f.name) })
 	// Beside the end of a period, report_date is often the day of publication.
-	ends := func(f field) bool { return wordsOf("end ending").in(f.name) && dateRole.Rank(f.name) >= 0 }
-	return preferRole(prefer(prefer(dates, field.isKeyed), ends), dateRole)
+	return preferRole(prefer(dates, field.endsPeriod), dateRole)
 }
 
 // addReports completes the section of a table that has report dates.
@@ -59,15 +59,11 @@ func addReports(of *rows) {
 		r.addEvents()
 		return
 	}
-	declared := r.matching(func(f field) bool { return f.isDate() && isDeclared(f) })
-	if declared = preferRole(prefer(declared, field.isKeyed), detect.DeclareDate); len(declared) > 0 {
-		r.declared = &declared[0]
-		r.identify("declare-date", declared[0])
-	} else if others := r.matching(func(f field) bool { return f.isDate() && !startWords.in(f.name) && !endWords.in(f.name) }); len(others) > 0 {
-		r.check("a report counts as known on its %s. If %s says when it was published, make that the declare-date.", r.date.name, others[0].name)
-	}
+	r.addDeclared()
 	series := r.addType()
-	if !r.addIndicator() {
+	if r.rate != nil {
+		r.addRate()
+	} else if !r.addIndicator() {
 		r.addValues(valuesOf(r.table()))
 	}
 	r.prove()
@@ -121,6 +117,9 @@ func (r *reports) addType() protocol.Series {
 func (r *reports) addSpan() protocol.Series {
 	spans := r.matching(func(f field) bool { return isSpan(f.Column) })
 	if len(spans) == 0 {
+		if series := r.addQuarter(); series != nil {
+			return series
+		}
 		if hints := r.matching(func(f field) bool { return periodRole.Rank(f.name) >= 0 || f.isDate() && startWords.in(f.name) }); len(hints) > 0 {
 			r.check("no column names a report type, so all rows count as equally long periods. If years and quarters are mixed, select a report-type.")
 		}

@@ -17,6 +17,7 @@ type rows struct {
 	owner  []*schema.Column // that say whose a row is; nil = a header does
 	header *query.Source    // the parent that has the subject, such as the filing of a line; nil = none
 	fields []field          // that may have dates, types and names of indicators or topics
+	rate   *rate            // nil unless the rows are exchange rates
 }
 
 // field is a column of a table, or the column that one of its links stands for.

@@ -113,7 +113,7 @@ func (s *section) isPlain() bool {
 		}
 		seen[o.Column] = true
 	}
-	return len(s.q.Where)+len(s.q.GroupBy) == 0 && !s.table().NeedsQuery
+	return len(s.q.Where)+len(s.q.GroupBy) == 0 && s.q.Union == nil && !s.table().NeedsQuery
 }
 
 // ignored returns the key that lists the columns of the table that are not selected.

@@ -121,7 +121,7 @@ var (
 		roleOf("periodending fiscalperiodend quarterend tradingday tradingdate pricedate sessiondate asof asofdate datekey"))
 	typeRole = roleOf("reporttype form formtype periodtype fiscalperiod period periodkind periodcode periodlabel fiscalquarter timeframe " +
 		"frequency freq fp")
-	periodRole    = roleOf("fiscalyear year fy calendaryear fiscalquarter quarter fq qtr fiscalperiod period month fiscalmonth")
+	periodRole    = slices.Concat(roleOf("fiscalyear year fy calendaryear fiscalperiod period month fiscalmonth"), quarterRole)
 	indicatorRole = slices.Concat(detect.Indicator, roleOf("lineitem itemcode itemname metriccode metricname field fieldname tag account key"))
 	yearEndRole   = roleOf("fiscalyearend fiscalyearendmonth fyemonth fyendmonth")
 	listedRole    = roleOf("listingdate listedon listedat listeddate listdate listed listedsince ipodate firsttradedate")

@@ -19,6 +19,7 @@ type Query struct {
 	Outputs []Output
 	Where   []Expr
 	GroupBy []Expr
+	Union   *Query // further rows, which Select leaves out; nil = none
 
 	sources []*Source // each follows its parent
 }
@@ -139,6 +140,9 @@ func (q *Query) String() string {
 	}
 	if len(q.GroupBy) > 0 {
 		lines = append(lines, "GROUP BY "+List(q.GroupBy, ", ").SQL)
+	}
+	if q.Union != nil {
+		lines = append(lines, "UNION ALL", q.Union.String())
 	}
 	return strings.Join(lines, "\n")
 }
