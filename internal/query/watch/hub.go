@@ -256,17 +256,11 @@ func (h *Hub) endAll(cause error) {
 
 // room returns an error unless the hub may hold so many more bytes.
 func (h *Hub) room(bytes int) error {
-	if bytes > h.o.MaxBytes {
-		return protocol.Errorf(protocol.CodeTooLarge, "the watch alone needs %d bytes, the limit is %d (max_watch_bytes in [limits]); "+
-			"watch fewer rows or columns", bytes, h.o.MaxBytes)
-	}
 	if used := h.bytes.Load(); used+int64(bytes) > int64(h.o.MaxBytes) {
 		return protocol.Errorf(protocol.CodeOverloaded, "watches use %d bytes, and %d more would exceed the limit of %d "+
 			"(max_watch_bytes in [limits]); watch fewer rows or columns", used, bytes, h.o.MaxBytes)
 	}
-	if err := h.o.Memory.Room(bytes); netloop.NeverFits(err) {
-		return protocol.Errorf(protocol.CodeTooLarge, "%v", err)
-	} else if err != nil {
+	if err := h.o.Memory.Room(bytes); err != nil {
 		return protocol.Errorf(protocol.CodeOverloaded, "%v", err)
 	}
 	return nil

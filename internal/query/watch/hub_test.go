@@ -185,7 +185,7 @@ func TestAFailureFollowsTheLastPage(t *testing.T) {
 func TestLimitsNameTheirKey(t *testing.T) {
 	h, m := startHub(t, 2, feedBytes+4<<10, time.Hour)
 	slow := open(t, h, request(""))
-	if _, _, err := h.Open(t.Context(), request(strings.Repeat("x", 1900))); !errors.Is(err, protocol.ErrOverloaded) || !strings.Contains(err.Error(), "max_watch_bytes") {
+	if _, _, err := h.Open(t.Context(), request(strings.Repeat("x", 2<<10))); !errors.Is(err, protocol.ErrOverloaded) || !strings.Contains(err.Error(), "max_watch_bytes") {
 		t.Errorf("a second query: %v", err)
 	}
 	fast := open(t, h, request(""))
@@ -202,7 +202,7 @@ func TestLimitsNameTheirKey(t *testing.T) {
 	if u := next(t, slow); u.Kind() != protocol.WatchPage {
 		t.Errorf("the slow watcher kept its page, and got a %s", u.Kind())
 	}
-	if err := publishNow(f, pageOf(strings.Repeat("x", 100)), 4); !errors.Is(err, protocol.ErrTooLarge) {
+	if err := publishNow(f, pageOf(strings.Repeat("x", 100)), 4); !errors.Is(err, protocol.ErrOverloaded) {
 		t.Errorf("a page that has outgrown the limit: %v", err)
 	}
 }
