@@ -57,7 +57,8 @@ func TestDetectKeepsColumnsWithMissingMarkers(t *testing.T) {
 
 func TestDetectReadsListsAndKeyedRows(t *testing.T) {
 	for _, c := range []struct{ name, text, flags, want string }{
-		{"in.csv", "updateDate,code,code_name,industry\n2024-03-18,sh.1,Alder,Banks\n2024-03-18,sh.2,Birch,Steel\n", "", "sh.2 Birch tag.industry Steel"},
+		{"in.csv", "updateDate,code,code_name,industry,remarks\n2024-03-18,sh.1,Alder,Banks,Bolts\n2024-03-18,sh.2,Birch,Steel,Bolts\n",
+			"", "sh.2 Birch tag.industry Steel"},
 		{"in.csv", "Symbol,Security,GICS Sector,Founded,ipoDate,About\nA,Alder,\"Oil, gas\",1902,1999-01-04,\"Two\nlines\"\nB,Birch,Steel,1950,,Bolts\n",
 			"", "Alder tag.gics_sector Oil, 1999-01-04"},
 		{"in.json", `{"0":{"cik_str":7,"ticker":"ALD","title":"Alder"},"1":{"cik_str":8,"ticker":"BIR","title":"Birch"}}`, "", "ALD Alder BIR Birch"},

@@ -75,7 +75,8 @@ func (c *column) classifies() bool {
 	short := every(c.all, func(text string) bool {
 		return utf8.RuneCountInString(text) <= maxTagRunes && protocol.CheckText(text) == nil
 	})
-	return short && !c.isDates() && (className.MatchString(plain(c.name)) || 2*distinct(c.all) <= len(c.all))
+	repeats := 2*distinct(c.all) <= len(c.all) && !textName.MatchString(plain(c.name))
+	return short && !c.isDates() && (className.MatchString(plain(c.name)) || repeats)
 }
 
 func (g *guess) writeAttributes(b *strings.Builder) {
