@@ -104,7 +104,7 @@ func (f *findings) second(m *partial.Fold) {
 		m.Sum(&t.stale, &t.rivals)
 		m.Least(&t.rivalExample)
 		for i := range t.universes {
-			m.Sum(&t.universes[i].stale)
+			m.Sum(&t.universes[i].stale, &t.universes[i].current)
 		}
 	}
 	for i := range f.tables {

@@ -22,6 +22,7 @@ type Formulas interface {
 type universeFindings struct {
 	newestDay int64 // of the whole table
 	stale     int   // of the second round
+	current   int   // the members that the fresh of a formula keeps, if it may keep none
 }
 
 // ageCheck is the test of the reports that one universe has in one table.
@@ -32,6 +33,7 @@ type ageCheck struct {
 	age     expr.Span
 	day     int64 // on which the age is measured
 	ended   bool  // the whole table is older than that age, so day is its end
+	empties bool  // age is the fresh of the formula, and the fault is that it keeps no subject
 }
 
 // checkOf returns the test of a usage, and whether the query needs it.
@@ -41,6 +43,10 @@ func checkOf(a *Audit, use *expr.UniverseUsage, newestDay int64) (c ageCheck, ne
 	if use.OfFormula {
 		c.formula = a.reader.Root.Catalog().Formula(use.Formula.Table, use.Formula.Column)
 		c.own, bounded = use.Table == c.formula.Slot, c.formula.Fresh != expr.Span{}
+		if c.own && bounded {
+			c.age, c.empties = c.formula.Fresh, true
+			return c, c.mayBeEmpty(a, newestDay)
+		}
 	}
 	if a.Fresh != (expr.Span{}) && c.own && use.Table == a.reader.Own {
 		c.age = a.Fresh // a formula should agree with its text in this query
@@ -49,6 +55,16 @@ func checkOf(a *Audit, use *expr.UniverseUsage, newestDay int64) (c ageCheck, ne
 		c.ended, c.day = true, newestDay
 	}
 	return c, !(c.own && bounded) && a.reader.Root.UndatedBefore(use.Table) == 0 // undated values hold until they change
+}
+
+// mayBeEmpty reports whether the fresh of a formula may keep no subject although the query keeps
+// some, as 0d does on a Sunday.
+func (a *ageCheck) mayBeEmpty(query *Audit, newestDay int64) bool {
+	first := a.age.Start(a.day)
+	if query.Fresh != (expr.Span{}) && a.Table == query.reader.Own && query.Fresh.Start(a.day) >= first {
+		return false
+	}
+	return newestDay < first || newestDay > a.day
 }
 
 // findUniverseEnds finds the days on which countStaleMembers depends.
@@ -69,6 +85,12 @@ func countStaleMembers(a *Audit, use *expr.Usage, t *tableFindings) {
 			a.old = a.Formulas.AppendOlder(a.old[:0], c.formula, c.Table, first)
 		} else {
 			a.old = a.older(c.Table, c.Scope, first)
+		}
+		if c.empties {
+			stale := len(a.old)
+			a.old = a.Formulas.AppendOlder(a.old[:0], c.formula, c.Table, c.day+1)
+			t.universes[i].stale, t.universes[i].current = stale, len(a.old)-stale
+			continue
 		}
 		for _, report := range a.old {
 			if c.counts(a.reader.Root.Table(c.Table), report) {
@@ -94,7 +116,7 @@ func (a *ageCheck) counts(t *model.Table, report ReportDay) bool {
 const maxUniverses = 4
 
 // staleUniverses finds functions of the universe that count subjects with old reports, such as
-// delisted stocks.
+// delisted stocks, and formulas whose fresh keeps no subject.
 func staleUniverses(a *Audit) protocol.Notice {
 	if a.Fresh != (expr.Span{}) && a.findings.kept == 0 { // the result is empty
 		return protocol.Notice{}
@@ -103,7 +125,7 @@ func staleUniverses(a *Audit) protocol.Notice {
 	most := 0
 	for i := range a.findings.tables {
 		for k, found := range a.findings.tables[i].universes {
-			if found.stale == 0 || len(faults) == maxUniverses {
+			if found.stale == 0 || found.current > 0 || len(faults) == maxUniverses {
 				continue
 			}
 			c, _ := checkOf(a, &a.Usages[i].Universes[k], found.newestDay)
@@ -135,6 +157,10 @@ func (a *ageCheck) describe(query *Audit, stale int) string {
 	if a.formula != nil {
 		id := catalog.ColumnID(a.formula.Slot, a.formula.Column)
 		what = "the formula " + id
+		if a.empties {
+			return fmt.Sprintf("%s has no value on %s, since all its reports are older than its fresh of %s; use a day with reports, "+
+				"or widen it (kamaitachi catalog set -table %s -fresh SPAN %s)", what, pit.DayText(a.day), a.age, shellWord(table), shellWord(id))
+		}
 		remedy = fmt.Sprintf("give it a fresh of its own (kamaitachi catalog set -table %s -fresh %s %s)", shellWord(table), a.age, shellWord(id))
 	}
 	switch {
