@@ -52,6 +52,12 @@ class LocalClient(Client):
         return "http://" + self._shared.node.addresses["http"]
 
 
+def _setting(value: object) -> str:
+    if isinstance(value, bool):
+        return str(value).lower()
+    return str(int(value) if isinstance(value, float) and value.is_integer() else value)
+
+
 def local(
     directory: Union[str, os.PathLike[str], None] = None,
     *,
@@ -71,10 +77,12 @@ def local(
     if not directory and not sample:
         raise ValueError('local needs a directory for its data, as in local("data"), or sample=True')
     path = os.path.realpath(os.path.expanduser(directory)) if directory else ""
-    wanted = {key: str(value).lower() if isinstance(value, bool) else str(value) for key, value in (settings or {}).items()}
+    wanted = {key: _setting(value) for key, value in (settings or {}).items()}
     has_data = os.path.isdir(path) and bool(os.listdir(path))
     with _lock:
         node = _nodes.get(path) if path else None
+        if node is not None and not has_data:  # its directory was deleted, to start afresh
+            node.stop()
         if node is None or not node.running:
             node = _nodes[path] = NodeProcess(path, sample and not has_data, wanted)
         elif settings is not None and wanted != node.settings:

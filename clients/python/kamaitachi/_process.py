@@ -70,7 +70,8 @@ class NodeProcess:
             self._folder = Path(tempfile.mkdtemp(prefix="kamaitachi-local-"))
             self._resources.callback(shutil.rmtree, self._folder, ignore_errors=True)
             self.token = self._add_user()
-            self._start_when_free((["-db", directory] if directory else []) + (["-sample"] if sample else []))
+            # The separator protects a space at the end of the name.
+            self._start_when_free((["-db", directory + os.sep] if directory else []) + (["-sample"] if sample else []))
         except BaseException as error:
             self.stop()
             if isinstance(error, OSError):

@@ -6,6 +6,7 @@ fit into one request is sent in parts, in order.
 
 from __future__ import annotations
 
+import datetime as dt
 import warnings
 from itertools import accumulate, takewhile
 from typing import Any, Callable, Dict, Generator, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Union
@@ -74,6 +75,8 @@ def put(rows: Rows, *, table: Union[str, int] = "", replace: bool = False, creat
         return 0
     if "report_date" not in columns and "date" in columns:
         columns["report_date"] = columns.pop("date")
+    elif "date" in columns and any(isinstance(value, dt.date) for value in distinct("date", columns["date"]).values.values()):
+        raise TypeError("columns 'date' and 'report_date' both have dates: drop the one that should not date the reports")
     for required in REPORT_COLUMNS[:2]:
         if required not in columns:
             raise ValueError(f"rows have no column {required!r}, only {', '.join(columns) or 'none'}")

@@ -3,6 +3,7 @@
 import gc
 import os
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -51,7 +52,7 @@ class Local(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
-        self.folder, self.data = Path(folder.name), Path(folder.name) / "my data; 1"
+        self.folder, self.data = Path(folder.name), Path(folder.name) / "my data; 1 "
         environment = mock.patch.dict(os.environ, PATH=os.path.dirname(PROGRAM), TMPDIR=folder.name)
         environment.start()
         self.addCleanup(environment.stop)
@@ -87,6 +88,14 @@ class Local(unittest.TestCase):
         second.ping()
         second.with_options(timeout=1).close()
         self.assertFalse(listens(second.address))
+
+    def test_a_deleted_directory_starts_afresh(self):
+        with kamaitachi.local(self.data, settings={"limits.panel_cost": 1e11}) as first:
+            first.put([ROW], table="t", create=True)
+            shutil.rmtree(self.data)
+            with kamaitachi.local(self.data) as second:
+                self.assertNotIn("t", second.catalog()["name"])
+                second.put([ROW], table="t", create=True)
 
     def test_an_abandoned_node_stops(self):
         address = kamaitachi.local(self.data).address

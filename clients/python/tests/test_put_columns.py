@@ -155,3 +155,5 @@ class Tables(unittest.TestCase):
         for table, rows in (("a", panel), ("b", panel.to_pandas().set_index(["date", "subject"]))):
             self.put_silently(rows, table=table, create=True, cadence="day")
             self.assertEqual(list(self.client.panel("twice", table=table)), list(panel))
+        with self.assertRaisesRegex(TypeError, "both have dates"):
+            self.client.put(self.client.panel("report_date, close", table="px"), table="px")
