@@ -61,6 +61,7 @@ func TestDetectReadsListsAndKeyedRows(t *testing.T) {
 			"", "sh.2 Birch tag.industry Steel"},
 		{"in.csv", "Symbol,Security,GICS Sector,Founded,ipoDate,About\nA,Alder,\"Oil, gas\",1902,1999-01-04,\"Two\nlines\"\nB,Birch,Steel,1950,,Bolts\n",
 			"", "Alder tag.gics_sector Oil, 1999-01-04"},
+		{"in.csv", "ticker,date,a,a_2,a,a\nA,2024-01-02,1.5,2.5,3.5,4.5\n", "", "a,a_2,a_3,a_4 1.5,2.5,3.5,4.5"},
 		{"in.json", `{"0":{"cik_str":7,"ticker":"ALD","title":"Alder"},"1":{"cik_str":8,"ticker":"BIR","title":"Birch"}}`, "", "ALD Alder BIR Birch"},
 		{"in.json", `{"ALD":{"date":"2024-01-02","close":7.5},"BIR":{"date":"2024-01-02","close":8.5}}`, "", "ALD 7.5 BIR 8.5"},
 		{"in.json", `{"meta":{"v":1},"series":{"2024-01-02":{"close":"7.5"},"2024-01-03":{"close":"8.5"}}}`, "-path series -subject =A", "2024-01-03 8.5"},

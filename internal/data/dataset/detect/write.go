@@ -121,12 +121,24 @@ func (g *guess) writeIndicators(b *strings.Builder) {
 		return
 	}
 	for _, c := range numbers {
-		text := key(c.name) + " = " + indicator(c.name)
+		text := key(c.name) + " = " + g.indicatorOf(c)
 		if c.kind == kindEmpty {
 			text = fmt.Sprintf("%-31s ; no value in the first rows; move it to [ignore] if it has text", text)
 		}
 		b.WriteString(text + "\n")
 	}
+}
+
+// indicatorOf returns the indicator of a column. A repeated name gets a suffix: close_2.
+func (g *guess) indicatorOf(c *column) string {
+	id := indicator(c.name)
+	for i, n := 0, 1; i < c.index && indicator(c.header) != ""; i++ {
+		for taken := g.header[i] == c.header; taken; taken = slices.Contains(g.header, id) {
+			n++
+			id = fmt.Sprintf("%s_%d", indicator(c.header), n)
+		}
+	}
+	return id
 }
 
 // key returns the name of a column as the key of a section.
