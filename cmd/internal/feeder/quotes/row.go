@@ -36,16 +36,17 @@ func ReadRow(columns []Column, fields [][]byte, types []cells.Type) Row {
 	values := make([]float64, len(columns))
 	for i, c := range columns {
 		var err error
+		text := string(fields[i])
 		switch {
 		case i == 0:
-			values[i], err = readTime(string(fields[i]), types[i])
-		case len(fields[i]) == 0:
+			values[i], err = readTime(text, types[i])
+		case text == "":
 			values[i] = protocol.Missing
 		default:
-			values[i], err = cells.Plain(string(fields[i]))
+			values[i], err = cells.Plain(text)
 		}
 		if err != nil {
-			return Row{Bad: fmt.Sprintf("%s is %.60q: %v", c.Name, fields[i], err)}
+			return Row{Bad: fmt.Sprintf("%s is %.60q: %v", c.Name, text, err)}
 		}
 	}
 	return Row{Values: values}

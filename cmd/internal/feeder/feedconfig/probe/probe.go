@@ -133,7 +133,7 @@ type Values struct {
 
 // Values returns the texts of a column.
 func (p *Prober) Values(q *query.Query, e query.Expr) (v Values) {
-	start := query.Format(fmt.Sprint("left(%s, ", valueChars, ")"), q.Text(e))
+	start := query.Format(fmt.Sprintf("left(%%s, %d)", valueChars), q.Text(e))
 	rows, failure := p.run("SELECT min(c1), count(*) FROM (%s LIMIT %d) probe GROUP BY %s ORDER BY 1 LIMIT %d",
 		q.Select(start), p.Rows+1, p.db.Bytes("c1"), maxValues+1)
 	seen := 0
