@@ -81,22 +81,30 @@ func countStaleMembers(a *Audit, use *expr.Usage, t *tableFindings) {
 		if !needed {
 			continue
 		}
+		if c.empties {
+			c.countKept(a, &t.universes[i])
+			continue
+		}
 		if first := c.age.Start(c.day); c.formula != nil {
 			a.old = a.Formulas.AppendOlder(a.old[:0], c.formula, c.Table, first)
 		} else {
 			a.old = a.older(c.Table, c.Scope, first)
-		}
-		if c.empties {
-			stale := len(a.old)
-			a.old = a.Formulas.AppendOlder(a.old[:0], c.formula, c.Table, c.day+1)
-			t.universes[i].stale, t.universes[i].current = stale, len(a.old)-stale
-			continue
 		}
 		for _, report := range a.old {
 			if c.counts(a.reader.Root.Table(c.Table), report) {
 				t.universes[i].stale++
 			}
 		}
+	}
+}
+
+// countKept counts the members of a formula with fresh, and if there are none, the subjects of the
+// query that it leaves out.
+func (a *ageCheck) countKept(query *Audit, found *universeFindings) {
+	query.old = query.Formulas.AppendOlder(query.old[:0], a.formula, a.Table, a.day+1)
+	found.current = len(query.old)
+	if found.current == 0 {
+		found.stale = len(query.older(a.Table, expr.WholeUniverse, a.age.Start(a.day)))
 	}
 }
 
