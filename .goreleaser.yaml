@@ -17,7 +17,13 @@ builds:
     main: ./cmd/kamaitachi
     binary: kamaitachi
     env: [CGO_ENABLED=0]
-    flags: [-trimpath, -buildvcs=false]
+    flags: # -l turns off inlining, in packages that serve no query
+      - -trimpath
+      - -buildvcs=false
+      - -gcflags=./cmd/internal/cli/...=-l
+      - -gcflags=./cmd/internal/feeder/feedconfig/...=-l
+      - -gcflags=go.etcd.io/etcd/...=-l
+      - -gcflags=github.com/minio/minio-go/...=-l
     tags: [grpcnotrace, arrow_json_stdlib, slim]
     ldflags: ["-s -w -X github.com/kamaitachi/kamaitachi/internal/base/version.commit={{ .Env.COMMIT }}"]
     goos: [linux]

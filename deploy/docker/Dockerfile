@@ -7,6 +7,8 @@ RUN go mod download
 COPY . .
 ARG COMMIT=""
 RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -tags grpcnotrace,arrow_json_stdlib,slim \
+    -gcflags=./cmd/internal/cli/...=-l -gcflags=./cmd/internal/feeder/feedconfig/...=-l \
+    -gcflags=go.etcd.io/etcd/...=-l -gcflags=github.com/minio/minio-go/...=-l \
     -ldflags "-s -w -X github.com/kamaitachi/kamaitachi/internal/base/version.commit=${COMMIT}" -o /out/kamaitachi ./cmd/kamaitachi \
     && mkdir /out/data /out/root && mkdir -m 1777 /out/root/tmp
 
