@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -67,6 +68,14 @@ func (s *Server) PostgresDatabase(t testing.TB) *Database {
 		t.Fatal(err)
 	}
 	d.query = func(sql string) ([][]string, error) { return postgresQuery(t.Context(), d.URL, sql) }
+	t.Cleanup(func() { // tests share a server, which has a limited number of slots
+		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+		defer cancel()
+		const drop = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE database = current_database() AND NOT active"
+		if _, err := postgresQuery(ctx, d.URL, drop); err != nil {
+			t.Logf("the slots of %s stay: %v", d.Name, err) // the test may have stopped its server
+		}
+	})
 	return d
 }
 
