@@ -63,11 +63,17 @@ func (r *RawReply) settle(err error) error {
 	}
 	var fault *Error
 	unknown := errors.Is(err, protocol.ErrUnknownOutcome) && r.Code != protocol.CodeUnknownOutcome // of an earlier try
-	if errors.As(err, &fault) && fault.Stage == StageNode && !unknown {
+	if errors.As(err, &fault) && r.carries(fault) && !unknown {
 		return nil
 	}
 	*r = RawReply{Payload: r.Payload[:0]}
 	return err
+}
+
+// carries reports whether the reply is the rejection that a fault describes. A node that rejects
+// the PREPARE before an execution sends no reply to that execution.
+func (r *RawReply) carries(fault *Error) bool {
+	return fault.Stage == StageNode && r.Code != protocol.CodeOK
 }
 
 // takeReply hands the reply over to the caller of Forward. The memory of the caller's last reply

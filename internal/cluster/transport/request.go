@@ -282,6 +282,9 @@ func (c *Client) exchange(ctx context.Context, call *call, q *request, past *his
 	conn := past.conn
 	if q.prepared != nil {
 		handle, fault := q.prepared.handleOn(ctx, call, conn)
+		if fault != nil && q.raw != nil {
+			q.reply.Code = protocol.CodeOK // the rejection of an earlier try is out of date
+		}
 		if fault != nil || q.op == protocol.OpPrepare {
 			return fault
 		}

@@ -262,7 +262,7 @@ func (h *hedge) run() {
 	}
 	again.via = n.addr
 	fault := c.try(context.Background(), again, &h.q, &past)
-	if fault != nil && fault.Stage != StageNode || !final(h.reply.Code) {
+	if fault != nil && !h.reply.carries(fault) || !final(h.reply.Code) {
 		return
 	}
 	if first := h.first.claim(h.id); first != nil {
