@@ -14,6 +14,7 @@ import (
 var metrics = map[string]func(*compare.SideResult) string{
 	"CPU":                 func(s *compare.SideResult) string { return benchfmt.Micros(s.ServerCPU.Median) },
 	"CPU with the client": func(s *compare.SideResult) string { return benchfmt.Micros(s.ServerCPU.Median + s.ClientCPU.Median) },
+	"CPU of the client":   func(s *compare.SideResult) string { return benchfmt.Micros(s.ClientCPU.Median) },
 	"CPU per replica":     func(s *compare.SideResult) string { return benchfmt.Micros(median(s, "replica_cpu_us")) },
 	"throughput":          func(s *compare.SideResult) string { return benchfmt.Rate(s.QPS.Median) },
 	"wall time":           func(s *compare.SideResult) string { return benchfmt.Micros(1e6 / s.QPS.Median) },
