@@ -209,3 +209,27 @@ func TestQuoteRequirements(t *testing.T) {
 	w.launch("-config", w.file(config))
 	w.hasReports("a5=10 a8~13")
 }
+
+// The result of quote-query may change through a column that the feed does not store.
+func checkQuoteQuery(w *world) {
+	config := strings.TrimSuffix(w.quoteMarket(), "poll = 200ms\n") + "poll = 200ms\nquote-poll = 100ms\n" +
+		"quote-query = SELECT listing_id, price * length(note) AS price, bid, quoted_at FROM quote ORDER BY note\n"
+	w.db.Exec("INSERT INTO bar VALUES (3, '2024-01-05', 10, 1); INSERT INTO quote VALUES (3, 11, 1, '2024-01-08 12:00:00', 'x')")
+	f := w.launch("-config", w.file(config))
+	w.hasReports("c5=10 c8~11")
+	for price := 1; price <= 5; price++ { // meanwhile the quotes are idle, and their polls only compute checksums
+		w.commits(fmt.Sprint("UPDATE bar SET close = ", price), fmt.Sprintf("c5=%d c8~11", price))
+	}
+	w.commits("UPDATE quote SET note = 'xx'", "c5=5 c8~22")
+	w.shows("bar", protocol.FeedOK)
+	if strings.Contains(f.log(), "checksum of the quotes") {
+		w.Error("idle polls have read all quotes")
+	}
+}
+
+func TestPollsFollowTheQuoteQuery(t *testing.T) { checkQuoteQuery(postgres(t, "SELECT 1")) }
+
+func TestMariaDBPollsFollowTheQuoteQuery(t *testing.T) {
+	t.Parallel()
+	checkQuoteQuery(newWorld(t, dbtest.MariaDB(t), oneNode))
+}

@@ -155,6 +155,11 @@ func (q *QuotePlan) convert(row *dataset.Row) (id string, _ quotes.Row) {
 	return id, quotes.ReadRow(q.feed.quoteColumns, row.Fields[1:], row.Types[1:])
 }
 
+// NewChecksummer returns the checksummer of the rows that ReadAll reads.
+func (q *QuotePlan) NewChecksummer() (*sqldb.Checksummer, error) {
+	return q.feed.Database.NewChecksummer("", q.query, nil, q.Source.Fields)
+}
+
 // ReadAll reads all quotes, in an exported snapshot unless that is "".
 func (q *QuotePlan) ReadAll(ctx context.Context, snapshot string) (_ QuoteRows, err error) {
 	defer func() { err = q.named(err) }()

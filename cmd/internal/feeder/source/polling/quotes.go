@@ -38,7 +38,7 @@ func (p *poller) runWithQuotes(ctx context.Context) (err error) {
 	p.session.OpenQuotes(p.quotePlan)
 	p.feed.Record.Status.AwaitQuotes()
 	q := &quotePoller{session: p.session, copied: make(chan struct{})}
-	if q.checksummer, err = p.feed.Database.NewChecksummer(p.feed.Quotes.From, "", nil, p.quotePlan.Source.Fields); err != nil {
+	if q.checksummer, err = p.quotePlan.NewChecksummer(); err != nil {
 		return err
 	}
 	if p.session.Staleness(p.plan, p.setup) == "" {
