@@ -278,3 +278,28 @@ func BenchmarkPanelNotices(b *testing.B) {
 		}
 	}
 }
+
+// A node that restarts may give its tables other slots than they have on the other shards.
+func TestNoticesOfAPanelDoNotDependOnSlots(t *testing.T) {
+	r := openResearch(t)
+	for i, name := range []string{"ended", "recent"} {
+		table := protocol.Table{Name: name, Number: uint32(20 - i), Cadence: protocol.CadenceDay, Indicators: []protocol.Indicator{{ID: "x"}}}
+		r.write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{table}}})
+	}
+	for i := range 9 {
+		r.put("ended", marketKey(i), "2020-01-02", 0, 1)
+		r.put("recent", marketKey(i), "2024-01-02", 0, 1)
+	}
+	r.shares[0].CloseShards()
+	if err := r.shares[0].Reopen(); err != nil {
+		t.Fatal(err)
+	}
+	r.link()
+	q := protocol.Panel{Dates: endsOf("2024-01-02")}
+	q.Fresh = "5d"
+	for range r.shares {
+		if _, notices := r.panel(q, "ended", "x + recent.x"); !strings.Contains(fmt.Sprint(notices), "2020-01-02") {
+			t.Errorf("no notice names the last day of the table: %q", notices)
+		}
+	}
+}

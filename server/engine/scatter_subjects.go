@@ -24,8 +24,7 @@ type borrowed struct {
 func (j *job) borrow(reads *model.Reads, subjects []uint32) error {
 	var all []borrowed
 	c := j.root.Catalog()
-	byNumber := func(a, b int) int { return cmp.Compare(c.Table(a).Number, c.Table(b).Number) } // slots differ between nodes
-	for _, slot := range slices.SortedFunc(slices.Values(reads.Tables), byNumber) {
+	for _, slot := range slices.SortedFunc(slices.Values(reads.Tables), c.CompareSlots) {
 		if !j.root.Partial(slot) {
 			continue
 		}

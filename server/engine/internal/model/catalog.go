@@ -177,6 +177,12 @@ func cloneTogether(texts []string) []string {
 // Table returns the definition of the table in a slot.
 func (c *Catalog) Table(slot int) *protocol.Table { return c.tables[slot] }
 
+// CompareSlots orders slots by the numbers of their tables. All nodes agree on that order, although
+// their slots may differ.
+func (c *Catalog) CompareSlots(a, b int) int {
+	return cmp.Compare(c.tables[a].Number, c.tables[b].Number)
+}
+
 // CopyTables returns a new slice of the definitions, by slot.
 func (c *Catalog) CopyTables() []*protocol.Table { return slices.Clone(c.tables) }
 

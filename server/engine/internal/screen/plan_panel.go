@@ -77,7 +77,7 @@ func (p Plan) days(r *panel, q *protocol.Panel) error {
 // shareNewestDays merges the only findings on which the second round of an audit depends. So the
 // dates of a panel need no round trip for their notices.
 func (p Plan) shareNewestDays(a *panelAudit) error {
-	slots := slices.Sorted(slices.Values(p.audit.reads.Tables))
+	slots := slices.SortedFunc(slices.Values(p.audit.reads.Tables), p.Root.Catalog().CompareSlots)
 	a.newest = map[int]int64{}
 	for _, slot := range slots {
 		a.newest[slot] = a.Cache.NewestDay(slot)

@@ -1,7 +1,6 @@
 package write
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -166,7 +165,7 @@ func (d *draft) putTables(p *protocol.PutTables, now int64) error {
 	}
 	d.build.SetCatalog(grown)
 	// Slots differ between nodes, and all must spend the batch of the entry on the same table.
-	slices.SortFunc(changed, func(a, b int) int { return cmp.Compare(grown.Table(a).Number, grown.Table(b).Number) })
+	slices.SortFunc(changed, grown.CompareSlots)
 	for _, slot := range changed {
 		if d.batch.PutTable(grown.Table(slot)); slot < len(before) {
 			d.applySettings(slot, before[slot])

@@ -1,7 +1,6 @@
 package write
 
 import (
-	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -42,7 +41,7 @@ func (d *draft) undoImport(id protocol.ImportID, done *protocol.Removed) error {
 		}
 	}
 	// Slots differ between nodes, and all must spend the batch of the entry on the same table.
-	for _, slot := range slices.SortedFunc(maps.Keys(u.oldest), func(a, b int) int { return cmp.Compare(c.Table(a).Number, c.Table(b).Number) }) {
+	for _, slot := range slices.SortedFunc(maps.Keys(u.oldest), c.CompareSlots) {
 		if c.Table(slot).Keep != "" {
 			r := d.retained(slot)
 			r.floor = min(r.floor, u.oldest[slot])
