@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
-	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -86,17 +85,7 @@ func TestFeedsWaitForTheUpgrade(t *testing.T) {
 		t.Skip("needs the program of an older version; run make upgrade")
 	}
 	t.Parallel()
-	c := clustertest.New(t, clustertest.Options{})
-	old := c.Nodes[2]
-	runOld(c, old)
-	c.StartEtcd()
-	c.StartAll()
-	c.AwaitReady()
-	if c.Master() == old { // it hands over when it stops
-		old.Stop()
-		old.Start()
-		c.AwaitReady()
-	}
+	c, old := startWithOldFollower(t)
 	w := &protocol.FeedWrite{Name: "pg", Cursor: "1"}
 	if _, err := c.Client().Feed(t.Context(), w, client.Via(c.Master().Native)); !errors.Is(err, protocol.ErrUnsupported) || !strings.Contains(err.Error(), "too old") {
 		t.Fatalf("before the upgrade: %v", err)

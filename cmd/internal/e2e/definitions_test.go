@@ -101,12 +101,7 @@ func TestDefinitionsWaitForTheUpgrade(t *testing.T) {
 		t.Skip("needs the program of an older version; run make upgrade")
 	}
 	t.Parallel()
-	c := clustertest.New(t, clustertest.Options{})
-	old := c.Nodes[2]
-	runOld(c, old)
-	c.StartEtcd()
-	c.StartAll()
-	c.AwaitReady()
+	c, old := startWithOldFollower(t)
 	newMaster := func() string {
 		for c.Master() == old { // it hands over when it stops
 			old.Stop()

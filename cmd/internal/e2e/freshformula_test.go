@@ -6,8 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 )
 
 func checkFreshFormula(t *testing.T, addr, want string) {
@@ -49,17 +47,7 @@ func TestFreshFormulaWaitsForTheUpgrade(t *testing.T) {
 		t.Skip("needs the program of an older version; run make upgrade")
 	}
 	t.Parallel()
-	c := clustertest.New(t, clustertest.Options{})
-	old := c.Nodes[2]
-	runOld(c, old)
-	c.StartEtcd()
-	c.StartAll()
-	c.AwaitReady()
-	if c.Master() == old { // it hands over when it stops
-		old.Stop()
-		old.Start()
-		c.AwaitReady()
-	}
+	c, old := startWithOldFollower(t)
 	addr := c.Master().Native
 	commands := [][]string{{"catalog", "define", "n = count()", "-fresh", "5d", "-addr", addr},
 		{"restore", "-addr", addr, "-force", filepath.Join(formatsDir, "fresh-formula", "backup.kama")}}

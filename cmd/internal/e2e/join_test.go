@@ -56,17 +56,7 @@ func TestJoinWaitsForTheUpgrade(t *testing.T) {
 		t.Skip("needs the program of an older version; run make upgrade")
 	}
 	t.Parallel()
-	c := clustertest.New(t, clustertest.Options{})
-	old := c.Nodes[2]
-	runOld(c, old)
-	c.StartEtcd()
-	c.StartAll()
-	c.AwaitReady()
-	if c.Master() == old { // it hands over when it stops
-		old.Stop()
-		old.Start()
-		c.AwaitReady()
-	}
+	c, old := startWithOldFollower(t)
 	master := c.Master()
 	gateway := c.StartGatewayOf(*oldProgram, "old-gateway")
 	c.Within("the gateway is ready", gateway.Ready)

@@ -80,17 +80,7 @@ func TestSettingsWaitForTheUpgrade(t *testing.T) {
 	if out, err := oldCommand("verify", "-db", unpack(t, fixture, "lone-killed")); err == nil || !strings.Contains(out, "use the version that wrote it") {
 		t.Errorf("the old program on a store of format 2: %v\n%s", err, out)
 	}
-	c := clustertest.New(t, clustertest.Options{})
-	old := c.Nodes[2]
-	runOld(c, old)
-	c.StartEtcd()
-	c.StartAll()
-	c.AwaitReady()
-	if c.Master() == old { // it hands over when it stops
-		old.Stop()
-		old.Start()
-		c.AwaitReady()
-	}
+	c, old := startWithOldFollower(t)
 	addr := c.Master().Native
 	must(t, "catalog", "set", "-addr", addr, "eps_basic=flow,per_share")
 	file := writeRows(t, "ts_code,ann_date,end_date,report_type,basic_eps\nA,20240426,20240331,1,1\nA,20240426,20240331,6,2\n")

@@ -41,17 +41,7 @@ func TestShareCountsWaitForTheUpgrade(t *testing.T) {
 	if out, err := oldCommand("verify", "-db", unpack(t, fixture, "lone-killed")); err == nil || !strings.Contains(out, "use the version that wrote it") {
 		t.Errorf("the old program on a store with the flag: %v\n%s", err, out)
 	}
-	c := clustertest.New(t, clustertest.Options{})
-	old := c.Nodes[2]
-	runOld(c, old)
-	c.StartEtcd()
-	c.StartAll()
-	c.AwaitReady()
-	if c.Master() == old { // it hands over when it stops
-		old.Stop()
-		old.Start()
-		c.AwaitReady()
-	}
+	c, old := startWithOldFollower(t)
 	addr := c.Master().Native
 	set := []string{"catalog", "set", "assets=shares", "-addr", addr}
 	for _, args := range [][]string{set, {"restore", "-addr", addr, "-force", filepath.Join(fixture, "backup.kama")}} {

@@ -111,6 +111,24 @@ func runOld(c *clustertest.Cluster, n *clustertest.Node) (hasSecret bool) {
 	return true
 }
 
+// startWithOldFollower starts a cluster in which one follower runs the program of -old, and returns
+// that node too.
+func startWithOldFollower(t *testing.T) (*clustertest.Cluster, *clustertest.Node) {
+	t.Helper()
+	c := clustertest.New(t, clustertest.Options{})
+	old := c.Nodes[2]
+	runOld(c, old)
+	c.StartEtcd()
+	c.StartAll()
+	c.AwaitReady()
+	if c.Master() == old { // it hands over when it stops
+		old.Stop()
+		old.Start()
+		c.AwaitReady()
+	}
+	return c, old
+}
+
 // startOldClients starts a gateway of each version, and the old SDK against the nodes and against
 // each gateway. check waits until these and the old CLI have written and read at every address.
 func startOldClients(t *testing.T, c *clustertest.Cluster) (check, stop func()) {

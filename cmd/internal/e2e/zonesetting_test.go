@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/internal/test/natstest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -72,17 +71,7 @@ func TestMarketZoneWaitsForTheUpgrade(t *testing.T) {
 	if err == nil || !strings.Contains(string(out), "use the version that wrote it") {
 		t.Errorf("the old program on a store with a zone: %v\n%s", err, out)
 	}
-	c := clustertest.New(t, clustertest.Options{})
-	old := c.Nodes[2]
-	runOld(c, old)
-	c.StartEtcd()
-	c.StartAll()
-	c.AwaitReady()
-	if c.Master() == old { // it hands over when it stops
-		old.Stop()
-		old.Start()
-		c.AwaitReady()
-	}
+	c, old := startWithOldFollower(t)
 	dir, addr := t.TempDir(), c.Master().Native
 	must(t, "import", fileIn(t, dir, "day.csv", "subject,report_date,close\nus:A,2024-01-08,100\n"), "-table", "px", "-create", "-addr", addr)
 	set := []string{"catalog", "set", "-table", "px", "-cadence", "day", "-market-zone", "America/New_York", "-addr", addr}
