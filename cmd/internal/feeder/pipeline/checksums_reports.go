@@ -112,10 +112,7 @@ func (s *scope) widen() (grown bool) {
 	if s == nil || s.groups == nil {
 		return false
 	}
-	keyOf := func(id string) string { return id }
-	if d := s.target.session.Feed.directory; d != nil {
-		keyOf = d.Key
-	}
+	keyOf := s.target.session.Feed.keyOf
 	for group := range s.groups {
 		if id, known := s.target.ids[group]; known {
 			s.keys[keyOf(id)] = true

@@ -110,8 +110,8 @@ func (s *subjectZones) readHiding(ctx context.Context) error {
 		return err
 	}
 	for _, other := range stored.Others {
-		if d, err := record.ParseDefinition(other.Source); other.Name == s.feed.References && err == nil {
-			s.hides = d.HideMissing
+		if other.Name == s.feed.References {
+			s.hides = record.HidesMissing(&other)
 		}
 	}
 	return nil

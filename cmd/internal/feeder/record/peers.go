@@ -3,7 +3,6 @@ package record
 import (
 	"context"
 
-	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -15,10 +14,9 @@ func HidesMissing(f *protocol.Feed) bool {
 
 // HidingPeers returns the names of the other feeds that have the key hide-missing.
 func (r *Record) HidingPeers(ctx context.Context) (names []string, err error) {
-	var list protocol.FeedList
-	err = r.o.Retry(ctx, func() error { return r.o.Client.Feeds(ctx, &list, client.Linearizable()) })
-	for i := range list.Feeds {
-		if f := &list.Feeds[i]; f.Name != r.o.Name && HidesMissing(f) {
+	feeds, err := r.Feeds(ctx)
+	for i := range feeds {
+		if f := &feeds[i]; f.Name != r.o.Name && HidesMissing(f) {
 			names = append(names, f.Name)
 		}
 	}

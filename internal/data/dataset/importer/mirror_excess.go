@@ -21,7 +21,7 @@ func (e Excess) Error() string {
 		return fmt.Sprintf("%s, effective %s: a subject has at most %d dated versions", e.Report.Subject,
 			times.Format(e.Report.DeclareDate.Seconds), protocol.MaxVersions)
 	}
-	return fmt.Sprintf("%s: a subject has at most %d reports in a table, so delete older rows at the source", identityText(&e.Report),
+	return fmt.Sprintf("%s: a subject has at most %d reports in a table, so delete older rows at the source", IdentityText(&e.Report),
 		protocol.MaxSubjectRows)
 }
 

@@ -19,9 +19,6 @@ type Repeats struct {
 	Examples   []string // the first identities
 }
 
-// IdentityText names the identity of a report.
-func IdentityText(r *protocol.Report) string { return identityText(r) }
-
 // CompareContent orders the reports of one identity, for a choice that ignores their order.
 func CompareContent(a, b *protocol.Report) int {
 	return cmp.Or(slices.Compare(a.Values, b.Values), strings.Compare(a.Period, b.Period), cmp.Compare(a.Year, b.Year))

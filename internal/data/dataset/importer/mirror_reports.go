@@ -173,7 +173,7 @@ func (d *differ) distinct(rows []sourceRow) []sourceRow {
 			s.Repeated++
 		default:
 			if s.Superseded++; s.FirstSuperseded == "" {
-				s.FirstSuperseded = "a row of " + identityText(&r.Report)
+				s.FirstSuperseded = "a row of " + IdentityText(&r.Report)
 			}
 		}
 	}
@@ -293,7 +293,7 @@ func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted boo
 	}
 	s.stored++
 	if !found {
-		d.sum.example(&d.sum.Removed, "not in the source", func() string { return identityText(&id) })
+		d.sum.example(&d.sum.Removed, "not in the source", func() string { return IdentityText(&id) })
 		d.out = appendRow(d.out[:0], &id)
 		d.removals.write(s.subject, d.out)
 		d.rewriteLater(s.rows, at, &id)
@@ -309,7 +309,7 @@ func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted boo
 		if !sameValue(stored, read) {
 			r.values++
 			if s.subject == d.last.Subject && compareRows(&id, &d.last) == 0 && isCut(read, stored) {
-				d.sum.Cut = fmt.Sprintf("%s of %s is %s, and was %s", d.ids[j], identityText(&id), digits(read), digits(stored))
+				d.sum.Cut = fmt.Sprintf("%s of %s is %s, and was %s", d.ids[j], IdentityText(&id), digits(read), digits(stored))
 			}
 		}
 	}
@@ -347,7 +347,7 @@ func (d *differ) finish(s *sourceSeries) {
 	d.out = d.out[:0]
 	for i := range s.rows {
 		r := &s.rows[i]
-		describe := func() string { return identityText(&r.Report) }
+		describe := func() string { return IdentityText(&r.Report) }
 		switch r.kind {
 		case kindNew:
 			r.values = valuesIn([]protocol.Report{r.Report})
@@ -379,6 +379,7 @@ func (d *differ) finish(s *sourceSeries) {
 	}
 }
 
-func identityText(r *protocol.Report) string {
+// IdentityText names the identity of a report.
+func IdentityText(r *protocol.Report) string {
 	return fmt.Sprintf("%s, %s, report_type %s", r.Subject, reportDates{r.ReportDate, r.DeclareDate}, r.Type)
 }
