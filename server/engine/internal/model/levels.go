@@ -52,7 +52,10 @@ func (c *Catalog) screenLevel(slot int, q *protocol.Screen) language.Level {
 	for _, column := range q.Columns {
 		if _, isID := c.readable[slot].Column(column.Of); column.As != "" || !isID { // an ID such as 10k is no expression
 			_ = levels.Add(column.Of, column.As)
-			if tree, err := expr.Bind(column.Of, params); err == nil && column.As == "" && !tree.IsName() {
+			if column.As != "" {
+				continue
+			}
+			if tree, err := expr.Bind(column.Of, params); err == nil && !tree.IsName() {
 				levels.Highest = max(levels.Highest, language.V040) // earlier releases require a name
 			}
 		}
