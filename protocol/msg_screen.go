@@ -63,7 +63,7 @@ func (s *Screen) Question() *Screen { return s }
 
 // ScreenColumn is a column of a screen.
 type ScreenColumn struct {
-	As string `wire:"as"` // its name; "" = Of is the name of an indicator, an attribute or another column
+	As string `wire:"as"` // its name; "" = it is named after Of
 	Of string `wire:"of"` // an expression
 }
 

@@ -42,7 +42,7 @@ func (w *walkForUsage) walkMixture(n *node, at usageContext) dimension {
 }
 
 // noteShiftedOperand finds a sum or a rate that is written out, such as x + ago(x, 1q). A
-// difference is no mistake: it gives the single quarter.
+// difference is not reported: it gives the single quarter, except in the first of a fiscal year.
 func (w *walkForUsage) noteShiftedOperand(n *node, left, right dimension) {
 	shifts := func(arg *node) bool { return arg.op == opCall && arg.fn.id == fnAgo && withinYears(arg) }
 	i := slices.IndexFunc(n.args, shifts)

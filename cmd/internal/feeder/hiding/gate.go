@@ -14,7 +14,8 @@ import (
 // Waiting says why a feed hides nothing.
 const Waiting = "hide-missing has no effect until all nodes are upgraded and running"
 
-// probeInterval is the time between attempts after a refusal. An attempt may wait for a dead node.
+// probeInterval is the time between attempts after a rejection. An attempt may wait for a dead
+// node.
 const probeInterval = 10 * time.Second
 
 // gate is what a Hider knows of the cluster's version gate.
@@ -35,8 +36,8 @@ func (g *gate) mayRefuse(err error) bool {
 	return !g.open.Load() && (errors.Is(err, protocol.ErrUnsupported) || errors.Is(err, protocol.ErrBadRequest) || fault.AwaitsNodes(err))
 }
 
-// noteRefusal notes that the cluster has rejected the tag.
-func (h *Hider) noteRefusal(reason error) {
+// noteRejection notes that the cluster has rejected the tag.
+func (h *Hider) noteRejection(reason error) {
 	if h.gate.refused.Swap(new(time.Now())) == nil {
 		h.o.Log.Warn(Waiting, "reason", reason)
 	}
@@ -58,7 +59,7 @@ func (h *Hider) Supported(ctx context.Context, write Write) (bool, error) {
 	probe.Set = 0
 	switch err := write(ctx, []protocol.SubjectUpdate{probe}); {
 	case h.gate.mayRefuse(err):
-		h.noteRefusal(err)
+		h.noteRejection(err)
 		return false, nil
 	case err != nil:
 		return false, err
@@ -67,7 +68,7 @@ func (h *Hider) Supported(ctx context.Context, write Write) (bool, error) {
 	return true, nil
 }
 
-// Behind reports whether missing subjects may be visible because of a refusal. That lasts until an
+// Behind reports whether missing subjects may be visible after a rejection. That lasts until an
 // Apply of the whole source after the gate has opened. A nil Hider is never behind.
 func (h *Hider) Behind() bool { return h != nil && h.gate.behind.Load() }
 

@@ -240,7 +240,7 @@ func (h *Hider) Send(req *protocol.FeedWrite, send func(*protocol.FeedWrite) err
 	}
 	err := send(req)
 	if err == nil { // so the tag was the cause
-		h.noteRefusal(rejection)
+		h.noteRejection(rejection)
 	}
 	return err
 }

@@ -56,8 +56,8 @@ func TestPlanRespectsOtherOwners(t *testing.T) {
 	}
 }
 
-func TestARefusalIsRetriedAfterAPause(t *testing.T) {
-	for _, refusal := range []error{
+func TestARejectionIsRetriedAfterAPause(t *testing.T) {
+	for _, rejection := range []error{
 		protocol.Errorf(protocol.CodeUnsupported, "a node is too old"),
 		protocol.Errorf(protocol.CodeBadRequest, "subject 0: tag kind %q: %v", hidden.Kind, protocol.ErrNameComma),
 	} {
@@ -74,7 +74,7 @@ func TestARefusalIsRetriedAfterAPause(t *testing.T) {
 					t.Errorf("%v after %d writes; behind: %t", err, writes, h.Behind())
 				}
 			}
-			apply(refusal, 1, true)
+			apply(rejection, 1, true)
 			apply(nil, 1, true)
 			time.Sleep(probeInterval)
 			apply(nil, 2, false)

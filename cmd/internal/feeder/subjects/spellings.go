@@ -8,7 +8,7 @@ import (
 )
 
 // spellings finds the ID that a reference means although it is printed differently, as 7 and 000007
-// are. An ID that is spelled exactly like the reference has precedence, so the IDs that the feed of
+// are. An ID that has the same text as the reference has precedence, so the IDs that the feed of
 // subjects returns always stay distinct.
 type spellings struct {
 	equality sqldb.Equality

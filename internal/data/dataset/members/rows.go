@@ -98,7 +98,7 @@ type Disagreement struct {
 
 // Merge joins the rows of one subject that have the same effective time, and sorts them by it.
 // Topics and tags give their union. Of any other attribute, and of the tags of the kind single, the
-// last value wins if the rows are ordered, and otherwise the greatest.
+// last value wins if the rows are ordered, and otherwise the largest.
 func Merge(rows []Row, single string, ordered bool) (merged []Row, d Disagreement) {
 	if len(rows) < 2 {
 		return rows, d

@@ -46,7 +46,8 @@ func namesEditor(l *schema.Link) bool {
 	return editorWords.in(l.Columns[0].Name) && !l.InKey() && public
 }
 
-// isMasterData reports whether a table has companies or the like, whoever looks after its rows.
+// isMasterData reports whether a table lists entities, such as companies, that other tables
+// reference. Such a table is not personal data, even if it references a user.
 func isMasterData(t *schema.Table, tables []*schema.Table) bool {
 	return entityWords.ends(noun(t)) && !personalWords.in(t.Bare) && !personWords.in(t.Bare) && len(linksTo(t, tables)) > 0
 }
