@@ -2,6 +2,7 @@ import { connected, errorOf, KamaitachiError } from "./errors.js"
 import { bind, type Bindable } from "./expression.js"
 import type { paths } from "./schema.js"
 import { Servers, type Served } from "./servers.js"
+import { Tokens, type GetToken, type Token } from "./tokens.js"
 import type { Groups, Notice, Schemas, Screen } from "./types.js"
 import { follow, type LivePage, type WatchFailure, type WatchOptions, type WatchQuery } from "./watch.js"
 
@@ -9,6 +10,8 @@ export interface ClientOptions {
   /** Of a node, a gateway or a proxy, without /api/v2. In a browser it may be relative. */
   url: string | URL
   token?: string
+  /** Is called for the first token unless `token` is set, and for a new token whenever a server rejects the current token. */
+  getToken?: GetToken
   user?: string
   password?: string
   /** Replaces the global fetch. */
@@ -45,10 +48,12 @@ function finite(name: string, value: unknown): unknown {
 export class Client {
   readonly #servers: Servers
   readonly #headers: Record<string, string> = {}
+  readonly #tokens?: Tokens
 
-  constructor({ url, token, user, password = "", fetch }: ClientOptions | ClusterOptions) {
+  constructor({ url, token, getToken, user, password = "", fetch }: ClientOptions | ClusterOptions) {
     this.#servers = new Servers([url].flat(), (address, init) => (fetch ?? globalThis.fetch)(address, init))
-    if (token) this.#headers.Authorization = `Bearer ${token}`
+    if (getToken) this.#tokens = new Tokens(getToken, token)
+    else if (token) this.#headers.Authorization = `Bearer ${token}`
     else if (user) this.#headers.Authorization = `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)))}`
   }
 
@@ -163,7 +168,21 @@ export class Client {
     return (await this.#send(path, options)).response
   }
 
-  async #send(path: string, { body, headers, signal }: RequestOptions): Promise<Served> {
+  /** Sends a request, and once more with a new token after a 401. That is safe for writes too: a rejected request has no effect. */
+  async #send(path: string, options: RequestOptions): Promise<Served & { token?: Token }> {
+    if (!this.#tokens || new Headers(options.headers).has("Authorization")) return this.#sendOnce(path, options)
+    for (let isRetry = false; ; isRetry = true) {
+      const token = await this.#tokens.get(options.signal)
+      try {
+        return { ...await this.#sendOnce(path, { ...options, headers: { ...options.headers, Authorization: `Bearer ${token.text}` } }), token }
+      } catch (error) {
+        if (!(error instanceof KamaitachiError) || error.status !== 401 || isRetry) throw error
+        token.rejected = true
+      }
+    }
+  }
+
+  async #sendOnce(path: string, { body, headers, signal }: RequestOptions): Promise<Served> {
     const init: RequestInit = body === undefined
       ? { signal, headers: { ...this.#headers, ...headers } }
       : { signal, headers: { "Content-Type": "application/json", ...this.#headers, ...headers }, method: "POST", body: JSON.stringify(body, finite) }

@@ -2,5 +2,6 @@ export { Client, type CallOptions, type ClientOptions, type ClusterOptions, type
 export { KamaitachiError } from "./errors.js"
 export { expr, Expression, type Bindable, type Param } from "./expression.js"
 export type { paths } from "./schema.js"
+export type { GetToken } from "./tokens.js"
 export type * from "./types.js"
 export type { LivePage, RowChange, WatchFailure, WatchOptions, WatchQuery } from "./watch.js"

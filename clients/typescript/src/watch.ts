@@ -5,6 +5,7 @@ import { bind } from "./expression.js"
 import { Outage } from "./outage.js"
 import { pause } from "./pause.js"
 import type { Served, Servers } from "./servers.js"
+import type { Token } from "./tokens.js"
 import type { Row, Schemas, Screen } from "./types.js"
 
 export type WatchQuery = { screen: Screen } | { snapshot: Schemas["SnapshotQuery"] } | { select_snapshot: Schemas["SelectSnapshotQuery"] }
@@ -15,7 +16,7 @@ export interface WatchOptions {
   minIndex?: number
   /** For how long to reconnect before the error is thrown, in milliseconds. Default: one minute. */
   retryFor?: number
-  /** Is called before each attempt to reconnect. */
+  /** Is called before each attempt to reconnect after a failure. The expiry of a token that `getToken` renews is not a failure. */
   onRetry?: (error: KamaitachiError) => void
 }
 
@@ -40,7 +41,7 @@ export interface WatchFailure<ID extends string = string> {
   error: KamaitachiError
 }
 
-type Open = (options: { body: object; headers: Record<string, string>; signal: AbortSignal }) => Promise<Served>
+type Open = (options: { body: object; headers: Record<string, string>; signal: AbortSignal }) => Promise<Served & { token?: Token }>
 
 /** Gives a change the names for which it has only positions. */
 function named(old: LivePage, { columns, values, ...change }: Schemas["RowChange"]): RowChange {
@@ -95,29 +96,38 @@ class Stream<ID extends string> {
     }
   }
 
-  /** Yields the events of one connection. It returns when no watch is left, or in order to move to a current server. */
+  /** Yields the events of one connection. It returns when no watch is left, in order to move to a current server, or to renew the token. */
   async *#connection(outer: AbortSignal, minIndex?: number): Events<ID> {
     const leave = new AbortController(), abort = () => leave.abort(outer.reason)
     let patience = firstPageTimeout, behind = false, server: string | undefined
+    let token: Token | undefined, hasPage = false
     const open = async (signal: AbortSignal) => {
-      const { response, url } = await this.open({ body: { watches: this.#watches, min_index: minIndex }, headers: this.#headers, signal })
-      server = url
-      void this.servers.awaitBetter(url, () => behind, signal).then(found => found && leave.abort())
-      return response
+      const served = await this.open({ body: { watches: this.#watches, min_index: minIndex }, headers: this.#headers, signal })
+      server = served.url
+      token = served.token
+      void this.servers.awaitBetter(server, () => behind, signal).then(found => found && leave.abort())
+      return served.response
     }
     outer.throwIfAborted()
     outer.addEventListener("abort", abort)
     try {
       for await (const message of events(open, () => patience, leave.signal)) {
+        if (token && message.event === "end" && JSON.parse(message.data).status === 401) {
+          token.rejected = true
+          if (hasPage) break // a token that never gets a page counts as a failure, with its backoff
+        }
         const event = this.#apply(message)
         if (!event) continue
         if (!event.error) {
+          hasPage = true
           patience = Math.min(3 * this.#heartbeat, this.#heartbeat + heartbeatSlack)
           behind = event.stale?.code === "node_behind"
         }
         yield event
         if (!this.#watches.length) return
       }
+      this.outage.lost(this.#heartbeat) // shows only if the renewal is slow
+      await pause(minBackoff, outer)
     } catch (error) {
       outer.throwIfAborted()
       this.outage.lost(this.#heartbeat)
