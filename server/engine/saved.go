@@ -69,16 +69,16 @@ func checkSaved(rt *model.Root, w *protocol.Write) error {
 	if next == nil || err != nil {
 		return err
 	}
-	after := rt.WithCatalog(next)
+	before, after := rt.WithCatalog(rt.Catalog()), rt.WithCatalog(next)
 	for slot, t := range next.CopyTables() {
 		for i := range t.Screens {
 			s := &t.Screens[i]
 			err := screen.CheckSaved(after, slot, &s.Screen)
 			switch {
 			case err == nil:
-			case saves(w, s.Name):
+			case !hasScreen(rt.Catalog(), t.Name, s):
 				return fmt.Errorf("saved screen %q: %w", s.Name, err)
-			case screen.CheckSaved(rt, slot, &s.Screen) == nil:
+			case screen.CheckSaved(before, slot, &s.Screen) == nil:
 				return validate.BadRequest("saved screen %q would no longer run (%v); replace or delete it first", s.Name, err)
 			}
 		}
@@ -86,11 +86,11 @@ func checkSaved(rt *model.Root, w *protocol.Write) error {
 	return nil
 }
 
-// saves reports whether a write saves a screen of a name.
-func saves(w *protocol.Write, name string) bool {
-	return w.Tables != nil && slices.ContainsFunc(w.Tables.Tables, func(t protocol.Table) bool {
-		return slices.ContainsFunc(t.Screens, func(s protocol.SavedScreen) bool { return s.Name == name })
-	})
+// hasScreen reports whether a table has this very screen. A write may repeat a screen that has
+// stopped running, for example because its topic is gone.
+func hasScreen(c *model.Catalog, table string, s *protocol.SavedScreen) bool {
+	slot, ok := c.Find(table)
+	return ok && slices.ContainsFunc(c.Table(slot).Screens, func(stored protocol.SavedScreen) bool { return stored.Equal(s) })
 }
 
 // catalogAfter returns the catalog after a valid write, or nil if the write does not change it.

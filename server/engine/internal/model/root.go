@@ -51,6 +51,8 @@ type Root struct {
 	borrowed     []Borrowed      // of one query; a published root has none
 	ends         map[int]int64   // likewise; see WithEnds
 	feeds        []protocol.Feed // by name
+
+	awaitsSubjects bool // see AwaitsSubjects
 }
 
 // subjectChunk is 256 subjects, and the short forms of their keys. An answer that is only encoded

@@ -56,7 +56,7 @@ func (r *Root) Matching(ss *SubjectSet, topic Members, sc *Resolver) Members {
 
 func (r *Root) Topic(name string) (Members, error) {
 	m, ok := r.topics[name]
-	if !ok && !r.hidden.hasTopic(name) && !r.ever(name) {
+	if !ok && !r.hidden.hasTopic(name) && !r.ever(name) && !r.awaitsSubjects {
 		return nil, protocol.Errorf(protocol.CodeNotFound, "unknown topic %q%s", name, suggest.Hint(name, maps.Keys(r.topics)))
 	}
 	return m, nil

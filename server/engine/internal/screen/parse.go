@@ -265,7 +265,7 @@ func (s screenCatalog) HasTagKind(kind string) bool {
 			return true
 		}
 	}
-	return false
+	return s.root.AwaitsSubjects()
 }
 
 // TagKinds returns the kinds of all tags, some of them repeatedly.
@@ -289,7 +289,7 @@ func (s screenCatalog) TagKinds() iter.Seq[string] {
 
 func (s screenCatalog) HasSubject(key string) bool {
 	_, ok := s.root.Find(key)
-	return ok
+	return ok || s.root.AwaitsSubjects()
 }
 
 func (s screenCatalog) SubjectsNear(key string) iter.Seq[string] { return s.root.KeysNear(key) }
