@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -50,11 +51,13 @@ func UserOf(ctx context.Context) string {
 // maxShown is how many bytes the audit log shows of a text that a client chose.
 const maxShown = 80
 
-func shorten(text string) string {
-	if len(text) <= maxShown {
+func shorten(text string) string { return shortenTo(text, maxShown) }
+
+func shortenTo(text string, limit int) string {
+	if len(text) <= limit {
 		return text
 	}
-	return strings.ToValidUTF8(text[:maxShown], "") + "..."
+	return strings.ToValidUTF8(text[:limit], "") + "..."
 }
 
 // Permit returns why a user may not ask this, or nil, and writes the audit log: what was refused,
@@ -71,11 +74,14 @@ func (c *Check) Permit(g *Guard, u *User, op protocol.Op, m protocol.Message, fr
 		return err
 	}
 	if what := describe(m); audited(op) && what != nil {
-		line := []any{"event", op.String(), "user", u.Name, "client", from.String(), "port", from.Port}
+		who := []any{"user", u.Name, "client", from.String(), "port", from.Port}
 		if from.User != "" {
-			line = append(line, "for", shorten(from.User))
+			who = append(who, "for", shorten(from.User))
 		}
-		g.log.Info("audit", append(line, what...)...)
+		g.log.Info("audit", slices.Concat([]any{"event", op.String()}, who, what)...)
+		if w, ok := m.(*protocol.PutTables); ok {
+			g.auditDefinitions(w, who)
+		}
 	}
 	return nil
 }
