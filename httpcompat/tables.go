@@ -9,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
+	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -31,6 +32,11 @@ func servePutTables(r *request) (response, error) {
 	r.asked = w
 	ctx, cancel := r.writeContext()
 	defer cancel()
+	if r.route.mode.V2 {
+		if w.Tables, err = adoptTables(ctx, r.backend, tables); err != nil {
+			return response{}, err
+		}
+	}
 	displaced := watchShipped(ctx, r.backend, tables)
 	applied, err := r.backend.PutTables(ctx, w)
 	if err != nil {
@@ -41,6 +47,18 @@ func servePutTables(r *request) (response, error) {
 		text = render.AppendField(text, `,"warning":`, warning)
 	}
 	return acknowledged(applied, append(text, '}')), nil
+}
+
+// adoptTables fits a list with another cluster's numbers to the catalog.
+func adoptTables(ctx context.Context, b Queries, tables []protocol.Table) ([]protocol.Table, error) {
+	if !slices.ContainsFunc(tables, func(t protocol.Table) bool { return t.Number != 0 }) {
+		return tables, nil
+	}
+	var c protocol.Catalog
+	if err := b.Catalog(ctx, &c); err != nil {
+		return nil, err
+	}
+	return byname.Adopt(tables, c.Tables), nil
 }
 
 // findTable returns the table with a name or number, or nil.
