@@ -10,6 +10,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/data/screenoption"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/internal/term/termtext"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -165,7 +166,7 @@ func parseFormulas(args []string) (formulas []protocol.Formula, err error) {
 		return nil, usageError("specify a formula: 'NAME = EXPRESSION'")
 	}
 	for _, arg := range args {
-		c := columnOf(arg)
+		c := screenoption.Column(arg)
 		if c.As == "" || c.Of == "" || strings.HasPrefix(c.Of, "=") {
 			return nil, usageError("%.80q: expected NAME = EXPRESSION as one quoted argument, such as 'margin = net_profit / revenue'", arg)
 		}

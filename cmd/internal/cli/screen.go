@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -97,7 +96,7 @@ func columnFlags(f *pflag.FlagSet, q *protocol.Screen) {
 	f.BoolVar(&q.Today, "universe-now", false, "use the current names, topics and tags of subjects, not those as of that date")
 	f.Func("columns", "`columns`, comma separated: names, or NAME = EXPRESSION", func(v string) error {
 		for _, item := range splitExpressions(v) {
-			q.Columns = append(q.Columns, columnOf(item))
+			q.Columns = append(q.Columns, screenoption.Column(item))
 		}
 		return nil
 	})
@@ -179,17 +178,6 @@ func splitExpressions(text string) []string {
 // opensText reports whether a single quote after the start of an item begins a text. In a column
 // that is only a name, such as owners' equity, it does not.
 func opensText(before string) bool { return strings.ContainsAny(before, "=(") }
-
-// columnOf reads a column: a name, an expression, or NAME = EXPRESSION.
-func columnOf(item string) protocol.ScreenColumn {
-	name, of, found := strings.Cut(item, "=")
-	name = strings.TrimSpace(name)
-	odd := func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) && c != '_' }
-	if !found || name == "" || strings.HasPrefix(of, "=") || strings.IndexFunc(name, odd) >= 0 {
-		return protocol.ScreenColumn{Of: item}
-	}
-	return protocol.ScreenColumn{As: name, Of: strings.TrimSpace(of)}
-}
 
 // screenGrid returns the answer to a screen as a grid.
 func screenGrid(r *protocol.ScreenResult, grouped bool) *grid {

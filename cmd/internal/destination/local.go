@@ -15,6 +15,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/data/filekind"
 	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
+	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
 	"github.com/kamaitachi/kamaitachi/internal/sys/private"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
@@ -107,7 +108,7 @@ func (l *Local) applyStep(w *protocol.Write) error {
 func (l *Local) PutTables(_ context.Context, w *protocol.PutTables) error {
 	l.mu.Lock()
 	// If the write is invalid for another reason, applying it reports that.
-	w, _ = makingWay(l.engine.Catalog().Tables, w, func(w *protocol.PutTables) error { return l.engine.Check(&protocol.Write{Tables: w}) })
+	w, _ = shipped.MakeWay(l.engine.Catalog().Tables, w, func(w *protocol.PutTables) error { return l.engine.Check(&protocol.Write{Tables: w}) })
 	l.mu.Unlock()
 	return l.write(&protocol.Write{Tables: w})
 }

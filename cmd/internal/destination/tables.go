@@ -67,7 +67,7 @@ func unknownTable(ref string, known []string) error {
 // GrowTables returns the catalog that a node makes of a write, to which sample definitions give
 // way.
 func GrowTables(tables []*protocol.Table, w *protocol.PutTables) ([]*protocol.Table, error) {
-	w, err := makingWay(tables, w, func(w *protocol.PutTables) error {
+	w, err := shipped.MakeWay(tables, w, func(w *protocol.PutTables) error {
 		_, err := engine.GrowTables(tables, w)
 		return err
 	})
@@ -75,15 +75,6 @@ func GrowTables(tables []*protocol.Table, w *protocol.PutTables) ([]*protocol.Ta
 		return nil, err
 	}
 	return engine.GrowTables(tables, w)
-}
-
-// makingWay returns a write that also deletes the sample definitions for which check rejects it.
-func makingWay(tables []*protocol.Table, w *protocol.PutTables, check func(*protocol.PutTables) error) (*protocol.PutTables, error) {
-	if check(w) == nil {
-		return w, nil
-	}
-	gone, err := shipped.InTheWayOf(tables, w, check)
-	return gone.DeletedIn(w), err
 }
 
 // Indicators returns the indicators that were not deleted.

@@ -8,6 +8,7 @@ import (
 	"iter"
 	"reflect"
 	"strings"
+	"unicode"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -87,4 +88,15 @@ func SortKey(text string) protocol.ScreenKey {
 		return protocol.ScreenKey{Of: of}
 	}
 	return protocol.ScreenKey{Of: text}
+}
+
+// Column reads a column: a name, an expression, or NAME = EXPRESSION.
+func Column(item string) protocol.ScreenColumn {
+	name, of, found := strings.Cut(item, "=")
+	name = strings.TrimSpace(name)
+	odd := func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) && c != '_' }
+	if !found || name == "" || strings.HasPrefix(of, "=") || strings.IndexFunc(name, odd) >= 0 {
+		return protocol.ScreenColumn{Of: item}
+	}
+	return protocol.ScreenColumn{As: name, Of: strings.TrimSpace(of)}
 }

@@ -146,3 +146,12 @@ func (d Definitions) Message() string {
 	}
 	return "this change deletes what came with the sample data and conflicts with it: " + strings.Join(names, ", ")
 }
+
+// MakeWay returns a write that also deletes the sample definitions for which check rejects it.
+func MakeWay(tables []*protocol.Table, w *protocol.PutTables, check func(*protocol.PutTables) error) (*protocol.PutTables, error) {
+	if check(w) == nil {
+		return w, nil
+	}
+	gone, err := InTheWayOf(tables, w, check)
+	return gone.DeletedIn(w), err
+}

@@ -1,0 +1,65 @@
+package catalogfile
+
+import (
+	"cmp"
+	"io"
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/query/byname"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// Dump writes a catalog as a file that Read accepts.
+func Dump(w io.Writer, catalog []*protocol.Table) error {
+	tables := mapping(nil, 0)
+	for _, t := range canonical(catalog) {
+		add(tables, t.Name, tableNode(t))
+	}
+	root, exact := mapping(nil, 0), literal(true)
+	exact.LineComment = "omitted settings of these tables and indicators are reset to their defaults"
+	add(root, "exact", exact)
+	add(root, "tables", tables)
+	encoder := yaml.NewEncoder(w)
+	encoder.SetIndent(2)
+	return cmp.Or(encoder.Encode(root), encoder.Close())
+}
+
+// canonical returns copies of the tables that do not depend on the order of their creation.
+// Indicators keep their order, because writes without ids depend on it.
+func canonical(catalog []*protocol.Table) []*protocol.Table {
+	tables := byname.Portable(catalog)
+	slices.SortFunc(tables, func(a, b *protocol.Table) int { return cmp.Compare(a.Name, b.Name) })
+	for _, t := range tables {
+		if t.DefaultReportType == protocol.DefaultReportType {
+			t.DefaultReportType = ""
+		}
+		slices.SortFunc(t.Formulas, func(a, b protocol.Formula) int { return cmp.Compare(a.ID, b.ID) })
+		slices.SortFunc(t.Screens, func(a, b protocol.SavedScreen) int { return cmp.Compare(a.Name, b.Name) })
+	}
+	return tables
+}
+
+func tableNode(t *protocol.Table) *yaml.Node {
+	indicators, formulas, screens := mapping(nil, 0), mapping(nil, 0), mapping(nil, 0)
+	for in := range destination.Indicators(t) {
+		add(indicators, in.ID, mapping(indicatorFields(in), yaml.FlowStyle))
+	}
+	for _, f := range t.Formulas {
+		if f == (protocol.Formula{ID: f.ID, Expression: f.Expression}) {
+			add(formulas, f.ID, text(f.Expression))
+		} else {
+			add(formulas, f.ID, mapping(formulaFields(&f), 0))
+		}
+	}
+	for i := range t.Screens {
+		add(screens, t.Screens[i].Name, mapping(screenFields(&t.Screens[i]), 0))
+	}
+	n := mapping(tableFields(t), 0)
+	add(n, "indicators", unlessEmpty(indicators))
+	add(n, "formulas", unlessEmpty(formulas))
+	add(n, "screens", unlessEmpty(screens))
+	return n
+}

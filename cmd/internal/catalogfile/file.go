@@ -1,0 +1,159 @@
+// Package catalogfile reads and writes a catalog as YAML, and applies such a file to a cluster in
+// one write (docs/catalog.md).
+package catalogfile
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// maxFileBytes bounds a catalog file.
+const maxFileBytes = 16 << 20
+
+// File is a parsed catalog file.
+type File struct {
+	name   string
+	exact  bool             // omitted settings have their defaults
+	tables []protocol.Table // as in a write: a zero value leaves a setting unchanged
+	lines  map[string]int   // of the definitions, by the words with which a node's errors name them
+}
+
+// Read parses a catalog file. Errors begin with its name, and give the line.
+func Read(name string, from io.Reader) (*File, error) {
+	f := &File{name: name, lines: map[string]int{}}
+	root, err := parseYAML(from)
+	if err == nil {
+		r := &reader{file: f}
+		err = r.fields(root, []field{{"exact", &f.exact}, {"tables", entryReader(r.table)}})
+	}
+	if err == nil && len(f.tables) == 0 {
+		err = errNoTables
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return f, nil
+}
+
+var errNoTables = errors.New("the file has no tables; kamaitachi catalog dump shows the format")
+
+func parseYAML(from io.Reader) (*yaml.Node, error) {
+	data, err := io.ReadAll(io.LimitReader(from, maxFileBytes+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(data) > maxFileBytes {
+		return nil, fmt.Errorf("the file is larger than %d MiB", maxFileBytes>>20)
+	}
+	data = textfile.Normalize(data)
+	number := 0
+	for line := range bytes.Lines(data) {
+		number++
+		if !utf8.Valid(line) || bytes.ContainsFunc(line, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' }) {
+			return nil, fmt.Errorf("line %d: invalid character; save the file as UTF-8 text", number)
+		}
+	}
+	var document, second yaml.Node
+	decoder := yaml.NewDecoder(bytes.NewReader(data))
+	if err = decoder.Decode(&document); errors.Is(err, io.EOF) {
+		return nil, errNoTables
+	}
+	if err == nil {
+		err = decoder.Decode(&second)
+	}
+	switch {
+	case err == nil:
+		return nil, errorAt(&second, "a second YAML document begins; list all tables in one")
+	case !errors.Is(err, io.EOF):
+		return nil, fmt.Errorf(`%s; indent with spaces, and put a value in quotes if it begins with punctuation or contains ": "`,
+			strings.TrimPrefix(err.Error(), "yaml: "))
+	}
+	return document.Content[0], nil
+}
+
+func (r *reader) table(name, body *yaml.Node) error {
+	t := protocol.Table{Name: name.Value}
+	r.file.lines[fmt.Sprintf("table %q", t.Name)] = name.Line
+	of := func(read func(t *protocol.Table, name, body *yaml.Node) error) entryReader {
+		return func(name, body *yaml.Node) error { return read(&t, name, body) }
+	}
+	err := r.fields(body, append(tableFields(&t), field{"indicators", of(r.indicator)}, field{"formulas", of(r.formula)}, field{"screens", of(r.screen)}))
+	if t.ReportTypes != nil && len(t.ReportTypes) == 0 {
+		t.ReportTypes = []string{protocol.NoSetting}
+	}
+	r.file.tables = append(r.file.tables, t)
+	return err
+}
+
+func (r *reader) indicator(t *protocol.Table, name, body *yaml.Node) error {
+	in := protocol.Indicator{ID: name.Value}
+	r.file.lines[fmt.Sprintf("table %q: indicator %q", t.Name, in.ID)] = name.Line
+	var err error
+	if isText(body) {
+		err = in.SetKind(body.Value)
+	} else {
+		err = r.fields(body, indicatorFields(&in))
+	}
+	t.Indicators = append(t.Indicators, in)
+	return cmp.Or(err, protocol.CheckIndicator(in.ID))
+}
+
+func (r *reader) formula(t *protocol.Table, name, body *yaml.Node) error {
+	f := protocol.Formula{ID: name.Value}
+	r.file.lines[fmt.Sprintf("formula %s.%s:", t.Name, f.ID)] = name.Line
+	if isText(body) {
+		f.Expression = body.Value
+	} else if err := r.fields(body, formulaFields(&f)); err != nil {
+		return err
+	}
+	if f.Fresh == protocol.NoSetting {
+		f.Fresh = ""
+	}
+	t.Formulas = append(t.Formulas, f)
+	return f.Check()
+}
+
+func (r *reader) screen(t *protocol.Table, name, body *yaml.Node) error {
+	s := protocol.SavedScreen{Name: name.Value}
+	key := fmt.Sprintf("saved screen %q", s.Name)
+	if line, ok := r.file.lines[key]; ok {
+		return fmt.Errorf("line %d has a screen of the same name; names are unique across tables", line)
+	}
+	r.file.lines[key] = name.Line
+	if isEmpty(body) {
+		return errors.New("the screen is empty; indent its keys below its name")
+	}
+	if err := r.fields(body, screenFields(&s)); err != nil {
+		return err
+	}
+	if s.Screen.Subjects != nil && len(s.Screen.Subjects) == 0 {
+		return errors.New("subjects: the list is empty; omit it to screen all subjects")
+	}
+	t.Screens = append(t.Screens, s)
+	return s.Check()
+}
+
+// locate adds the line of the definition that an error of the engine names first.
+func (f *File) locate(err error) error {
+	message := err.Error()
+	found, first := "", len(message)
+	for words := range f.lines {
+		if at := strings.Index(message, words); at >= 0 && (at < first || at == first && len(words) > len(found)) {
+			found, first = words, at
+		}
+	}
+	if found == "" {
+		return err
+	}
+	return fmt.Errorf("%s: line %d: %w", f.name, f.lines[found], err)
+}
