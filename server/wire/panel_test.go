@@ -37,15 +37,7 @@ func listenForPanels(t *testing.T, limits Limits, compute func(context.Context, 
 	t.Parallel()
 	s := &paneling{compute: compute}
 	s.Listener = New(s, Options{Listen: "127.0.0.1:0", Limits: limits, Logger: slog.New(slog.DiscardHandler)})
-	if err := s.Listener.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.Abort(t.Context()); err == nil {
-			<-s.Done()
-		}
-		s.stopService()
-	})
+	runForTest(t, s.Listener)
 	return &s.echoing
 }
 

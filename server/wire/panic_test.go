@@ -29,15 +29,7 @@ func TestBatchSurvivesAPanicOfOneRequest(t *testing.T) {
 	log := &testlog.Log{}
 	s := &echoing{}
 	s.Listener = New(fragile{s}, Options{Listen: "127.0.0.1:0", Logger: slog.New(slog.NewTextHandler(log, nil))})
-	if err := s.Listener.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.Abort(t.Context()); err == nil {
-			<-s.Done()
-		}
-		s.Listener.stopService()
-	})
+	runForTest(t, s.Listener)
 	const conns, rounds = 24, 20
 	for range rounds {
 		var all sync.WaitGroup

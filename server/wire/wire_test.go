@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"context"
 	"io"
 	"log/slog"
 	"net"
@@ -73,16 +74,23 @@ func listenOn(t *testing.T, limits Limits, loops int) *echoing {
 	t.Helper()
 	s := &echoing{searches: make(chan search, 1<<16)}
 	s.Listener = New(s, Options{Listen: "127.0.0.1:0", Limits: limits, EventLoops: loops, Logger: slog.New(slog.DiscardHandler)})
-	if err := s.Listener.Start(); err != nil {
+	runForTest(t, s.Listener)
+	return s
+}
+
+// runForTest starts a listener, and stops it without a drain when the test ends. The context of the
+// test has ended by then, so Abort would return with it while loops still begin requests.
+func runForTest(t *testing.T, l *Listener) {
+	t.Helper()
+	if err := l.Start(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := s.Abort(t.Context()); err == nil {
-			<-s.Done()
+		if err := l.Abort(context.Background()); err != nil {
+			t.Error(err)
 		}
-		s.Listener.stopService()
+		l.stopService()
 	})
-	return s
 }
 
 // asker is a greeted connection to a listener.
