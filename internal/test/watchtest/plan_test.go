@@ -5,6 +5,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -79,6 +80,8 @@ var plans = rapid.Custom(func(t *rapid.T) *plan {
 		p.setup = append(p.setup, step{write: setup})
 	}
 	p.setup = append(p.setup, step{action: redefine, saved: definitions[0]})
+	// The first hidden subject opens a version gate, which needs all nodes to be up.
+	p.setup = append(p.setup, step{write: hidden.SampleWrite()})
 	today := int64(firstDay)
 	for _, a := range rapid.Permutation([]action{kill, freeze, drain, newDay, newDay, redefine, redefine}).Draw(t, "actions") {
 		if a == newDay {
