@@ -16,6 +16,11 @@ type Page struct {
 	Op     Op     `wire:"operation,feature=cursors"` // SCREEN, GROUPS, a ranking, SUBJECTS or VALUES
 	Query  []byte `wire:"query"`                     // the request of that operation, the same for all pages
 	Cursor string `wire:"cursor"`                    // Next of the previous page; "" = the first one
+
+	// EndUser owns the cursor, among the end users of the request's user; "" = that user does.
+	EndUser string `wire:"end_user,feature=end_users"`
+	// MaxCursors is how many cursors the node keeps for EndUser; 0 = 1.
+	MaxCursors int `wire:"max_cursors,feature=end_users"`
 }
 
 // Open decodes the query from a copy, and returns an error if it has no pages.

@@ -58,6 +58,8 @@ func (s *SavedScreen) Check() error {
 		return Errorf(CodeBadRequest, "it has %d bytes, at most %d are allowed; use a topic instead of a long list of subjects", size, MaxSavedScreenBytes)
 	case q.Table != "" || q.Saved != "" || q.Notices || len(q.Permitted) > 0:
 		return Errorf(CodeBadRequest, "table, saved and notices cannot be part of a saved screen")
+	case len(q.Only) > 0 || q.EndUserRows != 0:
+		return Errorf(CodeBadRequest, "only and end_user_rows cannot be part of a saved screen")
 	case q.Params != "" && !json.Valid([]byte(q.Params)):
 		return Errorf(CodeBadRequest, "params: expected a JSON object")
 	case s.Known > KnownLatest || s.Lag < -MaxLag || s.Lag > MaxLag || s.Lag != 0 && s.Known != KnownAtDate,
@@ -101,6 +103,13 @@ func (b *Backtest) ResolveSaved(tables []*Table) error {
 	if b.Table != "" && b.Table != t.Name && b.Table != strconv.FormatUint(uint64(t.Number), 10) {
 		return Errorf(CodeBadRequest, "saved screen %q is about table %q, not %.80q", b.Saved, t.Name, b.Table)
 	}
+	if b.EndUserRows > 0 {
+		confined, err := confine(b.Screen, t, &saved.Screen)
+		if err != nil {
+			return err
+		}
+		b.Screen = confined
+	}
 	q := saved.Screen
 	if err := q.override(&b.Screen); err != nil {
 		return err
@@ -129,7 +138,7 @@ func (b *Backtest) ResolveSaved(tables []*Table) error {
 // override gives a saved screen the sort, the universe and the parameters of a request.
 func (s *Screen) override(by *Screen) error {
 	allowed := Screen{Table: by.Table, Saved: by.Saved, At: by.At, KnownAt: by.KnownAt, Offset: by.Offset, Limit: by.Limit, Notices: by.Notices,
-		Sort: by.Sort, Topic: by.Topic, Subjects: by.Subjects, Selection: by.Selection, Params: by.Params, Permitted: by.Permitted}
+		Sort: by.Sort, Topic: by.Topic, Subjects: by.Subjects, Selection: by.Selection, Params: by.Params, Permitted: by.Permitted, Only: by.Only}
 	if !bytes.Equal(allowed.AppendTo(nil), by.AppendTo(nil)) {
 		return Errorf(CodeBadRequest, "saved screen %q: only at, known_at, offset, limit, sort, universe and params can be overridden", by.Saved)
 	}
@@ -139,6 +148,7 @@ func (s *Screen) override(by *Screen) error {
 	if by.Topic != "" || len(by.Subjects) > 0 || by.Selection != (Selection{}) {
 		s.Topic, s.Subjects, s.Selection = by.Topic, by.Subjects, by.Selection
 	}
+	s.Only = by.Only
 	s.withDefaults(by.Params)
 	return nil
 }

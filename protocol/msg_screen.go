@@ -46,6 +46,12 @@ type Screen struct {
 	// Permitted are the tables that the screen of Saved may name; none = all. Nodes and gateways
 	// set it for a restricted user, so that it is checked against the definition that runs.
 	Permitted []string `wire:"permitted,max=maxList,feature=params"`
+	// Only keeps the rows of these subjects; none = all. Unlike Subjects, it applies after the
+	// functions of the universe, as Where does. Only a screen at one date may have it.
+	Only []string `wire:"only,max=maxList,feature=end_users"`
+	// EndUserRows, if positive, marks the request of an end user for the screen of Saved, and is
+	// the maximum length of its page. Its Params and Sort are then restricted (docs/end-users.md).
+	EndUserRows int `wire:"end_user_rows,feature=end_users"`
 }
 
 // FeatureOptions is the feature of HELLO of nodes that accept Among, Fresh and ReportTypes of a

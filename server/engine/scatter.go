@@ -157,7 +157,11 @@ func (j *job) beginScreen(s *screen.Session, asked protocol.Screening) (screen.P
 		}
 	}
 	subjects := j.root.AllSubjects()
-	if q := asked.Question(); len(q.Subjects) > 0 && !q.Notices && j.op != protocol.OpPanel { // those look at the whole table
+	switch q := asked.Question(); {
+	case q.Notices || j.op == protocol.OpPanel: // those look at the whole table
+	case len(q.Only) > 0 && s.Independent(q):
+		subjects = j.root.FindAll(&j.sc.Resolver, q.Only)
+	case len(q.Subjects) > 0:
 		subjects = j.root.FindAll(&j.sc.Resolver, q.Subjects)
 	}
 	err = j.begin(&reads, subjects, func() []uint32 { return screen.KeyHolders(&j.root.Root, asked.Question()) })

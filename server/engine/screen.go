@@ -165,5 +165,5 @@ func (p *PreparedScreen) Screen() *protocol.Screen { return &p.screen.Query }
 // program counts whole, though screens of one shape share it.
 func (p *PreparedScreen) Size() int {
 	q := p.Screen()
-	return preparedBytes + 2*nameBytes*(len(q.Subjects)+len(q.Columns)+len(q.Sort)+len(q.ReportTypes)) + p.screen.ProgramBytes()
+	return preparedBytes + 2*nameBytes*(len(q.Subjects)+len(q.Only)+len(q.Columns)+len(q.Sort)+len(q.ReportTypes)) + p.screen.ProgramBytes()
 }

@@ -43,7 +43,12 @@ func (t *tracker) Scope(query protocol.Message) (*impact.Scope, error) {
 		scope.Shared = scope.Shared || q.Params != "" // other values may name other subjects
 	}
 	scope.Shared = scope.Shared || reads.Sections && q.Topic != "" // former members count on their days
-	scope.Separable, scope.Covers = s.Separable(slot, q), t.covers(catalog.Zone(slot), q.Topic, q.Subjects)
+	// With Only, the list of a watch is not its universe: all lists see the same values, but other
+	// subjects can change them.
+	independent, filtered := s.Independent(q), len(q.Only) > 0
+	scope.Shared = scope.Shared || filtered && (!independent || q.Selection != protocol.Selection{})
+	scope.Separable = q.TopPer == protocol.TopPer{} && (independent || filtered)
+	scope.Covers = t.covers(catalog.Zone(slot), q.Topic, q.Subjects)
 	tables := rt.TableNames(slot, reads.Tables)
 	scope.Staleness = func() protocol.Staleness { return t.e.stalenessOf(tables) }
 	return scope, nil

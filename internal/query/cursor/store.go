@@ -42,10 +42,11 @@ var ErrMalformed = protocol.Errorf(protocol.CodeBadRequest, "cursor: expected th
 type Store struct {
 	MaxBytes int
 
-	mu    sync.Mutex
-	byID  map[string]*list.Element
-	users map[string]*account
-	bytes int
+	mu        sync.Mutex
+	byID      map[string]*list.Element
+	users     map[string]*account // by owner.account
+	ofEndUser map[owner][]*list.Element
+	bytes     int
 }
 
 // account has the cursors of a user, the least recently used first.
@@ -54,8 +55,21 @@ type account struct {
 	bytes   int
 }
 
+// owner is a user, or one of the end users for whom that user sends requests.
+type owner struct{ user, endUser string }
+
+// account returns the name of the owner's account. All end users share one, whose name no user can
+// have, so that however many they are, they do not displace the cursors of other users.
+func (o owner) account() string {
+	if o.endUser != "" {
+		return ":"
+	}
+	return o.user
+}
+
 type cursor struct {
-	id, user     string
+	id           string
+	owner        owner
 	request      [sha256.Size]byte
 	applied      uint64
 	pages        [][]byte
@@ -77,7 +91,7 @@ func (c *cursor) page(n int) protocol.PageResult {
 
 // Open computes a result with read, which must stay at one index, and returns its first page.
 func (s *Store) Open(ctx context.Context, read operation.Handler, user string, q *protocol.Page) (protocol.PageResult, error) {
-	c := &cursor{id: rand.Text(), user: user, request: digest(q), bytes: cursorBytes}
+	c := &cursor{id: rand.Text(), owner: owner{user, strings.Clone(q.EndUser)}, request: digest(q), bytes: cursorBytes + len(q.EndUser)}
 	err := eachPage(ctx, read, q, func(response protocol.Message) error {
 		page := bytes.Clone(response.AppendTo(nil))
 		c.applied, c.pages, c.bytes = *operation.Applied(response), append(c.pages, page), c.bytes+cap(page)+pageBytes
@@ -90,7 +104,7 @@ func (s *Store) Open(ctx context.Context, read operation.Handler, user string, q
 		return protocol.PageResult{}, err
 	}
 	if len(c.pages) > 1 {
-		s.add(c)
+		s.add(c, max(q.MaxCursors, 1))
 	}
 	return c.page(0), nil
 }
@@ -115,41 +129,53 @@ func (s *Store) Page(user string, q *protocol.Page) (r protocol.PageResult, _ er
 	case time.Since(c.opened) > maxAge:
 		s.remove(e)
 		return r, errExpired
-	case c.user != user:
+	case c.owner != owner{user, q.EndUser}:
 		return r, protocol.Errorf(protocol.CodeForbidden, "cursor: it belongs to another user")
 	case c.request != request:
 		return r, protocol.Errorf(protocol.CodeBadRequest, "cursor: it belongs to another request; change nothing but the cursor between pages")
 	case n >= len(c.pages):
 		return r, ErrMalformed
 	}
-	s.users[user].cursors.MoveToBack(e)
+	s.users[c.owner.account()].cursors.MoveToBack(e)
 	c.used = time.Now()
 	return c.page(n), nil
 }
 
-// add makes room at the expense of the user who has most.
-func (s *Store) add(c *cursor) {
+// add makes room at the expense of the user who has most. An end user keeps at most
+// maxOwn cursors.
+func (s *Store) add(c *cursor, maxOwn int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.expire(); s.byID == nil {
-		s.byID, s.users = map[string]*list.Element{}, map[string]*account{}
+		s.byID, s.users, s.ofEndUser = map[string]*list.Element{}, map[string]*account{}, map[owner][]*list.Element{}
+	}
+	for len(s.ofEndUser[c.owner]) >= maxOwn {
+		s.remove(slices.MinFunc(s.ofEndUser[c.owner], func(a, b *list.Element) int { return a.Value.(*cursor).used.Compare(b.Value.(*cursor).used) }))
 	}
 	for s.bytes+c.bytes > s.MaxBytes {
 		largest := slices.MaxFunc(slices.Collect(maps.Values(s.users)), func(a, b *account) int { return a.bytes - b.bytes })
 		s.remove(largest.cursors.Front())
 	}
-	a := cmp.Or(s.users[c.user], new(account))
+	a := cmp.Or(s.users[c.owner.account()], new(account))
 	c.opened, c.used = time.Now(), time.Now()
-	s.users[c.user], s.byID[c.id], a.bytes, s.bytes = a, a.cursors.PushBack(c), a.bytes+c.bytes, s.bytes+c.bytes
+	s.users[c.owner.account()], s.byID[c.id], a.bytes, s.bytes = a, a.cursors.PushBack(c), a.bytes+c.bytes, s.bytes+c.bytes
+	if c.owner.endUser != "" {
+		s.ofEndUser[c.owner] = append(s.ofEndUser[c.owner], s.byID[c.id])
+	}
 }
 
 func (s *Store) remove(e *list.Element) {
 	c := e.Value.(*cursor)
-	a := s.users[c.user]
+	a := s.users[c.owner.account()]
 	a.cursors.Remove(e)
 	delete(s.byID, c.id)
+	if rest := slices.DeleteFunc(s.ofEndUser[c.owner], func(other *list.Element) bool { return other == e }); len(rest) > 0 {
+		s.ofEndUser[c.owner] = rest
+	} else {
+		delete(s.ofEndUser, c.owner)
+	}
 	if a.bytes, s.bytes = a.bytes-c.bytes, s.bytes-c.bytes; a.bytes == 0 {
-		delete(s.users, c.user)
+		delete(s.users, c.owner.account())
 	}
 }
 

@@ -65,13 +65,13 @@ func (s *Subjects) Empty() bool { return s == nil || !s.All && len(s.Keys) == 0 
 type Scope struct {
 	Query  protocol.Message // with its saved screen filled in
 	Tables []int
-	// Shared means that it may read any subject outside its universe.
+	// Shared means that it may read any subject outside its universe or its list.
 	Shared bool
 	// Others reports whether of() may read one of some subjects; nil = the query lacks
 	// that function. Any change of attributes can change which subjects it reads.
 	Others func(changed *Subjects) bool
 	// Separable means that neither a subject's row nor the order of two rows depends on the
-	// universe. The result for a list is then a subsequence of that for any larger list.
+	// list. The result for a list is then a subsequence of that for any larger list.
 	Separable bool
 	// Covers reports whether a subject is in the universe of Query now; nil = any may be.
 	Covers func(key string) bool

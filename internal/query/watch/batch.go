@@ -115,7 +115,7 @@ func (b *batch) widen(query protocol.Message, union []string) protocol.Message {
 		return &q
 	}
 	q := *query.(*protocol.Screen)
-	q.Subjects = union
+	*screenList(&q) = union
 	unpage(&q.Offset, &q.Limit)
 	if b.counted, b.filtered = true, q.Where != ""; b.filtered {
 		q.Where, q.Columns = "", append(slices.Clip(q.Columns), protocol.ScreenColumn{As: conditionColumn, Of: q.Where})

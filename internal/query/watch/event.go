@@ -49,6 +49,9 @@ func (e *Event) Kind() protocol.WatchKind {
 	return protocol.WatchChange
 }
 
+// Len returns the number of rows of the page that the event leads to. It must be no heartbeat.
+func (e *Event) Len() int { return len(e.page.rows) }
+
 // Staleness returns the state of the page that the event leads to. A heartbeat has none.
 func (e *Event) Staleness() protocol.Staleness {
 	if e.page == nil {

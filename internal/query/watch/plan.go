@@ -34,11 +34,19 @@ type member struct {
 func listOf(query protocol.Message) []string {
 	switch q := query.(type) {
 	case *protocol.Screen:
-		return q.Subjects
+		return *screenList(q)
 	case *protocol.Snapshot:
 		return q.Subjects
 	}
 	return nil
+}
+
+// screenList returns the field that has the list of a screen.
+func screenList(q *protocol.Screen) *[]string {
+	if len(q.Only) > 0 {
+		return &q.Only
+	}
+	return &q.Subjects
 }
 
 // planKey returns the key of a query without its parameters and the contents of its list.
@@ -47,7 +55,7 @@ func planKey(query protocol.Message) feedKey {
 	switch q := query.(type) {
 	case *protocol.Screen:
 		common := *q
-		common.Subjects, common.Params, query = placeholder, "", &common
+		*screenList(&common), common.Params, query = placeholder, "", &common
 	case *protocol.Snapshot:
 		common := *q
 		common.Subjects, query = placeholder, &common

@@ -16,6 +16,10 @@ func (s *screened) answer(r *protocol.ScreenResult) {
 	var passed []*screen.Subject
 	sorts := map[*screen.Subject][]any{}
 	for _, of := range s.world.Subjects {
+		if len(s.q.Only) > 0 && !slices.Contains(s.q.Only, of.Texts["subject"]) {
+			continue
+		}
+		r.Universe++
 		if s.where != nil && judge.Value(s.where, of) != true {
 			continue
 		}

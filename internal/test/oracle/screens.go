@@ -16,7 +16,7 @@ func (m *Model) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
 	if err != nil {
 		return err
 	}
-	*r = protocol.ScreenResult{Applied: m.applied, Universe: len(s.world.Subjects)}
+	*r = protocol.ScreenResult{Applied: m.applied}
 	s.answer(r)
 	return nil
 }

@@ -58,7 +58,9 @@ func (m *market) lists() (all []protocol.Message) {
 			&protocol.Snapshot{View: protocol.View{Table: "px", IDs: ids[1:], With: protocol.WithSubjects}, Subjects: m.some(1),
 				Ranking: protocol.Ranking{Field: "gain", Limit: 3}},
 			&protocol.Screen{Table: "px", Columns: columns(ids...), Sort: byGain, Subjects: m.some(2), Offset: 1, Where: fmt.Sprint("close > ", 2+i%2*2)},
-			&protocol.Screen{Table: "px", Columns: []protocol.ScreenColumn{{As: "place", Of: "rank(close)"}}, Subjects: m.some(2)})
+			&protocol.Screen{Table: "px", Columns: []protocol.ScreenColumn{{As: "place", Of: "rank(close)"}}, Subjects: m.some(2)},
+			&protocol.Screen{Table: "px", Columns: []protocol.ScreenColumn{{As: "place", Of: "rank(close)"}}, Where: "place > 1", Only: m.some(1)},
+			&protocol.Screen{Table: "px", Columns: columns(ids...), Sort: byGain, Subjects: stocks[:6], Only: m.some(1), Limit: 3})
 	}
 	return all
 }

@@ -26,6 +26,9 @@ func (w *World) RandomWatch(t *rapid.T) protocol.Message {
 	}
 	q := w.screen(t)
 	q.At, q.KnownAt = protocol.Instant{}, protocol.Instant{}
+	if rapid.Bool().Draw(t, "filtered") {
+		q.Only = rapid.SliceOfN(rapid.SampledFrom(w.Keys), 1, 6).Draw(t, "only")
+	}
 	return q
 }
 

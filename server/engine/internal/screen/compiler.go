@@ -107,14 +107,15 @@ func (c *compiler) cost(p *screenProgram) float64 {
 	return p.picks.Cost(1, 1) + p.shows.Cost(1, 1) + c.narrowing.cost(1, 1)
 }
 
-// Separable reports whether a screen of a table treats each subject alike in any universe. Formulas
-// do, since their functions of the universe have a universe of their own.
-func (c *compiler) Separable(slot int, q *protocol.Screen) bool {
+// Independent reports whether the expressions of a screen give a subject the same values in any
+// universe. Formulas do, since their functions of the universe have a universe of their own.
+func (c *compiler) Independent(q *protocol.Screen) bool {
+	slot, found := c.root.Catalog().Find(q.Table)
 	alike := func(q *protocol.Screen) bool {
 		p, err := c.programs.of(q, screenCatalog{c.root, slot}, &c.expressions, false)
 		return err == nil && !p.picks.AcrossUniverse() && !p.shows.AcrossUniverse()
 	}
-	return q.TopPer == protocol.TopPer{} && alike(q) &&
+	return found && alike(q) &&
 		(q.Among == "" || alike(&protocol.Screen{Where: q.Among, Columns: q.Columns, Params: q.Params}))
 }
 

@@ -13,6 +13,11 @@ func (p Plan) Screen(q *protocol.Screen, r *protocol.ScreenResult) (err error) {
 	if p.page.cut.Offset, p.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
 		return err
 	}
+	if len(q.Only) > 0 {
+		if q, err = p.withoutOnly(q); err != nil {
+			return err
+		}
+	}
 	names, err := p.open(q)
 	if err != nil {
 		return err

@@ -18,6 +18,7 @@ type Session struct {
 	audit  audit
 	passed []expr.Bits // by chunk or block: who satisfies the condition of a ranking
 
+	filter    rowFilter
 	matchKeys *matchKeys // nil unless a backtest needs them
 }
 
@@ -49,7 +50,7 @@ func (s *Session) End() {
 	s.universe.end()
 	s.page.end()
 	s.audit.end()
-	s.matchKeys = nil
+	s.matchKeys, s.filter = nil, nil
 	if cap(s.page.list) > maxScreened {
 		s.reset(s.service)
 	}
@@ -87,10 +88,10 @@ func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.Screen
 		s.matchKeys.begin(s.page.sorted[0], s.Blocks())
 	}
 	err := m.Finish(&s.universe, func(block int, results *expr.Results) error {
-		passed := results.Members
+		passed := s.filter.keep(&s.block, results.Members)
 		r.Universe += count(&passed)
 		if s.where {
-			passed = results.Passed(0)
+			passed = passed.And(results.Passed(0))
 		}
 		r.Total += count(&passed)
 		if s.question.Notices {

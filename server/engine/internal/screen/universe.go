@@ -87,6 +87,9 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 	if err != nil {
 		return names, err
 	}
+	if len(q.Only) > 0 { // Plan.Screen has taken it out
+		return names, validate.BadRequest("only: allowed only in a screen at one date")
+	}
 	if err := validate.Instant("at", q.At); err != nil {
 		return names, err
 	}

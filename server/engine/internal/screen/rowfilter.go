@@ -1,0 +1,57 @@
+package screen
+
+import (
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+)
+
+// rowFilter is the list Only of a screen, as a set of subjects by chunk. nil keeps all rows.
+type rowFilter []expr.Bits
+
+func newRowFilter(rt *model.Root, keys []string) rowFilter {
+	f := make(rowFilter, rt.ChunkCount())
+	for _, n := range rt.FindAll(new(model.Resolver), keys) {
+		f[n>>model.ChunkBits].Set(int(n & model.ChunkMask))
+	}
+	return f
+}
+
+func (r rowFilter) has(n uint32) bool { return r[n>>model.ChunkBits].Has(int(n & model.ChunkMask)) }
+
+// keep returns those of some rows of a block that are listed.
+func (r rowFilter) keep(b *subjectBlock, rows expr.Bits) (kept expr.Bits) {
+	if r == nil {
+		return rows
+	}
+	for i := range rows.Rows {
+		if r.has(b.Number(i)) {
+			kept.Set(i)
+		}
+	}
+	return kept
+}
+
+// withoutOnly returns the screen to run in place of one with the list Only. If no value depends on
+// the universe, that is a screen of the listed members alone. Otherwise the whole universe is
+// evaluated, and the session filters its rows.
+func (s *Session) withoutOnly(q *protocol.Screen) (*protocol.Screen, error) {
+	own, filter := *q, newRowFilter(s.Root, q.Only)
+	own.Only = nil
+	if !s.Independent(q) {
+		s.filter = filter
+		return &own, nil
+	}
+	if _, err := s.open(&own); err != nil {
+		return nil, err
+	}
+	members, err := s.resolve(&own)
+	var keys []string
+	for _, n := range members {
+		if filter.has(n) {
+			keys = append(keys, s.Root.Key(n))
+		}
+	}
+	own.Topic, own.Selection, own.Subjects = "", protocol.Selection{}, protocol.Only(keys)
+	return &own, err
+}
