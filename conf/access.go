@@ -13,6 +13,8 @@ type Auth struct {
 	TokenFile string // the token that this program shows to nodes; "" = none
 
 	ReadToken, WriteToken, AdminToken string
+
+	JWTSecretFile string // "" = the tokens of end users are rejected
 }
 
 func (a *Auth) keys() []Key {
@@ -23,6 +25,9 @@ func (a *Auth) keys() []Key {
 		{Name: "token_file", Default: "", Doc: "File with the token that a gateway or cluster node presents when it forwards requests " +
 			"to nodes. Its user needs the role `peer`.",
 			setting: textSetting{&a.TokenFile, false, "a file"}},
+		{Name: "jwt_secret_file", Default: "", Doc: "File with the secrets with which an application signs the tokens of its end users " +
+			"(docs/end-users.md): one on each line, of at least 32 bytes. It requires `users_file`, and is reloaded when it changes.",
+			setting: textSetting{&a.JWTSecretFile, false, "a file"}},
 	}, a.reserved()...)
 }
 
@@ -45,6 +50,10 @@ func (a *Auth) Validate() error {
 			return &Error{Section: "auth", Key: k.Name, Value: k.shown(value), Err: fmt.Errorf("%w: tokens belong to users; set "+
 				"users_file, and create it with `kamaitachi user add -token`", ErrUnsupported)}
 		}
+	}
+	if a.JWTSecretFile != "" && a.UsersFile == "" {
+		return &Error{Section: "auth", Key: "jwt_secret_file", Value: a.JWTSecretFile, Err: fmt.Errorf("%w: users_file is not set, so a "+
+			"client without a token could do everything; create it with `kamaitachi user add`", ErrConflict)}
 	}
 	if a.TokenFile != "" && a.UsersFile == "" {
 		return &Error{Section: "auth", Key: "token_file", Value: a.TokenFile, Err: fmt.Errorf("%w: users_file is not set, so anyone who "+

@@ -47,6 +47,7 @@ type Config struct {
 
 	JetStream  JetStream
 	Checkpoint Checkpoint
+	EndUsers   EndUsers
 
 	// File is the path that was loaded; "" = a built-in one.
 	File string

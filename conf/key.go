@@ -51,6 +51,7 @@ func (c *Config) sections() []namedSection {
 			&c.Limits},
 		{"http", "Browser access to the HTTP port.", &c.HTTP},
 		{"auth", "Authentication and authorization (docs/security.md). Without `users_file`, no credentials are required.", &c.Auth},
+		{"endusers", "The limits of each end user in each process (docs/end-users.md). They apply with `[auth] jwt_secret_file`.", &c.EndUsers},
 		{"tls", "Encryption.", &c.TLS},
 		{"log", "Logs.", &c.Log},
 		{"trace", "Request tracing.", &c.Trace},

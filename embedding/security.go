@@ -5,6 +5,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 )
 
 // Guard authenticates clients, checks their roles and writes the audit log. It reloads its users
@@ -19,6 +20,21 @@ var ErrUsersFile = auth.ErrUsersFile
 // nil discards it. Close the Guard after the listeners that use it.
 func OpenGuard(usersFile string, logger *slog.Logger) (*Guard, error) {
 	return auth.Open(usersFile, logger)
+}
+
+type (
+	// EndUsers verifies and limits the tokens of end users, for the option of that name in package
+	// httpcompat. It reloads its secrets when their file changes. It is safe for concurrent use.
+	EndUsers = enduser.Authority
+
+	// EndUserLimits are the keys of [endusers]. All must be positive.
+	EndUserLimits = enduser.Limits
+)
+
+// OpenEndUsers reads a file of secrets (docs/end-users.md). A nil logger discards the log. Close
+// the result after the listeners that use it.
+func OpenEndUsers(secretFile string, limits EndUserLimits, logger *slog.Logger) (*EndUsers, error) {
+	return enduser.Open(secretFile, limits, logger)
 }
 
 type (

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -23,23 +24,27 @@ type access struct {
 	operation.Handler // is call
 
 	server   Backend
-	guard    *auth.Guard // nil = nobody is asked for credentials
+	guard    *auth.Guard        // nil = nobody is asked for credentials
+	endUsers *enduser.Authority // nil = their tokens are not accepted
 	browsers *Browsers
 
-	user        *auth.User // nil = the client was not asked for credentials, or is not verified yet
+	user        *auth.User    // nil = the client was not asked for credentials, or is not verified yet
+	endUser     *enduser.User // in place of user
 	client      auth.Client
 	credentials []byte
+	bearer      bool // the scheme of the credentials
 	unverified  bool
 }
 
 func (a *access) init(server Backend, o *Options) {
-	*a = access{Operations: server, Handler: a.call, server: server, guard: o.Guard, browsers: o.Browsers}
+	*a = access{Operations: server, Handler: a.call, server: server, guard: o.Guard, endUsers: o.EndUsers, browsers: o.Browsers}
 }
 
 // clear forgets the client.
 func (a *access) clear() {
 	clear(a.credentials)
 	a.user, a.client, a.credentials, a.unverified = nil, auth.Client{}, a.credentials[:0], false
+	a.endUser, a.bearer = nil, false
 }
 
 // detach returns a copy for a stream, which outlives its request.
@@ -62,7 +67,8 @@ func (a *access) identify(c *fasthttp.RequestCtx, to *route) error {
 		return nil
 	}
 	a.client = auth.Client{Addr: c.RemoteAddr(), Port: "http"}
-	a.credentials = auth.AppendCredentials(a.credentials[:0], c.Request.Header.PeekCanonical(headerAuthorization))
+	header := c.Request.Header.PeekCanonical(headerAuthorization)
+	a.credentials, a.bearer = auth.AppendCredentials(a.credentials[:0], header), auth.IsBearer(header)
 	a.user = a.guard.Remembered(a.credentials)
 	a.unverified = a.user == nil
 	return nil
@@ -75,6 +81,9 @@ func (a *access) isSlow() bool { return a.unverified && auth.Slow(string(a.crede
 func (a *access) authorize(ctx context.Context, to *route) error {
 	if a.guard == nil || to.public() {
 		return nil
+	}
+	if a.unverified && a.endUsers != nil && a.bearer && enduser.IsToken(a.credentials) {
+		return a.authorizeEndUser(to)
 	}
 	if a.unverified {
 		u, err := a.guard.Verify(ctx, string(a.credentials), a.client)
@@ -97,13 +106,38 @@ func (a *access) authorize(ctx context.Context, to *route) error {
 	return err
 }
 
+// authorizeEndUser is authorize for the token of an end user. It also counts the request.
+func (a *access) authorizeEndUser(to *route) (err error) {
+	if a.endUser, err = enduser.Verify(a.endUsers, string(a.credentials), a.client); err != nil {
+		return err
+	}
+	if to.endUsers == nil {
+		return a.endUser.Deny(to.method+" "+to.path, a.client)
+	}
+	return a.endUser.Admit()
+}
+
+// challenge returns the header WWW-Authenticate for rejected credentials. A page that sends the
+// token of an end user, however malformed, must not get a password dialog.
+func (a *access) challenge() string {
+	if a.bearer && (a.endUsers != nil || enduser.IsToken(a.credentials)) {
+		return enduser.Challenge
+	}
+	return auth.Challenge
+}
+
 // permitsAll reports whether an authorized client may send any request of an operation.
-func (a *access) permitsAll(op protocol.Op) bool { return a.user == nil || a.user.Free()>>op&1 != 0 }
+func (a *access) permitsAll(op protocol.Op) bool {
+	return a.endUser == nil && (a.user == nil || a.user.Free()>>op&1 != 0)
+}
 
 // permit returns why the user may not send a request, or nil. It may read the catalog.
 func (a *access) permit(ctx context.Context, op protocol.Op, m protocol.Message) error {
 	if a.permitsAll(op) {
 		return nil
+	}
+	if a.endUser != nil {
+		return a.endUser.Deny(op.String(), a.client)
 	}
 	check := auth.Check{Catalog: func() (*protocol.Catalog, error) {
 		c := new(protocol.Catalog)
@@ -129,6 +163,9 @@ func (a *access) call(ctx context.Context, c operation.Call) (uint64, error) {
 
 // newWatch returns the watch of a query, if the user may open it.
 func (a *access) newWatch(ctx context.Context, query protocol.Message) (*protocol.Watch, error) {
+	if a.endUser != nil {
+		return a.endUser.Watch(query)
+	}
 	w := protocol.NewWatch(query)
 	return w, a.permit(ctx, protocol.OpWatch, w)
 }
@@ -139,7 +176,7 @@ func (a *access) privileged() Backend { return a.server }
 
 // forSample returns the backend for Options.Sample, if the user may write to all tables.
 func (a *access) forSample(ctx context.Context) (Backend, error) {
-	if a.user == nil {
+	if a.userName() == "" {
 		return a.server, nil
 	}
 	return a, a.permit(ctx, protocol.OpPutSubjects, &protocol.PutSubjects{})
@@ -147,10 +184,13 @@ func (a *access) forSample(ctx context.Context) (Backend, error) {
 
 // userName returns "" if there is no user.
 func (a *access) userName() string {
-	if a.user == nil {
-		return ""
+	switch {
+	case a.endUser != nil:
+		return a.endUser.Name()
+	case a.user != nil:
+		return a.user.Name
 	}
-	return a.user.Name
+	return ""
 }
 
 // Feeds implements FeedsBackend.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -23,7 +24,7 @@ func (e *eventStream) begin(u watch.Update) []byte {
 func (e *eventStream) appendV1(u watch.Update) {
 	t := append(append(e.begin(u), '-'), digestText(u)...)
 	t = strconv.AppendUint(append(t, "\ndata: {\"applied_index\":"...), u.Index, 10)
-	e.text = endEvent(u.Append(t, watch.JSON, appendWatchEvent), u)
+	e.text = e.endEvent(u.Append(t, watch.JSON, appendWatchEvent), u)
 }
 
 // appendV2 appends an event of one of several watches. The heartbeats of the first serve for all.
@@ -40,12 +41,15 @@ func (e *eventStream) appendV2(w *streamWatch, u watch.Update) {
 	} else {
 		t = u.Append(t, watch.Delta, appendWatchDelta)
 	}
-	e.text = endEvent(t, u)
+	e.text = e.endEvent(t, u)
 }
 
 // endEvent appends the field stale, unless the page is current, and the end of the event.
-func endEvent(t []byte, u watch.Update) []byte {
+func (e *eventStream) endEvent(t []byte, u watch.Update) []byte {
 	if s := u.Staleness(); s.IsStale() {
+		if e.endUser != nil {
+			s.Message = enduser.Delayed
+		}
 		t = render.AppendField(t, `,"stale":{"code":`, s.Code)
 		t = render.AppendInteger(t, `,"since":`, s.Since)
 		t = append(render.AppendField(t, `,"message":`, s.Message), '}')
@@ -58,9 +62,17 @@ func resumable(err error) bool {
 	return statusOf(protocol.AsError(err).Code) == fasthttp.StatusServiceUnavailable || errors.Is(err, protocol.ErrUnauthenticated)
 }
 
+// redact hides the details of an error from an end user.
+func (e *eventStream) redact(err error) error {
+	if e.endUser == nil {
+		return err
+	}
+	return e.endUser.Redact(err)
+}
+
 // describe returns what a client is told of an error.
 func (e *eventStream) describe(err error) (status int, message string) {
-	known := protocol.AsError(err)
+	known := protocol.AsError(e.redact(err))
 	if known.Code != protocol.CodeInternal {
 		return statusOf(known.Code), known.Error()
 	}

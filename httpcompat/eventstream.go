@@ -14,6 +14,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -27,8 +28,10 @@ var eventBuffers = sync.Pool{New: func() any { return new([]byte) }}
 // has taken the last one, so events coalesce while a write blocks.
 type eventStream struct {
 	env       *environment
-	user      *auth.User     // nil = the server has no users
-	watches   []*streamWatch // that are open
+	user      *auth.User // nil = the server has no users, or the client is an end user
+	endUser   *enduser.User
+	permit    *enduser.Stream // of endUser
+	watches   []*streamWatch  // that are open
 	turn      int
 	ready     chan struct{} // one of them may have an event
 	v2        bool
@@ -62,7 +65,8 @@ func (s *streamWatch) close() {
 }
 
 func newEventStream(r *request) *eventStream {
-	return &eventStream{env: r.env, user: r.backend.user, text: []byte(retryField), v2: r.route.mode.V2, ready: make(chan struct{}, 1)}
+	return &eventStream{env: r.env, user: r.backend.user, endUser: r.backend.endUser,
+		text: []byte(retryField), v2: r.route.mode.V2, ready: make(chan struct{}, 1)}
 }
 
 // response returns a stream that begins with the events so far.
@@ -79,6 +83,11 @@ func (e *eventStream) response(r *request) response {
 // resume opens the watches, which come from access.newWatch. lastID is the id of the last event
 // that the client has, or "". resume returns the index in that id.
 func (e *eventStream) resume(b Backend, minIndex uint64, lastID string) (resumed uint64, err error) {
+	defer func() {
+		if err != nil {
+			_ = e.Close() // returns nil
+		}
+	}()
 	index, _, _ := strings.Cut(lastID, "-")
 	if resumed, err = parseIndex(fasthttp.HeaderLastEventID, index); err != nil {
 		return 0, err
@@ -94,8 +103,7 @@ func (e *eventStream) resume(b Backend, minIndex uint64, lastID string) (resumed
 	case e.env.streams.Err() != nil:
 		err = watch.ErrClosed
 	}
-	_ = e.Close() // returns nil
-	return 0, err
+	return 0, e.redact(err)
 }
 
 // open waits for the first page of each watch. It fails if all watches do, or if one should be
@@ -130,6 +138,9 @@ func (e *eventStream) open(ctx context.Context, b Backend, minIndex, resumed uin
 	for _, w := range e.watches {
 		if w.request = (watch.Request{}); w.err == nil {
 			err = nil
+			if e.endUser != nil {
+				e.endUser.CountRows(w.first.Len())
+			}
 		} else if ctx.Err() != nil && errors.Is(w.err, ctx.Err()) || resumable(w.err) {
 			return w.err
 		}
@@ -160,6 +171,8 @@ func (e *eventStream) next(func([]byte) error) ([]byte, error) {
 		switch {
 		case e.user != nil && e.user.Revoked():
 			e.end(auth.ErrRevoked)
+		case e.permit != nil && e.permit.Err() != nil:
+			e.end(e.permit.Err())
 		case e.env.streams.Err() != nil:
 			e.end(watch.ErrClosed)
 		case !e.collect():
@@ -214,6 +227,9 @@ func (e *eventStream) releaseText() {
 func (e *eventStream) Close() error {
 	for _, w := range e.watches {
 		w.close()
+	}
+	if e.permit != nil {
+		e.permit.Close()
 	}
 	return nil
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/breaker"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
-	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -127,8 +126,8 @@ func (e *exchange) admit() bool {
 	}
 	point := e.endpoint
 	if err := e.access.authorize(e.h.base, point.route); err != nil {
-		if e.access.user == nil {
-			e.writer.header().Set(fasthttp.HeaderWWWAuthenticate, auth.Challenge)
+		if e.access.userName() == "" {
+			e.writer.header().Set(fasthttp.HeaderWWWAuthenticate, e.access.challenge())
 		}
 		e.fail(err)
 		return false
@@ -178,8 +177,11 @@ func (e *exchange) respond() error {
 	if cached, err := e.prepare(); cached || err != nil {
 		return err
 	}
-	r := &e.request
-	res, err := e.endpoint.handle(r)
+	r, handle := &e.request, e.endpoint.handle
+	if e.access.endUser != nil {
+		handle = e.endpoint.endUsers
+	}
+	res, err := handle(r)
 	if err != nil {
 		return err
 	}

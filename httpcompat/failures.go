@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math"
+	"strconv"
 
 	"github.com/valyala/fasthttp"
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/breaker"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -29,6 +32,10 @@ func (e *exchange) fail(err error) {
 		w.header().Set(fasthttp.HeaderRetryAfter, "1")
 		w.writeError(wrap.ofLimits(), fasthttp.StatusServiceUnavailable, "Service Unavailable - Circuit breaker is open")
 		return
+	}
+	if limit, ok := errors.AsType[*enduser.LimitError](err); ok {
+		w.header().Set(fasthttp.HeaderRetryAfter, strconv.Itoa(int(math.Ceil(limit.RetryAfter.Seconds()))))
+		err = statusError{fasthttp.StatusTooManyRequests, limit.Error()}
 	}
 	if s, ok := errors.AsType[statusError](err); ok {
 		e.excused = true

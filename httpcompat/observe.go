@@ -32,7 +32,7 @@ func traceOf(h *fasthttp.RequestHeader) []byte {
 // must not fill the log.
 func (e *exchange) show(took time.Duration) {
 	o := &e.h.options
-	if o.Observe.Worth(e.request.mark, took, e.writer.size()) && (o.Guard == nil || e.access.user != nil) {
+	if o.Observe.Worth(e.request.mark, took, e.writer.size()) && (o.Guard == nil || e.access.userName() != "") {
 		q := e.described(took)
 		q.Table, q.Query = e.inWords()
 		q.Message, q.Status = e.request.asked, e.request.http.Response.StatusCode()
@@ -55,9 +55,7 @@ func (e *exchange) described(took time.Duration) reqtrace.Request {
 	if e.endpoint != nil && e.endpoint.op != 0 {
 		q.Operation = e.endpoint.op.String()
 	}
-	if u := e.access.user; u != nil {
-		q.User = u.Name
-	}
+	q.User = e.access.userName()
 	return q
 }
 

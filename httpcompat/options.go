@@ -12,6 +12,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/net/sockets"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/reqtrace"
 )
 
@@ -46,6 +47,8 @@ type Options struct {
 
 	// Guard knows who may do what. Default nil: nobody is asked for credentials.
 	Guard *auth.Guard
+	// EndUsers verifies the tokens of end users, and needs Guard. Default nil: none is valid.
+	EndUsers *enduser.Authority
 	// Browsers says what pages in browsers may do. Default nil: any host and origin passes.
 	Browsers *Browsers
 
@@ -115,6 +118,9 @@ func (o *Options) Validate() error {
 	if o.Prefix != "" && (!strings.HasPrefix(o.Prefix, "/") || strings.HasSuffix(o.Prefix, "/")) {
 		return fmt.Errorf("httpcompat: %w: Prefix is %q, expected a path that begins with a slash and does not end with one",
 			ErrOptions, o.Prefix)
+	}
+	if o.EndUsers != nil && o.Guard == nil {
+		return fmt.Errorf("httpcompat: %w: EndUsers requires Guard, or a client without a token could do everything", ErrOptions)
 	}
 	for name, n := range map[string]int{
 		"MaxBody": o.MaxBody, "MaxInput": o.MaxInput, "MaxHeader": o.MaxHeader, "MaxConnections": o.MaxConnections,

@@ -26,6 +26,16 @@ func (p *peer) Gone() bool {
 // Gone is peer.Gone once the response has begun.
 func (c *conn) Gone() bool { return c.probe("") }
 
+// hungUp reports whether the client has closed at least its sending side. Any goroutine may call
+// it.
+func (c *conn) hungUp() bool {
+	if c == nil {
+		return false
+	}
+	h, ok := c.Conn.(interface{ HungUp() bool })
+	return ok && h.HungUp()
+}
+
 // probe is netloop's Probe. It sends nothing if fasthttp may still have the rest of the previous
 // response in its buffer, which it does not flush between pipelined requests.
 func (c *conn) probe(prefix string) (gone bool) {

@@ -103,10 +103,15 @@ func (r *request) fetch(op protocol.Op, query, result protocol.Message) (res res
 	if err := convertBounds(ctx, r, op, query, r.decoder.Bounds()); err != nil {
 		return response{}, err
 	}
+	return r.read(ctx, r.backend.Handler, op, query, result)
+}
+
+// read is fetch from a given backend, for a query without times to convert.
+func (r *request) read(ctx context.Context, backend operation.Handler, op protocol.Op, query, result protocol.Message) (res response, err error) {
 	if cursor := r.decoder.Cursor(); cursor.Given {
-		res.next, err = r.backend.ReadPage(ctx, op, query, cursor.Value, result)
+		res.next, err = backend.ReadPage(ctx, op, query, cursor.Value, result)
 	} else {
-		err = r.backend.Read(ctx, op, query, result)
+		err = backend.Read(ctx, op, query, result)
 	}
 	if err != nil {
 		return response{}, err
@@ -141,7 +146,7 @@ func (r *request) decodeQuery() error {
 }
 
 // negotiate chooses the form of the response. For Arrow, which describes indicators, it also reads
-// the catalog.
+// the catalog, unless the client is an end user.
 func (r *request) negotiate() (err error) {
 	switch {
 	case r.route.download:
@@ -155,7 +160,7 @@ func (r *request) negotiate() (err error) {
 	if len(accept) == 0 || bytes.Equal(accept, anyType) || string(accept) == jsonType {
 		return nil
 	}
-	if r.form, err = acceptedForm(&r.http.Request.Header, formJSON); err != nil || r.form != formArrow {
+	if r.form, err = acceptedForm(&r.http.Request.Header, formJSON); err != nil || r.form != formArrow || r.backend.endUser != nil {
 		return err
 	}
 	if r.at.onLoop {

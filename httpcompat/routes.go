@@ -20,6 +20,7 @@ type route struct {
 	group      group
 	envelope   envelope
 	handle     endpointFunc
+	endUsers   endpointFunc // replaces handle for end users; nil = they are denied
 	method     string
 	path       string         // at its end /{subject} stands for the key of a subject, slashes included
 	query      *queryEndpoint // what its body asks; an event loop may answer it. nil = another endpoint

@@ -33,46 +33,31 @@ func serveSavedScreen(r *request) (response, error) {
 		return response{}, err
 	}
 	var result screenResult
-	res, err := r.fetch(protocol.OpScreen, q, &result.ScreenResult)
-	if err != nil {
+	if _, err := r.fetch(protocol.OpScreen, q, &result.ScreenResult); err != nil {
 		return response{}, err
 	}
+	return withETag(r, result.response(q), &result), nil
+}
+
+// withETag returns the response of a result with its entity tag, or 304 if the client has it.
+func withETag(r *request, res response, result *screenResult) response {
 	// The tag is weak, since it leaves out the applied index and the compression.
 	sum := sha256.Sum256(result.AppendTo([]byte{byte(r.form)}))
 	tag := `"` + hex.EncodeToString(sum[:16]) + `"`
 	if have := r.header(fasthttp.HeaderIfNoneMatch); have == "*" || strings.Contains(have, tag) {
-		res.status = fasthttp.StatusNotModified
-	} else {
-		res = result.response(q)
+		res = response{status: fasthttp.StatusNotModified, applied: res.applied}
 	}
 	res.headers = []headerField{{fasthttp.HeaderETag, "W/" + tag}, {fasthttp.HeaderCacheControl, "private, no-cache"}}
-	return res, nil
+	return res
 }
 
-// savedRequest returns the screen to run. Its options are decoded as a body is, so that they follow
-// the same rules.
+// savedRequest returns the screen to run.
 func savedRequest(r *request) (*protocol.Screen, error) {
-	name, err := url.PathUnescape(string(r.parameter))
-	query, malformed := url.ParseQuery(string(r.http.URI().QueryString()))
-	if err = cmp.Or(err, malformed); err != nil {
-		return nil, protocol.Errorf(protocol.CodeBadRequest, "the URL is malformed: %v", err)
-	}
-	body, err := savedBody(name, query)
+	q, query, err := decodeSavedURL(r)
 	if err != nil {
 		return nil, err
 	}
-	var q protocol.Backtest
-	if err := r.decoder.Screen(body, &q); err != nil {
-		return nil, err
-	}
-	r.asked = &q.Screen
-	for _, key := range query["sort"] {
-		q.Sort = append(q.Sort, screenoption.SortKey(key))
-	}
-	if len(q.Sort) > protocol.MaxScreenKeys {
-		return nil, decode.FieldError("sort", "more than %d keys", protocol.MaxScreenKeys)
-	}
-	if err := r.resolveSaved(&q); err != nil {
+	if err := r.resolveSaved(q); err != nil {
 		return nil, err
 	}
 	if len(q.Dates) > 0 {
@@ -81,6 +66,32 @@ func savedRequest(r *request) (*protocol.Screen, error) {
 	q.Limit = cmp.Or(q.Limit, protocol.All) // a spreadsheet cannot tell that it has only a first page
 	q.Params, err = queryParams(q.Params, query)
 	return &q.Screen, err
+}
+
+// decodeSavedURL returns the request without its parameters, and the query string. The options are
+// decoded as a body is, so that they follow the same rules.
+func decodeSavedURL(r *request) (*protocol.Backtest, url.Values, error) {
+	name, err := url.PathUnescape(string(r.parameter))
+	query, malformed := url.ParseQuery(string(r.http.URI().QueryString()))
+	if err = cmp.Or(err, malformed); err != nil {
+		return nil, nil, protocol.Errorf(protocol.CodeBadRequest, "the URL is malformed: %v", err)
+	}
+	body, err := savedBody(name, query)
+	if err != nil {
+		return nil, nil, err
+	}
+	var q protocol.Backtest
+	if err := r.decoder.Screen(body, &q); err != nil {
+		return nil, nil, err
+	}
+	r.asked = &q.Screen
+	for _, key := range query["sort"] {
+		q.Sort = append(q.Sort, screenoption.SortKey(key))
+	}
+	if len(q.Sort) > protocol.MaxScreenKeys {
+		return nil, nil, decode.FieldError("sort", "more than %d keys", protocol.MaxScreenKeys)
+	}
+	return &q, query, nil
 }
 
 func savedBody(name string, query url.Values) ([]byte, error) {
@@ -107,27 +118,44 @@ func savedBody(name string, query url.Values) ([]byte, error) {
 	return json.Marshal(body)
 }
 
-// queryParams replaces defaults by the values in a query string, which take their types. A list
-// repeats its name.
-func queryParams(defaults protocol.Params, query url.Values) (_ protocol.Params, err error) {
-	params := map[string]any{}
-	if err := json.Unmarshal([]byte(cmp.Or(defaults, "{}")), &params); err != nil {
+// queryParams replaces defaults by the values in a query string.
+func queryParams(defaults protocol.Params, query url.Values) (protocol.Params, error) {
+	params, err := paramValues(defaults)
+	if err != nil {
 		return "", err
 	}
+	for key := range query {
+		if _, known := params[strings.TrimPrefix(key, "$")]; !known && !slices.Contains(savedOptions, key) {
+			return "", unknownParameter(key, append(slices.Sorted(maps.Keys(params)), savedOptions...))
+		}
+	}
+	given, err := typedParams(params, query)
+	if err != nil {
+		return "", err
+	}
+	maps.Copy(params, given)
+	return protocol.NewParams(params)
+}
+
+func paramValues(p protocol.Params) (values map[string]any, err error) {
+	err = json.Unmarshal([]byte(cmp.Or(p, "{}")), &values)
+	return values, err
+}
+
+// typedParams returns the parameters in a query string, with the types of their defaults. A list
+// repeats its name.
+func typedParams(defaults map[string]any, query url.Values) (given map[string]any, err error) {
+	given = map[string]any{}
 	for key, texts := range query {
 		if slices.Contains(savedOptions, key) {
 			continue
 		}
 		name := strings.TrimPrefix(key, "$")
-		like, known := params[name]
-		if !known {
-			return "", unknownParameter(key, append(slices.Sorted(maps.Keys(params)), savedOptions...))
-		}
-		if params[name], err = valuesLike(like, texts); err != nil {
-			return "", decode.FieldError("params."+name, "%v", err)
+		if given[name], err = valuesLike(defaults[name], texts); err != nil {
+			return nil, decode.FieldError("params."+name, "%v", err)
 		}
 	}
-	return protocol.NewParams(params)
+	return given, nil
 }
 
 func valuesLike(like any, texts []string) (any, error) {

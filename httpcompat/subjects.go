@@ -26,11 +26,15 @@ func serveSubjects(r *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
-	asJSON := func(dst []byte, l *protocol.SubjectList) []byte { return render.AppendSubjects(dst, l, q.History) }
-	asTable := func(l *protocol.SubjectList) *dataframe.Frame { return dataframe.OfSubjects(l.Subjects) }
-	res.content = contentOf(&list, asJSON, asTable)
+	res.content = subjectsContent(&list, q.History)
 	res.truncated, err = truncatedSubjects(ctx, r.backend, *q, &list)
 	return res, err
+}
+
+func subjectsContent(list *protocol.SubjectList, history bool) content {
+	asJSON := func(dst []byte, l *protocol.SubjectList) []byte { return render.AppendSubjects(dst, l, history) }
+	asTable := func(l *protocol.SubjectList) *dataframe.Frame { return dataframe.OfSubjects(l.Subjects) }
+	return contentOf(list, asJSON, asTable)
 }
 
 // serveValues is GET /api/v1/values.

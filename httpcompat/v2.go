@@ -21,17 +21,19 @@ const datesSuffix = "/dates"
 
 // routesV2 has the routes, each with the operation of the older one that it is derived from.
 var routesV2 = []route{
-	derived("screen", "screen"), derived("screen", "screen"+datesSuffix), derived("groups", "groups"), derived("groups", "groups"+datesSuffix),
+	withEndUsers(derived("screen", "screen"), serveEndUserScreen),
+	derived("screen", "screen"+datesSuffix), derived("groups", "groups"), derived("groups", "groups"+datesSuffix),
 	derived("explain", "explain"), derived("backtest", "backtest"), panelRoute(),
 	derived("snapshot", "snapshot"), derived("period", "period"), derived("recent", "recent"),
 	derived("select_snapshot", "selection/snapshot"), derived("select_period", "selection/period"),
-	derived("tables", "tables"), derived("put_tables", "tables"), derived("subjects", "subjects"), derived("put_subjects", "subjects"),
+	derived("tables", "tables"), derived("put_tables", "tables"),
+	withEndUsers(derived("subjects", "subjects"), serveEndUserSearch), derived("put_subjects", "subjects"),
 	derived("rename", "subjects/rename"), derived("values", "values"), derived("remove", "delete"), derived("export", "export"),
 	derived("imports", "imports"), derived("undo_import", "imports/undo"), derived("feeds", "feeds"), derived("sample", "sample"),
 	derived("whoami", "whoami"), derived("cluster", "cluster"), derived("requests", "requests"),
-	handledBy(derived("screen", "screens/"+nameParameter), fasthttp.MethodGet, serveSavedScreen),
+	withEndUsers(handledBy(derived("screen", "screens/"+nameParameter), fasthttp.MethodGet, serveSavedScreen), serveEndUserSavedScreen),
 	handledBy(derived("save", "rows"), fasthttp.MethodPost, servePutRows),
-	handledBy(derived("watch", "watch"), fasthttp.MethodPost, serveWatches),
+	withEndUsers(handledBy(derived("watch", "watch"), fasthttp.MethodPost, serveWatches), serveWatches),
 	handledBy(derived("openapi", "openapi.json"), fasthttp.MethodGet, serveOpenAPIV2),
 }
 

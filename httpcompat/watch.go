@@ -11,6 +11,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -68,8 +69,15 @@ func serveWatches(r *request) (response, error) {
 		var query protocol.Message
 		if query, w.err = decodeWatched(&r.decoder, item.Kind, item.Query); w.err == nil {
 			w.request.Watch, w.err = r.backend.newWatch(ctx, query)
+		} else {
+			w.err = enduser.Public(w.err) // it is only about the request
 		}
 		events.watches = append(events.watches, w)
+	}
+	if user := events.endUser; user != nil {
+		if events.permit, err = user.OpenStream(len(events.watches), connOf(r.http).hungUp, events.signal); err != nil {
+			return response{}, err
+		}
 	}
 	if _, err := events.resume(r.backend.privileged(), body.MinIndex, r.header(fasthttp.HeaderLastEventID)); err != nil {
 		return response{}, err

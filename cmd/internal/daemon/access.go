@@ -12,6 +12,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/httpcompat"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -28,6 +29,22 @@ func OpenGuard(r *Running) (*auth.Guard, error) {
 	}
 	r.OnChange(func(*conf.Config) { _ = g.Reload() }) // it has logged why it failed
 	return g, nil
+}
+
+// OpenEndUsers opens the secrets of the tokens of end users; nil = there is no such file. SIGHUP
+// has it read again.
+func OpenEndUsers(r *Running) (*enduser.Authority, error) {
+	file, c := r.Conf().Auth.JWTSecretFile, r.Conf().EndUsers
+	if file == "" {
+		return nil, nil
+	}
+	limits := enduser.Limits{RequestsPerSecond: c.RequestsPerSecond, RowsPerMinute: c.RowsPerMinute, Rows: c.MaxRows, Watches: c.MaxWatches, Cursors: c.MaxCursors}
+	a, err := enduser.Open(file, limits, r.Logger)
+	if err != nil {
+		return nil, err
+	}
+	r.OnChange(func(*conf.Config) { _ = a.Reload() }) // it has logged why it failed
+	return a, nil
 }
 
 // Token returns the token with which a program logs in to nodes; "" = none.
@@ -74,6 +91,11 @@ func checkAccess(c *conf.Config) error {
 	}
 	if c.Auth.UsersFile != "" {
 		if _, err := auth.List(c.Auth.UsersFile); err != nil {
+			return err
+		}
+	}
+	if c.Auth.JWTSecretFile != "" {
+		if _, err := enduser.ReadSecrets(c.Auth.JWTSecretFile); err != nil {
 			return err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/net/sockets"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/internal/sys/maxprocs"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/reqtrace"
 )
@@ -39,14 +40,15 @@ type Ports struct {
 	Guard        *auth.Guard  // nil = no port asks for credentials
 	TLS          *certs.Store // nil = no port is encrypted
 	Observe      *reqtrace.Requests
-	Sample       httpcompat.Sample // nil = the program has none
+	Sample       httpcompat.Sample  // nil = the program has none
+	EndUsers     *enduser.Authority // nil = their tokens are rejected
 }
 
 // JSON adds the share of the HTTP port and what all ports have in common to the options of the JSON
 // endpoints.
 func (p *Ports) JSON(o httpcompat.Options) httpcompat.Options {
 	o.Sockets, o.MaxConnections, o.Ports, o.Guard, o.TLS, o.Observe = p.HTTP.Slots, p.HTTP.Serve, &p.Known, p.Guard, p.TLS, p.Observe
-	o.Sample = p.Sample
+	o.Sample, o.EndUsers = p.Sample, p.EndUsers
 	return o
 }
 

@@ -54,3 +54,9 @@ func (h *handed) Probe(prefix string) (gone bool) {
 	h.ahead = true
 	return err != nil
 }
+
+// HungUp reports whether the peer has gone, or has stopped sending. It may run during a write.
+func (h *handed) HungUp() bool {
+	reset, ended := peerState(h.below)
+	return reset || ended
+}

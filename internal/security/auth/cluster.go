@@ -26,12 +26,12 @@ var ErrSecret = errors.New("cluster secret")
 // Secret returns the secret of a cluster in a file, without the space around it. If create is set
 // and the file is not there it is made; of several nodes that start at once one makes it.
 func Secret(file string, create bool) ([]byte, error) {
-	text, err := readPrivate(file, maxSecretFile)
+	text, err := ReadPrivate(file, maxSecretFile)
 	if errors.Is(err, fs.ErrNotExist) && create {
 		if err := makeSecret(file); err != nil {
 			return nil, fmt.Errorf("%w: cannot create it: %w; set secret_file in [cluster] to another file", ErrSecret, err)
 		}
-		text, err = readPrivate(file, maxSecretFile)
+		text, err = ReadPrivate(file, maxSecretFile)
 	}
 	switch text = bytes.TrimSpace(text); {
 	case errors.Is(err, fs.ErrNotExist):

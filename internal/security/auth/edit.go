@@ -148,7 +148,7 @@ func write(f *os.File, file string, create bool, change func(text []byte, all *u
 	old, err := os.Stat(file)
 	var text []byte
 	if err == nil {
-		text, err = readPrivate(file, maxUsersFile)
+		text, err = ReadPrivate(file, maxUsersFile)
 	}
 	if err != nil && !(create && errors.Is(err, fs.ErrNotExist)) {
 		return fmt.Errorf("%w: %w", ErrUsersFile, err)

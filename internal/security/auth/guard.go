@@ -109,15 +109,19 @@ func (g *Guard) follow(ctx context.Context) {
 
 // look reads the file again if it is another one than it was.
 func (g *Guard) look() {
-	info, err := os.Stat(g.file)
 	g.mu.Lock()
 	seen := g.seen
 	g.mu.Unlock()
-	if err == nil && seen != nil && os.SameFile(info, seen) && info.ModTime().Equal(seen.ModTime()) && info.Size() == seen.Size() &&
-		info.Mode() == seen.Mode() {
-		return
+	if !Unchanged(g.file, seen) {
+		_ = g.Reload() // it has logged why
 	}
-	_ = g.Reload() // it has logged why
+}
+
+// Unchanged reports whether a file is still as it was seen; seen may be nil.
+func Unchanged(file string, seen os.FileInfo) bool {
+	info, err := os.Stat(file)
+	return err == nil && seen != nil && os.SameFile(info, seen) && info.ModTime().Equal(seen.ModTime()) && info.Size() == seen.Size() &&
+		info.Mode() == seen.Mode()
 }
 
 // Reload reads the file again. One that cannot be used changes nothing: its error is logged once,

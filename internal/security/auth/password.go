@@ -11,7 +11,7 @@ const maxPasswordFile = 4 << 10
 // ReadPassword returns the password for another service from a file, which other users must not be
 // able to read. A final line break is not part of the password.
 func ReadPassword(file string) (string, error) {
-	text, err := readPrivate(file, maxPasswordFile)
+	text, err := ReadPrivate(file, maxPasswordFile)
 	if err != nil {
 		return "", err
 	}

@@ -116,15 +116,15 @@ const maxTokenFile = 4 << 10
 
 // ReadToken returns the token in a file, which other users must not be able to read.
 func ReadToken(file string) (string, error) {
-	text, err := readPrivate(file, maxTokenFile)
+	text, err := ReadPrivate(file, maxTokenFile)
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", ErrToken, err)
 	}
 	return Token(string(text), file)
 }
 
-// readPrivate reads a file of at most so many bytes that only its owner and his group may read.
-func readPrivate(file string, most int64) ([]byte, error) {
+// ReadPrivate reads a file of at most so many bytes that only its owner and his group may read.
+func ReadPrivate(file string, most int64) ([]byte, error) {
 	info, err := os.Stat(file)
 	if err != nil {
 		return nil, err

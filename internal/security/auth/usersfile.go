@@ -31,7 +31,7 @@ type users struct {
 
 // readUsers reads a users file.
 func readUsers(file string) (*users, error) {
-	text, err := readPrivate(file, maxUsersFile)
+	text, err := ReadPrivate(file, maxUsersFile)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUsersFile, err)
 	}

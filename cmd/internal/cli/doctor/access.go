@@ -12,6 +12,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 )
 
 // renewBefore is how long before its end a certificate should be renewed.
@@ -25,6 +26,13 @@ func (p *program) access() {
 			p.fault("users", err, "check "+a.UsersFile)
 		} else {
 			p.ok("users", "%d in %s", len(users), a.UsersFile)
+		}
+	}
+	if a.JWTSecretFile != "" {
+		if secrets, err := enduser.ReadSecrets(a.JWTSecretFile); err != nil {
+			p.fault("users", err, "check "+a.JWTSecretFile)
+		} else {
+			p.ok("users", "secrets for the tokens of end users: %d in %s", len(secrets), a.JWTSecretFile)
 		}
 	}
 	if _, err := daemon.Token(p.conf); err != nil {

@@ -22,6 +22,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/net/netloop"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/internal/sys/maxprocs"
 	"github.com/kamaitachi/kamaitachi/internal/sys/private"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/reqtrace"
@@ -41,6 +42,11 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 		return err
 	}
 	defer guard.Close()
+	endUsers, err := daemon.OpenEndUsers(r)
+	if err != nil {
+		return err
+	}
+	defer endUsers.Close()
 	tls, err := daemon.OpenTLS(r)
 	if err != nil {
 		return err
@@ -51,7 +57,7 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 		return err
 	}
 	defer stopTraces()
-	g := &running{sample: r.Sample}
+	g := &running{sample: r.Sample, endUsers: endUsers}
 	if err := g.open(c, access{guard, tls, observed}, s.Env, log); err != nil {
 		return errors.Join(err, g.shutdown(context.Background()))
 	}
@@ -75,9 +81,10 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 // running is a gateway with its ports.
 type running struct {
 	daemon.Fronts
-	gateway *gateway.Gateway
-	etcd    *registry.Registry // nil if the configuration names the nodes
-	sample  httpcompat.Sample
+	gateway  *gateway.Gateway
+	etcd     *registry.Registry // nil if the configuration names the nodes
+	sample   httpcompat.Sample
+	endUsers *enduser.Authority
 }
 
 // access is what all ports of a gateway have in common.
@@ -126,7 +133,7 @@ func (r *running) listen(c *conf.Config, log *slog.Logger, p *daemon.Ports, m *n
 		return err
 	}
 	o := p.JSON(daemon.JSONOptions(c, log))
-	o.Prefix, o.Sample = gatewayPrefix, r.sample
+	o.Prefix, o.Sample, o.EndUsers = gatewayPrefix, r.sample, r.endUsers
 	o.Memory = m
 	o.Loops = r.gateway.Loops()
 	o.Breaker = nil // the gateway has one for each node and operation

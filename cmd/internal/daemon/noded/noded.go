@@ -38,6 +38,11 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 		return err
 	}
 	defer closeShared()
+	endUsers, err := daemon.OpenEndUsers(r)
+	if err != nil {
+		return err
+	}
+	defer endUsers.Close()
 	if err := limitHeap(&o, s.Env, log); err != nil {
 		return memoryHint(err, c)
 	}
@@ -57,7 +62,7 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 	if err != nil {
 		return err
 	}
-	p.Sample = r.Sample
+	p.Sample, p.EndUsers = r.Sample, endUsers
 	if p.starting, err = listenStarting(&o, c, m, p, log); err != nil {
 		return err
 	}
@@ -74,11 +79,16 @@ func Serve(ctx context.Context, r *daemon.Running, s command.Streams) error {
 	}
 	n.Follow(r)
 	log.Info("the node is serving", "at", n.Addrs, "data", o.Dir, "applied", n.node.Applied())
-	daemon.PrintReady(s.Out, n.Addrs...)
-	if r.Ready != nil {
-		r.Ready(&n.Fronts)
-	}
+	announce(r, s, &n.Fronts)
 	return n.serve(ctx, s.Env, log)
+}
+
+// announce tells whoever started the node that it is ready.
+func announce(r *daemon.Running, s command.Streams, f *daemon.Fronts) {
+	daemon.PrintReady(s.Out, f.Addrs...)
+	if r.Ready != nil {
+		r.Ready(f)
+	}
 }
 
 // prepareFiles checks the data directory and restricts the node's files to their owner.

@@ -1,0 +1,67 @@
+package enduser
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// maxMatches is the maximum number of subjects that a search returns.
+const maxMatches = 20
+
+// same compares encodings, so a field that a later version adds to a message is denied until it is
+// allowed here.
+func same(a, b protocol.Message) bool { return bytes.Equal(a.AppendTo(nil), b.AppendTo(nil)) }
+
+// Screen returns the screen to run for a request, or why the user may not send it. The parameters
+// and the sort depend on the definition, so the node that resolves the screen checks them.
+func (u *User) Screen(q *protocol.Backtest) (*protocol.Screen, error) {
+	rows := u.Limits().Rows
+	allowed := protocol.Screen{Saved: q.Saved, Params: q.Params, Sort: q.Sort, Subjects: q.Subjects, Offset: q.Offset, Limit: q.Limit, Notices: q.Notices}
+	switch {
+	case q.Saved == "":
+		return nil, publicError(protocol.CodeForbidden, "saved: an end user may run only saved screens")
+	case !slices.Contains(u.screens, q.Saved):
+		return nil, publicError(protocol.CodeForbidden, "saved: the token does not name the screen %.80q", q.Saved)
+	case !same(q, &protocol.Backtest{Screen: allowed}):
+		return nil, publicError(protocol.CodeForbidden, "an end user may set only saved, params, sort, offset, limit, cursor, notices and universe.subjects")
+	case q.Offset < protocol.All:
+		return nil, publicError(protocol.CodeBadRequest, "offset: found %d, expected at least 0", q.Offset)
+	case q.Limit < protocol.All || q.Limit > rows:
+		return nil, publicError(protocol.CodeBadRequest, "limit: found %d, expected 1 to %d", q.Limit, rows)
+	case len(q.Subjects) > rows:
+		return nil, publicError(protocol.CodeBadRequest, "universe.subjects: found %d subjects, expected at most %d", len(q.Subjects), rows)
+	}
+	allowed.Only, allowed.Subjects, allowed.EndUserRows = q.Subjects, nil, rows
+	return &allowed, nil
+}
+
+// Watch returns the watch of a query, or why the user may not open it.
+func (u *User) Watch(query protocol.Message) (*protocol.Watch, error) {
+	q, ok := query.(*protocol.Screen)
+	switch {
+	case !ok:
+		return nil, publicError(protocol.CodeForbidden, "an end user may watch only saved screens")
+	case q.Notices:
+		return nil, publicError(protocol.CodeBadRequest, "notices: a watch has none")
+	}
+	q, err := u.Screen(&protocol.Backtest{Screen: *q})
+	if err != nil {
+		return nil, err
+	}
+	return protocol.NewWatch(q), nil
+}
+
+// Search returns the search to run for a request, or why an end user may not send it.
+func Search(q *protocol.ListSubjects) (*protocol.ListSubjects, error) {
+	allowed := &protocol.ListSubjects{Query: q.Query, Limit: q.Limit}
+	if strings.TrimSpace(q.Query) == "" || !same(q, allowed) {
+		return nil, publicError(protocol.CodeForbidden, "an end user may only search, with the parameters q and limit")
+	}
+	if q.Limit < 1 || q.Limit > maxMatches {
+		allowed.Limit = maxMatches
+	}
+	return allowed, nil
+}
