@@ -29,6 +29,7 @@ type lab struct {
 	daily     dailyData
 	prices    string // the data directory of the real prices
 	trading   *tradingNode
+	guarded   *guardedNode
 	stores    map[*store]*storeServer
 	databases map[*database]*shell
 	programs  []Program      // the peers that were started

@@ -45,15 +45,10 @@ func (l *lab) marketNode(ctx context.Context, spec nodeSpec, set ...string) (*no
 	if n, ok := l.nodes[spec]; ok {
 		return n, nil
 	}
-	imported, err := l.importMarket(ctx, spec.market)
+	dir, err := l.copyMarket(ctx, spec.market)
 	if err != nil {
 		return nil, err
 	}
-	dir := l.newDir("node")
-	if err := os.CopyFS(dir, os.DirFS(imported)); err != nil {
-		return nil, err
-	}
-	settleDisk()
 	n, err := l.startNode(ctx, &l.closers, dir, set...)
 	if err != nil {
 		return nil, err
@@ -63,6 +58,17 @@ func (l *lab) marketNode(ctx context.Context, spec nodeSpec, set ...string) (*no
 	}
 	l.nodes[spec] = n
 	return n, nil
+}
+
+// copyMarket returns a new data directory with a generated market.
+func (l *lab) copyMarket(ctx context.Context, m marketSize) (string, error) {
+	imported, err := l.importMarket(ctx, m)
+	if err != nil {
+		return "", err
+	}
+	dir := l.newDir("node")
+	defer settleDisk()
+	return dir, os.CopyFS(dir, os.DirFS(imported))
 }
 
 // importMarket returns a data directory with a generated market. Each is imported once.
@@ -90,6 +96,11 @@ func (l *lab) startNode(ctx context.Context, ends *[]func() error, dir string, s
 
 // runNode is startNode for a whole command line.
 func (l *lab) runNode(ctx context.Context, ends *[]func() error, args []string) (*node, error) {
+	return l.runNodeAs(ctx, ends, args, "")
+}
+
+// runNodeAs is runNode for a node that requires a token.
+func (l *lab) runNodeAs(ctx context.Context, ends *[]func() error, args []string, token string) (*node, error) {
 	p, err := l.start(ctx, ends, args...)
 	if err != nil {
 		return nil, err
@@ -98,7 +109,8 @@ func (l *lab) runNode(ctx context.Context, ends *[]func() error, args []string) 
 		return nil, err
 	}
 	n := &node{Process: p}
-	if n.sdk, err = client.Connect(ctx, client.Options{Addresses: []string{p.Addrs["native"]}, Name: "kamaitachi bench"}); err != nil {
+	o := client.Options{Addresses: []string{p.Addrs["native"]}, Name: "kamaitachi bench", Credentials: client.Credentials{Token: token}}
+	if n.sdk, err = client.Connect(ctx, o); err != nil {
 		return nil, err
 	}
 	*ends = append(*ends, n.sdk.Close)

@@ -78,6 +78,11 @@ var tradingSuite = []*benchmark{
 		},
 	},
 	{
+		name: "trading-tokens", what: "the same with a token for each end user", cached: lastPages, alone: true,
+		sides:  []side{tokenWatches(subject), tokenWatches(sharedTokenLabel)},
+		ratios: []ratio{{key: "shared", of: serverCPU, peers: []string{sharedTokenLabel}, floor: 1.2, aim: 1}},
+	},
+	{
 		name: "trading-native", what: "1,000 lists watched on 50 native connections, per event", cached: lastPages, alone: true,
 		sides: []side{nativeWatches, otherBuild{nativeWatches},
 			watchLoad{name: "as screens", lists: someLists, conns: sharedConns, stream: nativeStream, screens: true}},

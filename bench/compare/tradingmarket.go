@@ -69,13 +69,20 @@ func (l *lab) tradingNode(ctx context.Context) (*tradingNode, error) {
 	if err != nil {
 		return nil, err
 	}
+	if l.trading, err = newTradingNode(ctx, n); err != nil {
+		return nil, err
+	}
+	l.logf("profiles of %s: http://%s/debug/pprof/", l.o.Program, n.Addrs["admin"])
+	return l.trading, n.awaitIdle(ctx)
+}
+
+// newTradingNode adds prices and formulas to a node with a market.
+func newTradingNode(ctx context.Context, n *node) (*tradingNode, error) {
 	t := &tradingNode{node: n, rnd: rand.New(rand.NewPCG(1, 1))}
 	if err := t.putHistory(ctx); err != nil {
 		return nil, fmt.Errorf("write the prices: %w", err)
 	}
-	l.logf("profiles of %s: http://%s/debug/pprof/", l.o.Program, n.Addrs["admin"])
-	l.trading = t
-	return t, n.awaitIdle(ctx)
+	return t, nil
 }
 
 func (t *tradingNode) putHistory(ctx context.Context) error {

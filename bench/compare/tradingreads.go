@@ -154,11 +154,12 @@ func (p polled) request(ctx context.Context, web webClient, w io.Writer, lists .
 type webClient struct {
 	host      string
 	transport *http.Transport
+	token     string // "" = none
 }
 
 // web returns a client whose connections close at the end of the benchmark.
 func (l *lab) web(host string) webClient {
-	w := webClient{host, &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: bench.DefaultConns, ReadBufferSize: 16 << 10}}
+	w := webClient{host: host, transport: &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: bench.DefaultConns, ReadBufferSize: 16 << 10}}
 	l.ends = append(l.ends, func() error { w.transport.CloseIdleConnections(); return nil })
 	return w
 }
@@ -172,6 +173,9 @@ func (w webClient) open(ctx context.Context, path, body string) (io.ReadCloser, 
 	request, err := http.NewRequestWithContext(ctx, method, "http://"+w.host+path, strings.NewReader(body))
 	if err != nil {
 		return nil, err
+	}
+	if w.token != "" {
+		request.Header.Set("Authorization", "Bearer "+w.token)
 	}
 	response, err := w.transport.RoundTrip(request)
 	if err != nil {

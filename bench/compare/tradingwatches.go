@@ -26,6 +26,7 @@ type watchLoad struct {
 	conns   int // 0 = one for each list
 	stream  openStream
 	screens bool
+	node    *tradingNode // nil = that of the lab
 
 	converted bool // the lists have convertedColumns
 }
@@ -109,7 +110,7 @@ func (w watchLoad) ticking(t *trial, server *child.Process, s schedule) meter {
 // meter returns a function that opens the watches at a node or gateway, calls measure, checks their
 // pages, and waits until the node has released them.
 func (w watchLoad) meter(t *trial, server *child.Process, measure func(context.Context, *crowd) (*sample, error)) meter {
-	n, web := t.trading, t.web(server.Addrs["http"])
+	n, web := cmp.Or(w.node, t.trading), t.web(server.Addrs["http"])
 	return checked(func(ctx context.Context) (s *sample, err error) {
 		c := &crowd{node: n, server: server, web: web, followers: make([]follower, t.scaled(w.lists))}
 		defer c.readers.Wait()

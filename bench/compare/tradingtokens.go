@@ -1,0 +1,97 @@
+package compare
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/security/auth"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
+	"github.com/kamaitachi/kamaitachi/internal/term/child"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+const savedList = "watchlist"
+
+// guardedNode is a node of the trading day that requires tokens, with the saved screen savedList.
+type guardedNode struct {
+	*tradingNode
+	token  string // of the users file
+	secret []byte // for the tokens of end users
+}
+
+// guardedNode returns that node, which is started on first use.
+func (l *lab) guardedNode(ctx context.Context) (*guardedNode, error) {
+	if l.guarded != nil {
+		return l.guarded, nil
+	}
+	open, err := l.tradingNode(ctx) // describes the market without credentials
+	if err != nil {
+		return nil, err
+	}
+	dir, err := l.copyMarket(ctx, marketSize{subjects: l.o.Subjects})
+	if err != nil {
+		return nil, err
+	}
+	g := &guardedNode{secret: []byte(rand.Text() + rand.Text())}
+	users, secrets := filepath.Join(l.dir, "users"), filepath.Join(l.dir, "jwt.secret")
+	if g.token, err = auth.Add(users, auth.NewUser{Name: "service", Roles: protocol.RoleRead | protocol.RoleWrite | protocol.RoleAdmin}); err != nil {
+		return nil, err
+	}
+	if err := os.WriteFile(secrets, g.secret, 0o600); err != nil {
+		return nil, err
+	}
+	settings := append([]string{"auth.users_file=" + users, "auth.jwt_secret_file=" + secrets}, tradingLimits...)
+	n, err := l.runNodeAs(ctx, &l.closers, child.NodeArgs(dir, settings...), g.token)
+	if err != nil {
+		return nil, err
+	}
+	n.market = open.market
+	if g.tradingNode, err = newTradingNode(ctx, n); err != nil {
+		return nil, err
+	}
+	saved := protocol.SavedScreen{Name: savedList, Screen: *watchlist{columns: liveColumns}.asScreen()}
+	saved.Screen.Table = ""
+	if _, err := n.sdk.PutTables(ctx, &protocol.PutTables{Tables: []protocol.Table{{Name: dailyTable, Screens: []protocol.SavedScreen{saved}}}}); err != nil {
+		return nil, err
+	}
+	l.guarded = g
+	return g, n.awaitIdle(ctx)
+}
+
+// sharedStream is the stream of trading-sse with the token of the users file.
+func (g *guardedNode) sharedStream(ctx context.Context, c *crowd, some []follower) (func() error, error) {
+	c.web.token = g.token
+	return v2Stream(ctx, c, some)
+}
+
+// endUserStream watches a single list as a new end user.
+func (g *guardedNode) endUserStream(ctx context.Context, c *crowd, some []follower) (_ func() error, err error) {
+	if c.web.token, err = enduser.Sign(g.secret, rand.Text(), time.Now().Add(time.Hour), savedList); err != nil {
+		return nil, err
+	}
+	const request = `{"watches":[{"id":"0","screen":{"saved":%q,"universe":{"subjects":["%s"]}}}]}`
+	body, err := c.web.open(ctx, "/api/v2/watch", fmt.Sprintf(request, savedList, strings.Join(some[0].subjects, `","`)))
+	return func() error { return c.readSSE(body, some) }, err
+}
+
+const sharedTokenLabel = "one shared token"
+
+// tokenWatches returns the load of trading-sse on the guarded node.
+func tokenWatches(label string) side {
+	return sideFunc{label, func(ctx context.Context, t *trial) (meter, error) {
+		g, err := t.guardedNode(ctx)
+		if err != nil {
+			return nil, err
+		}
+		load := watchLoad{lists: someLists, stream: g.endUserStream, node: g.tradingNode}
+		if label == sharedTokenLabel {
+			load.stream = g.sharedStream
+		}
+		return g.lessTicks(t.schedule(), load.ticking(t, g.Process, t.schedule())), load.warm(ctx, t, g.Process)
+	}}
+}
