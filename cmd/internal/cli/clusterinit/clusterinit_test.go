@@ -4,6 +4,7 @@ package clusterinit
 
 import (
 	"io"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,6 +30,7 @@ func options(t *testing.T, mapping string) Options {
 	check(t, files{"my.ini": feeds, "px.ini": "", "users": ""}.write(dir))
 	return Options{Dir: filepath.Join(dir, "cluster"), Hosts: []string{"a.example", "192.0.2.1", "2001:db8::1"}, Port: 8080, NativePort: 7080,
 		ReplicationPort: 6080, Days: 1, Feeds: filepath.Join(dir, "my.ini"), Backup: "s3://bucket/x",
+		Proxy: netip.MustParseAddrPort("127.0.0.1:8443"), App: netip.MustParseAddrPort("127.0.0.1:3000"),
 		Env: []string{"PGPASSWORD=" + password, "KAMAITACHI_CHECKPOINT_SECRET_KEY=hidden", "OTHER=hidden"}}
 }
 
@@ -56,7 +58,8 @@ func TestEachHostGetsOnlyItsSecrets(t *testing.T) {
 		"grep -rl hidden *": "2001:db8::1/backup.env",
 		`. ./admin.env; grep -rlF -e "$KAMAITACHI_TOKEN" *`:    "admin.env",
 		"find * -name ca.key -o -perm /077 -not -name '*.pem'": "ca.key",
-		"echo */px.ini": "192.0.2.1/px.ini a.example/px.ini",
+		"grep -rlFf jwt.secret * | xargs":                      "192.0.2.1/jwt.secret 2001:db8::1/jwt.secret a.example/jwt.secret jwt.secret",
+		"echo */px.ini":                                        "192.0.2.1/px.ini a.example/px.ini",
 	} {
 		if got := sh(t, o.Dir, line); got != want {
 			t.Errorf("%s: %q, want %q", line, got, want)
@@ -107,11 +110,11 @@ func TestInstallEnablesTheServicesOfAHost(t *testing.T) {
 		sh(t, root, "install -D /bin/true usr/bin/kamaitachi && "+install(o.Dir)+" && echo edit >>etc/kamaitachi/users && "+install(o.Dir))
 		sh(t, root, "! "+install(other.Dir))
 		for line, want := range map[string]string{
-			"basename -a etc/systemd/system/*.wants/* | sort | xargs":             unit + " kamaitachi.service",
-			"cd etc/kamaitachi; stat -c %a node.key cluster.secret *.env | xargs": "640 640 600",
-			"grep :$(stat -c %g etc/kamaitachi/users): etc/group | cut -d: -f1":   "kamaitachi",
-			"cd etc/kamaitachi; find * -perm /007 | xargs":                        "ca.pem node.ini",
-			"tail -qn1 etc/kamaitachi/*~":                                         "edit",
+			"basename -a etc/systemd/system/*.wants/* | sort | xargs":           unit + " kamaitachi.service",
+			"cd etc/kamaitachi; stat -c %a node.key *.secret *.env | xargs":     "640 640 640 600",
+			"grep :$(stat -c %g etc/kamaitachi/users): etc/group | cut -d: -f1": "kamaitachi",
+			"cd etc/kamaitachi; find * -perm /007 | xargs":                      "ca.pem node.ini",
+			"tail -qn1 etc/kamaitachi/*~":                                       "edit",
 		} {
 			if got := sh(t, root, line); got != want {
 				t.Errorf("%s: %s: %q, want %q", host, line, got, want)

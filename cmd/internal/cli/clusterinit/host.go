@@ -22,6 +22,9 @@ const (
 	backupDir = "/var/lib/kamaitachi-backup"
 )
 
+// loopbackNames are in every certificate. nginx verifies all nodes by the name localhost.
+var loopbackNames = []string{"localhost", "127.0.0.1", "::1"}
+
 //go:embed install.sh
 var installScript string
 
@@ -48,6 +51,7 @@ snapshot_path = %[7]s/warm.dat
 [auth]
 users_file = %[9]s/users
 token_file = %[9]s/peer.token
+jwt_secret_file = %[9]s/jwt.secret
 
 [tls]
 cert_file = %[9]s/node.pem
@@ -99,7 +103,7 @@ func (c *cluster) writeHost(host string) error {
 		}
 		own[name] = string(text)
 	}
-	names := []string{host, "localhost", "127.0.0.1", "::1"}
+	names := append([]string{host}, loopbackNames...)
 	return errors.Join(c.authority.Issue(dir, "node", names, certs.StartEarly(), c.expires),
 		own.write(dir), c.shared.write(dir), inherited.files.write(dir))
 }

@@ -1,5 +1,6 @@
 // Package clusterinit writes the files for each host of a new cluster of fixed peers:
-// configuration, secrets, certificates and systemd units. It contacts no host.
+// configuration, secrets, certificates and systemd units, and the files for nginx in front of
+// the hosts. It contacts no host.
 package clusterinit
 
 import (
@@ -19,6 +20,9 @@ type Options struct {
 	Hosts []string // names or IP addresses
 
 	Port, NativePort, ReplicationPort uint16 // the same on all hosts
+
+	Proxy netip.AddrPort // where nginx listens
+	App   netip.AddrPort // where nginx reaches the application
 
 	Days   int    // validity of the certificates
 	Feeds  string // a file for feed -config; "" = no feeder
@@ -58,6 +62,8 @@ func (o *Options) Validate() error {
 	switch {
 	case ports[0] < 1024 || len(slices.Compact(ports)) < len(ports):
 		return errors.New("-port, -native-port and -replication-port must differ and be at least 1024: the services run without privileges")
+	case o.Proxy.Port() == 0 || o.App.Port() == 0 || o.Proxy == o.App || o.Proxy.Addr().Zone()+o.App.Addr().Zone() != "":
+		return errors.New("-proxy and -app must be different IP addresses with ports, such as 0.0.0.0:443 and 127.0.0.1:3000")
 	case o.Days < 1 || o.Days > maxDays:
 		return fmt.Errorf("-days %d: want 1 to %d", o.Days, maxDays)
 	case o.Backup != "" && !strings.HasPrefix(o.Backup, "s3://"):

@@ -71,10 +71,13 @@ func (c *cluster) write() (err error) {
 			return err
 		}
 	}
-	if _, err := auth.Secret(filepath.Join(c.root, "cluster.secret"), true); err != nil {
-		return err
+	secrets := []string{"cluster.secret", "jwt.secret"}
+	for _, name := range secrets {
+		if _, err := auth.Secret(filepath.Join(c.root, name), true); err != nil {
+			return err
+		}
 	}
-	for _, name := range []string{certs.AuthorityCert, "users", "cluster.secret"} {
+	for _, name := range append(secrets, certs.AuthorityCert, "users") {
 		if err := c.shared.read(name, filepath.Join(c.root, name)); err != nil {
 			return err
 		}
@@ -84,6 +87,9 @@ func (c *cluster) write() (err error) {
 		if err := c.writeHost(host); err != nil {
 			return err
 		}
+	}
+	if err := c.writeProxy(); err != nil {
+		return err
 	}
 	app := c.environment("app", c.root, "KAMAITACHI_URLS="+c.addresses("https://", c.Port), "NODE_EXTRA_CA_CERTS="+filepath.Join(c.root, certs.AuthorityCert))
 	return files{
