@@ -17,8 +17,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-func TestAccessFollowsTheNamedTables(t *testing.T) {
-	c, tokens := clustertest.New(t, clustertest.Options{Nodes: 2}), map[string]string{}
+// startWithUsers starts a cluster with the users root, peer and ann, and returns their tokens.
+func startWithUsers(t *testing.T, nodes int) (*clustertest.Cluster, map[string]string) {
+	c, tokens := clustertest.New(t, clustertest.Options{Nodes: nodes}), map[string]string{}
 	for name, rights := range map[string]string{"root": "read,write,admin", "peer": "peer", "ann": "read -tables a,12"} {
 		run(t, c.Dir, nil, append([]string{clustertest.Program(t), "user", "add", "users", name, "-token-file", name, "-role"}, strings.Fields(rights)...)...)
 		token, err := os.ReadFile(filepath.Join(c.Dir, name))
@@ -29,7 +30,14 @@ func TestAccessFollowsTheNamedTables(t *testing.T) {
 	t.Setenv("KAMAITACHI_AUTH_TOKEN_FILE", filepath.Join(c.Dir, "peer"))
 	c.StartEtcd()
 	c.StartAll()
-	c.Within("the nodes are ready", func() bool { return c.Nodes[0].Ready() && c.Nodes[1].Ready() })
+	for _, n := range c.Nodes {
+		c.Within("the node is ready", n.Ready)
+	}
+	return c, tokens
+}
+
+func TestAccessFollowsTheNamedTables(t *testing.T) {
+	c, tokens := startWithUsers(t, 2)
 	g := withGateway(c)
 	root := web{t, g.HTTP, tokens["root"]}
 	write := func(request string) {

@@ -75,4 +75,17 @@ func TestTypeScriptClient(t *testing.T) {
 	}
 	cluster, _ := json.Marshal(map[string]any{"proxy": proxy, "plainProxy": plain, "nodes": nodes})
 	run(t, app, []string{"CLUSTER=" + string(cluster)}, "node", "client.test.mjs")
+	t.Run("tokens", func(t *testing.T) { testTokens(t, app) })
+}
+
+// testTokens tests the renewal of tokens with the client that is installed in the directory app.
+func testTokens(t *testing.T, app string) {
+	secret, file := strings.Repeat("secret", 6), filepath.Join(t.TempDir(), "jwt.secret")
+	check(t, os.WriteFile(file, []byte(secret), 0o600))
+	t.Setenv("KAMAITACHI_AUTH_JWT_SECRET_FILE", file)
+	c, tokens := startWithUsers(t, 1)
+	cluster, _ := json.Marshal(map[string]string{
+		"node": "http://" + c.Nodes[0].HTTP, "gateway": "http://" + withGateway(c).HTTP, "secret": secret, "adminToken": tokens["root"],
+	})
+	run(t, app, []string{"CLUSTER=" + string(cluster)}, "node", "tokens.test.mjs")
 }
