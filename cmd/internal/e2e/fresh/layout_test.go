@@ -72,10 +72,10 @@ func eventually(t *testing.T, within time.Duration, what string, check func() er
 func deploy(t *testing.T) *layout {
 	l := &layout{t: t, dir: t.ArtifactDir(), server: dbtest.StartPostgres(t), network: newNetwork(), processes: map[string]*process{}}
 	must(t, os.Symlink(clustertest.Program(t), filepath.Join(l.dir, "kamaitachi")))
-	schema, err := os.ReadFile("../../../../examples/screener/schema.sql")
+	schema, err := os.ReadFile("testdata/schema.sql")
 	must(t, err)
 	l.db = l.server.PostgresDatabase(t)
-	l.db.Exec(string(schema) + "DELETE FROM prices WHERE day < current_date; UPDATE prices SET close = 0")
+	l.db.Exec(string(schema))
 	l.configure()
 	defer l.showLogsOnFailure(t)
 	l.tokens = map[string]string{}

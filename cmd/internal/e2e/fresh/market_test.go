@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	companies    = 48 // of the example's schema
+	companies    = 48 // in testdata/schema.sql
 	tickInterval = 500 * time.Millisecond
 )
 
