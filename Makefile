@@ -104,10 +104,10 @@ lint-typescript: example ## ESLint and tsc on the TypeScript client and examples
 	cd clients/typescript && npm run lint
 	cd examples/screener && ../../clients/typescript/node_modules/.bin/eslint --max-warnings 0
 
-example: $(TS_MODULES) examples/screener/node_modules/.package-lock.json ## compile examples/screener with tsc
+example: $(TS_MODULES) examples/screener/node_modules/.package-lock.json ## compile examples/screener, and bundle its page
 	cd examples/screener && npm run build
 
-example-test: example ## test examples/screener in a browser, on three nodes; needs chromium and PostgreSQL (SCREENSHOT=/tmp/page.png)
+example-test: example ## test examples/screener in a browser, on three nodes; needs chromium, nginx and PostgreSQL (SCREENSHOT=/tmp/page.png)
 	scripts/leftovers.sh go test -vet=off -count=1 -v -timeout $(TIMEOUT) -run ScreenerExample ./cmd/internal/e2e/api -example
 
 console: ## bundle console/src; the built files are committed

@@ -1,7 +1,9 @@
 // The page. It inserts all data as text, never as HTML.
-import type { Row } from "kamaitachi"
-import type { Problem, Rows } from "./server.js"
-import { alive, lost, received } from "./status.js"
+import { KamaitachiError, type Row } from "kamaitachi"
+import { client, follow } from "./cluster.js"
+import { results, watchlist } from "./screens.js"
+
+interface Rows { data: Row[]; total: number; next?: string }
 
 const $ = <E extends HTMLElement>(selector: string) => document.querySelector<E>(selector)!
 const form = $<HTMLFormElement>("form"), more = $<HTMLButtonElement>("#more")
@@ -16,14 +18,11 @@ const columns = [
   { id: "growth", title: "Growth", format: digits(1, { style: "percent" }) },
 ]
 
-const watches = ["results", "watchlist"] as const
-const maxSilence = 10_000 // milliseconds: two heartbeats of the service
+const unavailable = "Market data is unavailable.", expired = "These results have expired. Resume to see the current ones."
 
 const watched = new Set<string>(JSON.parse(localStorage.getItem("watchlist") ?? "[]"))
-let filters = new URLSearchParams()
+let screen = results(new FormData(form))
 let paused: Rows | undefined // the pages so far, once the user has asked for more than the live one
-let stream: EventSource | undefined
-let silence: ReturnType<typeof setTimeout> | undefined
 
 function element<K extends keyof HTMLElementTagNameMap>(tag: K, ...children: (Node | string)[]) {
   const created = document.createElement(tag)
@@ -35,6 +34,7 @@ function element<K extends keyof HTMLElementTagNameMap>(tag: K, ...children: (No
 function drawRow(tr: HTMLTableRowElement, { subject: { subject, name }, data }: Row) {
   const star = tr.querySelector("button") ?? tr.insertCell().appendChild(element("button", "★"))
   star.ariaLabel = `Watch ${subject}`
+  star.value = subject
   star.ariaPressed = String(watched.has(subject))
   star.onclick = () => toggle(subject)
   const numbers = columns.map(({ id, format }) => data[id] === null ? "–" : format.format(Number(data[id])))
@@ -42,82 +42,58 @@ function drawRow(tr: HTMLTableRowElement, { subject: { subject, name }, data }: 
   tr.dataset.direction = String(Math.sign(Number(data.change)))
 }
 
-function draw(id: "results" | "watchlist", body: Rows | Problem) {
-  const failed = "message" in body, rows = failed ? [] : body.data, table = $<HTMLTableSectionElement>(`#${id} tbody`)
+function draw(id: "results" | "watchlist", page?: Rows) {
+  const rows = page?.data ?? [], table = $<HTMLTableSectionElement>(`#${id} tbody`)
   rows.forEach((row, i) => drawRow(table.rows[i] ?? table.insertRow(), row))
   while (table.rows.length > rows.length) table.deleteRow(-1)
-  $(`#${id} .count`).textContent = failed ? "" : `${rows.length} of ${body.total}`
-  $(`#${id} .problem`).textContent = failed ? describe(body) : ""
+  $(`#${id} .count`).textContent = page ? `${rows.length} of ${page.total}` : ""
+  $(`#${id} .problem`).textContent = page ? "" : unavailable
   if (id !== "results") return
-  more.hidden = failed || rows.length === body.total
+  more.hidden = !page || rows.length === page.total
   $("#paused").hidden = !paused
 }
 
-function describe({ status, message, column }: Problem): string {
-  if (status === 410) return "These results have expired. Resume to see the current ones."
-  return column ? `${filters.get("where")}\n${"^".padStart(column)}\n${message}` : message
+function followWatchlist() {
+  void follow("watchlist", watchlist(watched), page => draw("watchlist", page))
 }
 
 function toggle(subject: string) {
   if (!watched.delete(subject)) watched.add(subject)
   localStorage.setItem("watchlist", JSON.stringify([...watched]))
-  if (paused) draw("results", paused)
-  follow()
-}
-
-/** Replaces the stream unless it has an event soon. The browser notices no silence, and gives up after the error page of a proxy. */
-function expectEvent() {
-  clearTimeout(silence)
-  silence = setTimeout(() => {
-    silence = undefined
-    lost(watches)
-    follow()
-  }, maxSilence)
-}
-
-function follow() {
-  stream?.close()
-  stream = new EventSource(`api/live?${new URLSearchParams([...filters, ...[...watched].map(subject => ["watch", subject])])}`)
-  const awaited = new Set(watches) // have no page on this stream yet
-  if (!silence) expectEvent() // a user who keeps searching must not postpone it
-  for (const id of watches) {
-    stream.addEventListener(id, event => {
-      const body: Rows | Problem = JSON.parse(event.data)
-      if (id === "watchlist" || !paused) draw(id, body)
-      if ("status" in body && body.status === 503) return lost(watches)
-      awaited.delete(id)
-      alive()
-      received(id, "data" in body ? body.delayedSince : undefined)
-      expectEvent()
-    })
-  }
-  stream.addEventListener("heartbeat", () => {
-    if (awaited.size > 0) lost([...awaited])
-    else alive()
-    expectEvent()
-  })
-  stream.addEventListener("error", () => lost(watches))
+  for (const star of document.querySelectorAll<HTMLButtonElement>("td button")) star.ariaPressed = String(watched.has(star.value))
+  followWatchlist()
 }
 
 function search(event?: Event) {
   event?.preventDefault()
-  filters = new URLSearchParams([...new FormData(form)] as string[][])
+  screen = results(new FormData(form))
   paused = undefined
-  follow()
+  void follow("results", screen, page => {
+    if (!paused) draw("results", page)
+  })
 }
 
 /** Appends a page. The first time it also reads the first page again, so that all rows are of one moment. */
 async function showMore() {
-  const asked = filters
-  for (let pages = paused ? 1 : 2; pages > 0; pages--) {
-    const body: Rows | Problem = await fetch(`api/page?${asked}&cursor=${encodeURIComponent(paused?.next ?? "")}`)
-      .then(response => response.json()).catch(() => ({ status: 0, message: "The service is unreachable." }))
-    if (asked !== filters) return // the user has searched again meanwhile
-    if ("message" in body) return void ($("#results .problem").textContent = describe(body))
-    paused = { ...body, data: [...paused?.data ?? [], ...body.data] }
-    draw("results", paused)
-    if (!body.next) return
+  const asked = screen
+  try {
+    for (let pages = paused ? 1 : 2; pages > 0; pages--) {
+      const page = await client.screen({ ...asked, cursor: paused?.next ?? true })
+      if (asked !== screen) return // the user has searched again meanwhile
+      paused = { ...page, data: [...paused?.data ?? [], ...page.data] }
+      draw("results", paused)
+      if (!page.next) return
+    }
+  } catch (error) {
+    console.error(error)
+    if (asked === screen) $("#results .problem").textContent = error instanceof KamaitachiError && error.status === 410 ? expired : unavailable
   }
+}
+
+/** Suggests listings for the text that the user has typed so far. The field works without suggestions. */
+async function suggest(field: HTMLInputElement) {
+  const q = field.value.trim(), found = q ? (await client.get("/api/v2/subjects", { q, limit: 8 })).data : []
+  if (q === field.value.trim()) $("#listings").replaceChildren(...found.map(({ subject, name }) => new Option(name, subject)))
 }
 
 for (const head of document.querySelectorAll("thead")) {
@@ -129,7 +105,6 @@ more.onclick = async () => {
   await showMore()
   more.disabled = false
 }
+$("[name=name]").oninput = event => suggest(event.target as HTMLInputElement).catch(console.warn)
 search()
-
-const sectors = await fetch("api/sectors") // only suggestions: the field works without them
-if (sectors.ok) $("#sectors").append(...(await sectors.json() as string[]).map(sector => new Option(sector)))
+followWatchlist()

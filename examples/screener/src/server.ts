@@ -1,82 +1,58 @@
-// The service: it serves the page, and runs the page's screens on the cluster.
-import { once } from "node:events"
+// The service: it serves the page and signs tokens. It never connects to the cluster.
+import { randomUUID } from "node:crypto"
 import { readFile } from "node:fs/promises"
-import { createServer, type ServerResponse } from "node:http"
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http"
 import type { AddressInfo } from "node:net"
-import { KamaitachiError, type Row } from "kamaitachi"
-import { client } from "./cluster.js"
-import { results, watchlist } from "./screens.js"
+import { SignJWT } from "jose"
 
-export interface Rows { data: Row[]; total: number; next?: string; delayedSince?: number }
-export interface Problem { status: number; message: string; column?: number }
+const { JWT_SECRET_FILE, TOKEN_SECONDS = "300", PORT = "3000" } = process.env
+const screens = ["screener", "watchlist"] // all that a customer may run
 
-/** Users see the errors that they can correct. Others may name hosts and accounts, and go to the log. */
-function problemOf(error: unknown): Problem {
-  if (error instanceof KamaitachiError && (error.field === "where" || [400, 410, 413].includes(error.status))) {
-    return { status: error.status, message: error.message, column: error.field === "where" ? error.column : undefined }
-  }
-  console.error(String(error))
-  return { status: 503, message: "Market data is unavailable." }
+/** Signs with the first secret of the file, which is read each time so that a rotation needs no restart. */
+async function sign(customer: string): Promise<string> {
+  if (!JWT_SECRET_FILE) throw new Error("set JWT_SECRET_FILE to the jwt.secret that kamaitachi cluster init has written")
+  if (!(Number(TOKEN_SECONDS) >= 1 && Number(TOKEN_SECONDS) <= 86_400)) throw new Error("TOKEN_SECONDS must be from 1 to 86400")
+  const lines = (await readFile(JWT_SECRET_FILE, "utf8")).split("\n").map(line => line.trim())
+  const secret = Buffer.from(lines.find(line => line && !line.startsWith("#")) ?? "")
+  if (secret.length < 32) throw new Error(`the first secret in ${JWT_SECRET_FILE} has fewer than 32 bytes`)
+  return new SignJWT({ screens }).setProtectedHeader({ alg: "HS256" })
+    .setSubject(customer).setAudience("kamaitachi").setExpirationTime(`${TOKEN_SECONDS}s`).sign(secret)
 }
 
-type Route = (response: ServerResponse, form: URLSearchParams, signal: AbortSignal) => Promise<unknown>
-
-const json = (response: ServerResponse, body: unknown, status = 200) =>
-  response.writeHead(status, { "Content-Type": "application/json" }).end(JSON.stringify(body))
-
-const file = (path: string, type: string): Route => async response =>
-  response.setHeader("Content-Type", `${type}; charset=utf-8`).end(await readFile(new URL(path, import.meta.url)))
-
-const sectors: Route = async (response, _, signal) => {
-  const { data } = await client.get("/api/v2/values", { of: "tag.sector", limit: -1 }, { signal })
-  json(response, data.map(({ value }) => value))
+/** Admits every visitor: replace it with your sign-in. The ID must outlast a token, because cursors and limits belong to it. */
+function customerOf(request: IncomingMessage, response: ServerResponse): string {
+  const id = /(?:^|; )visitor=([\da-f-]{36})/.exec(request.headers.cookie ?? "")?.[1] ?? randomUUID()
+  response.setHeader("Set-Cookie", `visitor=${id}; HttpOnly; Secure; SameSite=Strict`)
+  return id
 }
 
-/** One page of the results. All pages of a cursor show the same moment. */
-const page: Route = async (response, form, signal) => {
-  const { data, total, next } = await client.screen({ ...results(form), cursor: form.get("cursor") || true }, { signal })
-  json(response, { data, total, next } satisfies Rows)
-}
+const file = (path: string) => () => readFile(new URL(path, import.meta.url))
 
-/** The first page and the watchlist after each change, as Server-Sent Events. The browser reconnects if they end. */
-const live: Route = async (response, form, signal) => {
-  const watches = { results: { screen: results(form) }, watchlist: { screen: watchlist(form) } }
-  const send = (event: string, body: Rows | Problem) => response.write(`event: ${event}\ndata: ${JSON.stringify(body)}\n\n`)
-  response.writeHead(200, { "Content-Type": "text/event-stream", "X-Accel-Buffering": "no" })
-  const heartbeat = setInterval(() => response.write("event: heartbeat\ndata: {}\n\n"), 5000) // lets the page notice a silent connection
-  try {
-    for await (const event of client.watchAll(watches, { signal, retryFor: Infinity, onRetry: error => console.error(String(error)) })) {
-      const body = event.error ? problemOf(event.error) : { data: event.data, total: event.total, delayedSince: event.stale?.since }
-      if (!send(event.watch, body)) await once(response, "drain", { signal }) // the node skips states for a slow reader
-      if ("status" in body && body.status === 503) break
-    }
-  } catch (error) {
-    if (!signal.aborted) send("results", problemOf(error))
-  }
-  clearInterval(heartbeat)
-  response.end()
-}
-
-const routes = new Map<string, Route>([
-  ["/", file("../index.html", "text/html")], ["/style.css", file("../style.css", "text/css")], ["/page.js", file("page.js", "text/javascript")],
-  ["/status.js", file("status.js", "text/javascript")], ["/api/sectors", sectors], ["/api/page", page], ["/api/live", live],
+const routes = new Map<string, { type: string; body(request: IncomingMessage, response: ServerResponse): Promise<Buffer | string> }>([
+  ["GET /", { type: "text/html", body: file("../index.html") }],
+  ["GET /style.css", { type: "text/css", body: file("../style.css") }],
+  ["GET /page.js", { type: "text/javascript", body: file("bundle.js") }],
+  ["POST /token", { type: "text/plain", body: (request, response) => sign(customerOf(request, response)) }],
 ])
 
 const server = createServer(async (request, response) => {
-  const closed = new AbortController()
-  response.on("close", () => closed.abort())
+  const route = routes.get(`${request.method} ${request.url!.split("?")[0]}`)
   response.setHeader("Content-Security-Policy", "default-src 'self'").setHeader("Cache-Control", "no-store")
+  if (!route) return response.writeHead(404).end()
   try {
-    const { pathname, searchParams } = new URL(request.url!, "http://localhost"), route = routes.get(pathname)
-    if (route) await route(response, searchParams, closed.signal)
-    else response.writeHead(404).end()
+    response.setHeader("Content-Type", `${route.type}; charset=utf-8`).end(await route.body(request, response))
   } catch (error) {
-    if (closed.signal.aborted) return
-    const problem = problemOf(error)
-    json(response, problem, problem.status)
+    console.error(String(error))
+    response.writeHead(500).end()
   }
 })
 
-server.listen(Number(process.env.PORT ?? 3000), "127.0.0.1", () => {
-  console.log(`Screener: http://127.0.0.1:${(server.address() as AddressInfo).port}/`)
+// A wrong setting stops the service now, instead of failing its first customer.
+await sign("startup").catch((error: Error) => {
+  console.error(error.message)
+  process.exit(2)
+})
+
+server.listen(Number(PORT), "127.0.0.1", () => {
+  console.log(`Listening on 127.0.0.1:${(server.address() as AddressInfo).port}. Open the page through nginx, by default at https://127.0.0.1:8443/`)
 })

@@ -1,13 +1,17 @@
 // Follows docs/production.md on this machine. TestScreenerExample in cmd/internal/e2e/api provides PostgreSQL and the environment.
 import assert from "node:assert/strict"
 import { execSync, spawn } from "node:child_process"
+import { createHash, X509Certificate } from "node:crypto"
+import { once } from "node:events"
 import { readFileSync, symlinkSync } from "node:fs"
 import { setTimeout } from "node:timers/promises"
 import { fileURLToPath } from "node:url"
 
-const { WORK, PROGRAM, PATH, PGPASSWORD } = process.env
+const { WORK, PROGRAM, PATH, PGPASSWORD, PROXY } = process.env
 const options = { cwd: WORK, env: { ...process.env, PATH: `${WORK}:${PATH}`, EXAMPLE: fileURLToPath(new URL("..", import.meta.url)) } }
 const started = []
+
+export const url = `https://${PROXY}/`
 
 export const sh = (line, input) => execSync(line, { ...options, input, encoding: "utf8", stdio: "pipe", timeout: 120_000 }).trim()
 export const sql = (text, as = "-U app market") => sh(`psql -XAtq -v ON_ERROR_STOP=1 ${as}`, text)
@@ -24,15 +28,15 @@ export async function eventually(check) {
 }
 
 /** Starts a command line that ends with exec, and waits until its output matches. */
-async function start(line, ready) {
-  const child = Object.assign(spawn("sh", ["-c", line], options), { log: "" })
+async function start(line, ready, stopSignal = "SIGKILL") {
+  const child = Object.assign(spawn("sh", ["-c", line], options), { log: "", stopSignal })
   started.push(child)
   for (const output of [child.stdout, child.stderr]) output.on("data", text => child.log += text)
   await eventually(() => assert.match(child.log, ready))
   return child
 }
 
-export const stopAll = () => started.forEach(child => child.kill("SIGKILL"))
+export const stopAll = () => started.forEach(child => child.kill(child.stopSignal))
 
 process.on("SIGTERM", () => process.exit(1))
 process.on("exit", status => {
@@ -48,31 +52,42 @@ export async function deploy() {
   sql(sh("sed -n 's/^;   //p' feeds.ini"), "-U admin market")
 
   const hosts = ["127.0.0.1", "127.0.0.2", "127.0.0.3"]
-  sh(`kamaitachi cluster init -hosts ${hosts} -feeds feeds.ini $PORT_FLAGS`)
+  sh(`kamaitachi cluster init -hosts ${hosts} -feeds feeds.ini $PORT_FLAGS -proxy $PROXY -app 127.0.0.1:$PORT`)
   const nodes = await Promise.all(hosts.map(host => start(`exec kamaitachi node -config cluster/${host}/node.ini`, /^ready /m)))
   const feed = host => `set -a; . cluster/${host}/feeder.env; exec kamaitachi feed -config cluster/${host}/feeds.ini`
-  const feeder = await start(feed(hosts[0]), /streaming/), standby = await start(feed(hosts[1]), /standing by/)
-  sh('. cluster/admin.env; kamaitachi shell < "$EXAMPLE/formulas.txt"')
+  const feeders = [await start(feed(hosts[0]), /streaming/), await start(feed(hosts[1]), /standing by/)]
+  const feeds = Number(sh("grep -c '^\\[feed ' feeds.ini"))
+  await eventually(() => assert.equal(sh(". cluster/admin.env; kamaitachi feed status").match(/ ok /g)?.length, feeds))
+  sh('. cluster/admin.env; kamaitachi catalog apply "$EXAMPLE/catalog.yaml"')
   const [screen] = /^kamaitachi screen .*/m.exec(readFileSync(new URL("../../../docs/production.md", import.meta.url), "utf8"))
   await eventually(() => assert.match(sh(`. cluster/admin.env; ${screen}`), /close +change +pe\n\w/))
+
+  await start('exec "$NGINX" -p "$PWD/cluster/nginx.d" -c nginx.conf -e stderr', /^/, "SIGTERM") // SIGKILL would leave its workers
+  await serve()
+  await eventually(() => sh(`curl -sSf --cacert cluster/ca.pem ${url}`))
 
   const master = () => eventually(() => {
     const status = sh(". cluster/admin.env; kamaitachi status")
     assert.equal(status.match(/ voter +ready/g)?.length, hosts.length, status)
     return hosts.indexOf(/master +voter .*?(127\.0\.0\.\d)/.exec(status)[1])
   })
-  return { nodes, feeder, standby, master }
+  return { nodes, feeders, master }
 }
 
-/** Starts the service, which tries node `first` before the others, and returns its URL. */
-export async function serve(first, variables = "") {
-  const urls = sh(". cluster/app.env; echo $KAMAITACHI_URLS").split(","), ready = /Screener: (\S+)\n/
-  urls.unshift(...urls.splice(first, 1))
-  const service = await start(`. cluster/app.env; exec env KAMAITACHI_URLS=${urls} PORT=0 ${variables} node "$EXAMPLE/dist/server.js"`, ready)
-  const url = ready.exec(service.log)[1]
-  services.set(url, service)
-  return url
+let service
+
+export async function stopService() {
+  if (service?.kill("SIGKILL")) await once(service, "exit")
 }
 
-/** The processes of the services, by URL. */
-export const services = new Map()
+/** Starts or restarts the service. */
+export async function serve(variables = "") {
+  await stopService()
+  service = await start(`exec env JWT_SECRET_FILE=cluster/jwt.secret ${variables} node "$EXAMPLE/dist/server.js"`, /^Listening/)
+}
+
+/** Returns the flag with which Chromium trusts the certificate of nginx. */
+export function trustFlag() {
+  const key = new X509Certificate(readFileSync(`${WORK}/cluster/nginx.d/kamaitachi-site.pem`)).publicKey.export({ type: "spki", format: "der" })
+  return `--ignore-certificate-errors-spki-list=${createHash("sha256").update(key).digest("base64")}`
+}

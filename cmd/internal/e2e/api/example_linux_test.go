@@ -25,8 +25,9 @@ func TestScreenerExample(t *testing.T) {
 	}
 	env := append(os.Environ(), "PROGRAM="+clustertest.Program(t), "CHROMIUM="+need.Program(t, "chromium"), "WORK="+t.TempDir(),
 		"PGHOST=127.0.0.1", "PGPORT="+dbtest.StartPostgres(t).Port, "PGPASSWORD="+dbtest.Password,
-		"PORT_FLAGS=-port "+testport.Port(t)+" -native-port "+testport.Port(t)+" -replication-port "+testport.Port(t))
-	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
+		"PORT_FLAGS=-port "+testport.Port(t)+" -native-port "+testport.Port(t)+" -replication-port "+testport.Port(t),
+		"NGINX="+need.Program(t, "nginx"), "PROXY="+testport.Address(t), "PORT="+testport.Port(t))
+	ctx, cancel := context.WithTimeout(t.Context(), 12*time.Minute)
 	defer cancel()
 	node := exec.CommandContext(ctx, need.Program(t, "node"), "--test-reporter=spec", "../../../../examples/screener/test/screener.test.mjs")
 	node.Env, node.Stdout, node.Stderr, node.WaitDelay = env, os.Stdout, os.Stderr, time.Minute
