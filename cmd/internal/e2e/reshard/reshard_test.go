@@ -219,6 +219,46 @@ func TestStandaloneMovesToTwoShards(t *testing.T) {
 	move(t, standalone(t), func() *clustertest.Cluster { return onJetStream(t, 2, 2, t.TempDir()) })
 }
 
+// finalCheck returns a backup, and all that docs/scale-out.md compares between two clusters.
+func finalCheck(t *testing.T, n *clustertest.Node) (path, state string) {
+	t.Helper()
+	path, hash := backUp(t, n)
+	return path, hash + run(t, 0, "daily", "catalog", "dump", "-addr", n.Native) +
+		run(t, 0, key(0), "query", "subjects", "-limit", "-1", "-o", "csv", "-addr", n.Native)
+}
+
+// The procedure of docs/scale-out.md, with writers that were not stopped.
+func TestTheFinalCheckFindsALateWrite(t *testing.T) {
+	t.Parallel()
+	old := onJetStream(t, 2, 2, t.TempDir())
+	from, to, sdk := old.Nodes[0], onJetStream(t, 3, 3, t.TempDir()).Nodes[0], old.Client()
+	fill(t, sdk)
+	run(t, 0, "ready", "status", "-addr", to.Native)
+	path, state := finalCheck(t, from)
+	run(t, 0, "another cluster", "restore", "-addr", to.Native, path)
+	changed := func(what string) {
+		before := state
+		if path, state = finalCheck(t, from); state == before {
+			t.Errorf("the final check misses %s", what)
+		}
+	}
+	put(t, sdk, day("daily", 1, 7))
+	changed("a value")
+	run(t, 0, "defined", "catalog", "define", "-addr", from.Native, "-table", "daily", "twice = v * 2")
+	changed("a formula")
+	_, err := sdk.PutSubjects(t.Context(), &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{
+		{Subject: protocol.Subject{Key: key(0), Name: "late"}, Set: protocol.FieldName}}})
+	must(t, err)
+	changed("a name")
+	run(t, 0, "restored into", "restore", "-force", "-addr", to.Native, path)
+	for _, n := range []*clustertest.Node{from, to} {
+		if _, got := finalCheck(t, n); got != state {
+			t.Errorf("%s has %s, want %s", n.Native, got, state)
+		}
+	}
+	run(t, 0, "prices", "feed", "status", "-addr", to.Native)
+}
+
 func TestShardsRestoreTheirLatestBackup(t *testing.T) {
 	t.Parallel()
 	c, dir := onJetStream(t, 2, 2, t.TempDir()), t.TempDir()
