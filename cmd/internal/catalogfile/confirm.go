@@ -3,7 +3,6 @@ package catalogfile
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
@@ -43,7 +42,7 @@ func shorter(keep, old string) bool {
 		return keep != old
 	}
 	for day := range 4 * 366 {
-		if newest := time.Date(2024, 1, 1+day, 0, 0, 0, 0, time.UTC).Unix(); a.Cutoff(newest) > b.Cutoff(newest) {
+		if newest := int64(day) * protocol.SecondsPerDay; a.Cutoff(newest) > b.Cutoff(newest) {
 			return true
 		}
 	}

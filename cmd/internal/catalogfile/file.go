@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -47,6 +48,9 @@ func Read(name string, from io.Reader) (*File, error) {
 
 var errNoTables = errors.New("the file has no tables; kamaitachi catalog dump shows the format")
 
+// pastedSpace matches a space that YAML takes for a letter, in an indentation or after a key.
+var pastedSpace = regexp.MustCompile(`^ *(\w+:)?[\x{a0}\x{3000}]`)
+
 func parseYAML(from io.Reader) (*yaml.Node, error) {
 	data, err := io.ReadAll(io.LimitReader(from, maxFileBytes+1))
 	if err != nil {
@@ -61,6 +65,9 @@ func parseYAML(from io.Reader) (*yaml.Node, error) {
 		number++
 		if !utf8.Valid(line) || bytes.ContainsFunc(line, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' }) {
 			return nil, fmt.Errorf("line %d: invalid character; save the file as UTF-8 text", number)
+		}
+		if pastedSpace.Match(line) {
+			return nil, fmt.Errorf("line %d: found a no-break or full-width space; replace it with a plain space", number)
 		}
 	}
 	var document, second yaml.Node

@@ -103,6 +103,7 @@ func TestMistakesNameTheirLine(t *testing.T) {
 	for body, want := range map[string]string{
 		"cadance: day":                           `line 3: unknown key "cadance"; did you mean "cadence"?`,
 		"cadence: daily":                         `line 3: cadence: found "daily"`,
+		"keep:\u00a01y":                          "line 3: found a no-break",
 		"keep: 10":                               `line 3: keep: "10": expected`,
 		"keep: 1y\nkeep: 2y":                     `line 4: "keep" is already defined in line 3`,
 		"formulas:\n- a: 1":                      "line 4: expected entries",

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -44,7 +43,6 @@ func openScratch(catalog []*protocol.Table) (*scratch, error) {
 func (s *scratch) close() error { return s.store.Close() }
 
 func (s *scratch) apply(w *protocol.Write) error {
-	w.Time = time.Now().Unix()
 	outcomes, err := s.engine.Apply(s.engine.Applied()+1, []*protocol.Write{w})
 	return cmp.Or(err, errors.Join(outcomes...))
 }

@@ -84,6 +84,12 @@ func TestApplyOnANode(t *testing.T) {
 	t.Parallel()
 	_, o := standalone(t)
 	deploy(o)
+
+	// A dry run knows the topics and tags that only dated versions have.
+	o.run("import -", "subject,effective,topics,tag.sector\nA,2020-01-01,former,bank\nA,2021-01-01,listed,;\n", 0, "")
+	for _, flags := range []string{"-dry-run", ""} {
+		o.run(apply+flags, `tables: {px: {screens: {past: {topic: former, columns: tag("sector")}}}}`, 0, "+ screen px.past")
+	}
 }
 
 func TestApplyThroughAGatewayToShards(t *testing.T) {
