@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -20,6 +21,7 @@ func demoCommand(s Streams) *cobra.Command {
 		f.BoolVar(&o.Live, "live", false, "instead, serve a fictional market with moving prices and print the console's URL")
 		f.BoolVar(&o.Keep, "keep", false, "keep everything running and print commands to try")
 		f.BoolVar(&o.TLS, "tls", false, "encrypt every port, with temporary certificates")
+		f.IntVar(&o.Port, "port", 0, "HTTP `port` of the console and the API, on the gateway if there is one (default: a free port)")
 		f.IntVar(&o.Nodes, "nodes", demo.ClusterNodes, "`number` of nodes: 3 with an etcd and a gateway, or 1")
 		f.IntVar(&o.Shards, "shards", 0, "instead, split generated prices over this `number` of shards; needs nats-server")
 		f.IntVar(&o.Requests, "requests", 50_000, "maximum requests per scenario and transport")
@@ -30,6 +32,9 @@ func demoCommand(s Streams) *cobra.Command {
 				if o.Live && f.Changed(name) {
 					return usageError("-live runs one node until Ctrl-C; omit -%s", name)
 				}
+			}
+			if o.Port < 0 || o.Port > math.MaxUint16 {
+				return usageError("-port %d: want 1 to %d, or 0 for a free port", o.Port, math.MaxUint16)
 			}
 			if o.Requests < 1 {
 				return usageError("-requests %d: want at least 1", o.Requests)

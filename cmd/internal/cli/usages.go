@@ -29,6 +29,7 @@ var demoText = command.Text{
 		"With -live, one node serves a fictional market until Ctrl-C: filings, daily prices, sectors, formulas such as pe, and ticks.",
 	Examples: `
   kamaitachi demo -live                                      # a live screener and backtests in the console
+  kamaitachi demo -live -port 8080                           # the same at http://localhost:8080/console/
   kamaitachi demo                                            # three nodes, an etcd and a gateway; the master is killed
   kamaitachi demo -nodes 1 -keep                             # one node, which keeps running
   kamaitachi demo -tls                                       # the same over TLS, on every port

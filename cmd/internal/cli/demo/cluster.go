@@ -53,11 +53,11 @@ func (d *demo) start(ctx context.Context) (err error) {
 	}
 	d.nodes = make([]*child.Process, d.Nodes)
 	if d.Nodes == 1 {
-		fmt.Fprintln(d.Out, "Starting a node on free ports, with its data in", d.dir)
-		d.nodes[0], err = d.startChild(ctx, child.NodeArgs(filepath.Join(d.dir, "data"))...)
+		fmt.Fprintln(d.Out, "Starting a node, with its data in", d.dir)
+		d.nodes[0], err = d.startChild(ctx, child.NodeArgs(filepath.Join(d.dir, "data"), d.frontPort())...)
 		return err
 	}
-	fmt.Fprintln(d.Out, "Starting an etcd, a master, two slaves and a gateway on free ports, with data and logs in", d.dir)
+	fmt.Fprintln(d.Out, "Starting an etcd, a master, two slaves and a gateway, with data and logs in", d.dir)
 	began := time.Now()
 	if err := d.startEtcd(ctx); err != nil {
 		return err
@@ -67,7 +67,7 @@ func (d *demo) start(ctx context.Context) (err error) {
 		g.Go(func() error { return d.startNode(starting, i) })
 	}
 	g.Go(func() (err error) {
-		d.gateway, err = d.startMember(starting, "gateway", "gateway")
+		d.gateway, err = d.startMember(starting, "gateway", "gateway", "-set", d.frontPort())
 		return err
 	})
 	if err := g.Wait(); err != nil {

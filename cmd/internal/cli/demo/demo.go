@@ -37,7 +37,8 @@ type Options struct {
 
 	Nodes    int  // 1, or ClusterNodes with an etcd and a gateway
 	Shards   int  // 2 to MaxShards: show a split table instead, ignoring Nodes, Requests and Time
-	Live     bool // serve a fictional market until ctx ends; of the other choices only TLS applies
+	Live     bool // serve a fictional market until ctx ends; of the others only TLS and Port apply
+	Port     int  // HTTP port of the gateway, or of the only node; 0 = a free port
 	Requests int  // of each scenario and transport
 	Keep     bool // keep everything running until ctx ends, and print commands to try
 	TLS      bool // encrypt every port, with certificates made for this
@@ -51,6 +52,9 @@ type Options struct {
 
 // Run runs the demonstration and removes its data.
 func Run(ctx context.Context, o Options) error {
+	if err := checkPort(o.Port); err != nil {
+		return err
+	}
 	dir, err := os.MkdirTemp("", "kamaitachi-demo-")
 	if err != nil {
 		return err
@@ -182,6 +186,7 @@ func (d *demo) measure(ctx context.Context) ([]*bench.Outcome, error) {
 
 // printCommands prints commands to try while everything keeps running.
 func (d *demo) printCommands() {
+	d.printConsole()
 	if d.Shards > 0 {
 		d.printShardCommands()
 		return

@@ -50,7 +50,7 @@ func (d *demo) runLive(ctx context.Context) error {
 		os.WriteFile(filepath.Join(d.dir, "catalog.ini"), []byte(liveCatalog), 0o600)); err != nil {
 		return err
 	}
-	node, err := d.startChild(ctx, append(child.NodeArgs(filepath.Join(d.dir, "data")), "-config", config)...)
+	node, err := d.startChild(ctx, append(child.NodeArgs(filepath.Join(d.dir, "data"), d.frontPort()), "-config", config)...)
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,8 @@ func putAll(ctx context.Context, c *client.Client, writes []*protocol.Put) error
 }
 
 func (d *demo) printLiveCommands() {
-	fmt.Fprintf(d.Out, "\nConsole: %s/console/\n\nOr, in another terminal:\n\n", bench.AddressOf(d.front(), "http"))
+	d.printConsole()
+	fmt.Fprint(d.Out, "\nOr, in another terminal:\n\n")
 	if d.TLS {
 		fmt.Fprintf(d.Out, "  export %s=%s\n", certs.CAVariable, os.Getenv(certs.CAVariable))
 	}
