@@ -48,7 +48,7 @@ func TestTheLiveDemoWorksAtOnceOnAPhone(t *testing.T) {
 	p.resize(phoneWidth, phoneHeight)
 	p.until(`document.querySelector(".rows .arrow") !== null && document.querySelector("input[name=known]") !== null`)
 	p.until(`document.querySelector(".rows .key").textContent.includes("fictional")`)
-	p.onFirstScreen(twoValues, 2)
+	p.showsQuote("price|change")
 	p.click("Backtest")
 	p.do(chromedp.WaitVisible(".performance"))
 	p.says(".trouble, .notice", "")

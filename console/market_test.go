@@ -21,7 +21,7 @@ type market struct {
 
 const priceHeader = "subject,report_date,open,high,low,close,volume\n"
 
-func startMarket(t *testing.T) market {
+func startEmptyMarket(t *testing.T) market {
 	t.Helper()
 	users := filepath.Join(t.TempDir(), "users")
 	m := market{
@@ -29,6 +29,12 @@ func startMarket(t *testing.T) market {
 		restricted: strings.TrimSpace(run(t, "", "user", "add", "-role", "read", "-tables", "px", "-token", users, "guest")),
 	}
 	m.node = start(t, "auth.users_file="+users)
+	return m
+}
+
+func startMarket(t *testing.T) market {
+	t.Helper()
+	m := startEmptyMarket(t)
 	prices := priceHeader
 	for day := time.Date(2023, 1, 2, 0, 0, 0, 0, time.UTC); day.Year() == 2023; day = day.AddDate(0, 0, 1) {
 		if day.Weekday() != time.Saturday && day.Weekday() != time.Sunday {

@@ -23,6 +23,9 @@ func TestPictures(t *testing.T) {
 	p := browse(t, startDemo(t), "")
 	p.until(`document.querySelector(".rows .name") !== null`)
 	subject := value[string](p, `document.querySelector(".rows .name").hash`)
+	if testing.Verbose() {
+		p.take("opening")
+	}
 	p.click("Cheap and growing")
 	p.until(`document.querySelectorAll(".chip .bars").length === 2 && document.querySelector("svg.line") !== null`)
 	p.press(`[data-row="1"] .star`)

@@ -294,7 +294,7 @@ func (n node) testScreenerOnPhone(p *page) {
 		p.choose("", language)
 		p.visit(screener("topic=us_listed&columns=cash_flow_op, return_on_equity&sort=return_on_equity desc&" +
 			"where=net_margin > 1%25 and operating_revenue > 1e9 and assets > 1e9 and equity > 1e9"))
-		p.do(chromedp.WaitVisible("summary.warn"), chromedp.WaitVisible("input[name=known]"))
+		p.do(chromedp.WaitVisible("summary.warn"), chromedp.WaitReady("input[name=known]"))
 		p.onFirstScreen(twoValues, 2)
 		for _, c := range [][2]string{{"#/subject?key=us:AAPL", ".statement"}, {"#/catalog", ".indicators"}, {"#/data", ".imports .sheet"}} {
 			p.visit(c[0])

@@ -40,13 +40,14 @@ function byTradingDay(filings: Report[], bars: Bar[]): Map<string, Report> {
 interface Props {
   bars: Bar[] // at least one
   latest: Bar // replaces or follows the last of them
+  note: string // about splits
   filings: Report[]
   style: Style
   monthly: boolean
   theme: string
 }
 
-export function PriceChart({ bars, latest, filings, style, monthly, theme }: Props) {
+export function PriceChart({ bars, latest, note, filings, style, monthly, theme }: Props) {
   const narrow = useNarrow(), hasCandles = bars.some(b => b.open && b.high && b.low), hasVolume = bars.some(b => b.volume)
   const [range, setRange] = useState({ days: monthly ? 1826 : narrow ? 92 : 183 }) // an object, so that choosing it again undoes a zoom
   const [chosenKind, setKind] = useState("candles"), kind = hasCandles ? chosenKind : "line"
@@ -77,6 +78,7 @@ export function PriceChart({ bars, latest, filings, style, monthly, theme }: Pro
       <Tabs label={t("Range")} value={range.days} change={(days: number) => setRange({ days })} options={[[31, t("1M")], [92, t("3M")], [183, t("6M")], [365, t("1Y")], [1826, t("5Y")], [Infinity, t("All")]]} />
       {hasCandles && <Tabs label={t("Kind of chart")} value={kind} change={setKind} options={[["candles", t("Candles")], ["line", t("Line")]]} />}
     </div>
+    {note && <p class="note">{note}</p>}
     <div ref={element} class="canvas" role="img" aria-label={fill(t("Prices from {0} to {1}"), ...visible)} />
     <Legend bar={bar} filing={[...filed].findLast(([d]) => d <= bar.day)?.[1]} style={style} />
   </figure>

@@ -2,25 +2,33 @@
 import { Fragment, h } from "preact"
 import { useState } from "preact/hooks"
 import { get } from "./api.js"
-import { indicatorsOf, titleOf } from "./fields.ts"
+import { catalogOf, indicatorsOf, markUnused, offered, titleOf } from "./fields.ts"
 import { FormulaForm } from "./formula.tsx"
 import { useLoaded } from "./hooks.ts"
 import { Tabs, Trouble } from "./parts.jsx"
 import { queryOf, savedTitle } from "./presets.tsx"
+import { pricesFirst } from "./prices.ts"
 import { toHash } from "./query.js"
 import { Confirm, Sheet } from "./sheet.tsx"
 import type { Formula, Indicator, PageProps, Table } from "./types.ts"
 import { fill, t } from "./words.js"
 
 export function Catalog({ user }: PageProps) {
-  const { value: tables, error, reload } = useLoaded<Table[]>(async signal => (await get("api/v2/tables", { signal })).data, [])
+  const { value: tables, error, reload } = useLoaded<Table[]>(async signal => {
+    const all = await catalogOf(user, signal)
+    return user.roles.includes("read") ? markUnused(all, signal) : all
+  }, [])
+  const [showsAll, setShowsAll] = useState(false)
   const [name, setName] = useState("")
   if (!tables) return <Trouble error={error} />
-  const table = tables.find(c => c.name === name) ?? tables[0]
+  const table = tables.find(c => c.name === name) ?? pricesFirst(tables)[0] ?? offered(tables)[0], shown = showsAll ? tables : offered(tables, table)
   const settings = [[t("Number"), table.number], [t("Cadence"), table.cadence], [t("Series"), table.series], [t("Default report types"), table.report_types?.join(", ")],
     [t("Retention"), table.keep], [t("Splits"), table.splits], [t("Market zone"), table.market_zone]].filter(([, v]) => v)
   return <div class="document catalog">
-    <div class="bar"><h1>{t("Catalog")}</h1><Tabs label={t("Table")} value={table.name} change={setName} options={tables.map(c => [c.name, c.name])} /></div>
+    <div class="bar">
+      <h1>{t("Catalog")}</h1><Tabs label={t("Table")} value={table.name} change={setName} options={shown.map(c => [c.name, c.name])} />
+      {shown.length < tables.length && <button type="button" class="link" onClick={() => setShowsAll(true)}>{t("Show all tables")}</button>}
+    </div>
     <ul class="labels">{settings.map(([setting, v]) => <li key={setting}>{setting}: {v}</li>)}</ul>
     <Definitions key={table.name} table={table} admin={user.roles.includes("admin")} changed={reload} />
     <Indicators indicators={indicatorsOf(table)} />

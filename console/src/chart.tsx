@@ -18,6 +18,7 @@ export interface Line {
 
 interface Props {
   title: string
+  note?: string // about splits
   times: number[] // UTC seconds
   lines: Line[]
   theme: string
@@ -70,7 +71,7 @@ export function Chart(props: Props) {
     chart.timeScale().fitContent()
   }, [version, times, props.lines])
   return <figure class="chart">
-    <figcaption>{title}</figcaption>
+    <figcaption>{title}{props.note && <span class="note">{props.note}</span>}</figcaption>
     <div ref={element} class="canvas" role="img" aria-label={title} style={{ height: `${height}px` }} />
     {(lines.length > 1 || lines[0]?.show) && <ul class="legend">{lines.map(l => {
       const value = pointed === undefined ? l.values.findLast(v => typeof v === "number") : l.values[times.lastIndexOf(pointed)]

@@ -70,6 +70,11 @@ export const screenerWords = {
   "Undo this import?": "撤销此次导入？", "Feeds": "数据同步", "Tables that follow a database.": "跟随数据库更新的表。", "running": "运行中", "failing": "出错", "silent": "无心跳",
   "Retained log": "保留的日志", "Last success": "最近成功", "never": "从未",
 
+  "Adjusted for splits": "已按拆股前复权", "Adjusted for splits up to {0}": "已按截至 {0} 的拆股前复权", "Adjusted for splits, except the volume": "已按拆股前复权（成交量除外）",
+  "Not adjusted for splits": "未复权", "split-adjusted": "拆股前复权", "adjusted": "复权值", "as first declared, not adjusted": "首次披露值（未复权）",
+  "As of each date, without later splits": "各日期当时的值，不计此后的拆股", "As reported, without later splits.": "均为披露值，不计此后的拆股。",
+  "Show all tables": "显示所有表",
+
   "There is no data yet": "还没有数据", "load the sample or import a file": "加载示例数据或导入文件",
   "Load the sample or import a file, and this page becomes a screener.": "加载示例数据或导入文件后，即可在此选股。", "Try the sample data": "试用示例数据",
   "Quarterly and annual filings of 4,500 US companies, 2015 to 2017, with formulas and saved screens. You can undo the import later.": "4,500 家美国公司 2015 至 2017 年的季报和年报，附带公式和筛选。之后可以撤销此次导入。",

@@ -9,6 +9,7 @@ import { Form } from "./form.jsx"
 import { Kept } from "./kept.jsx"
 import { aggregates, topicsOf } from "./opening.ts"
 import { Trouble } from "./parts.jsx"
+import { pricesFirst } from "./prices.ts"
 import { complete, empty, fromHash, hasRanks, nameOf, requestOf, screenOf, toHash } from "./query.js"
 import { Result } from "./result.tsx"
 import { Missing } from "./subjects.jsx"
@@ -36,6 +37,18 @@ async function filled(q, known, topics) {
   return indicators.length ? start(q, { ...known, topics, catalog: [{ ...table, indicators }] }) : first
 }
 
+// someSubjects returns a list of subjects with reports in a table, for a ranking without a topic.
+async function someSubjects(table) {
+  const rows = await get("api/v2/screen", { body: { ...(table && { table }), limit: 100 } }).then(some => some.data, () => [])
+  return rows.map(row => row.subject.subject).join(",")
+}
+
+// opening returns the query of a visit without a link. A link without a table means the default table instead.
+async function opening(known) {
+  const [first] = pricesFirst(known.catalog), table = !first || first === known.catalog[0] ? "" : first.name
+  return { ...empty, table, subjects: (await topicsOf(table, known)).length ? "" : await someSubjects(table) }
+}
+
 export function Explorer({ hash, theme, user }) {
   const [known, setKnown] = useState(null) // see know
   const [q, setQ] = useState(() => fromHash(hash))
@@ -51,7 +64,8 @@ export function Explorer({ hash, theme, user }) {
   useEffect(() => {
     const ready = async () => {
       try {
-        const found = await know(user), first = await filled(q, found, await topicsOf(q.table, found))
+        const found = await know(user), linked = hash.includes("?") ? q : await opening(found)
+        const first = await filled(linked, found, await topicsOf(linked.table, found))
         setKnown(found)
         setQ(first)
         if (first.ids || first.columns || first.by) run(first, found.catalog)
@@ -80,8 +94,7 @@ export function Explorer({ hash, theme, user }) {
     const bare = { ...empty, kind: q.kind, order: q.order, limit: q.limit, table }
     setQ(start(bare, { ...known, topics: [] }))
     const found = await topicsOf(table, known).catch(() => known.topics) // the answer will say what is wrong
-    const rows = found.length ? [] : await get("api/v2/screen", { body: { ...(table && { table }), limit: 100 } }).then(some => some.data, () => [])
-    const { topic } = start(bare, { ...known, topics: found }), subjects = rows.map(row => row.subject.subject).join(",")
+    const { topic } = start(bare, { ...known, topics: found }), subjects = found.length ? "" : await someSubjects(table)
     setQ(now => now.table === table && !now.topic && !now.subjects ? { ...now, topic, subjects } : now)
   }
   const move = moment => {

@@ -21,8 +21,17 @@ const isCalled = (table: Table, ref: string) => table.name === ref || String(tab
 
 // markUnused finds the tables without reports, as the built-in one often is. A table that fails
 // to answer counts as used, and a query that reads it shows the error.
-const markUnused = (catalog: Table[], signal?: AbortSignal) => Promise.all(catalog.map(table => table.forbidden || catalog.length === 1 ? table
-  : get("api/v2/screen", { body: { table: table.name, limit: 1 }, signal }).then(({ total }) => ({ ...table, unused: total === 0 }), () => table)))
+export const markUnused = (catalog: Table[], signal?: AbortSignal) => Promise.all(catalog.map(table => table.forbidden || catalog.length === 1 ? table
+  : get("api/v2/screen", { body: { table: table.name, limit: 1 }, signal }).then(({ total }) => ({ ...table, unused: total === 0, subjects: total }), () => table)))
+
+const builtIn = ["finance", "table2", "table3"] // the tables 1 to 3 of a new node
+
+// offered returns the tables to choose from. It leaves out the built-in tables that have nothing for this user,
+// except the table that is open, and unless no other would remain.
+export function offered(catalog: Table[], open?: Table): Table[] {
+  const shown = catalog.filter(table => table === open || builtIn[table.number - 1] !== table.name || !table.unused && !table.forbidden)
+  return shown.length > 0 ? shown : catalog
+}
 
 // know fetches the tables, the topics, and the kinds of the tags of some subjects.
 export async function know(user: User, signal?: AbortSignal): Promise<Known> {

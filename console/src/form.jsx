@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks"
 import { get } from "./api.js"
 import { inText, useCheck } from "./check.js"
 import { Choice, Field, Tabs } from "./parts.jsx"
+import { offered } from "./fields.ts"
 import { Help } from "./help.jsx"
 import { byExpressions, hasRanks } from "./query.js"
 import { SubjectKeys } from "./subjects.jsx"
@@ -36,7 +37,7 @@ function Fields({ q, change, open, fault, catalog, topics, tags }) {
   return <div class="fields">
     <Tabs label={t("Kind of query")} value={q.kind} change={kind => change({ kind })} options={[["ranking", t("Ranking")], ["period", t("Period")], ["recent", t("Recent")],
       ["selection", t("Selection")], ["screen", t("Screen")], ["groups", t("Groups")]]} />
-    <Field name="Table"><Choice value={table?.name || ""} change={name => open(name === catalog[0].name ? "" : name)} options={catalog.map(c => [c.name, c.name])} /></Field>
+    <Field name="Table"><Choice value={table?.name || ""} change={name => open(name === catalog[0].name ? "" : name)} options={offered(catalog, table).map(c => [c.name, c.name])} /></Field>
     {ofTopic && <Field name="Topic"><Choice value={q.topic} change={topic => change({ topic })}
       options={[...topics.map(v => [v.value, `${v.value} (${v.subjects})`]), ...(selects ? [] : [["", t("a list of subjects")]])]} /></Field>}
     {(!ofTopic || !q.topic && !selects) && <SubjectKeys q={q} change={change} />}

@@ -1,8 +1,10 @@
 // The screen that a table opens on: a ranking of comparable values, in columns that most subjects have.
 import { get } from "./api.js"
-import { indicatorsOf, readable, tableOf } from "./fields.ts"
+import { indicatorsOf, tableOf } from "./fields.ts"
+import { marketsOf, quoteColumns, returnColumn, type Market } from "./prices.ts"
 import { empty, inQuotes, nameOf, screenOf } from "./query.js"
 import { remediesOf } from "./remedies.ts"
+import { unquoted } from "./syntax.ts"
 import type { Known, Notice, Query, Table, Topic } from "./types.ts"
 
 const maxColumns = 6, maxFormulas = 16, maxIndicators = 256
@@ -48,6 +50,17 @@ async function populated(q: Query, group: Candidate[]): Promise<Candidate[]> {
   return group.filter((_, i) => (counts[i] ?? 0) >= best / 2)
 }
 
+const textOf = (columns: Candidate[]) => columns.map(c => c.name === c.of ? c.of : `${c.name} = ${c.of}`).join(", ")
+
+// withQuote puts the price and its change among the first columns. A formula that leads the columns stays first, as the sort key.
+function withQuote(columns: Candidate[], market: Market): Candidate[] {
+  const { table } = market, close = nameOf(market.close.id)
+  const { price, change } = quoteColumns({ q: { ...empty, kind: "screen", columns: textOf(columns) }, catalog: [table] })
+  const named = (name?: string) => columns.find(c => unquoted(c.name) === name)
+  const leading = columns.slice(0, 1).filter(c => table.formulas?.some(f => nameOf(f.id) === c.name))
+  return [...new Set([...leading, named(price) ?? { name: close, of: close }, named(change) ?? returnColumn(market), ...columns])]
+}
+
 // openingOf returns the first screen of a table, or null if it has no values. Without a topic it takes the largest.
 export async function openingOf(ref: string, known: Known, topic?: string): Promise<Query | null> {
   const table = tableOf(ref, known.catalog), columns: Candidate[] = []
@@ -58,16 +71,17 @@ export async function openingOf(ref: string, known: Known, topic?: string): Prom
     if (columns.length < 3) columns.push(...(await populated(bare, group)).filter(c => !columns.some(have => have.of.includes(c.of))))
   }
   if (columns.length === 0) return null
-  const q = { ...bare, columns: columns.slice(0, maxColumns).map(c => c.name === c.of ? c.of : `${c.name} = ${c.of}`).join(", "), sort: `${columns[0].name} desc` }
+  const [market] = marketsOf([table]), shown = (market ? withQuote(columns, market) : columns).slice(0, maxColumns)
+  const q = { ...bare, columns: textOf(shown), sort: `${shown[0].name} desc` }
   // Subjects that stopped reporting long ago are not comparable. The page shows the restriction, and it can be removed.
   const { notices = [] } = await get("api/v2/screen", { body: { ...screenOf(q), notices: true } })
   const stale = notices.find((n: Notice) => n.code === "stale")
   return { ...q, ...stale && remediesOf(stale, q)[0]?.change }
 }
 
-// firstOpening returns the first screen of the first table that has values and that the user may read.
-export async function firstOpening(known: Known): Promise<Query | null> {
-  for (const { name } of readable(known.catalog)) {
+// firstOpening returns the first screen of the first of some tables that has values.
+export async function firstOpening(tables: Table[], known: Known): Promise<Query | null> {
+  for (const { name } of tables) {
     const q = await openingOf(name, known)
     if (q) return q
   }

@@ -1,8 +1,10 @@
 // Tables of prices, which are recognised by their cadence and the IDs of their indicators.
 import { get } from "./api.js"
-import { indicatorsOf, readable, type Field } from "./fields.ts"
+import { indicatorsOf, readable, tableOf, type Field, type Scope } from "./fields.ts"
 import { reportsOf, type Report } from "./history.ts"
-import { empty, nameOf } from "./query.js"
+import { columnsOf, empty, nameOf, valuesOf } from "./query.js"
+import { adjust, followsSplits, indicatorNamed } from "./splits.ts"
+import { entryOf } from "./styles.ts"
 import type { Indicator, Query, Style, Table, Value } from "./types.ts"
 import { t } from "./words.js"
 
@@ -25,12 +27,41 @@ export function marketsOf(catalog: Table[]): Market[] {
   })
 }
 
+// pricesFirst returns the tables that a page may open on: those of prices, the largest first, and then the others.
+export function pricesFirst(catalog: Table[]): Table[] {
+  const used = readable(catalog).filter(table => !table.unused)
+  const markets = marketsOf([...used].sort((a, b) => (b.subjects ?? 0) - (a.subjects ?? 0)))
+  return [...new Set([...markets.map(market => market.table), ...used])]
+}
+
+const stepOf = ({ table }: Market) => table.cadence === "day" ? "1d" : "1m"
+
+// returnColumn is the column of the relative change from the previous price, and returnField describes it.
+export const returnColumn = (market: Market) => ({ name: "quote_return", of: `${nameOf(market.close.id)} / ago(${nameOf(market.close.id)}, ${stepOf(market)}) - 1` })
+export const returnField = (): Partial<Field> => ({ title: t("Change in %"), format: "0.00%", signed: true })
+
+const changeNames = /^(quote_return|((day|daily|pct)_?)?(change|chg)(_?(pct|percent|1d))?|涨跌幅)$/i
+
+// quoteColumns finds the columns of a query that have the price and its change, by their expressions or their usual names.
+export function quoteColumns({ q, catalog }: Scope): { price?: string; change?: string } {
+  const markets = marketsOf(catalog), names = { catalog, table: tableOf(q.table, catalog), columns: columnsOf(q.columns) }
+  const compact = (expression: string) => expression.replace(/\s/g, "")
+  const columns = (valuesOf(q) as string[]).map(name => {
+    const of = names.columns.find(c => c.as === name)?.of ?? name, { entry, table = names.table } = entryOf(of, names) ?? {}
+    return { name, id: entry?.id ?? "", market: markets.find(m => m.table === table), expression: entry && "expression" in entry ? entry.expression : of }
+  })
+  return {
+    price: columns.find(({ id, market }) => market && indicatorNamed(market.table, id) === market.close)?.name,
+    change: columns.find(({ name, id, market, expression }) => market && (changeNames.test(id || name) || compact(expression) === compact(returnColumn(market).of)))?.name,
+  }
+}
+
 const idsOf = (m: Market) => [m.close, m.volume, m.open, m.high, m.low].flatMap(i => i ? [i.id] : [])
 
 // quotesOf returns the screen of the latest prices of some subjects. The server computes the changes, so they allow for splits.
 export function quotesOf(market: Market, subjects: string[]): Query {
-  const [close, ...others] = idsOf(market).map(nameOf), step = market.table.cadence === "day" ? "1d" : "1m"
-  const columns = [close, `quote_return = ${close} / ago(${close}, ${step}) - 1`, `quote_change = change(${close}, ${step})`, ...others, "report_date"]
+  const [close, ...others] = idsOf(market).map(nameOf), { name, of } = returnColumn(market)
+  const columns = [close, `${name} = ${of}`, `quote_change = change(${close}, ${stepOf(market)})`, ...others, "report_date"]
   return { ...empty, kind: "screen", table: market.table.name, subjects: subjects.join(), columns: columns.join(", "), limit: String(subjects.length) }
 }
 
@@ -42,7 +73,7 @@ export function quoteFields(market: Market, price: number): Record<string, Parti
   const style = priceStyle(market, price), named = (i: Indicator | undefined, title: string, more = style) => i && { [i.id]: { ...more, title } }
   return {
     ...named(market.close, t("Price")), ...named(market.open, t("Open")), ...named(market.high, t("High")), ...named(market.low, t("Low")), ...named(market.volume, t("Volume"), {}),
-    quote_return: { title: t("Change in %"), format: "0.00%", signed: true }, quote_change: { ...style, title: t("Net change"), signed: true }, report_date: { title: t("Date") },
+    quote_return: returnField(), quote_change: { ...style, title: t("Net change"), signed: true }, report_date: { title: t("Date") },
   }
 }
 
@@ -61,9 +92,20 @@ export function barOf(market: Market, day: Value, row: Record<string, Value>): B
   return close ? { day: String(day), close, open: value(market.open), high: value(market.high), low: value(market.low), volume: value(market.volume) } : undefined
 }
 
-// barsOf fetches all prices of a subject, oldest first and one per day.
+// adjustPrices adjusts the reports of a subject for splits. Often only the close has the flag per_share.
+// The other prices then take the server's factor for the close of their day, so that each candle stays whole.
+async function adjustPrices(market: Market, subject: string, stored: Report[], signal: AbortSignal): Promise<Report[]> {
+  const { table, close, open, high, low } = market, unflagged = [open, high, low].flatMap(i => i && !followsSplits(table, i.id) ? [i.id] : [])
+  return (await adjust(table, idsOf(market), subject, stored, {}, signal)).map((row, n) => {
+    const factor = Number(row[close.id]) / Number(stored[n][close.id])
+    return { ...row, ...Object.fromEntries(unflagged.map(id => [id, Number(row[id]) * factor])) } as Report
+  })
+}
+
+// barsOf fetches all prices of a subject, oldest first and one per day, adjusted for the splits up to today.
 export async function barsOf(market: Market, subject: string, signal: AbortSignal): Promise<Bar[]> {
-  const rows: Report[] = (await get("api/v2/period", { body: { table: market.table.name, subjects: [subject], ids: idsOf(market) }, signal })).data[0]?.data ?? []
+  const stored: Report[] = (await get("api/v2/period", { body: { table: market.table.name, subjects: [subject], ids: [...idsOf(market), "report_type"] }, signal })).data[0]?.data ?? []
+  const rows = followsSplits(market.table, market.close.id) ? await adjustPrices(market, subject, stored, signal) : stored
   return [...new Map(rows.reverse().flatMap(row => barOf(market, row.end_date, row) ?? []).map(bar => [bar.day, bar])).values()]
 }
 

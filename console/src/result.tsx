@@ -1,13 +1,15 @@
 // The result of a query: time sliders, notices, the table, and why a subject has its rank.
 import { Fragment, h, type ComponentChildren } from "preact"
-import { useEffect, useState } from "preact/hooks"
+import { useLayoutEffect, useState } from "preact/hooks"
 import { timeless } from "./answer.ts"
 import { describe, display, tableOf, type Field } from "./fields.ts"
 import { useNarrow } from "./hooks.ts"
 import { Marked } from "./marks.tsx"
 import { Notices } from "./notices.tsx"
+import { quoteColumns, returnField } from "./prices.ts"
 import { byExpressions, columnsOf, expressionsOf, hasRanks, keysOf, plain, sortedBy, subjectLink, valuesOf } from "./query.js"
 import { Line, lineOf, useLines } from "./spark.jsx"
+import { followsSplits } from "./splits.ts"
 import { Star } from "./star.tsx"
 import { Table as Grid } from "./table.jsx"
 import { Left, moveColumn, TimeSlider, Why } from "./time.jsx"
@@ -17,6 +19,7 @@ import { t } from "./words.js"
 interface Column {
   title: string
   id?: string // the name of a column of values
+  detail?: string // a second line of the title
   hint?: string
   of: (row: Row) => Value
   text?: (v: Value) => string
@@ -53,7 +56,7 @@ function sorting(q: Query, name: string, first: string, move: Change): Pick<Colu
 function valueColumns({ answer: { q }, move, catalog, titled, fields }: Props): Column[] {
   const names: string[] = valuesOf(q).filter((name: string) => q.kind === "groups" || name !== "name" && name !== "subject")
   return names.map(name => {
-    const field = { ...describe(name, { q, catalog }), ...fields?.[name], ...name === "year" && { format: "0" } }, expression = columnsOf(expressionsOf(q)[0]).find(c => c.as === name)?.of
+    const field = { ...describe(name, { q, catalog }), ...name === "quote_return" && returnField(), ...fields?.[name], ...name === "year" && { format: "0" } }, expression = columnsOf(expressionsOf(q)[0]).find(c => c.as === name)?.of
     return {
       id: name, title: titled ? field.title : name, hint: expression ?? (titled ? name : field.title), number: field.unit || field.format ? true : undefined,
       of: row => row.data[name], text: v => display(v, field), cell: row => <Marked value={row.data[name]} style={field} tick={row.ticks?.[name]} />,
@@ -74,7 +77,11 @@ function subjectColumns({ answer: { q }, move, unranked }: Props, narrow: boolea
   ]
 }
 
-function columnsFor(props: Props, narrow: boolean, choose: (row: Row) => void, lines: Map<string, number[]> | null): Column[] {
+function trendColumn(table: Table, id: string, lines: Map<string, number[]>): Column {
+  return { title: t("Trend"), detail: followsSplits(table, id) ? t("split-adjusted") : "", of: () => "", width: 12.5, cell: row => <Line values={lines.get(row.subject)} /> }
+}
+
+function columnsFor(props: Props, narrow: boolean, choose: (row: Row) => void, trend: Column[]): Column[] {
   const { q, before, rows } = props.answer, values = valueColumns(props), subject = subjectColumns(props, narrow, choose)
   const report = (title: string, name: string): Column => ({ title, of: row => row.report?.[name] ?? "" })
   const rank: Column[] = narrow || props.unranked ? [] : [{ title: "#", of: row => row.rank, text: v => String(v ?? ""), number: true, width: String(rows.length).length + 3 }]
@@ -82,9 +89,11 @@ function columnsFor(props: Props, narrow: boolean, choose: (row: Row) => void, l
   if (q.kind === "selection" && q.dated) return [report(t("Period end"), "end_date"), ...rank, ...subject, ...values]
   if (hasRanks(q)) {
     const dates = ["report_date", "end_date"], by = sortedBy(q)
-    const position = ({ id }: Column) => id === by && (narrow || !props.titled) ? 0 : !dates.includes(id!) ? 2 : narrow || props.titled ? 3 : 1
-    const line: Column[] = lines && !narrow ? [{ title: t("Trend"), of: () => "", width: 12.5, cell: row => <Line values={lines.get(row.subject)} /> }] : []
-    return [...rank, ...before ? [{ ...moveColumn(before), width: narrow ? 7 : 10 }] : [], ...subject, ...line, ...values.sort((a, b) => position(a) - position(b))]
+    // A phone has room for two or three values, so the price and its change come first.
+    const { price, change } = quoteColumns({ q, catalog: props.catalog })
+    const position = ({ id }: Column) => narrow && id === price ? -2 : narrow && id === change ? -1
+      : id === by && (narrow || !props.titled) ? 0 : !dates.includes(id!) ? 2 : narrow || props.titled ? 3 : 1
+    return [...rank, ...before ? [{ ...moveColumn(before), width: narrow ? 7 : 10 }] : [], ...subject, ...trend, ...values.sort((a, b) => position(a) - position(b))]
   }
   const details = [report(t("Fiscal"), "period"), ...q.kind === "recent" ? [report(t("Type"), "report_type")] : [], report(t("Declared"), "declare_date")]
   return [...subject, report(t("Period end"), "end_date"), ...narrow ? [...values, ...details] : [...details, ...values]]
@@ -95,7 +104,7 @@ export function Result(props: Props) {
   const [chosen, choose] = useState<Row | null>(null)
   const narrow = useNarrow(), table = tableOf(q.table, catalog), line = hasRanks(q) && !narrow && lineOf(q, table)
   const [lines, see] = useLines(q, line, table) as [Map<string, number[]>, (rows: Row[]) => void]
-  useEffect(() => choose(null), [timeless(q)])
+  useLayoutEffect(() => choose(null), [timeless(q)]) // a deferred effect would undo a quick click
   const row = chosen && (rows.find(r => r.subject === chosen.subject) ?? chosen)
   return <>
     {hasRanks(q) && rows.length > 0 && rows.every(r => r.rank === null) && <p class="notice" data-figure="unranked">{t("No row has a value of")} {sortedBy(q)}.</p>}
@@ -103,6 +112,6 @@ export function Result(props: Props) {
     <Notices notices={answer.notices} q={q} change={move} />
     {before && <Left answer={answer} choose={choose} />}
     {row && <Why answer={answer} row={row} theme={theme} catalog={catalog} indicators={table.indicators.map(i => i.id)} close={() => choose(null)} />}
-    <Grid about={timeless(q)} name={t("Results")} columns={columnsFor(props, narrow, choose, line ? lines : null)} rows={rows} chosen={row} see={see} narrow={narrow} />
+    <Grid about={timeless(q)} name={t("Results")} columns={columnsFor(props, narrow, choose, line ? [trendColumn(table, line, lines)] : [])} rows={rows} chosen={row} see={see} narrow={narrow} />
   </>
 }

@@ -7,7 +7,7 @@ import { useCheck } from "./check.js"
 import { Chips } from "./chips.tsx"
 import { tablesRead } from "./dates.ts"
 import { Export, Same } from "./export.tsx"
-import { display, indicatorsOf, know, readable, tableOf, type Scope } from "./fields.ts"
+import { display, indicatorsOf, know, offered, readable, tableOf, type Scope } from "./fields.ts"
 import { Expressions, Input } from "./form.jsx"
 import { useAction, useLoaded } from "./hooks.ts"
 import { liveNotices, useLive, type Live } from "./live.ts"
@@ -17,7 +17,7 @@ import { Choice, Tabs, Trouble } from "./parts.jsx"
 import { ColumnPicker } from "./picker.tsx"
 import { Popover } from "./popover.tsx"
 import { Presets } from "./presets.tsx"
-import { marketsOf } from "./prices.ts"
+import { marketsOf, pricesFirst } from "./prices.ts"
 import { complete, empty, fromHash, requestOf, toHash } from "./query.js"
 import { Result } from "./result.tsx"
 import { ListChoice } from "./star.tsx"
@@ -35,7 +35,7 @@ export function Screener({ user, theme, hash }: PageProps) {
   const link = hash.includes("?") ? hash : left?.user === user ? left.hash : ""
   const { value, error, reload } = useLoaded(async signal => {
     const known = await know(user, signal)
-    return { known, q: known.empty ? null : link ? { ...fromHash(link) as Query, kind: "screen" } : await firstOpening(known) }
+    return { known, q: known.empty ? null : link ? { ...fromHash(link) as Query, kind: "screen" } : await firstOpening(pricesFirst(known.catalog), known) }
   }, [])
   if (!value) return <Trouble error={error} />
   if (!value.q) return <Welcome user={user} filled={reload} />
@@ -99,7 +99,7 @@ function Workspace({ first, link, user, theme, ...props }: Props) {
 
 function Universe({ q, known, table, topic }: { q: Query; known: Known; table: (ref: string) => void; topic: (name: string) => void }) {
   const topics = useLoaded(() => topicsOf(q.table, known), [q.table]).value ?? [], current = tableOf(q.table, known.catalog)
-  const refs = readable(known.catalog).filter(c => c === current || indicatorsOf(c).length > 0).map(c => c.name)
+  const refs = offered(readable(known.catalog), current).filter(c => c === current || indicatorsOf(c).length > 0).map(c => c.name)
   const listed = topics.some(v => v.value === q.topic) || !q.topic ? [] : [[q.topic, q.topic]]
   return <div class="universe">
     {refs.length > 1 && <Choice aria-label={t("Table")} value={current.name} change={table} options={refs.map(ref => [ref, ref])} />}

@@ -1,7 +1,7 @@
 // A subject's page: its price, attributes, charts, reports and restatements.
 import { Fragment, h } from "preact"
 import { useState } from "preact/hooks"
-import { Chart } from "./chart.tsx"
+import { Chart, type Line } from "./chart.tsx"
 import { brief, catalogOf, display, indicatorsOf, readable, tableOf, titleOf } from "./fields.ts"
 import { historyOf, maxReports, periodOf, reportsOf, type History, type Report, type Restatement } from "./history.ts"
 import { useLoaded } from "./hooks.ts"
@@ -13,6 +13,7 @@ import { marketsOf } from "./prices.ts"
 import { empty, nameOf } from "./query.js"
 import { Quote } from "./quote.tsx"
 import { Sheet } from "./sheet.tsx"
+import { adjust, followsSplits } from "./splits.ts"
 import { ListChoice, Star } from "./star.tsx"
 import { lookUp } from "./subjects.jsx"
 import type { Formula, Indicator, PageProps, Subject, Table, User } from "./types.ts"
@@ -30,6 +31,7 @@ async function locate(key: string, user: User, signal: AbortSignal) {
 export function SubjectPage({ user, theme, hash }: PageProps) {
   const given = new URLSearchParams(hash.split("?")[1]), key = given.get("key") ?? ""
   const [chosen, choose] = useState(given.get("table") ?? "")
+  const [revision, setRevision] = useState(0)
   const { value, error } = useLoaded(async signal => key ? locate(key, user, signal) : { subject: undefined, tables: [] }, [key])
   if (!value) return <Trouble error={error} />
   const { subject, tables } = value, table = tableOf(chosen, tables), [market] = marketsOf(tables)
@@ -38,18 +40,18 @@ export function SubjectPage({ user, theme, hash }: PageProps) {
     ...Object.entries(subject.tags ?? {}).map(([kind, texts]) => `${kind}: ${texts.join(", ")}`)].filter(Boolean)
   return <div class="document subject">
     <div class="bar">
-      <h1>{subject.name || key} <small>{key}</small></h1>
+      <h1>{subject.name || key} {subject.name && subject.name !== key && <small>{key}</small>}</h1>
       <Star subject={key} /><ListChoice />
       <ul class="labels">{labels.map(label => <li key={label}>{label}</li>)}</ul>
     </div>
-    {market && <Quote subject={key} market={market} tables={tables} theme={theme} />}
+    {market && <Quote subject={key} market={market} tables={tables} theme={theme} revised={() => setRevision(n => n + 1)} />}
     {tables.length > 1 && <div><Tabs label={t("Table")} value={table.name} change={choose} options={tables.map(({ name }) => [name, name])} /></div>}
-    {table ? <Reports key={table.name} subject={key} table={table} theme={theme} /> : <p class="dim">{t("It has no reports.")}</p>}
+    {table ? <Reports key={table.name} subject={key} table={table} revision={revision} theme={theme} /> : <p class="dim">{t("It has no reports.")}</p>}
   </div>
 }
 
-function Reports({ subject, table, theme }: { subject: string; table: Table; theme: string }) {
-  const { value: history, error } = useLoaded(signal => historyOf(subject, table, signal), [])
+function Reports({ subject, table, revision, theme }: { subject: string; table: Table; revision: number; theme: string }) {
+  const { value: history, error } = useLoaded(signal => historyOf(subject, table, signal), [revision])
   const [chosenType, setType] = useState<string | null>(null)
   const [chosenCharts, setCharts] = useState<string[] | null>(null)
   if (!history) return <Trouble error={error} />
@@ -63,9 +65,9 @@ function Reports({ subject, table, theme }: { subject: string; table: Table; the
     <Latest subject={subject} table={table} history={history} />
     {types.length > 1 && <div><Tabs label={t("Report type")} value={type} change={setType} options={types.map(x => [x, typeName(x)])} /></div>}
     <section class="charts" aria-label={t("Charts")}>
-      {fields.filter(f => charts.includes(f.id)).map(f => <Series key={f.id + type} field={f} reports={reports} history={history} daily={table.cadence === "day"} theme={theme} />)}
+      {fields.filter(f => charts.includes(f.id)).map(f => <Series key={f.id + type} subject={subject} table={table} field={f} reports={reports} history={history} theme={theme} />)}
     </section>
-    <Statement fields={fields} reports={reports} history={history} charts={charts} toggle={toggle} />
+    <Statement hasSplits={!!table.splits} fields={fields} reports={reports} history={history} charts={charts} toggle={toggle} />
     <Restatements all={history.restatements} />
   </>
 }
@@ -92,14 +94,31 @@ function Latest({ subject, table, history: { fields, reports: [report] } }: { su
 
 const restatementOf = (history: History, report: Report, id: string) => history.restatements.findLast(r => r.field.id === id && periodOf(r.now) === periodOf(report))
 
-function Series({ field, reports, history, daily, theme }: { field: Indicator | Formula; reports: Report[]; history: History; daily: boolean; theme: string }) {
-  const oldest = [...reports].reverse(), show = (v: number) => display(v, field)
+interface SeriesProps {
+  subject: string
+  table: Table
+  field: Indicator | Formula
+  reports: Report[] // of one type
+  history: History
+  theme: string
+}
+
+function Series({ subject, table, field, reports, history, theme }: SeriesProps) {
+  const adjusted = followsSplits(table, field.id), daily = table.cadence === "day"
+  const { value, error } = useLoaded(signal => adjust(table, [field.id], subject, reports, {}, signal), [history])
+  const oldest = [...adjusted ? value ?? [] : reports].reverse(), show = (v: number) => display(v, field)
   const first = oldest.map(r => restatementOf(history, r, field.id)?.was[field.id] as number ?? null)
-  const lines = [{ name: t("reported"), values: oldest.map(r => r[field.id] as number ?? null), show, bars: !daily }, ...first.some(v => v !== null) ? [{ name: t("as first declared"), values: first, show, points: true, tone: 3 }] : []]
-  return <div class="card"><Chart title={titleOf(field)} times={oldest.map(r => timeOf(r.end_date))} lines={lines} days fitted={daily} theme={theme} axis={(v: number) => brief(v, field)} /></div>
+  const lines: Line[] = [{ name: adjusted ? t("adjusted") : t("reported"), values: oldest.map(r => r[field.id] as number ?? null), show, bars: !daily }]
+  if (first.some(v => v !== null)) lines.push({ name: adjusted ? t("as first declared, not adjusted") : t("as first declared"), values: first, show, points: true, tone: 3 })
+  const note = adjusted ? t("Adjusted for splits") : table.splits && "expression" in field ? t("As of each date, without later splits") : ""
+  return <div class="card" data-chart={field.id}>
+    <Chart title={titleOf(field)} note={note} times={oldest.map(r => timeOf(r.end_date))} lines={lines} days fitted={daily} theme={theme} axis={(v: number) => brief(v, field)} />
+    <Trouble error={error} />
+  </div>
 }
 
 interface StatementProps {
+  hasSplits: boolean
   fields: History["fields"]
   reports: Report[]
   history: History
@@ -108,7 +127,7 @@ interface StatementProps {
 }
 
 // Statement has one row per indicator and one column per period, newest first, as financial statements do.
-function Statement({ fields, reports, history, charts, toggle }: StatementProps) {
+function Statement({ hasSplits, fields, reports, history, charts, toggle }: StatementProps) {
   const [count, setCount] = useState(periodsPerStep)
   const shown = reports.slice(0, count)
   const cell = (r: Report, f: Indicator | Formula) => {
@@ -116,7 +135,7 @@ function Statement({ fields, reports, history, charts, toggle }: StatementProps)
     return <td key={r.end_date} class={restated ? "number restated" : "number"} title={`${r[f.id] ?? ""}${restated ? `; ${t("as first declared")}: ${restated.was[f.id]}` : ""}`}>{display(r[f.id], f)}</td>
   }
   return <section>
-    <h2>{t("Reports")} <small>{t("Tick a row to chart it.")} {history.truncated && fill(t("Only the latest {0} are loaded."), display(maxReports))}</small></h2>
+    <h2>{t("Reports")} <small>{hasSplits && t("As reported, without later splits.")} {t("Tick a row to chart it.")} {history.truncated && fill(t("Only the latest {0} are loaded."), display(maxReports))}</small></h2>
     <div class="sheet statement" tabIndex={0} role="region" aria-label={t("Reports")}><table>
       <thead><tr><th scope="col">{t("Period end")}<small>{t("Declared")}</small></th>{shown.map(r => <th key={r.end_date} scope="col" class="number">{r.end_date}<small>{r.declare_date || "–"}</small></th>)}</tr></thead>
       <tbody>{fields.map(f => <tr key={f.id} data-field={f.id}>

@@ -28,13 +28,14 @@ function characters(s) {
 const textOf = (column, row) => (column.text || text)(column.of(row))
 
 // headingOf splits a title such as "Revenue, twelve months" into two lines.
-const headingOf = column => /^(.+?)(?:, |，)(.+)$/.exec(column.id && !column.title.includes("(") ? column.title : "")?.slice(1) || [column.title]
+const headingOf = column => /^(.+?)(?:, |，)(.+)$/.exec(column.id && !column.title.includes("(") ? column.title : "")?.slice(1) || [column.title, column.detail]
 
 // widthOf returns the width of a column, by its title and a part of its rows. A long title wraps.
 function widthOf(column, rows, narrow, number) {
   if (column.width) return column.width
   const [title, detail = ""] = headingOf(column)
-  let widest = Math.min(Math.max(characters(title) * (column.order ? 0.95 : 0.85), characters(detail) * 0.8), narrow ? 9.5 : title.includes(" ") ? 14 : 30) + (column.order ? 1.5 : 0)
+  const words = title.split(" "), line = narrow && words.length === 2 ? Math.max(...words.map(characters)) : characters(title) // a phone gives each of two words a line
+  let widest = Math.min(Math.max(line * (column.order ? 0.95 : 0.85), characters(detail) * 0.8), narrow ? 9.5 : title.includes(" ") ? 14 : 30) + (column.order ? 1.5 : 0)
   for (const row of rows.slice(0, 300)) widest = Math.max(widest, characters(textOf(column, row)))
   return Math.min(Math.max(widest, 3), narrow && !number ? 10 : 26) + (narrow ? 2 : 3) + (column.extra || 0)
 }

@@ -4,15 +4,27 @@ import { useEffect, useState } from "preact/hooks"
 import { get } from "./api.js"
 import { Chart } from "./chart.tsx"
 import { useDates } from "./dates.ts"
-import { brief, describe, display } from "./fields.ts"
+import { brief, describe, display, tableOf } from "./fields.ts"
 import { text } from "./format.js"
+import { maxReports } from "./history.ts"
+import { useNarrow } from "./hooks.ts"
 import { Trouble } from "./parts.jsx"
 import { hasRanks, plain, requestOf, screenOf, subjectLink, valuesOf } from "./query.js"
 import { ofOneType } from "./spark.jsx"
-import { t } from "./words.js"
+import { adjust, followsSplits } from "./splits.ts"
+import { fill, t } from "./words.js"
 
-// TimeSlider moves a query through time.
-export function TimeSlider({ q, moment, rows, catalog, move }) {
+// TimeSlider moves a query through time. A phone folds the sliders under a line with their dates.
+export function TimeSlider(props) {
+  const narrow = useNarrow(), { at, known } = props.moment
+  if (!narrow) return <Sliders {...props} />
+  return <details class="dates">
+    <summary>{t("Date")} <b>{at || t("newest")}</b>{known && <span> · {t("Known at")} <b>{known}</b></span>}</summary>
+    <Sliders {...props} />
+  </details>
+}
+
+function Sliders({ q, moment, rows, catalog, move }) {
   const { value: dates, error } = useDates(q, rows, catalog)
   if (!dates) return <div class="time"><Trouble error={error} /></div> // keeps the table from jumping
   const slider = (name, field, days, months, last) => {
@@ -98,23 +110,26 @@ function reason(was, now, moved) {
 // Why shows what a subject's place comes from, at the moment of an answer and at that of the one before.
 export function Why({ answer, row, catalog, indicators, theme, close }) {
   const [found, setFound] = useState(null)
+  // A tick waits for the load in progress. If it restarted the load, frequent ticks would let none finish.
+  const [explained, setExplained] = useState(row.data)
+  useEffect(() => { if (found?.explained === explained) setExplained(row.data) }, [found, row.data])
   useEffect(() => {
     let open = true
     const ask = async () => {
       if (!hasRanks(answer.q)) { // nothing to explain
         const id = valuesOf(answer.q).find(v => indicators.includes(v))
-        const series = id && await seriesOf(answer.q, row.subject, id, answer.q.type || row.report.report_type)
-        if (open) setFound({ series })
+        const series = id && await seriesOf(answer.q, catalog, row.subject, id, answer.q.type || row.report.report_type)
+        if (open) setFound({ series, explained })
         return
       }
       const [now, was] = await Promise.all([standing(answer.q, row.subject), answer.before && standing(answer.before.q, row.subject)])
       const part = now.data.find(p => p.report_date && indicators.includes(plain(p.expression)))
-      const series = part && await seriesOf(answer.q, row.subject, plain(part.expression), part.report_type)
-      if (open) setFound({ now, was, series })
+      const series = part && await seriesOf(answer.q, catalog, row.subject, plain(part.expression), part.report_type)
+      if (open) setFound({ now, was, series, explained })
     }
-    ask().catch(error => open && setFound({ error }))
+    ask().catch(error => open && setFound({ error, explained }))
     return () => { open = false }
-  }, [answer.q, answer.before, row.data]) // not for the other rows of a live result
+  }, [answer.q, answer.before, row.subject, explained]) // not for the other rows of a live result
   const report = part => part?.report_date ? `${part.report_date}${part.declare_date ? `, ${t("declared")} ${part.declare_date}` : ""}` : ""
   const styleOf = expression => describe(expression, { q: answer.q, catalog })
   const cell = part => <td class="number" title={part?.value}>{display(part?.value, part && styleOf(part.expression))}</td>
@@ -145,14 +160,19 @@ export function Why({ answer, row, catalog, indicators, theme, close }) {
 }
 
 // seriesOf returns the reports of a subject as a chart: what counts as a line, what was restated as points.
-async function seriesOf(q, subject, id, type) {
-  const body = { ids: id, subjects: subject, ...(type ? { report_type: type } : {}), superseded: true, limit: 1000, ...(q.table ? { table: q.table } : {}), ...(q.known ? { known_at: q.known } : {}) }
-  const all = (await get("api/v2/recent", { body })).data.flatMap(entry => entry.data)
+// A line that is adjusted for splits counts the shares of the query's date, as the table does, and ends there.
+async function seriesOf(q, catalog, subject, id, type) {
+  const table = tableOf(q.table, catalog), adjusted = followsSplits(table, id), day = q.at || q.known
+  const body = { ids: id, subjects: subject, ...(type ? { report_type: type } : {}), superseded: true, ...(q.table ? { table: q.table } : {}), ...(q.known ? { known_at: q.known } : {}) }
+  const [path, range] = adjusted && q.at ? ["api/v2/period", { ids: [id, "report_type"], to: q.at }] : ["api/v2/recent", { limit: maxReports }]
+  const all = (await get(path, { body: { ...body, ...range } })).data.flatMap(entry => entry.data).slice(0, maxReports)
   const found = ofOneType(all), reports = found.reports.reverse() // oldest first, the newest declaration last
   const times = [...new Set(reports.map(r => r.end_date))].sort()
   const counts = times.map(end => reports.findLast(r => r.end_date === end))
   const restated = times.map(end => reports.find(r => r.end_date === end && !counts.includes(r))?.[id] ?? null)
-  const lines = [{ name: id, values: counts.map(r => r[id] ?? null) }]
-  if (restated.some(v => v !== null)) lines.push({ name: t("restated"), points: true, values: restated })
-  return { title: `${id} (${found.type})`, times: times.map(end => Date.parse(end) / 1000), lines }
+  const shown = await adjust(table, [id], subject, counts, q)
+  const lines = [{ name: id, values: shown.map(r => r[id] ?? null), show: v => display(v, describe(id, { q, catalog })) }]
+  if (restated.some(v => v !== null)) lines.push({ name: adjusted ? t("as first declared, not adjusted") : t("restated"), points: true, values: restated })
+  const note = !adjusted ? "" : day ? fill(t("Adjusted for splits up to {0}"), day) : t("Adjusted for splits")
+  return { title: `${id} (${found.type})`, note, times: times.map(end => Date.parse(end) / 1000), lines }
 }

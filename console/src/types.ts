@@ -32,6 +32,7 @@ export type Table = Omit<Schemas["Table"], "formulas"> & {
   formulas?: Formula[]
   forbidden?: boolean // to this user
   unused?: boolean // no subject has a report
+  subjects?: number // that have a report, if they were counted
 }
 
 export type Topic = Schemas["ValueCount"]

@@ -1,7 +1,7 @@
 // The page of watchlists: their live prices, and their names.
 import { Fragment, h } from "preact"
 import { useState } from "preact/hooks"
-import { know } from "./fields.ts"
+import { know, readable } from "./fields.ts"
 import { useLoaded } from "./hooks.ts"
 import { choose, createList, damagedKey, deleteList, listTitle, renameList, setListed, useLists } from "./lists.ts"
 import { useLive } from "./live.ts"
@@ -24,7 +24,7 @@ export function Watchlists({ user, theme }: PageProps) {
   const [deleting, setDeleting] = useState(false)
   const { value, error } = useLoaded(async signal => {
     const known = await know(user, signal)
-    return { catalog: known.catalog, opening: await firstOpening(known) }
+    return { catalog: known.catalog, opening: await firstOpening(readable(known.catalog), known) }
   }, [])
   return <div class="document watchlists">
     <h1 class="unseen">{t("Watchlists")}</h1>
@@ -55,7 +55,7 @@ function NameForm({ first, save }: { first: string; save: (name: string) => void
   </form>
 }
 
-// Members shows each subject once: in the first table of prices that has it, or else with the screener's first columns.
+// Members shows each subject once: in the first table of prices that has it, or else with the opening columns of the first table.
 function Members({ subjects, catalog, opening, theme }: { subjects: string[]; catalog: Table[]; opening: Query | null; theme: string }) {
   const [sorts, setSorts] = useState<Record<number, Partial<Query>>>({})
   const markets = marketsOf(catalog), overview = opening && { ...opening, topic: "", among: "", fresh: "", subjects: subjects.join(), limit: String(subjects.length) }
