@@ -185,7 +185,8 @@ func (m market) testRestricted(p *page) {
 	p.visit("#/screener")
 	p.do(chromedp.WaitVisible("input[name=known]")) // the formulas read filings
 	p.click("Columns")
-	p.has(all(".options .group", "textContent"), "Formulas|Indicators|Attributes")
+	p.has(all(".options .group", "textContent"), "Columns of this screen|Formulas|Indicators|Attributes")
+	p.until(`document.querySelector("[data-field=quote_return]").textContent.includes("Change in %")`)
 	p.click("Backtest")
 	p.do(chromedp.WaitVisible(".performance"))
 	p.has(all(`#prices option[value$=close]`, "value"), "px.close")

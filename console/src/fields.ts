@@ -96,6 +96,10 @@ export function columnName(expression: string): string {
   return words.length > 1 ? name : `${name}_2` // one word is the name of what it computes from
 }
 
+// returnName is the column that the console adds for the relative change of a price, and returnField describes it.
+export const returnName = "quote_return"
+export const returnField = (): Partial<Field> => ({ title: t("Change in %"), format: "0.00%", signed: true })
+
 // describe returns the field of an expression or of a column's name.
 export function describe(expression: string, { q, catalog }: Scope): Field {
   const names = { catalog, table: tableOf(q.table, catalog), columns: columnsOf(expressionsOf(q)[0]) }
@@ -106,7 +110,7 @@ export function describe(expression: string, { q, catalog }: Scope): Field {
   const ambiguous = entry && table !== names.table && catalog.some(other => other !== table && !other.unused && other.indicators.some(i => i.id === entry.id))
   const title = entry ? titleOf(entry) + (ambiguous ? `, ${table!.name}` : "") : summed ? fill(t("{0}, twelve months"), titleOf(summed)) : attribute?.title ?? tag ?? unquoted(inner)
   const generated = !column || name === "sorted_by" || summed && name.includes(summed.id) || (entry || tag) && name === columnName(inner) // otherwise the user chose the name
-  return { of, title: generated ? title : name, type: attribute?.type ?? (tag ? "set" : "number"), ...styleOf(of, names) }
+  return { of, title: generated ? title : name, type: attribute?.type ?? (tag ? "set" : "number"), ...styleOf(of, names), ...column?.as === returnName && returnField() }
 }
 
 export const isPercent = (style: Style) => !!style.format?.endsWith("%")

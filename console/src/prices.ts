@@ -1,6 +1,6 @@
 // Tables of prices, which are recognised by their cadence and the IDs of their indicators.
 import { get } from "./api.js"
-import { indicatorsOf, readable, tableOf, type Field, type Scope } from "./fields.ts"
+import { indicatorsOf, readable, returnField, returnName, tableOf, type Field, type Scope } from "./fields.ts"
 import { reportsOf, type Report } from "./history.ts"
 import { columnsOf, empty, nameOf, valuesOf } from "./query.js"
 import { adjust, followsSplits, indicatorNamed } from "./splits.ts"
@@ -36,9 +36,8 @@ export function pricesFirst(catalog: Table[]): Table[] {
 
 const stepOf = ({ table }: Market) => table.cadence === "day" ? "1d" : "1m"
 
-// returnColumn is the column of the relative change from the previous price, and returnField describes it.
-export const returnColumn = (market: Market) => ({ name: "quote_return", of: `${nameOf(market.close.id)} / ago(${nameOf(market.close.id)}, ${stepOf(market)}) - 1` })
-export const returnField = (): Partial<Field> => ({ title: t("Change in %"), format: "0.00%", signed: true })
+// returnColumn is the column of the relative change from the previous price.
+export const returnColumn = (market: Market) => ({ name: returnName, of: `${nameOf(market.close.id)} / ago(${nameOf(market.close.id)}, ${stepOf(market)}) - 1` })
 
 const changeNames = /^(quote_return|((day|daily|pct)_?)?(change|chg)(_?(pct|percent|1d))?|涨跌幅)$/i
 
@@ -73,7 +72,7 @@ export function quoteFields(market: Market, price: number): Record<string, Parti
   const style = priceStyle(market, price), named = (i: Indicator | undefined, title: string, more = style) => i && { [i.id]: { ...more, title } }
   return {
     ...named(market.close, t("Price")), ...named(market.open, t("Open")), ...named(market.high, t("High")), ...named(market.low, t("Low")), ...named(market.volume, t("Volume"), {}),
-    quote_return: returnField(), quote_change: { ...style, title: t("Net change"), signed: true }, report_date: { title: t("Date") },
+    [returnName]: returnField(), quote_change: { ...style, title: t("Net change"), signed: true }, report_date: { title: t("Date") },
   }
 }
 

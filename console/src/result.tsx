@@ -6,7 +6,7 @@ import { describe, display, tableOf, type Field } from "./fields.ts"
 import { useNarrow } from "./hooks.ts"
 import { Marked } from "./marks.tsx"
 import { Notices } from "./notices.tsx"
-import { quoteColumns, returnField } from "./prices.ts"
+import { quoteColumns } from "./prices.ts"
 import { byExpressions, columnsOf, expressionsOf, hasRanks, keysOf, plain, sortedBy, subjectLink, valuesOf } from "./query.js"
 import { Line, lineOf, useLines } from "./spark.jsx"
 import { followsSplits } from "./splits.ts"
@@ -56,7 +56,7 @@ function sorting(q: Query, name: string, first: string, move: Change): Pick<Colu
 function valueColumns({ answer: { q }, move, catalog, titled, fields }: Props): Column[] {
   const names: string[] = valuesOf(q).filter((name: string) => q.kind === "groups" || name !== "name" && name !== "subject")
   return names.map(name => {
-    const field = { ...describe(name, { q, catalog }), ...name === "quote_return" && returnField(), ...fields?.[name], ...name === "year" && { format: "0" } }, expression = columnsOf(expressionsOf(q)[0]).find(c => c.as === name)?.of
+    const field = { ...describe(name, { q, catalog }), ...fields?.[name], ...name === "year" && { format: "0" } }, expression = columnsOf(expressionsOf(q)[0]).find(c => c.as === name)?.of
     return {
       id: name, title: titled ? field.title : name, hint: expression ?? (titled ? name : field.title), number: field.unit || field.format ? true : undefined,
       of: row => row.data[name], text: v => display(v, field), cell: row => <Marked value={row.data[name]} style={field} tick={row.ticks?.[name]} />,
