@@ -88,6 +88,8 @@ var addressed = []struct {
 	{"catalog save", "gains profit>0", 0, "gains"},
 	{"catalog screens", "", 0, "gains"},
 	{"catalog show", "gains", 0, "profit>0"},
+	{"catalog dump", "", 0, "gains"},
+	{"catalog apply", "DIR/catalog.yaml", 0, "no changes"},
 	{"catalog delete", "-screen none", 1, "unknown saved screen"},
 	{"query tables", "", 0, "finance"},
 	{"screen", "profit>0 -at 2023-12-31", 0, "a:1"},
@@ -116,6 +118,9 @@ func TestCommandsTakeEverySpellingOfAnAddress(t *testing.T) {
 			forms := spellings(port, secure)
 			mustRun(t, "backup", "-addr", forms[2], filepath.Join(dir, "old.kama"))
 			mustRun(t, "export", "-addr", forms[2], filepath.Join(dir, "rows.csv"))
+			if err := os.WriteFile(filepath.Join(dir, "catalog.yaml"), []byte("tables: {finance: {}}"), 0o600); err != nil {
+				t.Fatal(err)
+			}
 			for _, addr := range append(forms, forms[0]+", "+forms[3]) {
 				for _, c := range addressed {
 					args := strings.Fields(c.command + " " + strings.ReplaceAll(c.args, "DIR", dir))
