@@ -2,6 +2,7 @@ package catalogfile
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
@@ -21,6 +22,10 @@ func irreversible(ctx context.Context, to *destination.Remote, before, after []*
 			continue
 		}
 		expired, err := to.Expired(ctx, &protocol.Remove{Kind: protocol.RemoveExpired, Table: t.Name, Keep: t.Keep, Dry: true})
+		if errors.Is(err, protocol.ErrForbidden) { // a dry run must work for a user who only reads
+			changes = append(changes, fmt.Sprintf("table %s gets a shorter retention; counting the dropped reports requires the role admin", t.Name))
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}

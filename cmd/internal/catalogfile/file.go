@@ -3,18 +3,14 @@
 package catalogfile
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
-	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/textfile"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -47,46 +43,6 @@ func Read(name string, from io.Reader) (*File, error) {
 }
 
 var errNoTables = errors.New("the file has no tables; kamaitachi catalog dump shows the format")
-
-// pastedSpace matches a space that YAML takes for a letter, in an indentation or after a key.
-var pastedSpace = regexp.MustCompile(`^ *(\w+:)?[\x{a0}\x{3000}]`)
-
-func parseYAML(from io.Reader) (*yaml.Node, error) {
-	data, err := io.ReadAll(io.LimitReader(from, maxFileBytes+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(data) > maxFileBytes {
-		return nil, fmt.Errorf("the file is larger than %d MiB", maxFileBytes>>20)
-	}
-	data = textfile.Normalize(data)
-	number := 0
-	for line := range bytes.Lines(data) {
-		number++
-		if !utf8.Valid(line) || bytes.ContainsFunc(line, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' }) {
-			return nil, fmt.Errorf("line %d: invalid character; save the file as UTF-8 text", number)
-		}
-		if pastedSpace.Match(line) {
-			return nil, fmt.Errorf("line %d: found a no-break or full-width space; replace it with a plain space", number)
-		}
-	}
-	var document, second yaml.Node
-	decoder := yaml.NewDecoder(bytes.NewReader(data))
-	if err = decoder.Decode(&document); errors.Is(err, io.EOF) {
-		return nil, errNoTables
-	}
-	if err == nil {
-		err = decoder.Decode(&second)
-	}
-	switch {
-	case err == nil:
-		return nil, errorAt(&second, "a second YAML document begins; list all tables in one")
-	case !errors.Is(err, io.EOF):
-		return nil, fmt.Errorf(`%s; indent with spaces, and put a value in quotes if it begins with punctuation or contains ": "`,
-			strings.TrimPrefix(err.Error(), "yaml: "))
-	}
-	return document.Content[0], nil
-}
 
 func (r *reader) table(name, body *yaml.Node) error {
 	t := protocol.Table{Name: name.Value}

@@ -67,7 +67,7 @@ func TestTheSampleSetsEveryStoredField(t *testing.T) {
 	}
 	visit(reflect.ValueOf(must(applied(nil, full()))))
 	exempt := strings.Fields("Indicator.Retired Indicator.NotPerShare Indicator.NotShares Indicator.Set Formula.Delete SavedScreen.Delete " +
-		"Screen.Table Screen.Saved Screen.Notices Screen.Permitted")
+		"Screen.Table Screen.Saved Screen.Notices Screen.Permitted Screen.Only Screen.EndUserRows")
 	for name, ok := range set {
 		if !ok && !slices.Contains(exempt, name) {
 			t.Errorf("testdata/full.yaml does not set %s", name)
@@ -101,23 +101,26 @@ func TestConcurrentFilesDoNotMix(t *testing.T) {
 
 func TestMistakesNameTheirLine(t *testing.T) {
 	for body, want := range map[string]string{
-		"cadance: day":                           `line 3: unknown key "cadance"; did you mean "cadence"?`,
-		"cadence: daily":                         `line 3: cadence: found "daily"`,
-		"keep:\u00a01y":                          "line 3: found a no-break",
-		"keep: 10":                               `line 3: keep: "10": expected`,
-		"keep: 1y\nkeep: 2y":                     `line 4: "keep" is already defined in line 3`,
-		"formulas:\n- a: 1":                      "line 4: expected entries",
-		"formulas:\n a:":                         "line 4: a: ",
-		"formulas:\n a: !b c":                    "line 4: YAML tags",
-		"formulas:\n a: `b`":                     "line 4: found character",
-		"formulas:\n a: \xff":                    "line 4: invalid character",
-		"indicators:\n x:\n  format: #,##0":      "line 5: format: the value is missing",
-		"screens: {s: {columns: [mean(x, 2d)]}}": "with a comma in quotes",
-		"screens: {s: {params: {k: 000001}}}":    "line 3: k: 000001 is ambiguous",
-		"screens: {s: {params: {k: &a [*a]}}}":   "cannot contain another list",
-		"screens: {s: {subjects: []}}":           "the list is empty",
-		"default_report_type: other":             "cannot be changed",
-		"indicators: {close: {code: 7}}":         "cannot be changed",
+		"cadance: day":                             `line 3: unknown key "cadance"; did you mean "cadence"?`,
+		"cadence: daily":                           `line 3: cadence: found "daily"`,
+		"keep:\u00a01y":                            "line 3: found a no-break",
+		"keep: 10":                                 `line 3: keep: "10": expected`,
+		"keep: 1y\nkeep: 2y":                       `line 4: "keep" is already defined in line 3`,
+		"formulas:\n- a: 1":                        "line 4: expected entries",
+		"formulas:\n a:":                           "line 4: a: ",
+		"formulas:\n a: !b c":                      "line 4: YAML tags",
+		"screens:\n s:\n  where: ! (x > 1)":        "line 5: YAML tags",
+		"formulas: {价: 1, a: &b ! c}":              "line 3: YAML tags",
+		"formulas:\n  a: 1\n  b: 2\n c: 3\n  d: 4": "line 6: did not find expected key",
+		"formulas:\n a: `b`":                       "line 4: found character",
+		"formulas:\n a: \xff":                      "line 4: invalid character",
+		"indicators:\n x:\n  format: #,##0":        "line 5: format: the value is missing",
+		"screens: {s: {columns: [mean(x, 2d)]}}":   "with a comma in quotes",
+		"screens: {s: {params: {k: 000001}}}":      "line 3: k: 000001 is ambiguous",
+		"screens: {s: {params: {k: &a [*a]}}}":     "cannot contain another list",
+		"screens: {s: {subjects: []}}":             "the list is empty",
+		"default_report_type: other":               "cannot be changed",
+		"indicators: {close: {code: 7}}":           "cannot be changed",
 	} {
 		_, err := applied(must(applied(nil, full())), "tables:\n px:"+strings.ReplaceAll("\n"+body, "\n", "\n  "))
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -46,11 +46,8 @@ func (r *reader) children(parent *yaml.Node) ([]*yaml.Node, error) {
 			nodes[i] = n.Alias
 		}
 		r.bytes += nodeBytes + len(nodes[i].Value)
-		switch {
-		case r.bytes > 2*maxFileBytes:
+		if r.bytes > 2*maxFileBytes {
 			return nil, errorAt(n, "the file has too many values")
-		case n.Style&yaml.TaggedStyle != 0 || n.Tag == "!!merge":
-			return nil, errorAt(n, "YAML tags (!) and merge keys (<<) are not supported; put such a text in quotes")
 		}
 	}
 	return nodes, nil

@@ -145,6 +145,7 @@ func TestRolesAndTheAuditLog(t *testing.T) {
 	as := func(name string) operator { return operator{t, "kama://" + tokens[name] + "@" + n.Native} }
 	as("all").run(load, prices, 0, "")
 	as("restricted").run(apply, definitions, 1, "requires the role admin")
+	as("restricted").run(apply+"-dry-run", "tables: {finance: {keep: 5d}}", 0, "gets a shorter retention")
 	as("deployer").run(apply+"-dry-run", definitions, 0, "were not checked")
 	long := "close * 2" + strings.Repeat(" + 0", 30)
 	as("deployer").run(apply, strings.Replace(definitions, "close * 2", long, 1), 0, "applied")
