@@ -2,6 +2,7 @@ package httpcompat
 
 import (
 	"context"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
@@ -45,9 +46,12 @@ func serveEndUserSavedScreen(r *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
-	saved, err := resolveForEndUser(r, q) // its defaults give the parameters their types
+	_, saved, err := resolveForEndUser(r, q) // its defaults give the parameters their types
 	if err != nil {
 		return response{}, err
+	}
+	if saved.Limit == 0 {
+		q.Limit = protocol.All // as for other users of this route
 	}
 	defaults, err := paramValues(saved.Params)
 	if err != nil {
@@ -65,43 +69,50 @@ func serveEndUserSavedScreen(r *request) (response, error) {
 	return withETag(r, res, &result), err
 }
 
-// resolveForEndUser checks a request, and fills in its saved screen.
-func resolveForEndUser(r *request, asked *protocol.Backtest) (*protocol.Screen, error) {
+// resolveForEndUser checks a request, and returns it before and after its saved screen is filled
+// in.
+func resolveForEndUser(r *request, asked *protocol.Backtest) (named, resolved *protocol.Screen, err error) {
 	user := r.backend.endUser
-	q, err := user.Screen(asked)
-	if err != nil {
-		return nil, err
+	if named, err = user.Screen(asked); err != nil {
+		return nil, nil, err
 	}
 	ctx, cancel := r.readContext()
 	defer cancel()
-	resolved := protocol.Backtest{Screen: *q}
-	if err := endUserBackend(r).ResolveSaved(ctx, &resolved); err != nil {
-		return nil, user.Redact(err)
+	q := protocol.Backtest{Screen: *named}
+	if err := endUserBackend(r).ResolveSaved(ctx, &q); err != nil {
+		return nil, nil, user.Redact(err)
 	}
-	if len(resolved.Dates) > 0 {
-		return nil, decode.FieldError("saved", "an end user cannot run a screen at many dates")
+	if len(q.Dates) > 0 {
+		return nil, nil, decode.FieldError("saved", "an end user cannot run a screen at many dates")
 	}
-	return &resolved.Screen, nil
+	return named, &q.Screen, nil
 }
 
 func runForEndUser(r *request, asked *protocol.Backtest, result *screenResult) (response, error) {
-	q, err := resolveForEndUser(r, asked)
+	named, q, err := resolveForEndUser(r, asked)
 	if err != nil {
 		return response{}, err
 	}
-	user := r.backend.endUser
+	user, cursor, sent := r.backend.endUser, r.decoder.Cursor(), q
+	if cursor.Given {
+		sent = named // all pages need the same request, even if the screen is redefined between them
+	}
 	ctx, cancel := r.readContext()
 	defer cancel()
-	page, err := r.read(ctx, endUserBackend(r), protocol.OpScreen, q, &result.ScreenResult)
+	page, err := r.read(ctx, endUserBackend(r), protocol.OpScreen, sent, &result.ScreenResult)
 	if err != nil {
 		return response{}, user.Redact(err)
 	}
-	user.CountRows(len(result.Rows))
 	result.Notices = enduser.RedactNotices(result.Notices)
-	res := result.response(q)
-	res.next = page.next
-	if !r.hasCursor() && asked.Limit < 1 && result.Kept-max(q.Offset, 0) > q.Limit {
-		res.truncated = q.Limit // the user did not choose where the page ends
+	res, rows := result.response(q), len(result.Rows)
+	res.next, res.truncated = page.next, 0
+	user.CountRows(rows)
+	switch rest := result.Kept - max(q.Offset, 0) - rows; {
+	case rest <= 0 || rows == 0:
+	case cursor.Given && cursor.Value == "":
+		user.CountRows(rest / rows) // the node has encoded all further pages
+	case !cursor.Given && asked.Limit < 1:
+		res.truncated = rows // the user did not choose where the page ends
 	}
 	return res, nil
 }
@@ -110,14 +121,17 @@ func runForEndUser(r *request, asked *protocol.Backtest, result *screenResult) (
 func serveEndUserSearch(r *request) (response, error) {
 	q, err := listQuery(r.args(), r.route.mode)
 	if err == nil {
-		q, err = enduser.Search(q)
+		q, err = enduser.Search(q, r.args().Has("q"))
 	}
 	if err != nil {
 		return response{}, err
 	}
+	var list protocol.SubjectList
+	if strings.TrimSpace(q.Query) == "" { // an empty search box, for which a node would list all subjects
+		return response{content: subjectsContent(&list, false)}, nil
+	}
 	ctx, cancel := r.readContext()
 	defer cancel()
-	var list protocol.SubjectList
 	res, err := r.read(ctx, endUserBackend(r), protocol.OpSubjects, q, &list)
 	if err != nil {
 		return response{}, r.backend.endUser.Redact(err)

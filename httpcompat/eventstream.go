@@ -201,6 +201,9 @@ func (e *eventStream) collect() bool {
 			w.close()
 			e.turn %= len(e.watches)
 			e.watches = slices.Delete(e.watches, e.turn, e.turn+1)
+			if e.permit != nil {
+				e.permit.ReleaseWatch()
+			}
 			e.fail(w, err)
 			continue
 		case u.Event == nil:

@@ -38,8 +38,17 @@ func confine(request Screen, t *Table, saved *Screen) (Screen, error) {
 			return Screen{}, endUserError(CodeForbidden, "sort: %.80q is not a column of the screen", key.Of)
 		}
 		request.Sort[i].Of = sortKeyOf(t, saved.Columns[at])
+		if namesColumn(request.Sort[i].Of, saved.Columns[at+1:]) { // it would hide the formula that the column reads
+			return Screen{}, endUserError(CodeBadRequest, "sort: column %.80q needs a plain name to be sorted by", key.Of)
+		}
 	}
-	request.Limit = min(PageLimit(cmp.Or(request.Limit, saved.Limit), DefaultLimit, MaxLimit), request.EndUserRows)
+	if PageLimit(cmp.Or(request.Limit, saved.Limit), DefaultLimit, MaxLimit) > request.EndUserRows {
+		request.Limit = request.EndUserRows
+	}
+	if sorted := *saved; len(request.Sort) > 0 { // the user cannot know that only the saved sort uses a parameter
+		sorted.Sort = request.Sort
+		request.Params = Params(lex.MergeParams(string(request.Params), "", Expressions(&sorted)))
+	}
 	request.EndUserRows = 0
 	return request, nil
 }
@@ -58,6 +67,17 @@ func sortKeyOf(t *Table, c ScreenColumn) string {
 		return "`" + name + "`"
 	}
 	return c.Of
+}
+
+// namesColumn reports whether an expression has the name of one of some columns.
+func namesColumn(expression string, columns []ScreenColumn) bool {
+	var t lex.Token
+	for tokens := lex.New(expression); tokens.Next(&t) == nil && t.Kind != lex.End; {
+		if t.Kind == lex.Name && slices.ContainsFunc(columns, func(c ScreenColumn) bool { return c.As == t.Text }) {
+			return true
+		}
+	}
+	return false
 }
 
 // checkEndUserParams rejects parameters that a screen lacks, or that would choose which subjects or

@@ -37,3 +37,13 @@ func TestEndUsersSortByColumns(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEndUsersSortChangesNothingElse(t *testing.T) {
+	saved := Screen{Columns: []ScreenColumn{{As: "a b", Of: "score"}, {As: "score", Of: "-close"}}, Sort: []ScreenKey{{Of: "close * $w"}}, Params: `{"w":1}`}
+	if q, err := resolveForEndUser(saved, Screen{Sort: []ScreenKey{{Of: "score"}}, Params: `{"w":2}`}); err != nil || q.Params != "" {
+		t.Errorf("with a parameter of the saved sort: %q, %v", q.Params, err)
+	}
+	if _, err := resolveForEndUser(saved, Screen{Sort: []ScreenKey{{Of: "a b"}}}); !errors.Is(err, ErrBadRequest) {
+		t.Errorf("by a formula that a later column hides: %v", err)
+	}
+}

@@ -59,7 +59,7 @@ func TestClaimsAreRequired(t *testing.T) {
 		want  string
 	}{
 		{"aud", []string{"other", "kamaitachi"}, ""}, {"exp", in(23 * time.Hour), ""}, {"screens", []string{}, ""},
-		{"sub", nil, "sub must"}, {"sub", 7, "sub"}, {"sub", "a\x1b[2J", "sub must"}, {"sub", strings.Repeat("x", 253), "sub must"},
+		{"sub", nil, "sub must"}, {"sub", 7, "sub must be a text"}, {"sub", "a\x1b[2J", "sub must"}, {"sub", strings.Repeat("x", 253), "sub must"},
 		{"exp", nil, "exp claim is required"}, {"exp", in(-time.Minute), "expired"}, {"exp", in(25 * time.Hour), "24 hours"},
 		{"exp", 1000 * in(time.Hour), "in seconds"}, {"nbf", in(time.Hour), "not valid yet"},
 		{"aud", nil, "aud claim is required"}, {"aud", "other", "audience"}, {"screens", nil, "screens must"}, {"screens", "movers", "screens"},

@@ -3,7 +3,6 @@ package enduser
 import (
 	"bytes"
 	"slices"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -55,9 +54,9 @@ func (u *User) Watch(query protocol.Message) (*protocol.Watch, error) {
 }
 
 // Search returns the search to run for a request, or why an end user may not send it.
-func Search(q *protocol.ListSubjects) (*protocol.ListSubjects, error) {
+func Search(q *protocol.ListSubjects, hasQuery bool) (*protocol.ListSubjects, error) {
 	allowed := &protocol.ListSubjects{Query: q.Query, Limit: q.Limit}
-	if strings.TrimSpace(q.Query) == "" || !same(q, allowed) {
+	if !hasQuery || !same(q, allowed) {
 		return nil, publicError(protocol.CodeForbidden, "an end user may only search, with the parameters q and limit")
 	}
 	if q.Limit < 1 || q.Limit > maxMatches {

@@ -13,7 +13,7 @@ var errHungUp = publicError(protocol.CodeUnavailable, "the client has closed its
 // Stream is the permission for some watches on one connection. It ends with its token.
 type Stream struct {
 	user    *User
-	watches int
+	watches int // guarded by accounts.mu
 	hungUp  func() bool
 	ctx     context.Context
 	end     context.CancelCauseFunc
@@ -27,6 +27,9 @@ type Stream struct {
 // locked out until then, streams whose clients have hung up end when their user needs the room.
 func (u *User) OpenStream(watches int, hungUp func() bool, ended func()) (*Stream, error) {
 	a := u.authority.accounts
+	if watches > a.limits.Watches { // a retry cannot succeed
+		return nil, publicError(protocol.CodeBadRequest, "watches: found %d, expected at most %d", watches, a.limits.Watches)
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	open := a.streams[u.name]
@@ -63,6 +66,14 @@ func (s *Stream) Err() error {
 		return nil
 	}
 	return context.Cause(s.ctx)
+}
+
+// ReleaseWatch stops counting a watch that has ended before its stream.
+func (s *Stream) ReleaseWatch() {
+	a := s.user.authority.accounts
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	s.watches--
 }
 
 // Close releases the watches. It may be called again.

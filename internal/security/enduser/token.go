@@ -2,6 +2,7 @@ package enduser
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -88,6 +89,9 @@ func Verify(a *Authority, token string, from auth.Client) (_ *User, err error) {
 	}
 	if errors.Is(err, jwt.ErrTokenExpired) { // which is ordinary, and not logged
 		return nil, errExpired
+	}
+	if _, mistyped := errors.AsType[*json.UnmarshalTypeError](err); mistyped {
+		err = errors.New("a claim has the wrong type: sub must be a text, screens a list of texts, and exp a number")
 	}
 	err = publicError(protocol.CodeUnauthenticated, "%.300s", err.Error())
 	a.lines.Warn("token", "audit", "event", "token refused", "client", from.String(), "port", from.Port, "error", err)

@@ -77,7 +77,7 @@ func startRetail(t *testing.T) (retail, *clustertest.Gateway) {
 	token, err := auth.Add(users, auth.NewUser{Name: "root", Roles: protocol.AllRoles})
 	check(t, err, os.WriteFile(peer, []byte(token), 0o600), os.WriteFile(secrets, r.secret, 0o600))
 	for key, value := range map[string]string{"AUTH_USERS_FILE": users, "AUTH_TOKEN_FILE": peer, "AUTH_JWT_SECRET_FILE": secrets,
-		"ENDUSERS_MAX_ROWS": "10", "ENDUSERS_MAX_WATCHES": "2", "ENDUSERS_MAX_CURSORS": "2", "ENDUSERS_ROWS_PER_MINUTE": "120"} {
+		"ENDUSERS_MAX_ROWS": "12", "ENDUSERS_MAX_WATCHES": "2", "ENDUSERS_MAX_CURSORS": "2", "ENDUSERS_ROWS_PER_MINUTE": "300"} {
 		t.Setenv("KAMAITACHI_"+key, value)
 	}
 	c.Shard(2, natstest.Start(t, 1).URLs()[0])
@@ -136,9 +136,11 @@ func (r retail) checkScreens() {
 	ann.discreet(200, `POST screen {"saved":"plain","universe":{"subjects":[]}}`, `"total":0,`)
 	ann.discreet(200, `POST screen {"saved":"movers","sort":[{"of":"place"}],"offset":1,"limit":1}`, `"close":2,"place":28`)
 	ann.discreet(200, "GET screens/movers?min=5&subjects=s07&subjects=s04", `"total":1,`, `"close":7,"place":23`)
+	ann.discreet(200, "GET subjects?q=", `"data":[]`)
+	ann.discreet(200, "GET screens/plain", `"s12"`)
 	ann.discreet(200, "GET screens/relative?limit=1", `"base":2`)
 	ann.discreet(200, "GET screens/movers?format=arrow&limit=1", "s29")
-	if all := ann.discreet(200, "GET screens/movers?format=csv"); strings.Count(all.text, "Stock") != 10 || all.Header.Get("Kamaitachi-Truncated") != "10" {
+	if all := ann.discreet(200, "GET screens/movers?format=csv"); strings.Count(all.text, "Stock") != 12 || all.Header.Get("Kamaitachi-Truncated") != "12" {
 		r.Errorf("all rows: %v %s", all.Header, all.text)
 	}
 	if found := ann.discreet(200, "GET subjects?q=stock&limit=100").text; strings.Count(found, "Stock") != 20 || strings.Contains(found, "common") {
@@ -153,7 +155,7 @@ func (r retail) checkDenials() {
 		`"saved":"movers","at":"2024"`: 403, `"saved":"movers","known_at":"2024"`: 403, `"saved":"movers","fresh":"1d"`: 403,
 		`"saved":"movers","universe":{"topic":"x"}`: 403, `"saved":"movers","sort":[{"of":"-close"}]`: 403,
 		`"saved":"relative","params":{"index":"s30"}`: 403, `"saved":"movers","params":{"other":1}`: 403,
-		`"saved":"movers","params":{"min":"a"}`: 400, `"saved":"movers","limit":11`: 400, `"saved":"movers","typo":1`: 400, `"saved":"rivate_gone"`: 404,
+		`"saved":"movers","params":{"min":"a"}`: 400, `"saved":"movers","limit":13`: 400, `"saved":"movers","typo":1`: 400, `"saved":"rivate_gone"`: 404,
 	} {
 		ann.discreet(status, "POST screen {"+body+"}")
 		ann.discreet(status, `POST watch {"watches":[{"id":"w","screen":{`+body+"}}]}")
@@ -189,7 +191,9 @@ func (r retail) checkCursors() {
 		}
 	}
 	ann.discreet(410, own)
-	bob.discreet(200, others)
+	r.write(`POST tables [{"name":"private_px","screens":[{"name":"movers"}]}]`)
+	bob.discreet(200, others, `"place":2`)
+	r.write(retailScreens)
 }
 
 func watchList(screen, subject string) string {
@@ -226,17 +230,27 @@ func (r retail) checkLimits() {
 			r.Fatalf("with a malformed ID: %d", status)
 		}
 	}
-	ann.events(request)("page")
+	const failing = `,{"id":"x","screen":{"saved":"other"}}`
+	ann.discreet(400, strings.TrimSuffix(request, "]}")+failing+strings.Replace(failing, "x", "y", 1)+"]}", "at most 2")
+	next := ann.events(strings.TrimSuffix(request, "]}") + failing + "]}")
+	next("page")
+	next("error")
 	closed := ann.send(request)
+	if closed.StatusCode != 200 {
+		r.Fatalf("a watch that has failed still counts: %s", closed.Status)
+	}
 	ann.discreet(429, request, "2 watches")
 	closed.Body.Close()
 	r.cluster.Within("the closed stream no longer counts", func() bool { return ann.send(request).StatusCode == 200 })
 
-	greedy := r.customer("greedy", time.Hour)
+	greedy, requests := r.customer("greedy", time.Hour), 0
 	r.cluster.Within("the rows are used up", func() bool {
-		got := greedy.send("GET subjects?q=stock")
+		got := greedy.send(`POST screen {"saved":"plain","limit":1,"cursor":true}`) // counts 29 pages
+		if requests++; requests > 200 {
+			r.Fatal("the pages of a cursor do not count")
+		}
 		text, err := io.ReadAll(got.Body)
-		return err == nil && got.StatusCode == 429 && got.Header.Get("Retry-After") != "" && strings.Contains(string(text), "120 rows per minute")
+		return err == nil && got.StatusCode == 429 && got.Header.Get("Retry-After") != "" && strings.Contains(string(text), "300 rows per minute")
 	})
 }
 
