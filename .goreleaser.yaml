@@ -32,7 +32,7 @@ builds:
       - -gcflags=github.com/spf13/...=-l
       - -gcflags=go.uber.org/zap/...=-l
       - -gcflags=github.com/jedib0t/go-pretty/...=-l
-      - -gcflags=go.opentelemetry.io/...=-l
+      - -gcflags=./cmd/internal/importing=-l
     tags: [grpcnotrace, arrow_json_stdlib, slim]
     ldflags: ["-s -w -X github.com/kamaitachi/kamaitachi/internal/base/version.commit={{ .Env.COMMIT }}"]
     goos: [linux]
