@@ -7,7 +7,6 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
-	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -32,12 +31,9 @@ type Guard struct {
 	verified atomic.Pointer[map[digest]verified]
 
 	mu      sync.Mutex // of the writers of both, and of what follows
-	seen    os.FileInfo
-	broken  string // why the file as it is now does not count; "" = it does
 	changes []func()
 
-	stop context.CancelFunc
-	wg   sync.WaitGroup
+	followed *FollowedFile
 }
 
 // digest is the keyed hash of credentials.
@@ -54,8 +50,6 @@ const (
 	rememberFor = 5 * time.Minute
 	// maxVerified bounds how many are remembered.
 	maxVerified = 4_096
-	// lookEvery is the time between two looks at whether the file has changed.
-	lookEvery = time.Second
 )
 
 // Open reads a users file and follows its changes until Close. Without a log nothing is logged.
@@ -69,20 +63,17 @@ func Open(file string, log *slog.Logger) (*Guard, error) {
 	rand.Read(g.nobody.sum[:])
 	g.verified.Store(&map[digest]verified{})
 	g.users.Store(&users{})
-	if err := g.Reload(); err != nil {
+	var err error
+	if g.followed, err = Follow(file, g.load, g.reportReload); err != nil {
 		return nil, err
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	g.stop = stop
-	g.wg.Go(func() { g.follow(ctx) })
 	return g, nil
 }
 
 // Close ends following the file. A nil Guard has nothing to end.
 func (g *Guard) Close() {
 	if g != nil {
-		g.stop()
-		g.wg.Wait()
+		g.followed.Close()
 	}
 }
 
@@ -93,56 +84,24 @@ func (g *Guard) OnChange(f func()) {
 	g.changes = append(g.changes, f)
 }
 
-// follow reads the file again when it has changed.
-func (g *Guard) follow(ctx context.Context) {
-	t := time.NewTicker(lookEvery)
-	defer t.Stop()
-	for {
-		select {
-		case <-t.C:
-			g.look()
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-// look reads the file again if it is another one than it was.
-func (g *Guard) look() {
-	g.mu.Lock()
-	seen := g.seen
-	g.mu.Unlock()
-	if !Unchanged(g.file, seen) {
-		_ = g.Reload() // it has logged why
-	}
-}
-
-// Unchanged reports whether a file is still as it was seen; seen may be nil.
-func Unchanged(file string, seen os.FileInfo) bool {
-	info, err := os.Stat(file)
-	return err == nil && seen != nil && os.SameFile(info, seen) && info.ModTime().Equal(seen.ModTime()) && info.Size() == seen.Size() &&
-		info.Mode() == seen.Mode()
-}
-
 // Reload reads the file again. One that cannot be used changes nothing: its error is logged once,
 // and returned.
-func (g *Guard) Reload() error {
-	g.mu.Lock()
-	info, _ := os.Stat(g.file) // readUsers says why it fails
-	next, err := readUsers(g.file)
-	g.seen = info
+func (g *Guard) Reload() error { return g.followed.Reload() }
+
+func (g *Guard) reportReload(err error) {
 	if err != nil {
-		if text := err.Error(); g.broken != text && g.users.Load().byName != nil {
-			g.broken = text
-			g.log.Error("cannot reload the users file; keeping the previous users", "error", err)
-		}
-		g.mu.Unlock()
-		return err
-	}
-	if g.broken != "" {
-		g.broken = ""
+		g.log.Error("cannot reload the users file; keeping the previous users", "error", err)
+	} else {
 		g.log.Info("the users file is readable again", "file", g.file)
 	}
+}
+
+func (g *Guard) load() error {
+	next, err := readUsers(g.file)
+	if err != nil {
+		return err
+	}
+	g.mu.Lock()
 	changed := g.replace(next)
 	changes := g.changes
 	g.mu.Unlock()

@@ -3,11 +3,10 @@
 package enduser
 
 import (
-	"context"
 	"log/slog"
-	"sync"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/throttle"
+	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 )
 
 // Authority knows the secrets and the accounts of the end users of one process. It is safe for
@@ -16,9 +15,7 @@ type Authority struct {
 	secrets  secretFile
 	accounts *accounts
 	lines    *throttle.Log // anybody can cause its lines without end
-
-	stop      context.CancelFunc
-	following sync.WaitGroup
+	followed *auth.FollowedFile
 }
 
 // Open reads a file of secrets, and follows its changes until Close. log may be nil.
@@ -31,22 +28,18 @@ func Open(file string, limits Limits, log *slog.Logger) (*Authority, error) {
 		return nil, err
 	}
 	a := &Authority{secrets: secretFile{name: file, log: log}, accounts: accounts, lines: throttle.New(log)}
-	if err := a.Reload(); err != nil {
+	if a.followed, err = auth.Follow(file, a.secrets.load, a.secrets.reportReload); err != nil {
 		return nil, err
 	}
-	var ctx context.Context
-	ctx, a.stop = context.WithCancel(context.Background())
-	a.following.Go(func() { a.secrets.follow(ctx) })
 	return a, nil
 }
 
 // Reload reads the file again. If it is invalid, the previous secrets stay.
-func (a *Authority) Reload() error { return a.secrets.reload() }
+func (a *Authority) Reload() error { return a.followed.Reload() }
 
 // Close stops following the file. The Authority may be nil.
 func (a *Authority) Close() {
 	if a != nil {
-		a.stop()
-		a.following.Wait()
+		a.followed.Close()
 	}
 }

@@ -100,7 +100,7 @@ func TestStreamsEndWithTheirSecretOrToken(t *testing.T) {
 		a := open(t)
 		rewrite := func(text string) {
 			check(t, os.WriteFile(a.secrets.name, []byte(text), 0o600))
-			time.Sleep(2 * checkInterval)
+			time.Sleep(2 * auth.CheckInterval)
 			synctest.Wait()
 		}
 		old := openStream(t, login(t, a, first, "ann"), 1, false)

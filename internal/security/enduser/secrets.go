@@ -5,13 +5,9 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"os"
 	"slices"
-	"sync"
 	"sync/atomic"
-	"time"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 )
 
@@ -19,7 +15,6 @@ const (
 	minSecretBytes = 32
 	maxSecrets     = 8 // a wrong token is checked against each, on an event loop
 	maxFileBytes   = 64 << 10
-	checkInterval  = time.Second
 )
 
 // secret is a line of the file.
@@ -34,10 +29,6 @@ type secretFile struct {
 	name    string
 	log     *slog.Logger
 	current atomic.Pointer[[]*secret]
-
-	mu     sync.Mutex // of reloads
-	seen   os.FileInfo
-	broken string // the last error that was logged
 }
 
 // ReadSecrets returns the secrets of a file. Empty lines and lines that begin with # do not count.
@@ -62,30 +53,17 @@ func ReadSecrets(file string) (keys [][]byte, _ error) {
 	return keys, nil
 }
 
-func (s *secretFile) follow(ctx context.Context) {
-	for pause.For(ctx, checkInterval) == nil {
-		s.mu.Lock()
-		seen := s.seen
-		s.mu.Unlock()
-		if !auth.Unchanged(s.name, seen) {
-			_ = s.reload() // it has logged the error
-		}
+func (s *secretFile) reportReload(err error) {
+	if err != nil {
+		s.log.Error("cannot reload the secrets of end users; keeping the previous secrets", "error", err)
 	}
 }
 
-func (s *secretFile) reload() error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.seen, _ = os.Stat(s.name) // ReadSecrets reports the error
+func (s *secretFile) load() error {
 	keys, err := ReadSecrets(s.name)
 	if err != nil {
-		if line := err.Error(); s.current.Load() != nil && s.broken != line {
-			s.broken = line
-			s.log.Error("cannot reload the secrets of end users; keeping the previous secrets", "error", err)
-		}
 		return err
 	}
-	s.broken = ""
 	s.replace(keys)
 	s.log.Info("audit", "event", "token secrets read", "secrets", len(keys), "file", s.name)
 	return nil
