@@ -1,7 +1,9 @@
 package httpcompat
 
 import (
+	"cmp"
 	"context"
+	"net/url"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
@@ -53,20 +55,36 @@ func serveEndUserSavedScreen(r *request) (response, error) {
 	if saved.Limit == 0 {
 		q.Limit = protocol.All // as for other users of this route
 	}
-	defaults, err := paramValues(saved.Params)
-	if err != nil {
-		return response{}, err
-	}
-	given, err := typedParams(defaults, query)
-	if err != nil {
-		return response{}, err
-	}
-	if q.Params, err = protocol.NewParams(given); err != nil {
+	if q.Params, err = endUserParams(r, *q, saved.Params, query); err != nil {
 		return response{}, err
 	}
 	var result screenResult
 	res, err := runForEndUser(r, q, &result)
 	return withETag(r, res, &result), err
+}
+
+// endUserParams returns the parameters in a query string. A type error is reported only if the user
+// may set all of them, since it shows that a parameter exists.
+func endUserParams(r *request, q protocol.Backtest, saved protocol.Params, query url.Values) (protocol.Params, error) {
+	defaults, err := paramValues(saved)
+	if err != nil {
+		return "", err
+	}
+	given, mistyped := typedParams(defaults, query)
+	if mistyped == nil {
+		return protocol.NewParams(given)
+	}
+	if given, err = typedParams(nil, query); err != nil {
+		return "", err
+	}
+	for name := range given {
+		given[name] = defaults[name]
+	}
+	if q.Params, err = protocol.NewParams(given); err != nil {
+		return "", err
+	}
+	_, _, denied := resolveForEndUser(r, &q)
+	return "", cmp.Or(denied, mistyped)
 }
 
 // resolveForEndUser checks a request, and returns it before and after its saved screen is filled
