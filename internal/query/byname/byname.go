@@ -66,15 +66,15 @@ func Find(catalog []*protocol.Table, name string) *protocol.Table {
 
 // assignNumbers returns the number that each table will have after the write, by name.
 func assignNumbers(list []protocol.Table, catalog []*protocol.Table) map[string]uint32 {
-	numbers, taken, greatest := map[string]uint32{}, map[uint32]bool{0: true}, uint32(0)
+	numbers, taken, highest := map[string]uint32{}, map[uint32]bool{0: true}, uint32(0)
 	add := func(name string, number uint32) {
 		if numbers[name] != 0 {
 			return
 		}
 		if taken[number] {
-			number = greatest + 1
+			number = highest + 1
 		}
-		numbers[name], taken[number], greatest = number, true, max(greatest, number)
+		numbers[name], taken[number], highest = number, true, max(highest, number)
 	}
 	for _, t := range catalog {
 		add(t.Name, t.Number)

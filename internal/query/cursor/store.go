@@ -35,6 +35,9 @@ const cursorBytes, pageBytes = 512, 32
 
 var errExpired = protocol.Errorf(protocol.CodeExpired, "cursor: it has expired, or its node has restarted; request the first page again")
 
+var errOtherRequest = protocol.Errorf(protocol.CodeBadRequest, "cursor: it belongs to another request; change nothing but the cursor between pages, "+
+	"and request the first page again if a saved screen was redefined")
+
 // ErrMalformed is the error of a text that no response has returned.
 var ErrMalformed = protocol.Errorf(protocol.CodeBadRequest, "cursor: expected the value of next in a response")
 
@@ -58,8 +61,8 @@ type account struct {
 // owner is a user, or one of the end users for whom that user sends requests.
 type owner struct{ user, endUser string }
 
-// account returns the name of the owner's account. All end users share one, whose name no user can
-// have, so that however many they are, they do not displace the cursors of other users.
+// account returns the name of the owner's account. All end users share one account, so that they
+// cannot displace the cursors of other users. Its name is not a valid user name.
 func (o owner) account() string {
 	if o.endUser != "" {
 		return ":"
@@ -132,7 +135,7 @@ func (s *Store) Page(user string, q *protocol.Page) (r protocol.PageResult, _ er
 	case c.owner != owner{user, q.EndUser}:
 		return r, protocol.Errorf(protocol.CodeForbidden, "cursor: it belongs to another user")
 	case c.request != request:
-		return r, protocol.Errorf(protocol.CodeBadRequest, "cursor: it belongs to another request; change nothing but the cursor between pages")
+		return r, errOtherRequest
 	case n >= len(c.pages):
 		return r, ErrMalformed
 	}

@@ -49,7 +49,7 @@ func (e *Event) Kind() protocol.WatchKind {
 	return protocol.WatchChange
 }
 
-// Len returns the number of rows of the page that the event leads to. It must be no heartbeat.
+// Len returns the number of rows on the page after the event, which must not be a heartbeat.
 func (e *Event) Len() int { return len(e.page.rows) }
 
 // Staleness returns the state of the page that the event leads to. A heartbeat has none.

@@ -165,6 +165,10 @@ func (r retail) checkDenials() {
 		`POST watch {"watches":[{"id":"w","snapshot":{"ids":"close","subjects":"s01"}}]}`} {
 		ann.discreet(403, request)
 	}
+	ann.discreet(400, "GET screens/movers?min=a", "not a number")
+	for _, name := range []string{"index", "other"} { // a fixed parameter looks like an unknown one
+		ann.discreet(403, fmt.Sprintf("GET screens/relative?%s=a&%[1]s=b", name), "may set")
+	}
 	const ranking = `POST snapshot {"table":"private_px","ids":"close","subjects":"s01"}`
 	for range 3 { // until its response is cached
 		r.want(200, ranking)
@@ -178,13 +182,13 @@ func (r retail) checkCursors() {
 		return fmt.Sprintf(page, strconv.Quote(w.want(200, fmt.Sprintf(page, "true")).Next))
 	}
 	ann, bob := r.customer("root", time.Hour), r.customer("bob", time.Hour)
-	own, others := second(ann), second(bob)
+	own, others, operators := second(ann), second(bob), second(r.web)
 	for _, n := range r.cluster.Nodes {
 		web{r.T, n.HTTP, r.customer("root", 2*time.Hour).token}.discreet(200, own, `"s28"`)
 	}
 	bob.discreet(403, own)
 	r.want(403, own)
-	ann.discreet(403, second(r.web))
+	ann.discreet(403, operators)
 	for _, n := range r.cluster.Nodes {
 		for range 2 {
 			second(web{r.T, n.HTTP, ann.token})
@@ -193,6 +197,7 @@ func (r retail) checkCursors() {
 	ann.discreet(410, own)
 	r.write(`POST tables [{"name":"private_px","screens":[{"name":"movers"}]}]`)
 	bob.discreet(200, others, `"place":2`)
+	r.want(400, operators, "redefined")
 	r.write(retailScreens)
 }
 
