@@ -28,15 +28,15 @@ tables:
         expression: yoy(ttm(financial_statement.revenue))
         title: revenue growth
         format: 0.0%
-    screens:
+    screens: # both show report_date, since a suspended listing keeps its last price
       screener:
         where: >-
           ($name is missing or lower(name) contains lower($name) or lower(subject) contains lower($name))
           and ($sector is missing or tag("sector") = $sector)
           and ($max_pe is missing or pe <= $max_pe)
         params: {name: "", sector: "", max_pe: null}
-        columns: [sector = tag("sector"), close, change, pe, market_cap, growth]
+        columns: [sector = tag("sector"), close, change, pe, market_cap, growth, report_date]
         sort: [pe asc]
       watchlist:
-        columns: [sector = tag("sector"), close, change, pe, market_cap, growth]
+        columns: [sector = tag("sector"), close, change, pe, market_cap, growth, report_date]
         sort: [change desc]

@@ -38,7 +38,8 @@ function drawRow(tr: HTMLTableRowElement, { subject: { subject, name }, data }: 
   star.ariaPressed = String(watched.has(subject))
   star.onclick = () => toggle(subject)
   const numbers = columns.map(({ id, format }) => data[id] === null ? "–" : format.format(Number(data[id])))
-  for (const [i, text] of [subject, name, data.sector ?? "", ...numbers].entries()) (tr.cells[i + 1] ?? tr.insertCell()).textContent = String(text)
+  const texts = [subject, name, data.sector ?? "", ...numbers, data.report_date ?? "–"]
+  for (const [i, text] of texts.entries()) (tr.cells[i + 1] ?? tr.insertCell()).textContent = String(text)
   tr.dataset.direction = String(Math.sign(Number(data.change)))
 }
 
@@ -97,7 +98,7 @@ async function suggest(field: HTMLInputElement) {
 }
 
 for (const head of document.querySelectorAll("thead")) {
-  head.append(element("tr", ...["Watch", "Ticker", "Company", "Sector", ...columns.map(c => c.title)].map(title => element("th", title))))
+  head.append(element("tr", ...["Watch", "Ticker", "Company", "Sector", ...columns.map(c => c.title), "Price date"].map(title => element("th", title))))
 }
 form.onsubmit = $("#paused button").onclick = search
 more.onclick = async () => {

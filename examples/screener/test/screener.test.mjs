@@ -38,7 +38,7 @@ const ranking = (where = "true", column = "key") => sql(`
 // It keeps quoted_at, so that the trading day does not change during the tests.
 const setPrice = (key, last) => sql(`UPDATE latest_quote SET last = ${last} FROM ${listings} WHERE id = listing_id AND key = '${key}'`)
 
-const cell = { ticker: 2, name: 3, price: 5, change: 6, pe: 7 }
+const cell = { ticker: 2, name: 3, price: 5, change: 6, pe: 7, date: 10 }
 const shows = (section, texts, column = cell.ticker) =>
   eventually(async () => assert.deepEqual(await page.locator(`#${section} td:nth-child(${column})`).allTextContents(), texts))
 const showsRanking = where => shows("results", ranking(where).slice(0, 10))
@@ -94,6 +94,16 @@ test("an UPDATE reorders the page and the watchlist", async t => {
   await showsRanking()
   await click(`Watch ${other}`)
   await shows("watchlist", ["500.00"], cell.price)
+})
+
+test("a suspended listing shows the date of its last price", async t => {
+  const [key] = ranking("l.id = 3"), day = sql("SELECT current_date - 30")
+  await open(t)
+  await search({ name: key })
+  await click(`Watch ${key}`)
+  sql(`BEGIN; DELETE FROM daily_bar WHERE listing_id = 3 AND trade_date >= '${day}';
+    UPDATE latest_quote SET quoted_at = '${day} 15:00Z' WHERE listing_id = 3; COMMIT`)
+  for (const section of ["results", "watchlist"]) await shows(section, [day], cell.date)
 })
 
 test("a watchlist follows quick clicks", async t => {
