@@ -118,7 +118,8 @@ func TestSuggestedSpansFollowNamesAndDates(t *testing.T) {
 	}
 }
 
-// The subjects have all combinations of spans in the four halves before June 2024.
+// The subjects have all combinations of spans in the four halves before June 2024. One more
+// subject has halves that overlap, so that the rounding of its ttm depends on the order of terms.
 func TestHalvesInNestedFunctionsAreThoseOfTheOracle(t *testing.T) {
 	s, model, put := layouts["four shards"].open(), oracle.New(), &protocol.Put{Table: "flow"}
 	t.Cleanup(func() { s.Close() })
@@ -131,6 +132,14 @@ func TestHalvesInNestedFunctionsAreThoseOfTheOracle(t *testing.T) {
 			}
 		}
 	}
+	for _, r := range []struct {
+		back  int
+		typ   string
+		value float64
+	}{{0, "half", 0.1}, {2, "quarter", 0.2}, {3, "half", 0.3}, {4, "half", 5.3}, {5, "quarter", 4.9}} {
+		put.Reports = append(put.Reports, protocol.Report{Subject: marketKey(subjects), Type: r.typ, Values: []float64{r.value},
+			ReportDate: time.Date(2024, time.Month(7-3*r.back), 0, 0, 0, 0, 0, time.UTC).Unix()})
+	}
 	for i, w := range []*protocol.Write{{Tables: &protocol.PutTables{Tables: fiscalTables}}, {Put: put}} {
 		if _, err := s.Apply(w); err != nil || model.Apply(uint64(i+1), w) != nil {
 			t.Fatal("write", i, err)
@@ -138,7 +147,7 @@ func TestHalvesInNestedFunctionsAreThoseOfTheOracle(t *testing.T) {
 	}
 	for _, column := range []string{"ttm(x)", "sum(ttm(x), 4q, 1)", "fy(x)", "fy(ttm(x))", "fy(qoq(x))", "fy(change(x, 2q))", "fy(yoy(change(x, 2q)))",
 		"fy(sum(x, 2y))", "fy(sum(x, last 1y))", "fy(cumsum(x))", "fy(eom(x, 1y))", "fy(rank(x))", fmt.Sprintf("fy(of(%q, x))", marketKey(0))} {
-		q := protocol.Screen{Table: "flow", Limit: subjects, Columns: []protocol.ScreenColumn{{As: "v", Of: column}}}
+		q := protocol.Screen{Table: "flow", Limit: subjects + 1, Columns: []protocol.ScreenColumn{{As: "v", Of: column}}}
 		for _, asked := range []oracletest.Query{&q, &protocol.Explain{Screen: q, Subject: marketKey(0)}} {
 			got := oracletest.Ask(s, asked, nil)
 			if diff := oracletest.DiffAnswers(oracletest.Ask(model, asked, nil), got); diff != "" || got.Err != nil {

@@ -56,13 +56,13 @@ func (q quarters) ttm() any {
 	return number(year.settled().value)
 }
 
-// chain is the sum of consecutive reports.
+// chain is a run of consecutive reports.
 type chain struct {
-	amount
+	ends    []int // of its reports, in quarters back
 	hasHalf bool
 }
 
-// chains returns all sums of consecutive reports that end k quarters back, by how many quarters
+// chains returns all runs of consecutive reports that end k quarters back, by how many quarters
 // back they begin.
 func (q quarters) chains(k int) map[int]chain {
 	all := map[int]chain{k: {}}
@@ -71,7 +71,7 @@ func (q quarters) chains(k int) map[int]chain {
 		if report == nil || report.Months%3 != 0 {
 			break
 		}
-		all[k+report.Months/3] = chain{all[k].plus(q.filed(k, 0, 0)), all[k].hasHalf || report.Months == 6}
+		all[k+report.Months/3] = chain{append(slices.Clone(all[k].ends), k), all[k].hasHalf || report.Months == 6}
 		k += report.Months / 3
 	}
 	return all
@@ -85,10 +85,23 @@ func (q quarters) fromHalves() amount {
 			if !now[start].hasHalf && !excess.hasHalf {
 				break
 			}
-			return now[start].minus(excess.amount)
+			return q.difference(now[start], excess)
 		}
 	}
 	return noAmount
+}
+
+// difference takes the reports of both chains newest first. The order determines the rounding, and
+// results are compared bit for bit.
+func (q quarters) difference(added, subtracted chain) (total amount) {
+	for _, k := range slices.Sorted(slices.Values(slices.Concat(added.ends, subtracted.ends))) {
+		if slices.Contains(added.ends, k) {
+			total = total.plus(q.filed(k, 0, 0))
+		} else {
+			total = total.minus(q.filed(k, 0, 0))
+		}
+	}
+	return total
 }
 
 // inside returns the row from which a function over time starts.
