@@ -16,6 +16,7 @@ import (
 const (
 	clerks        = 4 // clients
 	registerCount = 3
+	repeatEvery   = 10                     // writes of a client, one of which arrives twice
 	thinking      = 200 * time.Millisecond // at most, between two operations
 	oneTry        = 2 * time.Second        // for one attempt
 	allTries      = 5 * time.Second        // for one operation
@@ -73,11 +74,25 @@ func (c *cluster) write(random *rand.Rand, id, register int, origin protocol.Ori
 	o := c.newWrite(id, register)
 	for began := time.Now(); time.Since(began) < allTries; time.Sleep(span(random, 0, thinking)) {
 		if p := c.some(random); p != nil && c.tryWrite(p, &o, origin) {
+			if origin.Sequence%repeatEvery == 0 {
+				c.repeatLate(o, origin)
+			}
 			return
 		}
 	}
 	if o.Unknown {
 		c.saw(o)
+	}
+}
+
+// repeatLate sends an acknowledged write again, as a client does that has missed the response.
+// Other clients have written meanwhile, so applying it again would bring back an old value.
+func (c *cluster) repeatLate(o registers.Operation, origin protocol.Origin) {
+	time.Sleep(thinking)
+	if p := c.master(); p != nil {
+		ctx, cancel := context.WithTimeout(context.Background(), oneTry)
+		defer cancel()
+		_, _ = p.raft.Append(ctx, c.put(registerName(o.Register), o.Value, origin)) // whatever the outcome, nothing may change
 	}
 }
 
