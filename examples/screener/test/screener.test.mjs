@@ -97,13 +97,16 @@ test("an UPDATE reorders the page and the watchlist", async t => {
 })
 
 test("a suspended listing shows the date of its last price", async t => {
-  const [key] = ranking("l.id = 3"), day = sql("SELECT current_date - 30")
+  const key = "XNYS:HALT", day = sql("SELECT current_date - 30")
+  sql(`WITH added AS (INSERT INTO listing (issuer_id, exchange_id, ticker) VALUES (1, 1, 'HALT') RETURNING id)
+    INSERT INTO daily_bar SELECT id, '${day}', 12, 100 FROM added`)
   await open(t)
   await search({ name: key })
   await click(`Watch ${key}`)
-  sql(`BEGIN; DELETE FROM daily_bar WHERE listing_id = 3 AND trade_date >= '${day}';
-    UPDATE latest_quote SET quoted_at = '${day} 15:00Z' WHERE listing_id = 3; COMMIT`)
   for (const section of ["results", "watchlist"]) await shows(section, [day], cell.date)
+  await screenshot("-suspended")
+  sql("UPDATE listing SET deleted_at = now() WHERE ticker = 'HALT'")
+  for (const section of ["results", "watchlist"]) await shows(section, [])
 })
 
 test("a watchlist follows quick clicks", async t => {
