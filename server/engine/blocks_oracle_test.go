@@ -66,6 +66,7 @@ func applyTogether(t *rapid.T, model *oracle.Model, e *target, writes []*protoco
 // Series of many small blocks take writes of every kind, several in a commit, while their blocks
 // and heads are evicted, dropped from the cache and read from the store.
 func TestLongSeriesAnswerAsTheOracle(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		o := engine.Options{HistoryBytes: rapid.SampledFrom([]int64{0, 1, 3000, 8000, 20_000}).Draw(t, "history"), Blocks: newForgetful(3)}
 		o = o.WithBlockRows(rapid.SampledFrom([]int{2, 4, 8, 16}).Draw(t, "block"))

@@ -68,8 +68,10 @@ var forgetting = map[string]engine.Options{
 }
 
 func TestColdHistoryAnswersAsTheOracle(t *testing.T) {
+	t.Parallel()
 	for name, o := range forgetting {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			rapid.Check(t, func(t *rapid.T) { oracletest.Check(t, bounded(o)) })
 		})
 	}

@@ -49,6 +49,7 @@ func asTarget(open func() *target) func() oracletest.Target {
 }
 
 func TestSortedIndexAnswersAsTheOracle(t *testing.T) {
+	t.Parallel()
 	eachOrdering(t, func(t *rapid.T, open func() *target) { oracletest.Check(t, asTarget(open)) })
 }
 

@@ -203,11 +203,13 @@ func openReplaying(seed uint64, replays *int) *replaying {
 }
 
 func TestOldIndexesAnswerAsTheOracleDid(t *testing.T) {
+	t.Parallel()
 	for name, check := range map[string]func(*rapid.T, func() oracletest.Target){
 		"queries": oracletest.Check, "screens": oracletest.CheckScreens, "analytics": oracletest.CheckAnalytics,
 		"settings": oracletest.CheckSettings,
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			replays := 0
 			rapid.Check(t, func(t *rapid.T) {
 				seed := rapid.Uint64().Draw(t, "options")

@@ -97,6 +97,7 @@ func readsAsKnownOn(table string, end int64, history bool) []oracletest.Query {
 
 // On every read path, a report that is declared after a day changes no value as known on that day.
 func TestLaterDeclarationsChangeNothingAsKnownThen(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		l := drawFrom(t, "layout", layouts)
 		l.racing = true // the comparison is with an earlier result, not with a twin

@@ -234,6 +234,7 @@ func (n numbered) Query(q protocol.Query, r *protocol.Result) error {
 }
 
 func TestQueriesByNumberAreAnsweredAsTheOracle(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		oracletest.Check(t, func() oracletest.Target { return numbered{open().(*target)} })
 	})

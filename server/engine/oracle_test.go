@@ -96,6 +96,7 @@ func (t *target) Reopen() error {
 }
 
 func TestEngineAnswersAsTheOracle(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) { oracletest.Check(t, open) })
 }
 

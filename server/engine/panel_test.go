@@ -35,6 +35,7 @@ func (s shardedPanels) Screen(q *protocol.Screen, r *protocol.ScreenResult) erro
 }
 
 func TestPanelRowsAreTheScreensOfTheirDays(t *testing.T) {
+	t.Parallel()
 	for name, open := range map[string]func() oracletest.Target{
 		"lists":  open,
 		"chunks": screeningChunks(engine.Options{}.WithBlockRows(16)),
@@ -43,6 +44,7 @@ func TestPanelRowsAreTheScreensOfTheirDays(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			rapid.Check(t, func(t *rapid.T) { oracletest.CheckPanels(t, open().(oracletest.Paneler)) })
 		})
 	}

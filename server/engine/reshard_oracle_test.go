@@ -93,6 +93,7 @@ func (r resharding) Reopen() error {
 }
 
 func TestReshardingKeepsEverything(t *testing.T) {
+	t.Parallel()
 	checks := []func(*rapid.T, func() oracletest.Target){oracletest.CheckUndo, oracletest.Check}
 	rapid.Check(t, func(t *rapid.T) {
 		rnd := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "layouts"), 0))

@@ -18,6 +18,7 @@ import (
 // subject: of reports in memory, of as-of views that every date in the past gets, and of series
 // that are off the heap.
 func TestScreensAreThoseOfTheOracle(t *testing.T) {
+	t.Parallel()
 	for name, open := range map[string]func() oracletest.Target{
 		"in memory":              open,
 		"few columns":            asTarget(ordered(engine.Options{ColumnBytes: 7_000}, nil)),
@@ -29,6 +30,7 @@ func TestScreensAreThoseOfTheOracle(t *testing.T) {
 		"little memory":          asTarget(ordered(engine.Options{HistoryBytes: 700, HeapBytes: 1 << 30, Blocks: newForgetful(3)}, nil)),
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			rapid.Check(t, func(t *rapid.T) { oracletest.CheckScreens(t, open) })
 		})
 	}

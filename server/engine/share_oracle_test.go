@@ -109,6 +109,7 @@ func (m *mirrored) Reopen() error { return m.set.reopen(m.set.turn % len(m.set.s
 func (m *mirrored) Close() error { return errors.Join(m.failure, m.set.close(), m.target.Close()) }
 
 func TestSharesTogetherEqualAFullCopy(t *testing.T) {
+	t.Parallel()
 	histories := map[string]func(*rapid.T, func() oracletest.Target){
 		"any": oracletest.Check, "retention": oracletest.CheckRetention, "undo": oracletest.CheckUndo,
 		"feeds": func(t *rapid.T, open func() oracletest.Target) {
@@ -139,6 +140,7 @@ func racingWrite(t *rapid.T, world *oracletest.World, feeds []protocol.Feed) *pr
 // Other writes come between a survey and its write. The shards must still agree, and so must a
 // second node of one shard, which restarts and applies many entries per commit.
 func TestShardsAgreeWhenSurveysAreOvertaken(t *testing.T) {
+	t.Parallel()
 	const now = 1 << 31 // after all report dates
 	rapid.Check(t, func(t *rapid.T) {
 		shards, o, slots := drawShards(t)

@@ -55,6 +55,7 @@ func drawTickTarget(t *rapid.T) (oracletest.Target, *target) {
 }
 
 func TestTicksAreStoredAsByTheOracle(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		e, whole := drawTickTarget(t)
 		defer e.(io.Closer).Close()

@@ -14,9 +14,11 @@ import (
 )
 
 func TestUndoAnswersAsTheOracle(t *testing.T) {
+	t.Parallel()
 	evicting := engine.Options{HistoryBytes: 700, Blocks: newForgetful(3)}.WithBlockRows(4).WithDraftBytes(1)
 	for name, o := range map[string]engine.Options{"in memory": {}, "evicting": evicting} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			rapid.Check(t, func(t *rapid.T) {
 				oracletest.CheckUndo(t, func() oracletest.Target { return unchecked{ordered(o, nil)()} })
 			})

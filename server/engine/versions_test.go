@@ -81,6 +81,7 @@ func dependencies(e *engine.Engine, topic string, subjects ...string) []engine.D
 }
 
 func TestVersionsShowWhichAnswersStillHold(t *testing.T) {
+	t.Parallel()
 	hits := 0
 	rapid.Check(t, func(t *rapid.T) {
 		oracletest.Check(t, openRememberer(func(r *rememberer) { r.hits = &hits }))

@@ -171,6 +171,7 @@ var watchedHistories = map[string]func(*rapid.T, layout){
 func TestWatchesEqualTheirQueries(t *testing.T) { runFixed(t, watchedHistories) }
 
 func TestLongWatchesEqualTheirQueries(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		l := layouts["one shard"] // it tracks all kinds of writes exactly
 		if rapid.Bool().Draw(t, "shards") {
