@@ -77,7 +77,7 @@ func (g *Guard) Close() {
 	}
 }
 
-// OnChange has f called whenever users were changed or removed: User.Revoked reports which.
+// OnChange calls f when users change or are removed (see User.Revoked). f must not call Reload.
 func (g *Guard) OnChange(f func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 const (
 	clerks        = 4 // clients
 	registerCount = 3
-	repeatEvery   = 10                     // writes of a client, one of which arrives twice
+	repeatEvery   = 10                     // one in this many writes of a client is sent again later
 	thinking      = 200 * time.Millisecond // at most, between two operations
 	oneTry        = 2 * time.Second        // for one attempt
 	allTries      = 5 * time.Second        // for one operation

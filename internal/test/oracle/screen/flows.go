@@ -58,7 +58,7 @@ func (q quarters) ttm() any {
 
 // chain is a run of consecutive reports.
 type chain struct {
-	ends    []int // of its reports, in quarters back
+	ends    []int // how many quarters back each report ends
 	hasHalf bool
 }
 
