@@ -79,7 +79,8 @@ func headlineTable(r *compare.Report, lang language) (string, error) {
 		if b.Machine.CPU != first.Machine.CPU || b.Machine.Cores != first.Machine.Cores {
 			return "", fmt.Errorf("%s and %s are from different machines; make bench-readme measures both on one", first.ID, b.ID)
 		}
-		t.Row(row.text[lang], perCoreSecond(side(b, subject)), l.Peer+": "+perCoreSecond(side(b, l.Peer)))
+		peer := fastestPeer(b, l)
+		t.Row(row.text[lang], perCoreSecond(side(b, subject)), peer.Label+": "+perCoreSecond(peer))
 	}
 	return fmt.Sprintf(headlineCaption[lang], first.Machine.CPU, first.Machine.Cores) + t.Markdown(), nil
 }

@@ -130,6 +130,25 @@ func TestHeadlinesAreRatesOfOneMachine(t *testing.T) {
 	}
 }
 
+func TestTablesOfRatesShowTheFastestPeer(t *testing.T) {
+	r := load(t, os.DirFS("../.."), standardReport)
+	b, l, err := results(r.Contests).find("ranking/get")
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.Peer = "Valkey GET"
+	side(b, "Valkey GET").ServerCPU.Median = 4
+	side(b, "Redis GET").ServerCPU.Median = 2
+	side(b, "gnet echo").ServerCPU.Median = 1 // not a peer of this ratio
+	if got, err := headlineTable(r, english); err != nil || !strings.Contains(got, "| Redis GET: 500,000 |") {
+		t.Errorf("%v\n%s", err, got)
+	}
+	side(b, "Redis GET").QPS.Median = 123
+	if got, err := latencyTable(r.Contests); err != nil || !strings.Contains(got, "| Redis GET | 123/s |") {
+		t.Errorf("%v\n%s", err, got)
+	}
+}
+
 func TestLossesFollowTheReports(t *testing.T) {
 	var all results
 	for _, path := range reportPaths {

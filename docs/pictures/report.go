@@ -95,6 +95,18 @@ func side(b *compare.ContestResult, label string) *compare.SideResult {
 	return &compare.SideResult{}
 }
 
+// fastestPeer returns the peer of a ratio with the lowest median CPU time. The ratio itself names
+// the peer with the best median ratio, which can be another one when two peers are close.
+func fastestPeer(b *compare.ContestResult, ratio *compare.LineResult) *compare.SideResult {
+	fastest := side(b, ratio.Peer)
+	for _, l := range b.Lines {
+		if peer := side(b, l.Peer); strings.HasPrefix(l.ID, ratio.ID+"/") && peer.ServerCPU.Median < fastest.ServerCPU.Median {
+			fastest = peer
+		}
+	}
+	return fastest
+}
+
 // isOtherBuild reports whether a side is an older build, which the documents leave out.
 func isOtherBuild(label string) bool { return strings.HasSuffix(label, " (other build)") }
 

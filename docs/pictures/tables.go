@@ -130,9 +130,9 @@ func latencyTable(r results) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		own := side(b, subject)
+		own, peer := side(b, subject), fastestPeer(b, l)
 		t.Row("`"+b.ID+"`", benchfmt.Rate(own.QPS.Median), benchfmt.Millis(own.P50.Median), benchfmt.Millis(own.P99.Median),
-			l.Peer, benchfmt.Rate(side(b, l.Peer).QPS.Median))
+			peer.Label, benchfmt.Rate(peer.QPS.Median))
 	}
 	return t.Markdown(), nil
 }
