@@ -13,7 +13,7 @@ import (
 // hardSeries returns series on which sliding with subtraction fails.
 func hardSeries(rnd *rand.Rand) map[string][]float64 {
 	all := map[string][]float64{}
-	for name, value := range map[string]func(i int) float64{
+	kinds := map[string]func(i int) float64{
 		"prices":       func(int) float64 { return 100 + rnd.NormFloat64() },
 		"returns":      func(int) float64 { return rnd.NormFloat64() / 100 },
 		"high level":   func(int) float64 { return 1e12 + rnd.Float64() },
@@ -26,9 +26,10 @@ func hardSeries(rnd *rand.Rand) map[string][]float64 {
 		"gaps":         func(int) float64 { return []float64{1 + rnd.Float64(), missing}[bit(rnd.IntN(4) == 0)] },
 		"long gaps":    func(i int) float64 { return []float64{1 + rnd.Float64(), missing}[i/50%2] },
 		"cancellation": func(i int) float64 { return []float64{1e40, 1e20, 1, -1e40, -1e20}[i%5] },
-	} {
+	}
+	for _, name := range slices.Sorted(maps.Keys(kinds)) { // so that the seed determines the data
 		for i := range 300 {
-			all[name] = append(all[name], value(i))
+			all[name] = append(all[name], kinds[name](i))
 		}
 	}
 	return all
@@ -60,6 +61,26 @@ func TestSlidingMatchesRecomputation(t *testing.T) {
 			if fn == "pct" || fn == "midpct" {
 				checkSliding(t, name, windowOf(fn, 20, 0), slices.Repeat(x, 2), nil, chainOf(600, maxCounted()+1, uneven))
 			}
+		}
+	}
+}
+
+func TestSlidingMatchesRecomputationWhenSumsOverflow(t *testing.T) {
+	huge := slices.Concat(slices.Repeat([]float64{1}, 5), slices.Repeat([]float64{1e308}, 55))
+	small := slices.Concat(slices.Repeat([]float64{missing}, 5), slices.Repeat([]float64{1.25, 1.5, 1, 2, 3}, 11))
+	for fn := range functions {
+		w := windowOf(fn, 1, 0.2)
+		if w == nil {
+			continue
+		}
+		for _, length := range []int32{7, 40} {
+			chain := chainOf(60, length, func() int32 { return 1 })
+			t.Run(fmt.Sprint(fn, "/", length), func(t *testing.T) {
+				checkSliding(t, "huge values", w, huge, small, chain)
+				if w.row.reducer == byMoments {
+					checkSliding(t, "small values with huge ones", w, small, huge, chain)
+				}
+			})
 		}
 	}
 }

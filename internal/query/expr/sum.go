@@ -51,12 +51,20 @@ func (s *sum) parts() (total, rest float64) {
 	if s.wide == nil || !s.wide.used {
 		return twoSum(s.high, s.low)
 	}
-	all := *s.wide
-	all.add(s.high)
-	all.add(s.low)
+	all := s.exact()
 	total = all.rounded()
 	all.add(-total)
 	return total, all.rounded()
+}
+
+// exact returns the whole sum as one number.
+func (s *sum) exact() (all wideSum) {
+	if s.wide != nil {
+		all = *s.wide
+	}
+	all.add(s.high)
+	all.add(s.low)
+	return all
 }
 
 // total returns the sum; missing if nothing was added, or if it is not finite.
@@ -68,10 +76,26 @@ func (s *sum) total() float64 {
 	return finite(total)
 }
 
-// mean returns the sum divided by the number of values.
+// mean returns the sum divided by the number of values, even if the sum itself overflows.
 func (s *sum) mean() float64 {
 	total, rest := s.parts()
+	if math.IsInf(total, 0) {
+		return s.wideMean()
+	}
 	return quotient(total, rest, float64(s.n))
+}
+
+// wideMean computes the mean of a sum that overflows, by long division.
+func (s *sum) wideMean() float64 {
+	all := s.exact()
+	digits, sign := all.magnitude()
+	n, remainder := uint64(s.n), uint64(0)
+	for i := wideDigits - 1; i >= 0; i-- {
+		dividend := remainder<<wideBits | digits[i]
+		all.digits[i], remainder = int64(dividend/n), dividend%n
+	}
+	all.digits[0] |= int64(bit(remainder != 0)) // so that an inexact quotient is not rounded as a tie
+	return sign * all.rounded()
 }
 
 // meanError returns the exact mean minus a rounded mean.

@@ -3,6 +3,7 @@ package expr
 import (
 	"math"
 	"math/big"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -76,4 +77,24 @@ func TestEqualValuesAreTheirOwnMean(t *testing.T) {
 			t.Fatalf("the mean is %v", s.mean())
 		}
 	})
+}
+
+func TestMeanOfASumThatOverflows(t *testing.T) {
+	const top, ulp = 0x1p1023, 0x1p971
+	for _, c := range []struct {
+		values []float64
+		want   float64
+	}{
+		{[]float64{1e308, 1e308}, 1e308},
+		{slices.Repeat([]float64{-math.MaxFloat64}, 7), -math.MaxFloat64},
+		{[]float64{top, top, 1}, 2 * top / 3},
+		{[]float64{math.MaxFloat64, ulp / 4, ulp / 4, 0}, top / 2}, // only the final rounding overflows
+		{[]float64{top, top, ulp, 0}, top / 2},                     // a tie
+		{[]float64{top, top, ulp, math.SmallestNonzeroFloat64}, (top + ulp) / 2},
+		{[]float64{top, math.Inf(1)}, missing},
+	} {
+		if got := sumOf(c.values...).mean(); !sameResult(got, c.want) {
+			t.Errorf("the mean of %v is %v, want %v", c.values, got, c.want)
+		}
+	}
 }
