@@ -47,7 +47,10 @@ func (r *round) wakeCutOff(with ...*clustertest.Node) {
 	n.Pause()
 	time.Sleep(calm) // too short for an election, of which the other nodes would hear
 	r.network.isolate(rule{hold: true}, append(with, n)...)
-	time.Sleep(longest)
+	// The old master's values are provably stale only after newer ones have been acknowledged.
+	for register := range registers {
+		r.Within("the new master acknowledges a write", func() bool { return r.bank.write(r.t, clerks, register) })
+	}
 	var clients sync.WaitGroup
 	for i := range 4 * registers {
 		clients.Go(func() { r.bank.readBy(r.t, sdk, clerks+i, i%registers) })

@@ -65,8 +65,8 @@ func (b *bank) clerk(ctx context.Context, t testing.TB, n int, rng *rand.Rand) {
 	}
 }
 
-// write writes a new value.
-func (b *bank) write(t testing.TB, clerk, register int) {
+// write writes a new value, and reports whether the write was acknowledged.
+func (b *bank) write(t testing.TB, clerk, register int) bool {
 	o := histories.Operation{Client: clerk, Register: register, Write: true, Value: float64(b.value.Add(1)), Began: b.now()}
 	ctx, cancel := context.WithTimeout(context.Background(), clerkWait)
 	defer cancel()
@@ -82,6 +82,7 @@ func (b *bank) write(t testing.TB, clerk, register int) {
 	case !expected(err):
 		t.Errorf("a write of a register: %v", err)
 	}
+	return err == nil
 }
 
 // read reads a register, at a given node if there is one. Failed reads are not recorded.
