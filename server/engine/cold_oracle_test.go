@@ -60,7 +60,7 @@ func bounded(o engine.Options) func() oracletest.Target {
 }
 
 // forgetting are bounds that make history come and go: all of it off the heap, and as much as the
-// heap has room for.
+// heap has room for. Each entry holds a block cache, so only one parallel test may use it.
 var forgetting = map[string]engine.Options{
 	"no history on the heap":   {HistoryBytes: 1, Blocks: newForgetful(3)},
 	"some history on the heap": {HistoryBytes: 700, HeapBytes: 1 << 30, Blocks: newForgetful(3)},

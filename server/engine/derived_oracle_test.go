@@ -24,7 +24,8 @@ func ordered(o engine.Options, stood *engine.Stats) func() *target {
 }
 
 // ordering are engines whose sorted indexes and as-of views stay, leave all the time for want of
-// room, or are of reports off the heap.
+// room, or are of reports off the heap. The last holds a block cache, so only one parallel test may
+// use it.
 var ordering = map[string]engine.Options{
 	"orders that stay": {},
 	"little room":      {OrderBytes: 40_000},
