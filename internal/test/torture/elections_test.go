@@ -28,7 +28,14 @@ func (r *round) electApart() {
 			return rule{cut: from != between && to != between, delay: delay}
 		}
 	}
-	r.elect(apart(longWay))
+	// The slave falls behind, so that both candidates are eligible. Connections are cut, because a
+	// held heartbeat would arrive later and make the slave reject all but the old master.
+	r.slow.Store(true)
+	r.network.around(between, rule{cut: true})
+	time.Sleep(calm)
+	r.network.everywhere(rule{cut: true})
+	time.Sleep(longest / 2)
+	r.elect(apart(longWay / 4)) // so that both get a response before their elections time out
 	time.Sleep(longest / 2)
 	r.network.set(apart(longWay / 20))
 	r.heal(longest / 2)
