@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -14,15 +15,20 @@ import (
 func TestAHedgeThatCannotPrepareLeavesTheCallAlone(t *testing.T) {
 	k := newKeeper()
 	var rejected atomic.Bool
-	k.hold = func(n int64) error {
-		if n == 1 {
-			return nil
-		}
-		rejected.Store(true)
-		return protocol.Errorf(protocol.CodeUnavailable, "starting")
-	}
-	nodes, members := several(t, 2, func(int) func(*peer, request) {
+	// The first node to receive a PREPARE is the healthy one. It prepares on all of its connections,
+	// because the execution may use another connection of the pool.
+	var choose sync.Once
+	var healthy int
+	nodes, members := several(t, 2, func(i int) func(*peer, request) {
 		return func(p *peer, q request) {
+			if q.Op == protocol.OpPrepare {
+				choose.Do(func() { healthy = i })
+				if i != healthy {
+					p.refuse(q, protocol.CodeUnavailable, "starting")
+					rejected.Store(true)
+					return
+				}
+			}
 			for late := false; q.Op == protocol.OpExecute && !late && t.Context().Err() == nil; {
 				late = rejected.Load()
 				time.Sleep(50 * time.Millisecond) // lets the client read the rejection first
