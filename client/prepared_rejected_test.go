@@ -15,7 +15,7 @@ import (
 func TestAHedgeThatCannotPrepareLeavesTheCallAlone(t *testing.T) {
 	k := newKeeper()
 	var rejected atomic.Bool
-	// The first node to receive a PREPARE is the healthy one. It prepares on all of its connections,
+	// The first node to receive a PREPARE is healthy. It prepares on all of its connections,
 	// because the execution may use another connection of the pool.
 	var choose sync.Once
 	var healthy int
