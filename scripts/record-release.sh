@@ -23,7 +23,7 @@ fi
 # A new release starts with the inputs of the previous one. Recording fails until they cover all routes, tables and keys of feeds.
 baselines=internal/test/compat/testdata
 mkdir -p "$baselines/$version"
-for input in requests.txt tables.txt feeds.ini feeds.map feeds.sql; do
+for input in requests.txt tables.txt feeds.ini feeds.map feeds.sql tokens.txt catalog.yaml; do
 	previous=$(printf '%s\n' "$baselines"/*/$input | sort -V | tail -n 1)
 	[ -e "$baselines/$version/$input" ] || cp "$previous" "$baselines/$version/"
 done

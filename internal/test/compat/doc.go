@@ -11,6 +11,9 @@
 //	metrics.txt     names, types and labels of metrics
 //	columns.txt     the columns of the commands and Python calls in tables.txt
 //	feeds.txt       what feeds.ini stores of the database in feeds.sql
+//	endusers.txt    statuses and response shapes for the tokens and requests in tokens.txt
+//	catalog.txt     the dump of a catalog after catalog.yaml is applied
+//	local.txt       the node that Python's kamaitachi.local starts, and the names in its sample
 //
 // Programs read tables by position, so an added column counts as a change.
 //

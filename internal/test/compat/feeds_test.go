@@ -49,7 +49,7 @@ func TestReleaseFeeds(t *testing.T) {
 	}
 }
 
-// storedByFeeds returns the settings and the exported reports of a node's tables.
+// storedByFeeds returns the settings and the exported reports of a node's tables, and its subjects.
 func storedByFeeds(t *testing.T, address string) facts {
 	t.Helper()
 	var catalog struct {
@@ -69,6 +69,13 @@ func storedByFeeds(t *testing.T, address string) facts {
 		lines := strings.Split(strings.TrimSpace(rows), "\n")
 		f.add(table.Name, lines...)
 		f.add(table.Name, fmt.Sprintf("%d reports, cadence %q, series %q, placement %q", len(lines)-1, table.Cadence, table.Series, table.Placement))
+	}
+	for _, query := range []string{"history=true", "tag.hidden,by=listings"} {
+		var subjects struct{ Data []map[string]any }
+		check(t, json.Unmarshal([]byte(get(t, address, "/api/v2/subjects?"+query)), &subjects))
+		for _, subject := range subjects.Data {
+			f.add(fmt.Sprint("subject ", subject["subject"], " with ", query), appendValues(nil, "", subject)...)
+		}
 	}
 	return f
 }

@@ -53,6 +53,7 @@ func TestReleaseHTTP(t *testing.T) {
 type request struct {
 	name                       string // its first line: method, path, and an optional note
 	method, path, accept, body string
+	claims                     string // of its end user's token; "" = it has none
 	monitoring                 bool
 }
 
@@ -69,6 +70,8 @@ func parseRequests(text string) (all []request, shards bool) {
 			all[len(all)-1].body = line
 		case line == "Tabular":
 			all = append(all, all[len(all)-1].tabular()...)
+		case strings.HasPrefix(line, "Claims: "):
+			all[len(all)-1].claims = strings.TrimPrefix(line, "Claims: ")
 		case strings.HasPrefix(line, "Accept: "):
 			all[len(all)-1].accept = strings.TrimPrefix(line, "Accept: ")
 		default:
@@ -119,6 +122,9 @@ func (r request) shape(t *testing.T, address string) []string {
 	check(t, err)
 	if r.accept != "" {
 		q.Header.Set("Accept", r.accept)
+	}
+	if r.claims != "" {
+		q.Header.Set("Authorization", "Bearer "+sign(t, r.claims))
 	}
 	response, err := httpClient.Do(q)
 	check(t, err)
