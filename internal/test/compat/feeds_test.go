@@ -44,6 +44,11 @@ func TestReleaseFeeds(t *testing.T) {
 			c.Within("all feeds have copied their tables", func() bool {
 				return strings.Count(read(t, log.Name()), "the table equals the source") >= strings.Count(config, "\n[feed ")
 			})
+			if strings.Contains(config, "\nquotes = ") { // they are polled apart from the copy
+				c.Within("the quotes are stored", func() bool {
+					return strings.Count(get(t, node.HTTP, "/api/v2/export?format=csv&table=bars"), quoteTime) == 2
+				})
+			}
 			guard(t, release, "feeds", storedByFeeds(t, node.HTTP).String(), lostFacts)
 		})
 	}
@@ -79,6 +84,9 @@ func storedByFeeds(t *testing.T, address string) facts {
 	}
 	return f
 }
+
+// quoteTime is the time of both quotes in feeds.sql.
+const quoteTime = "1704760200"
 
 // builtInTables is the number of tables of a new node.
 const builtInTables = 3
