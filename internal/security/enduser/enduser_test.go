@@ -62,6 +62,8 @@ func TestClaimsAreRequired(t *testing.T) {
 		{"sub", nil, "sub must"}, {"sub", 7, "sub must be a text"}, {"sub", "a\x1b[2J", "sub must"}, {"sub", strings.Repeat("x", 253), "sub must"},
 		{"exp", nil, "exp claim is required"}, {"exp", in(-time.Minute), "expired"}, {"exp", in(25 * time.Hour), "24 hours"},
 		{"exp", 1000 * in(time.Hour), "in seconds"}, {"nbf", in(time.Hour), "not valid yet"},
+		{"nbf", in(time.Minute), ""}, {"nbf", in(2 * time.Minute), "not valid yet"}, {"exp", in(0), "expired"},
+		{"exp", in(24*time.Hour + time.Minute), ""}, {"exp", in(24*time.Hour + 2*time.Minute), "24 hours"},
 		{"aud", nil, "aud claim is required"}, {"aud", "other", "audience"}, {"screens", nil, "screens must"}, {"screens", "movers", "screens"},
 	} {
 		claims := jwt.MapClaims{"sub": "ann", "exp": in(time.Hour), "aud": "kamaitachi", "screens": []string{"movers"}}

@@ -21,6 +21,8 @@ const Challenge = `Bearer realm="kamaitachi", error="invalid_token"`
 const (
 	audience    = "kamaitachi"
 	maxLifetime = 24 * time.Hour
+	// clockLeeway is how far the signer's clock may be ahead. It does not extend a token's life.
+	clockLeeway = time.Minute
 	// namePrefix has a colon, which no name in a users file has.
 	namePrefix  = "sub:"
 	maxSubBytes = protocol.MaxUser - len(namePrefix)
@@ -31,7 +33,8 @@ var (
 	errSecretRemoved = publicError(protocol.CodeUnauthenticated, "the secret of the token was removed")
 )
 
-var parser = jwt.NewParser(jwt.WithValidMethods([]string{jwt.SigningMethodHS256.Alg()}), jwt.WithAudience(audience), jwt.WithExpirationRequired())
+var parser = jwt.NewParser(jwt.WithValidMethods([]string{jwt.SigningMethodHS256.Alg()}), jwt.WithAudience(audience), jwt.WithExpirationRequired(),
+	jwt.WithLeeway(clockLeeway))
 
 type claims struct {
 	jwt.RegisteredClaims
@@ -45,7 +48,9 @@ func (c *claims) Validate() error {
 		return fmt.Errorf("sub must be a text of 1 to %d bytes without control characters", maxSubBytes)
 	case c.Screens == nil:
 		return errors.New("screens must be a list of the names of saved screens")
-	case c.ExpiresAt != nil && time.Until(c.ExpiresAt.Time) > maxLifetime:
+	case c.ExpiresAt != nil && time.Until(c.ExpiresAt.Time) <= 0: // the parser applies the leeway to exp too
+		return jwt.ErrTokenExpired
+	case c.ExpiresAt != nil && time.Until(c.ExpiresAt.Time) > maxLifetime+clockLeeway:
 		return errors.New("exp must be at most 24 hours ahead, in seconds since 1970")
 	}
 	return nil
