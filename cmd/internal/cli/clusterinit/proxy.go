@@ -32,8 +32,10 @@ func (c *cluster) writeProxy() error {
 		return err
 	}
 	var servers []string
-	for _, host := range c.Hosts {
-		servers = append(servers, "server "+address(host, c.Port)+" max_fails=0;")
+	for _, parameters := range []string{"max_fails=1 fail_timeout=30s", "max_fails=0 backup"} {
+		for _, host := range c.Hosts {
+			servers = append(servers, "server "+address(host, c.Port)+" "+parameters+";")
+		}
 	}
 	for _, a := range []netip.AddrPort{c.Proxy, c.App} {
 		if c.takenByNode(a) {

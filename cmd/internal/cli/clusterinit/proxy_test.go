@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -40,8 +41,12 @@ func respondWith(status int) http.Handler {
 // startProxy runs cluster init and the nginx command that it prints. Only the first node runs, with
 // its certificate from the cluster in certsDir. The result sends "METHOD PATH" to nginx.
 func startProxy(t *testing.T, o Options, certsDir string) func(request, authorization string) int {
+	return startProxyTo(t, o, certsDir, httptest.NewUnstartedServer(respondWith(fromNode)))
+}
+
+func startProxyTo(t *testing.T, o Options, certsDir string, node *httptest.Server) func(request, authorization string) int {
 	program := need.Program(t, "nginx")
-	app, node := httptest.NewServer(respondWith(fromApp)), httptest.NewUnstartedServer(respondWith(fromNode))
+	app := httptest.NewServer(respondWith(fromApp))
 	t.Cleanup(app.Close)
 	t.Cleanup(node.Close)
 	o.Port = netip.MustParseAddrPort(node.Listener.Addr().String()).Port()
@@ -108,6 +113,45 @@ func TestNginxPassesOnlyEndUsers(t *testing.T) {
 	if got := send("OPTIONS /api/v2/screen", ""); got != fromNode {
 		t.Errorf("a preflight: %d", got)
 	}
+}
+
+func TestNginxLeavesOutASilentNodeButNeverAllNodes(t *testing.T) {
+	var failing atomic.Bool
+	node := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(map[bool]int{false: fromNode, true: http.StatusServiceUnavailable}[failing.Load()])
+	}))
+	silent, err := net.Listen("tcp", strings.Replace(node.Listener.Addr().String(), "127.0.0.1", "127.0.0.2", 1))
+	check(t, err)
+	defer silent.Close()
+	var attempts atomic.Int64
+	go func() {
+		for conn, err := silent.Accept(); err == nil; conn, err = silent.Accept() {
+			attempts.Add(1)
+			io.Copy(io.Discard, conn)
+			conn.Close()
+		}
+	}()
+	o := localOptions(t)
+	send := startProxyTo(t, o, o.Dir, node)
+	wantServed := func() {
+		t.Helper()
+		for range 12 {
+			if got := send("POST /api/v2/screen", bearerJWT); got != fromNode {
+				t.Fatalf("status %d", got)
+			}
+		}
+	}
+	wantServed()
+	if n := attempts.Load(); n != 1 {
+		t.Errorf("%d requests waited for the silent node, want 1", n)
+	}
+	silent.Close()
+	failing.Store(true)
+	if got := send("POST /api/v2/screen", bearerJWT); got < http.StatusInternalServerError {
+		t.Errorf("status %d while all nodes fail", got)
+	}
+	failing.Store(false)
+	wantServed()
 }
 
 func TestNginxRejectsANodeOfAnotherCluster(t *testing.T) {
