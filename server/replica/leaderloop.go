@@ -28,6 +28,7 @@ func (r *Raft) leaderLoop() {
 			r.mendStep()
 			r.checkStalled()
 			r.catchUp()
+			r.introduceWhenDue()
 			r.locateWhenDue()
 			r.joinAgain()
 			r.releaseWriters()
@@ -74,7 +75,11 @@ func (r *Raft) catchUp() {
 		defer r.catching.Store(false)
 		ctx, cancel := context.WithTimeout(r.ctx, controlTimeout)
 		defer cancel()
-		if r.Barrier(ctx) == nil && r.isMember() && !r.duplicate.Load() {
+		if r.Barrier(ctx) != nil {
+			return
+		}
+		r.introduce() // a ready node must be able to pass on the cursors of the others
+		if r.isMember() && !r.duplicate.Load() {
 			r.ready.Store(true)
 			r.notifier.Notify()
 		}

@@ -119,6 +119,7 @@ type Raft struct {
 	changing atomic.Bool
 	joining  atomic.Bool
 	locating atomic.Bool
+	greeted  introductions
 	deciding sync.Mutex    // held by who changes the members upon what they are
 	ledSince time.Time     // owned by leaderLoop; zero: this node does not lead
 	heard    time.Time     // owned by leaderLoop: when there was a master, or when joinAgain asked for one

@@ -37,7 +37,12 @@ func startWithUsers(t *testing.T, nodes int) (*clustertest.Cluster, map[string]s
 }
 
 func TestAccessFollowsTheNamedTables(t *testing.T) {
+	beforeAndAfterRestart(t, testAccess)
+}
+
+func testAccess(t *testing.T, prepare func(*clustertest.Cluster)) {
 	c, tokens := startWithUsers(t, 2)
+	prepare(c)
 	g := withGateway(c)
 	root := web{t, g.HTTP, tokens["root"]}
 	write := func(request string) {

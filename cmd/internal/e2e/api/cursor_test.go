@@ -22,9 +22,16 @@ import (
 
 func TestPagesUnderWritesEqualTheOracle(t *testing.T) {
 	t.Parallel()
+	beforeAndAfterRestart(t, testPages)
+}
+
+func testPages(t *testing.T, prepare func(*clustertest.Cluster)) {
+	t.Parallel()
 	t.Run("raft", func(t *testing.T) {
 		t.Parallel()
-		checkPages(t, clustertest.Start(t, clustertest.Options{Args: []string{"-set", "memory.limit=768MiB"}}), protocol.PlacementUnknown)
+		c := clustertest.Start(t, clustertest.Options{Args: []string{"-set", "memory.limit=768MiB"}})
+		prepare(c)
+		checkPages(t, c, protocol.PlacementUnknown)
 	})
 	t.Run("shards", func(t *testing.T) {
 		t.Parallel()
@@ -32,6 +39,8 @@ func TestPagesUnderWritesEqualTheOracle(t *testing.T) {
 		c.Shard(3, natstest.Start(t, 1).URLs()[0])
 		c.StartEtcd()
 		c.StartAll()
+		c.AwaitShards(1)
+		prepare(c)
 		c.AwaitShards(1)
 		checkPages(t, c, protocol.PlacementSplit)
 	})

@@ -70,7 +70,7 @@ func (w web) discreet(status int, request string, texts ...string) response {
 	return r
 }
 
-func startRetail(t *testing.T) (retail, *clustertest.Gateway) {
+func startRetail(t *testing.T, prepare func(*clustertest.Cluster)) (retail, *clustertest.Gateway) {
 	c := clustertest.New(t, clustertest.Options{Nodes: 2, Args: []string{"-set", "memory.limit=768MiB"}})
 	r := retail{cluster: c, secret: []byte(rand.Text() + rand.Text())}
 	users, peer, secrets := filepath.Join(c.Dir, "users"), filepath.Join(c.Dir, "peer"), filepath.Join(c.Dir, "secrets")
@@ -97,6 +97,7 @@ func startRetail(t *testing.T) (retail, *clustertest.Gateway) {
 		}
 	}
 	r.write(retailScreens)
+	prepare(c)
 	for _, n := range r.nodes {
 		c.Within("the node reaches both shards", func() bool {
 			return n.Screen(t.Context(), &protocol.Screen{Saved: "movers"}, new(protocol.ScreenResult)) == nil
@@ -106,7 +107,11 @@ func startRetail(t *testing.T) (retail, *clustertest.Gateway) {
 }
 
 func TestEndUsersOnShardsAndGateways(t *testing.T) {
-	r, g := startRetail(t)
+	beforeAndAfterRestart(t, testEndUsers)
+}
+
+func testEndUsers(t *testing.T, prepare func(*clustertest.Cluster)) {
+	r, g := startRetail(t, prepare)
 	for name, front := range map[string][2]string{"node": {r.cluster.Nodes[0].HTTP, r.cluster.Nodes[0].Native}, "gateway": {g.HTTP, g.Native}} {
 		t.Run(name, func(t *testing.T) {
 			r := r

@@ -51,6 +51,31 @@ func connect(t *testing.T, address, token string) *client.Client {
 	return c
 }
 
+// beforeAndAfterRestart runs a test on a new cluster, and on another cluster after a rolling
+// restart. The test calls prepare once its nodes are ready.
+func beforeAndAfterRestart(t *testing.T, test func(t *testing.T, prepare func(*clustertest.Cluster))) {
+	t.Run("new", func(t *testing.T) { test(t, func(*clustertest.Cluster) {}) })
+	t.Run("restarted", func(t *testing.T) { test(t, rollingRestart) })
+}
+
+// rollingRestart restarts all nodes, and then a slave once more: an election connects all nodes,
+// and so hides what a restarted slave lacks.
+func rollingRestart(c *clustertest.Cluster) {
+	restart := func(n *clustertest.Node) {
+		n.Stop()
+		n.Start()
+		for _, n := range c.Nodes {
+			c.Within("the node is ready", n.Ready)
+		}
+	}
+	for _, n := range c.Nodes {
+		restart(n)
+	}
+	if at := slices.IndexFunc(c.Nodes, func(n *clustertest.Node) bool { return n.Role() == "slave" }); at >= 0 {
+		restart(c.Nodes[at])
+	}
+}
+
 func withGateway(c *clustertest.Cluster) *clustertest.Gateway {
 	g := c.StartGateway()
 	c.Within("the gateway is ready", g.Ready)

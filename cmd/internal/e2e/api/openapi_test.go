@@ -77,7 +77,13 @@ func validate(r *http.Response, text, member string) error {
 
 func TestEveryResponseMatchesOpenAPI(t *testing.T) {
 	t.Parallel()
+	beforeAndAfterRestart(t, testResponses)
+}
+
+func testResponses(t *testing.T, prepare func(*clustertest.Cluster)) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Nodes: 1, Args: []string{"-set", "log.large_log=3000"}})
+	prepare(c)
 	node, covered := web{T: t, address: c.Nodes[0].HTTP}, map[string]bool{"post /api/v2/watch": true} // see TestWatches
 	try := func(w web, request string, texts ...string) string {
 		t.Helper()

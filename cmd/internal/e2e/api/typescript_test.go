@@ -55,6 +55,7 @@ func TestTypeScriptClient(t *testing.T) {
 		t.Skip("make typescript-test runs it")
 	}
 	c, app := clustertest.Start(t, clustertest.Options{}), t.TempDir()
+	rollingRestart(c)
 	proxy, plain := startNginx(t, c)
 	source, err := filepath.Abs("../../../../clients/typescript")
 	example := strings.ReplaceAll(blocks(t, source+"/README.md", "ts"), "http://localhost:8080", proxy)
