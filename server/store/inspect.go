@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/atomicfs"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/samplemarker"
 	"github.com/kamaitachi/kamaitachi/internal/sys/durable"
 	"github.com/kamaitachi/kamaitachi/internal/sys/oserr"
 )
@@ -58,7 +59,7 @@ func classify(names []string, readOnly bool) (found bool, err error) {
 			data = name
 		case name == "CURRENT":
 			return false, fmt.Errorf("%w: it contains CURRENT, a file of LevelDB, RocksDB or an old Pebble", ErrFormat)
-		case !pebbleName(name):
+		case !pebbleName(name) && name != samplemarker.Name:
 			foreign = name
 		}
 	}

@@ -23,7 +23,7 @@ func nodeCommand(s Streams) *cobra.Command {
 				return runSample(ctx, s, p, *db)
 			}
 			p.KeepIn(*db)
-			return p.Run(ctx, s, []conf.Mode{conf.Standalone, conf.Master, conf.Slave}, offeringSample(noded.Serve))
+			return p.Run(ctx, s, []conf.Mode{conf.Standalone, conf.Master, conf.Slave}, completingSample(offeringSample(noded.Serve)))
 		}
 	})
 }

@@ -10,13 +10,19 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/kamaitachi/kamaitachi/cmd/internal/daemon"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/daemon/noded"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/importing"
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/internal/base/samplemarker"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/bundled"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
+	"github.com/kamaitachi/kamaitachi/internal/sys/durable"
+	"github.com/kamaitachi/kamaitachi/internal/sys/private"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // runSample runs a standalone node with the bundled filings. Without dir the data directory is
@@ -41,8 +47,44 @@ func runSample(ctx context.Context, s Streams, p *daemon.Program, dir string) er
 	})
 }
 
-// importSample writes the bundled filings into a new data directory.
+// completingSample makes a standalone node finish an interrupted load of the sample before it
+// serves.
+func completingSample(serve daemon.Serve) daemon.Serve {
+	return func(ctx context.Context, r *daemon.Running, s Streams) error {
+		if c := &r.Conf().Server; c.Mode == conf.Standalone && sampleInterrupted(c.DataDir) {
+			if err := importSample(ctx, c.DataDir, s.Err); err != nil {
+				return err
+			}
+		}
+		return serve(ctx, r, s)
+	}
+}
+
+func sampleInterrupted(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, samplemarker.Name))
+	return err == nil
+}
+
+// importSample writes the bundled filings into a new data directory, or completes them. The marker
+// is durable before any other file exists, and is removed only when the whole sample is durable.
 func importSample(ctx context.Context, dir string, out io.Writer) error {
+	if sampleInterrupted(dir) {
+		fmt.Fprintln(out, "completing the interrupted load of the sample")
+	} else if err := markSample(dir); err != nil {
+		return err
+	}
+	to, err := destination.OpenLocal(dir, false)
+	if err != nil {
+		return err
+	}
+	if err = importBundled(ctx, to, out); err == nil {
+		err = errors.Join(os.Remove(filepath.Join(dir, samplemarker.Name)), durable.SyncDir(vfs.Default, dir))
+	}
+	return errors.Join(err, to.Close())
+}
+
+// markSample writes the marker into a new or empty directory.
+func markSample(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -50,11 +92,11 @@ func importSample(ctx context.Context, dir string, out io.Writer) error {
 	if len(entries) > 0 {
 		return fmt.Errorf("-sample needs a new or empty data directory, and %s is not empty; to serve its existing data, omit -sample", dir)
 	}
-	to, err := destination.OpenLocal(dir, false)
-	if err != nil {
+	private.NewFiles()
+	if err := durable.MakeDir(vfs.Default, dir); err != nil {
 		return err
 	}
-	return errors.Join(importBundled(ctx, to, out), to.Close())
+	return errors.Join(durable.WriteFile(vfs.Default, filepath.Join(dir, samplemarker.Name), nil), durable.SyncDir(vfs.Default, dir))
 }
 
 // importBundled imports the filings that ship with the program, and prints a summary.
@@ -72,7 +114,7 @@ func importBundled(ctx context.Context, to destination.Target, out io.Writer) er
 		return err
 	}
 	printSummary(out, bundled.Name, "imported", false, &sum)
-	return errors.Join(defineSample(ctx, to, nil, &table), to.Sync())
+	return errors.Join(defineSample(ctx, to, []*protocol.Table{&table}, &table), to.Sync())
 }
 
 // printSampleLinks prints the console's URL.

@@ -8,6 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/samplemarker"
 )
 
 func TestSampleNodeServesARankingAndLeavesNoFiles(t *testing.T) {
@@ -63,5 +66,35 @@ func TestSampleStaysInANamedDirectoryAndNeverJoinsOtherData(t *testing.T) {
 	got := must(t, "query", "recent", "-addr", start(t, dir).addrs["native"], "-subjects", "us:AAPL", "-ids", "operating_revenue")
 	if !strings.Contains(got, "2016-12-31") {
 		t.Errorf("the sample is gone after a restart:\n%s", got)
+	}
+}
+
+func TestAnInterruptedSampleIsCompleted(t *testing.T) {
+	t.Parallel()
+	content := func(dir string, flags ...string) string {
+		p := start(t, dir, flags...)
+		defer p.stop(t)
+		if _, err := os.Stat(filepath.Join(dir, samplemarker.Name)); err == nil {
+			t.Error("the marker remains after the load")
+		}
+		return must(t, "export", "-addr", p.addrs["native"]) + must(t, "catalog", "dump", "-addr", p.addrs["native"])
+	}
+	marked, killed := t.TempDir(), t.TempDir()
+	fileIn(t, marked, samplemarker.Name, "")
+	want := content(marked, "-sample")
+
+	loading := exec.CommandContext(t.Context(), kamaitachi(t), "node", "-sample", "-db", killed, "-set", "server.port=0", "-set", "server.native_port=0")
+	if err := loading.Start(); err != nil {
+		t.Fatal(err)
+	}
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+		if logs, _ := filepath.Glob(filepath.Join(killed, "*.log")); len(logs) > 0 {
+			break
+		}
+	}
+	loading.Process.Kill()
+	loading.Wait()
+	if got := content(killed); got != want || !strings.Contains(got, "us:AAPL") || !strings.Contains(got, "fast_growth") {
+		t.Errorf("the completed sample has %d bytes, and a whole load %d", len(got), len(want))
 	}
 }
