@@ -23,6 +23,7 @@ type file struct {
 	path        string
 	stdin       io.Reader
 	definitions fileDefinitions
+	legacy      legacyKinds
 }
 
 // load finds the table and the mapping of the file, and imports it.
@@ -56,10 +57,15 @@ func (f *file) load(ctx context.Context) error {
 	o.Expect(pass.About)
 	pass.Latest = &f.latest
 	defer f.latest.NextFile()
+	write := f.transfer
 	if f.o.Mirror {
-		return f.mirrorFile(ctx, o, pass)
+		write = f.mirrorFile
 	}
-	return f.transfer(ctx, o, pass)
+	if err := write(ctx, o, pass); err != nil {
+		return err
+	}
+	f.legacy.settle(ctx, f.report, f.target, f.path, f.o.DryRun)
+	return nil
 }
 
 // transfer checks and writes the rows of a file, and reports the outcome.
@@ -147,6 +153,9 @@ func (f *file) pass(ctx context.Context, to destination.Target, what string, o d
 	}
 	pass.OnProgress = func(p importer.Progress) { meter.Show(p.Rows, p.Done, p.Total, p.Rejected) }
 	if err := f.definitions.describe(ctx, f.target, &pass); err != nil {
+		return sum, nil, err
+	}
+	if err := f.legacy.examine(ctx, f.target, src.Source, &pass.Table); err != nil {
 		return sum, nil, err
 	}
 	pass.OnFirstRow = func(subject string) {

@@ -61,6 +61,7 @@ var mappings = map[string]string{
 type Source struct {
 	*dataset.Assembler
 	path    string
+	options dataset.SourceOptions
 	db      *handle
 	rows    *sql.Rows
 	ignored []string
@@ -85,7 +86,7 @@ func Open(ctx context.Context, path string, o dataset.SourceOptions) (*Source, e
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
-	s := &Source{path: path, db: db}
+	s := &Source{path: path, options: o, db: db}
 	if err := s.open(ctx, o); err != nil {
 		db.Close()
 		return nil, fmt.Errorf("open %s: %w", path, err)

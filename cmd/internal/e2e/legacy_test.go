@@ -1,0 +1,81 @@
+package e2e_test
+
+import (
+	"database/sql"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// legacyFile returns a legacy database with these incomes in the periods of a fiscal year that ends
+// in June. 0 omits a period.
+func legacyFile(t *testing.T, incomes ...int) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "finance.db")
+	referenceFile(t, path)
+	db, err := sql.Open("sqlite", path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	for q, end := range []string{"2022-09-30", "2022-12-31", "2023-03-31", "2023-06-30"} {
+		_, err := db.Exec(`insert into finance_data(subject_key, end_date, period, operating_income, parent_holder_net_profit)
+			select '33:2', ?1, ?2, ?3, -?3 / 10 where ?3 > 0`, end, fmt.Sprint(596004-q), incomes[q])
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return path
+}
+
+// importLegacy checks what an import says about year-to-date values, and returns the command that
+// it advises.
+func importLegacy(t *testing.T, want string, args ...string) []string {
+	t.Helper()
+	status, out, errs := run(t, append([]string{"import", "-format", "sqlite"}, args...)...)
+	if out += errs; status != 0 || !strings.Contains(out, want) || want == "" && strings.Contains(out, "year to date") {
+		t.Fatalf("import %q: status %d, want %q:\n%s", args, status, want, out)
+	}
+	_, command, _ := strings.Cut(out, "node started: kamaitachi ")
+	command, _, _ = strings.Cut(command, "\n")
+	return strings.Fields(command)
+}
+
+func wantTrailing(t *testing.T, addr, table, want string) {
+	t.Helper()
+	got := must(t, "screen", "-addr", addr, "-table", table, "-subjects", "33:2", "-o", "csv",
+		"-columns", "operating_income, ttm(operating_income), ttm(parent_holder_net_profit)")
+	if !strings.HasSuffix(strings.TrimSpace(got), want) {
+		t.Errorf("want %s:\n%s", want, got)
+	}
+}
+
+func TestLegacyImportSetsTheKindOfYearToDateValues(t *testing.T) {
+	t.Parallel()
+	dir, file := t.TempDir(), legacyFile(t, 100, 230, 310, 400)
+	must(t, "import", "-db", dir, fileIn(t, t.TempDir(), "assets.csv", "subject,report_date,assets\n33:2,2023-06-30,9\n"))
+	importLegacy(t, "would set the kind", "-db", dir, "-dry-run", file)
+	importLegacy(t, ": set the kind", "-db", dir, file)
+	addr := start(t, dir).addrs["native"]
+	wantTrailing(t, addr, "finance", ",400,400,-40")
+	importLegacy(t, "", "-addr", addr, file)
+	for _, flag := range []string{"mirror", "partial"} {
+		importLegacy(t, ": set the kind", "-addr", addr, "-create", "-table", flag, "-"+flag, file)
+		wantTrailing(t, addr, flag, ",400,400,-40")
+	}
+}
+
+func TestLegacyImportLeavesOtherKindsAlone(t *testing.T) {
+	t.Parallel()
+	addr := start(t, t.TempDir()).addrs["native"]
+	importLegacy(t, "", "-addr", addr, "-dry-run", legacyFile(t, 100, 105, 110, 430))
+	importLegacy(t, "the evidence is weak", "-addr", addr, "-dry-run", legacyFile(t, 0, 200, 0, 400))
+	importLegacy(t, "", "-addr", addr, legacyFile(t, 100, 110, 120, 130))
+	wantTrailing(t, addr, "finance", ",130,460,-46")
+
+	remedy := importLegacy(t, "already had values", "-addr", addr, legacyFile(t, 100, 200, 300, 400))
+	wantTrailing(t, addr, "finance", ",400,1000,-100")
+	must(t, append(remedy, "-addr", addr)...)
+	wantTrailing(t, addr, "finance", ",400,400,-40")
+}

@@ -1,0 +1,127 @@
+package importing
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// legacyKinds gives the indicators of a legacy database the kind ytd if its values are year to
+// date. The built-in table calls them flows, so ttm would count the first quarter four times.
+type legacyKinds struct {
+	examined bool
+	table    string
+	ids      []string // that need the kind; nil = there is nothing to do
+	growth   dataset.Growth
+	obstacle string // why the import leaves the kind alone; "" = it sets the kind
+}
+
+// legacySource is a database of the legacy server.
+type legacySource interface {
+	Growth(context.Context) (dataset.Growth, error)
+}
+
+// examine decides what to do. It must run before the first row is written, and ignores later calls.
+func (l *legacyKinds) examine(ctx context.Context, d destination.Target, src dataset.Source, table *protocol.Table) (err error) {
+	db, legacy := src.(legacySource)
+	if !legacy || l.examined {
+		return nil
+	}
+	l.examined, l.table = true, table.Name
+	ids := slices.Clone(src.Columns())
+	var existing []string
+	for in := range destination.Indicators(table) {
+		if at := slices.Index(ids, in.ID); at >= 0 && in.Kind == protocol.MeasureYTD {
+			ids = slices.Delete(ids, at, at+1)
+		} else if at >= 0 {
+			existing = append(existing, in.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	if l.growth, err = db.Growth(ctx); err != nil || !l.growth.SuggestsYearToDate() {
+		return err
+	}
+	l.ids = ids
+	if !l.growth.ShowsYearToDate() {
+		l.obstacle = "the evidence is weak"
+	} else if stored, err := hasValues(ctx, d, table.Name, existing); err != nil {
+		l.obstacle = fmt.Sprintf("the stored values cannot be read (%v)", err)
+	} else if stored {
+		l.obstacle = "the table already had values of these indicators"
+	}
+	return nil
+}
+
+// settle sets the kind after the rows are written, or warns with the command that does.
+func (l *legacyKinds) settle(ctx context.Context, report Messages, d destination.Target, path string, dryRun bool) {
+	if l.ids == nil {
+		return
+	}
+	change, command := protocol.Table{Name: l.table}, "kamaitachi catalog set -table "+shellWord(l.table)
+	for _, id := range l.ids {
+		change.Indicators = append(change.Indicators, protocol.Indicator{ID: id, Kind: protocol.MeasureYTD})
+		command += " " + id + "=ytd"
+	}
+	verb := "would set"
+	if l.obstacle == "" && !dryRun {
+		verb = "set"
+		if err := cmp.Or(d.PutTables(ctx, &protocol.PutTables{Tables: []protocol.Table{change}}), d.Sync()); err != nil {
+			l.obstacle = fmt.Sprintf("the change failed (%v)", err)
+		}
+	}
+	names := strings.Join(l.ids, " and ")
+	evidence := fmt.Sprintf("the income accumulates in %d of %d steps within a year", l.growth.Cumulative, l.growth.Steps)
+	if l.obstacle == "" {
+		report.Infof(path, "the values are year to date (%s): %s the kind of %s to ytd", evidence, verb, names)
+		return
+	}
+	report.Warnf(path, "the values look year to date (%s), but the kind of %s is unchanged, because %s. If all stored values are "+
+		"year to date, ttm and sq are wrong until you run, with the node started: %s", evidence, names, l.obstacle, command)
+}
+
+// hasValues reports whether any report of a table has a value of the indicators.
+func hasValues(ctx context.Context, d destination.Target, table string, ids []string) (bool, error) {
+	var limits importer.Limits
+	if err := d.Limit(ctx, &limits); err != nil || len(ids) == 0 {
+		return false, err
+	}
+	page := protocol.ListSubjects{Table: table, MinReports: 1}
+	for {
+		var list protocol.SubjectList
+		if err := limits.Subjects(ctx, &page, &list); err != nil || len(list.Subjects) == 0 {
+			return false, err
+		}
+		q := protocol.Period{View: protocol.View{Table: table, IDs: ids, With: protocol.WithSuperseded}}
+		for _, s := range list.Subjects {
+			q.Subjects, page.After = append(q.Subjects, s.Key), s.Key
+		}
+		var r protocol.Result
+		if err := d.Stored(ctx, &q, &r); err != nil {
+			return false, err
+		}
+		if slices.ContainsFunc(r.Values, func(v float64) bool { return !math.IsNaN(v) }) {
+			return true, nil
+		}
+	}
+}
+
+var plainWord = regexp.MustCompile(`^[\w.-]+$`)
+
+// shellWord returns a name as one argument of a POSIX shell.
+func shellWord(name string) string {
+	if plainWord.MatchString(name) {
+		return name
+	}
+	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
+}

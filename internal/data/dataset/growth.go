@@ -1,0 +1,38 @@
+package dataset
+
+import "math"
+
+// Growth counts how an income moves between the reports of one fiscal year, which shows whether
+// it is year to date.
+type Growth struct {
+	Steps      int // pairs of successive reports with a positive income
+	Cumulative int // the steps that are closer to a year-to-date total than to a constant
+}
+
+// minSteps is one whole year.
+const minSteps = 3
+
+// ShowsYearToDate reports whether the values are clearly year to date. Seasons make some steps of
+// such values small, and some steps of quarterly values large.
+func (g Growth) ShowsYearToDate() bool { return g.Steps >= minSteps && 4*g.Cumulative >= 3*g.Steps }
+
+// SuggestsYearToDate reports whether most steps are cumulative.
+func (g Growth) SuggestsYearToDate() bool { return 2*g.Cumulative > g.Steps }
+
+// Add counts the steps of one year, whose missing quarters are 0.
+func (g *Growth) Add(incomes [4]float64) {
+	previous := -1
+	for quarter, income := range incomes {
+		if income == 0 {
+			continue
+		}
+		if previous >= 0 {
+			g.Steps++
+			// The geometric mean of no growth and of growth in proportion to the months.
+			if income/incomes[previous] > math.Sqrt(float64(quarter+1)/float64(previous+1)) {
+				g.Cumulative++
+			}
+		}
+		previous = quarter
+	}
+}
