@@ -7,8 +7,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -33,10 +33,11 @@ func (m *member) pid() (pid int, running bool) {
 			return pid, true
 		}
 	}
-	for pid, line := range processes(m.c.o.Program) {
+	programs := m.c.programs()
+	for pid, line := range processes(programs) {
 		// The program must match too: the command line of a shell or an editor may contain the same
 		// arguments.
-		if strings.HasPrefix(line, m.c.o.Program+" ") && m.is(line) {
+		if m.is(line) && slices.ContainsFunc(programs, func(program string) bool { return strings.HasPrefix(line, program+" ") }) {
 			return pid, true
 		}
 	}
@@ -81,7 +82,7 @@ func (m *member) start() error {
 		return err
 	}
 	defer out.Close()
-	cmd := exec.Command(m.c.o.Program, m.args()...)
+	cmd := m.command()
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = m.c.dir, m.c.o.Env, out, out
 	if m.c.o.UntilInputEnds != nil {
 		cmd.Stdin = m.c.o.UntilInputEnds

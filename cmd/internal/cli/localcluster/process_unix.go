@@ -53,7 +53,7 @@ func commandLine(pid int) string {
 }
 
 // processes returns the command lines of all processes that this user may see, by id.
-func processes(string) map[int]string {
+func processes([]string) map[int]string {
 	all := map[int]string{}
 	if entries, err := os.ReadDir("/proc"); err == nil {
 		for _, e := range entries {

@@ -3,6 +3,7 @@ package localcluster
 import (
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"unsafe"
@@ -51,8 +52,8 @@ func readMemory[T any](process windows.Handle, address uintptr, to *T, count int
 	return windows.ReadProcessMemory(process, address, (*byte)(unsafe.Pointer(to)), uintptr(count)*unsafe.Sizeof(*to), nil) == nil
 }
 
-// processes returns the command lines of the processes that may run program, by id.
-func processes(program string) map[int]string {
+// processes returns the command lines of the processes that may run one of the programs, by id.
+func processes(programs []string) map[int]string {
 	all := map[int]string{}
 	snapshot, err := windows.CreateToolhelp32Snapshot(windows.TH32CS_SNAPPROCESS, 0)
 	if err != nil {
@@ -61,7 +62,8 @@ func processes(program string) map[int]string {
 	defer windows.CloseHandle(snapshot)
 	entry := windows.ProcessEntry32{Size: uint32(unsafe.Sizeof(windows.ProcessEntry32{}))}
 	for err := windows.Process32First(snapshot, &entry); err == nil; err = windows.Process32Next(snapshot, &entry) {
-		if strings.EqualFold(windows.UTF16ToString(entry.ExeFile[:]), filepath.Base(program)) {
+		name := windows.UTF16ToString(entry.ExeFile[:])
+		if slices.ContainsFunc(programs, func(program string) bool { return strings.EqualFold(name, filepath.Base(program)) }) {
 			all[int(entry.ProcessID)] = commandLine(int(entry.ProcessID))
 		}
 	}
