@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
 )
 
 // Etcd is [etcd].
@@ -92,6 +94,8 @@ type Cluster struct {
 
 	SecretFile     string // "" = beside the data directory: Config.SecretFile
 	AcceptUnproven bool
+
+	HoldRelease string // "" = none
 }
 
 // ClusterLog says when a node replaces its log by a snapshot, and how much of the log it keeps.
@@ -113,6 +117,9 @@ func (c *Cluster) keys() []Key {
 		{Name: "compare_every", Default: "30s", Doc: "How often the master compares 4 MiB of rows across all nodes, at the same index. " +
 			"A node that differs from the majority serves no queries until it has copied another node's data; `0` = never.",
 			setting: timeSetting{&c.CompareEvery, "s", 0, 24 * time.Hour}},
+		{Name: "hold_release", Default: "", Doc: "An earlier release, such as `0.4.0`, to which the node must be able to return. The node " +
+			"[blocks the first write](upgrading.md#holding-an-upgrade) that would rule this out, also standalone. Empty = none.",
+			setting: textSetting{&c.HoldRelease, false, "a release"}},
 	})
 }
 
@@ -176,6 +183,9 @@ func (c *Cluster) Validate() error {
 	if c.ID != "" && (len(c.ID) != ClusterIDDigits || strings.Trim(c.ID, "0123456789abcdef") != "") {
 		return &Error{Section: "cluster", Key: "id", Value: c.ID,
 			Err: fmt.Errorf("%w: expected %d lowercase hexadecimal digits", ErrBadValue, ClusterIDDigits)}
+	}
+	if err := upgradehold.Release(c.HoldRelease).Validate(); err != nil {
+		return &Error{Section: "cluster", Key: "hold_release", Value: c.HoldRelease, Err: fmt.Errorf("%w: %w", ErrBadValue, err)}
 	}
 	if c.Shard >= c.Shards {
 		return conflict("cluster", "shard", fmt.Sprint(c.Shard), fmt.Sprintf("shards is %d; expected 0 to %d", c.Shards, c.Shards-1))

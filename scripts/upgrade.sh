@@ -60,7 +60,8 @@ if git merge-base --is-ancestor $sharded "$from"; then
 	git grep -q hiddenFormat "$from" -- server/store || flags+=(-old-lacks-hiding)
 	tests=RollingUpgrade
 	if git merge-base --is-ancestor $configured "$from"; then
-		tests+='|UpgradeKeepsStoredIDs|HidingWaits'
+		tests+='|UpgradeKeepsStoredIDs|HidingWaits|HeldUpgradeReturns'
+		flags+=(-old-release "$(git show "$from:internal/base/version/VERSION")")
 	fi
 	KAMAITACHI_TEST_STRICT=1 "${go_test[@]}" ./cmd/internal/e2e/feeds -run "$tests" "${flags[@]}"
 fi

@@ -45,6 +45,9 @@ func (r restoring) Identity() (cluster, node string) { return r.st.Identity() }
 
 // Install implements backup.Target.
 func (r restoring) Install(ctx context.Context, dir string) (uint64, error) {
+	if err := r.n.held.allowRestore(dir, &r.n.o); err != nil {
+		return 0, err
+	}
 	if err := r.n.backdateImports(ctx, dir); err != nil {
 		return 0, err
 	}

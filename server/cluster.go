@@ -22,10 +22,10 @@ import (
 
 // Cluster makes a node one of a cluster.
 type Cluster struct {
-	// RaftOptions are those of the log. Listen is required. Dir, Machine, Log, Logger, Ports and
-	// TLS are the node's; so are ClusterID and Bootstrap, where Admit says them. Native is by
-	// default the address of Options.Listen, with the port that was really taken; where it has port
-	// 0, that is replaced by the port taken.
+	// RaftOptions are those of the log. Listen is required. Dir, Machine, Log, Logger, Ports, TLS
+	// and HoldRelease are the node's; so are ClusterID and Bootstrap, where Admit says them. Native
+	// is by default the address of Options.Listen, with the port that was really taken; where it
+	// has port 0, that is replaced by the port taken.
 	replica.RaftOptions
 	// Admit is asked on a node that has not joined a cluster yet, with the id that a cluster formed
 	// by it would have and its own, which cluster it is of and whether it is to form that. It may
@@ -79,7 +79,7 @@ func (o *Options) openLog(st *state.State) (replica.Log, error) {
 	dir := filepath.Join(o.Dir, LogDir)
 	fsys, opened := o.Log.Disk.GuardLog(cmp.Or(ro.FS, vfs.Default), filepath.Join(dir, "snapshots"), filepath.Join(dir, "scratch"))
 	defer opened()
-	ro.FS = fsys
+	ro.FS, ro.HoldRelease = fsys, o.HoldRelease
 	ro.Dir, ro.Machine, ro.Log, ro.Logger, ro.Ports, ro.TLS = dir, st, o.Log, o.Logger, o.Ports, o.TLS
 	admit := o.Cluster.Admit
 	if o.Cluster.AdmitSeed != nil && st.Applied() > 0 {

@@ -18,13 +18,13 @@ const fenceRetry = 10 * time.Second
 type fenceGate struct{ rejectedAt atomic.Pointer[time.Time] }
 
 // allows reports whether all nodes can apply a write with its fence.
-func (f *fenceGate) allows(ctx context.Context, gate versionGate, w *protocol.Write, log *slog.Logger) bool {
+func (f *fenceGate) allows(ctx context.Context, allowLevel func(context.Context, uint64) error, w *protocol.Write, log *slog.Logger) bool {
 	if at := f.rejectedAt.Load(); at != nil && time.Since(*at) < fenceRetry {
 		return false
 	}
 	asking, cancel := gateContext(ctx)
 	defer cancel()
-	err := gate.AllowLevel(asking, replica.WriteLevel(w))
+	err := allowLevel(asking, replica.WriteLevel(w))
 	if err != nil && ctx.Err() == nil {
 		f.rejectedAt.Store(new(time.Now()))
 		log.Warn("not all nodes are known to be upgraded, so a feeder's renames and catalog changes are fenced only before they enter the log",
@@ -36,8 +36,7 @@ func (f *fenceGate) allows(ctx context.Context, gate versionGate, w *protocol.Wr
 // gateFence removes the fence of a checked write if some node could not apply it. A feed thus
 // continues during an upgrade, and while a node is down.
 func (n *Node) gateFence(ctx context.Context, w *protocol.Write) error {
-	gate, replicated := n.log.(versionGate)
-	if !replicated || !w.Fence().Given() || n.fences.allows(ctx, gate, w, n.o.Logger) {
+	if !w.Fence().Given() || n.fences.allows(ctx, n.allowLevel, w, n.o.Logger) {
 		return nil
 	}
 	if err := n.check(ctx, w); err != nil { // the gate may have taken seconds

@@ -33,6 +33,7 @@ func (r *raftMember) settle(ctx context.Context) {
 			return
 		}
 	}
+	r.held.active() // a node that joins learns only now which levels are in use
 	r.unready.Store(false)
 	r.o.Logger.Info("the node is ready", "role", r.Role(), "applied", r.Applied())
 	tick.Reset(numberEvery)

@@ -52,6 +52,7 @@ type Node struct {
 
 	defining chan struct{} // full while formulas or saved screens are written
 	fences   fenceGate
+	held     releaseHold
 
 	backupTime atomic.Int64 // of the last verified backup, in Unix seconds; 0 = none
 
@@ -115,7 +116,7 @@ func Open(o Options) (_ *Node, err error) {
 	}
 	closers = append(closers, log.Close)
 	n := newNode(st.Engine(), st.Engine().Memory(), log, o)
-	n.quick = st.Engine().Quick()
+	n.quick, n.held = st.Engine().Quick(), newReleaseHold(&o, log, st)
 	n.blocks, n.disk, n.share, n.closers = blocks, d, st.Share(), closers
 	n.clusterID, n.nodeID = st.Identity()
 	n.keepReplies(replies)

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/shards"
 	"github.com/kamaitachi/kamaitachi/internal/net/sniff"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
@@ -31,6 +32,9 @@ type Options struct {
 	Cluster *Cluster
 	// Stream makes the node one of a cluster on an external log, instead of Cluster. Default nil.
 	Stream *Stream
+	// HoldRelease, such as "0.4.0", blocks the first write that would keep that release from
+	// opening the data (docs/upgrading.md). Default "": no write is blocked.
+	HoldRelease string
 	// Role is what a node that stands alone calls itself to clients. Default "standalone".
 	Role string
 	// Program is the version of this program, which backups name. Default "".
@@ -118,6 +122,9 @@ const (
 func (o Options) Validate() error {
 	if o.Dir == "" {
 		return fmt.Errorf("%w: Dir is empty; it must name the data directory", ErrOptions)
+	}
+	if err := upgradehold.Release(o.HoldRelease).Validate(); err != nil {
+		return fmt.Errorf("%w: HoldRelease is %q: %w", ErrOptions, o.HoldRelease, err)
 	}
 	if o.EventLoops < 0 || o.Workers < 0 {
 		return fmt.Errorf("%w: EventLoops (%d) and Workers (%d) must not be negative", ErrOptions, o.EventLoops, o.Workers)

@@ -78,7 +78,7 @@ func (n *Node) appendStats(s protocol.StatList) protocol.StatList {
 		s = append(s, protocol.Stat{Name: "http", Text: n.o.HTTP})
 	}
 	s = n.scrubber.appendStats(n.member.appendMembers(n.appendDisk(n.appendFeeds(s))))
-	s = n.watches.AppendStats(s)
+	s = n.held.appendStats(n.watches.AppendStats(s))
 	requests := n.hits.direct.Load()
 	if n.listener != nil {
 		t := n.listener.Totals()

@@ -21,6 +21,9 @@ const (
 // submitInSteps is submit for a write that the engine may divide.
 func (n *Node) submitInSteps(request context.Context, w *protocol.Write) (uint64, error) {
 	ctx := request
+	if err := n.held.allowWrite(w); err != nil {
+		return w.Answer(0, err)
+	}
 	if !n.engine.Divides(w) {
 		return n.submit(ctx, w)
 	}
@@ -63,6 +66,15 @@ type versionGate interface {
 
 var _, _ versionGate = (*replica.Raft)(nil), (*stream.Log)(nil)
 
+// allowLevel returns nil if a write level may be used. In a cluster it enables the level.
+func (n *Node) allowLevel(ctx context.Context, level uint64) error {
+	gate, replicated := n.log.(versionGate)
+	if err := n.held.allowLevel(level); err != nil || !replicated {
+		return err
+	}
+	return gate.AllowLevel(ctx, level)
+}
+
 // gateContext limits the wait for a version gate that a write can do without.
 func gateContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	timeout := gateTimeout
@@ -87,10 +99,7 @@ func (n *Node) stepLog(ctx context.Context, w *protocol.Write) logstep.Log {
 		return err == nil
 	}
 	allowLevel := func(level uint64) error {
-		if !replicated {
-			return nil
-		}
-		return gate.AllowLevel(ctx, max(level, replica.WriteLevel(w))) // a rejected write must enable no level
+		return n.allowLevel(ctx, max(level, replica.WriteLevel(w))) // a rejected write must enable no level
 	}
 	return logstep.Log{Allowed: allowed, AllowLevel: allowLevel, Replicated: replicated, Append: func(step *protocol.Write) error {
 		_, err := n.log.Append(ctx, step)

@@ -19,7 +19,7 @@ func (o *Options) checkLevel(ctx context.Context, self string, level uint64) err
 	const rejected = "nothing was written: this write needs a newer version on all nodes (write level %d), but %s"
 	s := o.Stream
 	peers := s.otherPeers(self)
-	var old, unknown []string
+	var old, held, unknown []string
 	if s.PeersKnown != nil && !s.PeersKnown() {
 		unknown = append(unknown, "the nodes cannot be listed")
 	}
@@ -36,11 +36,15 @@ func (o *Options) checkLevel(ctx context.Context, self string, level uint64) err
 			unknown = append(unknown, fmt.Sprintf("%s does not respond (%v)", p.Native, err))
 		} else if !slices.ContainsFunc(stats, reads) {
 			old = append(old, p.Native)
+		} else if release := holdOf(stats); release.Blocks(level) {
+			held = append(held, release.Explain(p.Native))
 		}
 	}
 	switch {
 	case old != nil:
 		return protocol.Errorf(protocol.CodeUnsupported, rejected, level, "these are too old: "+strings.Join(old, ", ")+"; upgrade them")
+	case held != nil:
+		return errHeld(level, strings.Join(held, "; "))
 	case unknown != nil:
 		err := protocol.Errorf(protocol.CodeUnavailable, rejected, level, strings.Join(unknown, "; "))
 		err.Detail = protocol.ShardUnavailable // other kinds of write continue

@@ -25,6 +25,7 @@ import (
 //	removed  node:16                        -> ""                              the node is told that it was removed
 //	end      ""                             -> index:8                         of the master: the last entry of its log (repair.go)
 //	levels   node:16 required:8 enabled:8   -> supported:8                     write levels (levels.go)
+//	hold     ""                             -> release                         at which the node is held (hold.go)
 //	rows, differs                                                              see compare.go
 //	holder                                                                     see duplicate.go
 const (
@@ -37,6 +38,7 @@ const (
 	askDiffers = 7
 	askLevels  = 8
 	askHolder  = 9
+	askHold    = 10
 
 	answerOK        = 0
 	answerNotMaster = 1 // payload: the master's address for other nodes, or ""
@@ -296,6 +298,8 @@ func (r *Raft) answer(ctx context.Context, g greeting, question byte, payload []
 		return nil, nil
 	case askLevels:
 		return r.answerLevels(payload)
+	case askHold:
+		return []byte(r.activeHold()), nil
 	case askHolder:
 		return append(r.instance[:idBytes:idBytes], r.Addr()...), nil
 	case askRows:

@@ -96,8 +96,8 @@ func (r *Raft) raiseLevels(required, enabled uint64) error {
 	return err
 }
 
-// answerLevels answers askLevels with the level that this program supports. It stores the levels of
-// the request if it supports them.
+// answerLevels answers askLevels with the level that this node offers. It stores the levels of the
+// request if this program supports them.
 func (r *Raft) answerLevels(payload []byte) ([]byte, error) {
 	if len(payload) != levelsRequest {
 		return nil, fmt.Errorf("a request for write levels has %d bytes, expected %d", len(payload), levelsRequest)
@@ -111,7 +111,7 @@ func (r *Raft) answerLevels(payload []byte) ([]byte, error) {
 			return nil, err
 		}
 	}
-	return binary.BigEndian.AppendUint64(nil, r.supported()), nil
+	return binary.BigEndian.AppendUint64(nil, r.offered()), nil
 }
 
 // exchangeLevels asks a node to store the levels, and returns the level that it supports.
@@ -121,7 +121,8 @@ func (r *Raft) exchangeLevels(ctx context.Context, s raft.Server, required, enab
 		return 0, err
 	}
 	if node == r.node {
-		return r.supported(), r.raiseLevels(required, enabled)
+		err := r.raiseLevels(required, enabled)
+		return r.offered(), err
 	}
 	ctx, cancel := context.WithTimeout(ctx, levelsTimeout)
 	defer cancel()
@@ -156,7 +157,7 @@ func (r *Raft) checkNodes(ctx context.Context, nodes []raft.Server, round levelR
 			case err != nil:
 				problems[i] = fmt.Errorf("%s did not report its version: start it or remove it (%w)", r.describe(s), err)
 			case supported < round.needed:
-				problems[i] = fmt.Errorf("%s runs a version that is too old: upgrade it", r.describe(s))
+				problems[i] = r.explainLowLevel(ctx, s)
 			}
 		})
 	}
@@ -244,9 +245,8 @@ func (r *Raft) allowLevel(ctx context.Context, level uint64) error {
 	return nil
 }
 
-// addSupporting adds a node without a vote, once the node has stored the level that the cluster
-// requires. r.deciding must be held.
-func (r *Raft) addSupporting(ctx context.Context, s raft.Server) raft.Future {
+// UsedLevel returns the write level that a program needs for this node's log and data.
+func (r *Raft) UsedLevel() uint64 {
 	required := r.levels.required.Load()
 	// The data of a standalone node that became a cluster did not pass through this log.
 	if m, ok := r.o.Machine.(interface{ Extended() bool }); ok && m.Extended() {
@@ -261,7 +261,13 @@ func (r *Raft) addSupporting(ctx context.Context, s raft.Server) raft.Future {
 	if m, ok := r.o.Machine.(interface{ RequiresHiding() bool }); ok && m.RequiresHiding() {
 		required = max(required, levelOf(r.o.kinds, hidden.SampleWrite()))
 	}
-	if required > 0 {
+	return required
+}
+
+// addSupporting adds a node without a vote, once the node has stored the level that the cluster
+// requires. r.deciding must be held.
+func (r *Raft) addSupporting(ctx context.Context, s raft.Server) raft.Future {
+	if required := r.UsedLevel(); required > 0 {
 		round := levelRound{needed: required, required: required, enabled: r.levels.enabled.Load()}
 		if err := r.checkNodes(ctx, []raft.Server{s}, round); err != nil {
 			err = fmt.Errorf("the cluster requires support for %s: %w", r.o.kinds[required-1].name, err)

@@ -127,6 +127,8 @@ type RaftOptions struct {
 	// DiskTimeout is how long a write to the log may take until the disk counts as hanging. Default
 	// 20 s.
 	DiskTimeout time.Duration
+	// HoldRelease blocks the first use of a write level that this release lacks. Default "": none.
+	HoldRelease string
 	// Fatal is called once when the node cannot continue because its disk failed or hangs, or its
 	// log cannot be read. It should end the process, so that another node becomes the master.
 	// Default: os.Exit(1).

@@ -37,11 +37,18 @@ var writeKinds = withLanguageKinds([]writeKind{
 	{"a conditional write of subjects", func(w *protocol.Write) bool { return w.Subjects != nil && w.Subjects.Expected != 0 }},
 	{"hiding a subject", hides},
 	{"the setting fresh of a formula", setsFresh},
+	// From here on each release has one level, so that an upgrade is one decision.
+	{"a kind of write that release 0.5.0 adds", addedBy050},
 })
 
-// withLanguageKinds inserts a kind for each release of the expression language, at its write level.
+// addedBy050 reports whether a write uses anything that release 0.4.0 lacks.
+func addedBy050(w *protocol.Write) bool {
+	return w.Tables != nil && formulaLevel(w.Tables.Tables) > language.V040
+}
+
+// withLanguageKinds inserts the releases of the expression language that have a level of their own.
 func withLanguageKinds(kinds []writeKind) []writeKind {
-	for level := range language.Extensions {
+	for _, level := range []language.Level{language.V030, language.V040} {
 		release := level.Release()
 		kinds = slices.Insert(kinds, int(release.WriteLevel-1), writeKind{
 			name: "an expression with " + release.Example + ", or other syntax of release " + release.Name,
@@ -63,6 +70,19 @@ func catalogLevel(tables []protocol.Table) uint64 {
 		return level
 	}
 	return 0
+}
+
+// StoredLevel returns the write level that shows in the catalog and the format of a store. steps
+// and hiding are the store's RequiresSteps and RequiresHiding.
+func StoredLevel(tables []protocol.Table, steps, hiding bool) uint64 {
+	level := WriteLevel(&protocol.Write{Tables: &protocol.PutTables{Tables: tables}})
+	if steps {
+		level = max(level, WriteLevel(logstep.Sample()))
+	}
+	if hiding {
+		level = max(level, WriteLevel(hidden.SampleWrite()))
+	}
+	return level
 }
 
 // formulaLevel returns the highest level of the formulas of some tables. An older node would reject

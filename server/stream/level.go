@@ -5,7 +5,6 @@ import (
 	"errors"
 	"log/slog"
 
-	"github.com/kamaitachi/kamaitachi/internal/query/hidden"
 	"github.com/kamaitachi/kamaitachi/internal/query/logstep"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/replica"
@@ -43,6 +42,9 @@ func (l *Log) AllowLevel(ctx context.Context, level uint64) error {
 	return nil
 }
 
+// UsedLevel returns the highest write level that this node has seen in the stream, or enabled.
+func (l *Log) UsedLevel() uint64 { return l.level.Load() }
+
 // noteLevel takes the level of a record that is applied. Later records repeat the highest, so a
 // node that restarts, or loads a checkpoint, learns it from the last one.
 func (l *Log) noteLevel(h *header) { l.raiseLevel(uint64(h.Level)) }
@@ -62,12 +64,6 @@ func levelOfStore(dir string, logger *slog.Logger) (uint16, error) {
 		return 0, err
 	}
 	tables, err := st.Tables()
-	level := replica.WriteLevel(&protocol.Write{Tables: &protocol.PutTables{Tables: tables}})
-	if st.RequiresSteps() {
-		level = max(level, replica.WriteLevel(logstep.Sample()))
-	}
-	if st.RequiresHiding() {
-		level = max(level, replica.WriteLevel(hidden.SampleWrite()))
-	}
+	level := replica.StoredLevel(tables, st.RequiresSteps(), st.RequiresHiding())
 	return uint16(max(level, baseLevel)), errors.Join(err, st.Close())
 }

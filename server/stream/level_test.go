@@ -21,6 +21,9 @@ func TestARestoreRequiresOnlyTheLevelOfItsData(t *testing.T) {
 		if want == replica.WriteLevel(&protocol.Write{Subjects: &protocol.PutSubjects{Expected: 1}}) {
 			continue // nor is a condition
 		}
+		if want == 18 {
+			continue // no data has this level: see addedBy050 in package replica
+		}
 		dir := t.TempDir()
 		st, err := store.Open(dir, store.Options{})
 		if err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/clusterview"
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 )
@@ -122,6 +123,9 @@ func printView(v *clusterview.View, w io.Writer, format string) error {
 		return err
 	}
 	for _, n := range v.Nodes {
+		if n.HoldRelease != "" {
+			fmt.Fprintln(w, upgradehold.Release(n.HoldRelease).Explain(cmp.Or(n.Name, n.Native, n.ID)))
+		}
 		for _, warning := range n.Warnings {
 			if _, err := fmt.Fprintf(w, "%s: %s\n", cmp.Or(n.Name, n.Native, n.ID), warning); err != nil {
 				return err

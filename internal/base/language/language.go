@@ -21,7 +21,7 @@ type Release struct {
 	// Feature is the feature of HELLO without which a client does not get formulas of the level.
 	Feature string
 	// WriteLevel is what all nodes must support before such a formula is stored. A new release
-	// takes the next free write level (server/replica/DESIGN.md).
+	// has one write level for all its additions (server/replica/DESIGN.md).
 	WriteLevel uint64
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/conf"
+	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/registry"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/roster"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
@@ -70,6 +71,8 @@ type Node struct {
 	Applied     uint64 `json:"applied"`
 	Lag         uint64 `json:"lag"`
 	Shard       *int   `json:"shard,omitempty"` // nil on the built-in log
+	// HoldRelease is the release at which the node holds its cluster; "" = none.
+	HoldRelease string `json:"hold_release,omitempty"`
 	// Warnings are what the node reports about a full disk or a damaged log.
 	Warnings []string `json:"warnings,omitempty"`
 
@@ -293,6 +296,11 @@ func (v *View) self(a reply) {
 	n := v.Node(a.status.Node)
 	n.Role, n.Native = a.status.Role, cmp.Or(n.Native, a.addr)
 	n.Figures = a.figures
+	for _, f := range a.figures {
+		if f.Name == upgradehold.StatActive {
+			n.HoldRelease = f.Text
+		}
+	}
 	n.State = CatchingUp
 	if a.status.Ready {
 		n.State = Ready

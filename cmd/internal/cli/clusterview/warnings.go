@@ -3,6 +3,7 @@ package clusterview
 import (
 	"fmt"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/upgradehold"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -42,6 +43,9 @@ func warnings(figures protocol.StatList) (all []string, repairing bool) {
 	}
 	if why := text["checkpoint_error"]; why != "" {
 		all = append(all, "its checkpoints fail: "+why+"; check [checkpoint] and the store that it names")
+	}
+	if release := upgradehold.Release(text[upgradehold.StatIgnored]); release != "" {
+		all = append(all, release.ExplainIgnored())
 	}
 	return all, text["repairing"] != "" || text["differs"] != ""
 }

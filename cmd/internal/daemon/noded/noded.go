@@ -312,7 +312,7 @@ func nodeOptions(c *conf.Config, log *slog.Logger) (server.Options, error) {
 	}
 	o := server.Options{
 		Dir: c.Server.DataDir, Catalog: tables, Role: string(c.Server.Mode), Insecure: c.Server.Insecure, Logger: log,
-		Limits: daemon.NativeLimits(&c.Limits),
+		Limits: daemon.NativeLimits(&c.Limits), HoldRelease: c.Cluster.HoldRelease,
 	}
 	o.Engine.ScreenCost, o.Engine.MaxLongQueries = int64(c.Limits.ScreenCost), c.Limits.MaxLongQueries
 	o.Engine.PanelCost = int64(c.Limits.PanelCost)

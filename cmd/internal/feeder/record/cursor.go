@@ -11,7 +11,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Cursor is the state of a feed, which the cluster stores as JSON.
+// Cursor is the state of a feed, which the cluster stores as JSON. No version gate sees inside
+// it, and a feeder of an earlier release may take over. So a key keeps its type and meaning, and a
+// new key must be safe to ignore and to drop.
 type Cursor struct {
 	Position string `json:"position,omitempty"` // an LSN or a watermark; "" = a copy is needed
 	Setup    string `json:"setup,omitempty"`    // the fingerprint of how the rows were read
