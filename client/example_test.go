@@ -30,10 +30,10 @@ func exampleNode() (addr string, stop func()) {
 		return time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
 	}
 	_, err = node.Put(context.Background(), &protocol.Put{Reports: []protocol.Report{
-		{Subject: "33:300033", ReportDate: client.Day(day(2022, time.September, 30)), DeclareDate: client.At(day(2022, time.October, 20)), Values: []float64{90, 9}},
-		{Subject: "33:300033", ReportDate: client.Day(day(2022, time.December, 31)), DeclareDate: client.At(day(2023, time.March, 1)), Values: []float64{120, 12}},
-		{Subject: "33:300033", ReportDate: client.Day(day(2022, time.December, 31)), DeclareDate: client.At(day(2023, time.August, 1)), Values: []float64{100, 10}},
-		{Subject: "33:300059", ReportDate: client.Day(day(2022, time.December, 31)), DeclareDate: client.At(day(2023, time.March, 10)), Values: []float64{110, protocol.Missing}},
+		{Subject: "33:300033", ReportDate: client.Day(day(2022, time.September, 30)), DeclareDate: client.OnDay(day(2022, time.October, 20)), Values: []float64{90, 9}},
+		{Subject: "33:300033", ReportDate: client.Day(day(2022, time.December, 31)), DeclareDate: client.OnDay(day(2023, time.March, 1)), Values: []float64{120, 12}},
+		{Subject: "33:300033", ReportDate: client.Day(day(2022, time.December, 31)), DeclareDate: client.OnDay(day(2023, time.August, 1)), Values: []float64{100, 10}},
+		{Subject: "33:300059", ReportDate: client.Day(day(2022, time.December, 31)), DeclareDate: client.OnDay(day(2023, time.March, 10)), Values: []float64{110, protocol.Missing}},
 	}})
 	if err != nil {
 		log.Fatal(err)
@@ -69,7 +69,7 @@ func Example() {
 	}
 	show()
 	fmt.Println("as known on 28 March 2023:")
-	q.KnownAt = client.At(time.Date(2023, time.March, 28, 0, 0, 0, 0, time.UTC))
+	q.KnownAt = client.EndOfDay(time.Date(2023, time.March, 28, 0, 0, 0, 0, time.UTC))
 	show()
 	// Output:
 	// 33:300059 110
@@ -136,7 +136,7 @@ func ExampleClient_Prepare() {
 	for _, change := range []protocol.Change{
 		{}, // as it was prepared
 		{Order: protocol.Some(protocol.Ascending), Limit: protocol.Some(1)},
-		{Timestamp: client.At(time.Date(2022, time.September, 30, 0, 0, 0, 0, time.UTC))},
+		{Timestamp: client.EndOfDay(time.Date(2022, time.September, 30, 0, 0, 0, 0, time.UTC))},
 	} {
 		if err := list.Execute(ctx, &change, &r); err != nil {
 			log.Fatal(err)

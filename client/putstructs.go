@@ -130,7 +130,7 @@ func instantOf(t time.Time) protocol.Instant {
 	case t.IsZero():
 		return protocol.Instant{}
 	case hour+minute+second+t.Nanosecond() == 0:
-		return protocol.At(Day(t))
+		return OnDay(t)
 	}
 	return At(t)
 }

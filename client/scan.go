@@ -1,7 +1,6 @@
 package client
 
 import (
-	"context"
 	"fmt"
 	"iter"
 	"math"
@@ -71,71 +70,6 @@ func Collect[T any, R Scannable](result R) ([]T, error) {
 		all = append(all, row)
 	}
 	return all, nil
-}
-
-// Fetch sends a *protocol.Screen or a protocol.Query, and returns its rows as structs (see Scan).
-// It requests the attributes that T has fields for. If the query names no ids or columns, it also
-// requests T's values: those of untagged fields in snake case, so net_profit for NetProfit. It does
-// not change the query.
-func Fetch[T any](ctx context.Context, c *Client, query protocol.Message, opts ...CallOption) ([]T, error) {
-	fields, err := fieldsOf(reflect.TypeFor[T]())
-	if err != nil {
-		return nil, err
-	}
-	switch q := query.(type) {
-	case *protocol.Screen:
-		var r protocol.ScreenResult
-		if err := c.Screen(ctx, screenFor(*q, fields), &r, opts...); err != nil {
-			return nil, err
-		}
-		return Collect[T](&r)
-	case protocol.Query:
-		var r protocol.Result
-		if err := c.Query(ctx, queryFor(q, fields), &r, opts...); err != nil {
-			return nil, err
-		}
-		return Collect[T](&r)
-	}
-	return nil, protocol.Errorf(protocol.CodeBadRequest, "Fetch takes a *protocol.Screen or a protocol.Query, not a %T", query)
-}
-
-// screenFor returns the screen with the columns that the fields need.
-func screenFor(q protocol.Screen, fields []structField) *protocol.Screen {
-	if q.Saved != "" { // its columns cannot be changed
-		return &q
-	}
-	named := q.Columns
-	q.Columns = slices.Clip(named)
-	for _, f := range fields {
-		with, isAttribute := withOf(f.column)
-		has := slices.ContainsFunc(named, func(c protocol.ScreenColumn) bool { return f.matches(c.As) || c.As == "" && f.matches(c.Of) })
-		if !has && f.column != groupField && (with == protocol.WithReports || !isAttribute && len(named) == 0) {
-			q.Columns = append(q.Columns, protocol.ScreenColumn{Of: f.column})
-		}
-	}
-	return &q
-}
-
-// queryFor returns a copy of the query that requests what the fields need.
-func queryFor(q protocol.Query, fields []structField) protocol.Query {
-	if q.Asked() == nil {
-		return q
-	}
-	copied := reflect.New(reflect.TypeOf(q).Elem())
-	copied.Elem().Set(reflect.ValueOf(q).Elem())
-	q = copied.Interface().(protocol.Query)
-	view := q.Asked()
-	var ids []string
-	for _, f := range fields {
-		with, isAttribute := withOf(f.column)
-		if view.With |= with; !isAttribute {
-			ids = append(ids, f.column)
-		}
-	}
-	if len(view.IDs) == 0 {
-		view.IDs = ids
-	}
-	return q
 }
 
 // binding is a field with the column that it is scanned from.

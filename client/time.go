@@ -12,8 +12,17 @@ func Day(t time.Time) int64 {
 	return time.Date(t.Year(), t.Month(), t.Day(), 0, 0, 0, 0, time.UTC).Unix()
 }
 
-// At returns the moment t for the optional times of reports and queries, such as KnownAt and the
-// ends of a Range.
+// OnDay returns the calendar day that t shows in its own location, as PutStructs stores a local
+// midnight. Use it for Range.From and for declare dates.
+func OnDay(t time.Time) protocol.Instant { return protocol.At(Day(t)) }
+
+// EndOfDay returns the last second of OnDay(t), which is 23:59:59 in UTC. Use it for Timestamp,
+// At, Range.To and KnownAt, to include everything that is stored on that day.
+func EndOfDay(t time.Time) protocol.Instant { return protocol.At(Day(t) + protocol.SecondsPerDay - 1) }
+
+// At returns the exact moment t. For a date, use OnDay or EndOfDay: days are stored as midnights in
+// UTC, so at UTC+8 the local midnight of 31 December is 16:00 on 30 December, and a query at that
+// moment misses the report of 31 December.
 func At(t time.Time) protocol.Instant { return protocol.At(t.Unix()) }
 
 // Time returns a time of a report or answer, which is in seconds, as a time.Time in UTC.

@@ -66,7 +66,7 @@ func run(ctx context.Context, c *client.Client) error {
 		return err
 	}
 	fmt.Println("as known on 1 June 2025:")
-	q.KnownAt = client.At(day(2025, time.June, 1))
+	q.KnownAt = client.EndOfDay(day(2025, time.June, 1))
 	return show(ctx, c, q, client.AtLeast(index))
 }
 
