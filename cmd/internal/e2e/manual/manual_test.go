@@ -23,7 +23,7 @@ type page struct {
 // pages are run in this order, in one copy of the source. A page goes on with what the one before
 // has left, unless it is fresh.
 var pages = []page{
-	{"README.md", 6, true},
+	{"README.md", 4, true},
 	{"docs/tools.md", 8, true}, {"docs/concepts.md", 3, false}, {"docs/http-api.md", 2, false}, {"docs/security.md", 3, false},
 	{"docs/quickstart.md", 14, true}, {"docs/comparison.md", 2, false},
 	{"clients/python/README.md", 2, true}, {"docs/formulas.md", 12, true}, {"docs/check.md", 2, true},
