@@ -18,8 +18,9 @@ import (
 // database is a peer that runs screens.
 type database struct {
 	name  string
+	class string // of a library in screens.py; "" = it speaks SQL
 	start func(ctx context.Context, l *lab) (*shell, error)
-	// setup returns the statements that load the file of screenRows into three tables: all reports,
+	// setup returns the statements that load the file of screenRows. SQL has tables of all reports,
 	// the latest declaration for each quarter, and the newest report of each subject.
 	setup     func(file string, ids []string) []string
 	statement func(*query, *strings.Replacer) string
@@ -37,6 +38,11 @@ create index by_050 on newest (indicator_050);
 create index by_101 on newest (indicator_101);
 analyze;`
 
+// validity stores the day until which each report is the newest known, which suits a column store.
+const validity = "create table history as select subject, operating_income, parent_holder_net_profit, indicator_050, indicator_101, " +
+	"indicator_200, known, coalesce(min(known) over (partition by subject order by day, known " +
+	"rows between 1 following and unbounded following), 99999) as until from reports order by known;\nanalyze;"
+
 var databases = []*database{
 	{
 		name: "PostgreSQL", start: startPostgres, setup: sqlSetup(`\copy reports from 'FILE' csv`, indexes),
@@ -49,14 +55,11 @@ var databases = []*database{
 			visible + " order by day desc, known desc limit 1)) as then_"),
 	},
 	{
-		name: "DuckDB", start: python("DuckDB"), setup: sqlSetup("copy reports from 'FILE' (format csv, header false);", "analyze;"),
-		statement: inSQL("(select * from reports where " + visible +
-			" qualify row_number() over (partition by subject order by day desc, known desc) = 1) as then_"),
+		name: "DuckDB", start: python("DuckDB"), setup: sqlSetup("copy reports from 'FILE' (format csv, header false);", validity),
+		statement: inSQL("(select * from history where known <= {day} and {day} < until) as then_"),
 	},
 	polarsDatabase,
 }
-
-var polarsDatabase = &database{name: "polars", start: python("polars"), setup: polarsSetup, statement: inPolars}
 
 func python(name string) func(context.Context, *lab) (*shell, error) {
 	return func(ctx context.Context, l *lab) (*shell, error) { return l.startPython(ctx, name) }
@@ -77,21 +80,6 @@ func sqlSetup(load, index string) func(string, []string) []string {
 			"create table latest as select * from reports where id in (select max(id) from reports group by subject, quarter);",
 			"create table newest as select * from reports where id in (select max(id) from reports group by subject);",
 		}, strings.Split(index, "\n")...)
-	}
-}
-
-// polarsSetup sorts the frames by subject and date and numbers the subjects, so that the expression
-// last finds each subject's last row without hashing.
-func polarsSetup(file string, ids []string) []string {
-	return []string{
-		"c = pl.col",
-		"schema = dict(id=pl.Int32, subject=pl.String, concept=pl.Categorical, day=pl.Int32, known=pl.Int32, quarter=pl.Int32)",
-		fmt.Sprintf("schema.update(dict.fromkeys(%q.split(), pl.Float64))", strings.Join(ids, " ")),
-		fmt.Sprintf("reports = pl.read_csv(%q, has_header=False, schema=schema).sort('subject', 'day', 'known')", file),
-		"reports = reports.with_columns(number=c.subject.rle_id()).rechunk()",
-		"last = c.number.ne_missing(c.number.shift(-1))",
-		"latest = reports.filter(last | c.quarter.ne_missing(c.quarter.shift(-1))).rechunk()",
-		"newest = reports.filter(last).rechunk()",
 	}
 }
 

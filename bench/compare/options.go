@@ -33,7 +33,7 @@ type Options struct {
 	Redis     string // path of redis-server; default the one on PATH
 	Valkey    string // path of valkey-server; default the one on PATH
 	Tarantool string // path of tarantool; default the one on PATH
-	Python    string // path of a Python with polars and duckdb; default the first python3 on PATH that has them
+	Python    string // path of a Python with polars, numpy and duckdb; default the first python3 on PATH that has them
 	Prices    string // directory of the data set us-prices; default DefaultPrices
 	Dir       string // directory for data during the run; default a temporary one
 

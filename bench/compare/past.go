@@ -9,15 +9,14 @@ const pastGroup = "past"
 var pastNames = slices.Concat(names(pastSuite), []string{"screen-newest", "screen-past", "screen-past-new", "trading-latency",
 	"trading-publish", "research-panel", "research-ranks", "research-backtest"})
 
-var againstPolars = ratio{key: "polars", of: serverCPU, peers: []string{polarsDatabase.name}}
-
 // pastSuite measures reads at past dates, and what a long history costs at a start and on disk.
 var pastSuite = []*benchmark{
 	{
 		name: "screen-past-periods", what: "at a new past date each time, with yoy and ttm",
-		cached: "ours: time index, yoy and ttm per report; peer: sorted reports",
-		sides:  []side{sideFunc{subject, newDatePeriodScreen.openNode}, queried{polarsDatabase, &newDatePeriodScreen}},
-		ratios: []ratio{againstPolars},
+		cached: "both: yoy and ttm per report; ours: time index; peer: days of validity",
+		sides: []side{sideFunc{subject, newDatePeriodScreen.openNode}, queried{polarsDatabase, &newDatePeriodScreen},
+			queried{numpyDatabase, &newDatePeriodScreen}},
+		ratios: []ratio{againstPolars, againstNumPy},
 		builds: ratio{release: release030, of: serverCPU, floor: 0.12, aim: 0.02},
 	},
 	{
@@ -34,7 +33,7 @@ var pastSuite = []*benchmark{
 	},
 	{
 		name: "screen-past-first", what: "the first past screen after a start",
-		cached: "ours: nothing; peer: sorted reports",
+		cached: "ours: nothing; peer: each report's days of validity",
 		sides:  []side{sideFunc{subject, openFirstScreen}, queried{polarsDatabase, &pastScreen}},
 		ratios: []ratio{againstPolars},
 		builds: ratio{release: release030, of: serverCPU, floor: 5, aim: 1},

@@ -11,10 +11,14 @@ import (
 //go:embed peer.py
 var pythonDriver string
 
-// startPython starts "DuckDB" or "polars" on one thread. peer.py describes their statements. The
-// caller must stop the shell.
+// startPython starts "DuckDB", "polars" or "NumPy" on one thread. peer.py describes their
+// statements. The caller must stop the shell.
 func (l *lab) startPython(ctx context.Context, name string) (*shell, error) {
 	module := strings.ToLower(name)
+	imports := module
+	if module != "duckdb" {
+		imports = "polars, numpy" // their scripts use both
+	}
 	candidates := []string{l.o.Python}
 	if l.o.Python == "" {
 		candidates = nil
@@ -25,15 +29,15 @@ func (l *lab) startPython(ctx context.Context, name string) (*shell, error) {
 		}
 	}
 	for _, python := range candidates {
-		if version, err := l.output(ctx, python, "-c", "import "+module+" as m; print(m.__version__)"); err == nil {
+		if version, err := l.output(ctx, python, "-c", "import "+imports+"; print("+module+".__version__)"); err == nil {
 			l.notePeer(name, version)
 			return startShell(ctx, "", python, "-c", pythonDriver, module)
 		}
 	}
 	if l.o.Python != "" {
-		return nil, absent("%s cannot import %s; %s", l.o.Python, module, installHint)
+		return nil, absent("%s cannot import %s; %s", l.o.Python, imports, installHint)
 	}
-	return nil, absent("no python3 on PATH can import %s; %s", module, installHint)
+	return nil, absent("no python3 on PATH can import %s; %s", imports, installHint)
 }
 
 // startClient starts a Python that has imported polars, our client and another module. It stops

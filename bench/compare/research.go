@@ -20,7 +20,7 @@ const researchGroup = "research"
 // researchSuite is what `make bench-research` runs.
 var researchSuite = []*benchmark{
 	researchTask{"panel", windowFactors}.benchmark("all subjects and days, 20 window factors", 1, 0.6),
-	researchTask{"ranks", rankFactors}.benchmark("10 factors with ranks inside windows", 1, 0.6),
+	researchTask{"ranks", rankFactors}.benchmark("10 factors with ranks inside windows", 1.3, 0.6),
 	researchTask{"join", []string{"price = close", quarterFactor, stretchFactor, riskFactor}}.benchmark("an as-of join of 20,000 rows", 8, 1),
 	researchTask{"backtest", []string{volatility}}.benchmark("a daily backtest of a 250-day volatility", 1, 0.5),
 	panelTimeBenchmark, panelMemoryBenchmark, putBenchmark,

@@ -11,16 +11,16 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// query is a screen of all subjects, in our language, in SQL and in polars: three
+// query is a screen of all subjects, in our language, in SQL and for screens.py: three
 // comparisons, optional further conditions, and the top 20 by a quotient. Names in braces are
 // constants that change with each request.
 type query struct {
-	past   bool     // at screenDay, as known then
-	dates  dateSpan // with past: at a new date of this span in each request
-	more   string   // further conditions
-	from   string   // what SQL selects from; "" = the newest report of each subject
-	sql    string   // more, in SQL
-	polars string   // a LazyFrame of the reports that satisfy more
+	past  bool     // at screenDay, as known then
+	dates dateSpan // with past: at a new date of this span in each request
+	more  string   // further conditions
+	from  string   // what SQL selects from; "" = the newest report of each subject
+	sql   string   // more, in SQL
+	args  string   // the constants of more, as further JSON fields for screens.py
 }
 
 const (
@@ -31,16 +31,6 @@ const (
 	screenDays  = 577    // around screenDay; on each, some reports are known and some are not yet
 )
 
-const (
-	polarsKnown = "reports.lazy().filter(c.day <= {day}, c.known <= {day})"
-	// polarsPeriods follows a frame with one report for each quarter. The frame is sorted, so
-	// shifts replace the join and the window.
-	polarsPeriods = ".with_columns(ago=c.indicator_050.shift(4), ttm=c.operating_income + c.operating_income.shift(1) + " +
-		"c.operating_income.shift(2) + c.operating_income.shift(3))" +
-		".filter(last & (c.number.shift(4) == c.number) & (c.quarter.shift(4) == c.quarter - 4))" +
-		".filter(c.ago != 0, (c.indicator_050 - c.ago) / c.ago.abs() > {growth}, c.ttm > {x})"
-)
-
 var (
 	marketDates = dateSpan{first: screenDay - screenDays/2, days: screenDays}
 	// periodDates are the days from screenDay on, when five quarters are known, as yoy needs.
@@ -48,9 +38,9 @@ var (
 )
 
 var (
-	newestScreen  = query{polars: "newest.lazy()"}
-	pastScreen    = query{past: true, polars: polarsKnown + ".filter(last)"}
-	newDateScreen = query{past: true, dates: marketDates, polars: pastScreen.polars}
+	newestScreen  = query{}
+	pastScreen    = query{past: true}
+	newDateScreen = query{past: true, dates: marketDates}
 	periodScreen  = query{
 		more: " and yoy(indicator_050) > {growth} and ttm(operating_income) > {x}",
 		from: "newest join (select subject as its, quarter as then_, indicator_050 as ago from latest) as before " +
@@ -58,16 +48,14 @@ var (
 		sql: " and (indicator_050 - ago) / abs(nullif(ago, 0)) > {growth} and (select case when count(l.operating_income) = 4 then " +
 			"sum(l.operating_income) end from latest as l where l.subject = newest.subject and " +
 			"l.quarter between newest.quarter - 3 and newest.quarter) > {x}",
-		polars: "latest.lazy()" + polarsPeriods,
+		args: `,"growth":{growth}`,
 	}
-	newDatePeriodScreen = query{past: true, dates: periodDates, more: periodScreen.more,
-		polars: polarsKnown + ".filter(last | c.quarter.ne_missing(c.quarter.shift(-1)))" + polarsPeriods}
-	groupScreen = query{
+	newDatePeriodScreen = query{past: true, dates: periodDates, more: periodScreen.more, args: periodScreen.args}
+	groupScreen         = query{
 		more: ` and pct(indicator_050, by = tag("concept")) < {part}`,
 		from: "(select *, percent_rank() over (partition by concept, indicator_050 is null order by indicator_050) as part from newest) as ranked",
 		sql:  " and part < {part}",
-		polars: "newest.lazy().filter((c.indicator_050.rank('min').over('concept') - 1) / " +
-			"(c.indicator_050.count().over('concept') - 1).clip(1) < {part})",
+		args: `,"part":{part}`,
 	}
 )
 
@@ -117,9 +105,11 @@ func inSQL(asOf string) func(*query, *strings.Replacer) string {
 	}
 }
 
-// inPolars returns the query as an expression over the frames of polarsSetup.
-func inPolars(q *query, c *strings.Replacer) string {
-	return c.Replace(fmt.Sprintf("%s.filter(c.operating_income > {x}, c.indicator_050 < {y}, c.indicator_101 > {z})"+
-		".select('subject', 'operating_income', ratio=pl.when(c.indicator_200 != 0).then(c.parent_holder_net_profit / c.indicator_200))"+
-		".sort('ratio', 'subject', descending=[True, False], nulls_last=True).head(%d).collect()", q.polars, screenPage))
+// asCall returns the query as a call of screens.py.
+func asCall(q *query, c *strings.Replacer) string {
+	args := `"x":{x},"y":{y},"z":{z}` + q.args
+	if q.past {
+		args += `,"day":{day}`
+	}
+	return `@["screen",{` + c.Replace(args) + "}]"
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
-	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -15,9 +14,11 @@ import (
 // in memory, with the indexes and tables of newest reports that their users would keep.
 var screenBenchmarks = []*benchmark{
 	repeatedScreenBenchmark("screen-newest", "3 conditions, top 20 by a ratio", "ours: columns; peer: newest reports", &newestScreen),
-	repeatedScreenBenchmark("screen-past", "at a past date, as known then", "ours: columns at that one date; peer: sorted reports", &pastScreen),
-	screenBenchmark("screen-periods", "with yoy and ttm", "ours: columns, yoy and ttm; peer: latest report of each quarter", &periodScreen),
-	screenBenchmark("screen-groups", "with pct by group", "ours: columns and pct; peer: newest reports", &groupScreen),
+	repeatedScreenBenchmark("screen-past", "at a past date, as known then",
+		"ours: columns at that one date; peer: each report's days of validity", &pastScreen),
+	screenBenchmark("screen-periods", "with yoy and ttm", "ours, polars and NumPy: columns, yoy and ttm; SQL: latest reports", &periodScreen),
+	screenBenchmark("screen-groups", "with pct by group",
+		"ours, polars and NumPy: columns and pct; SQL: newest reports", &groupScreen),
 	// This comes last, because it can fill the column cache of the shared node.
 	newDateBenchmark(),
 }
@@ -30,21 +31,22 @@ func repeatedScreenBenchmark(name, what, cached string, q *query) *benchmark {
 }
 
 func newDateBenchmark() *benchmark {
-	b := screenBenchmark("screen-past-new", "at a new past date each time, as known then", "ours: time index; peer: sorted reports", &newDateScreen)
+	b := screenBenchmark("screen-past-new", "at a new past date each time, as known then",
+		"ours: time index; peer: each report's days of validity", &newDateScreen)
 	best, polars := b.ratios[0], againstPolars
 	best.aim = 0
-	polars.floor, polars.aim = 0.25, 0.05
-	b.ratios = []ratio{best, polars}
+	polars.floor, polars.aim = 0.55, 0.11
+	b.ratios = []ratio{best, polars, againstNumPy}
 	return b
 }
 
 func screenBenchmark(name, what, cached string, q *query) *benchmark {
 	b := &benchmark{name: name, what: what, cached: cached, floor: screenFloor, sides: []side{sideFunc{subject, q.openNode}}}
-	best := ratio{key: "best", of: serverCPU, inverse: true, aim: 300}
+	best := ratio{key: "best", of: serverCPU, inverse: true, aim: 180}
 	for _, d := range databases {
 		b.sides, best.peers = append(b.sides, queried{d, q}), append(best.peers, d.name)
 	}
-	b.ratios = []ratio{best}
+	b.sides, b.ratios = append(b.sides, queried{numpyDatabase, q}), []ratio{best, againstNumPy}
 	return b
 }
 
@@ -106,8 +108,6 @@ type queried struct {
 
 func (q queried) label() string { return q.database.name }
 
-// open measures for half the time of a round: a query takes milliseconds, and its cost varies
-// little.
 func (q queried) open(ctx context.Context, t *trial) (meter, error) {
 	s, err := t.database(ctx, q.database)
 	if err != nil {
@@ -116,11 +116,23 @@ func (q queried) open(ctx context.Context, t *trial) (meter, error) {
 	if err := q.check(ctx, t.node, s); err != nil {
 		return nil, err
 	}
-	var sent atomic.Int64
+	rnd, sent := newRand(), int64(0)
+	next := func() string {
+		sent++
+		return q.database.statement(q.query, constants(rnd, q.query.at(sent)))
+	}
+	if q.database.class != "" {
+		return t.libraryMeter(ctx, s, next)
+	}
+	return t.statementMeter(ctx, s, next)
+}
+
+// statementMeter measures for half the time of a round: a statement takes milliseconds, and its
+// cost varies little.
+func (t *trial) statementMeter(ctx context.Context, s *shell, next func() string) (meter, error) {
 	return t.callersMeter(ctx, 1, t.o.Time/2, []int{s.pid}, func() caller {
-		rnd := newRand()
 		return func(context.Context) error {
-			rows, err := s.ask(q.database.statement(q.query, constants(rnd, q.query.at(sent.Add(1)))))
+			rows, err := s.ask(next())
 			if err == nil && len(rows) == 0 {
 				return errNoRows
 			}
@@ -150,6 +162,11 @@ func compareScreen(ctx context.Context, n *node, q *protocol.Screen, s *shell, s
 	if err := n.sdk.Screen(ctx, q, &r); err != nil {
 		return err
 	}
+	return s.expect(statement, screenCells(&r))
+}
+
+// expect returns an error unless a statement returns these cells.
+func (s *shell) expect(statement string, want []string) error {
 	rows, err := s.ask(statement)
 	if err != nil {
 		return err
@@ -158,7 +175,7 @@ func compareScreen(ctx context.Context, n *node, q *protocol.Screen, s *shell, s
 	for _, row := range rows {
 		got = append(got, strings.Split(row, "|")...)
 	}
-	if err := equalRows(got, screenCells(&r)); err != nil {
+	if err := equalRows(got, want); err != nil {
 		return fmt.Errorf("%w, for %s", err, statement)
 	}
 	return nil

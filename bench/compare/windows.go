@@ -16,7 +16,7 @@ import (
 // 50-day mean has just crossed a multiple of the 200-day mean or whose 252-day volatility is low,
 // by descending volatility. Peers compute the windows for each request.
 var windowBenchmarks = []*benchmark{
-	windowBenchmark("windows-past", "50/200-day average cross and 252-day volatility, a new date each time", false, 2, 10),
+	windowBenchmark("windows-past", "50/200-day average cross and 252-day volatility, a new date each time", false, 1.7, 10),
 	windowBenchmark("windows-newest", "the same at the newest date, new constants each time", true, 50, 500),
 }
 
