@@ -3,6 +3,7 @@ package cli
 import (
 	"bufio"
 	"context"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -19,6 +20,7 @@ type generateFlags struct {
 	prices generator.DailyOptions
 	daily  bool
 	order  string
+	dir    string // of -realistic
 	given  func(flag string) bool
 }
 
@@ -34,6 +36,8 @@ func (g *generateFlags) define(f *pflag.FlagSet) {
 	f.BoolVar(&g.prices.Splits, "splits", false, "with -daily: add the indicator split, which is 2 on the ex-date of a 2-for-1 split")
 	momentVar(f, &g.prices.Range.From, "from", times.Lower, "with -daily: write only the days from this `date` on")
 	momentVar(f, &g.prices.Range.To, "to", times.Upper, "with -daily: write only the days up to this `date`")
+	f.StringVar(&g.dir, "realistic", "", "write a market with three exchanges, splits and restatements into this `directory`; "+
+		"it has -days weekdays and ends at -to")
 	g.given = f.Changed
 }
 
@@ -56,6 +60,9 @@ func (g *generateFlags) check() error {
 }
 
 func (g *generateFlags) run(s Streams) error {
+	if g.given("realistic") {
+		return g.writeRealistic()
+	}
 	if err := g.check(); err != nil {
 		return err
 	}
@@ -68,6 +75,23 @@ func (g *generateFlags) run(s Streams) error {
 		return err
 	}
 	return w.Flush()
+}
+
+func (g *generateFlags) writeRealistic() error {
+	for _, name := range []string{"daily", "order", "splits", "from"} {
+		if g.given(name) {
+			return usageError("-%s and -realistic exclude each other", name)
+		}
+	}
+	if g.dir == "" || strings.HasPrefix(g.dir, "-") {
+		return usageError("-realistic %q: expected the directory for the market's files", g.dir)
+	}
+	market, err := generator.NewRealistic(generator.RealisticOptions{Subjects: g.market.Subjects, Quarters: g.market.Quarters,
+		Indicators: g.market.Indicators, Seed: g.market.Seed, Days: g.prices.Days, To: g.prices.Range.To})
+	if err != nil {
+		return err
+	}
+	return market.WriteFiles(g.dir)
 }
 
 func generateCommand(s Streams) *cobra.Command {

@@ -113,6 +113,7 @@ var generateText = command.Text{
   kamaitachi generate -subjects 100 -quarters 4 -seed 7 | kamaitachi import -
   kamaitachi generate -daily -days 500 -splits | kamaitachi import - -create -table px -cadence day
   kamaitachi generate -daily -days 500 -from 2023-12-29 > last-day.csv
+  kamaitachi generate -realistic market -subjects 300 -days 500
 `}
 
 var deleteText = command.Text{

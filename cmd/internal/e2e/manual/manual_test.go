@@ -31,7 +31,7 @@ var pages = []page{
 	{"docs/manual.md", 35, true}, {"docs/operations.md", 8, true}, {"docs/sizing.md", 1, true},
 	{"docs/backup.md", 15, true}, {"docs/deleting.md", 10, true}, {"docs/recovery.md", 27, true},
 	{"docs/importing.md", 21, true}, {"docs/import-options.md", 23, true}, {"docs/exporting.md", 9, true},
-	{"docs/catalog.md", 6, true}, {"docs/end-users.md", 3, true},
+	{"docs/catalog.md", 6, true}, {"docs/end-users.md", 3, true}, {"docs/sample-market.md", 9, true},
 }
 
 // only has some pages run while they are written.

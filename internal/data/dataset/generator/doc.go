@@ -11,4 +11,8 @@
 // or about 150 bytes for each subject if prices are ordered by date.
 //
 // Live builds on both: a small market that reaches up to the present, and then ticks.
+//
+// Realistic is a market with three exchanges, corporate actions and year-to-date statements. Tests
+// load its files (WriteFiles) or read its Companies, and compare results with the true figures of
+// Bar.AdjustedClose, Bar.TotalReturnClose and Company.FiguresOn.
 package generator
