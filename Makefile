@@ -264,6 +264,12 @@ bench-past: program ## past dates, panels, push, start and disk against polars a
 	$(COMPARE) $(if $(ONLY),,-only past) $(if $(PARTIAL),,-json docs/benchmarks-past.json) $(ARGS); \
 		status=$$?; go run ./docs/pictures && exit $$status
 
+.PHONY: bench-application
+bench-application: AGAINST ?= 28e4e196
+bench-application: program ## an application's requests against release 0.4.0 and the peers; rewrites their table (ONLY=app-screener tries one)
+	$(COMPARE) $(if $(ONLY),,-only application) $(if $(PARTIAL),,-json docs/benchmarks-application.json) $(ARGS); \
+		status=$$?; go run ./docs/pictures && exit $$status
+
 bench-readme: ## only the rows of the README's speed table, which must come from one machine
 	$(MAKE) bench AGAINST='$(or $(AGAINST),42ef8975)' MERGE=docs/benchmarks.json ONLY=ranking,ranking-computed,writes,screen-newest,screen-past-new
 

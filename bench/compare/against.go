@@ -18,6 +18,7 @@ const againstKey = "against"
 const (
 	baseRelease = "0.2.0"
 	release030  = "0.3.0"
+	release040  = "0.4.0"
 )
 
 // openOther opens the lab of Options.Against, which closes with l, and returns that build's
@@ -29,7 +30,7 @@ func (l *lab) openOther(ctx context.Context) (version string, err error) {
 	if l.other, err = openLab(l.o); err != nil {
 		return "", err
 	}
-	l.other.markets, l.other.daily.files = l.markets, l.daily.files
+	l.other.markets, l.other.daily.files, l.other.app.markets = l.markets, l.daily.files, l.app.markets
 	l.closers = append(l.closers, l.other.close)
 	version, _, _ = strings.Cut(version, "\n")
 	l.other.release, _, _ = strings.Cut(strings.TrimPrefix(version, "kamaitachi "), " ")

@@ -129,7 +129,11 @@ func (t *trial) dailyNode(ctx context.Context, days int) (*node, error) {
 // awaitIdle waits until the node has finished its background work, such as the compactions that an
 // offline import leaves. It cannot tell where the system does not provide CPU times.
 func (n *node) awaitIdle(ctx context.Context) error {
-	const interval = 500 * time.Millisecond
+	return n.awaitIdleFor(ctx, 500*time.Millisecond)
+}
+
+// awaitIdleFor waits until the node has used almost no CPU time for an interval.
+func (n *node) awaitIdleFor(ctx context.Context, interval time.Duration) error {
 	for began := time.Now(); time.Since(began) < startWait; {
 		before, _ := cpuOf([]int{n.PID()})
 		if err := pause.For(ctx, interval); err != nil {

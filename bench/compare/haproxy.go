@@ -63,14 +63,21 @@ func (l *lab) startHAProxy(program, to string) (addr string, pid int, err error)
 	}
 	defer inherited.Close()
 	cmd := exec.Command(program, "-db", "-f", conf)
-	cmd.ExtraFiles, cmd.Stderr = []*os.File{inherited}, termtext.Raw(l.o.Err)
+	cmd.ExtraFiles = []*os.File{inherited}
+	pid, err = l.startProxy(cmd)
+	return listener.Addr().String(), pid, err
+}
+
+// startProxy starts a command that is killed at the end of the benchmark.
+func (l *lab) startProxy(cmd *exec.Cmd) (pid int, err error) {
+	cmd.Stderr = termtext.Raw(l.o.Err)
 	if err := cmd.Start(); err != nil {
-		return "", 0, err
+		return 0, err
 	}
 	l.ends = append(l.ends, func() error {
 		err := cmd.Process.Kill()
 		_ = cmd.Wait() // its error is the signal
 		return err
 	})
-	return listener.Addr().String(), cmd.Process.Pid, nil
+	return cmd.Process.Pid, nil
 }

@@ -27,6 +27,7 @@ type lab struct {
 	imported  map[marketSize]string // data directories, of which each node gets a copy
 	nodes     map[nodeSpec]*node
 	daily     dailyData
+	app       appData
 	prices    string // the data directory of the real prices
 	trading   *tradingNode
 	guarded   *guardedNode
@@ -50,6 +51,7 @@ func openLab(o *Options) (*lab, error) {
 	}
 	return &lab{o: o, dir: dir, markets: map[marketSize]string{}, imported: map[marketSize]string{}, nodes: map[nodeSpec]*node{},
 		stores: map[*store]*storeServer{}, databases: map[*database]*shell{},
+		app:   appData{markets: map[appSpec]*appMarket{}, imported: map[appSpec]string{}, peers: map[*database]*shell{}},
 		daily: dailyData{map[dailySpec]dailyFile{}, map[dailySpec]string{}, map[int]*node{}}}, nil
 }
 

@@ -1,9 +1,7 @@
 package compare
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -49,26 +47,9 @@ func openSampleScreens(ctx context.Context, t *trial) (meter, error) {
 
 // checkSampleScreen checks that a response has a list of notices, and the rows of the other build.
 func (t *trial) checkSampleScreen(ctx context.Context, web webClient, at int64) error {
-	var body bytes.Buffer
-	if err := web.copy(ctx, &body, "/api/v2/screen", sampleScreen(seededRand(at), at)); err != nil {
+	cells, err := web.screenCells(ctx, sampleScreen(seededRand(at), at), []string{"revenue_ttm", "net_margin"})
+	if err != nil {
 		return err
-	}
-	var page struct {
-		Data []struct {
-			Subject struct{ Subject string }
-			Data    map[string]float64
-		}
-		Notices []json.RawMessage
-	}
-	if err := json.Unmarshal(body.Bytes(), &page); err != nil {
-		return err
-	}
-	if page.Notices == nil {
-		return fmt.Errorf("%w: the response has no list of notices", errMismatch)
-	}
-	var cells []string
-	for _, row := range page.Data {
-		cells = append(cells, row.Subject.Subject, valueText(row.Data["revenue_ttm"]), valueText(row.Data["net_margin"]))
 	}
 	return t.agree(at, cells)
 }

@@ -35,7 +35,7 @@ var largeSuite = slices.Concat(
 )
 
 // namedOnly are the benchmarks that only Options.Only selects.
-var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite, pastSuite)
+var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite, pastSuite, applicationSuite)
 
 // IDs returns the names of all benchmarks.
 func IDs() []string { return names(slices.Concat(standardSuite, largeSuite, namedOnly)) }
@@ -100,6 +100,8 @@ func resolve(only, known []string) (wanted, notes []string, err error) {
 			wanted = append(wanted, names(tradingSuite)...)
 		case name == researchGroup:
 			wanted = append(wanted, names(researchSuite)...)
+		case name == applicationGroup:
+			wanted = append(wanted, names(applicationSuite)...)
 		case name == pastGroup:
 			wanted = append(wanted, pastNames...)
 		case successors[name] != nil:

@@ -11,9 +11,11 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/bench"
 	"github.com/kamaitachi/kamaitachi/bench/internal/native"
+	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -184,9 +186,28 @@ func (w webClient) open(ctx context.Context, path, body string) (io.ReadCloser, 
 	if response.StatusCode != http.StatusOK {
 		defer response.Body.Close()
 		text, _ := io.ReadAll(io.LimitReader(response.Body, 300))
+		if response.StatusCode == http.StatusServiceUnavailable {
+			return nil, fmt.Errorf("%s: %w: %s", request.URL.Path, errUnavailable, text)
+		}
 		return nil, fmt.Errorf("%s: %s: %s", request.URL.Path, response.Status, text)
 	}
 	return response.Body, nil
+}
+
+var errUnavailable = errors.New("503 Service Unavailable")
+
+// send discards the response. Like an application, it retries a request that the default
+// max_queue_age rejects. The CPU time of the rejections counts for the request that succeeds.
+func (w webClient) send(ctx context.Context, path, body string) error {
+	const attempts, backoff = 50, 100 * time.Millisecond
+	for attempt := 1; ; attempt++ {
+		if err := w.copy(ctx, io.Discard, path, body); !errors.Is(err, errUnavailable) || attempt == attempts {
+			return err
+		}
+		if err := pause.For(ctx, backoff); err != nil {
+			return err
+		}
+	}
 }
 
 // copy is open for a response that is copied to dst.

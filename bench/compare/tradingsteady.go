@@ -83,15 +83,23 @@ func nodeMemory(ctx context.Context, admin, web webClient) (heap, rss float64, e
 	if err := admin.copy(ctx, io.Discard, "/debug/pprof/heap?gc=1", ""); err != nil {
 		return 0, 0, err
 	}
+	err = web.readMetrics(ctx, map[string]*float64{"go_memstats_heap_alloc_bytes": &heap, rssMetric: &rss})
+	return heap, rss, err
+}
+
+const rssMetric = "process_resident_memory_bytes"
+
+// readMetrics stores the values of some Prometheus metrics, by their names.
+func (w webClient) readMetrics(ctx context.Context, values map[string]*float64) error {
 	var metrics strings.Builder
-	if err := web.copy(ctx, &metrics, "/metrics", ""); err != nil {
-		return 0, 0, err
+	if err := w.copy(ctx, &metrics, "/metrics", ""); err != nil {
+		return err
 	}
-	for name, value := range map[string]*float64{"go_memstats_heap_alloc_bytes": &heap, "process_resident_memory_bytes": &rss} {
+	for name, value := range values {
 		_, rest, _ := strings.Cut(metrics.String(), "\n"+name+" ")
 		if _, err := fmt.Sscan(rest, value); err != nil {
-			return 0, 0, fmt.Errorf("read the metric %s: %w", name, err)
+			return fmt.Errorf("read the metric %s: %w", name, err)
 		}
 	}
-	return heap, rss, nil
+	return nil
 }

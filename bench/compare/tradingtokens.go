@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -37,16 +36,12 @@ func (l *lab) guardedNode(ctx context.Context) (*guardedNode, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := &guardedNode{secret: []byte(rand.Text() + rand.Text())}
-	users, secrets := filepath.Join(l.dir, "users"), filepath.Join(l.dir, "jwt.secret")
-	if g.token, err = auth.Add(users, auth.NewUser{Name: "service", Roles: protocol.RoleRead | protocol.RoleWrite | protocol.RoleAdmin}); err != nil {
+	token, secret, settings, err := l.newCredentials()
+	if err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(secrets, g.secret, 0o600); err != nil {
-		return nil, err
-	}
-	settings := append([]string{"auth.users_file=" + users, "auth.jwt_secret_file=" + secrets}, tradingLimits...)
-	n, err := l.runNodeAs(ctx, &l.closers, child.NodeArgs(dir, settings...), g.token)
+	g := &guardedNode{token: token, secret: secret}
+	n, err := l.runNodeAs(ctx, &l.closers, child.NodeArgs(dir, append(settings, tradingLimits...)...), token)
 	if err != nil {
 		return nil, err
 	}
@@ -61,6 +56,17 @@ func (l *lab) guardedNode(ctx context.Context) (*guardedNode, error) {
 	}
 	l.guarded = g
 	return g, n.awaitIdle(ctx)
+}
+
+// newCredentials returns the token of a user with all roles, a secret for the tokens of end users,
+// and the settings with which a node accepts both.
+func (l *lab) newCredentials() (token string, secret []byte, settings []string, err error) {
+	users, secrets := l.newDir("users"), l.newDir("secret")
+	if token, err = auth.Add(users, auth.NewUser{Name: "service", Roles: protocol.RoleRead | protocol.RoleWrite | protocol.RoleAdmin}); err != nil {
+		return "", nil, nil, err
+	}
+	secret = []byte(rand.Text() + rand.Text())
+	return token, secret, []string{"auth.users_file=" + users, "auth.jwt_secret_file=" + secrets}, os.WriteFile(secrets, secret, 0o600)
 }
 
 // sharedStream is the stream of trading-sse with the token of the users file.

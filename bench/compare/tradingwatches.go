@@ -123,17 +123,17 @@ func (w watchLoad) meter(t *trial, server *child.Process, measure func(context.C
 			err = c.check(ctx)
 		}
 		return s, cmp.Or(context.Cause(ctx), err)
-	}, n.awaitUnwatched)
+	}, func(ctx context.Context) error { return n.awaitUnwatched(ctx, n.tick) })
 }
 
 // awaitUnwatched waits until the node has no watches. It ticks meanwhile, because a node may notice
 // a closed SSE connection only when it writes to it.
-func (t *tradingNode) awaitUnwatched(ctx context.Context) error {
+func (n *node) awaitUnwatched(ctx context.Context, tick caller) error {
 	ticked := time.Now()
 	return awaitState(ctx, "the node has no watches", func() (bool, error) {
-		open, err := t.stat(ctx, "watchers")
+		open, err := n.stat(ctx, "watchers")
 		if err == nil && open > 0 && time.Since(ticked) > tickPeriod/5 {
-			err = t.tick(ctx)
+			err = tick(ctx)
 			ticked = time.Now()
 		}
 		return open == 0, err

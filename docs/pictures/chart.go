@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/kamaitachi/kamaitachi/bench/compare"
 	"github.com/kamaitachi/kamaitachi/internal/term/benchfmt"
@@ -15,6 +16,8 @@ var bars = []bar{
 	{"screen-past/best", "Screen at one past date, cached"},
 	{"screen-past-new/best", "Screen at a new date each time"},
 	{"screen-newest/best", "Screen of the newest values, cached"},
+	{"screen-newest/numpy", "Newest screen, against ready arrays"},
+	{"screen-past-new/numpy", "Past screen, against ready arrays"},
 	{"windows-newest/best", "Windows, cached"},
 	{"windows-past/best", "Windows at a new date each time"},
 	{"ranking-computed/best", "Ranking, computed by both"},
@@ -29,9 +32,10 @@ var bars = []bar{
 func speed(r results) (string, error) {
 	const title = "Kamaitachi against the best peer: times better or worse (logarithmic scale)"
 	const top, step, height, left, width = 42, 22, 15, 490, 280
+	shown := slices.DeleteFunc(slices.Clone(bars), func(b bar) bool { return r.predate(b.id) })
 	var ratios []*compare.LineResult
 	low, high := 0.0, 0.1
-	for _, bar := range bars {
+	for _, bar := range shown {
 		_, l, err := r.find(bar.id)
 		if err != nil {
 			return "", err
@@ -42,10 +46,10 @@ func speed(r results) (string, error) {
 	}
 	scale := width / (high - low)
 	zero := left - low*scale
-	bottom := top + step*len(bars)
+	bottom := top + step*len(shown)
 	c := newCanvas(860, bottom+8, title)
 	c.text(20, 26, 15, ink, "start", title)
-	for i, bar := range bars {
+	for i, bar := range shown {
 		l, y := ratios[i], top+step*i
 		length := math.Abs(math.Log10(advantage(l))) * scale
 		x, color, anchor, textX, text := zero, ours, "start", zero+length+6, benchfmt.Rounded(advantage(l))+"× better"

@@ -2,6 +2,8 @@ package main
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/bench/compare"
 	"github.com/kamaitachi/kamaitachi/internal/term/benchfmt"
@@ -26,14 +28,24 @@ type headline struct {
 // headlineSubjects is the size of the market that the headlines name.
 const headlineSubjects = 5_000
 
+var againstArrays = translated{"The same, against ready arrays in the caller's process", "同上，对方在调用方进程内使用现成数组"}
+
 // headlineRows are the rows of the README's table.
 var headlineRows = []headline{
 	{"screen-newest/best", translated{"Screen 5,000 stocks, with our columns cached", "筛选 5,000 只股票，我方的列已缓存"}},
+	{"screen-newest/numpy", againstArrays},
 	{"screen-past-new/best", translated{"Screen them at a new past date each time", "每次在新的历史日期上筛选"}},
+	{"screen-past-new/numpy", againstArrays},
 	{"ranking-computed/best", translated{"Rank 50 stocks, against a script in the peer", "给 50 只股票排名，对方用脚本计算"}},
 	{"ranking/get", translated{"Rank 50 stocks, against a precomputed response", "给 50 只股票排名，对方返回现成结果"}},
 	{"writes/etcd", translated{"Write durably to three nodes", "持久化写入三个节点"}},
 }
+
+var (
+	screenerLoss  = translated{"An application's screener over HTTP takes more CPU than in %s.", "应用通过 HTTP 选股比 %s 更耗 CPU。"}
+	pastValueLoss = translated{"A screen by past P/E over HTTP takes more CPU than in %s.", "通过 HTTP 按历史市盈率筛选比 %s 更耗 CPU。"}
+	peerSeparator = translated{" or ", " 或 "}
+)
 
 // headlineLosses are printed only while the reports show the loss. %s is the peer.
 var headlineLosses = []headline{
@@ -41,6 +53,12 @@ var headlineLosses = []headline{
 	{"trading-publish/publish", translated{"Computing and pushing a watchlist takes more CPU than a %s of a ready message.",
 		"计算并推送一个自选股列表比用 %s 发送现成消息更耗 CPU。"}},
 	{"screen-past-new/best", translated{"A screen at a new past date takes more CPU than in %s.", "在新的历史日期上筛选比 %s 更耗 CPU。"}},
+	{"screen-newest/numpy", translated{"A screen takes more CPU than in %s on ready arrays.", "筛选比 %s 在现成数组上计算更耗 CPU。"}},
+	{"screen-past-new/numpy", translated{"A screen of the past takes more CPU than in %s on ready arrays.", "历史筛选比 %s 在现成数组上计算更耗 CPU。"}},
+	{"app-screener/polars", screenerLoss}, {"app-screener/numpy", screenerLoss},
+	{"app-past/polars", pastValueLoss}, {"app-past/numpy", pastValueLoss},
+	{"app-gateway-watchlist/nginx", translated{"A watchlist takes more CPU through our gateway than through %s.", "自选股列表经我方网关比经 %s 更耗 CPU。"}},
+	{"app-gateway-chart/nginx", translated{"A chart takes more CPU through our gateway than through %s.", "图表数据经我方网关比经 %s 更耗 CPU。"}},
 	{"screen-past-first/polars", translated{"The first past screen after a node's start takes more CPU than in %s.",
 		"节点启动后的首次历史筛选比 %s 更耗 CPU。"}},
 	{"research-panel/polars", translated{"A panel of factors takes more CPU than in %s.", "计算因子面板比 %s 更耗 CPU。"}},
@@ -69,6 +87,9 @@ func headlineTable(r *compare.Report, lang language) (string, error) {
 	t := benchfmt.NewTable(benchfmt.Left(requestTitle[lang]), benchfmt.Right("Kamaitachi", peerTitle[lang]))
 	var first *compare.ContestResult
 	for _, row := range headlineRows {
+		if results(r.Contests).predate(row.id) {
+			continue
+		}
 		b, l, err := results(r.Contests).find(row.id)
 		if err != nil {
 			return "", err
@@ -88,15 +109,23 @@ func headlineTable(r *compare.Report, lang language) (string, error) {
 // losses returns the README's list of losses. A missing measurement is an error, so that a loss
 // cannot leave the list unnoticed.
 func losses(all results, lang language) (string, error) {
-	text := lossesTitle[lang]
+	var sentences []string
+	winners := map[string][]string{}
 	for _, item := range headlineLosses {
+		if all.predate(item.id) {
+			continue
+		}
 		_, l, err := all.find(item.id)
 		if err != nil {
 			return "", err
 		}
-		if advantage(l) < 1 {
-			text += "- " + fmt.Sprintf(item.text[lang], l.Peer) + "\n"
+		if sentence := item.text[lang]; advantage(l) < 1 {
+			sentences, winners[sentence] = append(sentences, sentence), append(winners[sentence], l.Peer)
 		}
+	}
+	text := lossesTitle[lang]
+	for _, sentence := range slices.Compact(sentences) {
+		text += "- " + fmt.Sprintf(sentence, strings.Join(winners[sentence], peerSeparator[lang])) + "\n"
 	}
 	return text, nil
 }

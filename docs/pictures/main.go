@@ -23,6 +23,8 @@ const (
 	steadyReport   = "docs/benchmarks-steady.json"
 	researchReport = "docs/benchmarks-research.json"
 	pastReport     = "docs/benchmarks-past.json"
+	// appReport is the only report that may be absent. The page then says so.
+	appReport      = "docs/benchmarks-application.json"
 	benchmarksPage = "docs/benchmarks.md"
 )
 
@@ -54,6 +56,11 @@ func generate(repository fs.FS) (files map[string]string, err error) {
 			moveShared(reports[pastReport], reports[path])
 		}
 		all = append(all, reports[path].Contests...)
+	}
+	if reports[appReport], err = loadReport(repository, appReport); err == nil {
+		all = append(all, reports[appReport].Contests...)
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
 	}
 	files = map[string]string{}
 	for suffix, words := range languages {
@@ -124,6 +131,10 @@ func benchmarkSections(reports map[string]*compare.Report) (sections, error) {
 		"past":      check(resultTable(past, past.Contests)) + peers(past),
 		"large":     check(resultTable(large, unsharded)) + peers(large),
 		"shards":    check(resultTable(large, sharded)),
+	}
+	s["application"] = "These rows are not measured. `make bench-application` fills in this table.\n"
+	if app := reports[appReport]; app != nil {
+		s["application"] = check(resultTable(app, app.Contests)) + peers(app)
 	}
 	return s, errors.Join(errs...)
 }

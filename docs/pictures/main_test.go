@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/kamaitachi/kamaitachi/bench"
 	"github.com/kamaitachi/kamaitachi/bench/compare"
 )
 
@@ -164,6 +165,26 @@ func TestLossesFollowTheReports(t *testing.T) {
 		if got, err := losses(all, english); err != nil || strings.Contains(got, "screen at a new past date") != listed {
 			t.Errorf("the peer takes %v times our CPU: %v\n%s", peerOverOurs, err, got)
 		}
+	}
+}
+
+func TestLossesAgainstNumPyAreListed(t *testing.T) {
+	lost := func(id, peer string) *compare.LineResult {
+		return &compare.LineResult{ID: id, Peer: peer, AtMost: true, Figure: bench.Spread{Median: 2, Rounds: 5}}
+	}
+	lines := []*compare.LineResult{lost("screen-newest/numpy", "NumPy"), lost("app-screener/polars", "polars"), lost("app-screener/numpy", "NumPy")}
+	all := results{{Lines: lines}}
+	for _, path := range reportPaths {
+		all = append(all, load(t, os.DirFS("../.."), path).Contests...)
+	}
+	for _, want := range []string{"A screen takes more CPU than in NumPy", "screener over HTTP takes more CPU than in polars or NumPy."} {
+		if got, err := losses(all, english); err != nil || strings.Count(got, want) != 1 {
+			t.Errorf("want %q once: %v\n%s", want, err, got)
+		}
+	}
+	lines[0].Figure, lines[0].Verdict = bench.Spread{}, compare.NotMeasured
+	if _, err := losses(all, english); err == nil {
+		t.Error("a run without NumPy hides its loss")
 	}
 }
 

@@ -85,6 +85,16 @@ func (r results) find(id string) (*compare.ContestResult, *compare.LineResult, e
 	return nil, nil, fmt.Errorf("the reports have no measurement of %s", id)
 }
 
+// predate reports whether a ratio against NumPy or of the application is absent because the reports
+// come from a program that did not have it. A run lists even the ratios that it cannot measure, so
+// a missing peer remains an error of find.
+func (r results) predate(id string) bool {
+	listed := slices.ContainsFunc(r, func(b *compare.ContestResult) bool {
+		return slices.ContainsFunc(b.Lines, func(l *compare.LineResult) bool { return l.ID == id })
+	})
+	return !listed && (strings.HasSuffix(id, "/numpy") || strings.HasPrefix(id, "app-"))
+}
+
 // side returns the side with a label. All values of a side that was not measured are zero.
 func side(b *compare.ContestResult, label string) *compare.SideResult {
 	for _, s := range b.Sides {

@@ -106,7 +106,7 @@ var screenRatios = []string{"screen-newest/best", "screen-past/best", "screen-pe
 
 // databaseTable returns the CPU time of each screen in each database.
 func databaseTable(r results) (string, error) {
-	databases := []string{"polars", "DuckDB", "SQLite", "PostgreSQL"}
+	databases := []string{"NumPy", "polars", "DuckDB", "SQLite", "PostgreSQL"}
 	t := benchfmt.NewTable(benchfmt.Left("Benchmark"), benchfmt.Right("Ours"), benchfmt.Right(databases...))
 	for _, id := range screenRatios {
 		b, _, err := r.find(id)
@@ -115,7 +115,11 @@ func databaseTable(r results) (string, error) {
 		}
 		row := []string{title(b)}
 		for _, label := range append([]string{subject}, databases...) {
-			row = append(row, benchfmt.Micros(side(b, label).ServerCPU.Median))
+			cell := "not measured"
+			if cpu := side(b, label).ServerCPU.Median; cpu > 0 {
+				cell = benchfmt.Micros(cpu)
+			}
+			row = append(row, cell)
 		}
 		t.Row(row...)
 	}

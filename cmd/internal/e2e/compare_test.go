@@ -73,12 +73,18 @@ func requireAllSides(t *testing.T, benchmarks []string) {
 func TestBenchComparePeersAgreeWithTheNode(t *testing.T) {
 	t.Parallel()
 	requireAllSides(t, []string{"ranking-computed", "ranking-connections", "gateway-native", "gateway-http", "import-offline",
-		"screen-newest", "screen-past", "screen-periods", "screen-groups", "screen-past-new", "screen-past-periods"})
+		"screen-newest", "screen-past", "screen-periods", "screen-groups", "screen-past-new", "screen-past-periods",
+		"app-screener", "app-past", "app-gateway-chart"})
 }
 
 func TestBenchCompareChecksTheListsOfTheTradingDay(t *testing.T) {
 	t.Parallel()
 	requireAllSides(t, []string{"trading-http", "trading-screens", "trading-sse", "trading-tokens", "trading-native", "trading-bytes", "trading-converted"})
+}
+
+func TestBenchCompareChecksTheScreensOfTheApplication(t *testing.T) {
+	t.Parallel()
+	requireAllSides(t, []string{"app-sectors", "app-watch", "app-repeated", "app-chart", "app-tick-beta"})
 }
 
 func TestBenchCompareRunsEveryBenchmark(t *testing.T) {
