@@ -66,8 +66,11 @@ func (a appScreen) openPast(ctx context.Context, t *trial, spec appSpec) (meter,
 	if err != nil {
 		return nil, err
 	}
-	if err := n.checkDateCache(ctx, n.data.pastDates(), a.sender(n)); err != nil {
-		return nil, err
+	// The check is of the build. It needs room in the cache, which a larger market may fill.
+	if spec.subjects == t.o.Subjects {
+		if err := n.checkDateCache(ctx, n.data.pastDates(), a.sender(n)); err != nil {
+			return nil, err
+		}
 	}
 	if err := repeat(ctx, t.scaled(a.warmup), a.caller(n)); err != nil {
 		return nil, err
