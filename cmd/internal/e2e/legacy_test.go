@@ -21,7 +21,7 @@ func legacyFile(t *testing.T, incomes ...int) string {
 	defer db.Close()
 	for q, end := range []string{"2022-09-30", "2022-12-31", "2023-03-31", "2023-06-30"} {
 		_, err := db.Exec(`insert into finance_data(subject_key, end_date, period, operating_income, parent_holder_net_profit)
-			select '33:2', ?1, ?2, ?3, -?3 / 10 where ?3 > 0`, end, fmt.Sprint(596004-q), incomes[q])
+			select '33:' || value, ?1, ?2, ?3, -?3 / 10 from json_each('[2, 3]') where ?3 > 0`, end, fmt.Sprint(596004-q), incomes[q])
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,7 +37,7 @@ func importLegacy(t *testing.T, want string, args ...string) []string {
 	if out += errs; status != 0 || !strings.Contains(out, want) || want == "" && strings.Contains(out, "year to date") {
 		t.Fatalf("import %q: status %d, want %q:\n%s", args, status, want, out)
 	}
-	_, command, _ := strings.Cut(out, "node started: kamaitachi ")
+	_, command, _ := strings.Cut(out, "against the node: kamaitachi ")
 	command, _, _ = strings.Cut(command, "\n")
 	return strings.Fields(command)
 }
@@ -55,13 +55,14 @@ func TestLegacyImportSetsTheKindOfYearToDateValues(t *testing.T) {
 	t.Parallel()
 	dir, file := t.TempDir(), legacyFile(t, 100, 230, 310, 400)
 	must(t, "import", "-db", dir, fileIn(t, t.TempDir(), "assets.csv", "subject,report_date,assets\n33:2,2023-06-30,9\n"))
-	importLegacy(t, "would set the kind", "-db", dir, "-dry-run", file)
-	importLegacy(t, ": set the kind", "-db", dir, file)
+	importLegacy(t, "in 6 of 6 steps", "-db", dir, "-dry-run", file)
+	importLegacy(t, "would become ytd", "-db", dir, "-dry-run", file)
+	importLegacy(t, "is now ytd", "-db", dir, file)
 	addr := start(t, dir).addrs["native"]
 	wantTrailing(t, addr, "finance", ",400,400,-40")
 	importLegacy(t, "", "-addr", addr, file)
 	for _, flag := range []string{"mirror", "partial"} {
-		importLegacy(t, ": set the kind", "-addr", addr, "-create", "-table", flag, "-"+flag, file)
+		importLegacy(t, "is now ytd", "-addr", addr, "-create", "-table", flag, "-"+flag, file)
 		wantTrailing(t, addr, flag, ",400,400,-40")
 	}
 }
@@ -70,6 +71,7 @@ func TestLegacyImportLeavesOtherKindsAlone(t *testing.T) {
 	t.Parallel()
 	addr := start(t, t.TempDir()).addrs["native"]
 	importLegacy(t, "", "-addr", addr, "-dry-run", legacyFile(t, 100, 105, 110, 430))
+	importLegacy(t, "", "-addr", addr, "-dry-run", legacyFile(t, 100, 300, 50, 550))
 	importLegacy(t, "the evidence is weak", "-addr", addr, "-dry-run", legacyFile(t, 0, 200, 0, 400))
 	importLegacy(t, "", "-addr", addr, legacyFile(t, 100, 110, 120, 130))
 	wantTrailing(t, addr, "finance", ",130,460,-46")

@@ -73,21 +73,22 @@ func (l *legacyKinds) settle(ctx context.Context, report Messages, d destination
 		change.Indicators = append(change.Indicators, protocol.Indicator{ID: id, Kind: protocol.MeasureYTD})
 		command += " " + id + "=ytd"
 	}
-	verb := "would set"
+	verb := "would become"
 	if l.obstacle == "" && !dryRun {
-		verb = "set"
+		verb = "is now"
 		if err := cmp.Or(d.PutTables(ctx, &protocol.PutTables{Tables: []protocol.Table{change}}), d.Sync()); err != nil {
 			l.obstacle = fmt.Sprintf("the change failed (%v)", err)
 		}
 	}
 	names := strings.Join(l.ids, " and ")
-	evidence := fmt.Sprintf("the income accumulates in %d of %d steps within a year", l.growth.Cumulative, l.growth.Steps)
+	evidence := fmt.Sprintf("the income grows like a total in %d of %d steps within a year", l.growth.Cumulative, l.growth.Steps)
 	if l.obstacle == "" {
-		report.Infof(path, "the values are year to date (%s): %s the kind of %s to ytd", evidence, verb, names)
+		report.Infof(path, "the values look year to date (%s), so the kind of %s %s ytd; if they are single quarters, use catalog set to "+
+			"make it flow", evidence, names, verb)
 		return
 	}
 	report.Warnf(path, "the values look year to date (%s), but the kind of %s is unchanged, because %s. If all stored values are "+
-		"year to date, ttm and sq are wrong until you run, with the node started: %s", evidence, names, l.obstacle, command)
+		"year to date, ttm and sq are wrong until an admin runs this against the node: %s", evidence, names, l.obstacle, command)
 }
 
 // hasValues reports whether any report of a table has a value of the indicators.

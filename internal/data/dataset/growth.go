@@ -7,6 +7,7 @@ import "math"
 type Growth struct {
 	Steps      int // pairs of successive reports with a positive income
 	Cumulative int // the steps that are closer to a year-to-date total than to a constant
+	Falling    int // the steps in which the income falls, as a total does only if it is restated
 }
 
 // minSteps is one whole year.
@@ -14,10 +15,12 @@ const minSteps = 3
 
 // ShowsYearToDate reports whether the values are clearly year to date. Seasons make some steps of
 // such values small, and some steps of quarterly values large.
-func (g Growth) ShowsYearToDate() bool { return g.Steps >= minSteps && 4*g.Cumulative >= 3*g.Steps }
+func (g Growth) ShowsYearToDate() bool {
+	return g.SuggestsYearToDate() && g.Steps >= minSteps && 4*g.Cumulative >= 3*g.Steps
+}
 
-// SuggestsYearToDate reports whether most steps are cumulative.
-func (g Growth) SuggestsYearToDate() bool { return 2*g.Cumulative > g.Steps }
+// SuggestsYearToDate reports whether most steps are cumulative, and hardly any falls.
+func (g Growth) SuggestsYearToDate() bool { return 2*g.Cumulative > g.Steps && 10*g.Falling <= g.Steps }
 
 // Add counts the steps of one year, whose missing quarters are 0.
 func (g *Growth) Add(incomes [4]float64) {
@@ -31,6 +34,8 @@ func (g *Growth) Add(incomes [4]float64) {
 			// The geometric mean of no growth and of growth in proportion to the months.
 			if income/incomes[previous] > math.Sqrt(float64(quarter+1)/float64(previous+1)) {
 				g.Cumulative++
+			} else if income < incomes[previous] {
+				g.Falling++
 			}
 		}
 		previous = quarter

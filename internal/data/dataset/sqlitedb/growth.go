@@ -6,6 +6,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 )
@@ -42,7 +43,7 @@ func (s *Source) Growth(ctx context.Context) (g dataset.Growth, err error) {
 		r := &rec.Report
 		if quarter := quarterOf[r.Period]; err == nil && !rec.NoReport && quarter != 0 && r.Values[column] > 0 {
 			month := int(math.Round(float64(r.ReportDate) / secondsPerMonth)) // the nearest end of a month, in any time zone
-			key := fiscalYear{r.Subject, month - 3*quarter}
+			key := fiscalYear{strings.Clone(r.Subject), month - 3*quarter}    // the next row overwrites its text
 			incomes := years[key]
 			incomes[quarter-1] = r.Values[column]
 			years[key] = incomes
