@@ -90,7 +90,8 @@ func (f *forgetting) forget(ctx context.Context, r *registry.Registry, v *cluste
 
 // The steps that follow, by the kind of log.
 const (
-	raftRecovery = `1. Save the data of every node that has any: kamaitachi backup -db DIR FILE
+	raftRecovery = `To start a new cluster, start the nodes with new or imported directories. To recover the old cluster:
+1. Save the data of every node that has any: kamaitachi backup -db DIR FILE
 2. Move the data directory of every node of that cluster away.
 3. Restore the newest backup on the node with bootstrap = true: kamaitachi restore -db DIR FILE
 4. Then start the nodes again: that node founds a new cluster.
@@ -132,7 +133,7 @@ func (f *forgetting) confirm(name string) error {
 		return usageError("standard input is not a terminal: confirm with -yes")
 	}
 	fmt.Fprintf(f.Out, "Has it permanently lost its majority or its stream, and are the data of its survivors saved (kamaitachi backup -db DIR FILE)? "+
-		"Type the cluster's name to continue: ")
+		"Or do you no longer need it? Type the cluster's name to continue: ")
 	line, err := bufio.NewReader(io.LimitReader(f.In, 1<<10)).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err

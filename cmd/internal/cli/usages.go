@@ -264,7 +264,7 @@ var memberRemoveText = command.Text{
 var forgetText = command.Text{
 	Name: "forget-cluster", Args: "[flags]", Short: "delete a lost cluster from etcd",
 	Long: "Deletes the founding record of the cluster named in [cluster] from etcd, so that a new cluster can be founded under that " +
-		"name.\nUse it only when the cluster has permanently lost its majority. First save the data of every survivor with kamaitachi " +
+		"name.\nUse it only when the cluster is no longer needed, or has permanently lost its majority.\nFirst save the data of every survivor with kamaitachi " +
 		"backup -db,\nthen move its directory away: a node that still has data would form a cluster of its own afterwards.",
 	Examples: `
   kamaitachi member forget-cluster -config conf/master.ini

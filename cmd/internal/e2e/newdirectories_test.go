@@ -25,7 +25,14 @@ func TestAStartWithNewDirectoriesOnAUsedEtcdNamesItsRemedies(t *testing.T) {
 	c.StartAll()
 	c.Within("the master names the cause", func() bool { return c.Nodes[0].Said("the data directory is new") > 0 })
 	stopAll()
+	master := c.Nodes[0]
+	master.Dir += ".imported"
+	must(t, "import", "-db", master.Dir, legacyFile(t, 100, 200, 300, 400))
+	master.Launch()
+	c.Within("the master rejects its directory", func() bool { return !master.Running() && master.Said("It cannot bootstrap") == 1 })
+
 	must(t, "member", "forget-cluster", "-yes", "-set", "etcd.endpoints="+c.Etcd())
 	c.StartAll()
 	c.AwaitReady()
+	wantTrailing(t, c.Nodes[1].Native, "finance", ",400,400,-40")
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/sys/private"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/server"
+	"github.com/kamaitachi/kamaitachi/server/replica"
 )
 
 // Serve runs a node until ctx ends, then drains it.
@@ -211,6 +212,10 @@ func open(o server.Options, c *conf.Config, m *membership.Membership, p *ports) 
 		}
 	}
 	node, err := server.Open(o)
+	if errors.Is(err, replica.ErrHasData) && c.Server.Bootstrap && !c.FixedPeers() {
+		return nil, fmt.Errorf("%w. It cannot bootstrap, because etcd has a cluster from an earlier start: to replace that cluster, stop "+
+			"all nodes, run `kamaitachi member forget-cluster`, and start this node again, and the others with new directories", err)
+	}
 	if err != nil {
 		return nil, err
 	}
