@@ -3,6 +3,7 @@ package expr
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 	"unsafe"
 )
 
@@ -45,7 +46,8 @@ const (
 	codeEndsWith
 	codeHas
 	codeSetContains
-	codeInList // operand: the type of args[0]
+	codeInList  // operand: the type of args[0]; args[1] is a packedList
+	codeInItems // the same, but each further argument is a uniform item
 	codeAnd
 	codeOr
 	codeNot
@@ -97,6 +99,8 @@ type instruction struct {
 	needs   need // of a condition: what of it is read
 	dst     int32
 	args    []int32
+	inputs  []int32 // the positions of the instructions that compute args, once registers are assigned
+	list    int32   // of codeInList and codeInItems: the index in frame.lists
 	place   Place
 	operand int
 	number  float64
@@ -142,6 +146,8 @@ type code struct {
 	scratch []byte
 	kept    []int32 // registers that are read when a block is done
 	keeps   []need  // what is read of them; those behind its end are read whole
+	results []int32 // the positions of the instructions that compute kept, once registers are assigned
+	lists   int32   // the length of frame.lists
 	size    [banks]int32
 	windows []*window // of its instructions, once registers are assigned
 }
@@ -190,7 +196,7 @@ func (w *window) each(f func(in *instruction)) {
 func (c *code) bytes() int {
 	n := cap(c.list) * int(unsafe.Sizeof(instruction{}))
 	for i := range c.list {
-		n += max(cap(c.list[i].args)*int(unsafe.Sizeof(int32(0))), leastBytes) + len(c.list[i].text)
+		n += 2*max(cap(c.list[i].args)*int(unsafe.Sizeof(int32(0))), leastBytes) + len(c.list[i].text)
 		if w := c.list[i].window; w != nil {
 			n += int(unsafe.Sizeof(*w)+unsafe.Sizeof(*w.args)) + w.args.bytes()
 			if w.key != nil {
@@ -223,7 +229,7 @@ func (c *code) slow() (n int) {
 		case codeWindow:
 			n += 1 + int(in.window.walk.Cost)/stepsPerSlow
 		case codeText, codeSet, codePosition, codePower, codeAtLeastText, codeEqualText,
-			codeContains, codeStartsWith, codeEndsWith, codeHas, codeSetContains, codeLower, codeInList, codeLeast:
+			codeContains, codeStartsWith, codeEndsWith, codeHas, codeSetContains, codeLower, codeInList, codeInItems, codeLeast:
 			n++
 		}
 	}
@@ -261,11 +267,25 @@ func (c *code) look() {
 	}
 }
 
+// link records what folding needs to know of a list whose registers are about to be shared.
+func (c *code) link() {
+	c.results = slices.Clone(c.kept)
+	for i := range c.list {
+		in := &c.list[i]
+		in.inputs = slices.Clone(in.args)
+		if in.code == codeInList || in.code == codeInItems {
+			in.list = c.lists
+			c.lists++
+		}
+	}
+}
+
 // assign gives the instructions registers that are used again as soon as nobody reads them any
 // more, so that the blocks which a long expression works on stay in the processor's nearest cache.
 // Uniform ones keep theirs.
 func (c *code) assign() {
 	c.look()
+	c.link()
 	last := make([]int, len(c.list))
 	for i := range c.list {
 		for _, arg := range c.list[i].args {

@@ -206,6 +206,9 @@ func (c *compiler) comparison(n *node, at context) (value, error) {
 		return left, c.fail(n.args[0], ErrType, "found %s, expected %s", left.typ, hint)
 	}
 	v := value{typ: Condition, id: -1, varies: left.varies}
+	if n.op == opIn && isLongList(n.args[1:]) {
+		return c.inItems(left, n.args[1:], at)
+	}
 	for i, arg := range n.args[1:] {
 		right, err := c.operand(arg, at, left.typ.item())
 		if err != nil {

@@ -121,6 +121,8 @@ func (f *frame) condition(in *instruction, dst *Truth, n int) {
 			dst.True[i/64] |= bit(len(f.sets[in.args[0]].Of(i)) == 0) << (i % 64)
 		}
 		dst.False = without(FirstBits(n), dst.True)
+	case codeInList, codeInItems:
+		f.inList(in, dst, n)
 	default:
 		f.search(in, dst, n)
 	}

@@ -14,10 +14,6 @@ func (f *frame) search(in *instruction, dst *Truth, n int) {
 		f.searchSets(in, b, dst)
 		return
 	}
-	if in.code == codeInList {
-		f.inList(in, dst, n)
-		return
-	}
 	for i, x := range f.texts[in.args[0]][:n] {
 		y := b[i]
 		if x == "" || y == "" {
@@ -91,6 +87,11 @@ func (f *frame) choose(in *instruction, n int) {
 	condition, yes, no := f.truths[in.args[0]].True, in.args[1], in.args[2]
 	switch in.code {
 	case codeSelect:
+		if condition == (Bits{}) { // a branch that no row takes may not have been computed
+			yes = -1
+		} else if without(FirstBits(n), condition) == (Bits{}) {
+			no = -1
+		}
 		f.numbers[in.dst] = f.own.numbers[in.dst][:n]
 		chooseNumbers(f.numbers[in.dst], &condition, f.numbersOf(yes), f.numbersOf(no))
 	case codeSelectTruth:

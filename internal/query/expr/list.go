@@ -4,29 +4,26 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
-	"sort"
-	"strings"
 )
 
 // packedList is the value of a list parameter as one text, so that lists of any length share a
-// program, and caches tell them apart as they do other constants. It has the offset of each item
-// and of the end, and then the sorted items. An empty list is "", which is missing.
+// program, and caches tell them apart as they do other constants. Each item follows its length. An
+// empty list is "", which is missing.
 type packedList string
 
-const offsetBytes = 4
+const lengthBytes = 4
 
 func packList(items []string) packedList {
-	if len(items) == 0 {
-		return ""
-	}
-	slices.Sort(items)
-	end := offsetBytes * (len(items) + 1)
-	offsets := binary.LittleEndian.AppendUint32(nil, uint32(end))
+	slices.Sort(items) // equal sets share cached columns
+	var list []byte
 	for _, item := range items {
-		end += len(item)
-		offsets = binary.LittleEndian.AppendUint32(offsets, uint32(end))
+		list = appendItem(list, item)
 	}
-	return packedList(string(offsets) + strings.Join(items, ""))
+	return packedList(list)
+}
+
+func appendItem(list []byte, item string) []byte {
+	return append(binary.LittleEndian.AppendUint32(list, uint32(len(item))), item...)
 }
 
 // numberKey returns a number or a date as an item.
@@ -37,13 +34,79 @@ func numberKey(x float64) (key [8]byte) {
 	return key
 }
 
-func (p packedList) offset(i int) int {
-	return int(binary.LittleEndian.Uint32([]byte(p[i*offsetBytes:][:offsetBytes])))
+// itemSet is a list as a hash set. A missing item is "".
+type itemSet struct {
+	list  packedList
+	items map[string]bool
+	run   uint64 // that used it last
 }
 
-func (p packedList) has(item string) bool {
-	_, found := sort.Find(p.offset(0)/offsetBytes-1, func(i int) int { return strings.Compare(item, string(p[p.offset(i):p.offset(i+1)])) })
-	return found
+func (i *itemSet) has(item string) bool { return i.items[item] }
+
+// itemsOf returns the list of an instruction. Equal lists of one run, and of consecutive runs,
+// share a set.
+func (m *Machine) itemsOf(f *frame, in *instruction) *itemSet {
+	m.scratch = f.appendList(m.scratch[:0], in)
+	at := slices.IndexFunc(m.lists, func(s *itemSet) bool { return string(s.list) == string(m.scratch) })
+	if at < 0 {
+		m.lists = slices.DeleteFunc(m.lists, func(s *itemSet) bool { return s.run+1 < m.runs })
+		at, m.lists = len(m.lists), append(m.lists, newItemSet(packedList(m.scratch)))
+	}
+	m.lists[at].run = m.runs
+	return m.lists[at]
+}
+
+func newItemSet(list packedList) *itemSet {
+	s := &itemSet{list: list, items: map[string]bool{}}
+	for rest := string(list); rest != ""; {
+		end := lengthBytes + int(binary.LittleEndian.Uint32([]byte(rest[:lengthBytes])))
+		s.items[rest[lengthBytes:end]], rest = true, rest[end:]
+	}
+	return s
+}
+
+// appendList appends the items of an instruction as a packedList.
+func (f *frame) appendList(list []byte, in *instruction) []byte {
+	if in.code == codeInList {
+		return append(list, f.texts[in.args[1]][0]...)
+	}
+	for _, arg := range in.args[1:] {
+		if Type(in.operand).item() == Text {
+			list = appendItem(list, f.texts[arg][0])
+		} else if x := f.numbers[arg][0]; x == x {
+			key := numberKey(x)
+			list = appendItem(list, string(key[:]))
+		} else {
+			list = appendItem(list, "")
+		}
+	}
+	return list
+}
+
+// minLookup is the number of items from which a lookup is faster than a comparison with each.
+const minLookup = 12
+
+// isLongList reports whether the items after "in" are many, and are all literals or parameters.
+func isLongList(items []*node) bool {
+	return len(items) >= minLookup && !slices.ContainsFunc(items, func(n *node) bool {
+		if n.op == opNegate {
+			n = n.args[0]
+		}
+		return n.op != opNumber && n.op != opText && n.op != opDate && n.op != opMissing
+	})
+}
+
+// inItems compiles "x in (a, b, ...)" for a long list.
+func (c *compiler) inItems(left value, items []*node, at context) (value, error) {
+	in := instruction{code: codeInItems, bank: bankOf(Condition), operand: int(left.typ), args: []int32{left.id}}
+	for _, item := range items {
+		v, err := c.operand(item, at, left.typ.item())
+		if err != nil {
+			return v, err
+		}
+		in.args = append(in.args, v.id)
+	}
+	return value{typ: Condition, varies: left.varies, id: c.add(at, in)}, nil
 }
 
 // inList compiles "x in $list".
@@ -73,9 +136,10 @@ func (t Type) item() Type {
 
 // inList looks values up in a list. Nothing is in an empty one, not even a missing value.
 func (f *frame) inList(in *instruction, dst *Truth, n int) {
-	for i, text := range f.texts[in.args[1]][:n] {
-		switch list := packedList(text); {
-		case list == "":
+	list := f.lists[in.list]
+	for i := range n {
+		switch {
+		case list.list == "":
 			dst.set(i, false)
 		case Type(in.operand) == Set:
 			if set := f.sets[in.args[0]].Of(i); len(set) > 0 {
@@ -91,5 +155,8 @@ func (f *frame) inList(in *instruction, dst *Truth, n int) {
 				dst.set(i, list.has(string(key[:])))
 			}
 		}
+	}
+	if list.has("") { // the missing item might equal any value
+		dst.False = Bits{}
 	}
 }

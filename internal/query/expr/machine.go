@@ -18,6 +18,7 @@ type Machine struct {
 	values    [2][]float64 // of the arguments of the window that is reduced, by step
 	spare     [][]float64  // see borrow
 	packed    packed
+	lists     []*itemSet
 	scratch   []byte
 	results   [][]float64
 	sample    sample
@@ -42,7 +43,10 @@ type frame struct {
 		texts   [][BlockSize]string
 		sets    []Sets
 	}
-	windows []windowState
+	windows  []windowState
+	lists    []*itemSet
+	folded   []folded // by instruction
+	schedule []int32  // the instructions that the current run executes for each block
 	// The rest is of lists that run on demand.
 	run      uint64 // whose constants the uniform registers have
 	stepping bool   // the rows are steps, whose windows are computed beforehand
@@ -100,26 +104,9 @@ func newFrame(c *code) *frame {
 	f.texts = make([][]string, len(f.own.texts))
 	f.sets = make([]*Sets, len(f.own.sets))
 	f.windows = make([]windowState, len(c.windows))
+	f.lists, f.folded = make([]*itemSet, c.lists), make([]folded, len(c.list))
 	f.truths = make([]Truth, c.size[bankTruths])
 	return f
-}
-
-// uniform computes what is the same for all blocks.
-func (m *Machine) uniform(f *frame, c *code) {
-	for i := range c.list {
-		if in := &c.list[i]; in.uniform {
-			m.step(f, in, 0, nil, BlockSize)
-		}
-	}
-}
-
-// vary computes what differs between blocks.
-func (m *Machine) vary(f *frame, c *code, number int, b *Block) {
-	for i := range c.list {
-		if in := &c.list[i]; !in.uniform {
-			m.step(f, in, number, b, b.Len)
-		}
-	}
 }
 
 // step carries out an instruction over n subjects.
@@ -150,18 +137,13 @@ func (m *Machine) step(f *frame, in *instruction, number int, b *Block, n int) {
 func (m *Machine) load(f *frame, in *instruction, number int, b *Block, n int) {
 	switch in.code {
 	case codeConstant:
-		f.fill(in.dst, m.constants[in.operand].Number)
+		f.numbers[in.dst] = append(f.own.numbers[in.dst][:0], m.constants[in.operand].Number)
 	case codeImmediate:
-		f.fill(in.dst, in.number)
-	case codeConstantText, codeImmediateText:
-		dst, text := f.own.texts[in.dst][:], in.text
-		if in.code == codeConstantText {
-			text = m.constants[in.operand].Text
-		}
-		for i := range dst {
-			dst[i] = text
-		}
-		f.texts[in.dst] = dst
+		f.numbers[in.dst] = append(f.own.numbers[in.dst][:0], in.number)
+	case codeConstantText:
+		f.texts[in.dst] = append(f.own.texts[in.dst][:0], m.constants[in.operand].Text)
+	case codeImmediateText:
+		f.texts[in.dst] = append(f.own.texts[in.dst][:0], in.text)
 	case codeColumn:
 		f.numbers[in.dst] = b.Numbers(in.place, in.operand, f.own.numbers[in.dst][:n])
 	case codeValue:

@@ -98,7 +98,12 @@ var phrases = map[byte][]string{
 	'S': {"topic", `tag("industry")`, `tag("concept")`, "coalesce(S, S)", "if(C, S, S)"},
 	'C': {"N > 1", "N < N", "cheap", "T = T", "N = N", "N != N", "N <= N", "N >= N", "T != T", "T < T", "T <= T", "T > T", "T >= T", "D = D", "D < D", "D >= D", "N in (1, N)",
 		"T in (T, T)", "D not in (D, D)", "N between N and N", "N not between 1 and 2", "D between D and D", "N is missing", "T is not missing", "S is missing", "D is missing",
-		"(C) is missing", "S has T", "S contains T", "T contains T", "T starts_with T", "T ends_with T", "C and C", "(C or C)", "not C", "not (C)", "if(C, C, C)", "coalesce(C, C)"},
+		"(C) is missing", "S has T", "S contains T", "T contains T", "T starts_with T", "T ends_with T", "C and C", "(C or C)", "not C", "not (C)", "if(C, C, C)", "coalesce(C, C)",
+		"K", "(K and C)", "(C or K)", "not (C and K)", "if(K, C, C)", "if(K, N, N) > 1", "coalesce(K, C)",
+		"N in (0, -1, 2, 0.5, 4, 6, 7, 8, 9, 10, 11, 100)", "N not in (1, 3, -2, 4, 6, 7, 8, 9, 10, 11, 12, missing)",
+		`T not in ("ai", "bank", "a", "b", "c", "d", "e", "f", "g", "h", "i", "j")`},
+	// Conditions that their constants decide.
+	'K': {"1 > 2", "2 > 1", "a > 1 / 0", `"ai" is missing`, "not (K)", "(K or K)", "(K and K)"},
 	'B': {`by = tag("industry")`, "by = category", "by = status"},
 }
 

@@ -103,7 +103,7 @@ func FuzzParams(f *testing.F) {
 		for _, p := range params {
 			items, _ := values[p.name].([]any)
 			for _, item := range items {
-				if text, ok := item.(string); ok && !packedList(p.Text).has(text) {
+				if text, ok := item.(string); ok && !newItemSet(packedList(p.Text)).has(text) {
 					t.Errorf("%q lacks %q", object, text)
 				}
 			}
