@@ -28,6 +28,8 @@ type layout struct {
 	options engine.Options
 	chunks  bool // screens read chunks, and rankings indexes, however few subjects they have
 	racing  bool // reads run beside writes, so there is no twin to compare them with
+
+	uncachedTwin bool // the twin computes each response from the data alone
 }
 
 func allSplit(string) bool { return true }
@@ -63,7 +65,11 @@ func (l layout) open() *sharded {
 		s.shares = append(s.shares, t)
 	}
 	if !l.racing {
-		s.twin = bounded(engine.Options{MaxValues: l.options.MaxValues, Clock: l.options.Clock})().(*target)
+		o := engine.Options{MaxValues: l.options.MaxValues, Clock: l.options.Clock}
+		if l.uncachedTwin {
+			o.ColumnBytes, o.OrderBytes = -1, -1
+		}
+		s.twin = bounded(o)().(*target)
 	}
 	s.link()
 	return s
