@@ -31,6 +31,14 @@ func (b *Bits) And(other Bits) Bits {
 	return other
 }
 
+// Or returns the bits that either set has.
+func (b *Bits) Or(other Bits) Bits {
+	for i := range other {
+		other[i] |= b[i]
+	}
+	return other
+}
+
 // Rows iterates over the bits that are set, in ascending order.
 func (b *Bits) Rows(yield func(int) bool) {
 	for word, left := range b {

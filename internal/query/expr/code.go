@@ -148,6 +148,7 @@ type code struct {
 	keeps   []need  // what is read of them; those behind its end are read whole
 	results []int32 // the positions of the instructions that compute kept, once registers are assigned
 	lists   int32   // the length of frame.lists
+	texts   int     // the number of textual instructions
 	size    [banks]int32
 	windows []*window // of its instructions, once registers are assigned
 }
@@ -216,6 +217,16 @@ const slowAggregate = 8
 // stepsPerSlow is the cost of a window that counts for one slow instruction.
 const stepsPerSlow = 8
 
+// textual reports whether an instruction handles the rows one by one, unless a TextColumn has them.
+func (i *instruction) textual() bool {
+	switch i.code {
+	case codeText, codeSet, codeLower, codeLeast, codeMissingText, codeMissingSet, codeAtLeastText, codeEqualText,
+		codeContains, codeStartsWith, codeEndsWith, codeHas, codeSetContains, codeInList, codeInItems:
+		return !i.uniform
+	}
+	return false
+}
+
 // slow returns how many instructions are slow (Program.Slow).
 func (c *code) slow() (n int) {
 	for i := range c.list {
@@ -228,8 +239,7 @@ func (c *code) slow() (n int) {
 			n += int(bit(in.fn.slow))
 		case codeWindow:
 			n += 1 + int(in.window.walk.Cost)/stepsPerSlow
-		case codeText, codeSet, codePosition, codePower, codeAtLeastText, codeEqualText,
-			codeContains, codeStartsWith, codeEndsWith, codeHas, codeSetContains, codeLower, codeInList, codeInItems, codeLeast:
+		case codePosition, codePower:
 			n++
 		}
 	}
@@ -272,6 +282,7 @@ func (c *code) link() {
 	c.results = slices.Clone(c.kept)
 	for i := range c.list {
 		in := &c.list[i]
+		c.texts += int(bit(in.textual()))
 		in.inputs = slices.Clone(in.args)
 		if in.code == codeInList || in.code == codeInItems {
 			in.list = c.lists

@@ -45,7 +45,7 @@ type Program struct {
 	constants   int
 	work        float64
 	slidingGain float64 // the part of work that consecutive days share
-	slow        int
+	slow, texts int
 	bytes       int
 }
 
@@ -60,6 +60,10 @@ func (p *Program) Cost(subjects, dates int) float64 {
 // Slow returns how many instructions look up each subject by itself, or call a function for it:
 // those take tens of times as long as the others.
 func (p *Program) Slow() int { return p.slow }
+
+// Texts returns how many further instructions are slow if they run and no TextSource has their
+// columns.
+func (p *Program) Texts() int { return p.texts }
 
 // Bytes returns about how much memory the program takes.
 func (p *Program) Bytes() int { return p.bytes }
@@ -201,6 +205,9 @@ func (c *compiler) end() *Program {
 	for _, pass := range c.program.passes {
 		pass.assign()
 		c.program.bytes += pass.bytes()
+	}
+	for _, list := range c.program.outerLists() {
+		c.program.texts += list.texts
 	}
 	for i := range c.program.derived {
 		c.program.bytes += c.program.derived[i].bytes()

@@ -70,12 +70,25 @@ func (m *Machine) uniform(f *frame, c *code) {
 
 // vary computes what differs between blocks.
 func (m *Machine) vary(f *frame, c *code, number int, b *Block) {
+	var source TextSource
+	if c.texts > 0 {
+		source, _ = b.Source.(TextSource)
+		clear(f.columns)
+		f.handled = 0
+	}
 	for _, i := range f.schedule {
-		if in := &c.list[i]; f.folded[i].decided() {
+		switch in := &c.list[i]; {
+		case f.folded[i].decided():
 			f.truths[in.dst] = f.folded[i].truth() // other instructions share the register
-		} else {
+		case source == nil || !in.textual():
 			m.step(f, in, number, b, b.Len)
+		case !f.stepCached(c, int(i), source):
+			m.step(f, in, number, b, b.Len)
+			f.handled += b.Len
 		}
+	}
+	if source != nil {
+		source.SpendTexts(f.handled)
 	}
 }
 

@@ -15,25 +15,25 @@ func (f *frame) search(in *instruction, dst *Truth, n int) {
 		return
 	}
 	for i, x := range f.texts[in.args[0]][:n] {
-		y := b[i]
-		if x == "" || y == "" {
-			continue
+		if y := b[i]; x != "" && y != "" {
+			dst.set(i, textsMatch(in.code, x, y))
 		}
-		var yes bool
-		switch in.code {
-		case codeEqualText:
-			yes = x == y
-		case codeAtLeastText:
-			yes = x >= y
-		case codeContains:
-			yes = strings.Contains(x, y)
-		case codeStartsWith:
-			yes = strings.HasPrefix(x, y)
-		case codeEndsWith:
-			yes = strings.HasSuffix(x, y)
-		}
-		dst.set(i, yes)
 	}
+}
+
+// textsMatch applies a comparison or a search to two texts that are not missing.
+func textsMatch(code opcode, x, y string) bool {
+	switch code {
+	case codeAtLeastText:
+		return x >= y
+	case codeContains, codeSetContains:
+		return strings.Contains(x, y)
+	case codeStartsWith:
+		return strings.HasPrefix(x, y)
+	case codeEndsWith:
+		return strings.HasSuffix(x, y)
+	}
+	return x == y
 }
 
 func (f *frame) searchSets(in *instruction, b []string, dst *Truth) {
@@ -64,16 +64,15 @@ func (f *frame) lower(in *instruction, n int) {
 	f.texts[in.dst] = dst
 }
 
-// least takes the first text of each set, in byte order.
-func (f *frame) least(in *instruction, n int) {
-	dst := f.own.texts[in.dst][:n]
+// firsts fills dst with the first text of each set, in byte order.
+func (s *Sets) firsts(dst []string) []string {
 	clear(dst)
 	for i := range dst {
-		if set := f.sets[in.args[0]].Of(i); len(set) > 0 {
+		if set := s.Of(i); len(set) > 0 {
 			dst[i] = slices.Min(set)
 		}
 	}
-	f.texts[in.dst] = dst
+	return dst
 }
 
 // set makes the condition of a subject known.

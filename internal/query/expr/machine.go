@@ -45,8 +45,10 @@ type frame struct {
 	}
 	windows  []windowState
 	lists    []*itemSet
-	folded   []folded // by instruction
-	schedule []int32  // the instructions that the current run executes for each block
+	folded   []folded      // by instruction
+	schedule []int32       // the instructions that the current run executes for each block
+	columns  []*TextColumn // by instruction: the column that its register has in this block, or nil
+	handled  int           // see TextSource.SpendTexts
 	// The rest is of lists that run on demand.
 	run      uint64 // whose constants the uniform registers have
 	stepping bool   // the rows are steps, whose windows are computed beforehand
@@ -105,6 +107,7 @@ func newFrame(c *code) *frame {
 	f.sets = make([]*Sets, len(f.own.sets))
 	f.windows = make([]windowState, len(c.windows))
 	f.lists, f.folded = make([]*itemSet, c.lists), make([]folded, len(c.list))
+	f.columns = make([]*TextColumn, len(c.list))
 	f.truths = make([]Truth, c.size[bankTruths])
 	return f
 }
@@ -123,7 +126,7 @@ func (m *Machine) step(f *frame, in *instruction, number int, b *Block, n int) {
 	case in.code == codeLower:
 		f.lower(in, n)
 	case in.code == codeLeast:
-		f.least(in, n)
+		f.texts[in.dst] = f.sets[in.args[0]].firsts(f.own.texts[in.dst][:n])
 	case in.code == codePack:
 		m.packed.pack(f, in, n)
 	case in.code == codeUnpack:

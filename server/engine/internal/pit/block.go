@@ -2,6 +2,7 @@ package pit
 
 import (
 	"math/bits"
+	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -65,9 +66,26 @@ func (b *Block) Keep(only *expr.Bits) {
 
 // AppendNumbers appends the numbers of some subjects of the block.
 func (b *Block) AppendNumbers(dst []uint32, some expr.Bits) []uint32 {
+	if b.Chunk >= 0 {
+		return AppendRows(dst, b.Chunk, some)
+	}
 	for word, left := range some {
 		for ; left != 0; left &= left - 1 {
 			dst = append(dst, b.Number(word*64+bits.TrailingZeros64(left)))
+		}
+	}
+	return dst
+}
+
+// AppendRows appends the numbers of some subjects of a chunk.
+func AppendRows(dst []uint32, chunk int, rows expr.Bits) []uint32 {
+	for word, left := range rows {
+		n, first := bits.OnesCount64(left), uint32(chunk<<model.ChunkBits|word*64)
+		dst = slices.Grow(dst, n)[:len(dst)+n]
+		added := dst[len(dst)-n:]
+		for i := range added {
+			added[i] = first + uint32(bits.TrailingZeros64(left))
+			left &= left - 1
 		}
 	}
 	return dst

@@ -20,6 +20,7 @@ type budget struct {
 	dates   *schedule
 
 	spare   int     // values that a quick screen may still compute (quick.go)
+	texts   int     // see spendTexts
 	charged float64 // see charge; the sum over all dates of the request
 }
 

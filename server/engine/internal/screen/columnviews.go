@@ -26,9 +26,10 @@ type columnViews struct {
 
 // columnView is a column of 256 subjects: one of a chunk, or a part of a derived one.
 //
-// The one pointer comes first, so that the garbage collector does not scan the values.
+// The pointers come first, so that the garbage collector does not scan the values.
 type columnView struct {
 	at      *atomic.Pointer[columnView]     // where queries find it
+	texts   *expr.TextColumn                // of a column of texts, in place of values
 	pending [len(expr.Bits{})]atomic.Uint64 // the rows whose values are not computed yet
 	checked atomic.Uint64                   // 1 + the draft of a root for which of and present were found to hold
 	used    atomic.Bool                     // since the hand of the cache was here
@@ -41,7 +42,15 @@ type columnView struct {
 
 // valuesPadding lets the values begin with a cache line: Go's allocator puts 8 bytes before an
 // object of this size.
-const valuesPadding = 40
+const valuesPadding = 32
+
+// extra returns the memory of the texts, in views.
+func (c *columnView) extra() int {
+	if c.texts == nil {
+		return 0
+	}
+	return (c.texts.Bytes() + viewBytes - 1) / viewBytes
+}
 
 // use returns the values.
 func (c *columnView) use() []float64 {
@@ -97,6 +106,7 @@ type columnCache struct {
 
 	mu      sync.Mutex
 	kept    []*columnView
+	extra   int // the sum of columnView.extra over kept
 	hand    int
 	derived derivedColumns
 }
@@ -116,7 +126,12 @@ func (c *columnCache) room() int { return c.limit - (c.index.Bytes()+viewBytes-1
 func (c *columnCache) shrink() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for len(c.kept) > c.room() {
+	c.trim()
+}
+
+// trim evicts views until the rest fits. The caller holds mu.
+func (c *columnCache) trim() {
+	for len(c.kept)+c.extra > c.room() {
 		place, _ := c.evict()
 		c.remove(place)
 	}
@@ -140,6 +155,7 @@ func (c *columnCache) evict() (place int, turned bool) {
 // remove closes a place of kept.
 func (c *columnCache) remove(place int) {
 	last := len(c.kept) - 1
+	c.extra -= c.kept[place].extra()
 	c.kept[place] = c.kept[last]
 	c.kept[place].place = place
 	c.kept[last] = nil
@@ -150,7 +166,7 @@ func (c *columnCache) remove(place int) {
 func (c *columnCache) bytes() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.index.Bytes() + len(c.kept)*viewBytes + c.derived.size*int(unsafe.Sizeof(uintptr(0)))
+	return c.index.Bytes() + (len(c.kept)+c.extra)*viewBytes + c.derived.size*int(unsafe.Sizeof(uintptr(0)))
 }
 
 // column returns a column of the newest reports of a chunk, or nil where there is no room for
@@ -178,21 +194,25 @@ func (c *columnCache) put(v, before *columnView) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if before != nil && before.place < len(c.kept) && c.kept[before.place] == before {
-		v.place = before.place
-		c.kept[v.place] = v
-		return
-	}
-	if len(c.kept) < c.room() {
+	switch {
+	case before != nil && before.place < len(c.kept) && c.kept[before.place] == before:
+		c.replace(before.place, v)
+	case len(c.kept)+c.extra < c.room():
 		v.place = len(c.kept)
-		c.kept = append(c.kept, v)
-		return
+		c.kept, c.extra = append(c.kept, v), c.extra+v.extra()
+	default:
+		place, turned := c.evict()
+		if c.replace(place, v); turned {
+			c.index.Age()
+		}
 	}
-	place, turned := c.evict()
+	c.trim()
+}
+
+// replace gives a place of kept to another view.
+func (c *columnCache) replace(place int, v *columnView) {
+	c.extra += v.extra() - c.kept[place].extra()
 	v.place, c.kept[place] = place, v
-	if turned {
-		c.index.Age()
-	}
 }
 
 // reportedRows returns the rows of a chunk that have a report.

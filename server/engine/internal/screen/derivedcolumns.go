@@ -42,7 +42,7 @@ func (d *derivedColumn) fetch() {
 // changing the column, but for reports and attributes, whose changes the views note.
 type derivedKey struct {
 	epoch    uint64
-	slot     int    // of the table; -1 = the column is of subjects
+	slot     int    // of the table; or groupSlot, or textSlot
 	catalog  uint64 // its version
 	yearEnds uint64 // root.yearEnds
 	from, to int64  // the report dates that count
@@ -52,6 +52,9 @@ type derivedKey struct {
 	slid     bool   // see schedule.manyDates
 	derivedID
 }
+
+// The slots of columns that depend only on the attributes of subjects.
+const groupSlot, textSlot = -1, -2
 
 // derivedID says which derived column of a table it is.
 type derivedID struct {
@@ -105,7 +108,7 @@ func (c *columnCache) derivedColumn(key *derivedKey, chunks int, create bool) *d
 	for all.recent.Len() > 0 && all.size+derivedFixed+len(d.views) > c.limit*pointersPerView {
 		c.drop(all.recent.Back().Value.(*derivedColumn))
 	}
-	if key.slot < 0 {
+	if key.slot == groupSlot {
 		d.groups = newGroupNumbers()
 	}
 	all.byKey[d.key], d.recent = d, all.recent.PushFront(d)

@@ -77,7 +77,7 @@ func (gl *groupLookup) by(key expr.GroupKey) *universeGroups {
 		}
 	}
 	g := universeGroups{key: key}
-	id := derivedKey{epoch: gl.reader.Root.Epoch(), slot: -1, derivedID: derivedID{id: key.Kind, column: attributeColumn(key.By)}}
+	id := derivedKey{epoch: gl.reader.Root.Epoch(), slot: groupSlot, derivedID: derivedID{id: key.Kind, column: attributeColumn(key.By)}}
 	if g.column = gl.cache.groupColumn(&id, gl.reader.Root); g.column != nil {
 		g.groupNumbers = g.column.groups
 	} else {

@@ -100,8 +100,12 @@ func (m *memberSet) restrict(members []uint32) {
 func (m *memberSet) mask(members []uint32) {
 	m.masks, m.chunks = buffers.Sized(m.masks, m.root.ChunkCount()), m.chunks[:0]
 	clear(m.masks)
-	for _, n := range members {
-		m.masks[n>>model.ChunkBits].Set(int(n & model.ChunkMask))
+	for i := 0; i < len(members); { // neighbours mostly share a word, which stays in a register
+		first, word := members[i], uint64(0)
+		for ; i < len(members) && members[i]/64 == first/64; i++ {
+			word |= 1 << (members[i] % 64)
+		}
+		m.masks[first>>model.ChunkBits][first&model.ChunkMask/64] |= word
 	}
 	for i := range m.masks {
 		if m.masks[i] != (expr.Bits{}) {

@@ -9,6 +9,8 @@ const (
 	// maxQuickSlow bounds the subjects, times the instructions that look up each by itself
 	// (expr.Program.Slow), of about 30 ns.
 	maxQuickSlow = 2_000
+	// maxQuickTexts bounds the instructions on texts that chunks pay for only as they run them.
+	maxQuickTexts = 32
 	// maxQuickList bounds the subjects that are no part of a chunk, whose columns are not cached.
 	maxQuickList = 256
 	// quickSpare is how many values may be computed anew: those that a few writes have changed.
@@ -25,9 +27,12 @@ func (b *budget) checkQuick(p *screenProgram) error {
 	if b.view.Share != nil && (p.reads().HasOthers() || len(p.reads().Ends) > 0) {
 		return ErrExpensive // series or ends of tables must come from other shards
 	}
-	slow := p.picks.Slow()
+	slow, texts := p.picks.Slow(), p.picks.Texts()
 	if p.shows.AcrossUniverse() {
-		slow += p.shows.Slow()
+		slow, texts = slow+p.shows.Slow(), texts+p.shows.Texts()
+	}
+	if !b.members.chunked || texts > maxQuickTexts {
+		slow += texts
 	}
 	if slow*b.members.size() > maxQuickSlow || !b.members.chunked && b.members.size() > maxQuickList {
 		return ErrExpensive
@@ -45,6 +50,13 @@ func (b *budget) Spend(values int) bool {
 		return false
 	}
 	return true
+}
+
+// spendTexts notes that texts of a chunk were handled one by one.
+func (b *budget) spendTexts(n int) {
+	if b.texts += n; b.view.Quick && b.texts > maxQuickSlow {
+		b.reader.Fail(ErrExpensive)
+	}
 }
 
 // ErrExpensive means that a quick screen would hold up an event loop.

@@ -124,8 +124,10 @@ func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float
 			return values
 		}
 		copy(dst, values) // which may be a view
-		s.DropAbsent(at, dst)
-		return dst
+		if c := d.Shown.Chunk(s.Chunk); c != nil {
+			missingBut(reportedRows(c), dst)
+		}
+		return s.dropOld(d, dst, at.Within, dst)
 	case d.Shown == nil && s.Chunk < 0 && s.universe.members.paged && !s.deriving && !at.Other:
 		if values := s.cachedAt(d, column, dst); values != nil {
 			return values // without a search in the series of each row
@@ -190,10 +192,28 @@ func (s *subjectBlock) headsOf(d *pit.Table, a expr.Attribute, dst []float64) []
 		if values := s.headsAt(d, a); values != nil {
 			return values
 		}
+	} else if values := s.shownHeads(d, a, dst); values != nil {
+		return values
 	} else if values := s.swept(d, attributeColumn(a), dst); values != nil {
 		return values
 	}
 	return s.Heads(d.Slot, a, dst)
+}
+
+// headsID is the id of the derived columns of shownHeads.
+const headsID = "heads"
+
+// shownHeads returns an attribute of the newest reports of a chunk from a derived column, or nil.
+// Unlike a view of the chunk, that column outlives ticks.
+func (s *subjectBlock) shownHeads(d *pit.Table, a expr.Attribute, dst []float64) []float64 {
+	if d.Shown != d.Base || s.Chunk < 0 || s.deriving || !s.universe.dates.caches() {
+		return nil
+	}
+	values, from := s.derived(d, derivedID{headsID, attributeColumn(a)}, &expr.Inputs{Tables: []int{d.Slot}}, dst)
+	if from != nil {
+		values = s.StoreDerived(from.Heads(d.Slot, a, s.derivation.values[:]))
+	}
+	return values
 }
 
 // Values implements expr.Source.

@@ -25,6 +25,7 @@ type universe struct {
 	derived columnLookup
 	across  acrossColumns
 	groups  groupLookup
+	texts   textLookup
 	block   subjectBlock
 	ends    tableEnds
 
@@ -40,6 +41,7 @@ type universe struct {
 var (
 	_ expr.CachingUniverse = (*universe)(nil)
 	_ expr.DerivedSource   = (*subjectBlock)(nil)
+	_ expr.TextSource      = (*subjectBlock)(nil)
 )
 
 // init gives each part of a new universe what it needs.
@@ -50,6 +52,7 @@ func (u *universe) init(s *Service) {
 	u.derived = columnLookup{cache: &s.columns, reader: &u.reader, members: &u.members, dates: &u.dates,
 		admission: admission{seen: &s.columns.seen, dates: &u.dates}}
 	u.across = acrossColumns{cache: &s.columns, reader: &u.reader, dates: &u.dates}
+	u.texts = textLookup{cache: &s.columns, reader: &u.reader, budget: &u.budget}
 	u.groups = groupLookup{cache: &s.columns, reader: &u.reader}
 }
 
@@ -128,8 +131,9 @@ func (u *universe) end() {
 	u.derived.forget()
 	u.derived.admission.end(u.reader.Err() == nil)
 	u.groups.end()
+	u.texts.end()
 	u.service.countWork(u.formulaValues, u.reader.End())
-	u.across.list, u.budget.charged, u.formulaValues = nil, 0, 0
+	u.across.list, u.budget.charged, u.budget.texts, u.formulaValues = nil, 0, 0, 0
 	u.question, u.scope, u.clock, u.ends = nil, scope{}, nil, tableEnds{}
 	u.ctx, u.View = nil, View{}
 }

@@ -1,0 +1,97 @@
+package screen
+
+import (
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
+)
+
+// textLookup finds the derived columns of tags and other texts. A view has today's attributes of
+// all subjects of its chunk, whatever their tables and whether or not they are hidden. It is valid
+// while the chunk has the same AttributeVersion, which also changes when a dated version begins.
+type textLookup struct {
+	cache  *columnCache
+	reader *pit.Reader
+	budget *budget
+	used   []textUse
+}
+
+type textUse struct {
+	key    expr.TextKey
+	column *derivedColumn // nil = it is not cached
+}
+
+// viewsPerText is the size of the cache, in views for each chunk, below which texts are not cached.
+// Building an index costs several plain reads, so it must not be evicted before its next use.
+const viewsPerText = 48
+
+func (t *textLookup) end() {
+	clear(t.used)
+	t.used = t.used[:0]
+}
+
+func (t *textLookup) column(key expr.TextKey) *derivedColumn {
+	for i := range t.used {
+		if t.used[i].key == key {
+			return t.used[i].column
+		}
+	}
+	rt, use := t.reader.Root, textUse{key: key}
+	if rt.ChunkCount()*viewsPerText <= t.cache.limit {
+		id := derivedID{id: key.Kind, column: int(key.Attribute)<<2 | int(flag(key.First)<<1|flag(key.Lower))}
+		use.column = t.cache.derivedColumn(&derivedKey{epoch: rt.Epoch(), slot: textSlot, derivedID: id}, rt.ChunkCount(), true)
+	}
+	t.used = append(t.used, use)
+	return use.column
+}
+
+// of returns the texts of a chunk on the day of the query, or nil if they are not cached.
+func (t *textLookup) of(chunk int, key expr.TextKey) *expr.TextColumn {
+	rt := t.reader.Root
+	if chunk < 0 || t.reader.PastAttributes() && rt.HasTimelines(chunk) {
+		return nil
+	}
+	column := t.column(key)
+	if column == nil {
+		return nil
+	}
+	at, version := &column.views[chunk], rt.AttributeVersion(chunk)
+	before := at.Load()
+	if before != nil && before.of == version {
+		before.use()
+		return before.texts
+	}
+	if before != nil && before.of > version || !t.budget.Spend(quickSpare/2) {
+		return nil
+	}
+	v := &columnView{at: at, of: version, texts: t.read(chunk, key)}
+	v.use()
+	t.cache.put(v, before)
+	return v.texts
+}
+
+func (t *textLookup) read(chunk int, key expr.TextKey) *expr.TextColumn {
+	var all pit.Block
+	all.Begin(t.reader, chunk, nil)
+	for row := range model.ChunkRows {
+		if t.reader.Root.LookupSubject(all.Number(row)) != nil {
+			all.Members.Set(row)
+		}
+	}
+	return expr.NewTextColumn(key, &all)
+}
+
+// TextColumn implements expr.TextSource.
+func (s *subjectBlock) TextColumn(key expr.TextKey) *expr.TextColumn {
+	if s.Members == (expr.Bits{}) { // such as the chunks of other tables' subjects
+		return nil
+	}
+	return s.universe.texts.of(s.Chunk, key)
+}
+
+// SpendTexts implements expr.TextSource. checkQuick has counted the texts of a list.
+func (s *subjectBlock) SpendTexts(n int) {
+	if s.Chunk >= 0 && s.Members != (expr.Bits{}) {
+		s.universe.budget.spendTexts(n)
+	}
+}
