@@ -41,6 +41,8 @@ type Usage struct {
 	Current    []int   // the slots of the tables whose current reports are read, not only earlier reports
 	YearToDate Mixture // the first in the query
 	MayRank    bool    // a function of the universe may stand inside a function over time
+
+	quotesLiterals bool // a function over time, which a notice may quote, has a literal or a parameter
 }
 
 // SpanUsage is a Flow or YTD indicator whose span changes the outcome of a comparison.
@@ -290,6 +292,7 @@ func (w *walkForUsage) walkCall(n *node, at usageContext) dimension {
 		}
 		return nil
 	case n.fn.Family == syntax.OfPeriods:
+		w.tables[0].quotesLiterals = w.tables[0].quotesLiterals || hasLiteral(n)
 		defer w.noteTraps(n) // after the arguments, whose order is that of the usages
 		at.months, at.recent = at.months+lookBack(n), at.recent || n.last
 		at.events = at.events || n.last && n.fn.Window

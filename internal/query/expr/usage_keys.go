@@ -3,6 +3,7 @@ package expr
 import (
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
@@ -13,7 +14,8 @@ type KeyUsage struct {
 	Literal bool      // the key is not computed
 	Reads   []KeyRead // in the order of the text
 
-	machine   *Machine // computes the key
+	machines  *sync.Pool // of *Machine, which compute the key
+	bytes     int        // of their program
 	constants []Constant
 	err       error // of compiling the key
 }
@@ -30,15 +32,36 @@ func Qualified(table, name string) string {
 	return spelled(&node{op: opName, table: table, name: name})
 }
 
-// Keys calls each with the keys of every block of a universe; "" = the row reads no other subject.
-// A key inside a function over time is that of the current report.
-func (k *KeyUsage) Keys(u Universe, each func(keys []string)) error {
+// Keys calls each with the keys of every block of a universe, and the members that have them. A
+// key may come several times. A key inside a function over time is that of the current report.
+func (k *KeyUsage) Keys(u Universe, each func(key string, rows Bits)) error {
 	if k.err != nil {
 		return k.err
 	}
-	k.machine.Begin(k.constants)
-	return k.machine.Finish(u, func(_ int, r *Results) error {
-		each(r.Texts(0))
+	m := k.machines.Get().(*Machine)
+	defer k.machines.Put(m)
+	m.Begin(k.constants)
+	list := m.program.passes[0]
+	return m.Finish(u, func(_ int, r *Results) error {
+		report := func(key string, rows Bits) {
+			if rows = rows.And(r.Members); key != "" && rows != (Bits{}) {
+				each(key, rows)
+			}
+		}
+		switch column := r.frame.columns[list.results[0]]; {
+		case column != nil:
+			for i, key := range column.distinct {
+				report(key, column.rows[i])
+			}
+		case list.list[list.results[0]].uniform:
+			report(r.Texts(0)[0], r.Members)
+		default:
+			for i, key := range r.Texts(0) {
+				var row Bits
+				row.Set(i)
+				report(key, row)
+			}
+		}
 		return nil
 	})
 }
@@ -161,7 +184,8 @@ func (k *keyFinder) walkOf(n *node, at keyContext) {
 	var key value
 	if key, use.err = k.keyAlong(inner.path, context{}); use.err == nil {
 		k.show(key, needBoth)
-		use.machine = NewMachine(k.end())
+		program := k.end()
+		use.machines, use.bytes = &sync.Pool{New: func() any { return NewMachine(program) }}, program.bytes
 	}
 }
 

@@ -53,6 +53,7 @@ type Query struct {
 	Formulas Formulas // required if a usage has the universe of a formula
 	Memo     *Memo    // required if Simulated, and nil otherwise
 
+	Chunks Chunks // may be nil
 	Cache  Cache
 	Cached bool // the query has read cached columns, so Cache.AppendCurrent pays
 }
@@ -66,8 +67,8 @@ type Cache interface {
 	AppendCurrent(dst []pit.Current, t *pit.Table, numbers []uint32) []pit.Current
 }
 
-// Audit applies the rules to one result at a time. It runs after the query and looks up the reports
-// itself, so it does not matter which values came from caches.
+// Audit applies the rules to one result at a time. It runs after the query and finds its own
+// facts, so it does not matter which of the query's values came from caches.
 //
 // Call Reset, fill in Subjects, and call Begin, Inspect, FollowUp and Describe. Errors stay in the
 // reader.
@@ -75,6 +76,8 @@ type Audit struct {
 	Query
 	// Subjects has this node's subjects by expr.Scope. Each list contains the lists before it.
 	Subjects [BeforeAmong + 1][]uint32
+	// Rows may have the subjects of a scope instead, by ascending chunk.
+	Rows [BeforeAmong + 1][]ChunkRows
 
 	reader   *pit.Reader
 	found    []foundReports
@@ -94,7 +97,7 @@ type foundReports struct {
 // Reset releases the previous result, and keeps the memory of its lists.
 func (a *Audit) Reset() {
 	for scope := range a.Subjects {
-		a.Subjects[scope] = a.Subjects[scope][:0]
+		a.Subjects[scope], a.Rows[scope] = a.Subjects[scope][:0], a.Rows[scope][:0]
 	}
 	a.Query, a.found = Query{}, a.found[:0]
 	a.reader, a.day, a.findings = nil, nil, nil
@@ -108,13 +111,23 @@ func (a *Audit) Begin(r *pit.Reader, q Query) {
 	}
 }
 
+// list returns the subjects of a scope.
+func (a *Audit) list(scope expr.Scope) []uint32 {
+	if len(a.Subjects[scope]) == 0 {
+		for _, c := range a.Rows[scope] {
+			a.Subjects[scope] = pit.AppendRows(a.Subjects[scope], c.Chunk, c.Rows)
+		}
+	}
+	return a.Subjects[scope]
+}
+
 // Current returns the current reports that the subjects of a scope have in a table. In a panel, a
 // report of a daily table may be an earlier report of the same type; older finds its day.
 func (a *Audit) Current(slot int, scope expr.Scope) []pit.Current {
 	if a.day != nil {
 		return a.day
 	}
-	numbers := a.Subjects[scope]
+	numbers := a.list(scope)
 	for i := range a.found {
 		if f := &a.found[i]; f.slot == slot && f.subjects == len(numbers) {
 			return f.reports
@@ -152,7 +165,7 @@ func (a *Audit) reached(scope expr.Scope) []uint32 {
 	if a.Reached != nil {
 		return a.Reached[scope]
 	}
-	return a.Subjects[scope]
+	return a.list(scope)
 }
 
 func (a *Audit) daily(slot int) bool {

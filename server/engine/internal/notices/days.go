@@ -25,11 +25,20 @@ func (a *Audit) older(slot int, scope expr.Scope, day int64) []ReportDay {
 		return a.old // fresh has left out all such subjects
 	}
 	if a.Sweep != nil && a.daily(slot) { // other tables have rules that need the whole reports anyway
-		a.old = a.Sweep.AppendOlder(a.old, a.reader.Table(slot), a.Subjects[scope], day)
+		a.old = a.Sweep.AppendOlder(a.old, a.reader.Table(slot), a.list(scope), day)
 		return a.old
 	}
 	if a.Panel && a.daily(slot) {
-		a.old = a.Memo.appendOlder(a.old, a.reader.Table(slot), a.Subjects[scope], day)
+		a.old = a.Memo.appendOlder(a.old, a.reader.Table(slot), a.list(scope), day)
+		return a.old
+	}
+	if d := a.reader.Table(slot); a.hasFact(d, dayFact, scope) {
+		for rows, days := range a.facts(d, dayFact, scope) {
+			old := rows.and(expr.AtMost(days, float64(day-1)))
+			for row := range old.Rows.Rows {
+				a.old = append(a.old, ReportDay{old.number(row), int64(days[row])})
+			}
+		}
 		return a.old
 	}
 	for _, c := range a.Current(slot, scope) {

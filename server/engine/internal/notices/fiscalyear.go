@@ -14,20 +14,36 @@ func countAssumed(a *Audit, use *expr.Usage, t *tableFindings) {
 	if !use.Periods || d.Rules().Monthly {
 		return
 	}
-	date, inQuarter := int64(series.NoDate), false // most subjects have the same report date
-	for _, c := range a.Current(use.Table, expr.WholeUniverse) {
-		if c.Date != date && !use.Fiscal {
-			date = c.Date
-			_, inQuarter = expr.Calendar{YearEnd: pit.December}.Period(pit.DayOf(date))
-		}
-		if inQuarter || !a.holds(factAssumed, d, c.Number, func(of series.Cursor) bool { return d.AssumesYearEnd(of, c) }) {
-			continue
-		}
-		if key := a.reader.Root.Key(c.Number); t.assumed == 0 || key < t.assumedExample {
+	add := func(number uint32) {
+		if key := a.reader.Root.Key(number); t.assumed == 0 || key < t.assumedExample {
 			t.assumedExample = key
 		}
 		t.assumed++
 	}
+	affects := offQuarterFact
+	if use.Fiscal {
+		affects = assumedFact
+	}
+	if a.hasFact(d, affects, expr.WholeUniverse) {
+		for _, number := range a.having(d, affects, expr.WholeUniverse) {
+			add(number)
+		}
+		return
+	}
+	date, inQuarter := int64(series.NoDate), false // most subjects have the same report date
+	for _, c := range a.Current(use.Table, expr.WholeUniverse) {
+		if c.Date != date && !use.Fiscal {
+			date, inQuarter = c.Date, inCalendarQuarter(c.Date)
+		}
+		if !inQuarter && a.holds(factAssumed, d, c.Number, func(of series.Cursor) bool { return d.AssumesYearEnd(of, c) }) {
+			add(c.Number)
+		}
+	}
+}
+
+func inCalendarQuarter(date int64) bool {
+	_, ok := expr.Calendar{YearEnd: pit.December}.Period(pit.DayOf(date))
+	return ok
 }
 
 // assumedFiscalYear finds subjects whose values depend on the assumption that their year ends in

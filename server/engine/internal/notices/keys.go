@@ -20,17 +20,27 @@ type keyFindings struct {
 
 // affected counts the subjects of the query that have one kind of fault.
 type affected struct {
-	numbers map[uint32]bool // this node's
+	numbers []uint64 // a bit for each of this node's
 	count   int
 	example string // the smallest description of a fault
 }
 
+func (a *affected) has(number uint32) bool {
+	return int(number/64) < len(a.numbers) && a.numbers[number/64]>>(number%64)&1 != 0
+}
+
 func (a *affected) add(number uint32, fault string) {
-	if a.numbers == nil {
-		a.numbers, a.example = map[uint32]bool{}, fault
+	if a.numbers == nil || fault < a.example {
+		a.example = fault
 	}
-	a.numbers[number] = true
-	a.count, a.example = len(a.numbers), min(a.example, fault)
+	if a.has(number) {
+		return
+	}
+	for int(number/64) >= len(a.numbers) {
+		a.numbers = append(a.numbers, 0)
+	}
+	a.numbers[number/64] |= 1 << (number % 64)
+	a.count++
 }
 
 // first is the partial.Value of the first round. Without findings it is empty, as second is.
@@ -100,23 +110,17 @@ func countKeys(a *Audit, use *expr.Usage, _ *tableFindings) {
 
 // inspect adds the subjects for which a call reads nothing, or a report that is too old on a day.
 func (k *keyFindings) inspect(a *Audit, use *expr.KeyUsage, day int64) {
-	rows := &keyRows{reader: a.reader, numbers: a.Subjects[use.Scope]}
-	if a.Ranking { // its lists also have subjects without a report
-		rows.numbers = nil
-		for _, c := range a.Current(a.reader.Own, use.Scope) {
-			rows.numbers = append(rows.numbers, c.Number)
-		}
-	}
+	rows := keyRowsOf(a, use.Scope)
 	defer rows.source.End()
-	faults := map[string]keyFault{"": {}}
-	a.reader.Fail(use.Keys(rows, func(keys []string) {
-		for i, key := range keys {
-			fault, ok := faults[key]
-			if !ok {
-				fault = k.faultOf(a, use, key, day)
-				faults[key] = fault
-			}
-			if fault.kind != nil {
+	faults := map[string]keyFault{}
+	a.reader.Fail(use.Keys(rows, func(key string, readers expr.Bits) {
+		fault, ok := faults[key]
+		if !ok {
+			fault = k.faultOf(a, use, key, day)
+			faults[key] = fault
+		}
+		if fault.kind != nil {
+			for i := range readers.Rows {
 				fault.kind.add(rows.source.Number(i), fault.text)
 			}
 		}
@@ -190,28 +194,65 @@ func staleKeys(a *Audit) protocol.Notice {
 	return notice(protocol.NoticeStale, k.stale.count, "the function of finds only old reports for %s: %s", subjects(k.stale.count), k.stale.example)
 }
 
-// keyRows is a list of subjects as an expr.Universe that uses no cache.
+// keyRows is some subjects as an expr.Universe that caches only texts.
 type keyRows struct {
 	reader  *pit.Reader
 	numbers []uint32
+	chunks  []ChunkRows // in place of numbers
 	source  ungrouped
+}
+
+func keyRowsOf(a *Audit, scope expr.Scope) *keyRows {
+	rows := &keyRows{reader: a.reader}
+	switch {
+	case a.Ranking: // its lists also have subjects without a report
+		for _, c := range a.Current(a.reader.Own, scope) {
+			rows.numbers = append(rows.numbers, c.Number)
+		}
+	case a.Chunks != nil && len(a.Rows[scope]) > 0:
+		rows.chunks, rows.source.cache = a.Rows[scope], a.Chunks
+	default:
+		rows.numbers = a.list(scope)
+	}
+	return rows
 }
 
 // ungrouped is a block as an expr.Source. A key has no function of the universe, so the subjects
 // need no groups.
-type ungrouped struct{ pit.Block }
+type ungrouped struct {
+	pit.Block
+	cache Chunks // nil unless the block is a chunk
+}
+
+func (u *ungrouped) TextColumn(key expr.TextKey) *expr.TextColumn {
+	if u.cache == nil {
+		return nil
+	}
+	return u.cache.Texts(u.Chunk, key)
+}
+
+// SpendTexts charges nothing, because the query has been admitted with the same keys.
+func (*ungrouped) SpendTexts(int) {}
 
 func (*ungrouped) Groups(_ expr.GroupKey, dst []int32) []int32 {
 	clear(dst)
 	return dst
 }
 
-func (k *keyRows) Blocks() int { return (len(k.numbers) + expr.BlockSize - 1) / expr.BlockSize }
+func (k *keyRows) Blocks() int {
+	return len(k.chunks) + (len(k.numbers)+expr.BlockSize-1)/expr.BlockSize
+}
 
 func (k *keyRows) Block(i int) (expr.Block, error) {
-	b, rest := &k.source, k.numbers[i*expr.BlockSize:]
-	b.Begin(k.reader, -1, rest[:min(len(rest), expr.BlockSize)])
-	b.Members = expr.FirstBits(b.Len)
+	b := &k.source
+	if k.chunks != nil {
+		b.Begin(k.reader, k.chunks[i].Chunk, nil)
+		b.Members = k.chunks[i].Rows
+	} else {
+		rest := k.numbers[i*expr.BlockSize:]
+		b.Begin(k.reader, -1, rest[:min(len(rest), expr.BlockSize)])
+		b.Members = expr.FirstBits(b.Len)
+	}
 	return expr.Block{Source: b, Len: b.Len, Members: b.Members}, k.Check()
 }
 

@@ -21,7 +21,7 @@ func countLate(a *Audit, f *findings) {
 			if k%expr.BlockSize == 0 && !a.reader.Proceed() {
 				return
 			}
-			if f.late.numbers[number] || !mayDeclareLate(a, a.reader.Table(reach.Table()), number) {
+			if f.late.has(number) || !mayDeclareLate(a, a.reader.Table(reach.Table()), number) {
 				continue
 			}
 			d := a.reader.Reached(number, reach.Walks, a.Since)

@@ -17,6 +17,12 @@ func countUnknown(a *Audit, use *expr.Usage, t *tableFindings) {
 		return
 	}
 	d, recent := a.reader.Table(use.Table), pit.EndOfDay(pit.DayOf(cutoff.Seconds)-filingDelay)
+	if a.reader.Known.Given && a.hasFact(d, undeclaredFact, expr.WholeUniverse) {
+		for rows, dates := range a.facts(d, undeclaredFact, expr.WholeUniverse) {
+			t.undeclared += rows.and(expr.AtLeast(dates, float64(recent+1))).count()
+		}
+		return
+	}
 	for _, c := range a.Current(use.Table, expr.WholeUniverse) {
 		switch {
 		case !a.reader.Known.Given && declaredAfter(d, c, cutoff.Seconds, use.Months):

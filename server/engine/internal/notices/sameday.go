@@ -24,7 +24,7 @@ func countSameDay(a *Audit, f *findings) {
 		for _, slot := range a.Usages[i].Current {
 			if !slices.Contains(done, slot) {
 				done = append(done, slot)
-				f.addSameDay(a, slot, a.Subjects[expr.WholeUniverse])
+				f.addSameDay(a, slot, a.list(expr.WholeUniverse))
 			}
 		}
 		for _, use := range a.Usages[i].Keys {
@@ -38,13 +38,11 @@ func countSameDay(a *Audit, f *findings) {
 
 // keyedSubjects returns the subjects that a call to of() reads.
 func keyedSubjects(a *Audit, use *expr.KeyUsage) (numbers []uint32) {
-	rows := &keyRows{reader: a.reader, numbers: a.Subjects[use.Scope]}
+	rows := keyRowsOf(a, use.Scope)
 	defer rows.source.End()
-	a.reader.Fail(use.Keys(rows, func(keys []string) {
-		for _, key := range keys {
-			if number, ok := a.reader.Root.Find(key); ok {
-				numbers = append(numbers, number)
-			}
+	a.reader.Fail(use.Keys(rows, func(key string, _ expr.Bits) {
+		if number, ok := a.reader.Root.Find(key); ok {
+			numbers = append(numbers, number)
 		}
 	}))
 	slices.Sort(numbers)

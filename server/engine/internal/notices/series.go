@@ -25,7 +25,7 @@ func countUndeclared(a *Audit, use *expr.Usage, t *tableFindings) {
 		return
 	}
 	t.alternatingTypes = map[string]int{}
-	for _, c := range a.Current(use.Table, use.Compared) {
+	for _, c := range mayLackSeries(a, d, use.Compared, halves) {
 		if _, inSeries := d.Rules().Months(c.Type()); inSeries {
 			continue
 		}
@@ -46,6 +46,23 @@ func countUndeclared(a *Audit, use *expr.Usage, t *tableFindings) {
 			t.alternatingTypes[names[year[i].Type()]+":"+strconv.Itoa(months)]++
 		}
 	}
+}
+
+// mayLackSeries returns the current reports that countUndeclared must examine. halves is by type.
+func mayLackSeries(a *Audit, d *pit.Table, scope expr.Scope, halves []bool) []pit.Current {
+	outside, half := false, false
+	for typ, n := range a.typeCounts(d, scope) {
+		if _, inSeries := d.Rules().Months(uint32(typ)); n > 0 && !inSeries {
+			outside, half = true, half || halves[typ]
+		}
+	}
+	if !outside {
+		return nil
+	}
+	if half || !a.hasFact(d, alternatesFact, scope) {
+		return a.Current(d.Slot, scope)
+	}
+	return d.AppendCurrent(nil, a.having(d, alternatesFact, scope))
 }
 
 // alternatingYear returns the reports of the year up to a current report, if they have several

@@ -21,15 +21,31 @@ func countSpans(a *Audit, use *expr.Usage, t *tableFindings) {
 			continue
 		}
 		longest, counts := rules.Longest(), &t.spans[i]
-		for _, c := range a.Current(use.Table, flow.Scope) {
-			months, inSeries := rules.Months(c.Type())
-			if flow.Kind == expr.YTD {
-				months = pit.QuarterMonths * uint8(a.recall(factQuarter, d, c.Number, func(of series.Cursor) int8 { return int8(d.FiscalQuarter(of, c)) }))
+		for typ, n := range a.typeCounts(d, flow.Scope) {
+			months, inSeries := rules.Months(uint32(typ))
+			if flow.Kind != expr.YTD {
+				counts.byMonths[months] += n
 			}
-			counts.byMonths[months]++
-			counts.longest = counts.longest || inSeries && c.Type() == longest.Type
+			counts.longest = counts.longest || n > 0 && inSeries && uint32(typ) == longest.Type
+		}
+		if flow.Kind == expr.YTD {
+			for quarter, n := range quarterCounts(a, d, flow.Scope) {
+				counts.byMonths[pit.QuarterMonths*quarter] = n
+			}
 		}
 	}
+}
+
+// quarterCounts returns the number of current reports of each fiscal quarter; 0 stands for none.
+func quarterCounts(a *Audit, d *pit.Table, scope expr.Scope) (counts [1 + pit.YearMonths/pit.QuarterMonths]int) {
+	if a.hasFact(d, quarterFact, scope) {
+		a.tally(d, quarterFact, scope, counts[:])
+		return counts
+	}
+	for _, c := range a.Current(d.Slot, scope) {
+		counts[a.recall(factQuarter, d, c.Number, func(of series.Cursor) int8 { return int8(d.FiscalQuarter(of, c)) })]++
+	}
+	return counts
 }
 
 // mixedSpans finds flows over different numbers of months that are compared.

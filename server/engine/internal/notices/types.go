@@ -23,12 +23,8 @@ func countTypes(a *Audit, use *expr.Usage, t *tableFindings) {
 	if len(names) < 2 || use.Compared == expr.Returned || d.Filter.Types != nil {
 		return
 	}
-	byNumber := make([]int, len(names))
-	for _, c := range a.Current(use.Table, use.Compared) {
-		byNumber[c.Type()]++
-	}
 	t.types = map[string]int{}
-	for typ, n := range byNumber {
+	for typ, n := range a.typeCounts(d, use.Compared) {
 		if n > 0 {
 			t.types[names[typ]] = n
 		}

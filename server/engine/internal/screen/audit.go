@@ -42,9 +42,20 @@ func (a *audit) end() {
 
 // add records the subjects of a block that belong to the universe, and those that match.
 func (a *audit) add(b *subjectBlock, members, passed expr.Bits) {
-	a.chunked = b.Chunk >= 0
+	if a.chunked = b.Chunk >= 0; a.chunked && a.memo == nil {
+		a.Rows[expr.WholeUniverse] = appendChunk(a.Rows[expr.WholeUniverse], b.Chunk, members)
+		a.Rows[expr.Matches] = appendChunk(a.Rows[expr.Matches], b.Chunk, passed)
+		return
+	}
 	a.Subjects[expr.WholeUniverse] = b.AppendNumbers(a.Subjects[expr.WholeUniverse], members)
 	a.Subjects[expr.Matches] = b.AppendNumbers(a.Subjects[expr.Matches], passed)
+}
+
+func appendChunk(dst []notices.ChunkRows, chunk int, rows expr.Bits) []notices.ChunkRows {
+	if rows == (expr.Bits{}) {
+		return dst
+	}
+	return append(dst, notices.ChunkRows{Chunk: chunk, Rows: rows})
 }
 
 // auditScreen completes the audit of a screen or of groups with the subjects of the page.
@@ -52,18 +63,20 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 	a, among := &s.audit, &s.narrowing.among
 	if a.usages == nil {
 		names := screenCatalog{s.Root, s.reader.Own}
-		own, err := s.expressions.usages(q, names)
+		var ofAmong []expr.Usage
+		own, err := program.usages.of(&s.expressions, q, names, usagesOfScreen)
+		if err == nil && among.program != nil {
+			ofAmong, err = among.program.amongUsages.of(&among.expressions, &among.question, names, usagesOfAmong)
+		}
 		if err != nil {
 			return err
 		}
-		a.usages = slices.Concat(own, a.grouping)
-		if err := a.addUsagesOfAmong(among, names); err != nil {
-			return err
-		}
+		a.usages = slices.Concat(own, a.grouping, ofAmong)
 	}
 	a.reads.AddTables(program.reads().Tables...)
 	if a.Subjects[expr.Returned] = append(a.Subjects[expr.Returned], returned...); among.program != nil {
 		a.Subjects[notices.BeforeAmong] = append(a.Subjects[notices.BeforeAmong], among.seen...)
+		a.Rows[notices.BeforeAmong] = append(a.Rows[notices.BeforeAmong], among.seenRows...)
 		a.reads.AddTables(among.program.reads().Tables...)
 	}
 	query := notices.Query{
@@ -79,52 +92,20 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 	if a.chunked && s.dates.tiled() {
 		query.Sweep = sweptDays{&s.universe}
 	}
+	if query.Cached && a.memo == nil && !s.dates.manyDates {
+		query.Chunks = chunkFacts{&s.universe}
+	}
 	a.Begin(&s.reader, query)
 	if a.needsReaches(s.Root) {
-		a.addReachesOfScreen(&s.expressions, among, screenCatalog{s.Root, s.reader.Own})
+		return a.addReachesOfScreen(q, &s.expressions, among, screenCatalog{s.Root, s.reader.Own})
 	}
 	return nil
-}
-
-// usages returns how the expressions of a screen that was scanned read each table.
-func (e *expressions) usages(q *protocol.Screen, names screenCatalog) ([]expr.Usage, error) {
-	if err := e.parse(q, names); err != nil {
-		return nil, err
-	}
-	items, firstColumn := e.audited()
-	return expr.Usages(names, items, firstColumn, e.shape.Constants), nil
 }
 
 // audited returns the parsed condition and keys, and from firstColumn on the output columns.
 func (e *expressions) audited() (items []expr.Item, firstColumn int) {
 	firstColumn = e.firstKey() + len(e.sorts)
 	return slices.Concat(e.picks[:min(firstColumn, len(e.picks))], e.shows), firstColumn
-}
-
-// addUsagesOfAmong adds the usages of the option among. Its matches are the universe of the screen.
-func (a *audit) addUsagesOfAmong(among *option, names screenCatalog) error {
-	if among.program == nil {
-		return nil
-	}
-	if err := among.parse(&among.question, names); err != nil {
-		return err
-	}
-	for _, u := range expr.Usages(names, among.picks, 1, among.shape.Constants) {
-		if u.Compared != expr.Returned {
-			u.Compared++
-		}
-		for i := range u.Spans {
-			u.Spans[i].Scope++
-		}
-		for _, key := range u.Keys {
-			key.Scope = notices.BeforeAmong
-		}
-		for i := range u.Universes {
-			u.Universes[i].Scope = notices.BeforeAmong
-		}
-		a.usages = append(a.usages, u)
-	}
-	return nil
 }
 
 // Ranking is a snapshot or a selection that has just been computed.

@@ -22,12 +22,18 @@ func (a *audit) needsReaches(rt *model.Root) bool {
 	return slices.ContainsFunc(a.reads.Tables, func(slot int) bool { return rt.Table(slot).Intraday() })
 }
 
-// addReachesOfScreen completes an audit that has begun. The expressions have been parsed.
-func (a *audit) addReachesOfScreen(e *expressions, among *option, names screenCatalog) {
+// addReachesOfScreen completes an audit that has begun.
+func (a *audit) addReachesOfScreen(q *protocol.Screen, e *expressions, among *option, names screenCatalog) error {
 	if a.reaches == nil {
+		if err := e.parse(q, names); err != nil {
+			return err
+		}
 		items, firstColumn := e.audited()
 		a.reaches = slices.Concat(expr.Reaches(names, items, firstColumn), expr.Reaches(names, a.by, len(a.by)))
 		if among.program != nil {
+			if err := among.parse(&among.question, names); err != nil {
+				return err
+			}
 			for _, reach := range expr.Reaches(names, among.picks, 1) {
 				reach.Scope = notices.BeforeAmong
 				a.reaches = append(a.reaches, reach)
@@ -35,6 +41,7 @@ func (a *audit) addReachesOfScreen(e *expressions, among *option, names screenCa
 		}
 	}
 	a.Reaches = a.reaches
+	return nil
 }
 
 // addReachesOfRanking completes an audit that has begun. items are the ranking's.

@@ -22,9 +22,10 @@ type narrowing struct {
 // option is a condition that narrows a universe.
 type option struct {
 	expressions
-	question   protocol.Screen // the condition, and the columns that it may name
-	program    *screenProgram  // nil = the option is not given
-	seen, kept []uint32        // the subjects with a report before and after it
+	question   protocol.Screen     // the condition, and the columns that it may name
+	program    *screenProgram      // nil = the option is not given
+	seen, kept []uint32            // the subjects with a report before and after it
+	seenRows   []notices.ChunkRows // seen again, if the blocks are chunks
 }
 
 func (n *narrowing) end() {
@@ -82,9 +83,12 @@ func (n *narrowing) firstFreshDay(r *pit.Reader) int64 { return r.Period.FirstFr
 
 // apply restricts the universe to the subjects that satisfy an option's condition.
 func (s *Session) apply(o *option, m *expr.Machine) error {
-	o.seen, o.kept = o.seen[:0], o.kept[:0]
+	o.seen, o.kept, o.seenRows = o.seen[:0], o.kept[:0], o.seenRows[:0]
 	err := m.Finish(&s.universe, func(_ int, results *expr.Results) error {
 		o.seen, o.kept = s.block.AppendNumbers(o.seen, results.Members), s.block.AppendNumbers(o.kept, results.Passed(0))
+		if s.block.Chunk >= 0 {
+			o.seenRows = appendChunk(o.seenRows, s.block.Chunk, results.Members)
+		}
 		return nil
 	})
 	if err != nil {

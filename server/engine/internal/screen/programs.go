@@ -19,6 +19,8 @@ type screenProgram struct {
 	machines sync.Pool // of *screenMachines
 	bytes    int       // of memory that it takes
 	reads    func() *model.Reads
+
+	usages, amongUsages keptUsages // one shape may be both a screen and an option
 }
 
 // screenMachines runs a screenProgram.

@@ -1,0 +1,151 @@
+package notices
+
+import (
+	"iter"
+	"math/bits"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+)
+
+// Most rules count the subjects that have some property. For a universe of chunks, such a property
+// is a cached column, and a rule compares a whole chunk at once instead of visiting its subjects.
+
+// Chunks supplies cached columns of chunks at the point of a query. A result is valid until the
+// next call.
+type Chunks interface {
+	// HasFact reports whether a fact of a table is worth reading through Fact.
+	HasFact(t *pit.Table, f *Fact) bool
+	// Fact returns a fact of at least some rows; nil = none of them has a current report.
+	Fact(t *pit.Table, f *Fact, of ChunkRows) []float64
+	// Texts returns a column of texts, or nil if it is not cached.
+	Texts(chunk int, key expr.TextKey) *expr.TextColumn
+}
+
+// ChunkRows is some subjects of a chunk.
+type ChunkRows struct {
+	Chunk int
+	Rows  expr.Bits
+}
+
+func (c ChunkRows) count() (n int) {
+	for _, word := range c.Rows {
+		n += bits.OnesCount64(word)
+	}
+	return n
+}
+
+func (c ChunkRows) number(row int) uint32 { return uint32(c.Chunk*expr.BlockSize + row) }
+
+func (c ChunkRows) and(rows expr.Bits) ChunkRows { return ChunkRows{c.Chunk, c.Rows.And(rows)} }
+
+// Fact is a number that follows from the dates, types and labels of one series, from the fiscal
+// years of its subject, and from the catalog. It reads no values, so ticks do not change it. It is
+// missing for a subject without a current report.
+type Fact struct {
+	Name string // identifies it in caches
+	Of   func(t *pit.Table, c pit.Current) float64
+
+	costly   bool // it opens the series of most subjects
+	allTypes bool // it also reads the report types that the query leaves out
+}
+
+// Indexed reports whether the fact belongs in the time index, whose results may depend only on
+// visible reports.
+func (f *Fact) Indexed(t *pit.Table) bool { return f.costly && (!f.allTypes || t.Filter.Types == nil) }
+
+var (
+	dayFact  = &Fact{Name: "report day", Of: func(_ *pit.Table, c pit.Current) float64 { return float64(pit.DayOf(c.Date)) }}
+	typeFact = &Fact{Name: "report type", Of: func(_ *pit.Table, c pit.Current) float64 { return float64(c.Type()) }}
+
+	undeclaredFact = &Fact{Name: "undeclared date", Of: func(_ *pit.Table, c pit.Current) float64 {
+		if c.Declare != series.NoDate {
+			return protocol.Missing
+		}
+		return float64(c.Date)
+	}}
+	quarterFact = &Fact{Name: "fiscal quarter", costly: true, Of: func(t *pit.Table, c pit.Current) (quarter float64) {
+		t.WithSeries(c.Number, func(of series.Cursor) { quarter = float64(t.FiscalQuarter(of, c)) })
+		return quarter
+	}}
+	assumedFact = &Fact{Name: "assumed year end", costly: true, Of: func(t *pit.Table, c pit.Current) float64 {
+		return oneIf(t, c, (*pit.Table).AssumesYearEnd)
+	}}
+	offQuarterFact = &Fact{Name: "assumed year end without a quarter", Of: func(t *pit.Table, c pit.Current) float64 {
+		if inCalendarQuarter(c.Date) {
+			return 0
+		}
+		return assumedFact.Of(t, c)
+	}}
+	alternatesFact = &Fact{Name: "alternating types", costly: true, allTypes: true, Of: func(t *pit.Table, c pit.Current) float64 {
+		if _, inSeries := t.Rules().Months(c.Type()); inSeries {
+			return 0
+		}
+		return oneIf(t, c, func(t *pit.Table, of series.Cursor, c pit.Current) bool { return alternatingYear(t, of, c) != nil })
+	}}
+)
+
+func oneIf(t *pit.Table, c pit.Current, test func(*pit.Table, series.Cursor, pit.Current) bool) (value float64) {
+	t.WithSeries(c.Number, func(of series.Cursor) {
+		if test(t, of, c) {
+			value = 1
+		}
+	})
+	return value
+}
+
+// hasFact reports whether facts may be called.
+func (a *Audit) hasFact(t *pit.Table, f *Fact, scope expr.Scope) bool {
+	return a.Chunks != nil && len(a.Rows[scope]) > 0 && a.Chunks.HasFact(t, f)
+}
+
+// facts iterates over the chunks of a scope, with a fact of each row.
+func (a *Audit) facts(t *pit.Table, f *Fact, scope expr.Scope) iter.Seq2[ChunkRows, []float64] {
+	return func(yield func(ChunkRows, []float64) bool) {
+		for _, rows := range a.Rows[scope] {
+			if values := a.Chunks.Fact(t, f, rows); values != nil && !yield(rows, values) {
+				return
+			}
+		}
+	}
+}
+
+// tally adds the subjects of a scope to counts, by a fact that is an index of counts.
+func (a *Audit) tally(t *pit.Table, f *Fact, scope expr.Scope, counts []int) {
+	for rows, values := range a.facts(t, f, scope) {
+		left := rows.and(expr.Present(values))
+		for word := range left.Rows {
+			for left.Rows[word] != 0 {
+				value := values[64*word+bits.TrailingZeros64(left.Rows[word])]
+				equal := left.and(expr.AtLeast(values, value)).and(expr.AtMost(values, value))
+				counts[int(value)] += equal.count()
+				for i := range left.Rows {
+					left.Rows[i] &^= equal.Rows[i]
+				}
+			}
+		}
+	}
+}
+
+// having returns the subjects of a scope whose fact is 1.
+func (a *Audit) having(t *pit.Table, f *Fact, scope expr.Scope) (numbers []uint32) {
+	for rows, values := range a.facts(t, f, scope) {
+		numbers = pit.AppendRows(numbers, rows.Chunk, rows.Rows.And(expr.AtLeast(values, 1)))
+	}
+	return numbers
+}
+
+// typeCounts returns the number of current reports of each report type.
+func (a *Audit) typeCounts(t *pit.Table, scope expr.Scope) []int {
+	counts := make([]int, len(a.reader.Root.Types()))
+	if a.hasFact(t, typeFact, scope) {
+		a.tally(t, typeFact, scope, counts)
+		return counts
+	}
+	for _, c := range a.Current(t.Slot, scope) {
+		counts[c.Type()]++
+	}
+	return counts
+}
