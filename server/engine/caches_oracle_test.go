@@ -21,10 +21,11 @@ import (
 // caches, so each response, with its notices, is compared with a response computed from the data.
 type application struct {
 	*sharded
-	t     *testing.T
-	rnd   *rand.Rand
-	today atomic.Int64
-	keys  []string
+	t        *testing.T
+	rnd      *rand.Rand
+	today    atomic.Int64
+	keys     []string
+	replicas *sharded // another node of each shard; nil without shards
 }
 
 const applicationStart = 19_850 // 2024-05-07
@@ -54,10 +55,25 @@ func (a *application) daysAgo(n int) int64 {
 }
 
 func (a *application) write(m protocol.WriteMessage) {
-	w := protocol.WriteOf(m)
-	w.Time = a.Now().Unix()
-	if _, err := a.Apply(w); err != nil {
-		a.t.Fatalf("%+v: %v", m, err)
+	for _, nodes := range []*sharded{a.sharded, a.replicas} {
+		if nodes == nil {
+			continue
+		}
+		w := protocol.WriteOf(m)
+		w.Time = a.Now().Unix()
+		if _, err := nodes.Apply(w); err != nil {
+			a.t.Fatalf("%+v: %v", m, err)
+		}
+	}
+}
+
+// failOver lets another node serve one shard. That node has missed the latest queries.
+func (a *application) failOver() {
+	if a.replicas != nil {
+		shard := a.rnd.IntN(a.shards)
+		a.shares[shard], a.replicas.shares[shard] = a.replicas.shares[shard], a.shares[shard]
+		a.link()
+		a.replicas.link()
 	}
 }
 
@@ -65,7 +81,19 @@ func openApplication(t *testing.T, l layout, seed uint64) *application {
 	a := &application{t: t, rnd: rand.New(rand.NewPCG(seed, 0))}
 	a.today.Store(applicationStart)
 	l.options.Clock, l.uncachedTwin = a, true
-	a.sharded = l.open()
+	open := func() *sharded {
+		s := l.open()
+		t.Cleanup(func() {
+			if err := s.Close(); err != nil {
+				t.Error(err)
+			}
+		})
+		return s
+	}
+	if a.sharded = open(); l.shards > 1 {
+		l.racing = true // it needs no twin
+		a.replicas = open()
+	}
 	for i := range oneOf(a.rnd, 150, 300) {
 		a.keys = append(a.keys, fmt.Sprint("s", i))
 	}
@@ -213,6 +241,7 @@ func (a *application) run() {
 			a.t.Fatalf("step %d: the history of %s: %v", step, chart.IDs[0], err)
 		}
 		a.change()
+		a.failOver()
 	}
 }
 
@@ -228,13 +257,7 @@ func TestRepeatedScreensEqualThoseWithoutCaches(t *testing.T) {
 		seeds := newSeeds()
 		for range max(histories()/15, 1) {
 			seed := seeds.Uint64()
-			t.Run(fmt.Sprint(name, " ", seed), func(t *testing.T) {
-				a := openApplication(t, l, seed)
-				a.run()
-				if err := a.Close(); err != nil {
-					t.Error(err)
-				}
-			})
+			t.Run(fmt.Sprint(name, " ", seed), func(t *testing.T) { openApplication(t, l, seed).run() })
 		}
 	}
 }

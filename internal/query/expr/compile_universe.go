@@ -16,7 +16,8 @@ type aggregate struct {
 	textKey     bool
 	// id is equal for equal functions of equal expressions, in all programs of one catalog; "" = an
 	// expression of the pass has constants, which differ between runs.
-	id string
+	id     string
+	inputs *Inputs // nil without an id
 }
 
 // acrossUniverse compiles a function of all subjects: its arguments for an earlier pass, and the

@@ -30,6 +30,7 @@ type Inputs struct {
 	Subjects []string    // other subjects, whose reports in these tables it may read
 	Keys     []KeySource // of further such subjects; they imply Attributes
 	Dated    bool        // it depends on the day of the query
+	Ahead    bool        // it reads reports after that day
 	// Ends are the tables on whose last day it depends, which a report of any subject may move.
 	Ends []int
 	// Newest are the tables in which it may read values of the subject's newest report. A tick in
@@ -120,6 +121,7 @@ func (d *derived) include(part *derived) {
 	to.Tables, to.Newest = appendNew(to.Tables, from.Tables...), appendNew(to.Newest, from.Newest...)
 	to.Columns, to.Subjects = appendNew(to.Columns, from.Columns...), appendNew(to.Subjects, from.Subjects...)
 	to.Keys, to.Ends = appendNew(to.Keys, from.Keys...), appendNew(to.Ends, from.Ends...)
+	to.Ahead = to.Ahead || from.Ahead
 	to.Dated, to.Attributes, d.uncached = to.Dated || from.Dated, to.Attributes || from.Attributes, d.uncached || part.uncached
 }
 
@@ -163,6 +165,7 @@ func (d *derived) addInputs(c *code) {
 			d.inputs.Dated = d.inputs.Dated || in.place.Within.N > 0
 		case codeWindow:
 			d.inputs.Dated = d.inputs.Dated || in.window.walk.Last.N > 0
+			d.inputs.Ahead = d.inputs.Ahead || in.window.walk.Kind == Ahead
 			if walk := &in.window.walk; walk.Table != NoTable {
 				d.inputs.Tables = appendNew(d.inputs.Tables, walk.Table)
 			}

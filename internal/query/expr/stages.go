@@ -104,7 +104,7 @@ func (m *Machine) Store(u Universe, stage int) {
 	cache, caches := u.(CachingUniverse)
 	for k := range m.program.aggregates {
 		if a := &m.program.aggregates[k]; caches && a.pass == stage && a.id != "" {
-			cache.StoreAggregate(a.id, m.results[k])
+			cache.StoreAggregate(a.id, a.inputs, m.results[k])
 		}
 	}
 }

@@ -11,9 +11,9 @@ import (
 type CachingUniverse interface {
 	// Aggregate fills in what a function came to for each subject, BlockSize for each block. It
 	// reports whether that is cached.
-	Aggregate(id string, values []float64) bool
+	Aggregate(id string, inputs *Inputs, values []float64) bool
 	// StoreAggregate takes what a function has come to.
-	StoreAggregate(id string, values []float64)
+	StoreAggregate(id string, inputs *Inputs, values []float64)
 }
 
 // identify gives the functions of the universe their ids.
@@ -32,8 +32,24 @@ func (c *compiler) identify() {
 		}
 		text = fmt.Appendf(text, "%s %v %t %d %q", a.fn.Name, a.param, a.order, a.by.By, a.by.Kind)
 		sum := sha256.Sum256(fmt.Appendf(text, " %t", a.by.All))
-		a.id = string(sum[:])
+		a.id, a.inputs = string(sum[:]), c.inputsOf(c.program.passes[a.pass])
 	}
+}
+
+// inputsOf returns what a pass reads, also through derived columns and through the functions of
+// earlier passes, which have their inputs.
+func (c *compiler) inputsOf(pass *code) *Inputs {
+	var all derived
+	all.addInputs(pass)
+	pass.each(func(in *instruction) {
+		switch in.code {
+		case codeDerived:
+			all.include(&c.program.derived[in.operand])
+		case codeUniverse:
+			all.include(&derived{inputs: *c.program.aggregates[in.operand].inputs})
+		}
+	})
+	return new(all.inputs)
 }
 
 // textOf returns what tells the instructions of a pass from others; ok is false if some have
@@ -72,7 +88,7 @@ func (c *compiler) textOf(pass *code) (text []byte, ok bool) {
 // column with that. Before, it took twice as long as all the rest (row P14 of bench compare).
 func (m *Machine) cached(u CachingUniverse, pass int) bool {
 	for k := range m.program.aggregates {
-		if a := &m.program.aggregates[k]; a.pass == pass && !u.Aggregate(a.id, m.results[k]) {
+		if a := &m.program.aggregates[k]; a.pass == pass && !u.Aggregate(a.id, a.inputs, m.results[k]) {
 			return false
 		}
 	}

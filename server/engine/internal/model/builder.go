@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
 // Builder makes the next root. It copies each part of the base before changing it, so the base
@@ -17,8 +18,8 @@ type Builder struct {
 	tables  map[int]*TableBuilder // by slot
 
 	// Which parts of next are already copies.
-	ownSubjects, ownNumbers, ownHashSlots bool
-	ownChunks, ownTimelines               map[int]bool
+	ownSubjects, ownNumbers, ownHashSlots, ownEdits bool
+	ownChunks, ownTimelines                         map[int]bool
 }
 
 // NewBuilder starts from base. draft must exceed the draft number of every earlier root, unless the
@@ -58,6 +59,7 @@ func (b *Builder) SetCatalog(c *Catalog) {
 func (b *Builder) ClearTable(slot int) {
 	delete(b.tables, slot)
 	b.next.tables[slot] = &Table{}
+	b.NoteEdit(slot, series.Earliest)
 }
 
 // EditTable returns the builder of a table of the next root.
@@ -135,7 +137,7 @@ func (b *Builder) AdvanceDay(now int64) {
 	if !over {
 		return
 	}
-	b.next.change = b.next.dated.next(now)
+	b.next.change, b.next.universeEdit = b.next.dated.next(now), b.next.draft
 	b.next.dated.each(func(n uint32, t *Timeline) {
 		if s, before := t.At(now), b.next.Subject(n); s != before {
 			b.next.subjectBytes += subjectBytes(s) - subjectBytes(before)
@@ -195,7 +197,7 @@ func (b *Builder) ownSubject(n uint32) *subjectChunk {
 		b.next.subjects[i] = &chunk
 		b.ownChunks[i] = true
 	}
-	b.next.subjectEdits[i] = b.next.draft
+	b.next.subjectEdits[i], b.next.universeEdit = b.next.draft, b.next.draft
 	return b.next.subjects[i]
 }
 

@@ -18,6 +18,9 @@ type Reads struct {
 	Formulas []*Formula
 	Sections bool  // it reads the universes of other days
 	Ends     []int // see expr.Inputs
+	// Later says that it may read reports after its date, by ahead or in the period of a
+	// cross-section.
+	Later bool
 }
 
 // AddTables adds tables.
@@ -32,6 +35,7 @@ func (r *Reads) Add(other *Reads) {
 
 func (r *Reads) addData(other *Reads) {
 	r.AddTables(other.Tables...)
+	r.Later = r.Later || other.Later
 	r.Keys, r.Ends = appendNew(r.Keys, other.Keys...), appendNew(r.Ends, other.Ends...)
 	r.Columns, r.Subjects = appendNew(r.Columns, other.Columns...), appendNew(r.Subjects, other.Subjects...)
 }
@@ -39,6 +43,7 @@ func (r *Reads) addData(other *Reads) {
 // AddInputs adds the inputs of a program, and the split ratios that apply to them.
 func (r *Reads) AddInputs(c *Catalog, in expr.Inputs) {
 	r.AddTables(in.Tables...)
+	r.Later = r.Later || in.Ahead || in.Sections
 	r.Keys, r.Ends = appendNew(r.Keys, in.Keys...), appendNew(r.Ends, in.Ends...)
 	r.Subjects, r.Sections = appendNew(r.Subjects, in.Subjects...), r.Sections || in.Sections
 	for _, read := range in.Columns {

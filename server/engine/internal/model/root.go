@@ -52,6 +52,9 @@ type Root struct {
 	ends         map[int]int64   // likewise; see WithEnds
 	feeds        []protocol.Feed // by name
 
+	edits        []tableEdits // by slot; it may lack the last tables
+	universeEdit uint64       // the last draft that changed a subject, or in which a dated version began
+
 	awaitsSubjects bool // see AwaitsSubjects
 }
 

@@ -19,11 +19,12 @@ type acrossColumns struct {
 }
 
 // acrossColumn is a formula with functions of the universe, at the moment of a query. Its values
-// depend on all subjects of its topic, so they are cached until the next write.
+// depend on all subjects of its topic, so they are cached for one universeVersion.
 type acrossColumn struct {
 	formula *model.Formula
 	moment  acrossMoment
 	key     derivedKey
+	version uint64
 	split   bool           // it needs other shards, so a stage of the plan has evaluated it
 	staged  [][]float64    // by that stage; nil = not looked up yet
 	cached  *derivedColumn // nil = there is no room
@@ -57,14 +58,15 @@ func (a *acrossColumns) column(f *model.Formula) *acrossColumn {
 		shared:    string(appendTypes(nil, a.reader.Table(f.Slot))),
 		derivedID: derivedID{id: fmt.Sprint("formula ", id, a.reader.KnownIn(f.Slot)), column: f.Column}}
 	a.list = append(a.list, acrossColumn{formula: f, moment: now, key: key, split: rt.AnyPartial(f.Reads),
-		cached: a.cache.derivedColumn(&key, rt.ChunkCount(), a.dates.caches())})
+		version: universeVersion(a.reader, f.Reads, f.Err != nil || rt.Catalog().ReadsOf(f).Later),
+		cached:  a.cache.derivedColumn(&key, rt.ChunkCount(), a.dates.caches())})
 	return &a.list[len(a.list)-1]
 }
 
 // cachedChunk returns the values of a chunk if the cache has them.
 func (a *acrossColumns) cachedChunk(c *acrossColumn, chunk int) []float64 {
 	if c.cached != nil {
-		if v := c.cached.views[chunk].Load(); v != nil && v.of == a.reader.Root.Draft() {
+		if v := c.cached.views[chunk].Load(); v != nil && v.of == c.version {
 			return v.use()
 		}
 	}
@@ -108,6 +110,6 @@ func (a *acrossColumns) holdFormulas(share *Share, list []*model.Formula) int {
 func (a *acrossColumns) holdComputed(share *Share, f *model.Formula, values []float64) {
 	c := a.column(f)
 	if share.put(&c.key, slices.Collect(slices.Chunk(values, model.ChunkRows))); c.cached != nil {
-		a.cache.storeUntilWrite(c.cached, a.reader.Root, values)
+		a.cache.storeAll(c.cached, c.version, values)
 	}
 }

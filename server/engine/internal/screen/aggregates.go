@@ -4,11 +4,33 @@ import (
 	"fmt"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
-// What functions of the universe come to depends on all of its subjects, so it holds until the next
-// write of anything. It lies among the derived columns; a view notes the root from which it was
-// computed.
+// The results of a function of the universe depend on all of its subjects. They lie among the
+// derived columns, and each view notes the universeVersion at which it was computed.
+
+// universeVersion identifies the subjects, and the reports of some tables that a reader sees. later
+// is model.Reads.Later.
+func universeVersion(r *pit.Reader, slots []int, later bool) uint64 {
+	until := int64(series.Latest)
+	if r.At.Given && !later && !r.Period.Given {
+		until = r.At.Seconds
+	}
+	return r.Root.UniverseVersion(slots, until)
+}
+
+// aggregateVersion returns the universeVersion of a function. Only subjects with reports in the
+// query's table count, whatever the function reads.
+func (u *universe) aggregateVersion(in *expr.Inputs) uint64 {
+	reads := &u.aggregateReads
+	*reads = model.Reads{Tables: append(reads.Tables[:0], u.reader.Own), Columns: reads.Columns[:0]}
+	reads.AddInputs(u.Root.Catalog(), *in)
+	reads.Formulas = nil // an idle session must not keep a catalog
+	return universeVersion(&u.reader, reads.Tables, reads.Later)
+}
 
 // repeats reports whether functions of the universe are cached. They are not for lists of subjects,
 // which hardly ever repeat, for the conditions of rankings, and for a narrowed universe over
@@ -32,14 +54,15 @@ func (u *universe) aggregateColumn(id string) *derivedColumn {
 }
 
 // Aggregate implements expr.CachingUniverse, as StoreAggregate does.
-func (u *universe) Aggregate(id string, values []float64) bool {
+func (u *universe) Aggregate(id string, in *expr.Inputs, values []float64) bool {
 	c := u.aggregateColumn(id)
 	if c == nil {
 		return u.uncached(values)
 	}
+	version := u.aggregateVersion(in)
 	for block := range len(values) / expr.BlockSize {
 		v := c.views[block].Load()
-		if v == nil || v.of != u.Root.Draft() {
+		if v == nil || v.of != version {
 			return u.uncached(values)
 		}
 		copy(values[block*expr.BlockSize:], v.use())
@@ -54,8 +77,8 @@ func (u *universe) uncached(values []float64) bool {
 }
 
 // StoreAggregate takes what a function of the universe has come to.
-func (u *universe) StoreAggregate(id string, values []float64) {
+func (u *universe) StoreAggregate(id string, in *expr.Inputs, values []float64) {
 	if c := u.aggregateColumn(id); c != nil && u.reader.Failure() == nil {
-		u.service.columns.storeUntilWrite(c, u.Root, values)
+		u.service.columns.storeAll(c, u.aggregateVersion(in), values)
 	}
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
@@ -194,15 +193,15 @@ func missingBut(rows *expr.Bits, dst []float64) []float64 {
 	return dst
 }
 
-// storeUntilWrite caches the values of all blocks of a column for one root.
-func (c *columnCache) storeUntilWrite(d *derivedColumn, rt *model.Root, values []float64) {
+// storeAll caches the values of all blocks of a column for one universeVersion.
+func (c *columnCache) storeAll(d *derivedColumn, version uint64, values []float64) {
 	for block := range len(values) / expr.BlockSize {
 		at := &d.views[block]
 		before := at.Load()
-		if before != nil && before.of >= rt.Draft() {
+		if before != nil && before.of > version {
 			continue
 		}
-		v := &columnView{at: at, of: rt.Draft()}
+		v := &columnView{at: at, of: version}
 		copy(v.values[:], values[block*expr.BlockSize:])
 		c.put(v, before)
 	}

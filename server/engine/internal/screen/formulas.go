@@ -173,7 +173,7 @@ func (u *universe) acrossChunk(c *acrossColumn, chunk int) []float64 {
 			return values
 		}
 		if c.values = u.computeAcross(c.formula); c.cached != nil && u.reader.Failure() == nil {
-			u.service.columns.storeUntilWrite(c.cached, u.Root, c.values)
+			u.service.columns.storeAll(c.cached, c.version, c.values)
 		}
 	}
 	return c.values[chunk*model.ChunkRows:][:model.ChunkRows]

@@ -29,12 +29,13 @@ type universe struct {
 	block   subjectBlock
 	ends    tableEnds
 
-	resolver      model.Resolver
-	question      *protocol.Screen
-	scope         scope
-	clock         *pit.Table // of a cross-section: members need a report of its day or period there
-	freshMembers  []uint32   // the memory of keepFresh
-	formulaValues int        // see Work.Formulas
+	resolver       model.Resolver
+	question       *protocol.Screen
+	scope          scope
+	clock          *pit.Table  // of a cross-section: members need a report of its day or period there
+	freshMembers   []uint32    // the memory of keepFresh
+	aggregateReads model.Reads // the memory of aggregateVersion
+	formulaValues  int         // see Work.Formulas
 }
 
 // The machine looks for these interfaces at run time, and caches nothing without them.

@@ -139,11 +139,13 @@ func (t *tableEdit) finish(d *draft, slot int) error {
 	info := d.next.Catalog().Table(slot)
 	next := d.build.EditTable(slot)
 	slices.Sort(t.numbers)
+	first := int64(series.Latest)
 	for i, number := range t.numbers {
 		if i%prefetchedSeries == 0 {
 			t.prefetch(t.numbers[i:min(i+prefetchedSeries, len(t.numbers))])
 		}
 		staged := t.series[number]
+		first = min(first, staged.firstChanged(t.base.Summary(number).Reports))
 		base, err := d.baseOf(slot, number, staged)
 		if err != nil {
 			return err
@@ -167,6 +169,9 @@ func (t *tableEdit) finish(d *draft, slot int) error {
 			d.batch.PutStamp(info.Number, key, after.Stamp())
 		}
 		d.reader.ReleaseAll()
+	}
+	if first != series.Latest {
+		d.build.NoteEdit(slot, first)
 	}
 	return nil
 }

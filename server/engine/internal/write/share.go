@@ -65,6 +65,7 @@ func (d *draft) writeShare(w *protocol.Write) error {
 		return err
 	}
 	d.noteWritten(w)
+	d.noteForeignEdits(w)
 	if w.Remove != nil || w.Rename != nil {
 		d.w.outcomes.add(outcomeKey{d.index, d.share.survey.ID}, Counts{w.Removed, d.share.summed})
 	}
