@@ -69,6 +69,11 @@ type followed struct {
 	rests time.Time // before which it joins no job
 	asked bool      // to catch up, while it was in a job
 	delay delay
+
+	// The saved screen of the query with its parameters filled in, and whether the catalog still
+	// has that screen. Only the job that has the feed uses them; nil = not resolved yet.
+	resolved protocol.Message
+	current  func() bool
 }
 
 // NewEvaluator returns the source that runs queries on d, for one hub.

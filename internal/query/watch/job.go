@@ -167,15 +167,34 @@ func (r *runner) evaluate(ctx context.Context, j *job, scope *impact.Scope) (err
 	if len(j.feeds) > 1 {
 		return r.evaluateBatch(ctx, j.feeds, scope)
 	}
-	result, err := r.query(ctx, first.query)
+	query, err := first.resolve()
 	if err != nil {
 		return err
 	}
-	if q, ok := first.query.(*protocol.Screen); ok && q.Saved != "" && !scope.Valid() { // it may have a date now
+	result, err := r.query(ctx, query)
+	if err != nil {
+		return err
+	}
+	if first.resolved != nil && (!scope.Valid() || !first.current()) { // the saved screen may have changed
 		return errReplan
 	}
 	r.publish(first, first.pageOf(result), result.Applied)
 	return nil
+}
+
+// resolve returns the query of a feed. It fills in a saved screen once for each catalog.
+func (f *followed) resolve() (protocol.Message, error) {
+	if q, ok := f.query.(*protocol.Screen); !ok || q.Saved == "" {
+		return f.query, nil
+	}
+	if f.resolved == nil || !f.current() {
+		scope, err := f.e.o.Tracker.Scope(f.query)
+		if err != nil {
+			return nil, err
+		}
+		f.resolved, f.current = scope.Query, scope.Valid
+	}
+	return f.resolved, nil
 }
 
 func (r *runner) publish(f *followed, p *page, index uint64) {
