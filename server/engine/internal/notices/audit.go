@@ -3,6 +3,7 @@ package notices
 import (
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -81,7 +82,8 @@ type Audit struct {
 
 	reader   *pit.Reader
 	found    []foundReports
-	day      []pit.Current // of a ranking by day: the candidates that are being counted
+	given    []foundReports // of the whole universe; see ExpectReports
+	day      []pit.Current  // of a ranking by day: the candidates that are being counted
 	findings *findings
 	old      []ReportDay // the result of older
 
@@ -99,7 +101,7 @@ func (a *Audit) Reset() {
 	for scope := range a.Subjects {
 		a.Subjects[scope], a.Rows[scope] = a.Subjects[scope][:0], a.Rows[scope][:0]
 	}
-	a.Query, a.found = Query{}, a.found[:0]
+	a.Query, a.found, a.given = Query{}, a.found[:0], a.given[:0]
 	a.reader, a.day, a.findings = nil, nil, nil
 }
 
@@ -109,6 +111,39 @@ func (a *Audit) Begin(r *pit.Reader, q Query) {
 	if q.Memo != nil {
 		q.Memo.moveTo(&r.Point)
 	}
+}
+
+// ExpectReports says that AddReports will supply the current reports of a table for all Rows of the
+// whole universe.
+func (a *Audit) ExpectReports(slot int) {
+	a.given = slices.Grow(a.given, 1)[:len(a.given)+1] // with the memory of an earlier result
+	g := &a.given[len(a.given)-1]
+	g.slot, g.reports = slot, g.reports[:0]
+}
+
+// AddReports takes the expected reports of the members of the next chunk.
+func (a *Audit) AddReports(b *pit.Block) {
+	for i := range a.given {
+		a.given[i].reports = b.AppendCurrent(a.given[i].reports, a.given[i].slot)
+	}
+}
+
+// appendAmong appends the reports of some subjects, from reports that ascend by subject number.
+func appendAmong(dst, reports []pit.Current, numbers []uint32) []pit.Current {
+	const near = 8 // subjects up to which a scan is faster than a binary search
+	at := 0
+	for _, n := range numbers {
+		if at == len(reports) || n < reports[at].Number || n > reports[at].Number+near {
+			at = sort.Search(len(reports), func(i int) bool { return reports[i].Number >= n })
+		}
+		for at < len(reports) && reports[at].Number < n {
+			at++
+		}
+		if at < len(reports) && reports[at].Number == n {
+			dst = append(dst, reports[at])
+		}
+	}
+	return dst
 }
 
 // list returns the subjects of a scope.
@@ -127,6 +162,10 @@ func (a *Audit) Current(slot int, scope expr.Scope) []pit.Current {
 	if a.day != nil {
 		return a.day
 	}
+	given := slices.IndexFunc(a.given, func(g foundReports) bool { return g.slot == slot })
+	if given >= 0 && scope == expr.WholeUniverse {
+		return a.given[given].reports
+	}
 	numbers := a.list(scope)
 	for i := range a.found {
 		if f := &a.found[i]; f.slot == slot && f.subjects == len(numbers) {
@@ -138,6 +177,8 @@ func (a *Audit) Current(slot int, scope expr.Scope) []pit.Current {
 	f.slot, f.subjects = slot, len(numbers)
 	if d := a.reader.Table(slot); a.Panel {
 		f.reports = a.Memo.appendCurrent(f.reports[:0], d, numbers)
+	} else if given >= 0 && scope < expr.WholeUniverse {
+		f.reports = appendAmong(f.reports[:0], a.given[given].reports, numbers)
 	} else if a.Cached && d.Shown == nil && !a.needsDeclareDates() {
 		f.reports = a.Cache.AppendCurrent(f.reports[:0], d, numbers)
 	} else {

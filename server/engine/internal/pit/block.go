@@ -110,7 +110,9 @@ func (b *Block) KeepReported(slot int) {
 // Numbers fills dst with an indicator at a place, adjusted for splits. It does not read formulas.
 func (b *Block) Numbers(at expr.Place, column int, dst []float64) []float64 {
 	p := b.place(at)
-	switch _, adjusted := b.reader.SplitsOf(at.Table, column); {
+	switch from, adjusted := b.reader.SplitsOf(at.Table, column); {
+	case adjusted && at.Flow == expr.AsFiled && at.Earlier == 0 && p.shown == nil && p.table.Rules().Daily:
+		b.adjustedDaily(p, &from, column, dst)
 	case adjusted || at.Flow != expr.AsFiled:
 		b.compute(p, column, at.Flow, dst)
 	case p.shown == nil:

@@ -35,6 +35,25 @@ func (r *Reports) reset() {
 // Current returns the current reports in the table of a slot. They are valid until Begin.
 func (b *Block) Current(slot int) *Reports { return b.place(expr.Place{Table: slot}) }
 
+// Sought iterates over the tables in which the block has looked for current reports.
+func (b *Block) Sought(yield func(*Table) bool) {
+	for _, p := range b.reports[:b.used] {
+		if p.place.Earlier == 0 && p.shown == nil && !yield(p.table) {
+			return
+		}
+	}
+}
+
+// AppendCurrent appends the current reports of the members in a table that is not shown.
+func (b *Block) AppendCurrent(dst []Current, slot int) []Current {
+	p := b.Current(slot)
+	rows := b.Members.And(p.indexed.Or(p.searched))
+	for i := range rows.Rows {
+		dst = append(dst, Current{b.Number(i), p.head(i)})
+	}
+	return dst
+}
+
 // place returns the reports at a place, whatever age they have.
 func (b *Block) place(at expr.Place) *Reports {
 	p := b.seek(at)

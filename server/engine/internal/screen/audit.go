@@ -30,7 +30,8 @@ func (a *audit) begin() {
 }
 
 func (a *audit) end() {
-	if cap(a.Subjects[expr.WholeUniverse]) > maxScreened || cap(a.Subjects[notices.BeforeAmong]) > maxScreened {
+	if max(cap(a.Subjects[expr.WholeUniverse]), len(a.Rows[expr.WholeUniverse])*model.ChunkRows) > maxScreened ||
+		cap(a.Subjects[notices.BeforeAmong]) > maxScreened {
 		*a = audit{}
 	}
 	a.Reset()
@@ -43,12 +44,29 @@ func (a *audit) end() {
 // add records the subjects of a block that belong to the universe, and those that match.
 func (a *audit) add(b *subjectBlock, members, passed expr.Bits) {
 	if a.chunked = b.Chunk >= 0; a.chunked && a.memo == nil {
+		a.keepReports(b)
 		a.Rows[expr.WholeUniverse] = appendChunk(a.Rows[expr.WholeUniverse], b.Chunk, members)
 		a.Rows[expr.Matches] = appendChunk(a.Rows[expr.Matches], b.Chunk, passed)
 		return
 	}
 	a.Subjects[expr.WholeUniverse] = b.AppendNumbers(a.Subjects[expr.WholeUniverse], members)
 	a.Subjects[expr.Matches] = b.AppendNumbers(a.Subjects[expr.Matches], passed)
+}
+
+// keepReports saves the rules a second search at a date that has no cached columns. The first chunk
+// with members decides in which tables.
+func (a *audit) keepReports(b *subjectBlock) {
+	if b.Members == (expr.Bits{}) || b.universe.dates.manyDates || !b.universe.dates.caches() {
+		return
+	}
+	if len(a.Rows[expr.WholeUniverse]) == 0 {
+		for t := range b.Sought {
+			if b.universe.derived.admission.direct(t) {
+				a.ExpectReports(t.Slot)
+			}
+		}
+	}
+	a.AddReports(&b.Block)
 }
 
 func appendChunk(dst []notices.ChunkRows, chunk int, rows expr.Bits) []notices.ChunkRows {

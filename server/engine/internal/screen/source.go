@@ -98,7 +98,7 @@ func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float
 	}
 	d := s.universe.reader.Table(at.Table)
 	_, adjusted := s.universe.reader.SplitsOf(at.Table, column)
-	if at.Earlier == 0 && !adjusted && s.direct(d) {
+	if at.Earlier == 0 && (!adjusted || d.Rules().Daily) && s.direct(d) {
 		if d.Rules().Daily {
 			return s.Block.Numbers(at, column, dst)
 		}
