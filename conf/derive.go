@@ -53,6 +53,12 @@ func (c *Config) given(key string) (from origin, ok bool) {
 	return from, ok && !from.builtin
 }
 
+// ColumnsGiven reports whether [memory] columns is set. Its default is no limit for the time index.
+func (c *Config) ColumnsGiven() bool {
+	_, ok := c.given("memory.columns")
+	return ok
+}
+
 // derivePort sets a port that was not given: it inherits 0 and off from the HTTP port, and is
 // derived if that is great enough.
 func (c *Config) derivePort(key string, p *Port, derived Port, from origin) {

@@ -51,7 +51,8 @@ func (m *Memory) keys() []Key {
 			"the cache (`cache.max_bytes`) or from disk. `0` = as much as `limit` allows.",
 			setting: sizeSetting{&m.History, 0, 1 << 44}},
 		{Name: "columns", Default: "64MiB", Doc: "Memory for columns that screens read often, and for results of `yoy`, `ttm` and " +
-			"similar functions; with a `limit`, at most a sixteenth of the memory available for data.",
+			"similar functions; with a `limit`, at most a sixteenth of the memory available for data. If neither is set, the time " +
+			"index may also grow with its tables, up to an eighth of the machine's or container's memory.",
 			setting: sizeSetting{&m.Columns, 4 << 10, 1 << 44}},
 	}
 }

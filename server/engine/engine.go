@@ -68,7 +68,8 @@ type Options struct {
 	MaxLongQueries int
 	// ColumnBytes bounds the columns that screens read often, which are kept besides the rows, in
 	// bytes; where HeapBytes is bounded they also take no more than a sixteenth of it. Default 64
-	// MiB; negative = none is kept.
+	// MiB; negative = none is kept. If neither is set, the time index may also grow with its
+	// tables, on Linux, up to an eighth of the memory of the machine or the container.
 	ColumnBytes int64
 	// OrderBytes bounds the sorted indexes of topics and the as-of views of tables, in bytes; where
 	// HeapBytes is bounded they also take no more than a sixteenth of it. Default 64 MiB, or 256
@@ -169,6 +170,7 @@ func Open(st *store.Store, o Options) (*Engine, error) {
 	e.pager = series.NewPager(o.Blocks, &shared.Shapes, e.readSeries)
 	e.derived = derived.NewManager(o.viewLimits(), &e.root, e.settle, e.pager, &shared.Shapes)
 	e.screens = screen.NewService(o.columnBytes(), cmp.Or(o.ScreenCost, DefaultScreenCost), o.panelCost(), e.maxValues)
+	e.screens.TimeIndex().GrowTo(int(o.maxIndexBytes()))
 	e.derived.Evaluate, e.queries = e.screens.EvaluateView, e.newScheduler(&o)
 	e.writer = write.New(write.Config{
 		Root: &e.root, Publish: e.publish, Now: e.now, Dictionaries: shared, Pager: e.pager, Derived: e.derived, Versions: e.versions,

@@ -25,6 +25,9 @@ func (e *Engine) DropTimeIndex() {
 	e.screens.TimeIndex().Age()
 }
 
+// GrowTimeIndex lets the time index grow with its tables, as on a machine of eight times the size.
+func (e *Engine) GrowTimeIndex(bytes int) { e.screens.TimeIndex().GrowTo(bytes) }
+
 // TimeIndexBytes returns the memory of the time index.
 func (e *Engine) TimeIndexBytes() int { return e.screens.TimeIndex().Bytes() }
 

@@ -3,7 +3,10 @@ package engine
 import (
 	"cmp"
 	"context"
+	"os"
+	"sync"
 
+	"github.com/kamaitachi/kamaitachi/internal/sys/procfile"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -37,6 +40,23 @@ func (o *Options) columnBytes() int64 {
 	}
 	return bytes
 }
+
+// maxIndexBytes returns the size up to which the time index grows with its tables; 0 = it does not.
+func (o *Options) maxIndexBytes() int64 {
+	if o.ColumnBytes != 0 || o.HeapBytes != 0 {
+		return 0
+	}
+	return machineBytes() / 8
+}
+
+// machineBytes returns the memory of the machine or of the container; 0 = it is not known.
+var machineBytes = sync.OnceValue(func() int64 {
+	total, _ := procfile.Bytes("/proc/meminfo", "MemTotal")
+	if limit := procfile.MemoryLimit(os.Getpid()); limit > 0 {
+		return min(total, limit)
+	}
+	return total
+})
 
 func (s *scratch) beginScreen(rt *derived.Root) *screen.Session {
 	if s.root = rt; s.screen == nil {

@@ -269,3 +269,20 @@ func TestACachedDateIsRepairedWithoutTheTimeIndex(t *testing.T) {
 		t.Errorf("the index has %d bytes: %v", e.TimeIndexBytes(), err)
 	}
 }
+
+func TestTheTimeIndexGrowsWithItsTableUpToABound(t *testing.T) {
+	const columns = 40_000
+	for bound, fits := range map[int]bool{0: false, 100_000: false, 1 << 20: true} {
+		e := openMarketWith(t, 600, 6, engine.Options{NoSync: true, ColumnBytes: columns})
+		e.GrowTimeIndex(bound)
+		for day := range int64(3) {
+			at := protocol.At((400 + day) * protocol.SecondsPerDay)
+			if err := e.Screen(t.Context(), &protocol.Screen{Where: "yoy(indicator_1) > 0", At: at, KnownAt: at}, new(protocol.ScreenResult)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := e.TimeIndexBytes(); got > bound || (got > columns) != fits {
+			t.Errorf("with a bound of %d bytes, the index has %d", bound, got)
+		}
+	}
+}

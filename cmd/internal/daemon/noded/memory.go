@@ -16,6 +16,9 @@ import (
 // memoryOptions sets the options for [memory], [cache] and [disk].
 func memoryOptions(o *server.Options, c *conf.Config, log *slog.Logger) {
 	o.MemoryBytes, o.Engine.HistoryBytes, o.Engine.ColumnBytes = c.Memory.Limit, c.Memory.History, c.Memory.Columns
+	if !c.ColumnsGiven() && c.Memory.Columns == engine.DefaultColumnBytes {
+		o.Engine.ColumnBytes = 0 // the same size, but the time index may grow
+	}
 	o.SnapshotPath, o.SnapshotInterval = c.Cache.SnapshotPath, c.Cache.SnapshotInterval
 	o.Disk.Reserve, o.Disk.SlowSync = c.Disk.Reserve, daemon.OrNever(c.Disk.SlowSync)
 	o.ScrubEvery, o.ScrubRate = c.Disk.ScrubEvery, c.Disk.ScrubRate

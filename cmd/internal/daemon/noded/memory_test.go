@@ -33,3 +33,16 @@ func TestBoundedHistoryAlwaysHasABlockCache(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyColumnsThatAreSetLimitTheTimeIndex(t *testing.T) {
+	for want, set := range map[int64][]string{0: nil, 64 << 20: {"memory.columns=64MiB"}} {
+		config, err := conf.Load("", conf.LoadOptions{Set: set})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var o server.Options
+		if memoryOptions(&o, config, slog.New(slog.DiscardHandler)); o.Engine.ColumnBytes != want {
+			t.Errorf("with %q, ColumnBytes is %d, want %d", set, o.Engine.ColumnBytes, want)
+		}
+	}
+}

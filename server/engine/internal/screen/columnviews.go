@@ -119,8 +119,11 @@ func (c *columnCache) init(bytes int64) {
 	c.index = timeindex.NewCache(c.limit*3/4*viewBytes, c.shrink)
 }
 
-// room returns how many views fit beside the index.
-func (c *columnCache) room() int { return c.limit - (c.index.Bytes()+viewBytes-1)/viewBytes }
+// room returns how many views fit beside the index. What its limit has grown by is not theirs.
+func (c *columnCache) room() int {
+	taken := (max(c.index.Bytes()-c.index.Growth(), 0) + viewBytes - 1) / viewBytes
+	return c.limit - min(taken, c.limit*3/4)
+}
 
 // shrink evicts the views whose memory the index has taken.
 func (c *columnCache) shrink() {

@@ -60,7 +60,7 @@ func (s *Service) CachedBytes() int { return s.columns.bytes() }
 // AlwaysUseChunks makes screens read chunks however few subjects they have. It is for tests.
 func (s *Service) AlwaysUseChunks() { s.columns.share = model.ChunkRows }
 
-// TimeIndex returns the cache of time indexes. It is for tests.
+// TimeIndex returns the cache of time indexes.
 func (s *Service) TimeIndex() *timeindex.Cache { return s.columns.index }
 
 // AlwaysAdmitResults makes the time index cache a function from its first use. It is for tests.

@@ -1,7 +1,9 @@
 package timeindex
 
 import (
+	"cmp"
 	"math/bits"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -9,12 +11,14 @@ import (
 
 // Cache holds the parts of all indexes within a limit. It is safe for concurrent use.
 //
-// A part costs several queries to build, so a new part displaces only parts that are idle. If the
-// queries need more than the limit, some parts stay and the others are never built.
+// A part costs several queries to build, so a new part displaces only parts that are idle, and
+// stored columns if it is not one itself. If the queries need more than the limit, some parts stay
+// and the others are never built.
 type Cache struct {
-	limit int
-	grown func()
-	bytes atomic.Int64 // changed under mu
+	least, most int // the bounds of limit
+	limit       atomic.Int64
+	grown       func()
+	bytes       atomic.Int64 // changed under mu
 
 	mu    sync.Mutex
 	sets  map[key]*partSet
@@ -87,7 +91,9 @@ func load[T any](s *partSet, chunk int) *T {
 // NewCache returns a cache of at most limit bytes. It calls grown, without a lock, after it has
 // taken more memory.
 func NewCache(limit int, grown func()) *Cache {
-	return &Cache{limit: limit, grown: grown, sets: map[key]*partSet{}}
+	c := &Cache{least: limit, most: limit, grown: grown, sets: map[key]*partSet{}}
+	c.limit.Store(int64(limit))
+	return c
 }
 
 // Bytes returns the memory of all parts.
@@ -183,14 +189,38 @@ func (p *partSet) growth(chunk, bytes int) int {
 // makeRoom reports whether a part may take more memory. The last eighth is reserved for orders, on
 // which the other parts depend.
 func (c *Cache) makeRoom(of kind, bytes int) bool {
-	limit := c.limit
+	limit := int(c.limit.Load())
 	if of != orderKind {
 		limit -= limit / 8
 	}
 	if c.Bytes()+bytes > limit && c.now-c.swept >= sweepInterval {
 		c.dropIdle()
 	}
+	if lacking := c.Bytes() + bytes - limit; lacking > 0 && of != columnKind {
+		c.dropColumns(lacking)
+	}
 	return c.Bytes()+bytes <= limit
+}
+
+// dropColumns frees so many bytes of the least recently used stored columns, if they have as many.
+// A query reads one value for each subject in place of a column, but walks a series in place of a
+// result.
+func (c *Cache) dropColumns(bytes int) {
+	var columns []*partSet
+	total := 0
+	for _, s := range c.sets {
+		if s.key.kind == columnKind {
+			columns, total = append(columns, s), total+s.bytes
+		}
+	}
+	if total < bytes {
+		return
+	}
+	slices.SortFunc(columns, func(a, b *partSet) int { return cmp.Compare(a.used, b.used) })
+	for i := 0; bytes > 0; i++ {
+		bytes -= columns[i].bytes
+		c.drop(columns[i])
+	}
 }
 
 func (c *Cache) dropIdle() {

@@ -3,9 +3,11 @@ package timeindex
 import "testing"
 
 // use looks up a column as a query does, and reports whether it was cached or could be added.
-func use(c *Cache, number int) bool {
+func use(c *Cache, number int) bool { return useKind(c, columnKind, number) }
+
+func useKind(c *Cache, of kind, number int) bool {
 	const bytes = 10_000
-	k := key{name: name{kind: columnKind, column: number}}
+	k := key{name: name{kind: of, column: number}}
 	if load[column](c.find(&k, 1, true), 0) != nil {
 		return true
 	}
@@ -30,6 +32,18 @@ func TestPartsInUseAreNotDisplaced(t *testing.T) {
 	}
 	if !use(c, 0) || !use(c, 2) || use(c, 1) {
 		t.Error("the idle column did not make room")
+	}
+}
+
+func TestResultsDisplaceTheOldestColumn(t *testing.T) {
+	c := NewCache(30_000, func() {})
+	use(c, 0)
+	use(c, 1)
+	if !useKind(c, resultsKind, 0) || !use(c, 1) || use(c, 0) {
+		t.Error("the results did not take the place of the first column")
+	}
+	if !useKind(c, resultsKind, 1) || useKind(c, resultsKind, 2) || !useKind(c, resultsKind, 0) {
+		t.Error("results in use did not keep their place")
 	}
 }
 

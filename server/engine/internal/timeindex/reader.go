@@ -22,6 +22,7 @@ type Reader struct {
 	root    *model.Root
 	history *series.Reader
 	budget  Budget
+	limit   int             // of the cache for this root; 0 = not computed yet
 	sets    []*partSet      // that were looked up since Forget
 	counted bool            // in Cache.now
 	reports []series.Report // scratch of buildOrder
@@ -54,8 +55,10 @@ const (
 
 // Covers reports whether a table is small enough for an index.
 func (r *Reader) Covers(t *model.Table) bool {
-	return r.cache != nil && t.ReportCount() <= maxMeanReports*t.SeriesCount() &&
-		t.ReportCount()*(entryBytes+8*minColumns) < r.cache.limit
+	if r.limit == 0 && r.cache != nil {
+		r.limit = r.cache.resize(r.root)
+	}
+	return fits(t, r.limit)
 }
 
 // set returns the parts of a name, or nil.
