@@ -43,7 +43,8 @@ var (
 		`not (tag("sector") contains "2")`, `report_type != "K"`, "finance.sales within 90d > 0", "yoy(finance.eps) > -0.5",
 	}
 	applicationColumns = []string{"px.close", "px.pe", "px.usd", "px.place", "px.cheap", "px.filed", "finance.eps", "lower(name)", "report_date",
-		"rank(px.usd)", "max(rank(px.close), 2d)", "max(rank(finance.eps), 2q)", "rank(ahead(px.close, 1d))"}
+		"rank(px.usd)", "max(rank(px.close), 2d)", "max(rank(finance.eps), 2q)", "rank(ahead(px.close, 1d))",
+		"ema(ema(px.close, 2d), 2d)", "rma(change(px.close, 1d), 2d)", `sum(of("index", px.close), 3d, 1)`}
 )
 
 func oneOf[T any](rnd *rand.Rand, choices ...T) T { return choices[rnd.IntN(len(choices))] }
@@ -97,6 +98,7 @@ func openApplication(t *testing.T, l layout, seed uint64) *application {
 	for i := range oneOf(a.rnd, 150, 300) {
 		a.keys = append(a.keys, fmt.Sprint("s", i))
 	}
+	a.keys = append(a.keys, "index") // change never removes the last key
 	a.write(&protocol.PutTables{Tables: []protocol.Table{
 		{Name: "fx", Cadence: protocol.CadenceDay, Indicators: []protocol.Indicator{{ID: "rate"}}},
 		{Name: "px", Cadence: protocol.CadenceDay, Splits: "px.split", Keep: oneOf(a.rnd, "", "", "16d"), MarketZone: oneOf(a.rnd, "", "America/New_York"),
@@ -190,7 +192,7 @@ func (a *application) change() {
 	case 14, 15:
 		a.quote("px", some, a.rnd.IntN(9))
 	default:
-		a.quote("px", some, 1)
+		a.quote("px", append([]string{"index"}, some...), 1)
 	}
 }
 

@@ -147,6 +147,26 @@ func TestAFormulaIsComputedOncePerSubjectAndTick(t *testing.T) {
 	}
 }
 
+func TestIndicatorsReuseTheirEarlierDaysAfterATick(t *testing.T) {
+	const n, stepsEach = 100, 4
+	for _, text := range []string{"rma(max(change(close, 1d), 0), 5d)", "ema(ema(close, 3d) - ema(close, 6d), 4d)", "stdev(change, 40d)",
+		fmt.Sprintf("beta(change, of(%q, change), 40d)", marketKey(1))} {
+		d := openTradingDay(t, n, 50, []string{liveFormulas[0], "x = " + text}, engine.Options{}, engine.Options{ColumnBytes: -1, OrderBytes: -1})
+		cached, plain := d.engines[0].Reader, d.engines[1].Reader
+		d.work(cached, d.tick, n)
+		if got := d.work(cached, d.tick, n); got.Steps > stepsEach*n {
+			t.Errorf("%s takes %d steps for %d subjects", text, got.Steps, n)
+		}
+		// The subject of "of" falls a day behind, so that its ticks change earlier steps of the others.
+		for i, change := range []func(){d.tick, func() { d.put(2, n, d.today+1, d.today+1, 1) }, func() { d.put(1, 2, d.today, d.today, 1) }} {
+			change()
+			if ranking, q := d.list(n); !bytes.Equal(d.read(cached, ranking, q), d.read(plain, ranking, q)) {
+				t.Errorf("%s differs after change %d", text, i)
+			}
+		}
+	}
+}
+
 func TestAListComputesOnlyItsOwnSubjects(t *testing.T) {
 	d := openTradingDay(t, 300, 20, liveFormulas, engine.Options{OrderBytes: -1})
 	e := d.engines[0]
@@ -248,7 +268,8 @@ func TestTicksGiveTheSameBitsWhateverIsCached(t *testing.T) {
 		`sum(of("33:00000100", close), 2d)`, `if(status = "1", change, pe)`, "pct(change)", "f17 + change", "finance.indicator_1",
 		`of("33:00000100", status) = "1"`, "f16 + 1", "cumsum(change)", "product(close, 15d, 2)", "since(change > 0, 4d)",
 		"last(if(change > 0, close, missing), 1w)", "argmax(sign(change), 9d, 1, ties = first)", "eom(close, 1m)", "change(close, 2d)", "cross(change, 0)",
-		"wma(close, 5d, 2)", "demean(close, by = change > 0)"} {
+		"wma(close, 5d, 2)", "demean(close, by = change > 0)", "ema(ema(close, 2d) - rma(change, 3d), 2d)", "stdevp(change, 3w, 1)",
+		`beta(change, of("33:00000100", change), 20d, 3)`, "corr(close, high, 13d, 2)", "rma(abs(change(close, 1d)), 2d)"} {
 		formulas = append(formulas, fmt.Sprintf("f%d = %s", i, text))
 	}
 	d := openTradingDay(t, 270, 42, formulas, engine.Options{OrderBytes: -1, ColumnBytes: -1}, engine.Options{},

@@ -44,6 +44,9 @@ type Inputs struct {
 	Attributes bool
 	Sections   bool // it reads a Section, whose inputs the other fields leave out
 	Slides     bool // see Sweeper
+	// Summary says that it reads the first table only on the days before the subject's newest
+	// report, also for other subjects. See Block.Ticking.
+	Summary bool
 }
 
 // Column is an indicator, by the numbers of the Catalog.
@@ -83,7 +86,9 @@ func (c *compiler) derive(n *node, at context) (v value, err error) {
 	if d.inputs.Slides = d.slides(); d.inputs.Slides && !d.rereads() {
 		c.program.slidingGain, c.gains[n] = c.program.slidingGain+c.gains[n], 0
 	}
-	d.planTicks()
+	if err := c.planTicks(&d, n); err != nil {
+		return v, err
+	}
 	v.id = c.addDerived(d, v.id, at)
 	return v, nil
 }
@@ -219,6 +224,8 @@ type derivedState struct {
 	frame    *frame
 	id       string                    // with the constants of the current run
 	fieldIDs [len(olderSteps{})]string // of its summary
+	current  *Machine                  // of resumption.current; nil until it is needed
+	run      uint64                    // for which current has begun
 }
 
 // completeID puts an id and the values of some constants into m.scratch.

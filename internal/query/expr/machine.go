@@ -69,15 +69,20 @@ func NewMachine(p *Program) *Machine {
 }
 
 // Bytes returns the working memory of a run over so many rows, without the steps of its windows.
-func (m *Machine) Bytes(rows int) (bytes int) {
-	for _, pass := range m.program.passes {
+func (m *Machine) Bytes(rows int) int { return m.program.workingBytes(rows) }
+
+func (p *Program) workingBytes(rows int) (bytes int) {
+	for _, pass := range p.passes {
 		bytes += pass.registerBytes()
 	}
-	for i := range m.program.derived {
-		bytes += m.program.derived[i].registerBytes()
+	for i := range p.derived {
+		bytes += p.derived[i].registerBytes()
+		if r := p.derived[i].resumption; r != nil && r.current != nil {
+			bytes += r.current.workingBytes(0)
+		}
 	}
-	for i := range m.program.aggregates {
-		if bytes += rows * (8 + 4); m.program.aggregates[i].second >= 0 {
+	for i := range p.aggregates {
+		if bytes += rows * (8 + 4); p.aggregates[i].second >= 0 {
 			bytes += rows * 8
 		}
 	}

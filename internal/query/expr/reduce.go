@@ -45,6 +45,9 @@ func (r *reducer) reduce(w *window, x, y []float64, windows []Window, dst []floa
 			r.each(w, x, y, chain, dst)
 		} else {
 			by.slide(r, w, x, y, chain, dst)
+			if w.firstDirect {
+				r.each(w, x, y, chain[:1], dst)
+			}
 		}
 	}
 }

@@ -80,25 +80,38 @@ func (w *window) ofTotals(t *totals, x []float64, origin int) (result float64, o
 // steps returns the length of the window x, with the steps before the start of the history.
 func (w *window) steps(x []float64) int { return max(len(x), w.walk.Count) }
 
-// moments computes one window. Short windows of periods are always exact.
-func (r *reducer) moments(w *window, x, y []float64) float64 {
-	origin := 0
-	for origin < len(x) && !(x[origin] == x[origin] && y[origin] == y[origin]) {
-		origin++
+// firstPair returns the first step at which both arguments have a value, or else len(x).
+func firstPair(x, y []float64) (step int) {
+	for step < len(x) && !(x[step] == x[step] && y[step] == y[step]) {
+		step++
 	}
-	if origin == len(x) {
+	return step
+}
+
+// add adds the distances of some pairs from an origin.
+func (t *totals) add(x, y []float64, originX, originY float64) {
+	n, totalX, totalY, xx, yy, xy := t.n, t.x, t.y, t.xx, t.yy, t.xy
+	for i, b := range y[:len(x)] {
+		if a, b := x[i]-originX, b-originY; a == a && b == b {
+			n, totalX, totalY = n+1, totalX+a, totalY+b
+			xx, yy, xy = xx+float64(a*a), yy+float64(b*b), xy+float64(a*b)
+		}
+	}
+	*t = totals{n, totalX, totalY, xx, yy, xy}
+}
+
+// moments computes one window. Short windows of periods are always exact. A window that
+// resumableMoments can summarize adds its newest step last, so that both give the same bits.
+func (r *reducer) moments(w *window, x, y []float64) float64 {
+	if firstPair(x, y) == len(x) {
 		return missing
 	}
-	if w.daily || len(x) >= longWindow {
-		var n, totalX, totalY, xx, yy, xy float64
-		originX, originY := x[origin], y[origin]
-		for i, b := range y[:len(x)] {
-			if a, b := x[i]-originX, b-originY; a == a && b == b {
-				n, totalX, totalY = n+1, totalX+a, totalY+b
-				xx, yy, xy = xx+float64(a*a), yy+float64(b*b), xy+float64(a*b)
-			}
-		}
-		if result, ok := w.ofTotals(&totals{n, totalX, totalY, xx, yy, xy}, x, origin); ok {
+	older := int(bit(len(x) > shortWindow && w.row.reducer.resumable != nil))
+	if origin := older + firstPair(x[older:], y[older:]); origin < len(x) && (w.daily || len(x) >= longWindow) {
+		var t totals
+		t.add(x[older:], y[older:], x[origin], y[origin])
+		t.add(x[:older], y, x[origin], y[origin])
+		if result, ok := w.ofTotals(&t, x, origin); ok {
 			return result
 		}
 	}
@@ -178,24 +191,26 @@ func (r *reducer) deviations(w *window, x []float64, windows []Window, dst []flo
 	if len(first) < max(longWindow, w.need) {
 		return 0
 	}
-	of := [lanes][]float64{first, first, first, first}
+	of := [lanes][]float64{first[1:], first[1:], first[1:], first[1:]} // in the order of moments
 	for ; n < min(lanes, len(windows)); n++ {
 		values := x[windows[n].From:windows[n].To]
 		if len(values) != len(first) || n+1 < len(windows) && windows[n+1].From < windows[n].To {
 			break
 		}
-		of[n] = values
+		of[n] = values[1:]
 	}
 	if n == 0 {
 		return 0
 	}
 	var sums, sumsOfSquares [lanes]float64
 	done := squareVectors(&of, &sums, &sumsOfSquares)
-	for i, values := range of[:n] {
-		total, squares := sums[i], sumsOfSquares[i]
-		for _, v := range values[done:] {
-			v -= values[0]
-			total, squares = total+v, squares+float64(v*v)
+	for i, older := range of[:n] {
+		values, total, squares := x[windows[i].From:windows[i].To], sums[i], sumsOfSquares[i]
+		for _, rest := range [...][]float64{older[done:], values[:1]} {
+			for _, v := range rest {
+				v -= older[0]
+				total, squares = total+v, squares+float64(v*v)
+			}
 		}
 		result, ok := w.deviation(float64(len(values)), total, squares)
 		if !ok {

@@ -26,7 +26,7 @@ var byPlace = &windowReducer{
 	slide:  (*reducer).slidePlace,
 }
 
-var byMoments = &windowReducer{direct: (*reducer).moments, slide: (*reducer).slideMoments}
+var byMoments = &windowReducer{direct: (*reducer).moments, slide: (*reducer).slideMoments, resumable: resumableMoments}
 
 var byLine = &windowReducer{direct: (*reducer).moments, slide: (*reducer).slideMoments, timed: true}
 

@@ -78,7 +78,8 @@ type Block struct {
 	Len     int
 	Members Bits // those that belong to the universe
 	// Ticking says that a derived column is computed from the block, and that ticks are likely to
-	// outdate it (ticks.go).
+	// outdate it (ticks.go). No row has a report of a later day than any of its Inputs.Subjects
+	// has, so the ticks of these do not change a summary either.
 	Ticking bool
 	Sweep   Sweeper // nil = functions over time are computed for this date alone
 	// Uncached says that the sliding columns of Sweep bypass the cache of a DerivedSource.

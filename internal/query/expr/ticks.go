@@ -1,6 +1,9 @@
 package expr
 
-import "slices"
+import (
+	"math"
+	"slices"
+)
 
 // A tick replaces values of the newest report of a series. Two kinds of functions over a daily
 // table then need not read earlier reports again:
@@ -11,21 +14,24 @@ import "slices"
 
 // olderSteps is the summary of the steps after step 0. The first field is the number of
 // values; missing if the row has no window, or unsummarized.
-type olderSteps [4]float64
+type olderSteps [8]float64
 
 // unsummarized marks values that do not fit into a summary. Their window is computed directly.
 const unsummarized = -1
 
+// unresumed is the result of a window that must be computed directly because of its newest value.
+var unresumed = math.Inf(1)
+
 // resumable computes a window in two parts. The result must have the same bits as the direct one.
 type resumable struct {
 	fields    int
-	summarize func(r *reducer, w *window, older []float64) olderSteps
-	resume    func(r *reducer, w *window, s *olderSteps, newest []float64) float64 // newest has one value
+	summarize func(r *reducer, w *window, older, second []float64) olderSteps      // second is the last argument
+	resume    func(r *reducer, w *window, s *olderSteps, newest []float64) float64 // newest has a value of each argument
 }
 
 var resumableSum = &resumable{
 	fields: 3,
-	summarize: func(r *reducer, _ *window, older []float64) olderSteps {
+	summarize: func(r *reducer, _ *window, older, _ []float64) olderSteps {
 		s := r.sum(older)
 		if s.wide != nil && s.wide.used {
 			return olderSteps{unsummarized}
@@ -45,7 +51,7 @@ var resumableSum = &resumable{
 
 var resumableExtreme = &resumable{
 	fields: 3,
-	summarize: func(_ *reducer, w *window, older []float64) olderSteps {
+	summarize: func(_ *reducer, w *window, older, _ []float64) olderSteps {
 		e := w.extremeOf(older)
 		return olderSteps{float64(e.n), e.value, float64(e.step + 1)}
 	},
@@ -60,7 +66,7 @@ var resumableExtreme = &resumable{
 
 var resumablePath = &resumable{
 	fields: 4,
-	summarize: func(_ *reducer, _ *window, older []float64) olderSteps {
+	summarize: func(_ *reducer, _ *window, older, _ []float64) olderSteps {
 		p := pathOf(older)
 		return olderSteps{float64(p.n), p.high, p.low, p.fall}
 	},
@@ -71,7 +77,7 @@ var resumablePath = &resumable{
 
 var resumableSmoothing = &resumable{
 	fields: 2,
-	summarize: func(_ *reducer, w *window, older []float64) olderSteps {
+	summarize: func(_ *reducer, w *window, older, _ []float64) olderSteps {
 		n, mean := smooth(0, 0, older, w.param)
 		return olderSteps{float64(n), mean}
 	},
@@ -82,7 +88,7 @@ var resumableSmoothing = &resumable{
 
 var resumableProduct = &resumable{
 	fields: 3,
-	summarize: func(_ *reducer, _ *window, older []float64) olderSteps {
+	summarize: func(_ *reducer, _ *window, older, _ []float64) olderSteps {
 		p := productOf(older)
 		return olderSteps{float64(p.n), float64(p.exponent), p.value}
 	},
@@ -93,7 +99,7 @@ var resumableProduct = &resumable{
 
 var resumableSearch = &resumable{
 	fields: 2,
-	summarize: func(_ *reducer, w *window, older []float64) olderSteps {
+	summarize: func(_ *reducer, w *window, older, _ []float64) olderSteps {
 		n, result := w.search(older)
 		return olderSteps{float64(n), result + float64(bit(w.fn == fnSince))}
 	},
@@ -106,43 +112,38 @@ var resumableSearch = &resumable{
 	},
 }
 
-// resumption is how a derived column that is one window is completed after a tick.
-type resumption struct {
-	*resumable
-	newest *window // picks the argument at step 0
-	inputs Inputs  // of the summary
-}
+// deviationFields is how many fields of resumableMoments a function of one argument needs.
+const deviationFields = 4
 
-// planTicks finds out what a tick leaves valid of a function over time.
-func (d *derived) planTicks() {
-	w := d.list[0].window
-	if len(d.list) > 1 || w == nil || !w.daily || w.walk.Kind != Counted && w.walk.Kind != Dated || w.walk.Last.N > 0 {
-		return
-	}
-	ahead, slides := false, false
-	w.args.each(func(in *instruction) {
-		if in.window != nil {
-			ahead, slides = ahead || in.window.walk.Kind == Ahead, slides || in.window.fn != fnAgo
+var resumableMoments = &resumable{
+	fields: 8,
+	summarize: func(_ *reducer, _ *window, x, y []float64) olderSteps {
+		origin := firstPair(x, y)
+		if len(x) < shortWindow || origin == len(x) {
+			return olderSteps{unsummarized}
 		}
-	})
-	older := d.inputs
-	older.Newest = slices.DeleteFunc(slices.Clone(older.Newest), func(table int) bool { return table == w.walk.Table })
-	switch {
-	case ahead: // it leads back to step 0
-	case w.walk.Skip > 0:
-		d.inputs = older
-	case slides: // a nested window may round differently when it is computed for one step
-	case len(d.inputs.Subjects) > 0: // a tick of the other subject would discard the summary
-	case w.row != nil && w.row.reducer.resumable != nil:
-		walk := Walk{Table: w.walk.Table, Reports: 1, Count: 1, Aged: w.walk.Aged, Joins: w.walk.Joins}
-		d.resumption = &resumption{w.row.reducer.resumable, &window{walk: walk, daily: true, args: w.args, fn: fnAgo}, older}
-	}
+		var t totals
+		t.add(x, y, x[origin], y[origin])
+		return olderSteps{t.n, x[origin], t.x, t.xx, y[origin], t.y, t.yy, t.xy}
+	},
+	resume: func(_ *reducer, w *window, s *olderSteps, newest []float64) float64 {
+		if w.isDeviation() {
+			s[4], s[5], s[6], s[7] = s[1], s[2], s[3], s[3]
+		}
+		t := totals{n: s[0], x: s[2], xx: s[3], y: s[5], yy: s[6], xy: s[7]}
+		t.add(newest[:1], newest[len(newest)-1:], s[1], s[4])
+		if result, ok := w.ofTotals(&t, nil, 0); ok {
+			return result
+		}
+		return unresumed
+	},
 }
 
 // resumeState is the working memory of Machine.resume, whose calls do not nest.
 type resumeState struct {
 	computed, cached [len(olderSteps{})][BlockSize]float64
-	newest           [BlockSize]float64
+	newest           [2][BlockSize]float64 // by argument
+	row              [2]float64
 	direct           [BlockSize]bool
 }
 
@@ -163,12 +164,7 @@ func (m *Machine) resume(d *derived, state *derivedState, b *Block) []float64 {
 			return memory.computed[k][:from.Len]
 		})
 	}
-	newest := memory.newest[:b.Len]
-	if in := w.column(); in != nil && in.place == (Place{Table: w.walk.Table}) {
-		newest = b.Numbers(in.place, in.operand, newest)
-	} else {
-		m.window(d.resumption.newest, &f.windows[0], b.Source, newest)
-	}
+	m.newestArguments(d, state, b)
 	dst, direct, s := f.own.numbers[d.result][:b.Len], memory.direct[:b.Len], &m.reducer.summary
 	for i := range dst {
 		dst[i], direct[i] = missing, b.Members.Has(i) && fields[0][i] == unsummarized
@@ -176,7 +172,10 @@ func (m *Machine) resume(d *derived, state *derivedState, b *Block) []float64 {
 			for k := range d.resumption.fields {
 				s[k] = fields[k][i]
 			}
-			dst[i] = d.resumption.resume(&m.reducer, w, s, newest[i:i+1])
+			memory.row = [...]float64{memory.newest[0][i], memory.newest[1][i]}
+			if dst[i] = d.resumption.resume(&m.reducer, w, s, memory.row[:len(w.args.kept)]); dst[i] == unresumed {
+				dst[i], direct[i] = missing, true
+			}
 		}
 	}
 	if slices.Contains(direct, true) {
@@ -184,6 +183,43 @@ func (m *Machine) resume(d *derived, state *derivedState, b *Block) []float64 {
 		m.walk(w, &f.windows[0], b.Source, direct, dst)
 	}
 	return dst
+}
+
+// newestArguments fills resumeState.newest with the arguments of a window at step 0.
+func (m *Machine) newestArguments(d *derived, state *derivedState, b *Block) {
+	w, dst := d.resumption.newest, &m.resuming.newest
+	if in := w.column(); in != nil && in.place == (Place{Table: w.walk.Table}) {
+		copy(dst[0][:], b.Numbers(in.place, in.operand, dst[0][:b.Len]))
+		return
+	}
+	if p := d.resumption.current; p != nil {
+		if state.current == nil {
+			state.current = NewMachine(p)
+		}
+		inner, list := state.current, p.passes[0]
+		if state.run != m.runs {
+			state.run = m.runs
+			inner.Begin(m.constants)
+		}
+		f := inner.ready(&inner.frames[0], list)
+		inner.vary(f, list, 0, b)
+		for i, register := range list.kept {
+			copy(dst[i][:], f.numbers[register])
+		}
+		return
+	}
+	walking := &state.frame.windows[0]
+	dst[0], dst[1] = nowhere, nowhere
+	m.beginWalk(w, walking)
+	for first := 0; first < b.Len; {
+		var steps Steps
+		if steps, first = b.Walk(&walking.walk, first, nil); len(steps.Windows()) > 0 {
+			m.arguments(w, walking, steps)
+			for i := range w.args.kept {
+				pickSteps(0, m.values[i], steps.Windows(), dst[i][:b.Len])
+			}
+		}
+	}
 }
 
 // summarize fills resumeState.computed for the members of a block.
@@ -198,7 +234,8 @@ func (m *Machine) summarize(w *window, state *windowState, b *Block) {
 		}
 		m.arguments(w, state, steps)
 		for _, of := range m.reducer.onePerRow(steps.Windows()) {
-			for k, field := range w.row.reducer.resumable.summarize(&m.reducer, w, m.values[0][of.From+1:of.To]) {
+			older, second := m.values[0][of.From+1:of.To], m.values[len(w.args.kept)-1][of.From+1:of.To]
+			for k, field := range w.row.reducer.resumable.summarize(&m.reducer, w, older, second) {
 				dst[k][of.Row] = field
 			}
 		}

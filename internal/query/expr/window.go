@@ -19,6 +19,8 @@ type window struct {
 	param float64   // the fraction of quantile; the weight of the newest value in ema and rma
 	// nth is the step whose value fnAgo takes. -n is the last step of a window with more than n.
 	nth int
+	// firstDirect gives the newest window of a chain the bits that it has alone, as after a tick.
+	firstDirect bool
 
 	key     *computedKey // in a call to of(); nil = the key is Walk.Subject
 	keyTree *node        // until key is compiled

@@ -218,7 +218,7 @@ func (s *subjectBlock) Derived(id string, inputs *expr.Inputs, dst []float64) ([
 		return values, nil
 	}
 	s.derivation.seen = from.seen()
-	s.derivation.seen.Ticking = from.live && d.Base.Ticking()
+	s.derivation.seen.Ticking = from.live && d.Base.Ticking() && keepPace(s.universe.Root, d.Base, inputs.Subjects)
 	if call := &s.derivation.recall; call.Active() && call.Uncacheable == (expr.Bits{}) {
 		s.derivation.seen.Sweep = nil // the time index keeps the values for the following dates
 	}

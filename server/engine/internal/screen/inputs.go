@@ -40,7 +40,7 @@ func (cl *columnLookup) resolveInputs(c *derivedUse, d *pit.Table, in *expr.Inpu
 				text = appendSelection(text, t)
 			}
 			for _, key := range in.Subjects {
-				text = cl.appendSubject(text, t, key)
+				text = cl.appendSubject(text, t, key, in.Summary && i == 0)
 			}
 		}
 		if len(in.Keys) > 0 && c.live { // keys imply Formula, which is cached only if live
@@ -61,13 +61,30 @@ func (cl *columnLookup) resolveInputs(c *derivedUse, d *pit.Table, in *expr.Inpu
 }
 
 // appendSubject appends the version of another subject in a table. That of a formula need not
-// exist.
-func (cl *columnLookup) appendSubject(text []byte, t *pit.Table, key string) []byte {
+// exist. Its ticks do not count for a summary.
+func (cl *columnLookup) appendSubject(text []byte, t *pit.Table, key string, summary bool) []byte {
 	number, exists := cl.reader.Root.Find(key)
 	if !exists {
 		return append(text, 0)
 	}
-	return binary.AppendUvarint(binary.AppendUvarint(text, uint64(number)+1), seriesVersion(cl.reader.Root, t.Slot, number))
+	version := seriesVersion(cl.reader.Root, t.Slot, number)
+	if summary {
+		version = t.Base.Summary(number).History
+	}
+	return binary.AppendUvarint(binary.AppendUvarint(text, uint64(number)+1), version)
+}
+
+// keepPace reports whether some subjects all have a report of a table's last day on this node. A
+// series of another shard never has, and it lacks a history version.
+func keepPace(rt *model.Root, t *model.Table, keys []string) bool {
+	return !slices.ContainsFunc(keys, func(key string) bool {
+		number, exists := rt.Find(key)
+		if !exists {
+			return true
+		}
+		sum := t.Summary(number)
+		return sum.Reports == 0 || pit.DayOf(sum.Newest.Date) < NewestDay(t)
+	})
 }
 
 // seriesVersion identifies the series of a subject, which may be borrowed from another shard.
