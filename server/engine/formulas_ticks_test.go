@@ -157,7 +157,7 @@ func TestIndicatorsReuseTheirEarlierDaysAfterATick(t *testing.T) {
 		if got := d.work(cached, d.tick, n); got.Steps > stepsEach*n {
 			t.Errorf("%s takes %d steps for %d subjects", text, got.Steps, n)
 		}
-		// The subject of "of" falls a day behind, so that its ticks change earlier steps of the others.
+		// The subject of "of" falls a day behind, so its ticks change earlier steps of the others.
 		for i, change := range []func(){d.tick, func() { d.put(2, n, d.today+1, d.today+1, 1) }, func() { d.put(1, 2, d.today, d.today, 1) }} {
 			change()
 			if ranking, q := d.list(n); !bytes.Equal(d.read(cached, ranking, q), d.read(plain, ranking, q)) {

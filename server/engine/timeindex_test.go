@@ -286,3 +286,25 @@ func TestTheTimeIndexGrowsWithItsTableUpToABound(t *testing.T) {
 		}
 	}
 }
+
+func TestDatesAfterTheLastFilingShareAdjustedResults(t *testing.T) {
+	const n = 256
+	d := openTradingDay(t, n, 1, liveFormulas[:1], engine.Options{}, engine.Options{ColumnBytes: -1})
+	d.put(0, n, 900, 909, 1)
+	d.put(3, 4, 903, 903, 2)
+	for i, flows := range []int{n, n, 0, 1, 0} { // the index admits a function at its second use
+		q := &protocol.Screen{Table: "px", At: protocol.At(int64(900+i) * protocol.SecondsPerDay), Limit: n,
+			Sort: []protocol.ScreenKey{{Of: "x"}}, Columns: []protocol.ScreenColumn{{As: "x", Of: "ttm(finance.indicator_1)"}}}
+		var results [2]protocol.ScreenResult
+		before := d.engines[0].ScreenWork().Flows
+		for k, e := range d.engines {
+			if err := e.Screen(t.Context(), q, &results[k]); err != nil {
+				t.Fatal(err)
+			}
+		}
+		same := string(results[0].AppendTo(nil)) == string(results[1].AppendTo(nil))
+		if got := d.engines[0].ScreenWork().Flows - before; got != flows || !same {
+			t.Errorf("date %d: computed %d values, want %d; equal to those without a cache: %t", i, got, flows, same)
+		}
+	}
+}

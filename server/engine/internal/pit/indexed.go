@@ -14,14 +14,16 @@ func (r *Reader) UseIndex(c *timeindex.Cache, budget timeindex.Budget) {
 
 // Indexable reports whether chunks of the table are read through the time index, if that has room.
 // An index of a daily table would be several times as large as its encoded history.
-func (t *Table) Indexable() bool {
-	return t.Past() && t.From == series.Earliest && !t.Empty && !t.Filter.Superseded &&
-		t.reader.index.Covers(t.Base) && !t.Rules().Daily
+func (t *Table) Indexable() bool { return t.Past() && t.Covered() }
+
+// Covered is Indexable, except that the current reports may be the newest.
+func (t *Table) Covered() bool {
+	return t.From == series.Earliest && !t.Empty && !t.Filter.Superseded && t.reader.index.Covers(t.Base) && !t.Rules().Daily
 }
 
 // seek finds the current reports of a chunk in the time index, and reports whether that has them.
 func (t *Table) seek(s *timeindex.Section, chunk int, build bool) bool {
-	return t.Indexable() && t.reader.err == nil &&
+	return t.Covered() && t.reader.err == nil &&
 		t.reader.index.Seek(s, timeindex.Query{Slot: t.Slot, Chunk: chunk, To: t.To, Filter: &t.Filter, Build: build})
 }
 
@@ -74,9 +76,10 @@ func PerReport(in *expr.Inputs) bool {
 }
 
 // Recall is timeindex.Section.Recall for a column that is PerReport. It sets the splits of f.
+// It also uses the index for the newest reports, which the block otherwise reads without it.
 func (b *Block) Recall(call *timeindex.Recall, f timeindex.Function, in *expr.Inputs, wanted expr.Bits, dst []float64) bool {
 	s, r := b.section(in.Tables[0]), b.reader
-	if !s.Valid() {
+	if t := r.Table(in.Tables[0]); !s.Valid() && (t.Shown != t.Base || b.Sparse || !t.seek(s, b.Chunk, true)) {
 		return false
 	}
 	for _, c := range in.Columns {

@@ -81,7 +81,7 @@ func (b *Block) seek(at expr.Place) *Reports {
 	if at.Earlier == 0 {
 		p.shown = p.table.Shown
 	}
-	if at.Earlier == 0 && b.Chunk >= 0 && !b.Sparse && p.table.seek(&p.section, b.Chunk, true) {
+	if at.Earlier == 0 && b.Chunk >= 0 && !b.Sparse && p.table.Past() && p.table.seek(&p.section, b.Chunk, true) {
 		p.indexed = p.section.Reported
 	}
 	return p

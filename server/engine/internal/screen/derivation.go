@@ -126,7 +126,8 @@ func (s *subjectBlock) derived(d *pit.Table, id derivedID, inputs *expr.Inputs, 
 	w.column, w.dst = c.derivedColumn, values
 	rows := count(&pending)
 	repair := s.Chunk >= 0 && rows*repairShare < count(reportedRows(d.Base.Chunk(s.Chunk)))
-	if !repair && s.recall(d, id, inputs, pending, dst) {
+	// After the last filing, a column that is not live still depends on the splits up to its date.
+	if !repair && (d.Past() || !c.live && d.Shown == d.Base) && s.recall(d, id, inputs, pending, dst) {
 		return s.deriveUnrecalled()
 	}
 	cost := rows
@@ -167,7 +168,7 @@ func (s *subjectBlock) derive(pending expr.Bits, live, sparse bool) *subjectBloc
 // recall looks up some rows of a column in the time index, and reports whether that caches it.
 func (s *subjectBlock) recall(d *pit.Table, id derivedID, inputs *expr.Inputs, rows expr.Bits, dst []float64) bool {
 	call, lookup := &s.derivation.recall, &s.universe.derived
-	if s.Chunk < 0 || inputs == nil || !pit.PerReport(inputs) || !d.Indexable() {
+	if s.Chunk < 0 || inputs == nil || !pit.PerReport(inputs) || !d.Covered() {
 		return false
 	}
 	lookup.inputs = appendTypes(lookup.inputs[:0], d)
