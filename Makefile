@@ -15,7 +15,8 @@ GOLANGCI    := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 # Prints a line for each package as it is done, and the whole output of what failed; SUM_ARGS go to it.
 GOTESTSUM   := gotest.tools/gotestsum@v1.13.0
 GORELEASER  := go run github.com/goreleaser/goreleaser/v2@v2.15.1
-SUM          = mkdir -p bin && scripts/leftovers.sh go run $(GOTESTSUM) --format pkgname --jsonfile-timing-events bin/tests.json $(SUM_ARGS)
+SUMMARY      = scripts/leftovers.sh go run $(GOTESTSUM) --format pkgname --jsonfile-timing-events bin/tests.json $(SUM_ARGS)
+SUM          = mkdir -p bin && $(SUMMARY)
 # go test -v, with the output of failures repeated at the end.
 VERBOSE      = go run $(GOTESTSUM) --format standard-verbose --
 
@@ -122,8 +123,10 @@ console-pictures: program ## take the screenshots in docs/images
 slowest: ## the tests of the last run that took more than ten seconds
 	go run $(GOTESTSUM) tool slowest --jsonfile bin/tests.json --threshold 10s
 
-race: ## all tests under the race detector (PKG=./... TIMEOUT=25m)
-	$(SUM) --raw-command -- env CGO_ENABLED=1 go test -json -race $(TESTFLAGS) $(PKG)
+# -count=1, because go test would cache a test that passed although its program reported a race.
+race: ## all tests, and the programs that they start, under the race detector (PKG=./... TIMEOUT=25m)
+	@mkdir -p bin
+	scripts/races.sh $(SUMMARY) --raw-command -- env CGO_ENABLED=1 go test -json -race -count=1 $(TESTFLAGS) $(PKG)
 
 # Every test of the node and its logs runs goroutines beside each other. Of the engine's, these do.
 CONCURRENT = OneMoment|DuringWrites|WhileItIsWritten|Wait|Racing|TestShardsAnswer|TestShardsFail|TestMessagesBetweenShards

@@ -18,6 +18,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -53,8 +54,8 @@ func buildOutside(t *testing.T, example string) (program string) {
 	check(t, os.WriteFile(work, fmt.Appendf(nil, "%s\n\nuse .\nuse %q\n", version, root), 0o600))
 
 	program = filepath.Join(dir, example+".exe")
-	build := exec.Command("go", "build", "-o", program, ".")
-	build.Dir, build.Env = dir, append(os.Environ(), "CGO_ENABLED=0", "GOPROXY=off", "GOWORK="+work)
+	build := raceflag.Build("-o", program, ".")
+	build.Dir, build.Env = dir, append(build.Env, "GOPROXY=off", "GOWORK="+work)
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/devetcd"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/registry"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/server"
 )
 
@@ -23,7 +24,7 @@ import (
 func programs(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	args := []string{"build", "-o", dir + string(filepath.Separator)}
+	args := []string{"-o", dir + string(filepath.Separator)}
 	mains, err := filepath.Glob("*/main.go")
 	check(t, err)
 	for _, main := range mains {
@@ -31,9 +32,7 @@ func programs(t *testing.T) string {
 			args = append(args, "./"+name)
 		}
 	}
-	build := exec.Command("go", args...)
-	build.Env = append(build.Environ(), "CGO_ENABLED=0") // as released, also when the tests use the race detector
-	if out, err := build.CombinedOutput(); err != nil {
+	if out, err := raceflag.Build(args...).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	return dir

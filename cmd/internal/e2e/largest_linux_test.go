@@ -14,6 +14,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/sys/procfile"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 )
 
 // repeated joins n copies of a format with one %d.
@@ -65,6 +66,9 @@ func largestReads(subjects int) map[string][2]string {
 // Each is served, or rejected for its size, within the limit, and writes still work. Through the
 // gateway they take the native protocol.
 func TestTheLargestReadsStayWithinTheMemoryLimit(t *testing.T) {
+	if raceflag.On {
+		t.Skip("the race detector multiplies the memory of a process")
+	}
 	const subjects, limit = 3000, 400 << 20
 	bounded := []string{"-set", fmt.Sprint("memory.limit=", limit)}
 	c := clustertest.Start(t, clustertest.Options{Nodes: 1, Alone: true, Args: append(bounded, "-set", "cache.max_bytes=32MiB", "-set", "cache.reply_bytes=0")})

@@ -13,6 +13,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/sys/procfile"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -73,7 +74,7 @@ func neverRead(t *testing.T, p *process, limit int64) {
 	}
 	peak := peakMemory(t, p.cmd.Process.Pid)
 	t.Logf("%d MiB of %d", peak>>20, limit>>20)
-	if peak > limit/10*11 {
+	if peak > limit/10*11 && !raceflag.On { // the detector's own memory is outside the limit
 		t.Errorf("it took %d MiB, its limit is %d", peak>>20, limit>>20)
 	}
 }

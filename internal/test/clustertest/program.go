@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/term/child"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 )
 
 // builds are the programs that were built, by tag.
@@ -45,7 +46,7 @@ func Main(m *testing.M) int {
 const EnvProgram = "KAMAITACHI_TEST_PROGRAM"
 
 // Program returns the path of the program. It is built once for all packages that test it, in
-// bin/test, and again when the source has changed.
+// bin/test, and again when the source has changed. It has the race detector if the test has it.
 func Program(t testing.TB) string {
 	t.Helper()
 	return Tagged(t, "")
@@ -79,6 +80,9 @@ func build(tag string) (string, error) {
 		return "", fmt.Errorf("find the module: %w", err)
 	}
 	dir := filepath.Join(filepath.Dir(strings.TrimSpace(string(mod))), "bin", "test")
+	if raceflag.On {
+		dir = filepath.Join(dir, "race")
+	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
 	}
@@ -88,8 +92,7 @@ func build(tag string) (string, error) {
 	}
 	defer unlock()
 	program := filepath.Join(dir, strings.TrimSuffix("kamaitachi-"+tag, "-"))
-	cmd := exec.Command("go", "build", "-trimpath", "-tags", tag, "-o", program, "github.com/kamaitachi/kamaitachi/cmd/kamaitachi")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // as it is released, whatever the tests are built with
+	cmd := raceflag.Build("-trimpath", "-tags", tag, "-o", program, "github.com/kamaitachi/kamaitachi/cmd/kamaitachi")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%w: %s", err, out)
 	}

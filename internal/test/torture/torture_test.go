@@ -177,8 +177,8 @@ func (r *rig) countKept() {
 	}
 }
 
-// unharmed checks that no node has logged a panic or a data race. Nodes detect races if the test
-// runs with GOFLAGS=-race CGO_ENABLED=1.
+// unharmed checks that no node has logged a panic or a data race. Under make race, reports of races
+// go to scripts/races.sh instead.
 func (r *rig) unharmed() {
 	for _, n := range r.Nodes {
 		for _, bad := range []string{"panic", "DATA RACE"} {

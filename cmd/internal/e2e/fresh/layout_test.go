@@ -22,6 +22,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 )
 
@@ -129,7 +130,7 @@ func (l *layout) configure() {
 func (l *layout) launch(name, line string, output io.Writer) *exec.Cmd {
 	cmd := exec.Command("sh", "-c", "read registered; "+strings.Replace(line, "kamaitachi ", "exec ./kamaitachi ", 1))
 	cmd.Dir, cmd.Stdout, cmd.Stderr = l.dir, output, output
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + l.dir, "PGPASSWORD=" + dbtest.Password}
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + l.dir, "PGPASSWORD=" + dbtest.Password, raceflag.Env()}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	input, err := cmd.StdinPipe()
 	must(l.t, err)
