@@ -17,22 +17,7 @@ builds:
     main: ./cmd/kamaitachi
     binary: kamaitachi
     env: [CGO_ENABLED=0]
-    flags: # -l turns off inlining, in packages that serve no query
-      - -trimpath
-      - -buildvcs=false
-      - -gcflags=./cmd/internal/cli/...=-l
-      - -gcflags=./cmd/internal/feeder/feedconfig/...=-l
-      - -gcflags=go.etcd.io/etcd/...=-l
-      - -gcflags=github.com/minio/minio-go/...=-l
-      - -gcflags=./cmd/internal/catalogfile=-l
-      - -gcflags=./conf=-l
-      - -gcflags=./internal/term/...=-l
-      - -gcflags=go.yaml.in/yaml/...=-l
-      - -gcflags=google.golang.org/grpc/...=-l
-      - -gcflags=github.com/spf13/...=-l
-      - -gcflags=go.uber.org/zap/...=-l
-      - -gcflags=github.com/jedib0t/go-pretty/...=-l
-      - -gcflags=./cmd/internal/importing=-l
+    flags: [-trimpath, -buildvcs=false]
     tags: [grpcnotrace, arrow_json_stdlib, slim]
     ldflags: ["-s -w -X github.com/kamaitachi/kamaitachi/internal/base/version.commit={{ .Env.COMMIT }}"]
     goos: [linux]

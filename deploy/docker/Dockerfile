@@ -7,11 +7,6 @@ RUN go mod download
 COPY . .
 ARG COMMIT=""
 RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -tags grpcnotrace,arrow_json_stdlib,slim \
-    -gcflags=./cmd/internal/cli/...=-l -gcflags=./cmd/internal/feeder/feedconfig/...=-l \
-    -gcflags=go.etcd.io/etcd/...=-l -gcflags=github.com/minio/minio-go/...=-l \
-    -gcflags=./cmd/internal/catalogfile=-l -gcflags=./conf=-l -gcflags=./internal/term/...=-l \
-    -gcflags=go.yaml.in/yaml/...=-l -gcflags=google.golang.org/grpc/...=-l -gcflags=github.com/spf13/...=-l \
-    -gcflags=go.uber.org/zap/...=-l -gcflags=github.com/jedib0t/go-pretty/...=-l -gcflags=./cmd/internal/importing=-l \
     -ldflags "-s -w -X github.com/kamaitachi/kamaitachi/internal/base/version.commit=${COMMIT}" -o /out/kamaitachi ./cmd/kamaitachi \
     && mkdir /out/data /out/root && mkdir -m 1777 /out/root/tmp
 

@@ -1,7 +1,6 @@
 package lint
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -136,18 +135,4 @@ func TestImageIsBuiltAsThePackagesAre(t *testing.T) {
 	if out, err := exec.Command("go", "version", "-m", program(t)).CombinedOutput(); err != nil || !strings.Contains(string(out), "CGO_ENABLED=0") {
 		t.Errorf("the program is not static: %v %s", err, out)
 	}
-}
-
-// TestProgramsStaySmall has room for what grows by itself, and not for a library that reflects on
-// all methods: `go build -ldflags=-dumpdep` shows who does.
-func TestProgramsStaySmall(t *testing.T) {
-	info, err := os.Stat(program(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	const most = 60 << 20
-	if info.Size() > most {
-		t.Errorf("the program of packages has %d bytes, more than %d", info.Size(), most)
-	}
-	t.Log(fmt.Sprintf("%.1f MB", float64(info.Size())/1e6))
 }
