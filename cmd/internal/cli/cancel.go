@@ -15,6 +15,7 @@ var cancelText = command.Text{
 	Long: "Cancels a query that kamaitachi top lists under LONG QUERY, on all nodes that work on it. Its client gets an error.\n" +
 		"With authentication it needs the role admin.",
 	Examples: `
+  # These need the id of a running query:
   kamaitachi cancel k3x7qa2m5d
   kamaitachi cancel -addr localhost:7080 k3x7qa2m5d
 `}

@@ -24,6 +24,7 @@ var catalogApplyText = command.Text{
 	Long: "Shows how a YAML file (docs/catalog.md; - is standard input) differs from the catalog, and makes all changes in one write.\n" +
 		"It creates missing tables and indicators, and never drops any.",
 	Examples: `
+  kamaitachi catalog dump > catalog.yaml
   kamaitachi catalog apply catalog.yaml -dry-run
   kamaitachi catalog apply catalog.yaml -prune
 `}

@@ -32,7 +32,9 @@ It serves the stock screeners, rankings and watchlists of your application: it f
 PostgreSQL or MySQL, computes each result on request, and pushes changes as prices move.
 
 kamaitachi help COMMAND, or COMMAND -h, shows examples and flags. Commands that query a node take
-its address from the environment variable ` + addrVariable + " unless -addr is given.",
+its address from the environment variable ` + addrVariable + ` unless -addr is given.
+The examples of a command run in order on kamaitachi node -sample, unless they start servers or say
+what else they need.`,
 	Examples: `
   kamaitachi demo -live     # a fictional market with moving prices, and a web console
   kamaitachi node -sample   # a node with real SEC filings; then, in a second terminal:

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/manpages"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/internal/test/need"
 )
@@ -16,7 +17,8 @@ const asProgram = "KAMAITACHI_TEST_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
-		os.Exit(Main(os.Args[1:], command.System("1.2.3")))
+		s := command.System("1.2.3")
+		os.Exit(Main(os.Args[1:], s, manpages.Command(s)))
 	}
 	os.Exit(m.Run())
 }

@@ -21,8 +21,10 @@ var catalogDefineText = command.Text{
 	Long: "Stores named expressions in the catalog (docs/formulas.md). Defining a name again replaces its expression, and keeps the " +
 		"title,\nunit, format, topic and fresh that are not given. All definitions take effect together, or none does.",
 	Examples: `
+  kamaitachi catalog define -table finance 'leverage = assets / equity' -title 'assets to equity' -format 0.0
+  kamaitachi catalog define 'size = pct(revenue_ttm)' -topic us_listed -fresh 400d -format 0%
+  # These need a table of prices:
   kamaitachi catalog define -table finance 'pe = px.close / ttm(eps_diluted)' -title 'price to earnings' -format 0.0
-  kamaitachi catalog define 'size = pct(operating_income)' -topic stock_a_listing_pool -fresh 400d -format 0%
   kamaitachi catalog define -table px 'market = mean(close / ago(close, 1d) - 1)' -fresh 0d
 `}
 
@@ -30,7 +32,7 @@ var catalogDeleteText = command.Text{
 	Name: "delete", Args: "[flags]", Short: "delete formulas and saved screens",
 	Long: "Deletes formulas and saved screens, all or none. What a remaining formula or screen needs cannot be deleted.",
 	Examples: `
-  kamaitachi catalog delete -table finance -formula pe -screen cheap
+  kamaitachi catalog delete -table finance -formula current_ratio -screen cash_generators
 `}
 
 // displayFlags are -title, -unit and -format.

@@ -23,7 +23,9 @@ var feedText = command.Text{
 	Long: "Copies a table or query, and then applies its inserts, updates and deletes until it is stopped. A PostgreSQL table is\n" +
 		"followed by logical replication; everything else is polled. Columns are read as by import. The password comes from\n" +
 		"PGPASSWORD, ~/.pgpass, MYSQL_PWD or ~/.my.cnf. See docs/feeds.md.",
+	FlagGroups: feedGroups,
 	Examples: `
+  # These need a database:
   kamaitachi feed postgres://app@db/market -from public.reports -table finance -create
   kamaitachi feed postgres://app@db/market -from companies -subject code -ignore id    # attributes of subjects
   kamaitachi feed mysql://app@db/market -query 'SELECT * FROM prices' -watermark updated_at -poll 30s -table px

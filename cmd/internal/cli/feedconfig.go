@@ -25,6 +25,7 @@ var feedInitText = command.Text{
 	Long: "Reads keys, types and some rows, and prints a file for feed -config, with the SQL that the source still needs.\n" +
 		"Comments with CHECK mark what it cannot decide. It changes nothing. See docs/schemas.md.",
 	Examples: `
+  # These need a database:
   kamaitachi feed init postgres://app@db/market > feeds.ini
   kamaitachi feed init -subjects listing postgres://app@db/market > feeds.ini
 `}

@@ -40,6 +40,7 @@ var feedVerifyText = command.Text{
 		"rows than the feed's -max-errors. Rows that change during the comparison may be among the differences.\n" +
 		"It shows the stored source, and asks before it connects to it.",
 	Examples: `
+  # This needs a feed:
   kamaitachi feed verify finance
 `}
 
@@ -48,6 +49,7 @@ var feedResumeText = command.Text{
 	Long: "A feed of feed -config stops after a TRUNCATE with on-truncate = stop, after too many bad rows, and before a copy that\n" +
 		"needs -yes. Its feeder notices this command within a heartbeat, or at its next start.",
 	Examples: `
+  # These need a feed:
   kamaitachi feed resume prices
   kamaitachi feed resume prices -yes    # even if the source lacks most of the stored reports
 `}
@@ -56,6 +58,7 @@ var feedDropText = command.Text{
 	Name: "drop", Args: "[flags] NAME", Short: "delete a feed with its replication slot and publication; its data stays",
 	Long: "If the feed has a slot, it shows the stored source, and asks before it connects to it.",
 	Examples: `
+  # These need a feed:
   kamaitachi feed drop finance
   kamaitachi feed drop finance -keep-slot    # if the source no longer exists
 `}

@@ -22,6 +22,7 @@ var feedUnhideText = command.Text{
 	Long: "Subjects stay hidden when a feed with hide-missing is dropped, and when their export is imported elsewhere.\n" +
 		"kamaitachi query subjects -hidden lists them with the names of their feeds.",
 	Examples: `
+  # This needs a feed:
   kamaitachi feed unhide listing
 `}
 

@@ -3,13 +3,11 @@ package cli
 import (
 	"bytes"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/cli/manpages"
-	"github.com/kamaitachi/kamaitachi/conf"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -97,72 +95,6 @@ func TestCommandsThatAskANodeCanShowAToken(t *testing.T) {
 		_, help, _ := run(t, nil, append([]string{"help"}, strings.Fields(name)...)...)
 		if !strings.Contains(help, "\n  -addr ") || !strings.Contains(help, "\n  -token-file ") {
 			t.Errorf("kamaitachi %s has no -addr or no -token-file:\n%s", name, help)
-		}
-	}
-}
-
-func TestHelpExamplesUseExistingFlags(t *testing.T) {
-	source, err := os.ReadFile("usages.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, q := range queries {
-		source = append(source, q.examples...)
-	}
-	flags := regexp.MustCompile(` -([a-z][a-z-]*)`)
-	seen := 0
-	for line := range strings.Lines(string(source)) {
-		line, ok := strings.CutPrefix(line, "  kamaitachi ")
-		if !ok {
-			continue
-		}
-		line, _, _ = strings.Cut(line, "#")
-		line, _, _ = strings.Cut(line, "|")
-		words := strings.Fields(line)
-		name := words[:1]
-		if len(words) > 1 && (name[0] == "query" || name[0] == "member" || name[0] == "subject" || name[0] == "catalog" || name[0] == "cluster" || name[0] == "user" || words[1] == "compare" || words[1] == "echo") {
-			name = words[:2]
-		}
-		_, help, _ := run(t, nil, append([]string{"help"}, name...)...)
-		for _, m := range flags.FindAllStringSubmatch(line, -1) {
-			if seen++; m[1] != "h" && !strings.Contains(help, "\n  -"+m[1]) {
-				t.Errorf("kamaitachi %s: no flag -%s", strings.TrimSpace(line), m[1])
-			}
-		}
-	}
-	if seen < 30 {
-		t.Errorf("only %d flags were seen in the examples", seen)
-	}
-}
-
-// TestHelpQueryExamplesWork runs the examples of `kamaitachi query` against a node with a generated
-// market.
-func TestHelpQueryExamplesWork(t *testing.T) {
-	n := openNode(t, nil)
-	tables, err := conf.LoadCatalog("")
-	if err == nil {
-		_, err = n.PutTables(t.Context(), &protocol.PutTables{Tables: tables})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	env := []string{addrVariable + "=" + n.Addr().String()}
-	market := filepath.Join(t.TempDir(), "market.csv")
-	_, text, _ := run(t, nil, "generate", "-subjects", "50")
-	if err := os.WriteFile(market, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if status, _, err := run(t, env, "import", market); status != 0 {
-		t.Fatal(err)
-	}
-	var examples string
-	for _, q := range queries {
-		examples += q.examples
-	}
-	for line := range strings.Lines(strings.TrimSpace(examples)) {
-		line, _, _ = strings.Cut(strings.TrimSpace(line), " -addr ")
-		if status, out, err := run(t, env, strings.Fields(line)[1:]...); status != 0 || err != "" || strings.Count(out, "\n") < 2 {
-			t.Errorf("%s: status %d, %s%s", line, status, out, err)
 		}
 	}
 }

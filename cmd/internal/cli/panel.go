@@ -23,10 +23,12 @@ var panelText = command.Text{
 	Long: "Writes the rows of each day's screen, as known on that day, to standard output or to FILE, whose extension selects CSV,\n" +
 		"NDJSON, Arrow or Parquet. Delisted subjects keep their last values unless -fresh is set. With -rows it is an as-of join.\n" +
 		"docs/panels.md has the rules.",
+	FlagGroups: panelGroups,
 	Examples: `
-  kamaitachi panel -table px -columns 'close, trend = close / mean(close, 20d)' -fresh 0d -from 2020 -to 2024 factors.parquet
-  kamaitachi panel -table finance -columns net_profit -from 2020 -to 2024 -every month -fresh 200d monthly.csv
-  kamaitachi panel -table px -columns close -rows trades.csv -on ticker,day joined.csv
+  kamaitachi panel -table finance -columns revenue_ttm,net_margin -from 2016 -to 2016 -every month -fresh 200d monthly.csv
+  printf 'ticker,day\nus:AAPL,2016-11-15\n' | kamaitachi panel -table finance -columns revenue_ttm -rows - -on ticker,day
+  kamaitachi generate -daily -subjects 50 -days 500 | kamaitachi import - -create -table px -cadence day  # fictional prices
+  kamaitachi panel -table px -columns 'close, trend = close / mean(close, 20d)' -fresh 0d -from 2023 -to 2023 factors.parquet
 `}
 
 // panelCommand is `kamaitachi panel`.

@@ -28,33 +28,40 @@ type query struct {
 	examples    string                                 // each on a line of its own, behind a line end
 }
 
+// tagExample gives tags to the sample, which has none.
+const tagExample = `
+  printf 'subject,tag.sector\nus:AAPL,technology\nus:XOM,energy\n' | kamaitachi import -members -`
+
 // queries has the kinds in the order of the help text.
 var queries = []query{
 	{"snapshot", "one report of each subject, ranked by an indicator", askSnapshot, `
-  kamaitachi query snapshot -topic stock_a_listing_pool -ids operating_income -field operating_income -limit 5
-  kamaitachi query snapshot -subjects 33:00000001 -ids 1001 -at 2022-09-30 -known-at 2022-10-31 -o json`},
+  kamaitachi query snapshot -topic us_listed -ids operating_income -field operating_income -report-types annual -limit 5
+  kamaitachi query snapshot -subjects us:AAPL -ids 1001 -at 2016-09-30 -known-at 2016-10-31 -o json`},
 	{"period", "all reports of subjects within a range of dates", askPeriod, `
-  kamaitachi query period -subjects 33:00000001 -ids 1001 -from 2022 -to 2023 -superseded`},
+  kamaitachi query period -subjects us:AAPL -ids 1001 -from 2015 -to 2016 -superseded`},
 	{"recent", "the newest reports of subjects", askRecent, `
-  kamaitachi query recent -subjects 33:00000001 -ids 1001,1002 -limit 4`},
-	{"select", "the subjects that have a tag, ranked by an indicator", askSelect, `
-  kamaitachi query select -topic stock_a_listing_pool -kind concept -keyword finance -ids net_profit -field net_profit`},
+  kamaitachi query recent -subjects us:AAPL -ids 1001,1002 -limit 4`},
+	{"select", "the subjects that have a tag, ranked by an indicator", askSelect, tagExample + `
+  kamaitachi query select -topic us_listed -kind sector -keyword tech -ids assets -field assets`},
 	{"tables", "the tables and their indicators", askTables, `
   kamaitachi query tables`},
 	{"subjects", "the subjects, or those that match a search", askSubjects, `
   kamaitachi query subjects -q paper
-  kamaitachi query subjects -topic stock_a_listing_pool -limit 20`},
+  kamaitachi query subjects -topic us_listed -limit 20`},
 	{"topics", "the topics and their subject counts", askTopics, `
   kamaitachi query topics`},
-	{"tags", "the tags of a kind and their subject counts", askTags, `
-  kamaitachi query tags -kind concept -topic stock_a_listing_pool`},
+	{"tags", "the tags of a kind and their subject counts", askTags, tagExample + `
+  kamaitachi query tags -kind sector -topic us_listed`},
 	{"stats", "the statistics of a node", askStats, `
-  kamaitachi query stats -addr localhost:7082`},
+  kamaitachi query stats -addr localhost:7080`},
 }
 
 func queryCommand(s Streams) *cobra.Command {
 	all := command.Text{Name: "query", Args: "KIND [flags]", Short: "query a node"}
 	for _, q := range queries {
+		if strings.Contains(all.Examples, tagExample) {
+			q.examples = strings.TrimPrefix(q.examples, tagExample)
+		}
 		all.Examples += q.examples
 	}
 	all.Examples += "\n"
@@ -70,7 +77,7 @@ func queryCommands(l link) (kinds []*cobra.Command) {
 }
 
 func queryKindCommand(l link, q query) *cobra.Command {
-	t := command.Text{Name: q.kind, Args: "[flags]", Short: q.short, Examples: q.examples + "\n"}
+	t := command.Text{Name: q.kind, Args: "[flags]", Short: q.short, Examples: q.examples + "\n", FlagGroups: queryGroups}
 	return command.New(t, 0, func(f *pflag.FlagSet) command.Run {
 		l := l // each has its own -addr
 		l.flags(f)

@@ -29,11 +29,15 @@ var backtestText = command.Text{
 	Long: "Holds the result of a screen at each date, equally or by -weight, until the next date; the last date only closes. It prints the\n" +
 		"returns by period, their statistics, and the holdings that lacked a price. It checks a screen, and is not a trading\n" +
 		"simulator. docs/backtests.md has the rules.",
+	FlagGroups: backtestGroups,
 	Examples: `
+  kamaitachi generate -daily -subjects 50 -days 500 | kamaitachi import - -create -table px -cadence day  # fictional prices
+  kamaitachi backtest -table px -sort 'adj_close / ago(adj_close, 60d)' -price adj_close -at 2023-01..2023-11 -known-at at -fresh 5d
+  kamaitachi backtest -table px -sort volume -price adj_close -at 2023-01..2023-11 -known-at at -fresh 5d -benchmark 33:00000001 -cost 0.1% -o html > page.html
+  kamaitachi backtest -table px -sort volume -price adj_close -at 2023-01..2023-11 -known-at at -fresh 5d -show holdings -o csv
+  kamaitachi backtest -table px -sort volume -weight volume -price adj_close -at 2023-01..2023-11 -known-at at -fresh 5d -every trading-day -show days
+  # This needs prices of the sample's companies:
   kamaitachi backtest 'ttm(eps_diluted) > 0' -sort 'ttm(eps_diluted) / px.close' -limit 50 -price px.adj_close -at 2016-03..2017-02 -known-at at
-  kamaitachi backtest -sort 'yoy(revenue)' -price px.adj_close -at 2016-01..2016-12 -known-at at -benchmark us:QQQ -cost 0.1% -o html > page.html
-  kamaitachi backtest -sort 'yoy(revenue)' -price px.adj_close -at 2016-01..2016-12 -known-at at -show holdings -o csv
-  kamaitachi backtest -sort 'yoy(revenue)' -weight revenue -price px.adj_close -at 2016-01..2016-12 -every trading-day -known-at at -show days
 `}
 
 const formatHTML = "html"

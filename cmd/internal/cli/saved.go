@@ -22,15 +22,16 @@ var catalogSaveText = command.Text{
 	Name: "save", Args: "NAME [CONDITION] [flags]", Short: "save a screen under a name",
 	Long: "Stores a screen in the catalog, or replaces the one of that name whole. It takes the flags of screen. Run it with -saved NAME,\n" +
 		"which may be combined with -at, -every, -known-at, -offset, -limit, -sort, -topic, -subjects and -params.",
+	FlagGroups: queryGroups,
 	Examples: `
-  kamaitachi catalog save growing 'yoy(net_profit) > 20%' -columns net_profit -sort net_profit -known-at at -limit 50
-  kamaitachi screen -saved growing -at 2022-09-30 -limit 5
+  kamaitachi catalog save growing 'yoy(operating_revenue) > 20%' -columns revenue_ttm -sort revenue_ttm -known-at at -limit 50
+  kamaitachi screen -saved growing -at 2016-09-30 -limit 5
 `}
 
 var catalogShowText = command.Text{
 	Name: "show", Args: "NAME [flags]", Short: "show a saved screen",
 	Examples: `
-  kamaitachi catalog show growing
+  kamaitachi catalog show fast_growth
 `}
 
 // savedFlag defines -saved.

@@ -38,7 +38,8 @@ var demoText = command.Text{
 
 var benchText = command.Text{
 	Name: "bench", Args: "[flags]", Short: "benchmark a node with the four scenarios",
-	Long: "Measures the throughput and latency of a running node, or starts a node with generated data and measures that.",
+	Long:       "Measures the throughput and latency of a running node, or starts a node with generated data and measures that.",
+	FlagGroups: benchGroups,
 	Examples: `
   kamaitachi bench                                           # starts a node with generated data
   kamaitachi bench -addr localhost:7080 -scenario 3 -duration 10s
@@ -51,6 +52,7 @@ var compareText = command.Text{
 	Long: "Measures this build and each peer in alternation, in one run on one machine, and prints the ratios. Exits with status 1 if " +
 		"a\nratio misses its floor by more than 10 %, or if a peer's results differ from ours. The column MISS marks every ratio that\n" +
 		"misses its floor or its aim by any amount.",
+	FlagGroups: compareGroups,
 	Examples: `
   kamaitachi bench compare
   kamaitachi bench compare -o report.md -json report.json
@@ -68,19 +70,24 @@ var importText = command.Text{
 	Name: "import", Args: "[flags] FILE...", Short: "load files into a running node or into a data directory",
 	Long: "Loads CSV, JSON, workbooks (.xlsx), Parquet and SQLite files, compressed or not. A FILE of - is standard input. Every row of " +
 		"a\nregular file is checked before the first row is written. docs/import-options.md lists the flags for a dozen file layouts.",
+	FlagGroups: importGroups,
 	Examples: `
+  kamaitachi export -subjects us:AAPL,us:MSFT reports.csv    # a file to try
   kamaitachi import reports.csv -dry-run                     # checks every row and reports what would change
-  kamaitachi import reports.csv -mirror                      # afterwards the table equals the file
+  kamaitachi import reports.csv -create -table copy
+  kamaitachi import reports.csv -table copy -mirror          # afterwards the table equals the file
+  kamaitachi import -detect reports.csv > reports.ini        # writes a mapping to edit
+  kamaitachi import -list                                    # the ids of recent imports
+  kamaitachi import - -table copy < reports.csv              # standard input, written as it is read
+  kamaitachi import - -table copy -check < reports.csv       # checked in full first, like a file
+  # These need your own files, database or import:
   kamaitachi import -members indexes.csv                     # rows of subject, topic, from, to; other topics stay
   kamaitachi import -members june.csv -member-from =2024-06-24 -mirror    # members that the file lacks leave on that day
   kamaitachi import -undo 1d...02                            # undoes an import; -list shows the ids
   kamaitachi import all.ndjson.gz -addr localhost:7080
-  kamaitachi import -detect foreign.csv > foreign.ini        # writes a mapping to edit
   kamaitachi import -map tushare income.csv -create -table tushare
   kamaitachi import prices.csv -create -table prices -subject =us:AAPL -date Date -delimiter ';' -decimal ,
   kamaitachi import postgres://app@db/market -from public.reports -create -table finance    # or mysql://, or -query
-  kamaitachi generate | kamaitachi import -                  # standard input, written as it is read
-  kamaitachi generate | kamaitachi import - -check           # checked in full first, like a file
 `}
 
 var exportText = command.Text{
@@ -88,11 +95,13 @@ var exportText = command.Text{
 	Long: "Writes the reports of one table, with every declaration, to standard output or to FILE, whose extension selects the format. " +
 		"A\nname that ends with .gz is compressed. kamaitachi backup writes all tables. With -db it reads the directory of a " +
 		"stopped\nnode, as kamaitachi backup does.",
+	FlagGroups: queryGroups,
 	Examples: `
-  kamaitachi export all.ndjson.gz -addr localhost:7080
+  kamaitachi export -from 2017 recent.ndjson.gz -addr localhost:7080
   kamaitachi export -table finance finance.parquet
-  kamaitachi export -topic stock_a_listing_pool -ids operating_income,1002 -from 2022 -superseded=false pool.csv
-  kamaitachi export -format ndjson | head
+  kamaitachi export -topic us_listed -ids operating_income,1002 -from 2016 -superseded=false listed.csv
+  kamaitachi export -subjects us:AAPL -format ndjson
+  # This needs a stopped node:
   kamaitachi export -db data/slave1 survivor.csv
 `}
 
@@ -100,9 +109,11 @@ var checkText = command.Text{
 	Name: "check", Args: "[flags]", Short: "list suspicious values in a table",
 	Long: "Lists years that contradict their quarters, jumps by a power of 1,000, price moves that look like unrecorded splits, and\n" +
 		"reports declared before their period ends. It changes nothing, and exits with status 1 if it finds any.",
+	FlagGroups: queryGroups,
 	Examples: `
   kamaitachi check -table finance
   kamaitachi check -table finance -rules year -nonnegative operating_revenue,cost_of_goods_sold
+  # This needs a table of prices:
   kamaitachi check -table px -prices close -from 2023-12-01 -o csv > findings.csv
 `}
 
@@ -111,22 +122,24 @@ var generateText = command.Text{
 	Examples: `
   kamaitachi generate > market.csv
   kamaitachi generate -subjects 100 -quarters 4 -seed 7 | kamaitachi import -
-  kamaitachi generate -daily -days 500 -splits | kamaitachi import - -create -table px -cadence day
+  kamaitachi generate -daily -subjects 100 -days 500 -splits | kamaitachi import - -create -table px -cadence day
   kamaitachi generate -daily -days 500 -from 2023-12-29 > last-day.csv
   kamaitachi generate -realistic market -subjects 300 -days 500
 `}
 
 var deleteText = command.Text{
 	Name: "delete", Args: "[flags]", Short: "delete reports, a subject, an indicator, a table or an import",
-	Long: "Counts what would be deleted, asks for confirmation, and deletes.",
+	Long:       "Counts what would be deleted, asks for confirmation, and deletes.",
+	FlagGroups: deleteGroups,
 	Examples: `
-  kamaitachi delete -table finance -subject 33:300033 -from 2023 -to 2023         # reports of one subject and year
-  kamaitachi delete -table finance -type 0409 -declared-from 2024-06-01 -dry-run  # counts only
+  kamaitachi delete -table finance -subject us:AAPL -from 2016 -to 2016           # reports of one subject and year
+  kamaitachi delete -table finance -type annual -declared-from 2017 -dry-run      # counts only
+  kamaitachi delete -whole-subject us:MSFT                                        # a subject, in all tables
+  kamaitachi delete -table finance -indicator dividend                            # an indicator and its values
   kamaitachi delete -table finance -all                                           # every report of a table
-  kamaitachi delete -whole-subject 33:300033                                      # a subject, in all tables
-  kamaitachi delete -table finance -indicator total_profit                        # an indicator and its values
-  kamaitachi delete -whole-table ops                                              # a table and its reports
+  kamaitachi delete -whole-table table3                                           # a table and its reports
   kamaitachi delete -list-imports                                                 # the most recent imports
+  # This needs the id of an import:
   kamaitachi delete -import 1d...02                                               # the reports that an import created
 `}
 
@@ -139,13 +152,19 @@ var renameText = command.Text{
 	Examples: subjectExamples}
 
 const subjectExamples = `
-  kamaitachi subject rename 33:300033 33:300034 -dry-run     # counts what would be renamed
-  kamaitachi subject rename 33:300033 33:300034 -yes
-  kamaitachi subject rename 830932.BJ 920932.BJ -join        # both exist: merges the first into the second
+  kamaitachi subject rename us:FB us:META -dry-run           # counts what would be renamed
+  kamaitachi subject rename us:FB us:META -yes
+  kamaitachi subject rename us:AA us:ARNC -join              # both exist: merges the first into the second
 `
 
 var catalogText = command.Text{Name: "catalog", Args: "COMMAND", Short: "manage the settings of tables and indicators, formulas " +
-	"and saved screens", Examples: catalogExamples + catalogDefineText.Examples[1:] + catalogSaveText.Examples[1:]}
+	"and saved screens", Examples: `
+  kamaitachi catalog list
+  kamaitachi catalog set -table finance operating_revenue=flow assets=stock
+  kamaitachi catalog define -table finance 'leverage = assets / equity' -format 0.0
+  kamaitachi catalog save leveraged 'leverage > 10' -columns leverage,assets -sort assets
+  kamaitachi catalog dump > catalog.yaml
+`}
 
 var catalogSetText = command.Text{
 	Name: "set", Args: "[flags] [INDICATOR[=KIND] ...]", Short: "set kinds, titles, units and formats of indicators, and the settings of a table",
@@ -154,47 +173,55 @@ var catalogSetText = command.Text{
 		"ratio or none.\nA flag may follow it after a comma, or stand alone: splits divide per_share values, such as a price, and multiply " +
 		"shares,\nsuch as a volume; not_per_share and not_shares clear the flags. Anything that is not specified is " +
 		"unchanged.\n-keep deletes reports: it counts them first, and asks for confirmation.",
-	Examples: catalogExamples}
+	FlagGroups: catalogSetGroups,
+	Examples:   catalogExamples}
 
 const catalogExamples = `
   kamaitachi catalog set -table finance operating_revenue=flow assets=stock
   kamaitachi catalog set -table finance -series "quarter:3m, annual:12m" -cadence quarter
   kamaitachi catalog set -table finance eps_basic=none       # clears the kind
   kamaitachi catalog set -table finance -report-types annual,quarter -amendments merge
+  kamaitachi catalog set -table finance parent_holder_net_profit -title "net income" -unit USD -format "#,##0.0M"
+  kamaitachi catalog set -table finance -keep 1y -dry-run
+  # These need a table of prices:
   kamaitachi catalog set -table finance -splits px.split eps_basic=flow,per_share
   kamaitachi catalog set -table px -splits px.split close=per_share volume=shares
-  kamaitachi catalog set -table px -keep 10y -dry-run
-  kamaitachi catalog set -table finance net_profit -title "net income" -unit USD -format "#,##0.0M"
 `
 
 var screenText = command.Text{
 	Name: "screen", Args: "[CONDITION] [flags]", Short: "find the subjects that satisfy a condition, ranked, with computed columns",
 	Long: "Finds the subjects that satisfy a condition at a point in time. docs/expressions.md describes the language of conditions " +
 		"and columns.\nNotices, which warn of a result that is probably not what was meant, go to standard error.",
+	FlagGroups: queryGroups,
 	Examples: `
-  kamaitachi screen 'yoy(revenue) > 20% and net_profit / revenue > 0.1' -topic stock_a_listing_pool -limit 20
-  kamaitachi screen 'net_profit > 0' -at 2022-09-30 -known-at 2022-10-31 -columns 'report_date, margin = net_profit / revenue' -sort 'margin desc'
-  kamaitachi screen 'pct(revenue, by = tag("concept")) >= 0.9' -fresh 400d -columns revenue -top-per 3 -by 'tag("concept")' -o csv
-  kamaitachi screen 'yoy(net_profit) > 50%' -at 2015-01..2024-12 -known-at at -limit 5     # at the end of each month, as known then
-  kamaitachi screen 'pct(net_profit) > 0.9' -among 'net_profit > 0' -fresh 200d -at 2023-01..2023-06 -every week -known-at at-1d
+  kamaitachi screen 'yoy(operating_revenue) > 20% and net_margin > 10%' -topic us_listed -columns revenue_ttm -sort revenue_ttm -limit 20
+  kamaitachi screen 'assets > 1e10' -at 2016-09-30 -known-at 2016-10-31 -fresh 200d -columns 'report_date, liquid = cash / assets' -sort 'liquid desc'
+  kamaitachi screen -at 2016-12-31 -known-at at -fresh 200d -columns revenue_ttm -sort revenue_ttm -top-per 3 -by category -o csv
+  kamaitachi screen 'net_margin > 20%' -sort revenue_ttm -at 2016-07..2016-12 -known-at at -fresh 200d  # each month's end, as known then
+  kamaitachi screen 'pct(net_margin) > 0.9' -among 'revenue_ttm > 1e9' -fresh 200d -at 2016-11..2016-12 -every week -known-at at-1d
+  kamaitachi screen -saved fast_growth -limit 5
 `}
 
 var explainText = command.Text{
 	Name: "explain", Args: "SUBJECT [CONDITION] [flags]", Short: "show why a subject does or does not satisfy a condition",
 	Long: "Shows, for one subject, the value of each part of a screen's condition, columns and sort keys, and the report and " +
 		"declaration\nthat it comes from. The parts that make the condition fail are marked as failed.",
+	FlagGroups: queryGroups,
 	Examples: `
-  kamaitachi explain 33:00000001 'yoy(net_profit) > 20% and net_profit / revenue > 0.1' -at 2022-09-30 -known-at 2022-10-31
-  kamaitachi explain 33:00000001 -columns 'year = ttm(net_profit)'
+  kamaitachi explain us:AAPL 'yoy(operating_revenue) > 20% and net_margin > 10%' -at 2016-09-30 -known-at 2016-10-31
+  kamaitachi explain us:AAPL -columns 'income = ttm(operating_income)'
 `}
 
 var groupsText = command.Text{
 	Name: "groups", Args: "[CONDITION] [flags]", Short: "compute aggregates over groups of subjects, such as industries",
-	Long: "Groups the subjects that satisfy a condition, and computes columns for each group with functions such as median(pe) or count().",
+	Long:       "Groups the subjects that satisfy a condition, and computes columns for each group with functions such as median(pe) or count().",
+	FlagGroups: aggregateGroups,
 	Examples: `
-  kamaitachi groups 'net_profit > 0' -by 'tag("concept")' -columns 'n = count(), typical = median(net_profit)' -sort 'typical desc'
-  kamaitachi groups -by category -columns 'n = count()' -at 2015-12-31
-  kamaitachi groups -by 'ntile(revenue, 5)' -columns 'growth = median(ahead(yoy(revenue), 1y))' -at 2021-01..2021-12 -known-at at
+  kamaitachi groups 'revenue_ttm > 0 and year >= 2016' -by 'ntile(revenue_ttm, 5)' -columns 'n = count(), typical = median(net_margin)' -sort 'typical desc'
+  kamaitachi groups -by category -columns 'n = count()' -at 2015-12-31 -known-at at -fresh 200d
+  kamaitachi groups -by 'ntile(assets, 5)' -columns 'growth = median(ahead(yoy(assets), 1y))' -at 2015-10..2015-12 -known-at at -fresh 200d
+  # This needs subjects with tags:
+  kamaitachi groups -by 'tag("sector")' -columns 'typical = median(net_margin)'
 `}
 
 var shellText = command.Text{
@@ -204,16 +231,19 @@ var shellText = command.Text{
 		"shows a session.",
 	Examples: `
   kamaitachi shell                                           # Tab completes, Ctrl-C cancels a query, Ctrl-D exits
+  echo 'screen -saved fast_growth' | kamaitachi shell        # one command per line
+  # This needs a node with TLS and users:
   kamaitachi shell -addr kamas://10.0.0.7:7080 -token-file token
-  kamaitachi shell < queries.txt                             # one command per line
 `}
 
 var statusText = command.Text{
 	Name: "status", Args: "[flags]", Short: "show the nodes of a cluster, their roles and their progress",
 	Examples: `
+  kamaitachi status -addr localhost:7080
+  kamaitachi status -addr localhost:7080 -o json
+  # These need a cluster:
   kamaitachi status                                          # the nodes that etcd lists
   kamaitachi status -addr localhost:7080,localhost:7081
-  kamaitachi status -o json
 `}
 
 var topText = command.Text{
@@ -222,9 +252,10 @@ var topText = command.Text{
 		"its\nslowest requests. Press q to quit. In a pipe, or with -once, it prints one page and exits as kamaitachi status " +
 		"does.\nWith authentication it needs the role monitor, and admin to show the slowest requests and the long queries in progress.",
 	Examples: `
+  kamaitachi top -addr localhost:7080 -interval 2s
+  kamaitachi top -addr localhost:7080 -once > page.txt
+  # This needs a cluster:
   kamaitachi top                                             # the nodes that etcd lists
-  kamaitachi top -addr localhost:7080 -interval 5s
-  kamaitachi top -once > page.txt
 `}
 
 var doctorText = command.Text{
@@ -241,6 +272,7 @@ var doctorText = command.Text{
 var memberText = command.Text{
 	Name: "member", Args: "COMMAND", Short: "list or remove members of a cluster",
 	Examples: `
+  # These need a cluster:
   kamaitachi member list
   kamaitachi member remove 1f0c6a2e9b4d7788 -addr localhost:7080
   kamaitachi member forget-cluster -h
@@ -249,6 +281,7 @@ var memberText = command.Text{
 var memberListText = command.Text{
 	Name: "list", Args: "[flags]", Short: "list the members",
 	Examples: `
+  # These need a cluster:
   kamaitachi member list
   kamaitachi member list -addr localhost:7080
 `}
@@ -257,6 +290,7 @@ var memberRemoveText = command.Text{
 	Name: "remove", Args: "ID [flags]", Short: "remove a member",
 	Long: "Removes a node from its cluster. kamaitachi member list shows the ids.",
 	Examples: `
+  # These need a cluster:
   kamaitachi member remove 1f0c6a2e9b4d7788
   kamaitachi member remove 1f0c6a2e9b4d7788 -addr localhost:7080
 `}
@@ -267,6 +301,7 @@ var forgetText = command.Text{
 		"name.\nUse it only when the cluster is no longer needed, or has permanently lost its majority.\nFirst save the data of every survivor with kamaitachi " +
 		"backup -db,\nthen move its directory away: a node that still has data would form a cluster of its own afterwards.",
 	Examples: `
+  # These need the etcd of a lost cluster:
   kamaitachi member forget-cluster -config conf/master.ini
   kamaitachi member forget-cluster -set cluster.name=test -yes
 `}
@@ -322,16 +357,18 @@ var backupText = command.Text{
 		"node of each, and merges their data beside PATH. The backup restores into any cluster.\nIt needs no NATS, and also reads " +
 		"the directories of stopped shards (repeat -db), their checkpoints, or both. If the shards are at\ndifferent indexes, it prints " +
 		"what may be inconsistent, and requires -allow-inconsistent.",
+	FlagGroups: backupGroups,
 	Examples: `
   kamaitachi backup monday.kama                        # from the node on this machine
+  kamaitachi verify monday.kama
+  kamaitachi restore -db data/master monday.kama       # see kamaitachi restore -h
+  # These need other nodes, or S3:
   kamaitachi backup -addr 10.0.0.7:7080 /backups/monday/
   kamaitachi backup -keep 14 s3://bucket/backups       # for a timer
   kamaitachi backup -list s3://bucket/backups
   kamaitachi backup -db data/slave1 survivor.kama      # from a stopped node
   kamaitachi backup -db shard0 -db shard1 all.kama     # from stopped shards
   kamaitachi backup -checkpoints s3://bucket/kamaitachi -config node.ini all.kama
-  kamaitachi verify monday.kama
-  kamaitachi restore -db data/master monday.kama       # see kamaitachi restore -h
 `}
 
 var restoreText = command.Text{
@@ -342,7 +379,9 @@ var restoreText = command.Text{
 		"needs -addr and checkpoint.location. It may have any number of shards, whatever PATH came from.\n\nWith -latest, PATH is a " +
 		"destination of backup -keep. Any restore warns if the backup is empty, or of another cluster.",
 	Examples: `
+  kamaitachi backup monday.kama
   kamaitachi restore -db data/master monday.kama
+  # These need an empty cluster, or -force:
   kamaitachi restore -addr localhost:7080 monday.kama
   kamaitachi restore -addr localhost:7080 s3://bucket/monday.kama
   kamaitachi restore -addr localhost:7080 -latest s3://bucket/backups
@@ -352,8 +391,10 @@ var verifyText = command.Text{
 	Name: "verify", Args: "-db DIR | PATH", Short: "check a data directory or a backup",
 	Long: "Reads every file in the data directory of a stopped node, or in the backup at PATH or s3://BUCKET/KEY, and lists any damage.",
 	Examples: `
-  kamaitachi verify -db data/master                          # a stopped node
+  kamaitachi backup monday.kama
   kamaitachi verify monday.kama
+  # This needs a stopped node:
+  kamaitachi verify -db data/master
 `}
 
 var clusterText = command.Text{

@@ -20,9 +20,12 @@ var watchText = command.Text{
 	Name: "watch", Args: "[CONDITION] [flags]", Short: "follow a screen, and show who enters, leaves and moves",
 	Long: "Follows the result of a screen at the newest moment. It takes the flags of screen, except dates. A terminal shows a live table,\n" +
 		"until q is pressed; a pipe gets one line of JSON for each event. With several addresses, the watch survives the failure of a node.",
+	FlagGroups: queryGroups,
 	Examples: `
-  kamaitachi watch 'net_profit > 0' -columns net_profit -sort net_profit -limit 20
-  kamaitachi watch -saved growing | jq -c '.changes[]? | select(.entered)'
+  kamaitachi watch 'net_margin > 10%' -columns revenue_ttm -sort revenue_ttm -limit 20
+  kamaitachi watch -saved fast_growth -o ndjson
+  # This needs jq:
+  kamaitachi watch -saved fast_growth | jq -c '.changes[]? | select(.entered)'
 `}
 
 // dateFlagNames are the flags of screen that a watch rejects.

@@ -49,6 +49,10 @@ type Text struct {
 	Short    string // one line for lists
 	Long     string // "" = Short says it all
 	Examples string // lines that begin with two spaces
+
+	// FlagGroups has a line "heading: name name ..." for each group of a long list of flags. A flag
+	// is in the first group that names it. Commands can share groups: help ignores unknown names.
+	FlagGroups string
 }
 
 // Run does the work of a command. args are the arguments that are not flags.
@@ -63,7 +67,7 @@ const Any = -1
 func New(t Text, maxArgs int, define func(f *pflag.FlagSet) Run) *cobra.Command {
 	c := &cobra.Command{
 		Use: strings.TrimSpace(t.Name + " " + t.Args), Short: t.Short, Long: t.Long, Example: strings.Trim(t.Examples, "\n"),
-		DisableFlagsInUseLine: true, DisableAutoGenTag: true,
+		DisableFlagsInUseLine: true, DisableAutoGenTag: true, Annotations: map[string]string{FlagGroups: t.FlagGroups},
 	}
 	f := pflag.NewFlagSet(t.Name, pflag.ContinueOnError)
 	run := define(f)

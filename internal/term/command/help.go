@@ -66,7 +66,7 @@ func PrintHelp(w io.Writer, c *cobra.Command) {
 		fmt.Fprintf(w, "\nexamples:\n%s\n", c.Example)
 	}
 	printCommands(w, c)
-	printFlags(w, c.NonInheritedFlags())
+	printFlags(w, c)
 }
 
 // AddSection adds commands to parent, whose help lists them under a heading. A command that is
@@ -101,29 +101,18 @@ func printCommands(w io.Writer, c *cobra.Command) {
 	}
 }
 
-// printFlags prints the flags of a command except -help.
-func printFlags(w io.Writer, f *pflag.FlagSet) {
-	first := true
-	f.VisitAll(func(flag *pflag.Flag) {
-		if flag.Name == "help" || flag.Hidden {
-			return
-		}
-		if first {
-			fmt.Fprintln(w, "\nflags, which may also follow other arguments (-- ends them):")
-			first = false
-		}
-		value, usage := unquoted(flag)
-		line := "  -" + flag.Name
-		if value != "" {
-			line += " " + value
-		}
-		if len(line) <= 4 {
-			line += "\t"
-		} else {
-			line += "\n    \t"
-		}
-		fmt.Fprintf(w, "%s%s%s\n", line, usage, shownDefault(flag))
-	})
+func printFlag(w io.Writer, f *pflag.Flag) {
+	value, usage := unquoted(f)
+	line := "  -" + f.Name
+	if value != "" {
+		line += " " + value
+	}
+	if len(line) <= 4 {
+		line += "\t"
+	} else {
+		line += "\n    \t"
+	}
+	fmt.Fprintf(w, "%s%s%s\n", line, usage, shownDefault(f))
 }
 
 // unquoted returns the name of a flag's value, "" for a switch, and the usage without the

@@ -20,7 +20,7 @@ import (
 // Command is `man DIR`, which writes a page for each command of the program.
 func Command(s command.Streams) *cobra.Command {
 	t := command.Text{Name: "man", Args: "DIR", Short: "write the man pages into a directory",
-		Examples: "\n  kamaitachi man /usr/local/share/man/man1\n"}
+		Examples: "\n  mkdir -p man1 && kamaitachi man man1\n"}
 	c := command.New(t, 1, func(*pflag.FlagSet) command.Run { return nil })
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if len(args) == 0 {

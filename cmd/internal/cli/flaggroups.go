@@ -1,0 +1,62 @@
+package cli
+
+// The groups in which help prints long lists of flags: see command.Text.FlagGroups.
+const (
+	connectionGroup = `
+		connection: addr timeout token-file ca cert key insecure-skip-verify`
+
+	queryGroups = `
+		subjects: topic subjects subject among fresh universe-now
+		dates and reports: at dates from to every periods known-at report-types report-type superseded
+		order and page: sort field order top-per by limit offset after
+		output: o format numbers show events` + connectionGroup
+
+	aggregateGroups = `
+		aggregates: by columns` + queryGroups
+
+	backtestGroups = `
+		portfolio: price weight cost delay benchmark quantiles zero-is-loss` + queryGroups
+
+	panelGroups = `
+		as-of join: rows on date-layout time-zone sheet encoding` + queryGroups
+
+	mappingGroups = `
+		target table: table create cadence market-zone placement catalog db
+		columns: map detect subject date declare-date report-type topic indicator value columns ignore alias
+		members of topics and tags: members member-from member-to
+		dates, numbers and names: date-layout time-zone pivot decimal thousands percent suffix missing pad comma
+		file layout: format encoding delimiter sheet path skip merged
+		bad rows: max-errors errors check partial` + connectionGroup
+
+	importGroups = `
+		source database: from query` + mappingGroups
+
+	feedGroups = `
+		source database: from query heartbeat compare
+		replication: slot on-truncate
+		polling: poll poll-load watermark overlap` + mappingGroups
+
+	deleteGroups = `
+		reports: all subject type from to declared-from declared-to undeclared
+		indicators, subjects, tables and imports: indicator whole-subject whole-table import list-imports` + connectionGroup
+
+	catalogSetGroups = `
+		settings of the table: cadence series report-types amendments splits market-zone keep placement
+		settings of indicators and formulas: title unit format fresh` + connectionGroup
+
+	backupGroups = `
+		stopped nodes and shards: db checkpoints cluster-id allow-inconsistent allow-missing-shards
+		S3: config set` + connectionGroup
+
+	benchGroups = `
+		load: conns pipeline rate requests duration rounds repeat seed
+		overload: overload targets
+		output: json quiet`
+
+	compareGroups = `
+		benchmarks: only quick floors large-rows full
+		data: subjects scale prices dir
+		peers: redis valkey tarantool python
+		output: o json html merge quiet
+		deprecated: large passing restart-values values`
+)
