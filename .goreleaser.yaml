@@ -3,6 +3,9 @@ version: 2
 project_name: kamaitachi
 dist: bin/release
 
+before:
+  hooks: [scripts/licenses.sh bin/THIRD_PARTY_LICENSES]
+
 builds:
   - id: kamaitachi # everything in one program
     main: ./cmd/kamaitachi
@@ -29,7 +32,8 @@ archives:
     formats: [tar.gz]
     format_overrides: [{goos: windows, formats: [zip]}]
     wrap_in_directory: true
-    files: [LICENSE, NOTICE, README.md, CHANGELOG.md, conf/*.ini, deploy/prometheus/*, deploy/grafana/*]
+    files: [LICENSE, NOTICE, {src: bin/THIRD_PARTY_LICENSES, strip_parent: true}, README.md, CHANGELOG.md,
+      conf/*.ini, deploy/prometheus/*, deploy/grafana/*]
 
 nfpms:
   - id: packages
@@ -51,6 +55,8 @@ nfpms:
       - {src: deploy/package/gateway.ini, dst: /etc/kamaitachi/gateway.ini, type: config|noreplace, file_info: {mode: 0644}}
       - {src: README.md, dst: /usr/share/doc/kamaitachi/README.md, file_info: {mode: 0644}}
       - {src: LICENSE, dst: /usr/share/doc/kamaitachi/copyright, file_info: {mode: 0644}}
+      - {src: NOTICE, dst: /usr/share/doc/kamaitachi/NOTICE, file_info: {mode: 0644}}
+      - {src: bin/THIRD_PARTY_LICENSES, dst: /usr/share/doc/kamaitachi/THIRD_PARTY_LICENSES, file_info: {mode: 0644}}
     scripts:
       postinstall: deploy/package/postinstall.sh
       preremove: deploy/package/preremove.sh

@@ -36,11 +36,12 @@ build() { "$python" -m pip wheel -q --no-index --no-deps --no-build-isolation -w
 cp -R "$top/clients/python" "$work/client"
 rm -rf "$work/client/build" # an earlier pip install leaves its modules there
 build "$work/client"
+"$top/scripts/licenses.sh" "$work/THIRD_PARTY_LICENSES"
 for program; do
 	platform=$(platform_of "$program")
 	source=$work/$platform
 	cp -R "$top/clients/python-server" "$source"
-	cp "$top/LICENSE" "$top/NOTICE" "$top/internal/base/version/VERSION" "$source"
+	cp "$top/LICENSE" "$top/NOTICE" "$work/THIRD_PARTY_LICENSES" "$top/internal/base/version/VERSION" "$source"
 	case $platform in win*) name=kamaitachi.exe ;; *) name=kamaitachi ;; esac
 	install -m 755 "$program" "$source/kamaitachi_server/$name"
 	build "$source"

@@ -9,9 +9,11 @@ ARG COMMIT=""
 RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -tags grpcnotrace,arrow_json_stdlib,slim \
     -ldflags "-s -w -X github.com/kamaitachi/kamaitachi/internal/base/version.commit=${COMMIT}" -o /out/kamaitachi ./cmd/kamaitachi \
     && mkdir /out/data /out/root && mkdir -m 1777 /out/root/tmp
+RUN bash scripts/licenses.sh /out/root/usr/share/doc/kamaitachi/THIRD_PARTY_LICENSES \
+    && install -m 644 LICENSE NOTICE /out/root/usr/share/doc/kamaitachi
 
 FROM scratch
-# /tmp, for backup, verify, restore and import. Copying its parent keeps its mode.
+# The licences, and /tmp for backup, verify, restore and import. Copying the parent of /tmp keeps its mode.
 COPY --from=build /out/root/ /
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
 COPY --from=build /out/kamaitachi /usr/bin/kamaitachi

@@ -17,7 +17,9 @@ const top = "../.."
 
 // release is what tests need of .goreleaser.yaml. goreleaser itself checks the rest.
 type release struct {
-	Builds []struct {
+	Before   struct{ Hooks []string }
+	Archives []struct{ Files []any }
+	Builds   []struct {
 		ID, Main         string
 		Env, Flags, Tags []string
 		Ldflags          []string

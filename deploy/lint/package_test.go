@@ -29,6 +29,7 @@ func run(t *testing.T, name string, args ...string) string {
 // packages makes a package of each format as goreleaser does, and returns their paths.
 func packages(t *testing.T) map[string]string {
 	t.Helper()
+	licenses(t)
 	from := readRelease(t).NFPMs[0]
 	paths := map[string]string{}
 	formats := from["formats"].([]any)
@@ -75,7 +76,9 @@ func packages(t *testing.T) map[string]string {
 // TestPackageInstallsAndStarts installs the Debian package in a directory of its own, with its
 // scripts, and starts the node from there.
 func TestPackageInstallsAndStarts(t *testing.T) {
-	deb := packages(t)["deb"]
+	all := packages(t)
+	checkPackagedLicenses(t, all)
+	deb := all["deb"]
 	for line := range strings.Lines(run(t, "dpkg-deb", "--contents", deb)) {
 		words := strings.Fields(line)
 		mode, owner, path := words[0], words[1], strings.TrimSuffix(words[5], "/")
