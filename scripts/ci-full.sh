@@ -4,7 +4,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-readonly parts=(tests-server tests-commands tests-libraries race-engine race-server race-commands race-libraries invariants
+readonly parts=(tests-server tests-commands tests-libraries invariants
+	race-{engine,server,commands,programs-{1..3},clusters,feeds-{1..3},faults,libraries}
 	histories-{1..4} upgrade feeds example torture freshness simulation torture-mutants simulation-mutants python windows arm release fuzz)
 readonly budget=$((30 * 60))
 
@@ -16,6 +17,13 @@ all_cases() { make test SHORT= TIMEOUT=60m PKG="$(packages "$@")"; }
 # The race detector slows tests tenfold, so they draw only as many cases as in make test.
 race() { make race LONG=1 TIMEOUT=60m PKG="$(packages "$@")"; }
 
+# race_third N PACKAGE runs every third test of a package, from the Nth on.
+race_third() {
+	local tests
+	tests=$(grep -ho '^func Test[[:alnum:]_]*' "$2"/*_test.go | LC_ALL=C sort -u | awk -v n="$1" 'NR % 3 == n % 3 { print $2 }' | paste -sd '|' -)
+	make race LONG=1 TIMEOUT=60m PKG="-run '^($tests)\$\$' $2"
+}
+
 part() {
 	case $1 in
 	tests-server) all_cases ./server/... ;;
@@ -23,8 +31,12 @@ part() {
 	tests-libraries) all_cases ./... "$not_libraries|/test/torture$" ;;
 	race-engine) race ./server/engine/... ;;
 	race-server) race ./server/... /server/engine ;;
-	race-commands) race ./cmd/... /e2e/manual ;; # the manual's commands run in other processes
-	race-libraries) race ./... "$not_libraries" ;;
+	race-commands) race ./cmd/... /e2e ;;
+	race-programs-*) race_third "${1##*-}" ./cmd/internal/e2e ;;
+	race-clusters) race ./cmd/internal/e2e/... '/e2e(/feeds|/manual)?$' ;; # the manual builds its programs as users do
+	race-feeds-*) race_third "${1##*-}" ./cmd/internal/e2e/feeds ;;
+	race-faults) make race LONG=1 TIMEOUT=60m PKG='-p 1 ./internal/test/torture ./internal/test/disktest' ;;
+	race-libraries) race ./... "$not_libraries|/test/(torture|disktest)$" ;;
 	invariants) make invariants SHORT= TIMEOUT=60m ;;
 	histories-*) make histories CHECKS=250 ;; # each draws its own
 	upgrade) make upgrade ;;

@@ -10,11 +10,12 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 )
 
 // Timeout bounds the waits of tests on a busy machine.
-const Timeout = 90 * time.Second
+var Timeout = raceflag.Stretch(90 * time.Second)
 
 // Options of a cluster. The zero value works.
 type Options struct {
@@ -283,7 +284,7 @@ func (c *Cluster) Level() uint64 {
 // Client returns an SDK client of all nodes, which the end of the test closes.
 func (c *Cluster) Client() *client.Client {
 	c.t.Helper()
-	o := client.Options{Breaker: client.Breaker{Pause: time.Second}}
+	o := client.Options{Breaker: client.Breaker{Pause: time.Second}, Timeouts: client.Timeouts{Request: raceflag.Stretch(10 * time.Second)}}
 	for _, n := range c.Nodes {
 		if n.Native != "" {
 			o.Addresses = append(o.Addresses, n.Native)

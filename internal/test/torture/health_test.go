@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 )
 
 // usage is what a process holds while nothing happens.
@@ -92,7 +93,9 @@ func heldBy(pid int, metrics string) (u usage, ok bool) {
 		return u, false
 	}
 	pages, _ := strconv.Atoi(strings.Fields(string(statm))[1])
-	u.mib = pages * os.Getpagesize() >> 20
+	if !raceflag.On { // the detector's own memory grows with all that a process has touched
+		u.mib = pages * os.Getpagesize() >> 20
+	}
 	return u, true
 }
 

@@ -19,6 +19,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 )
 
 func TestMain(m *testing.M) { os.Exit(clustertest.Main(m)) }
@@ -45,7 +46,8 @@ func run(t *testing.T, dir string, env []string, args ...string) {
 }
 
 func connect(t *testing.T, address, token string) *client.Client {
-	c, err := client.Connect(t.Context(), client.Options{Addresses: []string{address}, Credentials: client.Credentials{Token: token}})
+	c, err := client.Connect(t.Context(), client.Options{Addresses: []string{address}, Credentials: client.Credentials{Token: token},
+		Timeouts: client.Timeouts{Request: raceflag.Stretch(10 * time.Second)}})
 	check(t, err)
 	t.Cleanup(func() { c.Close() })
 	return c

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -71,7 +72,8 @@ func (w *world) repeat(call func()) (stop func()) {
 	ctx, cancel := context.WithCancel(w.Context())
 	var running sync.WaitGroup
 	running.Go(func() {
-		for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+		// The race detector slows the feeder and the nodes, but not the source.
+		for ; ctx.Err() == nil; time.Sleep(raceflag.Stretch(10 * time.Millisecond)) {
 			call()
 		}
 	})
