@@ -36,7 +36,7 @@ build() { "$python" -m pip wheel -q --no-index --no-deps --no-build-isolation -w
 cp -R "$top/clients/python" "$work/client"
 rm -rf "$work/client/build" # an earlier pip install leaves its modules there
 build "$work/client"
-"$top/scripts/licenses.sh" "$work/THIRD_PARTY_LICENSES"
+"$(dirname "$0")/licenses.sh" "$work/THIRD_PARTY_LICENSES"
 for program; do
 	platform=$(platform_of "$program")
 	source=$work/$platform
