@@ -110,7 +110,7 @@ func PortIsFree(port string) bool {
 }
 
 // startWait bounds the time until a process listens.
-const startWait = 60 * time.Second
+var startWait = raceflag.Stretch(60 * time.Second)
 
 // process is one run of the program. It ends when the test dies, which closes its standard input.
 type process struct {
