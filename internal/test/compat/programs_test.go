@@ -3,7 +3,6 @@ package compat
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -12,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 )
 
 // recorded is the program of the release that is being recorded. It is linked once.
@@ -39,8 +39,8 @@ func product(t *testing.T) string {
 func build(t *testing.T, root string, names ...string) (paths []string) {
 	t.Helper()
 	dir := filepath.Join(root, "bin", "test", t.Name())
-	cmd := exec.Command("go", "build", "-trimpath", "-ldflags=-w", "-o", dir+string(filepath.Separator))
-	cmd.Dir, cmd.Env = root, append(os.Environ(), "CGO_ENABLED=0")
+	cmd := raceflag.Build("-trimpath", "-ldflags=-w", "-o", dir+string(filepath.Separator))
+	cmd.Dir = root
 	for _, name := range names {
 		cmd.Args = append(cmd.Args, "./cmd/"+name)
 		paths = append(paths, filepath.Join(dir, name))
@@ -54,7 +54,7 @@ func build(t *testing.T, root string, names ...string) (paths []string) {
 func isolated(t *testing.T, env []string, program string, args ...string) string {
 	t.Helper()
 	cmd := exec.Command(program, args...)
-	cmd.Dir, cmd.Env = t.TempDir(), append([]string{"GOMAXPROCS=2"}, env...)
+	cmd.Dir, cmd.Env = t.TempDir(), append([]string{"GOMAXPROCS=2", raceflag.Env()}, env...)
 	return output(t, cmd)
 }
 
