@@ -24,7 +24,7 @@ func (g Growth) SuggestsYearToDate() bool { return 2*g.Cumulative > g.Steps && 1
 
 // Add counts the steps of one year, whose missing quarters are 0.
 func (g *Growth) Add(incomes [4]float64) {
-	previous := -1
+	previous, earlier := -1, 0.0 // the last quarter with an income, and that income
 	for quarter, income := range incomes {
 		if income == 0 {
 			continue
@@ -32,12 +32,12 @@ func (g *Growth) Add(incomes [4]float64) {
 		if previous >= 0 {
 			g.Steps++
 			// The geometric mean of no growth and of growth in proportion to the months.
-			if income/incomes[previous] > math.Sqrt(float64(quarter+1)/float64(previous+1)) {
+			if income/earlier > math.Sqrt(float64(quarter+1)/float64(previous+1)) {
 				g.Cumulative++
-			} else if income < incomes[previous] {
+			} else if income < earlier {
 				g.Falling++
 			}
 		}
-		previous = quarter
+		previous, earlier = quarter, income
 	}
 }
