@@ -37,9 +37,16 @@ func (c *Cluster) programs() []string {
 	return all
 }
 
+// hasMarket reports whether the cluster has or gets the generated market, as with the start
+// scripts. Any other cluster may be empty, and only kamaitachi can load the sample into it.
+func (c *Cluster) hasMarket() bool {
+	_, err := os.Stat(c.path("data", "loaded"))
+	return c.o.Market || err == nil
+}
+
 // command returns the command that starts the member.
 func (m *member) command() *exec.Cmd {
-	if m.config != nil {
+	if m.config != nil && m.c.hasMarket() {
 		switch program := m.c.roleProgram(m.config.Server.Mode); {
 		case program == "":
 		case versionOf(program) == versionOf(m.c.o.Program):
