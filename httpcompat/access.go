@@ -2,6 +2,7 @@ package httpcompat
 
 import (
 	"context"
+	"encoding/binary"
 
 	"github.com/valyala/fasthttp"
 
@@ -18,7 +19,7 @@ import (
 //  3. permit: the tables in each call of the backend.
 //
 // It is also the Backend of endpoints, whose reads and writes all pass step 3. A cache or a
-// forwarder may skip that step only if permitsAll says so.
+// forwarder may skip that step only if permitsAll says so, or if its key has appendPermissions.
 type access struct {
 	Operations        // the route's roles cover these, except for ResetCache
 	operation.Handler // is call
@@ -129,6 +130,18 @@ func (a *access) challenge() string {
 // permitsAll reports whether an authorized client may send any request of an operation.
 func (a *access) permitsAll(op protocol.Op) bool {
 	return a.endUser == nil && (a.user == nil || a.user.Free()>>op&1 != 0)
+}
+
+// appendPermissions appends a key that two authorized clients share only if every screen gives them
+// the same response.
+func (a *access) appendPermissions(dst []byte) []byte {
+	switch {
+	case a.endUser != nil:
+		return appendCounted(binary.AppendUvarint(append(dst, 'e'), uint64(a.endUser.Limits().Rows)), a.endUser.Screens()...)
+	case a.user != nil:
+		return appendCounted(binary.AppendUvarint(append(dst, 'u'), uint64(a.user.Roles)), a.user.Tables...)
+	}
+	return append(dst, '-')
 }
 
 // permit returns why the user may not send a request, or nil. It may read the catalog.

@@ -25,18 +25,37 @@ func acceptsGzip(header string) bool {
 	return false
 }
 
+// encoding says what compress has done with a response.
+type encoding uint8
+
+const (
+	neverCompressed encoding = iota
+	compressible             // another client may get it compressed
+	compressed
+)
+
+// writeEncoding sets the headers of an encoding.
+func (rw *responseWriter) writeEncoding(e encoding) {
+	if rw.encoding = e; e != neverCompressed {
+		rw.header().Add(fasthttp.HeaderVary, fasthttp.HeaderAcceptEncoding)
+	}
+	if e == compressed {
+		rw.header().SetContentEncoding("gzip")
+	}
+}
+
 // compress compresses a successful response of /api/v2, if the client accepts that. An open watch
 // would hold the state of a compressor, which is far larger than itself.
 func (rw *responseWriter) compress(isQuery bool) {
 	worthwhile := len(rw.out) >= minCompressedQuery || len(rw.out) >= minCompressed && !isQuery || rw.stream != nil && !rw.stream.endless
-	// A 304 has the Vary of the 200, whose length it does not know.
-	if worthwhile || rw.head.given && len(rw.header().Peek(fasthttp.HeaderETag)) > 0 {
-		rw.header().Add(fasthttp.HeaderVary, fasthttp.HeaderAcceptEncoding)
-	}
 	if !worthwhile || !acceptsGzip(string(rw.http.Request.Header.Peek(fasthttp.HeaderAcceptEncoding))) {
+		// A 304 has the Vary of the 200, whose length it does not know.
+		if worthwhile || rw.head.given && len(rw.header().Peek(fasthttp.HeaderETag)) > 0 {
+			rw.writeEncoding(compressible)
+		}
 		return
 	}
-	rw.header().SetContentEncoding("gzip")
+	rw.writeEncoding(compressed)
 	if rw.stream != nil {
 		rw.stream.compressed = true
 		return

@@ -26,16 +26,18 @@ type exchange struct {
 	writer   responseWriter
 
 	replies ReplyCache // nil if the backend has none
+	screens screenCache
 	exchangeState
 }
 
 // exchangeState is the progress of the current request.
 type exchangeState struct {
 	admitted bool
-	missed   bool   // the reply cache has no response to the request
-	unjudged bool   // the breaker of the endpoint waits for the outcome
-	epoch    uint32 // of that breaker
-	excused  bool   // the error is overload, a deadline or a missing shard
+	missed   bool      // the reply cache has no response to the request
+	screen   *response // written after screens had no response; it is cached once it is compressed
+	unjudged bool      // the breaker of the endpoint waits for the outcome
+	epoch    uint32    // of that breaker
+	excused  bool      // the error is overload, a deadline or a missing shard
 }
 
 // progress is the result of an attempt to respond.
@@ -54,6 +56,7 @@ func (e *exchange) init(h *Handler) {
 	e.request.result.labels = render.NewLabels(h.memo)
 	if caching, ok := h.backend.(CachingBackend); ok {
 		e.replies = caching.NewReplyCache()
+		e.screens = newScreenCache(h.backend, e.replies)
 	}
 }
 
@@ -153,6 +156,19 @@ func (e *exchange) admit() bool {
 // the Querier of a place, and when a node decodes it for a gateway.
 func (e *exchange) unchecked() bool { return e.access.permitsAll(e.endpoint.op) }
 
+// repeatScreen looks for an admitted screen in the cache, once for each request. If it returns
+// true, the response is written. It does not wait.
+func (e *exchange) repeatScreen() bool {
+	if e.missed || !e.screens.covers(&e.request) {
+		return false
+	}
+	if e.missed = !e.screens.respond(e.endpoint.kind, &e.request, &e.writer); e.missed {
+		return false
+	}
+	e.tellBreaker(e.judge())
+	return true
+}
+
 // run calls the endpoint and writes its response. Away from an event loop, a read runs as a query
 // that can be listed and canceled.
 func (e *exchange) run(at place) progress {
@@ -186,8 +202,12 @@ func (e *exchange) respond() error {
 		return err
 	}
 	data, err := e.write(&res)
-	// The cache has no headers, and a cursor belongs to one client.
-	if err == nil && e.missed && res.truncated == 0 && !hasIgnored(&r.decoder) && !r.hasCursor() && e.replies.Wanted() {
+	switch {
+	case err != nil || !e.missed || !e.replies.Wanted():
+	case hasIgnored(&r.decoder) || r.hasCursor(): // the cache lacks those headers, and a cursor belongs to one client
+	case res.screen != nil && r.form == formJSON:
+		e.screen = new(res)
+	case e.endpoint.query != nil && res.truncated == 0:
 		e.replies.Put(e.endpoint.kind, r.body(), res.applied.Value, r.result.query, data)
 	}
 	return err
@@ -247,6 +267,9 @@ func (e *exchange) settle(err error) progress {
 		e.fail(err)
 	case e.endpoint.mode.V2:
 		w.compress(e.endpoint.query != nil && !r.hasCursor())
+	}
+	if err == nil && e.screen != nil {
+		e.screens.keep(e.endpoint.kind, e.screen, w)
 	}
 	if w.stream != nil && e.endpoint.download && needsLength(r.http, &e.h.options) {
 		if err := w.stream.buffer(r.Gone); err != nil {

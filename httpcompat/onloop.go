@@ -48,7 +48,7 @@ func (l *looping) schedule(t *task) progress {
 		return responded
 	}
 	if !t.x.access.isSlow() {
-		if !t.x.admit() {
+		if !t.x.admit() || t.x.repeatScreen() {
 			return responded
 		}
 		if p := l.try(t); p != postponed {

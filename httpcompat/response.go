@@ -13,8 +13,11 @@ type response struct {
 	content content // is rendered in the form that the client wants
 	stream  *stream // has the envelope in it
 
+	screen *protocol.ScreenResult // of which the response is made, for screenCache; nil = none
+
 	status    int // 0 = 200
 	headers   []headerField
+	etag      string                    // a weak entity tag with its quotes; "" = none
 	applied   protocol.Optional[uint64] // index of the data, or of the acknowledged write
 	truncated int                       // the limit that cut a request for all rows; 0 = none did
 

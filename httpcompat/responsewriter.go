@@ -18,6 +18,7 @@ type responseWriter struct {
 	http     *fasthttp.RequestCtx
 	id       []byte // of the request
 	head     answerHead
+	encoding encoding
 	code     int     // 200 or the code of an error, which an envelope may send with the status 200
 	out      []byte  // the body
 	borrowed int     // bytes of the body that follow out; see borrow
@@ -53,6 +54,10 @@ func (rw *responseWriter) writeHeaders(res *response, f form) {
 	}
 	if f != formJSON {
 		rw.header().SetContentType(forms[f].content)
+	}
+	if res.etag != "" {
+		rw.header().Add(fasthttp.HeaderETag, "W/"+res.etag)
+		rw.header().Add(fasthttp.HeaderCacheControl, "private, no-cache")
 	}
 	for _, h := range res.headers {
 		rw.header().Add(h.name, h.value)

@@ -45,9 +45,9 @@ func withETag(r *request, res response, result *screenResult) response {
 	sum := sha256.Sum256(result.AppendTo([]byte{byte(r.form)}))
 	tag := `"` + hex.EncodeToString(sum[:16]) + `"`
 	if have := r.header(fasthttp.HeaderIfNoneMatch); have == "*" || strings.Contains(have, tag) {
-		res = response{status: fasthttp.StatusNotModified, applied: res.applied}
+		res = response{status: fasthttp.StatusNotModified, applied: res.applied, screen: res.screen}
 	}
-	res.headers = []headerField{{fasthttp.HeaderETag, "W/" + tag}, {fasthttp.HeaderCacheControl, "private, no-cache"}}
+	res.etag = tag
 	return res
 }
 

@@ -48,7 +48,8 @@ type screenResult struct {
 
 func (s *screenResult) response(q *protocol.Screen) response {
 	s.grouped = q.TopPer.By != ""
-	return response{content: s, applied: protocol.Some(s.Applied), truncated: truncatedPage(q, s.Kept), notices: s.Notices, withNotices: q.Notices}
+	return response{content: s, screen: &s.ScreenResult, applied: protocol.Some(s.Applied), truncated: truncatedPage(q, s.Kept),
+		notices: s.Notices, withNotices: q.Notices}
 }
 
 func (s *screenResult) appendJSON(dst []byte) []byte {

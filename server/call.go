@@ -24,6 +24,7 @@ type nodeEngine interface {
 	Tracker() impact.Tracker
 	Backlog() (table string, left bool)
 	MarketZone(table string) string
+	AppendClockState(dst []byte) (_ []byte, applied uint64, ok bool)
 	Localize(w *protocol.Write) (*protocol.Write, error)
 
 	// Of long writes.

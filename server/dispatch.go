@@ -52,7 +52,7 @@ func (f *front) Answer(c *wire.Conn, out []byte, h *protocol.RequestHeader, payl
 // fromCache appends the cached reply to a query, if there is a valid one. On a miss the cache sets
 // sc.replies.query.Keep if it wants the reply.
 func (f *front) fromCache(lo *wire.Loop, sc *scratch, out []byte, h *protocol.RequestHeader, payload []byte) (_ []byte, ok bool) {
-	if f.node.replies == nil || h.Op.Operation().Depends != protocol.DependsOnScope {
+	if f.node.replies == nil || h.Op.Operation().Depends != protocol.DependsOnScope && h.Op != protocol.OpScreen {
 		return out, false
 	}
 	if out, ok = sc.cached(f.node, out, h, payload); ok {

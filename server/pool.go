@@ -324,6 +324,7 @@ func (f *front) rescue(j *job) {
 // may not take that.
 func (f *front) answer(ctx context.Context, out []byte, cs *wire.Counters, sc *scratch, h *protocol.RequestHeader,
 	m protocol.Message, request []byte) (_ []byte, left error) {
+	keepScreen := h.Op == protocol.OpScreen && sc.replies.query.Keep && sc.replies.screen.set(f.node, wire.FeaturesOf(sc.conn), request)
 	reply, applied, err := sc.answer(ctx, f.node, h.Op, m)
 	if err == nil && sc.job != nil {
 		err = sc.job.query.HoldResponse(reply, false)
@@ -341,6 +342,8 @@ func (f *front) answer(ctx context.Context, out []byte, cs *wire.Counters, sc *s
 	out, encoded := f.AppendReply(out, cs, h.ID, applied, reply)
 	if q := sc.queries[h.Op]; q != nil && sc.replies.query.Keep && encoded != nil {
 		sc.replies.keep(f.node, cache.Native, byte(h.Op), request, applied, q, encoded)
+	} else if keepScreen && encoded != nil {
+		sc.replies.keepScreen(f.node, cache.Native, byte(h.Op), &sc.screened, encoded)
 	}
 	return out, nil
 }

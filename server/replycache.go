@@ -4,16 +4,18 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/cache"
 	"github.com/kamaitachi/kamaitachi/server/engine"
+	"github.com/kamaitachi/kamaitachi/server/wire"
 )
 
-// replies are the replies that a node keeps. Clients of all versions share them: the cache has only
-// protocol.Result, whose fields depend on the request and never on the features of a connection.
+// replies are the replies that a node keeps. Clients of all versions share each protocol.Result,
+// whose fields depend on the request and never on the features of a connection.
 type replies = cache.Replies[engine.Dependency]
 
 // repliesScratch is working memory of finding a reply and keeping it.
 type repliesScratch struct {
-	query cache.Query[engine.Dependency]
-	on    []engine.Dependency
+	query  cache.Query[engine.Dependency]
+	on     []engine.Dependency
+	screen screenKey
 }
 
 // keep keeps the reply to a query that was sent as request, which was computed at the applied
@@ -64,8 +66,15 @@ func (r *ReplyCache) Put(kind byte, request []byte, applied uint64, q protocol.Q
 
 // cached appends the reply to a request, if one is kept that still holds.
 func (s *scratch) cached(n *Node, out []byte, h *protocol.RequestHeader, payload []byte) (_ []byte, ok bool) {
+	isScreen, key := h.Op == protocol.OpScreen, &s.replies.screen
+	if isScreen {
+		if !key.set(n, wire.FeaturesOf(s.conn), payload) {
+			return out, false
+		}
+		payload = key.text
+	}
 	reply, applied, ok := n.replies.Find(&s.replies.query, cache.Native, byte(h.Op), payload)
-	if !ok {
+	if !ok || isScreen && applied != key.applied {
 		return out, false
 	}
 	start := len(out)

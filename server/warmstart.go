@@ -134,7 +134,7 @@ func (n *Node) keepReplies(w *warmStart) {
 	if w == nil {
 		return
 	}
-	n.replies, n.warmStart = cache.NewReplies(w.kept, n.clusterID, w.state.Engine()), w
+	n.replies, n.warmStart = cache.NewReplies(w.kept, n.clusterID, replyVersions{w.state.Engine()}), w
 	n.replies.Warm()
 	w.start(n.o.SnapshotInterval)
 }

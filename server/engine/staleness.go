@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"encoding/binary"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
@@ -29,6 +30,17 @@ func (e *Engine) stalenessOf(tables []string) protocol.Staleness {
 		node.Since = min(node.Since, earlier.Since)
 	}
 	return node
+}
+
+// AppendClockState appends all that the clock decides about the result of a screen at the returned
+// index. ok is false while the node is behind. It is for the node's reply cache.
+func (e *Engine) AppendClockState(dst []byte) (_ []byte, applied uint64, ok bool) {
+	rt, now := e.root.Load(), e.now()
+	dst = binary.AppendVarint(dst, protocol.DayStart(now))
+	for _, day := range rt.Catalog().ZoneDays(now) {
+		dst = binary.AppendVarint(dst, day)
+	}
+	return feedstate.AppendProblems(dst, rt.Feeds(), now), rt.Applied(), !e.nodeStaleness().IsStale()
 }
 
 // outset is the moment at which a query began, by which its notices judge its root. Neither the

@@ -129,6 +129,17 @@ func TestALongQueryReportsTheDelaysOfItsStart(t *testing.T) {
 	}
 }
 
+func TestScreensAreNotCachedWhileTheNodeIsBehind(t *testing.T) {
+	now := int64(1)
+	e := openFed(t, &now)
+	for _, node := range []protocol.Staleness{{}, {Code: protocol.NoticeNodeBehind, Since: 1}} {
+		e.SetStaleness(func(time.Time) protocol.Staleness { return node })
+		if _, _, cacheable := e.AppendClockState(nil); cacheable == node.IsStale() {
+			t.Errorf("%+v: cacheable is %t", node, cacheable)
+		}
+	}
+}
+
 func TestARetryOnTheSameRootKeepsItsDelays(t *testing.T) {
 	s := splitMarket(t)
 	e := s.shares[0]

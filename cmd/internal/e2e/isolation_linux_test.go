@@ -323,10 +323,11 @@ func BenchmarkIsolationScreens(b *testing.B) {
 			go func() { _ = sdk.Screen(ctx, verySlow(), new(protocol.ScreenResult)) }()
 		}
 		c.Within("they run", func() bool { return n.Stats()["long_queries"] == float64(slow) })
-		for range requests {
+		for i := range requests {
+			small := fmt.Sprintf(`{"table":"px","where":"close > 10.%09d","limit":1}`, round*requests+i) // misses the reply cache
 			time.Sleep(time.Millisecond)
 			began := time.Now()
-			if _, body := n.Post("/api/v1/screen", `{"table":"px","where":"close > 10","limit":1}`); !strings.Contains(body, "success") {
+			if _, body := n.Post("/api/v1/screen", small); !strings.Contains(body, "success") {
 				b.Fatal(body)
 			}
 			times[slow] = append(times[slow], time.Since(began))

@@ -39,6 +39,14 @@ func AnyStopped(feeds []protocol.Feed, now int64) bool {
 	return false
 }
 
+// AppendProblems appends a key that is equal for two times only if Staleness judges them alike.
+func AppendProblems(dst []byte, feeds []protocol.Feed, now int64) []byte {
+	for i := range feeds {
+		dst = append(append(dst, problemOf(&feeds[i], now)...), 0)
+	}
+	return dst
+}
+
 // problemOf returns "" for a feed that keeps its table current. The feed's error is left out: it
 // may quote rows.
 func problemOf(f *protocol.Feed, now int64) string {

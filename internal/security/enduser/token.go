@@ -77,6 +77,9 @@ type User struct {
 // Name returns the name for logs and cursors. It differs from every name in a users file.
 func (u *User) Name() string { return u.name }
 
+// Screens returns the saved screens that the token names. The caller must not change them.
+func (u *User) Screens() []string { return u.screens }
+
 // Limits returns the limits of the user.
 func (u *User) Limits() Limits { return u.authority.accounts.limits }
 

@@ -36,6 +36,9 @@ func (b *Backend) NewReplyCache() httpcompat.ReplyCache {
 	return nil
 }
 
+// CachesScreens lets the endpoints take screens from that cache too.
+func (b *Backend) CachesScreens() {}
+
 // AnswerGateways has the node answer the queries that gateways pass on as they came to their JSON
 // endpoints, as h would.
 func (b *Backend) AnswerGateways(h *httpcompat.Handler) {

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -117,6 +118,7 @@ func testEndUsers(t *testing.T, prepare func(*clustertest.Cluster)) {
 			r := r
 			r.T, r.address = t, front[0]
 			r.checkScreens()
+			r.checkRepeatedScreens()
 			r.checkDenials()
 			r.checkCursors()
 			r.checkWatches()
@@ -150,6 +152,32 @@ func (r retail) checkScreens() {
 	}
 	if found := ann.discreet(200, "GET subjects?q=stock&limit=100").text; strings.Count(found, "Stock") != 20 || strings.Contains(found, "common") {
 		r.Errorf("the search finds %s", found)
+	}
+}
+
+// checkRepeatedScreens changes stocks of both shards between identical requests.
+func (r retail) checkRepeatedScreens() {
+	hits := func() (n float64) {
+		for _, node := range r.nodes {
+			stats, err := node.Stats(r.Context())
+			check(r, err)
+			n += stats[slices.IndexFunc(stats, func(s protocol.Stat) bool { return s.Name == "reply_cache_hits" })].Number
+		}
+		return n
+	}
+	const request = `POST screen {"saved":"movers","limit":1,"universe":{"subjects":["s01","s02","s03","s04","s05","s06"]}}`
+	before := hits()
+	for stock := 1; stock <= 6; stock++ {
+		ann := r.customer(fmt.Sprint("repeats", stock), time.Hour)
+		r.price(stock, 28)
+		for range 6 {
+			r.want(200, request, fmt.Sprintf(`"s%02d"`, stock), `"close":28,"place":1`)
+			ann.discreet(200, request, fmt.Sprintf(`"s%02d"`, stock), `"close":28,"place":2`)
+		}
+		r.price(stock, stock)
+	}
+	if hits() == before {
+		r.Error("no response came from the reply cache")
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 )
 
-// These rules depend on the clock, which is safe because responses with notices are not cached.
+// These rules depend on the clock, so Engine.AppendClockState must cover all that they report.
 // Only the coordinator applies them: it has all records of feeds, and the other shards read at its
 // index.
 

@@ -1,0 +1,104 @@
+package httpcompat
+
+import (
+	"encoding/binary"
+
+	"github.com/valyala/fasthttp"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// screenCachingBackend is a CachingBackend whose screens may be cached too. A backend must say so,
+// because a program may embed a node and override Screen.
+type screenCachingBackend interface{ CachesScreens() }
+
+// screenReplies is the ReplyCache of such a backend.
+type screenReplies interface {
+	FindScreen(kind byte, request []byte) (response []byte, applied uint64, ok bool)
+	PutScreen(kind byte, result *protocol.ScreenResult, response []byte)
+}
+
+// screenCache caches the finished JSON responses of screens for an exchange. A hit skips decoding,
+// and with it the check of tables and saved screens. That is safe because only successes are
+// cached, the key has the caller's permissions, and no entry outlives a change of the catalog.
+type screenCache struct {
+	replies screenReplies // nil = screens are not cached
+	key     []byte
+}
+
+func newScreenCache(b Backend, c ReplyCache) (s screenCache) {
+	if _, allowed := b.(screenCachingBackend); allowed {
+		s.replies, _ = c.(screenReplies)
+	}
+	return s
+}
+
+var headerAcceptEncoding, headerIfNoneMatch = []byte(fasthttp.HeaderAcceptEncoding), []byte(fasthttp.HeaderIfNoneMatch)
+
+// covers reports whether the response to a request may be in the cache.
+func (s *screenCache) covers(r *request) bool {
+	return s.replies != nil && r.route.op == protocol.OpScreen && len(r.body()) <= maxLoopBody
+}
+
+// respond writes the cached response to an admitted request, if there is one.
+func (s *screenCache) respond(kind byte, r *request, w *responseWriter) bool {
+	h := &r.http.Request.Header
+	s.key = r.backend.appendPermissions(s.key[:0])
+	s.key = appendCounted(s.key, h.RequestURI(), h.PeekCanonical(headerAcceptEncoding), h.PeekCanonical(headerIfNoneMatch), r.body())
+	s.key = appendCounted(s.key, h.PeekAll(fasthttp.HeaderAccept)...)
+	entry, applied, ok := s.replies.FindScreen(kind, s.key)
+	if !ok {
+		return false
+	}
+	c := decodeCachedScreen(entry)
+	w.varyByAccept()
+	w.writeHeaders(&response{status: c.status, truncated: c.truncated, etag: c.etag, applied: protocol.Some(applied)}, formJSON)
+	w.writeEncoding(c.encoding)
+	w.out = append(w.out[:0], c.body...)
+	if user := r.backend.endUser; user != nil {
+		user.CountRows(c.rows)
+	}
+	return true
+}
+
+// keep caches a written response that respond has not found.
+func (s *screenCache) keep(kind byte, res *response, w *responseWriter) {
+	c := cachedScreen{status: res.status, truncated: res.truncated, rows: len(res.screen.Rows), encoding: w.encoding, etag: res.etag, body: w.out}
+	s.replies.PutScreen(kind, res.screen, c.encode())
+}
+
+// appendCounted appends texts so that no other list has the same bytes.
+func appendCounted[T string | []byte](dst []byte, texts ...T) []byte {
+	dst = binary.AppendUvarint(dst, uint64(len(texts)))
+	for _, text := range texts {
+		dst = append(binary.AppendUvarint(dst, uint64(len(text))), text...)
+	}
+	return dst
+}
+
+// cachedScreen is an entry of the cache. Only the program that wrote it reads it.
+type cachedScreen struct {
+	status, truncated, rows int
+	encoding                encoding
+	etag                    string
+	body                    []byte
+}
+
+func (c *cachedScreen) encode() (entry []byte) {
+	for _, n := range [...]int{c.status, c.truncated, c.rows, int(c.encoding), len(c.etag)} {
+		entry = binary.LittleEndian.AppendUint32(entry, uint32(n))
+	}
+	return append(append(entry, c.etag...), c.body...)
+}
+
+func decodeCachedScreen(entry []byte) cachedScreen {
+	next := func() int {
+		n := binary.LittleEndian.Uint32(entry)
+		entry = entry[4:]
+		return int(n)
+	}
+	c := cachedScreen{status: next(), truncated: next(), rows: next(), encoding: encoding(next())}
+	n := next()
+	c.etag, c.body = string(entry[:n]), entry[n:]
+	return c
+}

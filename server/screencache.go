@@ -1,0 +1,71 @@
+package server
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/cache"
+	"github.com/kamaitachi/kamaitachi/server/engine"
+)
+
+// A screen may read any table, so its cached response has no list of dependencies, and is valid at
+// one applied index. At that index only the clock can change the response. The key therefore begins
+// with what the clock decides: the day in each zone, and which feeds are delayed.
+
+// maxCachedScreen bounds what an event loop copies for one screen, in bytes.
+const maxCachedScreen = 256 << 10
+
+// replyVersions makes a response without dependencies expire with any write.
+type replyVersions struct{ *engine.Engine }
+
+func (v replyVersions) Unchanged(on []engine.Dependency, since uint64) bool {
+	return len(on) > 0 && v.Engine.Unchanged(on, since)
+}
+
+// screenKey is the key of one request. Its memory is reused.
+type screenKey struct {
+	text    []byte // empty = the response must not be cached
+	applied uint64 // at which the clock's part was judged
+}
+
+// set makes the key for the present moment, and reports whether the cache may be used. features are
+// those of a native connection, which decide the fields of its responses.
+func (k *screenKey) set(n *Node, features protocol.FeatureSet, request []byte) (ok bool) {
+	if k.text, k.applied, ok = n.engine.AppendClockState(k.text[:0]); !ok || len(request) > cache.MaxKey {
+		k.text = k.text[:0]
+		return false
+	}
+	k.text = append(binary.AppendUvarint(k.text, uint64(features)), request...)
+	return true
+}
+
+// describes reports whether a result that was computed after set belongs under the key.
+func (k *screenKey) describes(n *Node, r *protocol.ScreenResult) bool {
+	state, applied, ok := n.engine.AppendClockState(nil)
+	// Unlike a day or a feed, a node can fall behind and recover without a write.
+	wasBehind := slices.ContainsFunc(r.Notices, func(n protocol.Notice) bool { return n.Code == protocol.NoticeNodeBehind })
+	return ok && !wasBehind && applied == k.applied && applied == r.Applied && bytes.HasPrefix(k.text, state)
+}
+
+// keepScreen caches the encoded form of a result under the key that was set before it was computed.
+func (r *repliesScratch) keepScreen(n *Node, t cache.Transport, op byte, result *protocol.ScreenResult, response []byte) {
+	if len(response) <= maxCachedScreen && r.screen.describes(n, result) {
+		n.replies.Put(&r.query, t, op, r.screen.text, result.Applied, nil, response)
+	}
+}
+
+// FindScreen is Find for a screen. request must include all that distinguishes its callers.
+func (r *ReplyCache) FindScreen(kind byte, request []byte) (response []byte, applied uint64, ok bool) {
+	if r.k.query.Keep = false; r.n.closed.Load() || r.n.unready.Load() || !r.k.screen.set(r.n, 0, request) {
+		return nil, 0, false
+	}
+	response, applied, ok = r.n.replies.Find(&r.k.query, cache.JSON, kind, r.k.screen.text)
+	return response, applied, ok && applied == r.k.screen.applied
+}
+
+// PutScreen caches the response to the request of the last FindScreen.
+func (r *ReplyCache) PutScreen(kind byte, result *protocol.ScreenResult, response []byte) {
+	r.k.keepScreen(r.n, cache.JSON, kind, result, response)
+}
