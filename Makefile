@@ -54,7 +54,7 @@ export PATH := $(SERVERS):$(PATH):$(SEAWEED)/bin
 .DEFAULT_GOAL := help
 .PHONY: help build program man test docs-test python-test python-frames console console-test console-pictures slowest race invariants \
 	histories torture freshness soak upgrade torture-mutants simulation simulation-mutants fuzz lint lint-python lint-console vulncheck \
-	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-trading bench-research bench-past bench-readme bench-steady bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
+	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-trading bench-research bench-past bench-all bench-application bench-steady bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
 	race-concurrent lint-workflows demo-live demo-sharded nats-server seaweedfs windows-test arm-test
 
 help: ## list the targets
@@ -230,70 +230,66 @@ wheels-test: wheels ## install the wheels into a new environment, and run the fi
 ci-full: ## the suites that are too long for .ci/run (PART='upgrade torture' selects parts; PART=-list names them)
 	@scripts/ci-full.sh $(PART)
 
-# The bench targets take AGAINST (a commit or a program), ONLY (names of benchmarks) and MERGE (a report to update).
-PEERS  ?= $(CACHE)/peers
-COMPARE = $(if $(AGAINST),other=$$(scripts/other-build.sh '$(AGAINST)') &&) PATH="$$PATH:/usr/sbin:$(PEERS)/bin" bin/kamaitachi bench compare \
-	$(if $(AGAINST),-against "$$other") $(if $(ONLY),-only '$(ONLY)') $(if $(MERGE),-merge '$(MERGE)')
-# A partial run never overwrites the report of a whole one.
-PARTIAL = $(ONLY)$(MERGE)$(filter $(foreach flag,only merge quick floors large-rows scale,-$(flag)% --$(flag)%),$(ARGS))
+# The bench targets take AGAINST (a commit or a program), ONLY (names of benchmarks) and ARGS. Only bench-all changes the docs.
+PEERS     ?= $(CACHE)/peers
+WITH_PEERS = PATH="$$PATH:/usr/sbin:$(PEERS)/bin" PYTHONPATH='$(CURDIR)/clients/python'
+COMPARE    = $(if $(AGAINST),other=$$(scripts/other-build.sh '$(AGAINST)') &&) $(WITH_PEERS) bin/kamaitachi bench compare \
+	$(if $(AGAINST),-against "$$other") $(if $(ONLY),-only '$(ONLY)') $(ARGS)
 
 bench-peers: ## install the peers of the benchmarks, from Debian and conda-forge
 	scripts/bench-peers.sh '$(PEERS)'
 
-bench: program ## this build against its peers, in about 12 minutes; rewrites docs/benchmarks.* (AGAINST=42ef8975 judges the floors)
-	$(COMPARE) $(if $(PARTIAL),,-json docs/benchmarks.json) $(ARGS); status=$$?; go run ./docs/pictures && exit $$status
+bench-all: program nats-server ## every benchmark and floor, within 90 minutes; rewrites docs/benchmarks.md and the READMEs' tables
+	$(WITH_PEERS) scripts/bench-all.sh $(ARGS)
+
+bench: program ## this build against its peers, in about 12 minutes (AGAINST=42ef8975 judges the floors)
+	$(COMPARE)
 
 # The floors stay against release 0.2.0, so that small losses do not add up.
 bench-floors: AGAINST ?= 42ef8975
 bench-floors: program ## only the floors against another build, without peers, in about 3 minutes (AGAINST=42ef8975)
-	$(COMPARE) -floors $(ARGS)
+	$(COMPARE) -floors
 
-bench-large: program nats-server ## the benchmarks on large data; writes docs/benchmarks-large.json (ONLY=name ARGS='-scale 0.1' tries one)
-	$(COMPARE) -large-rows $(if $(PARTIAL),,-json docs/benchmarks-large.json) $(ARGS)
+bench-large: program nats-server ## the benchmarks on large data (ONLY=name ARGS='-scale 0.1' tries one)
+	$(COMPARE) -large-rows
 
 bench-trading: AGAINST ?= 42ef8975
-bench-trading: program ## the trading day against release 0.2.0 and the peers; rewrites its table (ONLY=trading-sse tries one)
-	$(COMPARE) $(if $(ONLY),,-only trading) $(if $(PARTIAL),,-json docs/benchmarks-trading.json) $(ARGS); \
-		status=$$?; go run ./docs/pictures && exit $$status
+bench-trading: ONLY ?= trading
+bench-trading: program ## the trading day against release 0.2.0 and the peers (ONLY=trading-sse tries one)
+	$(COMPARE)
 
-bench-research: export PYTHONPATH = $(CURDIR)/clients/python
-bench-research: program ## panels, joins and backtests against polars, and a panel at scale; rewrites their table (ONLY=research-join tries one)
-	$(COMPARE) $(if $(ONLY),,-only research) $(if $(PARTIAL),,-json docs/benchmarks-research.json) $(ARGS); \
-		status=$$?; go run ./docs/pictures && exit $$status
+bench-research: ONLY ?= research
+bench-research: program ## panels, joins and backtests against polars, and a panel at scale (ONLY=research-join tries one)
+	$(COMPARE)
 
 bench-past: AGAINST ?= e88370de
-bench-past: export PYTHONPATH = $(CURDIR)/clients/python
-bench-past: program ## past dates, panels, push, start and disk against polars and release 0.3.0; rewrites their rows (ONLY=start tries one)
-	$(COMPARE) $(if $(ONLY),,-only past) $(if $(PARTIAL),,-json docs/benchmarks-past.json) $(ARGS); \
-		status=$$?; go run ./docs/pictures && exit $$status
+bench-past: ONLY ?= past
+bench-past: program ## past dates, panels, push, start and disk against polars and release 0.3.0 (ONLY=start tries one)
+	$(COMPARE)
 
-.PHONY: bench-application
 bench-application: AGAINST ?= 28e4e196
-bench-application: program ## an application's requests against release 0.4.0 and the peers; rewrites their table (ONLY=app-screener tries one)
-	$(COMPARE) $(if $(ONLY),,-only application) $(if $(PARTIAL),,-json docs/benchmarks-application.json) $(ARGS); \
-		status=$$?; go run ./docs/pictures && exit $$status
+bench-application: ONLY ?= application
+bench-application: program ## an application's requests against release 0.4.0 and the peers (ONLY=app-screener tries one)
+	$(COMPARE)
 
-bench-readme: ## only the rows of the README's speed table, which must come from one machine
-	$(MAKE) bench AGAINST='$(or $(AGAINST),42ef8975)' MERGE=docs/benchmarks.json ONLY=ranking,ranking-computed,writes,screen-newest,screen-past-new
+bench-scenarios: ONLY ?= period,recent,ranking,as-of,period-http,recent-http,ranking-http,as-of-http
+bench-scenarios: program ## the four scenarios, native and over HTTP
+	$(COMPARE)
 
-bench-steady: program ## the memory of 50,000 watches under ticks for ten minutes; rewrites its table (ARGS='-time 1m' only tries it)
-	bin/kamaitachi bench compare -only trading-steady $(or $(ARGS),-json docs/benchmarks-steady.json); \
-		status=$$?; go run ./docs/pictures && exit $$status
+bench-steady: ONLY ?= trading-steady
+bench-steady: program ## the memory of 50,000 watches under ticks for ten minutes (ARGS='-time 1m' only tries it)
+	$(COMPARE)
 
 bench-isolation: ## small screens beside slow ones, writes beside a delete, and the size of checkpoints, in about 6 minutes
 	go test -p 1 -run '^$$' -bench Isolation -benchtime 1x -timeout 30m ./cmd/internal/e2e ./server ./server/stream/checkpoint
 
 bench-quick: program ## the four scenarios and HTTP against their peers, with short rounds (ARGS=...)
-	$(COMPARE) -quick $(ARGS)
-
-bench-scenarios: program ## the four scenarios against a bare peer, native and over HTTP, in one run each (ARGS=...)
-	bin/kamaitachi bench -peer -rounds 5 $(ARGS)
-	bin/kamaitachi bench -peer -rounds 5 -transport http -conns 50 -pipeline 1 -requests 50000 $(ARGS)
+	$(COMPARE) -quick
 
 microbench: ## the micro-benchmarks beside the hot functions (PKG=./...)
 	go test -run '^$$' -bench . -benchmem $(PKG)
 
-pictures: ## the pictures, and the benchmark tables of the docs and the READMEs, from docs/benchmarks*.json
+pictures: ## the pictures, and the benchmark tables of the docs and the READMEs, from the reports in docs/benchmarks
 	go run ./docs/pictures
 
 demo: program ## run the four scenarios on real filings in a cluster, then kill its master (ARGS=-keep or -tls)

@@ -42,7 +42,7 @@ var applicationSuite = []*benchmark{
 	},
 	{
 		name: "app-repeated", what: "the same saved screen again, with the tokens of end users", alone: true,
-		cached: "ours: whatever an identical request left; ranking: sort order",
+		cached: "ours: the response; ranking: sort order",
 		sides:  []side{sideFunc{subject, openRepeatedScreen}, sideFunc{sameBytesLabel, openRankingOfSameSize}},
 		ratios: []ratio{{key: "ranking", of: serverCPU, peers: []string{sameBytesLabel}, floor: 1.5, aim: 0.8}},
 	},
@@ -78,7 +78,7 @@ var applicationSuite = []*benchmark{
 	proxiedBenchmark("watchlist", "a saved watchlist of 30", screenRoute, (*appMarket).watchlist),
 	proxiedBenchmark("chart", "a chart of 250 closes", periodRoute, func(a *appMarket, rnd *rand.Rand) string { return a.chart(rnd, "close") }),
 	{
-		name: "app-memory", what: "a node's RSS after the loads of the first three rows", rounds: DefaultLargeRounds,
+		name: "app-memory", what: "a node's RSS after the loads of app-screener, app-sectors and app-watch", rounds: DefaultLargeRounds,
 		cached: "what those loads left",
 		sides:  []side{sideFunc{subject, openAppMemory}},
 		builds: ratio{release: release040, of: size, floor: 1.25, aim: 1},

@@ -50,7 +50,7 @@ var rankingBenchmarks = []*benchmark{
 		},
 	},
 	{
-		name: "ranking-http", what: "JSON, 50 connections", floor: readFloor, parts: loadParts, quick: true,
+		name: "ranking-http", what: "scenario 3 as JSON, 50 connections", floor: readFloor, parts: loadParts, quick: true,
 		cached: ranksAndResponse,
 		sides:  []side{ours{shape: httpRankings, scheme: "http", processes: floorProcesses}, nullHTTP{httpRankings}},
 		ratios: []ratio{{key: "constant", of: serverCPU, peers: []string{nullHTTPLabel}, aim: 1.1}},

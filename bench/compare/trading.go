@@ -78,7 +78,7 @@ var tradingSuite = []*benchmark{
 		},
 	},
 	{
-		name: "trading-tokens", what: "the same with a token for each end user", cached: lastPages, alone: true,
+		name: "trading-tokens", what: "the lists of trading-sse with a token for each end user", cached: lastPages, alone: true,
 		sides:  []side{tokenWatches(subject), tokenWatches(sharedTokenLabel)},
 		ratios: []ratio{{key: "shared", of: serverCPU, peers: []string{sharedTokenLabel}, floor: 1.2, aim: 1}},
 	},
@@ -92,7 +92,7 @@ var tradingSuite = []*benchmark{
 		},
 	},
 	{
-		name: "trading-gateway", what: "the same through a gateway, its CPU per event", cached: readyEvents,
+		name: "trading-gateway", what: "the lists of trading-native through a gateway, its CPU per event", cached: readyEvents,
 		sides:  []side{sideFunc{subject, nativeWatches.openGateway}, publish{redisStore, someLists}, publish{valkeyStore, someLists}},
 		ratios: []ratio{{key: "publish", of: serverCPU, peers: publishLabels}},
 	},
