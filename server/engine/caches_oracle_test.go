@@ -33,7 +33,8 @@ const applicationStart = 19_850 // 2024-05-07
 var (
 	applicationRates    = []string{"fx:A", "fx:B", "fx:C"}
 	applicationFormulas = []string{"pe = close / ttm(finance.eps)", `usd = close * of(tag("currency"), fx.rate)`,
-		`place = pct(close, by = tag("sector"))`, "cheap = rank(pe)", "large = rank(usd) + place", "filed = rank(finance.sales)"}
+		`place = pct(close, by = tag("sector"))`, "cheap = rank(pe)", "large = rank(usd) + place", "filed = rank(finance.sales)",
+		"peak = pct(max(rank(close), 2d))"}
 	applicationFilters = []string{
 		"($text is missing or lower(name) contains lower($text) or subject ends_with $text)", `(tag("sector") = $sector or $sector is missing)`,
 		`($sectors is missing or tag("sector") in $sectors)`, `tag("sector") not in ("S1", "a", "b", "c", "d", "e", "f", "g", "h", "i", "j", $sector)`,
@@ -229,7 +230,7 @@ func (a *application) drawParams(q *protocol.Screen) {
 
 func (a *application) run() {
 	screens := []*protocol.Screen{a.drawScreen(), a.drawScreen(), a.drawScreen(), a.drawScreen()}
-	chart := &protocol.Period{View: protocol.View{Table: "px", IDs: []string{oneOf(a.rnd, "place", "cheap", "large")}}, Subjects: a.keys[30:50]}
+	chart := &protocol.Period{View: protocol.View{Table: "px", IDs: []string{oneOf(a.rnd, "place", "cheap", "large", "peak")}}, Subjects: a.keys[30:50]}
 	for step := range 16 {
 		once := *oneOf(a.rnd, screens...)
 		a.drawDate(&once)

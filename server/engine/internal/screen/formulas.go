@@ -212,8 +212,8 @@ func (u *universe) universeOf(f *model.Formula, share *Share) *universe {
 	}
 	own, reported := u.service.openEvaluation(u.ctx, View{Root: u.Root, History: u.History, Share: share}, &e)
 	own.dates.manyDates, own.scope = u.dates.manyDates, scope{topic: f.Topic, formulaAge: f.Fresh}
-	if u.dates.sweep != nil {
-		own.dates.useSweep(u.dates.sweep.of(f, f.Slot))
+	if w := u.dates.sweep; w != nil && (share != nil || !w.tooLateFor(f)) { // shards must keep the same cross-sections
+		own.dates.useSweep(w.of(f, f.Slot))
 	}
 	own.reader.Fail(u.reader.Err())
 	own.reader.Fail(u.reader.Query.Hold(running.Formulas, 8*len(u.across.list)*u.Root.ChunkCount()*model.ChunkRows))

@@ -89,6 +89,15 @@ func (s *sweep) of(key any, slot int) *sweep {
 	return s.inner[key]
 }
 
+// tooLateFor reports whether a formula is first needed at the last dates of a tile, as when a quote
+// has invalidated only these. A sweep would locate all subjects at all dates of the tile, while a
+// single date finds the unchanged subjects in the cache.
+func (s *sweep) tooLateFor(f *model.Formula) bool {
+	const lastDates = 5 // the last trading days of exchanges may differ by a week
+	left := s.end - s.now
+	return s.inner[f] == nil && !s.panel && !s.uncached && left <= lastDates && left < s.now-s.first
+}
+
 // put sets an entry of a map that may be nil.
 func put[K comparable, V any](m *map[K]V, key K, value V) {
 	if *m == nil {
