@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/kamaitachi/kamaitachi/bench/compare"
 	"github.com/kamaitachi/kamaitachi/internal/term/benchfmt"
@@ -18,6 +17,9 @@ var bars = []bar{
 	{"screen-newest/best", "Screen of the newest values, cached"},
 	{"screen-newest/numpy", "Newest screen, against ready arrays"},
 	{"screen-past-new/numpy", "Past screen, against ready arrays"},
+	{"app-screener/polars", "Application's screener over HTTP"},
+	{"app-screener/numpy", "The same, against ready arrays"},
+	{"app-past/polars", "Screen by past P/E over HTTP"},
 	{"windows-newest/best", "Windows, cached"},
 	{"windows-past/best", "Windows at a new date each time"},
 	{"ranking-computed/best", "Ranking, computed by both"},
@@ -32,10 +34,9 @@ var bars = []bar{
 func speed(r results) (string, error) {
 	const title = "Kamaitachi against the best peer: times better or worse (logarithmic scale)"
 	const top, step, height, left, width = 42, 22, 15, 490, 280
-	shown := slices.DeleteFunc(slices.Clone(bars), func(b bar) bool { return r.predate(b.id) })
 	var ratios []*compare.LineResult
 	low, high := 0.0, 0.1
-	for _, bar := range shown {
+	for _, bar := range bars {
 		_, l, err := r.find(bar.id)
 		if err != nil {
 			return "", err
@@ -46,15 +47,18 @@ func speed(r results) (string, error) {
 	}
 	scale := width / (high - low)
 	zero := left - low*scale
-	bottom := top + step*len(shown)
+	bottom := top + step*len(bars)
 	c := newCanvas(860, bottom+8, title)
 	c.text(20, 26, 15, ink, "start", title)
-	for i, bar := range shown {
+	for i, bar := range bars {
 		l, y := ratios[i], top+step*i
 		length := math.Abs(math.Log10(advantage(l))) * scale
 		x, color, anchor, textX, text := zero, ours, "start", zero+length+6, benchfmt.Rounded(advantage(l))+"× better"
 		if advantage(l) < 1 {
 			x, color, anchor, textX, text = zero-length, loss, "end", zero-length-6, benchfmt.Rounded(1/advantage(l))+"× worse"
+		}
+		if aboutEqual(l) {
+			color, text = faint, "about equal"
 		}
 		c.text(20, y+12, 13, ink, "start", bar.label)
 		c.text(265, y+12, 12, faint, "start", l.Peer+", "+l.Metric)

@@ -36,14 +36,16 @@ var headlineRows = []headline{
 	{"screen-newest/numpy", againstArrays},
 	{"screen-past-new/best", translated{"Screen them at a new past date each time", "每次在新的历史日期上筛选"}},
 	{"screen-past-new/numpy", againstArrays},
-	{"ranking-computed/best", translated{"Rank 50 stocks, against a script in the peer", "给 50 只股票排名，对方用脚本计算"}},
-	{"ranking/get", translated{"Rank 50 stocks, against a precomputed response", "给 50 只股票排名，对方返回现成结果"}},
+	{"app-screener/polars", translated{"An application's screener, over HTTP with notices", "应用的选股器，通过 HTTP，带提示"}},
+	{"ranking-computed/best", translated{"Rank 50 stocks, pipelined; the peer ranks them in Lua", "给 50 只股票排名（流水线），对方用 Lua 计算"}},
+	{"ranking/get", translated{"Rank 50 stocks, pipelined; the peer returns a stored result", "给 50 只股票排名（流水线），对方返回现成结果"}},
 	{"writes/etcd", translated{"Write durably to three nodes", "持久化写入三个节点"}},
 }
 
 var (
 	screenerLoss  = translated{"An application's screener over HTTP takes more CPU than in %s.", "应用通过 HTTP 选股比 %s 更耗 CPU。"}
 	pastValueLoss = translated{"A screen by past P/E over HTTP takes more CPU than in %s.", "通过 HTTP 按历史市盈率筛选比 %s 更耗 CPU。"}
+	gatewayLoss   = translated{"An application's requests take more CPU through our gateway than through %s.", "应用的请求经我方网关比经 %s 更耗 CPU。"}
 	peerSeparator = translated{" or ", " 或 "}
 )
 
@@ -57,8 +59,7 @@ var headlineLosses = []headline{
 	{"screen-past-new/numpy", translated{"A screen of the past takes more CPU than in %s on ready arrays.", "历史筛选比 %s 在现成数组上计算更耗 CPU。"}},
 	{"app-screener/polars", screenerLoss}, {"app-screener/numpy", screenerLoss},
 	{"app-past/polars", pastValueLoss}, {"app-past/numpy", pastValueLoss},
-	{"app-gateway-watchlist/nginx", translated{"A watchlist takes more CPU through our gateway than through %s.", "自选股列表经我方网关比经 %s 更耗 CPU。"}},
-	{"app-gateway-chart/nginx", translated{"A chart takes more CPU through our gateway than through %s.", "图表数据经我方网关比经 %s 更耗 CPU。"}},
+	{"app-gateway-watchlist/nginx", gatewayLoss}, {"app-gateway-chart/nginx", gatewayLoss},
 	{"screen-past-first/polars", translated{"The first past screen after a node's start takes more CPU than in %s.",
 		"节点启动后的首次历史筛选比 %s 更耗 CPU。"}},
 	{"research-panel/polars", translated{"A panel of factors takes more CPU than in %s.", "计算因子面板比 %s 更耗 CPU。"}},
@@ -70,8 +71,8 @@ var headlineLosses = []headline{
 
 var (
 	headlineCaption = translated{
-		"Requests per second of server CPU time; higher is better. Each row is a separate measurement on one machine (%s, %d cores).\n\n",
-		"下表是服务端每秒 CPU 时间完成的请求数，越高越好。各行在同一台机器（%s，%d 核）上分别测得。\n\n",
+		"Requests per second of server CPU time; higher is better. Rows use the native protocol unless they say otherwise (%s, %d cores).\n\n",
+		"下表是服务端每秒 CPU 时间完成的请求数，越高越好。未注明的行使用原生协议（%s，%d 核）。\n\n",
 	}
 	requestTitle = translated{"Request", "请求"}
 	peerTitle    = translated{"Best peer", "最快的对比系统"}
@@ -85,25 +86,14 @@ func headlineTable(r *compare.Report, lang language) (string, error) {
 		return "", fmt.Errorf("the README describes %d subjects, but the report has %d", headlineSubjects, r.Subjects)
 	}
 	t := benchfmt.NewTable(benchfmt.Left(requestTitle[lang]), benchfmt.Right("Kamaitachi", peerTitle[lang]))
-	var first *compare.ContestResult
 	for _, row := range headlineRows {
-		if results(r.Contests).predate(row.id) {
-			continue
-		}
 		b, l, err := results(r.Contests).find(row.id)
 		if err != nil {
 			return "", err
 		}
-		if first == nil {
-			first = b
-		}
-		if b.Machine.CPU != first.Machine.CPU || b.Machine.Cores != first.Machine.Cores {
-			return "", fmt.Errorf("%s and %s are from different machines; make bench-readme measures both on one", first.ID, b.ID)
-		}
-		peer := fastestPeer(b, l)
-		t.Row(row.text[lang], perCoreSecond(side(b, subject)), peer.Label+": "+perCoreSecond(peer))
+		t.Row(row.text[lang], perCoreSecond(side(b, subject)), l.Peer+": "+perCoreSecond(side(b, l.Peer)))
 	}
-	return fmt.Sprintf(headlineCaption[lang], first.Machine.CPU, first.Machine.Cores) + t.Markdown(), nil
+	return fmt.Sprintf(headlineCaption[lang], r.Machine.CPU, r.Machine.Cores) + t.Markdown(), nil
 }
 
 // losses returns the README's list of losses. A missing measurement is an error, so that a loss
@@ -112,20 +102,17 @@ func losses(all results, lang language) (string, error) {
 	var sentences []string
 	winners := map[string][]string{}
 	for _, item := range headlineLosses {
-		if all.predate(item.id) {
-			continue
-		}
 		_, l, err := all.find(item.id)
 		if err != nil {
 			return "", err
 		}
-		if sentence := item.text[lang]; advantage(l) < 1 {
+		if sentence := item.text[lang]; loses(l) {
 			sentences, winners[sentence] = append(sentences, sentence), append(winners[sentence], l.Peer)
 		}
 	}
 	text := lossesTitle[lang]
 	for _, sentence := range slices.Compact(sentences) {
-		text += "- " + fmt.Sprintf(sentence, strings.Join(winners[sentence], peerSeparator[lang])) + "\n"
+		text += "- " + fmt.Sprintf(sentence, strings.Join(slices.Compact(winners[sentence]), peerSeparator[lang])) + "\n"
 	}
 	return text, nil
 }

@@ -1,8 +1,8 @@
 // Pictures generates the cluster diagram, and everything in the documents that comes from
-// the reports docs/benchmarks*.json: the chart and tables of docs/benchmarks.md,
+// the reports in docs/benchmarks: the chart and tables of docs/benchmarks.md,
 // and the headlines of the READMEs.
 //
-//	go run ./docs/pictures	(or make pictures; make bench does it too)
+//	go run ./docs/pictures	(or make pictures; make bench-all does it too)
 package main
 
 import (
@@ -16,19 +16,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/bench/compare"
 )
 
-const (
-	standardReport = "docs/benchmarks.json"
-	largeReport    = "docs/benchmarks-large.json"
-	tradingReport  = "docs/benchmarks-trading.json"
-	steadyReport   = "docs/benchmarks-steady.json"
-	researchReport = "docs/benchmarks-research.json"
-	pastReport     = "docs/benchmarks-past.json"
-	// appReport is the only report that may be absent. The page then says so.
-	appReport      = "docs/benchmarks-application.json"
-	benchmarksPage = "docs/benchmarks.md"
-)
-
-var reportPaths = []string{standardReport, largeReport, tradingReport, steadyReport, researchReport, pastReport}
+const benchmarksPage = "docs/benchmarks.md"
 
 func main() {
 	files, err := generate(os.DirFS("."))
@@ -44,24 +32,11 @@ func main() {
 
 // generate returns the contents of all generated files by their paths in the repository.
 func generate(repository fs.FS) (files map[string]string, err error) {
-	reports := map[string]*compare.Report{}
-	var all results
-	for _, path := range reportPaths {
-		if reports[path], err = loadReport(repository, path); err != nil {
-			return nil, err
-		}
-	}
-	for _, path := range reportPaths {
-		if path != pastReport {
-			moveShared(reports[pastReport], reports[path])
-		}
-		all = append(all, reports[path].Contests...)
-	}
-	if reports[appReport], err = loadReport(repository, appReport); err == nil {
-		all = append(all, reports[appReport].Contests...)
-	} else if !errors.Is(err, fs.ErrNotExist) {
+	run, err := loadRun(repository)
+	if err != nil {
 		return nil, err
 	}
+	all := results(run.Contests)
 	files = map[string]string{}
 	for suffix, words := range languages {
 		files["docs/pictures/cluster"+suffix+".svg"] = cluster(words)
@@ -70,16 +45,17 @@ func generate(repository fs.FS) (files map[string]string, err error) {
 		return nil, err
 	}
 	pages := map[string]sections{}
-	if pages[benchmarksPage], err = benchmarkSections(reports); err != nil {
+	if pages[benchmarksPage], err = benchmarkSections(run); err != nil {
 		return nil, err
 	}
 	for path, lang := range map[string]language{"README.md": english, "README.zh.md": chinese} {
-		table, tableErr := headlineTable(reports[standardReport], lang)
+		table, tableErr := headlineTable(run, lang)
+		rates, ratesErr := scenarioTable(all, lang)
 		list, listErr := losses(all, lang)
-		if err := errors.Join(tableErr, listErr); err != nil {
+		if err := errors.Join(tableErr, ratesErr, listErr); err != nil {
 			return nil, err
 		}
-		pages[path] = sections{"headlines": table + list}
+		pages[path] = sections{"headlines": table + list, "scenarios": rates}
 	}
 	for path, generated := range pages {
 		page, err := fs.ReadFile(repository, path)
@@ -111,42 +87,15 @@ func (s sections) splice(page string) (string, error) {
 }
 
 // benchmarkSections returns the tables of benchmarksPage.
-func benchmarkSections(reports map[string]*compare.Report) (sections, error) {
-	var errs []error
+func benchmarkSections(run *compare.Report) (sections, error) {
+	errs := []error{checkPeersAreShown(run)}
 	check := func(text string, err error) string {
 		errs = append(errs, err)
 		return text
 	}
-	standard, large, trading, research := reports[standardReport], reports[largeReport], reports[tradingReport], reports[researchReport]
-	past := reports[pastReport]
-	sharded, unsharded := bySharding(large.Contests)
-	s := sections{
-		"table":     check(resultTable(standard, standard.Contests)) + peers(standard),
-		"databases": check(databaseTable(standard.Contests)),
-		"rates":     check(latencyTable(standard.Contests)),
-		"trading":   check(resultTable(trading, trading.Contests)) + peers(trading),
-		"events":    eventTable(trading.Contests),
-		"steady":    check(steadyTable(reports[steadyReport])),
-		"research":  check(resultTable(research, research.Contests)) + peers(research),
-		"past":      check(resultTable(past, past.Contests)) + peers(past),
-		"large":     check(resultTable(large, unsharded)) + peers(large),
-		"shards":    check(resultTable(large, sharded)),
-	}
-	s["application"] = "These rows are not measured. `make bench-application` fills in this table.\n"
-	if app := reports[appReport]; app != nil {
-		s["application"] = check(resultTable(app, app.Contests)) + peers(app)
+	s := sections{"run": describeRun(run), "databases": check(databaseTable(run.Contests)), "events": eventTable(run.Contests)}
+	for name, table := range pageTables {
+		s[name] = check(resultTable(run.Contests, table))
 	}
 	return s, errors.Join(errs...)
-}
-
-// bySharding separates the benchmarks that run on shards from the others.
-func bySharding(all results) (sharded, unsharded results) {
-	for _, b := range all {
-		if strings.HasPrefix(b.ID, "split-") || strings.HasSuffix(b.ID, "-jetstream") {
-			sharded = append(sharded, b)
-		} else {
-			unsharded = append(unsharded, b)
-		}
-	}
-	return sharded, unsharded
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/xml"
 	"io/fs"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -47,41 +48,65 @@ func TestMissingMeasurementsAreNamed(t *testing.T) {
 	}
 }
 
-// reportFiles returns a repository in which every report has the same text.
-func reportFiles(text string) fs.FS {
+func reportFiles(texts ...string) fs.FS {
 	files := fstest.MapFS{}
-	for _, path := range reportPaths {
-		files[path] = &fstest.MapFile{Data: []byte(text)}
+	for i, text := range texts {
+		files[strings.Replace(reportPattern, "*", strconv.Itoa(i), 1)] = &fstest.MapFile{Data: []byte(text)}
 	}
 	return files
 }
 
-func load(t *testing.T, repository fs.FS, path string) *compare.Report {
+func load(t *testing.T, repository fs.FS) *compare.Report {
 	t.Helper()
-	r, err := loadReport(repository, path)
+	r, err := loadRun(repository)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return r
 }
 
-func TestTableShowsLossesAndGapsButNoTargetsOrOlderBuilds(t *testing.T) {
+func TestReportsMustBeOneRunOfACleanCommit(t *testing.T) {
+	const first = head + `{"id": "a"}]}`
+	if r := load(t, reportFiles(first, strings.Replace(first, "T00", "T01", 1))); len(r.Contests) != 2 {
+		t.Errorf("got %d benchmarks", len(r.Contests))
+	}
+	for _, c := range [][3]string{{`"y"`, `"z"`, "another run"}, {`"x"`, `"z"`, "another run"}, {"T00", "T02", "another run"},
+		{`"id"`, `"remeasured"`, "another run"}, {`"y"`, `"y-dirty"`, "uncommitted"}} {
+		if _, err := loadRun(reportFiles(first, strings.Replace(first, c[0], c[1], 1))); err == nil || !strings.Contains(err.Error(), c[2]) {
+			t.Errorf("%v: got %v", c, err)
+		}
+	}
+}
+
+func TestTableShowsLossesAndTiesButNoTargetsOrOlderBuilds(t *testing.T) {
 	const sides = `"sides": [{"label": "kamaitachi", "requests": 1, "server_cpu_us": {"median": 3}},
 		{"label": "P", "server_cpu_us": {"median": 2}}, {"label": "Q", "server_cpu_us": {"median": 60}}]`
 	const older = `{"id": "x/against", "metric": "CPU", "peer": "kamaitachi (other build)", "at_most": true, "figure": {"median": 0.9, "rounds": 5}}`
 	r := load(t, reportFiles(head+`
 		{"id": "a", "what": "loses", "cached": "all", `+sides+`, "lines": [`+older+`,
-			{"id": "a/get", "metric": "CPU", "peer": "P", "at_most": true, "aim": 1, "figure": {"median": 1.5, "min": 1, "max": 2, "rounds": 5}}]},
+			{"id": "a/get", "metric": "CPU", "peer": "P", "at_most": true, "must": 1, "verdict": "FAILED", "why": "misses the floor by 50.0 %",
+				"figure": {"median": 1.5, "min": 1.1, "max": 2, "rounds": 5}}]},
 		{"id": "b", "what": "wins", `+sides+`, "lines": [
 			{"id": "b/best", "metric": "CPU", "peer": "Q", "inverse": true, "figure": {"median": 20, "min": 9.999, "max": 40, "rounds": 5}}]},
-		{"id": "c", "what": "absent", "lines": [{"id": "c/x", "metric": "throughput", "peer": "R"}]},
-		{"id": "d", "what": "no peer", `+sides+`, "lines": [`+older+`]}]}`), standardReport)
-	want := "| `a`: loses | all |  | CPU ↓ | 3.00 µs | P: 2.00 µs | **1.50** | 1.00–2.00 |\n" +
-		"| `b`: wins |  |  | CPU ↓ | 3.00 µs | Q: 60.0 µs | 0.0500 | 0.0250–0.100 |\n" +
-		"| `c`: absent |  |  | throughput ↑ |  | R | not measured |  |\n" +
-		"| `d`: no peer |  |  | CPU ↓ | 3.00 µs |  |  |  |\n\n"
-	if got, err := resultTable(r, r.Contests); err != nil || !strings.Contains(got, want) {
+		{"id": "c", "what": "ties", `+sides+`, "lines": [
+			{"id": "c/get", "metric": "CPU", "peer": "P", "at_most": true, "figure": {"median": 1.5, "min": 1, "max": 2, "rounds": 5}}]},
+		{"id": "d", "what": "no peer", `+sides+`, "lines": [`+older+`]},
+		{"id": "absent", "lines": [{"id": "absent/x", "metric": "throughput", "peer": "R"}]}]}`))
+	want := "| `a`: loses | HTTP | all |  |  | CPU ↓ | 3.00 µs | P: 2.00 µs | **1.50** | 1.10–2.00 |\n" +
+		"| `b`: wins | HTTP |  |  |  | CPU ↓ | 3.00 µs | Q: 60.0 µs | 0.0500 | 0.0250–0.100 |\n" +
+		"| `c`: ties | native |  |  |  | CPU ↓ | 3.00 µs | P: 2.00 µs | about equal (1.50) | 1.00–2.00 |\n" +
+		"| `d`: no peer | native |  |  |  | CPU ↓ | 3.00 µs |  |  |  |\n"
+	if got, err := resultTable(r.Contests, []rows{{"HTTP", "a b"}, {"native", "c d"}}); err != nil || !strings.HasSuffix(got, want) {
 		t.Errorf("got %v\n%s\nwant the rows\n%s", err, got, want)
+	}
+	for _, name := range []string{"absent", "unknown"} {
+		if _, err := resultTable(r.Contests, []rows{{"HTTP", name}}); err == nil || !strings.Contains(err.Error(), name) {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+	r.Programs = []compare.Program{{Name: "P"}}
+	if err := checkPeersAreShown(r); err == nil {
+		t.Error("a loss against a peer may be left out")
 	}
 }
 
@@ -91,29 +116,8 @@ func TestSpliceNeedsItsMarkers(t *testing.T) {
 	}
 }
 
-func TestLargeRowsShowTheirValuesAndTheirOwnHardware(t *testing.T) {
-	r := load(t, reportFiles(head+`{"id": "other"}, {"id": "split-a"},
-		{"id": "split-b", "what": "w", "cached": "c", "remeasured": "2025-02-03T04:05:06Z, version z against other: command", "machine": {"cpu": "new"},
-		"sides": [{"label": "kamaitachi", "qps": {"median": 1234}, "server_cpu_us": {"median": 3900}},
-			{"label": "P", "server_cpu_us": {"median": 99.99}}],
-		"lines": [{"id": "split-b/p", "metric": "CPU", "peer": "P", "at_most": true, "must": 3, "verdict": "FAILED",
-			"figure": {"median": 38, "min": 30, "max": 40, "rounds": 3}}]}]}`), largeReport)
-	sharded, _ := bySharding(r.Contests)
-	got, err := resultTable(r, sharded)
-	if err != nil || strings.Contains(got, "other") {
-		t.Fatalf("%v\n%s", err, got)
-	}
-	for _, want := range []string{"| `split-b`: w | c | 1,230/s | CPU ↓ | 3.90 ms | P: 100 µs | **38.0 (failed)** | 30.0–40.0 |\n",
-		"| `split-a` | y | 2024-01-01 | x,", "| `split-b` | z | 2025-02-03 | new,"} {
-		if !strings.Contains(got, want) {
-			t.Errorf("%q is missing from\n%s", want, got)
-		}
-	}
-}
-
-func TestHeadlinesAreRatesOfOneMachine(t *testing.T) {
-	r := load(t, os.DirFS("../.."), standardReport)
-	moveShared(load(t, os.DirFS("../.."), pastReport), r)
+func TestHeadlinesAreRatesAgainstThePeerOfThePage(t *testing.T) {
+	r := load(t, os.DirFS("../.."))
 	b, l, err := results(r.Contests).find("screen-past-new/best")
 	if err != nil {
 		t.Fatal(err)
@@ -125,42 +129,16 @@ func TestHeadlinesAreRatesOfOneMachine(t *testing.T) {
 			t.Errorf("%v\n%s", err, got)
 		}
 	}
-	b.Machine = &compare.Machine{CPU: "another"}
-	if _, err := headlineTable(r, english); err == nil || !strings.Contains(err.Error(), "different machines") {
-		t.Errorf("got %v", err)
-	}
-}
-
-func TestTablesOfRatesShowTheFastestPeer(t *testing.T) {
-	r := load(t, os.DirFS("../.."), standardReport)
-	b, l, err := results(r.Contests).find("ranking/get")
-	if err != nil {
-		t.Fatal(err)
-	}
-	l.Peer = "Valkey GET"
-	side(b, "Valkey GET").ServerCPU.Median = 4
-	side(b, "Redis GET").ServerCPU.Median = 2
-	side(b, "gnet echo").ServerCPU.Median = 1 // not a peer of this ratio
-	if got, err := headlineTable(r, english); err != nil || !strings.Contains(got, "| Redis GET: 500,000 |") {
-		t.Errorf("%v\n%s", err, got)
-	}
-	side(b, "Redis GET").QPS.Median = 123
-	if got, err := latencyTable(r.Contests); err != nil || !strings.Contains(got, "| Redis GET | 123/s |") {
-		t.Errorf("%v\n%s", err, got)
-	}
 }
 
 func TestLossesFollowTheReports(t *testing.T) {
-	var all results
-	for _, path := range reportPaths {
-		all = append(all, load(t, os.DirFS("../.."), path).Contests...)
-	}
+	all := results(load(t, os.DirFS("../..")).Contests)
 	_, l, err := all.find("screen-past-new/best")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for peerOverOurs, listed := range map[float64]bool{0.5: true, 2: false} {
-		l.Figure.Median = peerOverOurs
+	for peerOverOurs, listed := range map[float64]bool{0.5: true, 0.9: false, 2: false} {
+		l.Figure = bench.Spread{Median: peerOverOurs, Min: peerOverOurs - 0.2, Max: peerOverOurs + 0.2, Rounds: 5}
 		l.Verdict, l.Why = compare.Failed, "misses the floor by 50.0 %"
 		if got, err := losses(all, english); err != nil || strings.Contains(got, "screen at a new past date") != listed {
 			t.Errorf("the peer takes %v times our CPU: %v\n%s", peerOverOurs, err, got)
@@ -173,10 +151,7 @@ func TestLossesAgainstNumPyAreListed(t *testing.T) {
 		return &compare.LineResult{ID: id, Peer: peer, AtMost: true, Figure: bench.Spread{Median: 2, Rounds: 5}}
 	}
 	lines := []*compare.LineResult{lost("screen-newest/numpy", "NumPy"), lost("app-screener/polars", "polars"), lost("app-screener/numpy", "NumPy")}
-	all := results{{Lines: lines}}
-	for _, path := range reportPaths {
-		all = append(all, load(t, os.DirFS("../.."), path).Contests...)
-	}
+	all := append(results{{Lines: lines}}, load(t, os.DirFS("../..")).Contests...)
 	for _, want := range []string{"A screen takes more CPU than in NumPy", "screener over HTTP takes more CPU than in polars or NumPy."} {
 		if got, err := losses(all, english); err != nil || strings.Count(got, want) != 1 {
 			t.Errorf("want %q once: %v\n%s", want, err, got)
@@ -185,18 +160,5 @@ func TestLossesAgainstNumPyAreListed(t *testing.T) {
 	lines[0].Figure, lines[0].Verdict = bench.Spread{}, compare.NotMeasured
 	if _, err := losses(all, english); err == nil {
 		t.Error("a run without NumPy hides its loss")
-	}
-}
-
-func TestLaterMeasurementOfASharedBenchmarkCounts(t *testing.T) {
-	home := load(t, reportFiles(head+`{"id": "a"}, {"id": "b", "remeasured": "2026-01-01T00:00:00Z, version newest: command"}]}`), standardReport)
-	past := load(t, reportFiles(head+`{"id": "a"}, {"id": "b"}, {"id": "own"}]}`), pastReport)
-	past.When, past.Version = past.When.AddDate(1, 0, 0), "newer"
-	moveShared(past, home)
-	if a, b := runOf(home, home.Contests[0]), runOf(home, home.Contests[1]); a.version != "newer" || b.version != "newest" {
-		t.Errorf("got %v and %v", a, b)
-	}
-	if len(past.Contests) != 1 || past.Contests[0].ID != "own" {
-		t.Errorf("%d benchmarks remain", len(past.Contests))
 	}
 }

@@ -1,12 +1,9 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
-	"io/fs"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/bench"
 	"github.com/kamaitachi/kamaitachi/bench/compare"
@@ -14,50 +11,6 @@ import (
 
 // subject is the label of our side.
 const subject = "kamaitachi"
-
-// loadReport reads the output of `kamaitachi bench compare -json`, and gives each benchmark its
-// machine.
-func loadReport(repository fs.FS, path string) (*compare.Report, error) {
-	file, err := repository.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	r, err := compare.ReadReport(file)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	if r.Version == "" || r.Machine.CPU == "" {
-		return nil, fmt.Errorf("%s: the report has no version or CPU", path)
-	}
-	for _, b := range r.Contests {
-		b.Machine = cmp.Or(b.Machine, &r.Machine)
-	}
-	return r, nil
-}
-
-// moveShared removes from a report the benchmarks that belong to the report home, which keeps the
-// later of the two measurements. The documents thus have one value for each benchmark.
-func moveShared(from, home *compare.Report) {
-	for i, old := range home.Contests {
-		j := slices.IndexFunc(from.Contests, func(b *compare.ContestResult) bool { return b.ID == old.ID })
-		if j < 0 {
-			continue
-		}
-		b := from.Contests[j]
-		b.Remeasured = origin(from, b)
-		if b.Remeasured > origin(home, old) {
-			home.Contests[i] = b
-		}
-		from.Contests = slices.Delete(from.Contests, j, j+1)
-	}
-}
-
-// origin returns "TIME, version VERSION[ against OTHER]: COMMAND" for a benchmark of a report.
-// Origins sort by time.
-func origin(r *compare.Report, b *compare.ContestResult) string {
-	return cmp.Or(b.Remeasured, fmt.Sprintf("%s, version %s: %s", r.When.Format(time.RFC3339), r.Version, r.Command))
-}
 
 // valid reports whether a ratio can be trusted. A missed floor is a valid measurement.
 func valid(l *compare.LineResult) bool {
@@ -85,16 +38,6 @@ func (r results) find(id string) (*compare.ContestResult, *compare.LineResult, e
 	return nil, nil, fmt.Errorf("the reports have no measurement of %s", id)
 }
 
-// predate reports whether a ratio against NumPy or of the application is absent because the reports
-// come from a program that did not have it. A run lists even the ratios that it cannot measure, so
-// a missing peer remains an error of find.
-func (r results) predate(id string) bool {
-	listed := slices.ContainsFunc(r, func(b *compare.ContestResult) bool {
-		return slices.ContainsFunc(b.Lines, func(l *compare.LineResult) bool { return l.ID == id })
-	})
-	return !listed && (strings.HasSuffix(id, "/numpy") || strings.HasPrefix(id, "app-"))
-}
-
 // side returns the side with a label. All values of a side that was not measured are zero.
 func side(b *compare.ContestResult, label string) *compare.SideResult {
 	for _, s := range b.Sides {
@@ -103,18 +46,6 @@ func side(b *compare.ContestResult, label string) *compare.SideResult {
 		}
 	}
 	return &compare.SideResult{}
-}
-
-// fastestPeer returns the peer of a ratio with the lowest median CPU time. The ratio itself names
-// the peer with the best median ratio, which can be another one when two peers are close.
-func fastestPeer(b *compare.ContestResult, ratio *compare.LineResult) *compare.SideResult {
-	fastest := side(b, ratio.Peer)
-	for _, l := range b.Lines {
-		if peer := side(b, l.Peer); strings.HasPrefix(l.ID, ratio.ID+"/") && peer.ServerCPU.Median < fastest.ServerCPU.Median {
-			fastest = peer
-		}
-	}
-	return fastest
 }
 
 // isOtherBuild reports whether a side is an older build, which the documents leave out.
@@ -132,3 +63,8 @@ func advantage(l *compare.LineResult) float64 {
 	}
 	return l.Figure.Median
 }
+
+// aboutEqual reports whether each side has won or tied in some round.
+func aboutEqual(l *compare.LineResult) bool { return l.Figure.Min <= 1 && 1 <= l.Figure.Max }
+
+func loses(l *compare.LineResult) bool { return advantage(l) < 1 && !aboutEqual(l) }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ import (
 var metrics = map[string]func(*compare.SideResult) string{
 	"CPU":                 func(s *compare.SideResult) string { return benchfmt.Micros(s.ServerCPU.Median) },
 	"CPU with the client": func(s *compare.SideResult) string { return benchfmt.Micros(s.ServerCPU.Median + s.ClientCPU.Median) },
-	"CPU of the client":   func(s *compare.SideResult) string { return benchfmt.Micros(s.ClientCPU.Median) },
 	"CPU per replica":     func(s *compare.SideResult) string { return benchfmt.Micros(median(s, "replica_cpu_us")) },
 	"throughput":          func(s *compare.SideResult) string { return benchfmt.Rate(s.QPS.Median) },
 	"wall time":           func(s *compare.SideResult) string { return benchfmt.Micros(1e6 / s.QPS.Median) },
@@ -26,43 +24,47 @@ var metrics = map[string]func(*compare.SideResult) string{
 
 func title(b *compare.ContestResult) string { return "`" + b.ID + "`: " + b.What }
 
-// resultTable returns the values and ratios of some benchmarks of a report, and then their
-// hardware.
-func resultTable(r *compare.Report, benchmarks results) (string, error) {
-	t := benchfmt.NewTable(benchfmt.Left("Benchmark", "Cached"), benchfmt.Right("Rate"), benchfmt.Left("Measure"), benchfmt.Right("Ours"),
+// resultTable returns the values and ratios of some benchmarks.
+func resultTable(all results, table []rows) (string, error) {
+	t := benchfmt.NewTable(benchfmt.Left("Benchmark", "Protocol", "Cached"), benchfmt.Right("Rate", "p99"), benchfmt.Left("Measure"), benchfmt.Right("Ours"),
 		benchfmt.Left("Against"), benchfmt.Right("Ratio"), benchfmt.Left("Range"))
-	for _, b := range benchmarks {
-		if err := addResults(t, b); err != nil {
-			return "", err
+	for _, some := range table {
+		for name := range strings.FieldsSeq(some.names) {
+			i := slices.IndexFunc(all, func(b *compare.ContestResult) bool { return b.ID == name })
+			if i < 0 {
+				return "", fmt.Errorf("the reports have no measurement of %s", name)
+			}
+			if err := addResults(t, all[i], some.protocol); err != nil {
+				return "", err
+			}
 		}
 	}
-	return t.Markdown() + "\n" + hardware(r, benchmarks), nil
+	return t.Markdown(), nil
 }
 
 // addResults adds the rows of a benchmark.
-func addResults(t *benchfmt.Table, b *compare.ContestResult) error {
-	own := side(b, subject)
-	name, cached, rate := title(b), b.Cached, benchfmt.Rate(own.QPS.Median)
+func addResults(t *benchfmt.Table, b *compare.ContestResult, protocol string) error {
+	own, p99 := side(b, subject), ""
+	if own.P99.Median > 0 {
+		p99 = benchfmt.Millis(own.P99.Median)
+	}
+	head := []string{title(b), protocol, b.Cached, benchfmt.Rate(own.QPS.Median), p99}
 	for _, l := range shownRatios(b) {
 		value := metrics[l.Metric]
-		switch {
+		switch _, _, err := (results{b}).find(l.ID); {
+		case err != nil:
+			return err
 		case value == nil:
 			return fmt.Errorf("%s has the unknown metric %q", l.ID, l.Metric)
-		case isOtherBuild(l.Peer) && own.Requests > 0:
-			t.Row(name, cached, rate, measure(l), value(own))
-		case l.Figure.Rounds == 0:
-			t.Row(name, cached, rate, measure(l), "", l.Peer, "not measured")
+		case isOtherBuild(l.Peer):
+			t.Row(append(head, measure(l), value(own))...)
 		default:
 			ratio, extremes := ratioTexts(l)
-			t.Row(name, cached, rate, measure(l), value(own), l.Peer+": "+value(side(b, l.Peer)), ratio, extremes)
-			if advantage(l) < 1 {
+			if t.Row(append(head, measure(l), value(own), l.Peer+": "+value(side(b, l.Peer)), ratio, extremes)...); loses(l) {
 				t.Emphasize("Ratio")
 			}
 		}
-		name, cached, rate = "", "", ""
-	}
-	if s := side(b, "write to event"); s.QPS.Median > 0 {
-		t.Row("", "", benchfmt.Rate(s.QPS.Median), s.Label+": p50, p99", benchfmt.Millis(s.P50.Median)+", "+benchfmt.Millis(s.P99.Median))
+		clear(head)
 	}
 	return nil
 }
@@ -95,8 +97,8 @@ func ratioTexts(l *compare.LineResult) (ratio, extremes string) {
 		middle, low, high = 1/middle, 1/high, 1/low
 	}
 	ratio = benchfmt.Rounded(middle)
-	if l.Verdict == compare.Failed {
-		ratio += " (failed)"
+	if aboutEqual(l) {
+		ratio = "about equal (" + ratio + ")"
 	}
 	return ratio, benchfmt.Rounded(low) + "–" + benchfmt.Rounded(high)
 }
@@ -113,7 +115,7 @@ func databaseTable(r results) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		row := []string{title(b)}
+		row := []string{"`" + b.ID + "`"}
 		for _, label := range append([]string{subject}, databases...) {
 			cell := "not measured"
 			if cpu := side(b, label).ServerCPU.Median; cpu > 0 {
@@ -126,29 +128,16 @@ func databaseTable(r results) (string, error) {
 	return t.Markdown(), nil
 }
 
-// latencyTable returns the throughput and latency of the four scenarios, HTTP and the screens.
-func latencyTable(r results) (string, error) {
-	t := benchfmt.NewTable(benchfmt.Left("Benchmark"), benchfmt.Right("Requests", "p50", "p99"), benchfmt.Left("Peer"), benchfmt.Right("Its requests"))
-	for _, id := range append([]string{"period/get", "recent/get", "ranking/get", "as-of/get", "ranking-http/constant"}, screenRatios...) {
-		b, l, err := r.find(id)
-		if err != nil {
-			return "", err
-		}
-		own, peer := side(b, subject), fastestPeer(b, l)
-		t.Row("`"+b.ID+"`", benchfmt.Rate(own.QPS.Median), benchfmt.Millis(own.P50.Median), benchfmt.Millis(own.P99.Median),
-			peer.Label, benchfmt.Rate(peer.QPS.Median))
-	}
-	return t.Markdown(), nil
-}
-
 const delivered = "events_per_list_and_tick"
+
+var eventRows = []string{"trading-sse", "trading-native", "trading-gateway", "trading-publish"}
 
 // eventTable returns the size and the cost of an event, for each side that has watches.
 func eventTable(r results) string {
 	t := benchfmt.NewTable(benchfmt.Left("Benchmark", "Side"), benchfmt.Right("Events per list and tick", "Event", "Events per core-second"))
 	for _, b := range r {
 		for _, s := range b.Sides {
-			if s.Rounds[delivered] != nil && s.ServerCPU.Median > 0 && !isOtherBuild(s.Label) {
+			if slices.Contains(eventRows, b.ID) && s.Rounds[delivered] != nil && s.ServerCPU.Median > 0 && !isOtherBuild(s.Label) {
 				t.Row("`"+b.ID+"`", s.Label, benchfmt.Rounded(median(s, delivered)), benchfmt.Bytes(s.ReplySize), perCoreSecond(s))
 			}
 		}
@@ -158,21 +147,3 @@ func eventTable(r results) string {
 
 // perCoreSecond returns the operations of a side per second of server CPU time.
 func perCoreSecond(s *compare.SideResult) string { return benchfmt.Rounded(1e6 / s.ServerCPU.Median) }
-
-// steadyTable returns the memory and the cost of the watches of the long run.
-func steadyTable(r *compare.Report) (string, error) {
-	b := r.Contests[0]
-	if b.ID != "trading-steady" || len(b.Sides) != 2 || len(b.Lines) != 2 {
-		return "", errors.New("the report has no measurement of trading-steady")
-	}
-	last, second := b.Sides[0], b.Sides[1]
-	t := benchfmt.NewTable(benchfmt.Left("Memory"), benchfmt.Right("Second quarter", "Last quarter", "Ratio", "Per watch"))
-	for i, figure := range []string{"live_heap_bytes", "rss_bytes"} {
-		ratio, _ := ratioTexts(b.Lines[i])
-		t.Row(b.Lines[i].Metric, benchfmt.Bytes(median(second, figure)), benchfmt.Bytes(median(last, figure)), ratio,
-			benchfmt.Bytes(median(last, figure+"_per_watch")))
-	}
-	events := fmt.Sprintf("\nThe node delivered %s events per second: %s per list and tick, and %s per core-second.\n\n",
-		benchfmt.Rounded(last.QPS.Median), benchfmt.Rounded(median(last, delivered)), benchfmt.Rounded(median(last, "events_per_core_second")))
-	return t.Markdown() + events + hardware(r, r.Contests), nil
-}
