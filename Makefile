@@ -224,7 +224,7 @@ wheels: ## Python wheels of the client, and of the program for this platform, in
 	go build -ldflags '-s -w $(STAMP)' -o bin/stripped/kamaitachi ./cmd/kamaitachi
 	PYTHON='$(PYTHON)' scripts/wheels.sh bin/wheels bin/stripped/kamaitachi
 
-wheels-test: wheels ## install the wheels into a new environment, and run the first example of docs/research.md
+wheels-test: wheels ## install the wheels into a new environment, and run the first example of docs/guides/research.md
 	scripts/wheels-test.sh bin/wheels
 
 ci-full: ## the suites that are too long for .ci/run (PART='upgrade torture' selects parts; PART=-list names them)

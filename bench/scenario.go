@@ -6,7 +6,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Scenario is a kind of request that stock applications send (docs/concepts.md).
+// Scenario is a kind of request that stock applications send (docs/start/concepts.md).
 type Scenario int
 
 // The scenarios.
@@ -37,7 +37,7 @@ const (
 )
 
 // ReferenceTarget returns the requests per second that the reference's load tool requires for a
-// scenario (docs/concepts.md).
+// scenario (docs/start/concepts.md).
 func (s Scenario) ReferenceTarget() float64 {
 	switch s {
 	case RecentOfOne:

@@ -12,7 +12,7 @@ import (
 
 // Page fills r with one page of a result, and returns the cursor of the next page, or "" after the
 // last. cursor is "" for the first page, and q is the same for all. All pages show the applied
-// index of the first (docs/applications.md). A cursor that is gone is protocol.ErrExpired.
+// index of the first (docs/guides/applications.md). A cursor that is gone is protocol.ErrExpired.
 //
 // q is a screen, groups, a ranking, or a list of subjects or values, and r is its usual response.
 func (c *Client) Page(ctx context.Context, q protocol.Message, cursor string, r protocol.Message, opts ...CallOption) (next string, err error) {

@@ -9,9 +9,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Panel returns the batches of a panel or an as-of join (docs/panels.md), all of one applied index.
-// The batch is reused for the next one. An error ends the batches, and means that they are
-// incomplete; the panel is retried only before its first batch.
+// Panel returns the batches of a panel or an as-of join (docs/reference/queries.md#panels), all of
+// one applied index. The batch is reused for the next one. An error ends the batches, and means
+// that they are incomplete; the panel is retried only before its first batch.
 //
 // The node computes no faster than the loop reads, and stops when the loop ends. Only ctx bounds
 // the whole panel: Timeouts.Request bounds the time for which the node may be silent.

@@ -87,7 +87,7 @@ func (c *Client) Groups(ctx context.Context, q *protocol.Groups, l *protocol.Gro
 	return err
 }
 
-// Returns computes what a screen would have earned (docs/backtests.md).
+// Returns computes what a screen would have earned (docs/reference/queries.md#backtests).
 func (c *Client) Returns(ctx context.Context, q *protocol.Returns, p *protocol.Performance, opts ...CallOption) error {
 	_, err := c.call(ctx, protocol.OpReturns, q, p, opts)
 	return err

@@ -23,15 +23,16 @@ type WatchEvent struct {
 	// Changes lists the rows that left, then those that entered, moved or changed. From is a row of
 	// Previous, and To one of Page. It is empty if only the counts or Stale have changed.
 	Changes []protocol.RowChange
-	// Stale says why and since when Page may be out of date (docs/staleness.md). It is zero while
-	// Page is current. Each change of it brings an event.
+	// Stale says why and since when Page may be out of date
+	// (docs/reference/watches.md#delayed-data). It is zero while Page is current. Each change of it
+	// brings an event.
 	Stale protocol.Staleness
 }
 
 // Watch follows a *protocol.Screen, *protocol.Snapshot or *protocol.SelectSnapshot at the newest
-// moment (docs/watch.md). The first event has the whole page, and each later one what has changed
-// since the event before. A loop that is slow gets one event for all changes in the meantime, and
-// delays no other call.
+// moment (docs/reference/watches.md). The first event has the whole page, and each later one what
+// has changed since the event before. A loop that is slow gets one event for all changes in the
+// meantime, and delays no other call.
 //
 // If the node fails or falls behind, the watch resumes on another one, never at a lower index. It
 // ends when the loop does, or with an error: when ctx ends, the client is closed, the query or the

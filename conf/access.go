@@ -26,7 +26,7 @@ func (a *Auth) keys() []Key {
 			"to nodes. Its user needs the role `peer`.",
 			setting: textSetting{&a.TokenFile, false, "a file"}},
 		{Name: "jwt_secret_file", Default: "", Doc: "File with the secrets with which an application signs the tokens of its end users " +
-			"(docs/end-users.md): one on each line, of at least 32 bytes. It requires `users_file`, and is reloaded when it changes.",
+			"(docs/reference/end-users.md): one on each line, of at least 32 bytes. It requires `users_file`, and is reloaded when it changes.",
 			setting: textSetting{&a.JWTSecretFile, false, "a file"}},
 	}, a.reserved()...)
 }

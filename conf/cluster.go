@@ -118,7 +118,7 @@ func (c *Cluster) keys() []Key {
 			"A node that differs from the majority serves no queries until it has copied another node's data; `0` = never.",
 			setting: timeSetting{&c.CompareEvery, "s", 0, 24 * time.Hour}},
 		{Name: "hold_release", Default: "", Doc: "An earlier release, such as `0.4.0`, to which the node must be able to return. The node " +
-			"[blocks the first write](upgrading.md#holding-an-upgrade) that would rule this out, also standalone. Empty = none.",
+			"[blocks the first write](../operate/upgrading.md#holding-an-upgrade) that would rule this out, also standalone. Empty = none.",
 			setting: textSetting{&c.HoldRelease, false, "a release"}},
 	})
 }
@@ -159,7 +159,7 @@ func (c *Cluster) placeKeys() []Key {
 			"node with data uses its stored ID.",
 			setting: textSetting{&c.ID, false, "32 hexadecimal digits, or empty"}},
 		{Name: "discovery", Default: DiscoveryEtcd, Doc: "How nodes, gateways and commands find the nodes: in etcd, or among `peers`. " +
-			"A [fixed cluster](operations.md#fixed-peers) ignores `[etcd]` and `server.bootstrap`.",
+			"A [fixed cluster](../operate/cluster.md#fixed-peers) ignores `[etcd]` and `server.bootstrap`.",
 			setting: choiceSetting[string]{&c.Discovery, []string{DiscoveryEtcd, DiscoveryFixed}}},
 		{Name: "peers", Default: "", Doc: "Comma-separated replication addresses of nodes that a new node contacts to join, in addition " +
 			"to those in etcd. With `discovery = fixed`: those of all nodes, including this one.",

@@ -2,9 +2,9 @@
 // an empty store.
 //
 // One table describes every key: the keys methods of the sections (Server, Limits, ...). Parsing,
-// errors for unknown keys and bad values, -print-config and docs/configuration.md derive from it,
-// so a new key is one field and one row. The code in cmd/internal/daemon then passes its value on
-// to what it configures.
+// errors for unknown keys and bad values, -print-config and docs/reference/configuration.md derive
+// from it, so a new key is one field and one row. The code in cmd/internal/daemon then passes its
+// value on to what it configures.
 //
 // A value comes from the first of these sources that has one: a -set flag, the environment
 // (KAMAITACHI_SECTION_KEY), the file, the default. Config records the source.

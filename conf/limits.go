@@ -25,8 +25,8 @@ type Limits struct {
 	MaxPreparedBytes int64 // bytes of the prepared queries of one connection
 	MaxPreparedTotal int64 // bytes of the prepared queries of all connections
 	MaxLongQueries   int   // 0 = not set
-	ScreenCost       int   // docs/screening.md, Cost
-	PanelCost        int   // docs/panels.md, Limits
+	ScreenCost       int   // docs/reference/queries.md, Cost
+	PanelCost        int   // docs/reference/queries.md, Limits of panels
 	MaxWait          time.Duration
 	MaxQueueAge      time.Duration // 0 = any
 	HelloTimeout     time.Duration
@@ -82,9 +82,9 @@ func (l *Limits) sizeKeys() []Key {
 			setting: sizeSetting{&l.MaxPreparedTotal, 16 << 10, 1 << 40}},
 		{Name: "screen_cost", Default: "1000000000", Doc: "Maximum cost of a screen: its names, literals, operators and functions, " +
 			"times the periods they read, times its subjects. A screen that costs more is rejected before it runs. See " +
-			"[Cost](screening.md#cost) for how long a billion takes.",
+			"[Cost](queries.md#cost) for how long a billion takes.",
 			setting: countSetting{&l.ScreenCost, 1_000, 1<<31 - 1}},
-		{Name: "panel_cost", Default: strconv.Itoa(min(20_000_000_000, math.MaxInt)), Doc: "Maximum cost of a [panel](panels.md#limits) " +
+		{Name: "panel_cost", Default: strconv.Itoa(min(20_000_000_000, math.MaxInt)), Doc: "Maximum cost of a [panel](queries.md#limits-of-panels) " +
 			"over all its days, in the unit of `screen_cost`. A panel that costs more is rejected before it runs.",
 			setting: countSetting{&l.PanelCost, 1_000, min(1_000_000_000_000_000, math.MaxInt)}},
 		{Name: "max_long_queries", Default: "64", Doc: "Maximum long queries that compute or wait for their turn on a node; further ones " +

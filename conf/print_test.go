@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-var update = flag.Bool("update", false, "write the golden files and docs/configuration.md anew")
+var update = flag.Bool("update", false, "write the golden files and docs/reference/configuration.md anew")
 
 // golden compares got with the file at path, or writes it there with -update.
 func golden(t *testing.T, path, got string) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// referenceHead is the part of docs/configuration.md that is not about single keys.
+// referenceHead is the part of docs/reference/configuration.md that is not about single keys.
 const referenceHead = `# Configuration
 
 <!-- Generated from the table of keys in conf/ by: go test ./conf -update -->
@@ -46,7 +46,7 @@ The shipped files in ` + "`conf/`" + ` are embedded in the program: without ` + 
 
 `
 
-// reference returns docs/configuration.md.
+// reference returns docs/reference/configuration.md.
 func reference() string {
 	var b strings.Builder
 	b.WriteString(referenceHead)
@@ -99,7 +99,7 @@ func shippedTable() string {
 }
 
 func TestReferencePageMatchesTheTableOfKeys(t *testing.T) {
-	golden(t, "../docs/configuration.md", reference())
+	golden(t, "../docs/reference/configuration.md", reference())
 }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -96,7 +96,7 @@ func (j *JetStream) keys() []Key {
 			"publishes its requests to `$JS.DOMAIN.API.>`. Empty = that of the servers.",
 			setting: textSetting{&j.Domain, false, "a name"}},
 		{Name: "max_bytes", Default: "0", Doc: "Maximum size of the stream, at least 1MiB; the same on every node. Set it below " +
-			"`max_file_store` of the servers, so that [a full stream](checkpoints.md#a-full-stream) recovers by itself. 0 = a new " +
+			"`max_file_store` of the servers, so that [a full stream](../operate/shards.md#a-full-stream) recovers by itself. 0 = a new " +
 			"stream has no limit, and an existing one keeps its own.",
 			setting: sizeSetting{&j.MaxBytes, 0, 1 << 50}},
 		{Name: "replicas", Default: "3", Doc: "Number of servers that store a new stream. Fewer than three requires `allow_unsafe`.",
@@ -259,7 +259,7 @@ func (c *Checkpoint) keys() []Key {
 			"world-readable.",
 			setting: textSetting{&c.SecretKeyFile, false, "a file"}},
 		{Name: "session_token", Default: "", Secret: true, Doc: "Session token of a temporary `access_key`. Empty = " +
-			"[`AWS_SESSION_TOKEN`](backup.md#temporary-credentials), if it is set.",
+			"[`AWS_SESSION_TOKEN`](../operate/backup.md#temporary-credentials), if it is set.",
 			setting: textSetting{&c.SessionToken, false, "a token"}},
 		{Name: "session_token_file", Default: "", Doc: "File with the session token, instead of `session_token`. It must not be " +
 			"world-readable.",

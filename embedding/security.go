@@ -31,8 +31,8 @@ type (
 	EndUserLimits = enduser.Limits
 )
 
-// OpenEndUsers reads a file of secrets (docs/end-users.md). A nil logger discards the log. Close
-// the result after the listeners that use it.
+// OpenEndUsers reads a file of secrets (docs/reference/end-users.md). A nil logger discards the
+// log. Close the result after the listeners that use it.
 func OpenEndUsers(secretFile string, limits EndUserLimits, logger *slog.Logger) (*EndUsers, error) {
 	return enduser.Open(secretFile, limits, logger)
 }

@@ -45,8 +45,8 @@ func (g *Gateway) Ready(context.Context) []httpcompat.Check {
 	return []httpcompat.Check{check}
 }
 
-// Staleness says whether the gateway lacks a node that is current (docs/staleness.md). It takes the
-// present time as the method of a node does.
+// Staleness says whether the gateway lacks a node that is current
+// (docs/reference/watches.md#delayed-data). It takes the present time as the method of a node does.
 func (g *Gateway) Staleness(time.Time) protocol.Staleness { return g.link.client.Staleness() }
 
 // readyEvery is the pause between two looks of AwaitReady.

@@ -1,5 +1,5 @@
-// Package httpcompat serves the JSON endpoints (docs/http-api.md) for a Backend: a node or a
-// gateway.
+// Package httpcompat serves the JSON endpoints (docs/reference/http-api.md) for a Backend: a node
+// or a gateway.
 //
 // # Steps of a request
 //

@@ -14,18 +14,19 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// documentedFields reads the table "Every field and parameter" of docs/http-compatibility.md: the
-// names of each request, sorted. Those of parameters begin with "?", those inside of the field
-// selection with "selection.", those of an indicator within a table with "indicators.".
+// documentedFields reads the table "Every field and parameter" of
+// docs/legacy/http-compatibility.md: the names of each request, sorted. Those of parameters begin
+// with "?", those inside of the field selection with "selection.", those of an indicator within a
+// table with "indicators.".
 func documentedFields(t *testing.T) map[string][]string {
 	t.Helper()
-	page, err := os.ReadFile("../docs/http-compatibility.md")
+	page, err := os.ReadFile("../docs/legacy/http-compatibility.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, section, found := strings.Cut(string(page), "\n## Every field and parameter\n")
 	if !found {
-		t.Fatal("docs/http-compatibility.md has no section on every field and parameter")
+		t.Fatal("docs/legacy/http-compatibility.md has no section on every field and parameter")
 	}
 	section, _, _ = strings.Cut(section, "\n## ")
 	row, name := regexp.MustCompile("(?m)^\\| `([A-Z]+ /[^`]+)` \\| (.*) \\|$"), regexp.MustCompile("`([^`]+)`")
@@ -107,7 +108,7 @@ func TestDocumentedFields(t *testing.T) {
 		}
 	}
 	if diff := cmp.Diff(documentedFields(t), read); diff != "" {
-		t.Errorf("documented in docs/http-compatibility.md -, read +:\n%s", diff)
+		t.Errorf("documented in docs/legacy/http-compatibility.md -, read +:\n%s", diff)
 	}
 }
 

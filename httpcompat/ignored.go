@@ -8,7 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
 )
 
-// Headers of answers (docs/semantics.md, rule 10).
+// Headers of answers (docs/reference/semantics.md, rule 10).
 var (
 	headerIgnored    = []byte("Kamaitachi-Ignored")
 	headerDidYouMean = []byte("Kamaitachi-Did-You-Mean")
@@ -21,7 +21,7 @@ func hasIgnored(d *decode.Decoder) bool {
 }
 
 // writeIgnored sets a header with the unknown fields of the body, and another one with suggestions
-// as FIELD=NAME (docs/semantics.md, rule 10).
+// as FIELD=NAME (docs/reference/semantics.md, rule 10).
 func (rw *responseWriter) writeIgnored(ignored, suggestions []string) {
 	if len(ignored) == 0 {
 		return

@@ -9,10 +9,10 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// TestOpenAPIOperations compares the routes, the queries of bodies and docs/http-compatibility.md
-// with the table of operations.
+// TestOpenAPIOperations compares the routes, the queries of bodies and
+// docs/legacy/http-compatibility.md with the table of operations.
 func TestOpenAPIOperations(t *testing.T) {
-	page, err := os.ReadFile("../docs/http-compatibility.md")
+	page, err := os.ReadFile("../docs/legacy/http-compatibility.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func TestOpenAPIOperations(t *testing.T) {
 				t.Errorf("%s: a body asks it: %t, queryendpoints.go has it: %t", op, asked, !asked)
 			}
 			if fixed, _, _ := strings.Cut(path, "{"); !strings.Contains(string(page), fixed) {
-				t.Errorf("%s: docs/http-compatibility.md has no example of %s", op, endpoint)
+				t.Errorf("%s: docs/legacy/http-compatibility.md has no example of %s", op, endpoint)
 			}
 		}
 		if o.Kind == protocol.KindQuery && len(o.HTTP) == 0 {

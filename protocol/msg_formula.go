@@ -20,7 +20,7 @@ const FeatureFreshFormulas = "fresh_formulas"
 const MaxFormulas = 1_024
 
 // Formula is a named expression that queries use like an indicator of its table
-// (docs/formulas.md). A PutTables creates it, or replaces the one of its ID whole.
+// (docs/guides/formulas.md). A PutTables creates it, or replaces the one of its ID whole.
 type Formula struct {
 	ID         string `wire:"id"` // shares a namespace with the ids and codes of the table's indicators
 	Expression string `wire:"expression"`

@@ -8,7 +8,8 @@ const FeatureNotices = "notices"
 // MaxNotices is the maximum number of notices of a result.
 const MaxNotices = 64
 
-// Notice reports that a result is valid but probably not what was meant (docs/screening.md).
+// Notice reports that a result is valid but probably not what was meant
+// (docs/reference/notices.md).
 type Notice struct {
 	Code    string `wire:"code"`    // stable; later versions may add codes
 	Count   int    `wire:"count"`   // of the affected subjects, or of the omitted rows

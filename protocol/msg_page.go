@@ -10,8 +10,8 @@ var (
 	pageResultLayout = layoutOfReply[PageResult]()
 )
 
-// Page requests a page of a result whose pages all show one applied index (docs/applications.md).
-// The query's limit is the length of each page.
+// Page requests a page of a result whose pages all show one applied index
+// (docs/guides/applications.md). The query's limit is the length of each page.
 type Page struct {
 	Op     Op     `wire:"operation,feature=cursors"` // SCREEN, GROUPS, a ranking, SUBJECTS or VALUES
 	Query  []byte `wire:"query"`                     // the request of that operation, the same for all pages

@@ -20,8 +20,9 @@ var (
 	panelBatchLayout = layoutOf[PanelBatch]()
 )
 
-// Panel requests the columns of a screen for all its matches on many days (docs/panels.md). The
-// response is one or more PanelBatch of one log index, ordered by time and then by subject.
+// Panel requests the columns of a screen for all its matches on many days
+// (docs/reference/queries.md#panels). The response is one or more PanelBatch of one log index,
+// ordered by time and then by subject.
 //
 // The days are those between From and To on which the table has reports, each at its last second,
 // unless Dates lists others. With RowSubjects and RowTimes it is an as-of join: the response has

@@ -23,7 +23,7 @@ var (
 )
 
 // Returns asks what a screen would have earned: the result of each date is held until the next
-// date. docs/backtests.md has the rules.
+// date. docs/reference/queries.md#backtests has the rules.
 type Returns struct {
 	Backtest  `wire:"backtest"` // with at least two dates, on ascending days
 	Price     string            `wire:"price"`     // TABLE.INDICATOR, or an indicator of the screen's table
@@ -55,8 +55,8 @@ func (r *Returns) AppendTo(dst []byte) []byte { return returnsLayout.appendTo(ds
 // Decode reads the message.
 func (r *Returns) Decode(payload []byte) error { return returnsLayout.decodeMessage(payload, r) }
 
-// Performance is the response to Returns. docs/backtests.md lists the columns of its tables; later
-// versions may add columns.
+// Performance is the response to Returns. docs/reference/queries.md#backtests lists the columns of
+// its tables; later versions may add columns.
 type Performance struct {
 	Applied  uint64
 	Summary  Figures  `wire:"summary,max=MaxIndicators"`  // a row for the portfolio, the benchmark and each quantile

@@ -18,8 +18,8 @@ const (
 
 var savedScreenLayout = layoutOfReply[SavedScreen]()
 
-// SavedScreen is a screen in the catalog, which requests name in Screen.Saved (docs/formulas.md). A
-// PutTables creates it, or replaces the one of its Name whole.
+// SavedScreen is a screen in the catalog, which requests name in Screen.Saved
+// (docs/guides/formulas.md). A PutTables creates it, or replaces the one of its Name whole.
 type SavedScreen struct {
 	Name  string `wire:"name"` // unique among the saved screens of all tables
 	Title string `wire:"title"`

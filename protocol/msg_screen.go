@@ -8,9 +8,9 @@ const MaxScreenKeys = 16
 var screenLayout = layoutOf[Screen]()
 
 // Screen asks which subjects of a universe satisfy a condition at one moment, ranks them, and
-// computes columns of them. Its expressions are those of docs/expressions.md. The universe is a
-// topic, a list of subjects or a selection; at most one of these is given, and none means all
-// subjects.
+// computes columns of them. Its expressions are those of docs/reference/expressions.md. The
+// universe is a topic, a list of subjects or a selection; at most one of these is given, and none
+// means all subjects.
 type Screen struct {
 	Table     string         `wire:"table"`                     // name or number; "" = table 1
 	Where     string         `wire:"where"`                     // a condition; "" = every subject passes
@@ -20,7 +20,7 @@ type Screen struct {
 	Subjects  []string       `wire:"subjects,max=maxList"`
 	Selection Selection      `wire:"selection"`
 	At        Instant        `wire:"at"`       // the newest reports with report_date <= At
-	KnownAt   Instant        `wire:"known_at"` // only what had been declared by then (docs/semantics.md, rules 2, 4)
+	KnownAt   Instant        `wire:"known_at"` // only what had been declared by then (docs/reference/semantics.md, rules 2, 4)
 	TopPer    TopPer         `wire:"top_per"`
 	Offset    int            `wire:"offset"` // >= 0, or All = 0
 	Limit     int            `wire:"limit"`  // 0 = DefaultLimit; at most MaxLimit; All = MaxLimit
@@ -50,7 +50,8 @@ type Screen struct {
 	// functions of the universe, as Where does. Only a screen at one date may have it.
 	Only []string `wire:"only,max=maxList,feature=end_users"`
 	// EndUserRows, if positive, marks the request of an end user for the screen of Saved, and is
-	// the maximum length of its page. Its Params and Sort are then restricted (docs/end-users.md).
+	// the maximum length of its page. Its Params and Sort are then restricted
+	// (docs/reference/end-users.md).
 	EndUserRows int `wire:"end_user_rows,feature=end_users"`
 }
 

@@ -4,8 +4,8 @@ package protocol
 // and WatchEvent.
 const FeatureStaleness = "staleness"
 
-// Staleness says that data may be out of date (docs/staleness.md). The zero value means that it is
-// current.
+// Staleness says that data may be out of date (docs/reference/watches.md#delayed-data). The zero
+// value means that it is current.
 type Staleness struct {
 	// Code is NoticeNodeBehind, NoticeFeedStopped, StaleWatchDelayed or StaleDisconnected. Later
 	// versions may add codes.

@@ -2,8 +2,8 @@ package protocol
 
 import "strings"
 
-// Role is a set of what a user may do (docs/security.md). Operation.Roles says which of them an
-// operation takes.
+// Role is a set of what a user may do (docs/operate/security.md). Operation.Roles says which of
+// them an operation takes.
 type Role uint8
 
 // The roles. None implies another.

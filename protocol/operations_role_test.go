@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// TestTheSecurityPageSaysWhoMayAskEachOperation compares the table of docs/security.md with that of
-// the operations.
+// TestTheSecurityPageSaysWhoMayAskEachOperation compares the table of docs/operate/security.md with
+// that of the operations.
 func TestTheSecurityPageSaysWhoMayAskEachOperation(t *testing.T) {
-	page, err := os.ReadFile("../docs/security.md")
+	page, err := os.ReadFile("../docs/operate/security.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +38,7 @@ func TestTheSecurityPageSaysWhoMayAskEachOperation(t *testing.T) {
 			}
 		}
 		if told[o.Name] != takes.String() {
-			t.Errorf("docs/security.md says of %s %q, the table of operations %q", o.Name, told[o.Name], takes)
+			t.Errorf("docs/operate/security.md says of %s %q, the table of operations %q", o.Name, told[o.Name], takes)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // Measure is the kind of an indicator: what its values measure. It decides how single quarters and
-// sums of twelve months come from reports (docs/expressions.md, Fiscal years).
+// sums of twelve months come from reports (docs/reference/expressions.md, Fiscal years).
 type Measure uint8
 
 // The kinds of indicators.

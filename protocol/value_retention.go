@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Retention is how far before its newest report a table keeps reports (docs/semantics.md, rule 30).
-// The zero value keeps all.
+// Retention is how far before its newest report a table keeps reports (docs/reference/semantics.md,
+// rule 30). The zero value keeps all.
 type Retention struct {
 	N    int
 	Unit byte // 'd' for calendar days, 'm', 'q' or 'y'

@@ -25,7 +25,7 @@ const NoSetting = "none"
 const MaxReportTypes = 8
 
 // Amendments is how a later declaration of a report relates to the earlier ones
-// (docs/semantics.md, rule 29).
+// (docs/reference/semantics.md, rule 29).
 type Amendments uint8
 
 // The ways to treat amendments. The tables of a response have AmendmentsUnknown for the default.

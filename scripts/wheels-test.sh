@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# wheels-test.sh DIR: installs the wheels of DIR into a new environment, and runs the first example of docs/research.md there, with
+# wheels-test.sh DIR: installs the wheels of DIR into a new environment, and runs the first example of docs/guides/research.md there, with
 # nothing on the PATH. micromamba creates the environment, with the oldest supported Python. It also checks that the wheel has a
 # licence for each module of its program.
 set -euo pipefail
 wheels=$(cd "${1:?usage: $0 DIR}" && pwd)
 cd "$(dirname "$0")/.."
-guide=$(cat docs/research.md)
+guide=$(cat docs/guides/research.md)
 version=$(cat internal/base/version/VERSION)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

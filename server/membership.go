@@ -110,5 +110,5 @@ func (s standalone) install(ctx context.Context, dir string, _ func() error) (ui
 }
 
 func (standalone) repair(string) string {
-	return "a file of the store is damaged, and no other node has a copy; export what is needed and restore a backup, see docs/disks.md, Damage"
+	return "a file of the store is damaged, and no other node has a copy; export what is needed and restore a backup, see docs/operate/recovery.md, Damage"
 }

@@ -218,8 +218,9 @@ func (n *Node) Ready() bool {
 	return n.listener == nil || n.listener.Serving()
 }
 
-// Staleness says whether the node may lack recent writes of its cluster (docs/staleness.md). Such a
-// node can still be ready. now must be the present time.
+// Staleness says whether the node may lack recent writes of its cluster
+// (docs/reference/watches.md#delayed-data). Such a node can still be ready. now must be the present
+// time.
 func (n *Node) Staleness(now time.Time) protocol.Staleness { return n.freshness.Staleness(now) }
 
 // Done is closed when the native listener has stopped: after Shutdown, or because accepting failed

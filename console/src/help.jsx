@@ -1,4 +1,4 @@
-// What an expression may have, in short. The whole language is in docs/screening.md.
+// What an expression may have, in short. The whole language is in docs/reference/expressions.md.
 import { h } from "preact"
 import { functions } from "./functions.ts"
 import { t } from "./words.js"

@@ -1,4 +1,4 @@
-// Numbers for people. The command line follows the same rules (docs/formulas.md), and both are tested against one table of cases.
+// Numbers for people. The command line follows the same rules (docs/guides/formulas.md), and both are tested against one table of cases.
 import type { Style } from "./types.ts"
 
 const formatPattern = /^(#,##)?0(?:\.(0{1,12}))?([%KMB]?)$/

@@ -1,4 +1,4 @@
-// The remedies of notices as changes of a query. A notice ends with its remedy in words (docs/screening.md, "Notices").
+// The remedies of notices as changes of a query. A notice ends with its remedy in words (docs/reference/notices.md).
 import { conditionOf, filtersOf, filterText } from "./conditions.ts"
 import { byExpressions, columnsOf, columnsText, keysOf } from "./query.js"
 import type { Notice, Query } from "./types.ts"

@@ -1,4 +1,4 @@
-# Alerts for Prometheus. docs/monitoring.md, "Alerts", explains each one and its remedy.
+# Alerts for Prometheus. docs/operate/monitoring.md, "Alerts", explains each one and its remedy.
 groups:
   - name: kamaitachi
     rules:

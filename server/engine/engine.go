@@ -7,8 +7,8 @@
 //	write -> check -> draft -> store batch with the applied index -> new root (internal/write)
 //	query -> plan (resolve.go) -> candidates (pick.go) -> page (package rank) -> result (fill.go)
 //
-// Results follow docs/semantics.md. internal/test/oracle implements the same rules as a plain scan,
-// and the tests compare the two.
+// Results follow docs/reference/semantics.md. internal/test/oracle implements the same rules as a
+// plain scan, and the tests compare the two.
 package engine
 
 import (
@@ -54,10 +54,11 @@ type Options struct {
 	// Blocks keeps series that are not on the heap. Default: none; they are read from the store
 	// each time.
 	Blocks Blocks
-	// ScreenCost bounds what a screen may cost (docs/screening.md, Cost); one that costs more is
-	// refused. Default DefaultScreenCost.
+	// ScreenCost bounds what a screen may cost (docs/reference/queries.md, Cost); one that costs
+	// more is refused. Default DefaultScreenCost.
 	ScreenCost int64
-	// PanelCost is ScreenCost for panels (docs/panels.md). Default DefaultPanelCost.
+	// PanelCost is ScreenCost for panels (docs/reference/queries.md#panels). Default
+	// DefaultPanelCost.
 	PanelCost int64
 	// QueryBytes bounds the working memory of a node's queries together, in bytes. They may also
 	// use what the data leaves of HeapBytes. Default 0: no bound.

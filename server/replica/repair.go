@@ -32,7 +32,7 @@ const wayOut = "kamaitachi verify -db DIR lists what is damaged. " + saveThenRej
 // saveThenRejoin is the remedy for a node that cannot start. Its directory may be the last copy.
 const saveThenRejoin = "First save the node's data: kamaitachi backup -db DIR FILE. If the cluster has a majority without this node, " +
 	"remove the node from it, move its directory away and let it join anew; otherwise restore FILE as a new cluster " +
-	"(docs/recovery.md, Recover from the loss of a majority)"
+	"(docs/operate/recovery.md, Recover from the loss of a majority)"
 
 // noElection is the heartbeat timeout of a node that repairs its log, so that it never stands for
 // election.

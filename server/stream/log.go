@@ -24,7 +24,7 @@ const retryEvery = 200 * time.Millisecond
 // Remedies, which follow a semicolon in errors.
 const (
 	adviceLost = "repair the stream from an intact replica, or back up the most advanced nodes and restore into a new cluster " +
-		"with a new stream (docs/recovery.md, Recover from a lost stream)"
+		"with a new stream (docs/operate/recovery.md, Recover from a lost stream)"
 	adviceUpgrade = "upgrade this node"
 	adviceReshard = "correct cluster.shards and cluster.shard, or reshard by backup and restore"
 )

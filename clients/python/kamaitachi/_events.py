@@ -33,7 +33,7 @@ class RowChange:
 
 @dataclass(frozen=True)
 class Staleness:
-    """Why a watched page may be out of date (docs/staleness.md)."""
+    """Why a watched page may be out of date (docs/reference/watches.md#delayed-data)."""
 
     #: node_behind, feed_stopped, watch_delayed or disconnected. Later versions may add codes.
     code: str

@@ -1,4 +1,4 @@
-"""Formulas and saved screens in the catalog (docs/formulas.md)."""
+"""Formulas and saved screens in the catalog (docs/guides/formulas.md)."""
 
 from __future__ import annotations
 

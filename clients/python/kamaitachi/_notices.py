@@ -1,4 +1,4 @@
-"""Notices: warnings that a result is valid, but probably not what was meant (docs/screening.md)."""
+"""Notices: warnings that a result is valid, but probably not what was meant (docs/reference/notices.md)."""
 
 from __future__ import annotations
 

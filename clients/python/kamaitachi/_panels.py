@@ -1,4 +1,4 @@
-"""Panels and as-of joins (docs/panels.md): their request, and its batches on a connection of its own."""
+"""Panels and as-of joins (docs/reference/queries.md#panels): their request, and its batches on a connection of its own."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def panel(
     params: Params = None,
     saved: str = "",
 ) -> Request[Panel]:
-    """Computes the columns of a screen for all its matches on each day of the table from ``start`` to ``end`` (docs/panels.md).
+    """Computes a screen's columns for all matches on each day of the table from ``start`` to ``end`` (docs/reference/queries.md#panels).
     ``panel`` returns all rows, and ``panel_batches`` yields them in parts of a few megabytes.
 
     Each row is as known on its day, unless ``known_at`` is ``"at-1d"``, ``"latest"`` or a day. ``dates`` or ``every`` choose

@@ -1,4 +1,4 @@
-"""The parameters of expressions (docs/applications.md)."""
+"""The parameters of expressions (docs/guides/applications.md)."""
 
 from __future__ import annotations
 

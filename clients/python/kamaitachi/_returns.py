@@ -1,4 +1,4 @@
-"""Back-tests with returns (docs/backtests.md). The node computes them."""
+"""Back-tests with returns (docs/reference/queries.md#backtests). The node computes them."""
 
 from __future__ import annotations
 

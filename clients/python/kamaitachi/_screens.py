@@ -1,4 +1,4 @@
-"""The questions that conditions and expressions are part of (docs/screening.md); request.py has the others."""
+"""The questions that conditions and expressions are part of (docs/reference/queries.md); request.py has the others."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def screen(
     report_types: Names = (),
     params: Params = None,
 ) -> Request[Table]:
-    """Asks which subjects satisfy a condition, ranked, with computed columns (docs/screening.md).
+    """Asks which subjects satisfy a condition, ranked, with computed columns (docs/reference/queries.md).
 
     ``columns`` are names and expressions: ``"revenue, margin = net_profit / revenue"``, or as a list, or as a dict from
     name to expression. Behind an expression of ``sort`` may stand asc or desc. ``top_per=('tag("industry")', 3)`` keeps

@@ -270,7 +270,7 @@ class Watching(Generic[T]):
         raise NotImplementedError
 
     def watch(self, where: str = "", **arguments: Any) -> T:
-        """Follows a screen at the newest moment, and yields a WatchEvent for each change (docs/watch.md). It takes the
+        """Follows a screen at the newest moment, and yields a WatchEvent for each change (docs/reference/watches.md). It takes the
         arguments of screen, except ``at`` and ``known_at``; a page has at most 10,000 rows.
 
         The first event has the whole page. A loop that is slow gets one event for all changes in the meantime. If the node fails,

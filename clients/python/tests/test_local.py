@@ -73,11 +73,18 @@ class Local(unittest.TestCase):
             kamaitachi.local(self.data, sample=True)
 
     def test_the_example_of_the_guide_is_silent_and_leaves_no_files(self):
-        guide = (ROOT / "docs" / "research.md").read_text(encoding="utf-8")
+        guide = (ROOT / "docs" / "guides" / "research.md").read_text(encoding="utf-8")
         code, printed = re.search(r"```python\n(.*?)```\s*```text\n(.*?)```", guide, re.S).groups()
         done = subprocess.run([sys.executable, "-c", code], cwd=Path(__file__).parents[1], capture_output=True, text=True)
         self.assertEqual((done.stdout, done.stderr), (printed, ""))
         self.assertEqual(list(self.folder.iterdir()), [])
+
+    def test_the_whole_guide_prints_what_it_shows(self) -> None:
+        guide = (ROOT / "docs" / "guides" / "research.md").read_text(encoding="utf-8")
+        code, printed = ("".join(re.findall(f"```{language}\n(.*?)```", guide, re.S)) for language in ("python", "text"))
+        env = {**os.environ, "PYTHONPATH": str(Path(__file__).resolve().parents[1])}
+        done = subprocess.run([sys.executable, "-c", code], cwd=self.folder, env=env, capture_output=True, text=True)
+        self.assertEqual((done.stdout, done.stderr), (printed, ""))
 
     def test_a_cell_can_run_twice(self):
         first, second = (kamaitachi.local(self.data, sample=True) for _ in range(2))

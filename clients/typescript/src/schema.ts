@@ -561,7 +561,7 @@ export interface components {
             type: string;
             watch: string;
         };
-        /** @description Unknown fields are errors. Expressions are described in docs/expressions.md */
+        /** @description Unknown fields are errors. Expressions are described in docs/reference/expressions.md */
         ExplainQuery: {
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
@@ -691,7 +691,7 @@ export interface components {
         };
         /** @description The statistics of /stats. A node also has up: 1, or 0 with error if it does not respond */
         Figures: Record<string, unknown>;
-        /** @description A named expression that queries use like an indicator of its table (docs/formulas.md) */
+        /** @description A named expression that queries use like an indicator of its table (docs/guides/formulas.md) */
         Formula: {
             /** @description In a write, with the id alone: delete it */
             delete?: boolean;
@@ -752,7 +752,7 @@ export interface components {
             /** Format: int64 */
             universe: number;
         };
-        /** @description Unknown fields are errors. Expressions are described in docs/expressions.md */
+        /** @description Unknown fields are errors. Expressions are described in docs/reference/expressions.md */
         GroupsQuery: {
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
@@ -971,7 +971,7 @@ export interface components {
             /** @description The user; empty if authentication is off */
             user: string;
         };
-        /** @description The result is valid, but probably not what was meant; see docs/screening.md */
+        /** @description The result is valid, but probably not what was meant; see docs/reference/notices.md */
         Notice: {
             /** @description mixed_spans, mixed_types, look_ahead, stale, stale_universe, assumed_fiscal_year, one_step, old_window, intraday, unknown_key, unadjusted_price, zero_price, feed_stopped, node_behind or truncated; later versions may add codes */
             code: string;
@@ -1214,7 +1214,7 @@ export interface components {
         RequestsResponse: {
             data: components["schemas"]["NotedRequest"][];
         };
-        /** @description Unknown fields are errors. The rules are in docs/backtests.md */
+        /** @description Unknown fields are errors. The rules are in docs/reference/queries.md#backtests */
         ReturnsQuery: {
             /** @description Return every holding, and not only those that lacked a price */
             all_holdings?: boolean;
@@ -1287,7 +1287,7 @@ export interface components {
             /** @description Count a holding whose prices end with 0 as a total loss; otherwise 0 is no price */
             zero_is_loss?: boolean;
         };
-        /** @description The columns that docs/backtests.md lists; null = missing */
+        /** @description The columns that docs/reference/queries.md#backtests lists; null = missing */
         ReturnsRow: {
             [key: string]: number | string | null;
         };
@@ -1313,7 +1313,7 @@ export interface components {
                 reports: number;
             };
         };
-        /** @description A screen about the table that holds it, which requests name in saved (docs/formulas.md) */
+        /** @description A screen about the table that holds it, which requests name in saved (docs/guides/formulas.md) */
         SavedScreen: {
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
@@ -1385,7 +1385,7 @@ export interface components {
             /** Format: int64 */
             universe: number;
         };
-        /** @description Unknown fields are errors. Expressions are described in docs/expressions.md */
+        /** @description Unknown fields are errors. Expressions are described in docs/reference/expressions.md */
         ScreenQuery: {
             /** @description Narrow the universe by this condition, before ranks and percentiles see it */
             among?: string;
@@ -1517,7 +1517,7 @@ export interface components {
             table?: string | number;
             /** @description Date or UTC seconds; inclusive; a day, month, quarter or year means its last second. Absent = open */
             to?: string | number;
-            /** @description Only subjects whose newest eligible report satisfies this condition (docs/expressions.md) */
+            /** @description Only subjects whose newest eligible report satisfies this condition (docs/reference/expressions.md) */
             where?: string;
         };
         SelectPeriodResponse: {
@@ -1581,7 +1581,7 @@ export interface components {
             timestamp?: string | number;
             /** @description Date or UTC seconds; inclusive; a day, month, quarter or year means its last second. Absent = open */
             to?: string | number;
-            /** @description Only subjects whose newest eligible report satisfies this condition (docs/expressions.md) */
+            /** @description Only subjects whose newest eligible report satisfies this condition (docs/reference/expressions.md) */
             where?: string;
         };
         SelectSnapshotResponse: {
@@ -1673,7 +1673,7 @@ export interface components {
             to?: string | number;
             /** @description Instead of subjects: all subjects in this pool */
             topic?: string;
-            /** @description Only subjects whose newest eligible report satisfies this condition (docs/expressions.md) */
+            /** @description Only subjects whose newest eligible report satisfies this condition (docs/reference/expressions.md) */
             where?: string;
         };
         SnapshotResponse: {

@@ -1,5 +1,5 @@
 // Package catalogfile reads and writes a catalog as YAML, and applies such a file to a cluster in
-// one write (docs/catalog.md).
+// one write (docs/reference/catalog.md).
 package catalogfile
 
 import (

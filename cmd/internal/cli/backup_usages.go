@@ -8,7 +8,7 @@ var backupText = command.Text{
 	Name: "backup", Args: "[flags] PATH", Short: "back up all data of a running or stopped node",
 	Long: "Writes all tables, subjects, attributes and reports (every declaration) at one index, with checksums. PATH is a new file,\n" +
 		"s3://BUCKET/KEY, or a directory if it exists as one or ends with a slash. Writes continue during the backup.\n\nWith -keep, PATH " +
-		"holds many backups. The oldest are removed only after the new one is verified. See docs/backup.md.\n\nWith -db it reads the directory " +
+		"holds many backups. The oldest are removed only after the new one is verified. See docs/operate/backup.md.\n\nWith -db it reads the directory " +
 		"of a stopped node, including the entries that are only in its Raft log, and prints what it\nincluded. It needs no cluster and " +
 		"does not change the directory. A temporary copy of the store is created beside PATH.\n\nWith several shards it reads one " +
 		"node of each, and merges their data beside PATH. The backup restores into any cluster.\nIt needs no NATS, and also reads " +

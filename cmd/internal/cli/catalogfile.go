@@ -13,7 +13,7 @@ import (
 
 var catalogDumpText = command.Text{
 	Name: "dump", Args: "[flags]", Short: "print the catalog as a file for catalog apply",
-	Long: "Prints table settings, indicators, formulas and saved screens as YAML (docs/catalog.md). A user who is restricted to\n" +
+	Long: "Prints table settings, indicators, formulas and saved screens as YAML (docs/reference/catalog.md). A user who is restricted to\n" +
 		"some tables gets only their formulas and screens.",
 	Examples: `
   kamaitachi catalog dump > catalog.yaml
@@ -21,7 +21,7 @@ var catalogDumpText = command.Text{
 
 var catalogApplyText = command.Text{
 	Name: "apply", Args: "FILE [flags]", Short: "make the catalog match a file, all or nothing",
-	Long: "Shows how a YAML file (docs/catalog.md; - is standard input) differs from the catalog, and makes all changes in one write.\n" +
+	Long: "Shows how a YAML file (docs/reference/catalog.md; - is standard input) differs from the catalog, and makes all changes in one write.\n" +
 		"It creates missing tables and indicators, and never drops any.",
 	Examples: `
   kamaitachi catalog dump > catalog.yaml

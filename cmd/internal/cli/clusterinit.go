@@ -16,7 +16,7 @@ var clusterInitText = command.Text{
 	Long: "Writes a directory for each host, with its configuration, secret, users, certificates and systemd units, and prints the\n" +
 		"remaining steps. It contacts no host. The cluster needs no etcd. The first two hosts run the feeder and its standby, and\n" +
 		"the last one takes the backups. For browsers it writes the secret of end users' tokens, and an nginx configuration.\n" +
-		"See docs/production.md.",
+		"See docs/start/production.md.",
 	Examples: `
   kamaitachi cluster init -hosts db1,db2,db3 -feeds feeds.ini
   kamaitachi cluster init -hosts 127.0.0.1,127.0.0.2,127.0.0.3   # to try it on this machine

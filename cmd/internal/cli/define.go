@@ -18,7 +18,7 @@ import (
 
 var catalogDefineText = command.Text{
 	Name: "define", Args: "[flags] 'NAME = EXPRESSION' ...", Short: "define formulas, which queries use like indicators",
-	Long: "Stores named expressions in the catalog (docs/formulas.md). Defining a name again replaces its expression, and keeps the " +
+	Long: "Stores named expressions in the catalog (docs/guides/formulas.md). Defining a name again replaces its expression, and keeps the " +
 		"title,\nunit, format, topic and fresh that are not given. All definitions take effect together, or none does.",
 	Examples: `
   kamaitachi catalog define -table finance 'leverage = assets / equity' -title 'assets to equity' -format 0.0

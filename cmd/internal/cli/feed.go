@@ -22,7 +22,7 @@ var feedText = command.Text{
 	Name: "feed", Args: "[flags] URL | -config FILE", Short: "keep a table equal to a PostgreSQL or MySQL table",
 	Long: "Copies a table or query, and then applies its inserts, updates and deletes until it is stopped. A PostgreSQL table is\n" +
 		"followed by logical replication; everything else is polled. Columns are read as by import. The password comes from\n" +
-		"PGPASSWORD, ~/.pgpass, MYSQL_PWD or ~/.my.cnf. See docs/feeds.md.",
+		"PGPASSWORD, ~/.pgpass, MYSQL_PWD or ~/.my.cnf. See docs/reference/feeds.md.",
 	FlagGroups: feedGroups,
 	Examples: `
   # These need a database:

@@ -23,7 +23,7 @@ import (
 var feedInitText = command.Text{
 	Name: "init", Args: "URL", Short: "print a configuration for all tables of a database",
 	Long: "Reads keys, types and some rows, and prints a file for feed -config, with the SQL that the source still needs.\n" +
-		"Comments with CHECK mark what it cannot decide. It changes nothing. See docs/schemas.md.",
+		"Comments with CHECK mark what it cannot decide. It changes nothing. See docs/guides/feed-a-database.md.",
 	Examples: `
   # These need a database:
   kamaitachi feed init postgres://app@db/market > feeds.ini

@@ -16,7 +16,7 @@ const oddPage = `# Odd files
 
 What becomes of files as people have them: each of [these](odd), the flags or the mapping that it was imported with beside
 ` + "`-create`" + `, and the result. A file that could be read in two ways is refused, and the message names the flag that decides; the next row has it.
-docs/import-options.md explains the flags. TestOddFiles writes this file.
+docs/reference/import-options.md explains the flags. TestOddFiles writes this file.
 
 | file | flags or mapping | result |
 | --- | --- | --- |

@@ -22,7 +22,7 @@ var panelText = command.Text{
 	Name: "panel", Args: "[flags] [FILE]", Short: "write the columns of a screen for all subjects on many days",
 	Long: "Writes the rows of each day's screen, as known on that day, to standard output or to FILE, whose extension selects CSV,\n" +
 		"NDJSON, Arrow or Parquet. Delisted subjects keep their last values unless -fresh is set. With -rows it is an as-of join.\n" +
-		"docs/panels.md has the rules.",
+		"docs/reference/queries.md#panels has the rules.",
 	FlagGroups: panelGroups,
 	Examples: `
   kamaitachi panel -table finance -columns revenue_ttm,net_margin -from 2016 -to 2016 -every month -fresh 200d monthly.csv

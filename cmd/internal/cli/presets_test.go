@@ -10,8 +10,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/test/misleading"
 )
 
-// The presets of the console are the saved screens. The test of docs/screens.md runs those of the
-// sample.
+// The presets of the console are the saved screens. The test of docs/guides/screens.md runs those
+// of the sample.
 func TestPresetsOfTheLiveMarketDoNotMislead(t *testing.T) {
 	n, now := openNode(t, nil), time.Now()
 	written := func(_ uint64, err error) {

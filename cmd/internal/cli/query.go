@@ -221,7 +221,7 @@ func rankingGrid(ctx context.Context, c *client.Client, q protocol.Query, rankin
 }
 
 func (a *asked) whereFlag(f *pflag.FlagSet) {
-	f.StringVar(&a.where, "where", "", "only subjects whose newest report satisfies this `condition` (docs/expressions.md)")
+	f.StringVar(&a.where, "where", "", "only subjects whose newest report satisfies this `condition` (docs/reference/expressions.md)")
 }
 
 func askPeriod(f *pflag.FlagSet, a *asked) asker {

@@ -28,7 +28,7 @@ var backtestText = command.Text{
 	Name: "backtest", Args: "[CONDITION] [flags]", Short: "compute what a screen would have earned",
 	Long: "Holds the result of a screen at each date, equally or by -weight, until the next date; the last date only closes. It prints the\n" +
 		"returns by period, their statistics, and the holdings that lacked a price. It checks a screen, and is not a trading\n" +
-		"simulator. docs/backtests.md has the rules.",
+		"simulator. docs/reference/queries.md#backtests has the rules.",
 	FlagGroups: backtestGroups,
 	Examples: `
   kamaitachi generate -daily -subjects 50 -days 500 | kamaitachi import - -create -table px -cadence day  # fictional prices

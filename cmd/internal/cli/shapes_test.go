@@ -10,10 +10,10 @@ import (
 	"testing"
 )
 
-// TestShapesOfTheDocumentation runs the imports of docs/import-options.md that read files of
-// docs/testdata, each into a data directory of its own, and pins what is stored.
+// TestShapesOfTheDocumentation runs the imports of docs/reference/import-options.md that read files
+// of docs/testdata, each into a data directory of its own, and pins what is stored.
 func TestShapesOfTheDocumentation(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/import-options.md")
+	page, err := os.ReadFile("../../../docs/reference/import-options.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestShapesOfTheDocumentation(t *testing.T) {
 	}
 	for _, e := range entries {
 		if !used[e.Name()] {
-			t.Errorf("no command of docs/import-options.md imports docs/testdata/%s", e.Name())
+			t.Errorf("no command of docs/reference/import-options.md imports docs/testdata/%s", e.Name())
 		}
 	}
 	isGolden(t, "testdata/shapes.txt", got.String())
@@ -60,10 +60,10 @@ func shellWords(line string) (words []string) {
 	return words
 }
 
-// TestMappingsDocumentEveryWord checks that the section "File options" of docs/import-options.md
-// lists the flags that describe how a file is read.
+// TestMappingsDocumentEveryWord checks that the section "File options" of
+// docs/reference/import-options.md lists the flags that describe how a file is read.
 func TestMappingsDocumentEveryWord(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/import-options.md")
+	page, err := os.ReadFile("../../../docs/reference/import-options.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestMappingsDocumentEveryWord(t *testing.T) {
 	}
 	for _, w := range documentedWords() {
 		if !strings.Contains(options, "\n| `"+w+"` | ") {
-			t.Errorf("docs/import-options.md does not have the file option %s", w)
+			t.Errorf("docs/reference/import-options.md does not have the file option %s", w)
 		}
 	}
 }

@@ -69,7 +69,7 @@ func peerText(name, short string) command.Text {
 var importText = command.Text{
 	Name: "import", Args: "[flags] FILE...", Short: "load files into a running node or into a data directory",
 	Long: "Loads CSV, JSON, workbooks (.xlsx), Parquet and SQLite files, compressed or not. A FILE of - is standard input. Every row of " +
-		"a\nregular file is checked before the first row is written. docs/import-options.md lists the flags for a dozen file layouts.",
+		"a\nregular file is checked before the first row is written. docs/reference/import-options.md lists the flags for a dozen file layouts.",
 	FlagGroups: importGroups,
 	Examples: `
   kamaitachi export -subjects us:AAPL,us:MSFT reports.csv    # a file to try
@@ -190,7 +190,7 @@ const catalogExamples = `
 
 var screenText = command.Text{
 	Name: "screen", Args: "[CONDITION] [flags]", Short: "find the subjects that satisfy a condition, ranked, with computed columns",
-	Long: "Finds the subjects that satisfy a condition at a point in time. docs/expressions.md describes the language of conditions " +
+	Long: "Finds the subjects that satisfy a condition at a point in time. docs/reference/expressions.md describes the language of conditions " +
 		"and columns.\nNotices, which warn of a result that is probably not what was meant, go to standard error.",
 	FlagGroups: queryGroups,
 	Examples: `
@@ -227,7 +227,7 @@ var groupsText = command.Text{
 var shellText = command.Text{
 	Name: "shell", Args: "[flags]", Short: "query a node interactively, with history and completion",
 	Long: "Runs the commands query, screen, explain, groups and backtest over one connection, typed or read from a pipe, and some commands of its " +
-		"own,\nwhich \\help lists. In a pipe, the shell exits at the first command that fails, with its exit status. docs/tools.md " +
+		"own,\nwhich \\help lists. In a pipe, the shell exits at the first command that fails, with its exit status. docs/guides/command-line.md " +
 		"shows a session.",
 	Examples: `
   kamaitachi shell                                           # Tab completes, Ctrl-C cancels a query, Ctrl-D exits

@@ -38,7 +38,7 @@ func askAs(t *testing.T, method, host, path, token string) (int, string) {
 	return answer.StatusCode, string(body)
 }
 
-// TestUsersFileGuardsNodeAndGateway runs both with one file, as docs/security.md says.
+// TestUsersFileGuardsNodeAndGateway runs both with one file, as docs/operate/security.md says.
 func TestUsersFileGuardsNodeAndGateway(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

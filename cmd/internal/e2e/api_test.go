@@ -20,16 +20,16 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/test/misleading"
 )
 
-var update = flag.Bool("update", false, "write the answers of docs/http-api.md anew")
+var update = flag.Bool("update", false, "write the answers of docs/reference/http-api.md anew")
 
-var apiDocs = []string{"../../../docs/http-api.md", "../../../docs/http-compatibility.md", "../../../docs/http-monitoring.md"}
+var apiDocs = []string{"../../../docs/reference/http-api.md", "../../../docs/legacy/http-compatibility.md", "../../../docs/reference/http-monitoring.md"}
 
 // documented finds each request with the answer behind it: method and target, body, kind, status,
 // answer.
 var documented = regexp.MustCompile("(?s)```http\n([A-Z]+ [^\n]+)\n(.*?)```\n\n```(json|json shape|text|text shape|text starts)( \\d+)?\n(.*?)\n?```\n")
 
-// TestDocumentedAnswersAreGiven sends every request of docs/http-api.md to a node with the
-// generated market.
+// TestDocumentedAnswersAreGiven sends every request of docs/reference/http-api.md to a node with
+// the generated market.
 func TestDocumentedAnswersAreGiven(t *testing.T) {
 	// The list of the tables counts as a large reply.
 	node := start(t, t.TempDir(), "-set", "ratelimit.default=0", "-set", "log.large_log=3500")
@@ -77,7 +77,7 @@ func checkDocumented(t *testing.T, host, page string) {
 	}
 }
 
-// documentedRequests returns the parts of each request of docs/http-api.md.
+// documentedRequests returns the parts of each request of docs/reference/http-api.md.
 func documentedRequests(t *testing.T) (all [][]string) {
 	t.Helper()
 	for _, page := range apiDocs {

@@ -105,8 +105,8 @@ func TestGatewayScreensAreThoseOfTheOracle(t *testing.T) {
 	}
 }
 
-// TestGatewayGivesTheDocumentedAnswers sends every request of docs/http-api.md through a gateway,
-// under both paths. What a process says of itself is its own.
+// TestGatewayGivesTheDocumentedAnswers sends every request of docs/reference/http-api.md through a
+// gateway, under both paths. What a process says of itself is its own.
 func TestGatewayGivesTheDocumentedAnswers(t *testing.T) {
 	t.Parallel()
 	node := start(t, t.TempDir())

@@ -14,7 +14,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// These tests cover "What still works" in docs/operations.md; docs/reliability.md lists them.
+// These tests cover "What still works" in docs/operate/cluster.md; docs/internals/reliability.md
+// lists them.
 
 // rankedSubject is a request for one value over JSON.
 const rankedPath, rankedSubject = "/kamaitachi/api/data/v1/snapshot", `{"ids":"1001","subjects":"33:300001"}`

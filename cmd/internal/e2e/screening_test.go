@@ -14,7 +14,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/test/misleading"
 )
 
-const screeningDocs = "../../../docs/screens.md"
+const screeningDocs = "../../../docs/guides/screens.md"
 
 // workedScreen finds each command with the answer behind it.
 var workedScreen = regexp.MustCompile("(?s)```sh\n(kamaitachi (?:screen|groups|explain) [^`]*?)\n```\n\n```text\n(.*?)\n?```\n")
@@ -22,7 +22,8 @@ var workedScreen = regexp.MustCompile("(?s)```sh\n(kamaitachi (?:screen|groups|e
 // loadingCommands finds the first block of commands, which loads the data.
 var loadingCommands = regexp.MustCompile("(?s)```sh\n(.*?)```")
 
-// TestWorkedScreensGiveTheirAnswers runs the commands of docs/screens.md on a node with the sample.
+// TestWorkedScreensGiveTheirAnswers runs the commands of docs/guides/screens.md on a node with the
+// sample.
 func TestWorkedScreensGiveTheirAnswers(t *testing.T) {
 	t.Parallel()
 	node := start(t, t.TempDir(), "-sample")

@@ -1,4 +1,4 @@
-// Follows docs/production.md on this machine. TestScreenerExample in cmd/internal/e2e/api provides PostgreSQL and the environment.
+// Follows docs/start/production.md on this machine. TestScreenerExample in cmd/internal/e2e/api provides PostgreSQL and the environment.
 import assert from "node:assert/strict"
 import { execSync, spawn } from "node:child_process"
 import { createHash, X509Certificate } from "node:crypto"
@@ -59,7 +59,7 @@ export async function deploy() {
   const feeds = Number(sh("grep -c '^\\[feed ' feeds.ini"))
   await eventually(() => assert.equal(sh(". cluster/admin.env; kamaitachi feed status").match(/ ok /g)?.length, feeds))
   sh('. cluster/admin.env; kamaitachi catalog apply "$EXAMPLE/catalog.yaml"')
-  const [screen] = /^kamaitachi screen .*/m.exec(readFileSync(new URL("../../../docs/production.md", import.meta.url), "utf8"))
+  const [screen] = /^kamaitachi screen .*/m.exec(readFileSync(new URL("../../../docs/start/production.md", import.meta.url), "utf8"))
   await eventually(() => assert.match(sh(`. cluster/admin.env; ${screen}`), /close +change +pe\n\w/))
 
   await start('exec "$NGINX" -p "$PWD/cluster/nginx.d" -c nginx.conf -e stderr', /^/, "SIGTERM") // SIGKILL would leave its workers

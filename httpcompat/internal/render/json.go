@@ -11,7 +11,7 @@ import (
 )
 
 // AppendNumber appends a finite number exactly as encoding/json prints a float64
-// (docs/semantics.md, rule 16).
+// (docs/reference/semantics.md, rule 16).
 func AppendNumber(dst []byte, f float64) []byte {
 	const exact = 1 << 53 // smaller whole numbers print like integers, which is faster
 	if whole := int64(f); f > -exact && f < exact && float64(whole) == f && (whole != 0 || !math.Signbit(f)) {

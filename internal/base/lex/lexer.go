@@ -1,5 +1,5 @@
-// Package lex splits expressions (docs/expressions.md) into tokens. The parser shares it with the
-// checks that need no catalog: which tables and parameters an expression uses.
+// Package lex splits expressions (docs/reference/expressions.md) into tokens. The parser shares it
+// with the checks that need no catalog: which tables and parameters an expression uses.
 package lex
 
 import (

@@ -1,6 +1,6 @@
-// Package syntax parses expressions (docs/expressions.md), and says which release they need. It
-// knows neither values nor indicators, so the protocol and the logs can use it. The compiler is
-// internal/query/expr.
+// Package syntax parses expressions (docs/reference/expressions.md), and says which release they
+// need. It knows neither values nor indicators, so the protocol and the logs can use it. The
+// compiler is internal/query/expr.
 package syntax
 
 import (

@@ -162,8 +162,8 @@ func nameColumns(r *protocol.Result, ids []string) error {
 }
 
 // appendColumns appends the names of the columns of an answer to a query with these ids: each once,
-// in the order of their first places (docs/semantics.md, rule 7), without those that are shown in
-// rows instead (docs/semantics.md, rule 11a).
+// in the order of their first places (docs/reference/semantics.md, rule 7), without those that are
+// shown in rows instead (docs/reference/semantics.md, rule 11a).
 func appendColumns(dst, ids []string) []string {
 	var seen map[string]struct{}
 	if len(ids) > 32 {

@@ -1,6 +1,6 @@
-// Package check finds suspicious data in a table (docs/check.md). A Checker applies the rules to a
-// stream of reports, and Table feeds it by the queries of an export. Memory depends on neither the
-// size of the table nor the number of findings.
+// Package check finds suspicious data in a table (docs/guides/check.md). A Checker applies the
+// rules to a stream of reports, and Table feeds it by the queries of an export. Memory depends on
+// neither the size of the table nor the number of findings.
 package check
 
 import (

@@ -13,8 +13,8 @@ import (
 	"gopkg.in/ini.v1"
 )
 
-// Mapping describes a file that was not made for Kamaitachi. docs/import-options.md lists the keys
-// of its file.
+// Mapping describes a file that was not made for Kamaitachi. docs/reference/import-options.md lists
+// the keys of its file.
 type Mapping struct {
 	name string // "" = it is made of words alone
 	form Form

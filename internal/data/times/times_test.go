@@ -22,7 +22,7 @@ func at(t *testing.T, text string) int64 {
 	return moment.Unix()
 }
 
-// TestForms holds every form to its meaning in every use (docs/semantics.md, rule 0).
+// TestForms holds every form to its meaning in every use (docs/reference/semantics.md, rule 0).
 func TestForms(t *testing.T) {
 	for _, c := range []struct{ text, lower, upper, date string }{
 		{"2023-12-31", "2023-12-31 00:00:00", "2023-12-31 23:59:59", "2023-12-31 00:00:00"},
@@ -180,9 +180,9 @@ func TestAllocations(t *testing.T) {
 	}
 }
 
-// FuzzParse holds any text to what docs/semantics.md, rule 0 promises: an accepted one lies within
-// the calendar, its bounds enclose its date, its date prints so that it reads back equal, and no
-// digits become a time in 1970 but a midnight or nine digits.
+// FuzzParse holds any text to what docs/reference/semantics.md, rule 0 promises: an accepted one
+// lies within the calendar, its bounds enclose its date, its date prints so that it reads back
+// equal, and no digits become a time in 1970 but a midnight or nine digits.
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{"2023-12-31", "20231231", "2023/12/31", "2023-12", "2023Q4", "2023", "1703980800", "45291",
 		"2023-12-31T16:00:00Z", "2024-01-01T00:00:00+08:00", "-86400", "0", "1703980800000", "2023-12-31T23:59:59.9Z", "", "-"} {

@@ -1,5 +1,6 @@
-// Package expr is the expression language of screens, as docs/expressions.md specifies it: type
-// check, cost, and evaluation over blocks of up to 256 rows. The parser is internal/base/syntax.
+// Package expr is the expression language of screens, as docs/reference/expressions.md specifies
+// it: type check, cost, and evaluation over blocks of up to 256 rows. The parser is
+// internal/base/syntax.
 //
 // Parse turns a text into a Tree. Compile resolves the names of several trees in a Catalog and
 // returns a Program, which a Machine runs over a Universe. A Shape is what texts have in common

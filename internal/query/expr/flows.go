@@ -32,8 +32,8 @@ const (
 	negligible = 1e-12
 )
 
-// Of computes a reading of an indicator (docs/expressions.md). filing returns the report so many
-// quarters before the current one, and is called at most once for each.
+// Of computes a reading of an indicator (docs/reference/expressions.md). filing returns the report
+// so many quarters before the current one, and is called at most once for each.
 func (r Reading) Of(kind Kind, filing func(quarters int) Filing) float64 {
 	f := filings{kind: kind, load: filing}
 	a := f.value(0)

@@ -26,13 +26,13 @@ func windowOf(name string, need int, param float64) *window {
 }
 
 func TestEveryFunctionHasAValidExampleAndIsDocumented(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/expressions.md")
+	manual, err := os.ReadFile("../../../docs/reference/expressions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, rows := range functions {
 		if !regexp.MustCompile("`" + name + "[(`]").Match(manual) {
-			t.Errorf("docs/expressions.md lacks %s", name)
+			t.Errorf("docs/reference/expressions.md lacks %s", name)
 		}
 		for _, f := range rows {
 			if tree, err := Parse(strings.Replace(f.example, ", ...", "", 1)); err != nil || tree.root.fn != f {

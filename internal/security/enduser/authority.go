@@ -1,5 +1,5 @@
 // Package enduser verifies the tokens that an application signs for its end users, limits what each
-// of them may use, and decides what they may request and read (docs/end-users.md).
+// of them may use, and decides what they may request and read (docs/reference/end-users.md).
 package enduser
 
 import (

@@ -1,6 +1,6 @@
 package metric
 
-// declared is the table of metrics. TestDocumentedMetrics writes it to docs/metrics.md.
+// declared is the table of metrics. TestDocumentedMetrics writes it to docs/reference/metrics.md.
 var declared = []Metric{
 	// data
 	{Stat: "uptime_seconds", Help: "Time since the process started."},

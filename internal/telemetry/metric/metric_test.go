@@ -15,11 +15,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-var update = flag.Bool("update", false, "write docs/metrics.md")
+var update = flag.Bool("update", false, "write docs/reference/metrics.md")
 
-const page = "../../../docs/metrics.md"
+const page = "../../../docs/reference/metrics.md"
 
-// documented returns the tables of docs/metrics.md.
+// documented returns the tables of docs/reference/metrics.md.
 func documented() string {
 	var b strings.Builder
 	b.WriteString("| metric | type | meaning | in `/stats` |\n| --- | --- | --- | --- |\n")
@@ -47,7 +47,7 @@ func documented() string {
 	return b.String()
 }
 
-// TestDocumentedMetrics compares docs/metrics.md with the table; -update writes it.
+// TestDocumentedMetrics compares docs/reference/metrics.md with the table; -update writes it.
 func TestDocumentedMetrics(t *testing.T) {
 	text, err := os.ReadFile(page)
 	if err != nil {

@@ -30,16 +30,16 @@ func TestEachGuaranteeNamesTestsThatExist(t *testing.T) {
 		}
 	}
 	test := regexp.MustCompile(`\bTest[A-Z]\w+`)
-	reliability := read("docs/reliability.md")
+	reliability := read("docs/internals/reliability.md")
 	tests := tableRows(t, reliability, "Shards")
-	for guarantee := range tableRows(t, read("docs/scale-out.md"), "Guarantees") {
+	for guarantee := range tableRows(t, read("docs/operate/shards.md"), "Guarantees") {
 		if !test.MatchString(tests[guarantee]) {
-			t.Errorf("docs/reliability.md names no test of this guarantee: %s", guarantee)
+			t.Errorf("docs/internals/reliability.md names no test of this guarantee: %s", guarantee)
 		}
 	}
 	for _, name := range test.FindAllString(reliability, -1) {
 		if !exists[name] {
-			t.Errorf("docs/reliability.md names %s, which does not exist", name)
+			t.Errorf("docs/internals/reliability.md names %s, which does not exist", name)
 		}
 	}
 }

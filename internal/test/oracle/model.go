@@ -17,7 +17,8 @@ type Model struct {
 	// Now is the time of queries that name none; not given = that of the machine.
 	Now      protocol.Instant
 	rounding *Rounding
-	// OfRows makes a screen with at compute the formulas of rows (docs/semantics.md, rule 33).
+	// OfRows makes a screen with at compute the formulas of rows (docs/reference/semantics.md, rule
+	// 33).
 	OfRows bool
 
 	applied        uint64

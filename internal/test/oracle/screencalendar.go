@@ -10,7 +10,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// calendar places the reports of a subject in periods (docs/expressions.md, Fiscal years).
+// calendar places the reports of a subject in periods (docs/reference/expressions.md, Fiscal
+// years).
 type calendar struct {
 	model    *Model
 	table    *protocol.Table

@@ -33,7 +33,7 @@ func (c *cluster) steps() string {
 	fmt.Fprintf(&b, "\n3. Give %s to your application and %s to Prometheus, each with %s.\n   The console is at https://%s/console/\n",
 		c.path("app.env"), c.path("monitor.token"), c.path("ca.pem"), address(c.Hosts[0], c.Port))
 	fmt.Fprintf(&b, "\n4. For browsers, your application at %s signs tokens with %s. nginx serves it and the end users' routes\n"+
-		"   at https://%s/ (see docs/production.md): nginx -p %s -c nginx.conf -e stderr\n",
+		"   at https://%s/ (see docs/start/production.md): nginx -p %s -c nginx.conf -e stderr\n",
 		c.App, c.path("jwt.secret"), c.Proxy, quote(filepath.Join(c.root, proxyDir)))
 	return b.String()
 }

@@ -31,7 +31,7 @@ func warnings(figures protocol.StatList) (all []string, repairing bool) {
 		all = append(all, "its rows differ from those of a majority, and are being replaced; it serves no queries until then: "+why)
 	}
 	if why := text["disagree"]; why != "" {
-		all = append(all, "the rows of the nodes differ, and no majority agrees; find out which node is right (docs/disks.md, "+
+		all = append(all, "the rows of the nodes differ, and no majority agrees; find out which node is right (docs/operate/recovery.md, "+
 			"Nodes that differ): "+why)
 	}
 	if damage := text["damage"]; damage != "" {

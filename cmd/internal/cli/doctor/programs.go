@@ -37,7 +37,7 @@ func (o *Options) programs(r *Report) (all []*program) {
 		c, err := o.load(file)
 		if err != nil {
 			for line := range strings.Lines(err.Error()) {
-				s.fault("configuration", errors.New(strings.TrimSpace(line)), "correct it; docs/configuration.md lists every key")
+				s.fault("configuration", errors.New(strings.TrimSpace(line)), "correct it; docs/reference/configuration.md lists every key")
 			}
 			continue
 		}

@@ -33,7 +33,7 @@ func (p *program) jetStream(ctx context.Context) {
 	case errors.Is(err, stream.ErrNoStream) && p.isNew():
 		p.ok("jetstream", "NATS responds, and the first node will create the stream %s", info.Name)
 	case errors.Is(err, stream.ErrNoStream):
-		p.problem("jetstream", "check jetstream.stream and cluster.name; if the stream is lost, follow docs/recovery.md, Recover from a lost stream",
+		p.problem("jetstream", "check jetstream.stream and cluster.name; if the stream is lost, follow docs/operate/recovery.md, Recover from a lost stream",
 			"the node has data, but the stream %s does not exist", info.Name)
 	case err != nil:
 		p.fault("jetstream", err, "start the NATS servers, or correct jetstream.servers")
@@ -44,7 +44,7 @@ func (p *program) jetStream(ctx context.Context) {
 		p.ok("jetstream", "the stream %s has safe settings; the servers also need sync_interval: always, which a client cannot see", info.Name)
 	}
 	if info := d.Info(); info.Warnings != "" {
-		p.warn("jetstream", "see docs/checkpoints.md, A full stream", "the stream %s cannot recover by itself if it fills: %s", info.Name,
+		p.warn("jetstream", "see docs/operate/shards.md, A full stream", "the stream %s cannot recover by itself if it fills: %s", info.Name,
 			info.Warnings)
 	}
 }

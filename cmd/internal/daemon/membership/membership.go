@@ -176,13 +176,13 @@ func (m *Membership) join(ctx context.Context) {
 			t.warn("the node has not joined its cluster yet; it keeps trying", err, "asked", addresses,
 				"probable_cause", "the data directory is new, but etcd has a cluster from an earlier start, whose master is not running",
 				"to_keep_that_cluster", "start its nodes with their own data directories; the start scripts use -db data/master, "+
-					"data/slave1 and data/slave2. If it has lost its majority, see docs/recovery.md",
+					"data/slave1 and data/slave2. If it has lost its majority, see docs/operate/recovery.md",
 				"to_start_an_empty_cluster", "stop all nodes, run `kamaitachi member forget-cluster`, and start them again with new directories")
 		} else if ctx.Err() == nil {
 			t.warn("the node has not joined its cluster yet; it keeps trying", err, "asked", addresses,
 				"if_that_cluster_is_lost", "stop its nodes and save the data of each with `kamaitachi backup -db DIR FILE`; only then "+
 					"run `kamaitachi member forget-cluster` if it uses etcd, move their data directories away, restore the newest backup on "+
-					"one node and start them again (docs/recovery.md, Recover from the loss of a majority)")
+					"one node and start them again (docs/operate/recovery.md, Recover from the loss of a majority)")
 		}
 		if pause.For(ctx, retryEvery) != nil {
 			return

@@ -19,6 +19,6 @@ func damageHint(err error, c *conf.Config) error {
 	} else if c.Server.Mode != conf.Standalone {
 		do = "move the directory away and restart the node, which then copies its data from the others"
 	}
-	return fmt.Errorf("%w; kamaitachi verify -db %s lists what is damaged; %s; see docs/disks.md, Damage",
+	return fmt.Errorf("%w; kamaitachi verify -db %s lists what is damaged; %s; see docs/operate/recovery.md, Damage",
 		err, c.Server.DataDir, do)
 }

@@ -36,7 +36,7 @@ func blocks(t *testing.T, page, language string) (code string) {
 func startNginx(t *testing.T, c *clustertest.Cluster) (proxy, plain string) {
 	dir, proxy, plain := t.TempDir(), testport.Address(t), testport.Address(t)
 	servers := strings.NewReplacer("127.0.0.1:8080", c.Nodes[0].HTTP, "127.0.0.1:8081", c.Nodes[1].HTTP, "127.0.0.1:8082", c.Nodes[2].HTTP,
-		"listen 80", "listen "+proxy).Replace(blocks(t, "../../../../docs/applications.md", "nginx"))
+		"listen 80", "listen "+proxy).Replace(blocks(t, "../../../../docs/guides/applications.md", "nginx"))
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		servers += kind + "_temp_path temp;\n"
 	}

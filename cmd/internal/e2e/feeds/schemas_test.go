@@ -71,7 +71,7 @@ func (w *world) setFlow(table, indicator string) {
 
 const (
 	allFigures = "SELECT * FROM figures ORDER BY 1"
-	// brokerageFigures are the columns of docs/schemas.md.
+	// brokerageFigures are the columns of docs/guides/feed-a-database.md.
 	brokerageFigures = `pe = usd / ttm(financial_statement.eps_diluted), cap = usd * security.shares_outstanding,
 		today = close / ago(close, 1d) - 1, yield = sum(corporate_action.dividend, last 1y) / usd`
 )

@@ -39,7 +39,7 @@ func TestRollingUpgradeKeepsFeedsAndWatches(t *testing.T) {
 	t.Run("shards", func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Nodes: 4})
 		c.Shard(2, natstest.Start(t, 1).URLs()[0])
-		// As docs/upgrading.md says: one node of each shard, and then the others together.
+		// As docs/operate/upgrading.md says: one node of each shard, and then the others together.
 		upgradeUnderLoad(t, c, [][]*clustertest.Node{c.Nodes[:1], c.Nodes[1:2], c.Nodes[2:]}, func() { c.AwaitShards(2) }, "-placement", "split")
 	})
 }

@@ -1,7 +1,7 @@
 //go:build linux
 
 // Package fresh_test checks that a client sees current data, or is told within 30 seconds that it
-// does not. It injects faults into the layout of docs/production.md; make freshness runs it.
+// does not. It injects faults into the layout of docs/start/production.md; make freshness runs it.
 package fresh_test
 
 import (

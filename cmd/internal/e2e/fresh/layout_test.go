@@ -39,7 +39,8 @@ type process struct {
 	cmd         *exec.Cmd
 }
 
-// layout is the deployment of docs/production.md, with two gateways. Only addresses are configured.
+// layout is the deployment of docs/start/production.md, with two gateways. Only addresses are
+// configured.
 type layout struct {
 	t         *testing.T
 	dir       string

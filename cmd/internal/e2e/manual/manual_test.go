@@ -24,18 +24,18 @@ type page struct {
 // has left, unless it is fresh.
 var pages = []page{
 	{"README.md", 4, true},
-	{"docs/tools.md", 8, true}, {"docs/concepts.md", 3, false}, {"docs/http-api.md", 2, false}, {"docs/security.md", 3, false},
-	{"docs/quickstart.md", 14, true}, {"docs/comparison.md", 2, false},
-	{"clients/python/README.md", 2, true}, {"docs/formulas.md", 12, true}, {"docs/check.md", 2, true},
-	{"docs/screening.md", 1, false}, {"docs/panels.md", 1, false}, {"docs/research.md", 9, true}, {"docs/markets.md", 18, true},
-	{"docs/manual.md", 35, true}, {"docs/operations.md", 8, true}, {"docs/sizing.md", 1, true},
-	{"docs/backup.md", 15, true}, {"docs/deleting.md", 10, true}, {"docs/recovery.md", 27, true},
-	{"docs/importing.md", 21, true}, {"docs/import-options.md", 23, true}, {"docs/exporting.md", 9, true},
-	{"docs/catalog.md", 6, true}, {"docs/end-users.md", 3, true}, {"docs/sample-market.md", 9, true},
+	{"docs/guides/command-line.md", 16, true}, {"docs/reference/http-api.md", 2, false}, {"docs/operate/security.md", 3, false},
+	{"docs/start/quickstart.md", 14, true}, {"docs/legacy/migration.md", 2, false},
+	{"clients/python/README.md", 2, true}, {"docs/guides/formulas.md", 17, true}, {"docs/guides/check.md", 2, true},
+	{"docs/reference/queries.md", 2, false}, {"docs/start/concepts.md", 3, false}, {"docs/guides/markets.md", 27, true},
+	{"docs/legacy/manual.md", 35, true}, {"docs/operate/cluster.md", 8, true}, {"docs/operate/sizing.md", 1, true},
+	{"docs/operate/backup.md", 15, true}, {"docs/guides/deleting.md", 10, true}, {"docs/operate/recovery.md", 27, true},
+	{"docs/guides/importing.md", 21, true}, {"docs/reference/import-options.md", 23, true}, {"docs/guides/exporting.md", 9, true},
+	{"docs/guides/applications.md", 3, true}, {"docs/reference/dates.md", 5, true},
 }
 
 // only has some pages run while they are written.
-var only = flag.String("page", "", "run the commands of these pages only: docs/quickstart.md,docs/tools.md")
+var only = flag.String("page", "", "run the commands of these pages only: docs/start/quickstart.md,docs/guides/command-line.md")
 
 // root is where the paths of pages begin.
 const root = "../../../.."

@@ -29,11 +29,11 @@ func elsewhere(how string) bool {
 
 // translations are pages in Chinese, and what they are translated from.
 var translations = map[string]string{
-	"README.zh.md": "README.md", "docs/quickstart.zh.md": "docs/quickstart.md", "docs/manual.zh.md": "docs/manual.md",
+	"README.zh.md": "README.md", "docs/start/quickstart.zh.md": "docs/start/quickstart.md", "docs/legacy/manual.zh.md": "docs/legacy/manual.md",
 }
 
 // screeningPage is run by TestWorkedScreensGiveTheirAnswers, which also writes its answers anew.
-const screeningPage = "docs/screens.md"
+const screeningPage = "docs/guides/screens.md"
 
 var fence = regexp.MustCompile("(?m)^```sh(.*)$")
 

@@ -44,10 +44,10 @@ func (p pair) awaitCheckpoints() {
 	}
 }
 
-// documented runs a block of the procedure in docs/recovery.md.
+// documented runs a block of the procedure in docs/operate/recovery.md.
 func (p pair) documented(t *testing.T, block int) {
 	t.Helper()
-	page, err := os.ReadFile("../../../../docs/recovery.md")
+	page, err := os.ReadFile("../../../../docs/operate/recovery.md")
 	must(t, err)
 	blocks := regexp.MustCompile("(?s)```sh run by "+t.Name()+"\n(.*?)```").FindAllStringSubmatch(string(page), -1)
 	if len(blocks) != 3 {

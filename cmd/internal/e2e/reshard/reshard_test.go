@@ -219,7 +219,7 @@ func TestStandaloneMovesToTwoShards(t *testing.T) {
 	move(t, standalone(t), func() *clustertest.Cluster { return onJetStream(t, 2, 2, t.TempDir()) })
 }
 
-// finalCheck returns a backup, and all that docs/scale-out.md compares between two clusters.
+// finalCheck returns a backup, and all that docs/operate/shards.md compares between two clusters.
 func finalCheck(t *testing.T, n *clustertest.Node) (path, state string) {
 	t.Helper()
 	path, hash := backUp(t, n)
@@ -227,7 +227,7 @@ func finalCheck(t *testing.T, n *clustertest.Node) (path, state string) {
 		run(t, 0, key(0), "query", "subjects", "-limit", "-1", "-o", "csv", "-addr", n.Native)
 }
 
-// The procedure of docs/scale-out.md, with writers that were not stopped.
+// The procedure of docs/operate/shards.md, with writers that were not stopped.
 func TestTheFinalCheckFindsALateWrite(t *testing.T) {
 	t.Parallel()
 	old := onJetStream(t, 2, 2, t.TempDir())

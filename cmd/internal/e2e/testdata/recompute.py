@@ -1,6 +1,6 @@
 """Recomputes screens over real prices and filings with pandas, and compares them with a node's.
 
-The formulas are those that an analyst would write, not a translation of docs/expressions.md: windows are pandas' own, exponential
+The formulas are those that an analyst would write, not a translation of docs/reference/expressions.md: windows are pandas' own, exponential
 means start at the first price, and fiscal quarters come from the labels of the filings. Each difference from the node must be
 one of the documented ones, which are named where they are allowed. The exit status is 1 if there is another.
 """

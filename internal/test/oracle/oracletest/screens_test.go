@@ -32,7 +32,7 @@ func rewriting(pairs ...string) func(Query) {
 	})
 }
 
-// screenMutants each break one rule of docs/screening.md or docs/expressions.md.
+// screenMutants each break one rule of docs/reference/queries.md or docs/reference/expressions.md.
 var screenMutants = []mutant{
 	{name: "a screen looks ahead by a day", query: onScreen(func(q *protocol.Screen) {
 		if q.At.Given && q.At.Seconds < protocol.MaxTime-protocol.SecondsPerDay {

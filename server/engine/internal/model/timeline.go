@@ -8,8 +8,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Timeline is the attributes of a subject that has dated versions of them (docs/semantics.md, rule
-// 5). It is immutable.
+// Timeline is the attributes of a subject that has dated versions of them
+// (docs/reference/semantics.md, rule 5). It is immutable.
 type Timeline struct {
 	versions []protocol.SubjectVersion // by day
 	states   []*protocol.Subject       // the first counts from the beginning, the others each from a version on

@@ -1,5 +1,5 @@
-// Package notices finds what may mislead in a result, and says how to avoid it. docs/screening.md
-// lists the notices.
+// Package notices finds what may mislead in a result, and says how to avoid it.
+// docs/reference/notices.md lists the notices.
 //
 // Each notice is a row of a table in rules.go. A rule counts this node's subjects into findings,
 // the caller merges the findings of all shards, and the rule describes the merged findings. The

@@ -13,8 +13,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// walker finds the steps of a function over time (docs/expressions.md), one group of rows at a
-// time:
+// walker finds the steps of a function over time (docs/reference/expressions.md), one group of rows
+// at a time:
 //
 //  1. Find step 0 of each row (walk_enter.go).
 //  2. Give it a track and a slot. Step k of a row is at its slot + k, and rows of one track agree

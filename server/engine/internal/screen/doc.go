@@ -1,5 +1,6 @@
 // Package screen evaluates expressions over a universe of subjects: screens, back-tests,
-// explanations, groups and the conditions of rankings. docs/screening.md defines the results.
+// explanations, groups and the conditions of rankings. docs/reference/queries.md defines the
+// results.
 //
 // A Plan runs one query on the View of a Session, in these steps:
 //

@@ -16,7 +16,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
-// panel is a panel under way (docs/panels.md): a screen at many dates that keeps all its matches.
+// panel is a panel under way (docs/reference/queries.md#panels): a screen at many dates that keeps
+// all its matches.
 type panel struct {
 	*Session
 	dated    protocol.Backtest

@@ -8,8 +8,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 )
 
-// Localize returns a write as it must enter the log (docs/semantics.md, rule 38): w itself, or a
-// copy with converted dates and a ZoneNote.
+// Localize returns a write as it must enter the log (docs/reference/semantics.md, rule 38): w
+// itself, or a copy with converted dates and a ZoneNote.
 func Localize(c *model.Catalog, w *protocol.Write) (*protocol.Write, error) {
 	if w.Tables != nil {
 		return withLeads(c, w)

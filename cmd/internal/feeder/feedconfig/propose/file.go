@@ -64,7 +64,7 @@ func (f *file) write(out, notes io.Writer) error {
 }
 
 func (f *file) head() []string {
-	lines := []string{"; kamaitachi feed -config THIS-FILE", "; Review it, and start with -dry-run. docs/feed-config.md lists the keys."}
+	lines := []string{"; kamaitachi feed -config THIS-FILE", "; Review it, and start with -dry-run. docs/reference/feeds.md#keys lists the keys."}
 	if f.choice != "" {
 		lines = append(lines, comment(f.choice))
 	}

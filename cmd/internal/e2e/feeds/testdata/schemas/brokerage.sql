@@ -1,4 +1,4 @@
--- PostgreSQL: a normalized security master with invented rows. docs/schemas.md uses it.
+-- PostgreSQL: a normalized security master with invented rows.
 CREATE TABLE currency (code char(3) PRIMARY KEY, name text NOT NULL);
 CREATE TABLE fx_rate (currency char(3) REFERENCES currency, rate_date date, usd numeric NOT NULL, PRIMARY KEY (currency, rate_date));
 CREATE TABLE exchange (id serial PRIMARY KEY, mic char(4) NOT NULL UNIQUE, name text NOT NULL, timezone text NOT NULL);
