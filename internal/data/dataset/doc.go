@@ -14,7 +14,7 @@
 //
 // Below this package, importer writes a Source to a node, generator produces sample data, files
 // opens every supported format (xlsx, parquetfile, jsonrows, sqlitedb), detect infers mappings,
-// cells parses values, and bundled embeds the data of the demo.
+// colkind says what a column is, cells parses values, and bundled embeds the data of the demo.
 //
 // # Canonical CSV
 //

@@ -7,46 +7,18 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
-	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/internal/term/termtext"
-)
-
-// kind is what the fields of a column are.
-type kind uint8
-
-const (
-	kindEmpty kind = iota
-	kindNumber
-	kindDate
-	kindYear // numbers that may be years
-	kindText
-	kindCode  // digits that identify something
-	kindLabel // digits that number or classify rows
 )
 
 // column is a column of a sample.
 type column struct {
-	name    string // as a mapping calls it
-	header  string // as the file calls it
-	index   int
-	all     []string // every field that has a value, as text
-	kind    kind
-	texts   []string // of fields that have a value and are not exact
-	exact   int      // number of the others
-	layouts []string // of dates that have no form of their own; with several of them it is a question
-	percent bool
-	local   bool           // dates have a time of day but no zone
-	words   map[string]int // texts in a column of numbers
-	marked  bool           // a field says that its value is missing
-	used    bool
-}
-
-func isMissing(text string) bool {
-	var n cells.Numbers
-	return text == "" || n.IsMissing(text)
+	colkind.Column
+	name  string // as a mapping calls it
+	index int
+	used  bool
 }
 
 // readColumns finds out what each column has, and which rows are no reports.
@@ -57,7 +29,7 @@ func (g *guess) readColumns() {
 			name = fmt.Sprintf("column %d", i+1)
 		}
 		seen[name] = true
-		g.columns = append(g.columns, column{name: name, header: g.header[i], index: i, words: map[string]int{}})
+		g.columns = append(g.columns, column{Column: colkind.Column{Header: g.header[i]}, name: name, index: i})
 	}
 	notes, commas := false, false
 	for _, r := range g.rows {
@@ -69,18 +41,9 @@ func (g *guess) readColumns() {
 			continue
 		}
 		for i := range g.columns {
-			c := &g.columns[i]
-			if i >= len(r.Fields) || isMissing(r.Fields[i]) {
-				c.marked = c.marked || i < len(r.Fields) && r.Fields[i] != ""
-				continue
+			if i < len(r.Fields) {
+				g.columns[i].Add(r.Fields[i], cells.TypeAt(r.Types, i))
 			}
-			c.all = append(c.all, r.Fields[i])
-			if t := cells.TypeAt(r.Types, i); t != cells.Text && t != cells.Error {
-				c.exact++
-				c.kind = exactKind(c.kind, t)
-				continue
-			}
-			c.texts = append(c.texts, r.Fields[i])
 		}
 	}
 	for what, found := range map[string]bool{"notes": notes, "commas": commas} {
@@ -90,79 +53,8 @@ func (g *guess) readColumns() {
 	}
 	slices.Sort(g.skip)
 	for i := range g.columns {
-		g.columns[i].classify()
+		g.columns[i].Classify()
 	}
-}
-
-// exactKind returns the kind of a column with one more number or time of the file's own type.
-func exactKind(so kind, t cells.Type) kind {
-	if !t.IsTime() {
-		return max(so, kindNumber)
-	}
-	return kindDate
-}
-
-// classify finds out what the texts of a column are.
-func (c *column) classify() {
-	if len(c.all) == 0 || c.classifyNumbers() || len(c.texts) == 0 || c.dates() {
-		return
-	}
-	others, marks := 0, 0
-	for _, text := range c.texts {
-		if !looksNumeric(text) {
-			c.words[text]++
-			if isMarker(text) {
-				marks++
-			} else {
-				others++
-			}
-		}
-		c.percent = c.percent || strings.ContainsAny(text, "%％")
-	}
-	const rare = 10 // of so many fields in a column of numbers one may be a word
-	switch {
-	case others*rare <= len(c.texts)+c.exact-marks && (marks < len(c.all) || !c.hasTextName()):
-		c.kind = kindNumber
-	default:
-		c.kind = kindText
-	}
-}
-
-// looksNumeric reports whether a text is a number in one of the manners.
-func looksNumeric(text string) bool {
-	return slices.ContainsFunc(cells.Manners(), func(m cells.Manner) bool {
-		m.Numbers.Percent = cells.PercentNumber
-		_, err := m.Numbers.Parse(text)
-		return err == nil || errors.Is(err, cells.ErrTwoNumbers)
-	})
-}
-
-// dates reports whether the texts of a column are dates.
-func (c *column) dates() bool {
-	zoned := cells.Layout{Clock: cells.Clock{Zone: time.UTC}}
-	switch {
-	case cells.ReadsAll("", c.texts):
-	case every(c.texts, func(text string) bool { _, err := zoned.Parse(text); return err == nil }):
-		c.local = true
-	default:
-		if c.layouts = cells.DateLayouts(c.texts); c.layouts == nil {
-			return false
-		}
-	}
-	c.kind = kindDate
-	return true
-}
-
-// isDay reports whether digits are a day: 20231231.
-func isDay(text string) bool {
-	_, err := times.Date(text)
-	return len(text) == len("20231231") && err == nil
-}
-
-// isYear reports whether digits are a year of this time.
-func isYear(text string) bool {
-	year, err := strconv.Atoi(text)
-	return err == nil && len(text) == 4 && year >= 1900 && year <= 2100
 }
 
 // readNumber reads a text by the separators of n. NaN is no evidence for any separator: the value
@@ -186,11 +78,11 @@ func (g *guess) numbers() {
 	percent := ""
 	for i := range g.columns {
 		c := &g.columns[i]
-		if c.kind != kindNumber {
+		if c.Kind != colkind.Number {
 			continue
 		}
-		for _, text := range c.texts {
-			if c.words[text] == 0 {
+		for _, text := range c.Texts {
+			if c.Words[text] == 0 {
 				texts = append(texts, text)
 			}
 			if strings.ContainsAny(text, "%％") {
@@ -235,8 +127,8 @@ func (g *guess) numbers() {
 func (g *guess) missing() {
 	var words []string
 	for i := range g.columns {
-		if c := &g.columns[i]; c.kind == kindNumber {
-			for word := range c.words {
+		if c := &g.columns[i]; c.Kind == colkind.Number {
+			for word := range c.Words {
 				if !slices.Contains(words, word) && !strings.Contains(word, ",") {
 					words = append(words, word)
 				}
@@ -269,12 +161,12 @@ var sentinels = []string{"-200", "-999", "-9999", "-99999", "9999", "99999", "99
 // from 0; "" = it has none.
 func (c *column) sentinel() string {
 	for _, sentinel := range sentinels {
-		if c.kind != kindNumber || !slices.Contains(c.texts, sentinel) {
+		if c.Kind != colkind.Number || !slices.Contains(c.Texts, sentinel) {
 			continue
 		}
 		limit, err := strconv.ParseFloat(sentinel, 64)
 		alone := err == nil
-		for _, text := range c.texts {
+		for _, text := range c.Texts {
 			v, err := strconv.ParseFloat(strings.ReplaceAll(text, ",", "."), 64)
 			alone = alone && (err != nil || v == limit || math.Abs(v)*2 < math.Abs(limit))
 		}

@@ -8,21 +8,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
-)
-
-// declareNames are the names of columns of publication dates, in the form of plain. If a file has
-// several, the first is the declare date and the others are its fallbacks.
-var declareNames = []string{"declaredate", "declareddate", "fanndate", "actualanndate", "actualanndt", "实际公告日期", "首次公告日期", "anndate", "anndt",
-	"announcementdate", "announcedate", "announced", "noticedate", "publishdate", "publisheddate", "publicationdate", "published", "publishedat",
-	"pubdate", "infopubldate", "releasedate", "released", "disclosuredate", "discloseddate", "reporteddate", "filed", "filingdate", "fillingdate",
-	"filedate", "fileddate", "datefiled", "filedat", "accepteddate", "acceptancedatetime", "rdq", "annodt", "公告日期", "公告日", "发布日期", "披露日期"}
-
-// Names of the columns that complete a column of years.
-var (
-	quarterNames = []string{"quarter", "qtr", "q", "fiscalquarter", "fqtr", "季度"}
-	periodNames  = []string{"period", "fiscalperiod", "fp"}
-	monthNames   = []string{"month", "mon", "月份", "月"}
-	dayNames     = []string{"day", "日"}
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // useGiven marks the columns to which the user's options give a role.
@@ -46,20 +32,21 @@ func (g *guess) findDeclared() {
 	if _, given := g.Words["declare-date"]; given {
 		return
 	}
-	others := len(g.of(kindDate)) + len(g.of(kindYear)) - len(g.all(declareNames, kindDate))
+	names := colkind.Names("declare-date")
+	others := len(g.of(colkind.Date)) + len(g.of(colkind.Year)) - len(g.all(names, colkind.Date))
 	if others == 0 && !g.pivoted && g.Words["date"] == "" {
 		return
 	}
-	for c := g.named(declareNames, kindDate, kindEmpty); c != nil; c = g.named(declareNames, kindDate, kindEmpty) {
+	for c := g.named(names, colkind.Date, colkind.Empty); c != nil; c = g.named(names, colkind.Date, colkind.Empty) {
 		c.used = true
 		g.declared = append(g.declared, c)
 	}
 	var first *column // fallbacks share the options of the first column that has dates
 	g.declared = slices.DeleteFunc(g.declared, func(c *column) bool {
-		if first == nil && c.kind == kindDate {
+		if first == nil && c.Kind == colkind.Date {
 			first = c
 		}
-		c.used = c.kind == kindEmpty || c.local == first.local && (c.layouts == nil) == (first.layouts == nil)
+		c.used = c.Kind == colkind.Empty || c.Local == first.Local && (c.Layouts == nil) == (first.Layouts == nil)
 		return !c.used
 	})
 }
@@ -67,8 +54,8 @@ func (g *guess) findDeclared() {
 // askZone asks for the zone of report or declare dates that have a time of day without one.
 func (g *guess) askZone() {
 	for _, c := range append([]*column{g.reported}, g.declared...) {
-		if c != nil && c.local && !g.AssumeUTC {
-			g.say("time-zone", question, "the zone of times such as "+c.texts[0]+": UTC, America/New_York, Asia/Shanghai, ...")
+		if c != nil && c.Local && !g.AssumeUTC {
+			g.say("time-zone", question, "the zone of times such as "+c.Texts[0]+": UTC, America/New_York, Asia/Shanghai, ...")
 			return
 		}
 	}
@@ -77,10 +64,10 @@ func (g *guess) askZone() {
 // askDeclared asks whether one of the unused date columns has the publication dates, unless their
 // dates show that none can.
 func (g *guess) askDeclared() {
-	candidates := g.of(kindDate)
+	candidates := g.of(colkind.Date)
 	if g.reported != nil {
 		candidates = slices.DeleteFunc(candidates, func(c *column) bool { return !g.follows(c, g.reported) })
-	} else if !g.pivoted && g.Words["date"] == "" && len(candidates)+len(g.of(kindYear)) < 2 {
+	} else if !g.pivoted && g.Words["date"] == "" && len(candidates)+len(g.of(colkind.Year)) < 2 {
 		return
 	}
 	if len(g.declared) == 0 && len(candidates) > 0 {
@@ -90,7 +77,7 @@ func (g *guess) askDeclared() {
 
 // follows reports whether a column's date is after that of another in some row, or may be.
 func (g *guess) follows(c, other *column) bool {
-	if len(c.layouts) > 1 || len(other.layouts) > 1 || other.kind != kindDate {
+	if len(c.Layouts) > 1 || len(other.Layouts) > 1 || other.Kind != colkind.Date {
 		return true
 	}
 	compared := false
@@ -107,7 +94,7 @@ func (g *guess) follows(c, other *column) bool {
 
 // dateIn returns the column's date in a row.
 func (c *column) dateIn(r Row) (seconds int64, ok bool) {
-	layout, err := cells.ParseLayout(strings.Join(c.layouts, ""), cells.Clock{Zone: time.UTC})
+	layout, err := cells.ParseLayout(strings.Join(c.Layouts, ""), cells.Clock{Zone: time.UTC})
 	if err != nil || c.index >= len(r.Fields) {
 		return 0, false
 	}
@@ -118,14 +105,14 @@ func (c *column) dateIn(r Row) (seconds int64, ok bool) {
 // yearAndPeriod proposes a column of years together with one of quarters or months as the date.
 func (g *guess) yearAndPeriod(year *column) bool {
 	inRange := func(c *column, prefix string, most int) bool {
-		return c != nil && every(c.all, func(text string) bool {
+		return c != nil && c.All(func(text string) bool {
 			n, err := strconv.Atoi(strings.TrimLeft(text, prefix))
 			return err == nil && n >= 1 && n <= most
 		})
 	}
 	parts, layout := []*column{year}, ""
-	quarter, period := g.named(quarterNames, kindNumber, kindText), g.named(periodNames, kindText)
-	month, day := g.named(monthNames, kindNumber), g.named(dayNames, kindNumber)
+	quarter, period := g.named(colkind.Names("quarter-of-year"), colkind.Number, colkind.Text), g.named(colkind.Names("period-of-year"), colkind.Text)
+	month, day := g.named(colkind.Names("month"), colkind.Number), g.named(colkind.Names("day"), colkind.Number)
 	switch {
 	case inRange(month, "", 12) && inRange(day, "", 31):
 		parts, layout = append(parts, month, day), "YYYY M D"
@@ -143,7 +130,7 @@ func (g *guess) yearAndPeriod(year *column) bool {
 		c.used, names = true, append(names, c.name)
 	}
 	comment := ""
-	if strings.Contains(plain(strings.Join(names, "")), "fiscal") {
+	if strings.Contains(colkind.Plain(strings.Join(names, "")), "fiscal") {
 		comment = "correct only if fiscal years end in December"
 	}
 	g.say("date", strings.Join(names, " + "), comment)
@@ -165,24 +152,24 @@ var isoLayouts = []string{"YYYY-MM-DD", "YYYYMMDD", "YYYY/M/D", "YYYY-MM-DD hh:m
 // writeDeclared writes the section [declare_date]. It has a layout if that of the file does not
 // fit.
 func (g *guess) writeDeclared(b *strings.Builder, m *Mapping) {
-	if len(g.declared) == 0 || g.canonical && len(g.declared) == 1 && g.declared[0].name == "declare_date" && g.declared[0].layouts == nil &&
+	if len(g.declared) == 0 || g.canonical && len(g.declared) == 1 && g.declared[0].name == "declare_date" && g.declared[0].Layouts == nil &&
 		g.value("date-layout") == "" {
 		return
 	}
 	var names, texts []string
 	for _, c := range g.declared {
-		names, texts = append(names, c.name), append(texts, c.texts...)
+		names, texts = append(names, c.name), append(texts, c.Texts...)
 	}
 	fmt.Fprintf(b, "\n[declare_date]\ncolumn = %s\n", names[0])
 	if len(names) > 1 {
 		fmt.Fprintf(b, "fallback = %s\n", strings.Join(names[1:], ", "))
 	}
 	general, layouts := g.value("date-layout"), cells.DateLayouts(texts)
-	if general == "" && !slices.ContainsFunc(g.declared, func(c *column) bool { return c.layouts != nil }) {
+	if general == "" && !slices.ContainsFunc(g.declared, func(c *column) bool { return c.Layouts != nil }) {
 		return
 	}
 	if len(texts) == 0 || cells.ReadsAll(general, texts) || general == question && g.reported != nil && len(layouts) > 1 &&
-		slices.Equal(layouts, g.reported.layouts) {
+		slices.Equal(layouts, g.reported.Layouts) {
 		return
 	}
 	if layouts == nil {
@@ -194,9 +181,4 @@ func (g *guess) writeDeclared(b *strings.Builder, m *Mapping) {
 	}
 	m.Questions = append(m.Questions, "layout")
 	fmt.Fprintf(b, "%-31s ; the layout of dates such as %q, for example DD/MM/YYYY\n", "layout = "+question, texts[0])
-}
-
-// isDates reports whether a column has dates, possibly in a form that cannot be read.
-func (c *column) isDates() bool {
-	return c.kind == kindDate || c.kind != kindEmpty && isDateName(c.header)
 }

@@ -10,10 +10,11 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // MaxRows is the number of rows that are looked at.
-const MaxRows = 1_000
+const MaxRows = colkind.SampleRows
 
 // Sample is the beginning of a file.
 type Sample struct {
@@ -222,7 +223,7 @@ func isUnits(first, next Row) bool {
 	numbers := 0
 	for i, f := range next.Fields {
 		if strings.ContainsAny(f, "0123456789") && i < len(first.Fields) {
-			if strings.ContainsAny(first.Fields[i], "0123456789") || isMissing(first.Fields[i]) && first.Fields[i] != "" {
+			if strings.ContainsAny(first.Fields[i], "0123456789") || colkind.IsMissing(first.Fields[i]) && first.Fields[i] != "" {
 				return false
 			}
 			numbers++

@@ -2,26 +2,16 @@ package detect
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // A list of companies has one row for each, and no figures. Its mapping sets attributes.
-
-var (
-	listNameNames = slices.Concat(nameNames, []string{"codename", "securityname", "security", "stockname", "shortname", "title", "公司名称", "证券名称"})
-	listingNames  = []string{"listingdate", "listdate", "ipodate", "上市日期"}
-
-	// className matches the plain names of columns that classify companies.
-	className = regexp.MustCompile(`industry|sector|exchange|country|region|currency|^(market|area|board)$|行业|板块|地区|交易所`)
-	// listNumberName matches the plain names of the numbers that a list may have.
-	listNumberName = regexp.MustCompile(`^cik|^status$|founded|lotsize$|^ipoyear$|^endoffinancialyear`)
-)
 
 // maxTagRunes tells a class from free text.
 const maxTagRunes = 80
@@ -33,15 +23,16 @@ func (g *guess) isList() bool {
 	}
 	identifies, describes := false, false
 	for i := range g.columns {
-		c, name := &g.columns[i], plain(g.columns[i].name)
-		isKey := c.name == g.Words["subject"] || slices.Contains(subjectNames, name)
-		if !c.used && !isKey && c.kind == kindNumber && !listNumberName.MatchString(name) {
+		c, name := &g.columns[i], colkind.Plain(g.columns[i].name)
+		isKey := c.name == g.Words["subject"] || slices.Contains(colkind.Names("subject"), name)
+		if !c.used && !isKey && c.Kind == colkind.Number && !colkind.Pattern("list-number").MatchString(name) {
 			return false
 		}
-		identifies = identifies || c.kind != kindDate && 2*distinct(c.all) > len(g.rows)
-		describes = describes || c.kind == kindText && (slices.Contains(listNameNames, name) || className.MatchString(name))
+		identifies = identifies || c.Kind != colkind.Date && 2*distinct(c.Values) > len(g.rows)
+		describes = describes || c.Kind == colkind.Text &&
+			(slices.Contains(colkind.Names("list-name"), name) || colkind.Pattern("class").MatchString(name))
 	}
-	return identifies && describes && g.named(valueNames, kindEmpty) == nil
+	return identifies && describes && g.named(colkind.Names("value"), colkind.Empty) == nil
 }
 
 // findAttributes returns the lines of the section [attributes] of a list.
@@ -51,15 +42,15 @@ func (g *guess) findAttributes() (lines []line) {
 			c.used, lines = true, append(lines, line{word: attribute, value: c.reference()})
 		}
 	}
-	use("name", g.named(listNameNames, kindText))
+	use("name", g.named(colkind.Names("list-name"), colkind.Text))
 	g.subject(false)
 	for _, name := range []string{"status", "category", "topics"} {
-		use(name, g.named([]string{name}, kindText))
+		use(name, g.named([]string{name}, colkind.Text))
 	}
-	if c := g.named(listingNames, kindDate); c != nil && c.layouts == nil && !c.local {
+	if c := g.named(colkind.Names("listed"), colkind.Date); c != nil && c.Layouts == nil && !c.Local {
 		use("listing_date", c)
 	}
-	for _, c := range g.of(kindText) {
+	for _, c := range g.of(colkind.Text) {
 		name, isTag := strings.CutPrefix(strings.ToLower(c.name), protocol.TagPrefix)
 		words := strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 		if len(words) > 0 && (isTag || c.classifies()) {
@@ -72,11 +63,11 @@ func (g *guess) findAttributes() (lines []line) {
 // classifies reports whether a column of texts can be a tag: its texts are short, and its name or
 // their repetition shows that they are classes.
 func (c *column) classifies() bool {
-	short := every(c.all, func(text string) bool {
+	short := c.All(func(text string) bool {
 		return utf8.RuneCountInString(text) <= maxTagRunes && protocol.CheckText(text) == nil
 	})
-	repeats := 2*distinct(c.all) <= len(c.all) && !textName.MatchString(plain(c.name))
-	return short && !c.isDates() && (className.MatchString(plain(c.name)) || repeats)
+	repeats := 2*distinct(c.Values) <= len(c.Values) && !colkind.Pattern("text").MatchString(colkind.Plain(c.name))
+	return short && !c.IsDates() && (colkind.Pattern("class").MatchString(colkind.Plain(c.name)) || repeats)
 }
 
 func (g *guess) writeAttributes(b *strings.Builder) {

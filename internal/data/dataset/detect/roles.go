@@ -7,37 +7,15 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
-
-// Names that columns of a role usually have, in small letters and without signs; the first that a
-// file has counts.
-var (
-	subjectNames = []string{"subject", "tscode", "secucode", "ticker", "symbol", "subjectkey", "countrycode", "countryiso3code", "iso3", "isin", "cik", "股票代码",
-		"证券代码", "公司代码", "代码", "stkcd", "permno", "gvkey", "stockcode", "companycode", "code", "stock", "country", "entity", "id"}
-	dateNames = []string{"reportdate", "enddate", "periodend", "periodenddate", "fiscaldateending", "datadate", "accper", "statdate", "报告期", "报告日",
-		"报告日期", "截止日期", "observationdate", "tradedate", "日期", "date", "day", "period", "time",
-		"fiscalyear", "year", "年份", "年度", "年"}
-	nameNames  = []string{"name", "companyname", "company", "股票简称", "证券简称", "securitynameabbr", "countryname", "名称"}
-	labelNames = []string{"indicator", "indicatorcode", "indicatorid", "variable", "metric", "concept", "item", "measure", "series", "指标", "项目", "indicatorname"}
-	valueNames = []string{"value", "val", "obsvalue", "amount", "数值", "值"}
-)
-
-// plain returns a name in small letters, without spaces and signs.
-func plain(name string) string {
-	return strings.Map(func(r rune) rune {
-		if strings.ContainsRune(" _-./()#", r) {
-			return -1
-		}
-		return r
-	}, strings.ToLower(name))
-}
 
 // named returns the unused column of one of some kinds that has the first of some names; nil = none
 // has.
-func (g *guess) named(names []string, kinds ...kind) *column {
+func (g *guess) named(names []string, kinds ...colkind.Kind) *column {
 	for _, name := range names {
 		for i := range g.columns {
-			if c := &g.columns[i]; !c.used && plain(c.name) == name && slices.Contains(kinds, c.kind) {
+			if c := &g.columns[i]; !c.used && colkind.Plain(c.name) == name && slices.Contains(kinds, c.Kind) {
 				return c
 			}
 		}
@@ -46,9 +24,9 @@ func (g *guess) named(names []string, kinds ...kind) *column {
 }
 
 // all returns the unused columns of some kinds that have one of some names.
-func (g *guess) all(names []string, kinds ...kind) (found []*column) {
+func (g *guess) all(names []string, kinds ...colkind.Kind) (found []*column) {
 	for i := range g.columns {
-		if c := &g.columns[i]; !c.used && slices.Contains(names, plain(c.name)) && slices.Contains(kinds, c.kind) {
+		if c := &g.columns[i]; !c.used && slices.Contains(names, colkind.Plain(c.name)) && slices.Contains(kinds, c.Kind) {
 			found = append(found, c)
 		}
 	}
@@ -56,9 +34,9 @@ func (g *guess) all(names []string, kinds ...kind) (found []*column) {
 }
 
 // of returns the unused columns of a kind.
-func (g *guess) of(k kind) (found []*column) {
+func (g *guess) of(k colkind.Kind) (found []*column) {
 	for i := range g.columns {
-		if c := &g.columns[i]; !c.used && c.kind == k {
+		if c := &g.columns[i]; !c.used && c.Kind == k {
 			found = append(found, c)
 		}
 	}
@@ -73,15 +51,15 @@ func (g *guess) roles() {
 	if !spread && g.Words["date"] == "" {
 		g.date()
 	}
-	label := g.named(labelNames, kindText)
-	value := g.named(valueNames, kindNumber)
+	label := g.named(colkind.Names("indicator"), colkind.Text)
+	value := g.named(colkind.Names("value"), colkind.Number)
 	if given := g.Words["indicator"]; given != "" {
 		g.pivoted = spread || given[0] != '='
 		if !spread && value != nil && g.Words["value"] == "" {
 			value.used = true
 			g.say("value", value.name, "")
 		} else if !spread {
-			g.say("value", question, "the column with the values"+among(g.of(kindNumber)))
+			g.say("value", question, "the column with the values"+among(g.of(colkind.Number)))
 		}
 	} else if label != nil && (spread || value != nil || g.Words["value"] != "") {
 		label.used, g.pivoted = true, true
@@ -93,7 +71,7 @@ func (g *guess) roles() {
 	} else if spread {
 		g.say("indicator", question, "the indicator of the values: =ID, such as =close, or the column that names it")
 	}
-	if reports := g.named([]string{"reporttype", "typrep"}, kindText, kindNumber, kindLabel); reports != nil {
+	if reports := g.named(colkind.Names("report-type"), colkind.Text, colkind.Number, colkind.Label); reports != nil {
 		reports.used = true
 		g.say("report-type", reports.name, "")
 	}
@@ -104,12 +82,12 @@ func (g *guess) roles() {
 func (g *guess) spread() bool {
 	var dates []string
 	for _, name := range g.header {
-		if strings.ContainsAny(name, "0123456789") && (isYear(name) || strings.Trim(name, "0123456789") != "" || isDay(name)) &&
+		if strings.ContainsAny(name, "0123456789") && (colkind.IsYear(name) || strings.Trim(name, "0123456789") != "" || colkind.IsDay(name)) &&
 			(cells.ReadsAll("", []string{name}) || cells.DateLayouts([]string{name}) != nil) {
 			dates = append(dates, name)
 		}
 	}
-	if len(dates) < 2 || g.Words["date"] != "" || g.named(dateNames, kindDate, kindYear) != nil {
+	if len(dates) < 2 || g.Words["date"] != "" || g.named(colkind.Names("date"), colkind.Date, colkind.Year) != nil {
 		return false
 	}
 	g.say("columns", string(dataset.NamesDates), fmt.Sprintf("%d of them, such as %s", len(dates), dates[0]))
@@ -138,34 +116,35 @@ func (g *guess) layout(layouts []string, example string) {
 
 // date finds the column with the report dates.
 func (g *guess) date() {
-	found := g.named(dateNames, kindDate, kindYear)
-	if len(g.all(dateNames, kindDate)) > 1 {
+	found := g.named(colkind.Names("date"), colkind.Date, colkind.Year)
+	if len(g.all(colkind.Names("date"), colkind.Date)) > 1 {
 		found = nil
 	}
-	switch dates := g.of(kindDate); {
+	switch dates := g.of(colkind.Date); {
 	case found == nil && len(dates) == 1: // the only one
 		found = dates[0]
-	case found != nil && found.kind == kindYear && len(dates) > 0: // a day may be the end of that year, or another event
+	case found != nil && found.Kind == colkind.Year && len(dates) > 0: // a day may be the end of that year, or another event
 		found = nil
 	}
 	if found == nil {
-		g.say("date", question, "the column with the end of the period, or =2023-12-31 for all rows"+among(append(g.of(kindDate), g.of(kindYear)...)))
+		g.say("date", question, "the column with the end of the period, or =2023-12-31 for all rows"+among(append(g.of(colkind.Date),
+			g.of(colkind.Year)...)))
 		return
 	}
-	if found.used, g.reported = true, found; found.kind == kindYear && g.yearAndPeriod(found) {
+	if found.used, g.reported = true, found; found.Kind == colkind.Year && g.yearAndPeriod(found) {
 		return
 	}
-	clock := g.named([]string{"time"}, kindText, kindDate)
+	clock := g.named([]string{"time"}, colkind.Text, colkind.Date)
 	if clock == nil || found.name == clock.name {
 		g.say("date", found.name, "")
-		if found.layouts != nil {
-			g.layout(found.layouts, found.all[0])
+		if found.Layouts != nil {
+			g.layout(found.Layouts, found.Values[0])
 		}
 		return
 	}
 	g.say("date", found.name+" + "+clock.name, "")
 	g.say("date-layout", question, fmt.Sprintf("the layout of values such as %s %s, for example "+
-		"DD/MM/YYYY hh:mm", found.all[0], clock.all[0]))
+		"DD/MM/YYYY hh:mm", found.Values[0], clock.Values[0]))
 	clock.used = true
 }
 
@@ -175,8 +154,8 @@ func (g *guess) dates() {
 	for i := range g.columns {
 		switch c := &g.columns[i]; c.name {
 		case "report_date":
-			if c.used, g.reported = true, c; c.layouts != nil {
-				g.layout(c.layouts, c.all[0])
+			if c.used, g.reported = true, c; c.Layouts != nil {
+				g.layout(c.Layouts, c.Values[0])
 			}
 		case "subject", "declare_date", "report_type", "period", "year", "listing_date", "effective":
 			c.used = true
@@ -201,12 +180,12 @@ func (g *guess) subject(spread bool) {
 	if g.Words["subject"] != "" {
 		return
 	}
-	found := g.named(subjectNames, kindText, kindNumber, kindCode)
-	texts := slices.DeleteFunc(append(g.of(kindCode), g.of(kindText)...), (*column).isDates)
-	if several := g.all(subjectNames, kindText, kindNumber, kindCode); len(several) > 1 {
+	found := g.named(colkind.Names("subject"), colkind.Text, colkind.Number, colkind.Code)
+	texts := slices.DeleteFunc(append(g.of(colkind.Code), g.of(colkind.Text)...), (*column).IsDates)
+	if several := g.all(colkind.Names("subject"), colkind.Text, colkind.Number, colkind.Code); len(several) > 1 {
 		found, texts = nil, several
 	}
-	if found == nil && len(g.all(subjectNames, kindText, kindNumber, kindCode)) == 0 && len(g.foreignKeys()) > 0 {
+	if found == nil && len(g.all(colkind.Names("subject"), colkind.Text, colkind.Number, colkind.Code)) == 0 && len(g.foreignKeys()) > 0 {
 		texts = g.foreignKeys()
 	}
 	if found == nil && len(texts) == 1 {
@@ -216,7 +195,7 @@ func (g *guess) subject(spread bool) {
 	case found != nil:
 		found.used = true
 		g.say("subject", found.name, "")
-		if slices.ContainsFunc(found.all, func(text string) bool { return strings.Contains(text, ",") }) {
+		if slices.ContainsFunc(found.Values, func(text string) bool { return strings.Contains(text, ",") }) {
 			g.say("comma", ".", "replaces the commas in subjects, which cannot contain any")
 		}
 	case len(texts) > 1:
@@ -234,18 +213,18 @@ func (g *guess) subject(spread bool) {
 func (g *guess) useKeys() {
 	for i := range g.columns {
 		switch c := &g.columns[i]; {
-		case len(g.Keys.Foreign) == 0 || c.kind == kindDate || slices.Contains(dateNames, plain(c.name)):
+		case len(g.Keys.Foreign) == 0 || c.Kind == colkind.Date || colkind.Names("date").Has(c.name):
 		case slices.Contains(g.Keys.Foreign, c.name):
-			if c.kind != kindText {
-				c.kind = kindCode
+			if c.Kind != colkind.Text {
+				c.Kind = colkind.Code
 			}
-		case c.name == g.Keys.Primary && (plain(c.name) == "id" || !slices.Contains(subjectNames, plain(c.name))):
-			c.kind = kindLabel
+		case c.name == g.Keys.Primary && (colkind.Plain(c.name) == "id" || !colkind.Names("subject").Has(c.name)):
+			c.Kind = colkind.Label
 		}
 	}
 }
 
 // foreignKeys returns the unused columns that refer to other tables.
 func (g *guess) foreignKeys() []*column {
-	return slices.DeleteFunc(append(g.of(kindCode), g.of(kindText)...), func(c *column) bool { return !slices.Contains(g.Keys.Foreign, c.name) })
+	return slices.DeleteFunc(append(g.of(colkind.Code), g.of(colkind.Text)...), func(c *column) bool { return !slices.Contains(g.Keys.Foreign, c.name) })
 }

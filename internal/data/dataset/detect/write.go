@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -58,11 +59,11 @@ func (g *guess) write() *Mapping {
 
 // writeColumns writes what becomes of the columns that are left.
 func (g *guess) writeColumns(b *strings.Builder) {
-	if name := g.named(nameNames, kindText); name != nil {
+	if name := g.named(colkind.Names("name"), colkind.Text); name != nil {
 		name.used = true
 		fmt.Fprintf(b, "\n[attributes]\nname = %s\n", name.name)
 	}
-	if year := g.named([]string{"fiscalyear", "year"}, kindYear); year != nil && g.reported != nil {
+	if year := g.named(colkind.Names("year"), colkind.Year); year != nil && g.reported != nil {
 		year.used = true
 		fmt.Fprintf(b, "\n[year]\ncolumn = %s\n", year.name)
 	}
@@ -74,13 +75,13 @@ func (g *guess) writeIgnored(b *strings.Builder, m *Mapping) {
 	var ignored []string
 	for i := range g.columns {
 		c := &g.columns[i]
-		if c.used || c.header == "" && c.kind == kindEmpty {
+		if c.used || c.Header == "" && c.Kind == colkind.Empty {
 			continue
 		}
-		if g.canonical && c.kind != kindDate && (c.kind != kindLabel || !indexName.MatchString(c.header)) {
+		if g.canonical && c.Kind != colkind.Date && (c.Kind != colkind.Label || !colkind.Pattern("index").MatchString(c.Header)) {
 			continue
 		}
-		if c.isDates() && !g.list {
+		if c.IsDates() && !g.list {
 			m.IgnoredDates = append(m.IgnoredDates, c.name)
 		}
 		ignored = append(ignored, c.reference())
@@ -109,8 +110,8 @@ func (g *guess) writeIndicators(b *strings.Builder) {
 		}
 		return
 	}
-	numbers := slices.Concat(g.of(kindNumber), g.of(kindYear), g.sparse())
-	numbers = slices.DeleteFunc(numbers, func(c *column) bool { return indicator(c.name) == "" || c.isDates() })
+	numbers := slices.Concat(g.of(colkind.Number), g.of(colkind.Year), g.sparse())
+	numbers = slices.DeleteFunc(numbers, func(c *column) bool { return indicator(c.name) == "" || c.IsDates() })
 	for _, c := range numbers {
 		c.used = true
 	}
@@ -122,7 +123,7 @@ func (g *guess) writeIndicators(b *strings.Builder) {
 	}
 	for _, c := range numbers {
 		text := key(c.name) + " = " + g.indicatorOf(c)
-		if c.kind == kindEmpty {
+		if c.Kind == colkind.Empty {
 			text = fmt.Sprintf("%-31s ; no value in the first rows; move it to [ignore] if it has text", text)
 		}
 		b.WriteString(text + "\n")
@@ -132,10 +133,10 @@ func (g *guess) writeIndicators(b *strings.Builder) {
 // indicatorOf returns the indicator of a column. A repeated name gets a suffix: close_2.
 func (g *guess) indicatorOf(c *column) string {
 	id := indicator(c.name)
-	for i, n := 0, 1; i < c.index && indicator(c.header) != ""; i++ {
-		for taken := g.header[i] == c.header; taken; taken = slices.Contains(g.header, id) {
+	for i, n := 0, 1; i < c.index && indicator(c.Header) != ""; i++ {
+		for taken := g.header[i] == c.Header; taken; taken = slices.Contains(g.header, id) {
 			n++
-			id = fmt.Sprintf("%s_%d", indicator(c.header), n)
+			id = fmt.Sprintf("%s_%d", indicator(c.Header), n)
 		}
 	}
 	return id

@@ -6,27 +6,25 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // canSayDeleted reports whether a column is an enum or a status that has the value deleted.
 func (s *section) canSayDeleted(t *schema.Table, c *schema.Column) bool {
 	labels := c.Labels
-	if labels == nil && isText(c) && wordsOf("status state").ends(c.Name) {
+	if labels == nil && isText(c) && colkind.Words("status").Ends(c.Name) {
 		q := query.New(s.q.DB, t)
 		labels = s.probes.Values(q, q.Base.Column(c)).Texts
 	}
 	return slices.ContainsFunc(labels, func(label string) bool { return strings.EqualFold(label, "deleted") })
 }
 
-// markerWords may accompany a word for deleted. Any other makes a column such as deleted_by.
-var markerWords = wordsOf("is at on flag flg ind yn date dt time ts timestamp utc soft row record")
-
 // isMarker reports whether a column says that its row is deleted.
-func isMarker(c *schema.Column) bool { return marks(c, deletedWords) }
+func isMarker(c *schema.Column) bool { return marks(c, colkind.Words("deleted")) }
 
-func marks(c *schema.Column, state words) bool {
-	rest := slices.DeleteFunc(split(c.Name), markerWords.has)
-	return len(rest) == 1 && state.has(rest[0]) && !c.Foreign
+func marks(c *schema.Column, state colkind.WordSet) bool {
+	rest := slices.DeleteFunc(colkind.Split(c.Name), colkind.Words("marker-filler").Has)
+	return len(rest) == 1 && state.Has(rest[0]) && !c.Foreign
 }
 
 // alive returns the conditions that leave out the soft-deleted rows of a source. They hold for the
@@ -67,12 +65,12 @@ func (s *section) filter(source *query.Source) {
 }
 
 func (s *section) isWithdrawal(c *schema.Column) bool {
-	return s.withdraws && c.Class != schema.Number && marks(c, withdrawnWords)
+	return s.withdraws && c.Class != schema.Number && marks(c, colkind.Words("withdrawn"))
 }
 
 // retiredColumn returns a column that may or may not mark soft deletes, or nil.
 func retiredColumn(t *schema.Table) *schema.Column {
-	return t.Find(func(c *schema.Column) bool { return marks(c, retiredWords) })
+	return t.Find(func(c *schema.Column) bool { return marks(c, colkind.Words("retired")) })
 }
 
 func (s *section) checkRetired(t *schema.Table) {

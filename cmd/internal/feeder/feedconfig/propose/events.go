@@ -7,18 +7,12 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
-)
-
-var (
-	newShareWords = wordsOf("new to numerator num after")
-	oldShareWords = wordsOf("old from denominator den denom before")
-	ratioWords    = wordsOf("ratio factor split")
-	cashWords     = wordsOf("cash amount amt dividend value")
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // hasEvents reports whether the rows are corporate actions.
 func (r *reports) hasEvents() bool {
-	return eventWords.ends(noun(r.table())) || wordsOf("ex exdate").in(r.date.name) && !r.isSingle()
+	return colkind.Words("event").Ends(noun(r.table())) || colkind.Words("ex-date").In(r.date.name) && !r.isSingle()
 }
 
 // addEvents completes the section of corporate actions. If rows are of several kinds, only the user
@@ -26,7 +20,7 @@ func (r *reports) hasEvents() bool {
 func (r *reports) addEvents() {
 	r.set("cadence", "day", "")
 	r.addZone()
-	kinds := r.matching(func(f field) bool { return f.isText() && kindWords.ends(stem(f.name)) })
+	kinds := r.matching(func(f field) bool { return f.isText() && colkind.Words("kind").Ends(colkind.Stem(f.name)) })
 	if len(kinds) == 0 {
 		r.prove()
 		if r.enabled() || !r.probes.Duplicates(r.q, r.identity...).Found {
@@ -60,21 +54,21 @@ func (r *reports) combineEvents(kinds []field) {
 		return query.Format("CASE WHEN lower(%s) LIKE '%%"+kind+"%%' THEN %s END", r.q.Text(kinds[0].Expr), e)
 	}
 	values := slices.DeleteFunc(valuesOf(r.table()), func(c *schema.Column) bool { return c.Class == schema.Boolean })
-	take := func(w words) (e query.Expr, found bool) {
-		at := slices.IndexFunc(values, func(c *schema.Column) bool { return w.in(c.Name) })
+	take := func(w colkind.WordSet) (e query.Expr, found bool) {
+		at := slices.IndexFunc(values, func(c *schema.Column) bool { return w.In(c.Name) })
 		if at >= 0 {
 			e = query.Number(r.q.Base.Column(values[at]))
 			values = slices.Delete(values, at, at+1)
 		}
 		return e, at >= 0
 	}
-	ratio, hasRatio := take(newShareWords)
+	ratio, hasRatio := take(colkind.Words("new-share"))
 	if !hasRatio {
-		ratio, hasRatio = take(ratioWords)
-	} else if old, found := take(oldShareWords); found {
+		ratio, hasRatio = take(colkind.Words("ratio"))
+	} else if old, found := take(colkind.Words("old-share")); found {
 		ratio = query.Format("1e0 * %s / nullif(%s, 0)", ratio, old)
 	}
-	if cash, found := take(cashWords); found {
+	if cash, found := take(colkind.Words("cash")); found {
 		if !hasRatio && strings.Contains(labels, "split") { // one column has both
 			ratio, hasRatio = cash, true
 			cash = only("div", cash)

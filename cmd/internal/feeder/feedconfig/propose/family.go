@@ -8,6 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // maxDepth is the longest chain of links that is followed from the table of subjects.
@@ -53,7 +54,7 @@ func findTable(tables []*schema.Table, name string) (*schema.Table, error) {
 func priceLink(tables []*schema.Table, wanted *schema.Table) (found *schema.Link) {
 	var most []int
 	for _, t := range tables {
-		hasReports := best(t, dateRole, isDate) != nil && !entityWords.ends(noun(t)) && !t.IsUnique(tickerOf(t))
+		hasReports := best(t, colkind.Names("table-date"), isDate) != nil && !colkind.Words("entity").Ends(noun(t)) && !t.IsUnique(tickerOf(t))
 		if t != wanted && (wanted != nil || isCalendar(t) || hasReports) {
 			continue
 		}
@@ -63,14 +64,15 @@ func priceLink(tables []*schema.Table, wanted *schema.Table) (found *schema.Link
 			return up.To != t && slices.ContainsFunc(linksTo(up.To, tables), func(l *schema.Link) bool { return l.From != t && isDated(l.From) })
 		})
 		for _, l := range links {
-			own, named := best(l.From, subjectRole, canBeKey), tickerOf(t) != nil
+			own, named := best(l.From, colkind.Names("table-subject"), canBeKey), tickerOf(t) != nil
 			// A row that names its subject refers to something else, such as its exchange.
 			elsewhere := own != nil && !own.Foreign && !named && (own == tickerOf(l.From) || !l.InKey())
-			if wanted == nil && (!isDated(l.From) && !named || elsewhere || lookupWords.ends(noun(t)) && hasTickers(tables)) {
+			if wanted == nil && (!isDated(l.From) && !named || elsewhere || colkind.Words("lookup").Ends(noun(t)) && hasTickers(tables)) {
 				continue
 			}
-			score := []int{weigh(isDated(l.From), !lookupWords.ends(noun(t)), !topicWords.ends(noun(t)), closeOf(l.From) != nil, named,
-				entityWords.ends(noun(t)), l.InKey(), owned), len(links), weigh(!l.From.IsUnique(l.Columns...))}
+			score := []int{weigh(isDated(l.From), !colkind.Words("lookup").Ends(noun(t)), !colkind.Words("topic").Ends(noun(t)),
+				closeOf(l.From) != nil, named,
+				colkind.Words("entity").Ends(noun(t)), l.InKey(), owned), len(links), weigh(!l.From.IsUnique(l.Columns...))}
 			if slices.Compare(score, most) > 0 {
 				found, most = l, score
 			}
@@ -113,21 +115,19 @@ func isMainLink(l *schema.Link) bool {
 	return !slices.ContainsFunc(l.From.Links, func(other *schema.Link) bool { return other != l && other.To == l.To && weight(other) >= weight(l) })
 }
 
-// relatedWords name a link to another party, whose reports are not the subject's own.
-var relatedWords = wordsOf("underlying benchmark index manager auditor custodian guarantor sponsor successor")
-
 // isOwner tells a parent that owns subjects from a parent that only classifies them.
 func (f *family) isOwner(l *schema.Link, tables []*schema.Table) bool {
 	switch name := noun(l.To); {
-	case relatedWords.in(linkName(l)) || isCalendar(l.To):
+	case colkind.Words("related").In(linkName(l)) || isCalendar(l.To):
 		return false
-	case entityWords.ends(name) || name == "share_class" || best(l.To, roleOf("isin lei cik cusip"), canBeKey) != nil && !venueWords.in(name):
+	case colkind.Words("entity").Ends(name) || name == "share_class" ||
+		best(l.To, colkind.Names("entity-code"), canBeKey) != nil && !colkind.Words("venue").In(name):
 		return true
-	case lookupWords.in(name):
+	case colkind.Words("lookup").In(name):
 		return false
 	}
 	return l.Required() && l.To.Find(isMarker) != nil ||
-		slices.ContainsFunc(l.To.Links, func(up *schema.Link) bool { return entityWords.ends(noun(up.To)) }) ||
+		slices.ContainsFunc(l.To.Links, func(up *schema.Link) bool { return colkind.Words("entity").Ends(noun(up.To)) }) ||
 		slices.ContainsFunc(linksTo(l.To, tables), func(from *schema.Link) bool {
 			return !f.has(from.From) && isDated(from.From) && f.linkOf(from.From) == nil
 		})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // key returns the keys of subjects: a ticker, after whatever makes it unique.
@@ -49,17 +50,17 @@ func (d *describer) ticker() (query.Expr, bool) {
 		return d.q.Base.Column(c), true
 	}
 	own := func(c *schema.Column) bool { return canBeKey(c) && (!c.Foreign || isText(c)) }
-	if e, found := d.find(tickerRole, own); found && !currencyWords.ends(noun(t)) {
+	if e, found := d.find(colkind.Names("ticker"), own); found && !colkind.Words("currency").Ends(noun(t)) {
 		return e, true
 	}
 	keyed := func(c *schema.Column) bool { return canBeKey(c) && !c.Foreign && t.InKey(c) }
-	if c := cmp.Or(best(t, roleOf("code"), keyed), best(t, subjectRole, keyed)); c != nil {
+	if c := cmp.Or(best(t, colkind.Role{"code"}, keyed), best(t, colkind.Names("table-subject"), keyed)); c != nil {
 		return d.q.Base.Column(c), true
 	}
 	c := cmp.Or(t.Find(func(c *schema.Column) bool {
-		return isText(c) && keyed(c) && c != nameOf(t) && !lookupWords.in(c.Name)
+		return isText(c) && keyed(c) && c != nameOf(t) && !colkind.Words("lookup").In(c.Name)
 	}),
-		best(t, subjectRole, func(c *schema.Column) bool { return own(c) && !lookupWords.in(c.Name) }))
+		best(t, colkind.Names("table-subject"), func(c *schema.Column) bool { return own(c) && !colkind.Words("lookup").In(c.Name) }))
 	if c == nil {
 		return query.Expr{}, false
 	}
@@ -73,7 +74,7 @@ func (d *describer) qualifiers(ticker query.Expr) (columns []*schema.Column, pro
 	t, found := d.family.table, false
 	for _, k := range t.Keys {
 		rest := slices.DeleteFunc(slices.Clone(k.Columns), func(c *schema.Column) bool {
-			return c == ticker.Column || c.Class.IsTime() || c.Class == schema.Boolean || isMarker(c) || retiredWords.in(c.Name) || isRevision(c)
+			return c == ticker.Column || c.Class.IsTime() || c.Class == schema.Boolean || isMarker(c) || colkind.Words("retired").In(c.Name) || isRevision(c)
 		})
 		if slices.Contains(k.Columns, ticker.Column) && (!found || len(rest) < len(columns)) {
 			columns, found = rest, true

@@ -8,14 +8,12 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/probe"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // minMatchPercent is the share of a column's values that its target must have. Without a key,
 // some rows usually refer to rows that are gone.
 const minMatchPercent = 90
-
-// genericNames say nothing about the table that they belong to.
-var genericNames = wordsOf("id key uuid guid pk name title slug version")
 
 // inferLinks adds the foreign keys that names suggest and values confirm. It returns a sentence for
 // each link that it has added, or has tried in vain.
@@ -77,16 +75,16 @@ type target struct {
 }
 
 func targetsOf(t *schema.Table) (targets []target) {
-	keys, own := slices.Clone(t.Keys), fold(noun(t))
+	keys, own := slices.Clone(t.Keys), colkind.Fold(noun(t))
 	// A column without a key may be unique too. In a table of reports, that is an accident.
-	if !isDated(t) || entityWords.ends(noun(t)) {
+	if !isDated(t) || colkind.Words("entity").Ends(noun(t)) {
 		for _, c := range t.Columns {
-			if !t.InKey(c) && (c == tickerOf(t) && nameOf(t) != nil || fold(c.Name) == "id" || fold(c.Name) == own+"id") {
+			if !t.InKey(c) && (c == tickerOf(t) && nameOf(t) != nil || colkind.Fold(c.Name) == "id" || colkind.Fold(c.Name) == own+"id") {
 				keys = append(keys, schema.Key{Columns: []*schema.Column{c}})
 			}
 		}
 	}
-	if lastOf(t) != nil && nameOf(t) == nil && !entityWords.ends(noun(t)) {
+	if lastOf(t) != nil && nameOf(t) == nil && !colkind.Words("entity").Ends(noun(t)) {
 		return nil // it has quotes
 	}
 	for _, k := range keys {
@@ -95,12 +93,13 @@ func targetsOf(t *schema.Table) (targets []target) {
 			continue
 		}
 		to := target{table: t, columns: k.Columns}
-		to.weight = weigh(fold(stem(k.Columns[0].Name)) == own || genericNames.has(fold(k.Columns[0].Name)), entityWords.ends(noun(t)),
+		to.weight = weigh(colkind.Fold(colkind.Stem(k.Columns[0].Name)) == own || colkind.Words("generic").Has(colkind.Fold(k.Columns[0].Name)),
+			colkind.Words("entity").Ends(noun(t)),
 			nameOf(t) != nil, !isDated(t))
 		for _, c := range k.Columns {
-			names := []string{own + fold(c.Name)}
-			if !genericNames.has(fold(c.Name)) && (fold(c.Name) != "code" || !lookupWords.ends(noun(t))) {
-				names = append(names, fold(c.Name))
+			names := []string{own + colkind.Fold(c.Name)}
+			if !colkind.Words("generic").Has(colkind.Fold(c.Name)) && (colkind.Fold(c.Name) != "code" || !colkind.Words("lookup").Ends(noun(t))) {
+				names = append(names, colkind.Fold(c.Name))
 			}
 			if isText(c) {
 				names = append(names, own)
@@ -128,7 +127,7 @@ func (t target) linkFrom(from *schema.Table) *schema.Link {
 	l := &schema.Link{From: from, To: t.table, Targets: t.columns, Inferred: true}
 	for i, names := range t.names {
 		c := from.Find(func(c *schema.Column) bool {
-			return c.Class == t.columns[i].Class && slices.Contains(names, fold(c.Name))
+			return c.Class == t.columns[i].Class && slices.Contains(names, colkind.Fold(c.Name))
 		})
 		if c == nil {
 			return nil

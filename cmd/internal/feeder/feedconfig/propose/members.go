@@ -7,27 +7,28 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// memberWords name the numbers that a link table may have.
-var memberWords = wordsOf("weight weighting position rank order sort seq share factor primary active current")
 
 // topic returns the field that names the group in a link table; false = it is no link table.
 func (r *rows) topic() (field, bool) {
 	t := r.table()
 	if r.header != nil || r.isSingle() || len(linksTo(t, r.tables)) > 0 ||
-		slices.ContainsFunc(valuesOf(t), func(c *schema.Column) bool { return !memberWords.in(c.Name) }) {
+		slices.ContainsFunc(valuesOf(t), func(c *schema.Column) bool { return !colkind.Words("member-number").In(c.Name) }) {
 		return field{}, false
 	}
-	named := func(f field) bool { return topicWords.in(f.name) || f.link != nil && topicWords.in(f.link.To.Bare) }
+	named := func(f field) bool {
+		return colkind.Words("topic").In(f.name) || f.link != nil && colkind.Words("topic").In(f.link.To.Bare)
+	}
 	topics := r.matching(func(f field) bool {
-		return f.isText() && (named(f) || f.link != nil && !lookupWords.ends(noun(f.link.To)) && t.InKey(append(slices.Clip(r.owner), f.via)...))
+		return f.isText() && (named(f) || f.link != nil && !colkind.Words("lookup").Ends(noun(f.link.To)) &&
+			t.InKey(append(slices.Clip(r.owner), f.via)...))
 	})
 	if topics = prefer(prefer(topics, field.isKeyed), named); len(topics) == 0 {
 		return field{}, false
 	}
-	if f := topics[0]; len(topics) > 1 || !named(f) && !wordsOf("member membership constituent component composition").in(t.Bare) {
+	if f := topics[0]; len(topics) > 1 || !named(f) && !colkind.Words("member-table").In(t.Bare) {
 		r.ask("should each %s of %s become a topic?", f.name, t.Name)
 	}
 	return topics[0], true
@@ -54,9 +55,11 @@ func addMembers(r *rows, topic field) {
 			r.ask("%q cannot be the name of a topic. Which column has short names without commas and semicolons?", name)
 		}
 	}
-	ends := r.matching(func(f field) bool { return f.isDate() && (endWords.in(f.name) || wordsOf("last").in(f.name)) })
+	ends := r.matching(func(f field) bool {
+		return f.isDate() && (colkind.Words("end").In(f.name) || colkind.Words("last-day").In(f.name))
+	})
 	starts := r.matching(func(f field) bool {
-		return f.isDate() && (startWords.in(f.name) || wordsOf("first").in(f.name)) && !endWords.in(f.name)
+		return f.isDate() && (colkind.Words("start").In(f.name) || colkind.Words("first-day").In(f.name)) && !colkind.Words("end").In(f.name)
 	})
 	if len(starts) == 1 {
 		r.set("member-from", r.output(query.Day(starts[0].Expr), starts[0].name), "the first day in")
@@ -65,9 +68,9 @@ func addMembers(r *rows, topic field) {
 		r.set("member-to", r.output(query.Day(ends[0].Expr), ends[0].name), checkMark+"the first day out; if it is the last day in, add a day in a query")
 	}
 	dates := keep(r.fields, func(f field) bool {
-		return f.isDate() && !isDeclared(f) || f.Class == schema.Other && !idWords.ends(f.name)
+		return f.isDate() && !isDeclared(f) || f.Class == schema.Other && !colkind.Words("id").Ends(f.name)
 	})
-	flag := cmp.Or(retiredColumn(r.table()), best(r.table(), roleOf("iscurrent current action change"), func(*schema.Column) bool { return true }))
+	flag := cmp.Or(retiredColumn(r.table()), best(r.table(), colkind.Names("member-flag"), func(*schema.Column) bool { return true }))
 	switch {
 	case len(starts) == 1 && len(ends) == 1:
 	case len(starts) > 1 || len(ends) > 1 || len(dates) > len(starts)+len(ends) || len(starts) == 1 && starts[0].keyed:

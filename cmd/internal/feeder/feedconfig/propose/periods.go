@@ -6,22 +6,17 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/detect"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
-)
-
-var (
-	periodWords = wordsOf("period per prd quarter qtr q fq fp fiscal statement stmt")
-	quarterRole = roleOf("fiscalquarter fiscalqtr fq fqtr quarter qtr quarterno quarternum quarternumber")
 )
 
 // endsPeriod reports whether a field is named as the last day of the period that a row describes.
 func (f field) endsPeriod() bool {
-	rest := slices.DeleteFunc(split(f.name), wordsOf("date dt day on at of").has)
-	if wordsOf("end ending ended").in(f.name) {
-		return dateRole.Rank(f.name) >= 0 || periodWords.in(f.name) && !wordsOf("year next").in(f.name)
+	rest := slices.DeleteFunc(colkind.Split(f.name), colkind.Words("date-filler").Has)
+	if colkind.Words("period-end").In(f.name) {
+		return colkind.Names("table-date").Has(f.name) || colkind.Words("period").In(f.name) && !colkind.Words("other-period").In(f.name)
 	}
-	return f.isDate() && len(rest) == 1 && periodWords.has(rest[0])
+	return f.isDate() && len(rest) == 1 && colkind.Words("period").Has(rest[0])
 }
 
 // addDeclared selects the date of publication, or names a date that may have been misread.
@@ -30,16 +25,16 @@ func (r *reports) addDeclared() {
 	if len(declared) == 0 {
 		declared = r.matching(r.followsPeriod)
 	}
-	if declared = preferRole(prefer(declared, field.isKeyed), detect.DeclareDate); len(declared) > 0 {
+	if declared = preferRole(prefer(declared, field.isKeyed), colkind.Names("declare-date")); len(declared) > 0 {
 		r.declared = &declared[0]
 		r.identify("declare-date", declared[0])
 		return
 	}
-	others := r.matching(func(f field) bool { return f.isDate() && !startWords.in(f.name) })
-	ends := keep(others, func(f field) bool { return f.endsPeriod() || endWords.in(f.name) })
-	if len(ends) > 0 && !r.date.endsPeriod() && !startWords.in(r.date.name) {
+	others := r.matching(func(f field) bool { return f.isDate() && !colkind.Words("start").In(f.name) })
+	ends := keep(others, func(f field) bool { return f.endsPeriod() || colkind.Words("end").In(f.name) })
+	if len(ends) > 0 && !r.date.endsPeriod() && !colkind.Words("start").In(r.date.name) {
 		r.check("if a row describes the period up to %s, make that the date, and %s the declare-date.", ends[0].name, r.date.name)
-	} else if others = keep(others, func(f field) bool { return !endWords.in(f.name) }); len(others) > 0 {
+	} else if others = keep(others, func(f field) bool { return !colkind.Words("end").In(f.name) }); len(others) > 0 {
 		r.check("a report counts as known on its %s. If %s says when it was published, make that the declare-date.", r.date.name, others[0].name)
 	}
 }
@@ -48,7 +43,7 @@ func (r *reports) addDeclared() {
 // also mean the end of the period, so the field must be later than that in every row that has it.
 func (r *reports) followsPeriod(f field) bool {
 	if !f.isDate() || f.endsPeriod() || !r.date.isDate() || !r.date.endsPeriod() ||
-		!wordsOf("report reportdate reporting rpt earning result").in(f.name) || wordsOf("next expected").in(f.name) {
+		!colkind.Words("report").In(f.name) || colkind.Words("future").In(f.name) {
 		return false
 	}
 	q := r.q.Select()
@@ -59,11 +54,11 @@ func (r *reports) followsPeriod(f field) bool {
 // addQuarter derives the report type from the number of a quarter, and returns its series. It
 // returns nil unless every row has a number from 1 to 4, since others often stand for a year.
 func (r *reports) addQuarter() protocol.Series {
-	numbers := r.matching(func(f field) bool { return f.Class == schema.Integer && quarterRole.Rank(f.name) >= 0 })
+	numbers := r.matching(func(f field) bool { return f.Class == schema.Integer && colkind.Names("quarter").Has(f.name) })
 	if len(numbers) == 0 || !r.date.endsPeriod() {
 		return nil
 	}
-	f := preferRole(numbers, quarterRole)[0]
+	f := preferRole(numbers, colkind.Names("quarter"))[0]
 	if !r.probes.Nulls(r.q, query.Format("CASE WHEN %s BETWEEN 1 AND 4 THEN 1 END", f.Expr)).RuledOut() {
 		return nil
 	}

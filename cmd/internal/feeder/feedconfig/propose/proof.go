@@ -6,12 +6,13 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // prove comments the section out unless every row has a date, and no two rows share an identity.
 func (r *reports) prove() {
-	if periodRole.Rank(r.date.name) >= 0 && r.date.Class == schema.Integer && (r.get("report-type") != "" ||
-		len(r.matching(func(f field) bool { return periodRole.Rank(f.name) >= 0 })) > 0) {
+	if colkind.Names("period-part").Has(r.date.name) && r.date.Class == schema.Integer && (r.get("report-type") != "" ||
+		len(r.matching(func(f field) bool { return colkind.Names("period-part").Has(f.name) })) > 0) {
 		r.ask("%s is only a part of a period's name. On which day does each period end?", r.date.name)
 	}
 	r.provePresent(r.date)

@@ -18,6 +18,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/replication"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
 
@@ -109,7 +110,7 @@ func (p *proposal) addSubjects(t *schema.Table) (choice string, err error) {
 	case len(t.Keys) > 0 && t.Keys[0].Where == "":
 		id = t.Keys[0].Columns
 	default:
-		id = []*schema.Column{best(t, slices.Concat(roleOf("id"), subjectRole), canBeKey)}
+		id = []*schema.Column{best(t, colkind.Names("table-id"), canBeKey)}
 		if id[0] == nil || !p.probes.IsKey(t, id) {
 			id = nil
 		}
@@ -177,7 +178,7 @@ func (p *proposal) complete(r *rows) bool {
 		addMembers(r, topic)
 	case len(valuesOf(t)) == 0:
 		return false
-	case len(dates) > 0 && (!r.isSingle() || dateRole.Rank(dates[0].name) >= 0):
+	case len(dates) > 0 && (!r.isSingle() || colkind.Names("table-date").Has(dates[0].name)):
 		addReports(r)
 	case !linked && tickerOf(t) == nil:
 		return false

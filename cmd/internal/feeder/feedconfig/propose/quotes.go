@@ -6,12 +6,13 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // quoteTime returns the time in a table of latest quotes; false = it is another kind of table.
 func (r *rows) quoteTime() (field, bool) {
 	times := r.matching(func(f field) bool {
-		return (f.Class == schema.Instant || f.Class == schema.LocalTime) && !wordsOf("created inserted").in(f.name)
+		return (f.Class == schema.Instant || f.Class == schema.LocalTime) && !colkind.Words("created").In(f.name)
 	})
 	if lastOf(r.table()) == nil {
 		return field{}, false
@@ -22,17 +23,17 @@ func (r *rows) quoteTime() (field, bool) {
 	if len(times) == 0 {
 		return field{}, false
 	}
-	times = prefer(prefer(times, func(f field) bool { return !auditWords.in(f.name) }),
+	times = prefer(prefer(times, func(f field) bool { return !colkind.Words("audit").In(f.name) }),
 		func(f field) bool {
-			return wordsOf("quote quoted trade traded price").in(f.name) || venueWords.in(f.name)
+			return colkind.Words("quote-time").In(f.name) || colkind.Words("venue").In(f.name)
 		})
-	return times[0], r.isSingle() || !times[0].keyed && wordsOf("latest last current live quote snapshot realtime").in(r.table().Bare) &&
+	return times[0], r.isSingle() || !times[0].keyed && colkind.Words("quote-table").In(r.table().Bare) &&
 		r.probes.Duplicates(r.q, r.identity...).RuledOut()
 }
 
 // hasUnixSeconds reports whether a field has times as numbers of ten digits.
 func (r *rows) hasUnixSeconds(f field) bool {
-	if f.Class != schema.Integer || !wordsOf("at ts time timestamp epoch unix").in(f.name) {
+	if f.Class != schema.Integer || !colkind.Words("clock").In(f.name) {
 		return false
 	}
 	v := r.probes.Values(r.q, f.Expr)
@@ -48,7 +49,7 @@ func barsFor(quotes *rows, sections []*section) (bars []*section) {
 			s.get("declare-date")+s.get("report-type")+s.get("indicator") != "" || s.get("references") != quotes.get("references") {
 			continue
 		}
-		weight := weigh(!wordsOf("adj adjusted archive old backup staging").in(s.table().Bare), strings.Contains(fold(price.Name), "clos"), true)
+		weight := weigh(!colkind.Words("secondary-table").In(s.table().Bare), strings.Contains(colkind.Fold(price.Name), "clos"), true)
 		if weight > most {
 			bars, most = nil, weight
 		}
@@ -138,7 +139,7 @@ func completeBars(bars *section, r *rows, when field, values []string, zoneTag s
 
 // measure returns what a column of quotes or bars measures: the same for day_volume and vol.
 func measure(name string) string {
-	rest := slices.DeleteFunc(split(name), wordsOf("day daily today session total cum cumulative price px").has)
+	rest := slices.DeleteFunc(colkind.Split(name), colkind.Words("measure-filler").Has)
 	word := strings.Join(rest, "")
 	return cmp.Or(map[string]string{"o": "open", "h": "high", "l": "low", "v": "volume", "vol": "volume"}[word], word)
 }

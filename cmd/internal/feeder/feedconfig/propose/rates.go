@@ -7,6 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // ratePrefix keeps currencies apart from plain tickers, of which USD is one.
@@ -16,9 +17,9 @@ const ratePrefix = "'fx:'"
 func currenciesOf(t *schema.Table) []*schema.Column {
 	return slices.DeleteFunc(slices.Clone(t.Columns), func(c *schema.Column) bool {
 		if l := t.LinkOf(c); l != nil {
-			return !currencyWords.ends(noun(l.To))
+			return !colkind.Words("currency").Ends(noun(l.To))
 		}
-		return !isText(c) || !currencyWords.in(c.Name) && !wordsOf("base quote").has(fold(c.Name))
+		return !isText(c) || !colkind.Words("currency").In(c.Name) && !colkind.Words("pair-side").Has(colkind.Fold(c.Name))
 	})
 }
 
@@ -26,7 +27,7 @@ func currenciesOf(t *schema.Table) []*schema.Column {
 func (f *family) hasRates(t *schema.Table) bool {
 	currencies := currenciesOf(t)
 	return len(currencies) > 0 && !f.has(t) && f.linkOf(t) == nil && tickerOf(t) == nil && isDated(t) &&
-		(wordsOf("fx forex rate").in(t.Bare) || t.InKey(currencies...) && len(valuesOf(t)) == 1)
+		(colkind.Words("rate-table").In(t.Bare) || t.InKey(currencies...) && len(valuesOf(t)) == 1)
 }
 
 // rate says how a table of exchange rates gives the price of one unit of each currency.
@@ -45,14 +46,14 @@ func isDollar(code query.Expr) query.Expr { return query.Format("%s = 'USD'", co
 
 // isPerDollar reports whether the name of a rate says that it is the units that one dollar buys.
 func isPerDollar(name string) bool {
-	return slices.ContainsFunc(wordsOf("perusd perdollar fromusd usdto"), func(part string) bool { return strings.Contains(fold(name), part) })
+	return slices.ContainsFunc(colkind.Words("per-dollar"), func(part string) bool { return strings.Contains(colkind.Fold(name), part) })
 }
 
 // attachRates makes each currency a subject.
 func (r *rows) attachRates(f *family) {
 	t := r.table()
 	values := valuesOf(t)
-	c := cmp.Or(best(t, roleOf("usd rate mid midrate close"), func(c *schema.Column) bool { return slices.Contains(values, c) }), values[0])
+	c := cmp.Or(best(t, colkind.Names("rate"), func(c *schema.Column) bool { return slices.Contains(values, c) }), values[0])
 	r.owner = currenciesOf(t)
 	r.rate = &rate{code: r.resolve(r.q.Base, r.owner[0]).Expr, price: query.Number(r.q.Base.Column(c)), name: c.Name}
 	if len(r.owner) > 1 {
@@ -82,7 +83,7 @@ func (r *rows) attachRates(f *family) {
 // that of USD/JPY is inverted, unless the table has pairs in both directions.
 func (r *rows) keepDollarPairs() {
 	base, quote := r.rate.code, r.resolve(r.q.Base, r.owner[1]).Expr
-	if wordsOf("quote to counter target").in(r.owner[0].Name) {
+	if colkind.Words("quote-currency").In(r.owner[0].Name) {
 		base, quote = quote, base
 	}
 	against := func(code, other query.Expr) []string {

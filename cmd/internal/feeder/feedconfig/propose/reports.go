@@ -11,7 +11,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/internal/base/spanname"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/detect"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -24,21 +24,21 @@ type reports struct {
 }
 
 func isDeclared(f field) bool {
-	return detect.DeclareDate.Rank(f.name) >= 0 || declaredWords.in(f.name)
+	return colkind.Names("declare-date").Has(f.name) || colkind.Words("declared").In(f.name)
 }
 
 // reportDates returns the fields that are equally likely to have the report date.
 func (r *rows) reportDates() []field {
-	dates := r.matching(func(f field) bool { return f.isDate() && !retiredWords.in(f.name) })
+	dates := r.matching(func(f field) bool { return f.isDate() && !colkind.Words("retired").In(f.name) })
 	if !slices.ContainsFunc(dates, func(f field) bool { return !isDeclared(f) }) {
-		dates = append(dates, r.matching(func(f field) bool { return canBeKey(f.Column) && dateRole.Rank(f.name) >= 0 })...)
+		dates = append(dates, r.matching(func(f field) bool { return canBeKey(f.Column) && colkind.Names("table-date").Has(f.name) })...)
 	}
 	dates = prefer(dates, func(f field) bool { return !isDeclared(f) })
-	dates = prefer(dates, func(f field) bool { return f.Class != schema.Text || typeRole.Rank(f.name) < 0 })
-	dates = prefer(dates, func(f field) bool { return !wordsOf("start begin pay paid payable payment record").in(f.name) })
-	dates = prefer(prefer(dates, field.isKeyed), func(f field) bool { return wordsOf("ex exdate").in(f.name) })
+	dates = prefer(dates, func(f field) bool { return f.Class != schema.Text || !colkind.Names("table-report-type").Has(f.name) })
+	dates = prefer(dates, func(f field) bool { return !colkind.Words("secondary-date").In(f.name) })
+	dates = prefer(prefer(dates, field.isKeyed), func(f field) bool { return colkind.Words("ex-date").In(f.name) })
 	// Beside the end of a period, report_date is often the day of publication.
-	return preferRole(prefer(dates, field.endsPeriod), dateRole)
+	return preferRole(prefer(dates, field.endsPeriod), colkind.Names("table-date"))
 }
 
 // addReports completes the section of a table that has report dates.
@@ -73,21 +73,21 @@ func addReports(of *rows) {
 	if len(series) > 0 {
 		r.note("For ttm, name the totals of a period: kamaitachi catalog set -table %s INDICATOR=flow (=ytd if they add up over the year).", r.name)
 	}
-	if units := r.matching(func(f field) bool { return f.isText() && currencyWords.in(f.name) }); len(units) > 0 && r.get("references") != "" {
+	if units := r.matching(func(f field) bool { return f.isText() && colkind.Words("currency").In(f.name) }); len(units) > 0 && r.get("references") != "" {
 		r.check("amounts stay in the %s of their row, which may differ from that of the subject's prices.", units[0].name)
 	}
 }
 
 // addType selects the report type, if there is one, and returns its series.
 func (r *reports) addType() protocol.Series {
-	named := func(f field) bool { return typeRole.Rank(f.name) >= 0 }
+	named := func(f field) bool { return colkind.Names("table-report-type").Has(f.name) }
 	types, partial := map[string][]string{}, map[string]bool{}
 	spans := func(f field) bool {
 		series, unknown := seriesOf(types[f.SQL])
 		return len(series) > len(unknown)
 	}
 	fields := r.matching(func(f field) bool {
-		if !f.isText() || !named(f) && !f.keyed && !calendarWords.in(f.name) && !kindWords.in(f.name) {
+		if !f.isText() || !named(f) && !f.keyed && !colkind.Words("calendar").In(f.name) && !colkind.Words("kind").In(f.name) {
 			return false
 		}
 		types[f.SQL] = f.Column.Labels
@@ -102,7 +102,7 @@ func (r *reports) addType() protocol.Series {
 	if len(fields) == 0 {
 		return r.addSpan()
 	}
-	f := preferRole(prefer(prefer(fields, field.isKeyed), spans), typeRole)[0]
+	f := preferRole(prefer(prefer(fields, field.isKeyed), spans), colkind.Names("table-report-type"))[0]
 	r.identify("report-type", f)
 	series, unknown := seriesOf(types[f.SQL])
 	if len(series) == 0 || len(unknown) > 0 {
@@ -120,7 +120,9 @@ func (r *reports) addSpan() protocol.Series {
 		if series := r.addQuarter(); series != nil {
 			return series
 		}
-		if hints := r.matching(func(f field) bool { return periodRole.Rank(f.name) >= 0 || f.isDate() && startWords.in(f.name) }); len(hints) > 0 {
+		if hints := r.matching(func(f field) bool {
+			return colkind.Names("period-part").Has(f.name) || f.isDate() && colkind.Words("start").In(f.name)
+		}); len(hints) > 0 {
 			r.check("no column names a report type, so all rows count as equally long periods. If years and quarters are mixed, select a report-type.")
 		}
 		return nil
@@ -171,10 +173,13 @@ func seriesOf(types []string) (series protocol.Series, unknown []string) {
 // addIndicator selects the name and the value of a table in long format, if it is one.
 func (r *reports) addIndicator() bool {
 	values := valuesOf(r.table())
-	named := func(f field) bool { return indicatorRole.Rank(f.name) >= 0 || indicatorRole.Rank(stem(f.name)) >= 0 }
-	value := best(r.table(), detect.Value, func(c *schema.Column) bool { return slices.Contains(values, c) })
+	named := func(f field) bool {
+		return colkind.Names("table-indicator").Has(f.name) || colkind.Names("table-indicator").Has(colkind.Stem(f.name))
+	}
+	value := best(r.table(), colkind.Names("value"), func(c *schema.Column) bool { return slices.Contains(values, c) })
 	labels := prefer(r.matching(func(f field) bool {
-		return f.isText() && (named(f) || f.keyed && value != nil && len(values) == 1 && !lookupWords.in(f.name) && !calendarWords.in(f.name) &&
+		return f.isText() && (named(f) || f.keyed && value != nil && len(values) == 1 && !colkind.Words("lookup").In(f.name) &&
+			!colkind.Words("calendar").In(f.name) &&
 			slices.Contains(r.table().Columns, f.via) && !r.table().IsUnique(f.via))
 	}), named)
 	if len(values) == 1 {
@@ -183,7 +188,7 @@ func (r *reports) addIndicator() bool {
 	if len(labels) == 0 || value == nil {
 		return false
 	}
-	label := preferRole(prefer(labels, field.isKeyed), indicatorRole)[0]
+	label := preferRole(prefer(labels, field.isKeyed), colkind.Names("table-indicator"))[0]
 	if label.link != nil && label.Source.Table == label.link.To {
 		r.filter(label.Source)
 	}
@@ -220,7 +225,7 @@ func (r *reports) addCadence(hasSeries bool) {
 		r.set("cadence", "quarter", "")
 	case cadence != protocol.CadenceUnknown:
 		r.set("cadence", cadence.String(), "")
-	case wordsOf("day trade daily").in(r.date.name+" "+r.table().Bare) || closeOf(r.table()) != nil || !r.enabled() && r.declared == nil:
+	case colkind.Words("daily").In(r.date.name+" "+r.table().Bare) || closeOf(r.table()) != nil || !r.enabled() && r.declared == nil:
 		r.set("cadence", "day", checkMark+"too few rows to tell: quarter, month or day")
 	default:
 		r.set("cadence", "quarter", checkMark+"too few rows to tell: quarter, month or day")

@@ -7,7 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/detect"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // rows is the section of a table whose rows belong to subjects.
@@ -71,7 +71,7 @@ func (r *rows) setSubject(parts []query.Expr, name string) {
 // attachByName handles a table from which no link leads to the subjects.
 func (r *rows) attachByName(f *family) bool {
 	t := r.table()
-	ticker := best(t, subjectRole, canBeKey)
+	ticker := best(t, colkind.Names("table-subject"), canBeKey)
 	if f.hasRates(t) {
 		r.attachRates(f)
 		return true
@@ -83,7 +83,9 @@ func (r *rows) attachByName(f *family) bool {
 	}
 	r.owner = []*schema.Column{ticker}
 	parts := r.q.Base.Columns(r.owner)
-	if venue := t.Find(func(c *schema.Column) bool { return venueWords.ends(stem(c.Name)) && t.InKey(c, ticker) }); venue != nil {
+	if venue := t.Find(func(c *schema.Column) bool {
+		return colkind.Words("venue").Ends(colkind.Stem(c.Name)) && t.InKey(c, ticker)
+	}); venue != nil {
 		r.owner = append(r.owner, venue)
 		parts = slices.Insert(parts, 0, r.resolve(r.q.Base, venue).Expr)
 	}
@@ -95,7 +97,8 @@ func (r *rows) attachByName(f *family) bool {
 func (r *rows) attachElsewhere(f *family) bool {
 	t := r.table()
 	refers := func(c *schema.Column) bool {
-		return !t.IsUnique(c) && !c.Class.IsTime() && !calendarWords.in(c.Name) && (c.Foreign || idWords.ends(c.Name) || isText(c) && t.InKey(c))
+		return !t.IsUnique(c) && !c.Class.IsTime() && !colkind.Words("calendar").In(c.Name) &&
+			(c.Foreign || colkind.Words("id").Ends(c.Name) || isText(c) && t.InKey(c))
 	}
 	c := cmp.Or(t.Find(func(c *schema.Column) bool { return refers(c) && t.InKey(c) }), t.Find(refers))
 	if c == nil || !isDated(t) {
@@ -105,7 +108,7 @@ func (r *rows) attachElsewhere(f *family) bool {
 	if f.table != nil {
 		others = f.table.Name
 	}
-	r.ask("no key joins %s to %s. Should each %s become a subject?", t.Name, others, stem(c.Name))
+	r.ask("no key joins %s to %s. Should each %s become a subject?", t.Name, others, colkind.Stem(c.Name))
 	r.owner = []*schema.Column{c}
 	r.setSubject([]query.Expr{r.resolve(r.q.Base, c).Expr}, "subject")
 	return true
@@ -147,9 +150,9 @@ func (r *rows) gatherCalendar(from *query.Source, l *schema.Link) {
 	add := func(c *schema.Column, name string) {
 		r.fields = append(r.fields, field{Expr: joined.Column(c), name: name, via: l.Columns[0], keyed: l.InKey()})
 	}
-	if !wordsOf("period quarter month").ends(noun(t)) {
+	if !colkind.Words("period-table").Ends(noun(t)) {
 		add(cmp.Or(t.Find(func(c *schema.Column) bool { return isDate(c) && t.IsUnique(c) }),
-			best(t, roleOf("date fulldate calendardate day"), isDate), t.Find(isDate)), linkName(l))
+			best(t, colkind.Names("calendar-day"), isDate), t.Find(isDate)), linkName(l))
 		return
 	}
 	for _, c := range t.Columns {
@@ -160,7 +163,7 @@ func (r *rows) gatherCalendar(from *query.Source, l *schema.Link) {
 }
 
 func (f field) isDate() bool {
-	return f.Class.IsTime() && !auditWords.in(f.name) && !deletedWords.in(f.name)
+	return f.Class.IsTime() && !colkind.Words("audit").In(f.name) && !colkind.Words("deleted").In(f.name)
 }
 
 func (f field) isText() bool { return f.Class == schema.Text }
@@ -185,7 +188,7 @@ func prefer(fields []field, meets func(field) bool) []field {
 }
 
 // preferRole returns the field with the most telling name, or all if none has the role.
-func preferRole(fields []field, role detect.Role) []field {
+func preferRole(fields []field, role colkind.Role) []field {
 	name := role.Best(fieldNames(fields))
 	return prefer(fields, func(f field) bool { return f.name == name })
 }

@@ -3,6 +3,7 @@ package propose
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -91,6 +92,8 @@ func (s *section) outputAs(e query.Expr, name string) string {
 
 // maxIdentifier is the number of bytes after which PostgreSQL cuts a name.
 const maxIdentifier = 63
+
+var notInWord = regexp.MustCompile(`[^\pL\pN]+`)
 
 // freeName returns a name of letters, digits and underscores that is not taken.
 func freeName(text string, taken func(string) bool) string {

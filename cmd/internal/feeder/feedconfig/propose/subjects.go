@@ -8,7 +8,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/detect"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // describer writes the feed of subjects.
@@ -31,7 +31,7 @@ type lookup struct {
 // describeSubjects fills the section of a family's table.
 func describeSubjects(s *section, f *family, tables []*schema.Table) {
 	d := &describer{section: s, family: f, tables: tables, own: []*query.Source{s.q.Base}}
-	s.withdraws = f.table.Find(func(c *schema.Column) bool { return strings.Contains(fold(c.Name), "delist") }) != nil
+	s.withdraws = f.table.Find(func(c *schema.Column) bool { return strings.Contains(colkind.Fold(c.Name), "delist") }) != nil
 	d.joinOwners()
 	d.joinLookups()
 	id, key := s.q.Composite(s.q.Base.Columns(f.id)), d.key()
@@ -109,7 +109,7 @@ func (d *describer) joinLookups() {
 }
 
 // find returns the nearest own column with a role.
-func (d *describer) find(role detect.Role, fits func(*schema.Column) bool) (query.Expr, bool) {
+func (d *describer) find(role colkind.Role, fits func(*schema.Column) bool) (query.Expr, bool) {
 	for _, s := range d.own {
 		if c := best(s.Table, role, fits); c != nil {
 			return s.Column(c), true
@@ -124,19 +124,19 @@ func (d *describer) addAttributes() {
 	}
 	for _, a := range []struct {
 		name string
-		role detect.Role
+		role colkind.Role
 		fits func(*schema.Column) bool
 	}{
-		{"listing_date", listedRole, func(c *schema.Column) bool { return isDate(c) || c.Name == "listing_date" }},
-		{"status", roleOf("status"), func(c *schema.Column) bool { return canBeKey(c) && !c.Foreign }},
-		{"category", roleOf("category"), func(c *schema.Column) bool { return canBeKey(c) && !c.Foreign }},
-		{"topics", roleOf("topics"), func(c *schema.Column) bool { return !isNumber(c) }},
+		{"listing_date", colkind.Names("listed"), func(c *schema.Column) bool { return isDate(c) || c.Name == "listing_date" }},
+		{"status", colkind.Role{"status"}, func(c *schema.Column) bool { return canBeKey(c) && !c.Foreign }},
+		{"category", colkind.Role{"category"}, func(c *schema.Column) bool { return canBeKey(c) && !c.Foreign }},
+		{"topics", colkind.Role{"topics"}, func(c *schema.Column) bool { return !isNumber(c) }},
 	} {
 		if e, found := d.find(a.role, a.fits); found {
 			d.outputAs(query.Day(e), a.name)
 		}
 	}
-	if e, found := d.find(yearEndRole, isNumber); found {
+	if e, found := d.find(colkind.Names("year-end"), isNumber); found {
 		noMonth := func(text string) bool {
 			month, err := strconv.Atoi(text)
 			return err != nil || month < 1 || month > 12
@@ -153,11 +153,11 @@ func (d *describer) addAttributes() {
 func codeOf(t *schema.Table) *schema.Column {
 	name := nameOf(t)
 	unique := func(c *schema.Column) bool {
-		return isText(c) && c != name && t.IsUnique(c) && !idWords.ends(c.Name) && !proseWords.in(c.Name)
+		return isText(c) && c != name && t.IsUnique(c) && !colkind.Words("id").Ends(c.Name) && !colkind.Words("prose").In(c.Name)
 	}
-	return cmp.Or(best(t, codeRole, unique), t.Find(unique), best(t, codeRole, isText), name,
+	return cmp.Or(best(t, colkind.Names("code"), unique), t.Find(unique), best(t, colkind.Names("code"), isText), name,
 		t.Find(func(c *schema.Column) bool {
-			return isText(c) && (fold(c.Name) == fold(noun(t)) || t.IsUnique(c) || len(t.Columns) == 2)
+			return isText(c) && (colkind.Fold(c.Name) == colkind.Fold(noun(t)) || t.IsUnique(c) || len(t.Columns) == 2)
 		}))
 }
 

@@ -10,12 +10,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// proseWords name free text, and other texts by which nobody selects subjects.
-var proseWords = wordsOf("description desc descr note comment remark summary bio about overview profile text body memo reason detail " +
-	"headline slogan tagline address street url website homepage logo phone fax email hash token json by")
 
 // Lengths of tags, in characters.
 const (
@@ -37,10 +34,11 @@ func (d *describer) addTags() {
 		for _, c := range s.Table.Columns {
 			e := s.Column(c)
 			switch l := s.Table.LinkOf(c); {
-			case isDate(c) && delistedRole.Rank(c.Name) >= 0:
+			case isDate(c) && colkind.Names("delisted").Has(c.Name):
 				d.tag(query.Day(e), c.Name, s)
-			case !isText(c) && c.Class != schema.List || d.selects(e) || isMarker(c) || l != nil || idWords.ends(c.Name):
-			case nameRole.Rank(c.Name) < 0 && d.isTag(e, lookupWords.in(c.Name) || zoneWords.in(c.Name) || s.Table.InKey(c) && c == tickerOf(s.Table)):
+			case !isText(c) && c.Class != schema.List || d.selects(e) || isMarker(c) || l != nil || colkind.Words("id").Ends(c.Name):
+			case !colkind.Names("table-name").Has(c.Name) &&
+				d.isTag(e, colkind.Words("lookup").In(c.Name) || colkind.Words("zone").In(c.Name) || s.Table.InKey(c) && c == tickerOf(s.Table)):
 				d.tag(e, c.Name, s)
 			default:
 				skipped = append(skipped, c.Name)
@@ -67,7 +65,7 @@ func (d *describer) addTags() {
 func (d *describer) addLabel(l lookup) {
 	name, code := linkName(l.link), codeOf(l.Table)
 	label := cmp.Or(nameOf(l.Table), code)
-	if kind := noun(l.Table); venueWords.ends(kind) || currencyWords.in(kind) || kind == "country" {
+	if kind := noun(l.Table); colkind.Words("venue").Ends(kind) || colkind.Words("currency").In(kind) || kind == "country" {
 		label = code
 	}
 	if l.link.From == l.link.To {
@@ -82,7 +80,8 @@ func (d *describer) addLabel(l lookup) {
 func (d *describer) addCategories(l lookup) {
 	code, title := codeOf(l.Table), nameOf(l.Table)
 	for _, c := range l.Table.Columns {
-		classifies := zoneWords.in(c.Name) || lookupWords.in(c.Name) && !words(split(noun(l.Table))).ends(stem(c.Name))
+		classifies := colkind.Words("zone").In(c.Name) ||
+			colkind.Words("lookup").In(c.Name) && !colkind.WordSet(colkind.Split(noun(l.Table))).Ends(colkind.Stem(c.Name))
 		if isText(c) && !c.Foreign && c != code && c != title && l.link.From != l.link.To && classifies && d.isTag(l.Column(c), true) {
 			d.tag(l.Column(c), c.Name, l.Source)
 		}
@@ -101,13 +100,13 @@ func (d *describer) tag(e query.Expr, name string, of *query.Source) {
 // of an issuer.
 func (d *describer) chooseMarketTags() {
 	f, tags := d.family, slices.Clone(d.tags)
-	weight := func(t tag) int { return weigh(t.of == d.q.Base, venueWords.ends(noun(t.of.Table))) }
+	weight := func(t tag) int { return weigh(t.of == d.q.Base, colkind.Words("venue").Ends(noun(t.of.Table))) }
 	slices.SortStableFunc(tags, func(a, b tag) int { return weight(b) - weight(a) })
 	for _, t := range tags {
-		if f.zoneTag == "" && zoneWords.in(t.Name) && d.hasZones(t.Expr) {
+		if f.zoneTag == "" && colkind.Words("zone").In(t.Name) && d.hasZones(t.Expr) {
 			f.zoneTag = t.Name
 		}
-		if f.rateTag == "" && currencyWords.in(t.Name) && !wordsOf("reporting report").in(t.Name) {
+		if f.rateTag == "" && colkind.Words("currency").In(t.Name) && !colkind.Words("reporting").In(t.Name) {
 			f.rateTag = t.Name
 			if !f.qualified && slices.ContainsFunc(d.tables, f.hasRates) {
 				d.tag(d.q.Concat(query.Format(ratePrefix), t.Expr), "fx", t.of)
@@ -137,7 +136,7 @@ func (d *describer) isTag(e query.Expr, category bool) bool {
 	c := e.Column
 	if c.Labels != nil {
 		return true
-	} else if proseWords.in(c.Name) {
+	} else if colkind.Words("prose").In(c.Name) {
 		return false
 	}
 	v, longest, spaced := d.valuesIn(e), 0, false

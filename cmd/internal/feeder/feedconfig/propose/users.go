@@ -5,14 +5,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
-)
-
-var (
-	personWords   = wordsOf("user appuser customer client subscriber login account person people trader investor employee")
-	personalWords = wordsOf("user customer client watchlist watch portfolio alert favorite favourite wallet")
-	secretWords   = wordsOf("password passwd pwd ssn iban username")
-	emailWords    = wordsOf("email mail")
-	editorWords   = wordsOf("by editor creator updater modifier approver reviewer")
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // usersTables returns the tables that belong to an application's users, each with the reason.
@@ -41,15 +34,16 @@ func usersTables(tables []*schema.Table, subjects *schema.Table) map[*schema.Tab
 func namesEditor(l *schema.Link) bool {
 	t := l.From
 	pairs := slices.ContainsFunc(t.Keys, func(k schema.Key) bool { return len(k.Columns) > 1 && k.Columns[0].Foreign && k.Columns[1].Foreign })
-	public := pairs || lookupWords.ends(noun(t)) || wordsOf("index filing statement").ends(noun(t)) ||
-		isDated(t) && !wordsOf("order trade transaction position holding").ends(noun(t))
-	return editorWords.in(l.Columns[0].Name) && !l.InKey() && public
+	public := pairs || colkind.Words("lookup").Ends(noun(t)) || colkind.Words("public-table").Ends(noun(t)) ||
+		isDated(t) && !colkind.Words("trading-table").Ends(noun(t))
+	return colkind.Words("editor").In(l.Columns[0].Name) && !l.InKey() && public
 }
 
 // isMasterData reports whether a table lists entities, such as companies, that other tables
 // reference. Such a table is not personal data, even if it references a user.
 func isMasterData(t *schema.Table, tables []*schema.Table) bool {
-	return entityWords.ends(noun(t)) && !personalWords.in(t.Bare) && !personWords.in(t.Bare) && len(linksTo(t, tables)) > 0
+	return colkind.Words("entity").Ends(noun(t)) && !colkind.Words("personal").In(t.Bare) && !colkind.Words("person").In(t.Bare) &&
+		len(linksTo(t, tables)) > 0
 }
 
 func linksTo(t *schema.Table, tables []*schema.Table) (links []*schema.Link) {
@@ -64,18 +58,19 @@ func linksTo(t *schema.Table, tables []*schema.Table) (links []*schema.Link) {
 }
 
 func whyPersonal(t *schema.Table) string {
-	public := entityWords.in(t.Bare) || lookupWords.ends(noun(t))
+	public := colkind.Words("entity").In(t.Bare) || colkind.Words("lookup").Ends(noun(t))
 	if c := t.Find(func(c *schema.Column) bool {
-		refers := idWords.ends(c.Name) && t.LinkOf(c) == nil && !editorWords.in(c.Name) && stem(c.Name) != noun(t)
-		return secretWords.in(c.Name) || fold(c.Name) == "firstname" || emailWords.in(c.Name) && (!public || personWords.in(c.Name)) ||
-			refers && (personWords.ends(stem(c.Name)) || personalWords.in(c.Name) || stem(c.Name) == "owner")
+		refers := colkind.Words("id").Ends(c.Name) && t.LinkOf(c) == nil && !colkind.Words("editor").In(c.Name) && colkind.Stem(c.Name) != noun(t)
+		return colkind.Words("secret").In(c.Name) || colkind.Fold(c.Name) == "firstname" ||
+			colkind.Words("email").In(c.Name) && (!public || colkind.Words("person").In(c.Name)) ||
+			refers && (colkind.Words("person").Ends(colkind.Stem(c.Name)) || colkind.Words("personal").In(c.Name) || colkind.Stem(c.Name) == "owner")
 	}); c != nil {
 		return "it has the column " + c.Name
 	}
 	// Accounts with codes are the lines of statements. With filing dates, they are statements.
-	accounting := strings.HasSuffix(noun(t), "account") && (best(t, codeRole, isText) != nil ||
-		t.Find(func(c *schema.Column) bool { return isDate(c) && declaredWords.in(c.Name) }) != nil)
-	if personalWords.in(t.Bare) || noun(t) == "order" || personWords.ends(noun(t)) && !accounting {
+	accounting := strings.HasSuffix(noun(t), "account") && (best(t, colkind.Names("code"), isText) != nil ||
+		t.Find(func(c *schema.Column) bool { return isDate(c) && colkind.Words("declared").In(c.Name) }) != nil)
+	if colkind.Words("personal").In(t.Bare) || noun(t) == "order" || colkind.Words("person").Ends(noun(t)) && !accounting {
 		return "its name says so"
 	}
 	return ""
