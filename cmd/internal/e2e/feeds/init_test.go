@@ -32,7 +32,9 @@ const (
 	keylessBars = "CREATE TABLE t (ticker varchar(9), day date, close float8);"
 	keyedBars   = "CREATE TABLE t (ticker varchar(9), day date, close float8, PRIMARY KEY (ticker, day));"
 	earnings    = "CREATE TABLE t (ticker varchar(9), qtr_end_date date, report_date date, fiscal_qtr int, eps int);"
-	fed, asked  = "\n[feed t]", "\n; [feed t]"
+	textDates   = "CREATE TABLE t (ticker varchar(9), end_date varchar(20), ann_date varchar(20), v int);" +
+		"INSERT INTO t (ticker, end_date, ann_date) VALUES "
+	fed, asked = "\n[feed t]", "\n; [feed t]"
 )
 
 var commonProposals = map[string]proposalCase{
@@ -77,6 +79,20 @@ var commonProposals = map[string]proposalCase{
 	"an unused end of a period": {earnings + "ALTER TABLE t ADD PRIMARY KEY (ticker, report_date)", []string{"the period up to qtr_end_date"}},
 	"the quarter of a dividend": {"CREATE TABLE t (ticker varchar(9), period_end date, ex_date date, amount int)", []string{"date = ex_date"}},
 	"too many columns to list":  {keyedBars + "ALTER TABLE t ADD deleted_at date" + manyColumns(), []string{fed, "SELECT t.*", "ignore = deleted_at"}},
+
+	"text dates need no query": {textDates + "('A', '20240331', '2024-05-02 10:00:00')", []string{fed, "from = t", "declare-date = ann_date", "time-zone"}},
+	"ambiguous text dates":     {textDates + "('A', '01/02/2024', NULL)", []string{asked, "D/M/YYYY and M/D/YYYY"}},
+	"two layouts":              {textDates + "('A', '31/03/2024', '20240502')", []string{asked, "one date-layout"}},
+	"an invalid text date":     {textDates + "('A', '20240331', '20240502'), ('B', '20240331', 'soon')", []string{asked, `"soon"`}},
+	"a blank text date":        {textDates + "('A', '20240331', NULL), ('B', '', NULL)", []string{asked, "nullif(t.end_date, '') IS NOT NULL"}},
+	"revisions with integer dates": {`CREATE TABLE t (ticker varchar(9), period_end varchar(10), report_date int, rev int, v int,
+		PRIMARY KEY (ticker, period_end, rev)); INSERT INTO t VALUES ('A', '2024-03-31', 20240502, 1, 1), ('A', '2024-03-31', 20240502, 2, 2)`,
+		[]string{fed, "declare-date = report_date", "NOT EXISTS"}},
+	"a year beside a text date": {"CREATE TABLE t (ticker varchar(9), year int, meeting_date text, v int); INSERT INTO t VALUES ('A', 2023, '20240502', 1)",
+		[]string{fed, "\ndate = year"}},
+	"a year is no part of a subject": {`CREATE TABLE t (ticker varchar(9), year int, v int, PRIMARY KEY (ticker, year));
+		CREATE TABLE bars (ticker varchar(9), year int, close int); INSERT INTO t VALUES ('A', 2024, 1); INSERT INTO bars SELECT * FROM t`,
+		[]string{fed, "\ndate = year", "!dated-by"}},
 }
 
 func manyColumns() (sql string) {

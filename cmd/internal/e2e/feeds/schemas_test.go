@@ -131,6 +131,39 @@ func TestInitFeedsCompositeKeys(t *testing.T) { checkCompositeKeys(postgres(t, c
 
 func TestMariaDBInitFeedsCompositeKeys(t *testing.T) { checkCompositeKeys(mariaDB(t, compositeSchema)) }
 
+const untypedDatesSchema = `
+CREATE TABLE stocks (ticker varchar(9) PRIMARY KEY, name text, list_date int);
+CREATE TABLE daily (ticker varchar(9), trade_date varchar(8), close int, volume int, PRIMARY KEY (ticker, trade_date));
+CREATE TABLE factors (ticker varchar(9), trade_date varchar(8), factor int, PRIMARY KEY (ticker, trade_date));
+CREATE TABLE income (ticker varchar(9), end_date int, ann_date int NOT NULL, eps int, PRIMARY KEY (ticker, end_date));
+CREATE TABLE scores (ticker varchar(9), ts bigint, score int, PRIMARY KEY (ticker, ts));
+CREATE TABLE index_members (ticker varchar(9), index_code varchar(9), in_date text, out_date text);
+INSERT INTO stocks VALUES ('A', 'Alder', 20100601), ('B', 'Birch', 0);
+INSERT INTO daily VALUES ('A', '20240130', 1, 20000101), ('A', '20240131', 2, 20000102), ('B', '20240131', 3, 20000103);
+INSERT INTO factors SELECT ticker, trade_date, 4 FROM daily;
+INSERT INTO income VALUES ('A', 20230930, 0, 5), ('A', 20231231, 20240325, 6);
+INSERT INTO scores VALUES ('A', 1706659200000, 7);
+INSERT INTO index_members VALUES ('A', 'BIG', '15/01/2020', ''), ('B', 'BIG', '15/01/2020', '15/01/2024')`
+
+func checkUntypedDates(w *world) {
+	w.launch("-config", w.proposedFile())
+	w.screenEquals("SELECT 'A', 'Alder', '2010-06-01', '2024-01-31', 8, 20000102", "daily",
+		"listing_date, report_date, adjusted = close * factors.factor, volume", "-topic", "BIG")
+	w.screenEquals("SELECT 'A', 'Alder', '2024-01-31', 7", "scores", "report_date, score")
+	w.screenEquals("SELECT 'A', 'Alder', '2024-03-25', 6", "income", "declare_date, eps")
+	w.screenEquals("SELECT 'A', 'Alder', '2023-09-30', 5", "income", "report_date, eps", "-known-at", "2024-03-01")
+	w.db.Exec("UPDATE daily SET trade_date = '20240129' WHERE ticker = 'B'")
+	w.screenEquals("SELECT 'B', 'Birch', '2024-01-29', 3", "daily", "report_date, close", "-subjects", "B")
+}
+
+func TestInitFeedsTextAndIntegerDates(t *testing.T) {
+	checkUntypedDates(postgres(t, untypedDatesSchema))
+}
+
+func TestMariaDBInitFeedsTextAndIntegerDates(t *testing.T) {
+	checkUntypedDates(mariaDB(t, untypedDatesSchema))
+}
+
 func TestInitKeepsNamesAsText(t *testing.T) {
 	const table = "\"t\"\"\"\"\"\"\n;   ALTER TABLE %s\x1b\""
 	w := postgres(t, `CREATE TABLE "firms ; #" (id int PRIMARY KEY, ticker text, "LegalName" text, "Sector" text, delisted_on date);

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
 
@@ -19,6 +20,7 @@ const (
 	sampleRows = 4096
 	maxValues  = 100_000
 	valueChars = 300
+	headChars  = 40
 )
 
 // Prober runs the probes of one command. After an error of the connection, all are inconclusive.
@@ -129,12 +131,13 @@ type Values struct {
 	Texts    []string // in order
 	Rows     int      // that have these texts
 	Complete bool     // no row has another text
+	Blank    bool     // a row has "", and not NULL
 }
 
 // Values returns the texts of a column.
 func (p *Prober) Values(q *query.Query, e query.Expr) (v Values) {
 	start := query.Format(fmt.Sprintf("left(%%s, %d)", valueChars), q.Text(e))
-	rows, failure := p.run("SELECT min(c1), count(*) FROM (%s LIMIT %d) probe GROUP BY %s ORDER BY 1 LIMIT %d",
+	rows, failure := p.run("SELECT min(c1), count(*), count(c1) FROM (%s LIMIT %d) probe GROUP BY %s ORDER BY 1 LIMIT %d",
 		q.Select(start), p.Rows+1, p.db.Bytes("c1"), maxValues+1)
 	seen := 0
 	for _, row := range rows {
@@ -142,10 +145,34 @@ func (p *Prober) Values(q *query.Query, e query.Expr) (v Values) {
 		if text := strings.TrimSpace(row[0]); text != "" {
 			v.Texts = append(v.Texts, text)
 			v.Rows += number(row[1])
+		} else if number(row[2]) > 0 {
+			v.Blank = true
 		}
 	}
 	v.Complete = failure == "" && seen <= p.Rows && len(rows) <= maxValues
 	return v
+}
+
+// Head returns the texts of each of some columns in the first rows, without NULL and "". Long texts
+// are cut.
+func (p *Prober) Head(q *query.Query, columns []query.Expr) [][]string {
+	if len(columns) == 0 {
+		return nil
+	}
+	var starts []query.Expr
+	for _, e := range columns {
+		starts = append(starts, query.Format(fmt.Sprintf("left(%%s, %d)", headChars), q.Text(e)))
+	}
+	rows, _ := p.run("%s LIMIT %d", q.Select(starts...), colkind.SampleRows)
+	texts := make([][]string, len(columns))
+	for _, row := range rows {
+		for i, text := range row {
+			if text != "" {
+				texts[i] = append(texts[i], text)
+			}
+		}
+	}
+	return texts
 }
 
 // Dates returns some pairs of a subject and a date. Rows in the order of arrival may all have one

@@ -41,9 +41,9 @@ func (s *section) alive(source *query.Source) (conditions []query.Expr) {
 			if c.NotNull {
 				source.Holds = append(source.Holds, "(NOT "+name+")", "("+name+" = false)")
 			}
-		case isNumber(c):
+		case c.Type().IsNumber():
 			conditions = append(conditions, query.Format("coalesce(%s, 0) = 0", e))
-		case isText(c):
+		case c.Type() == schema.Text:
 			conditions = append(conditions, query.Format("lower(coalesce(%s, '')) IN ('', '0', 'n', 'no', 'f', 'false')", s.q.Text(e)))
 		case c.NotNull:
 			s.ask("%s.%s is never NULL. Which value marks the rows that are not deleted?", source.Table.Name, c.Name)

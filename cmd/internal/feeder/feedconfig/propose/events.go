@@ -19,6 +19,7 @@ func (r *reports) hasEvents() bool {
 // knows how they combine, so the section suggests the usual way.
 func (r *reports) addEvents() {
 	r.set("cadence", "day", "")
+	r.addLayout(r.date)
 	r.addZone()
 	kinds := r.matching(func(f field) bool { return f.isText() && colkind.Words("kind").Ends(colkind.Stem(f.name)) })
 	if len(kinds) == 0 {

@@ -67,6 +67,7 @@ func addMembers(r *rows, topic field) {
 	if len(ends) == 1 {
 		r.set("member-to", r.output(query.Day(ends[0].Expr), ends[0].name), checkMark+"the first day out; if it is the last day in, add a day in a query")
 	}
+	r.addLayout(slices.Concat(starts, ends)...)
 	dates := keep(r.fields, func(f field) bool {
 		return f.isDate() && !isDeclared(f) || f.Class == schema.Other && !colkind.Words("id").Ends(f.name)
 	})

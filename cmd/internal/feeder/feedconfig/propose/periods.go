@@ -42,13 +42,13 @@ func (r *reports) addDeclared() {
 // followsPeriod reports whether a field such as report_date is the day of publication. The name can
 // also mean the end of the period, so the field must be later than that in every row that has it.
 func (r *reports) followsPeriod(f field) bool {
-	if !f.isDate() || f.endsPeriod() || !r.date.isDate() || !r.date.endsPeriod() ||
+	if !f.isDate() || f.endsPeriod() || !r.date.isDate() || !r.date.endsPeriod() || !f.Column.CastsToDate() || !r.date.Column.CastsToDate() ||
 		!colkind.Words("report").In(f.name) || colkind.Words("future").In(f.name) {
 		return false
 	}
 	q := r.q.Select()
 	q.Where = append(q.Where, query.Format("%s IS NOT NULL", f.Expr))
-	return r.probes.Nulls(q, query.Format("CASE WHEN %s > %s THEN 1 END", query.Day(f.Expr), r.date.Expr)).RuledOut()
+	return r.probes.Nulls(q, query.Format("CASE WHEN %s > %s THEN 1 END", r.q.Date(f.Expr), r.q.Date(r.date.Expr))).RuledOut()
 }
 
 // addQuarter derives the report type from the number of a quarter, and returns its series. It

@@ -77,7 +77,7 @@ func (r *reports) keepLatestRevision() []query.Expr {
 		s = r.header
 	}
 	at := slices.IndexFunc(s.Table.Keys, func(k schema.Key) bool { return len(k.Columns) > 1 && slices.ContainsFunc(k.Columns, isRevision) })
-	if at < 0 || r.declared != nil && r.declared.Source != s {
+	if at < 0 || r.declared != nil && (r.declared.Source != s || !sortsByTime(r.declared.Column)) {
 		return nil
 	}
 	key, newer := s.Table.Keys[at].Columns, r.q.Use(s.Table)
@@ -94,7 +94,7 @@ func (r *reports) keepLatestRevision() []query.Expr {
 	replaces := append(r.alive(newer), query.Format("%s > %s", newer.Column(revision), s.Column(revision)))
 	if d := r.declared; d != nil {
 		layout := "%s < %s + INTERVAL '1' SECOND" // declare dates are stored in whole seconds
-		if d.Class == schema.Date {
+		if d.Class == schema.Date || d.Column.Dates != nil {
 			layout = "%s <= %s"
 		}
 		if !d.NotNull() {

@@ -58,6 +58,7 @@ func (p *proposal) decide(found *schema.Schema, subjects string) (f *file, err e
 			return nil, err
 		}
 	}
+	p.findDates(found.Tables)
 	f = &file{db: p.db, advice: &replication.Advice{}, links: inferLinks(found.Tables, p.probes), omitted: found.Omitted}
 	personal := usersTables(found.Tables, wanted)
 	p.tables = slices.DeleteFunc(slices.Clone(found.Tables), func(t *schema.Table) bool { return personal[t] != "" })

@@ -12,7 +12,7 @@ import (
 // quoteTime returns the time in a table of latest quotes; false = it is another kind of table.
 func (r *rows) quoteTime() (field, bool) {
 	times := r.matching(func(f field) bool {
-		return (f.Class == schema.Instant || f.Class == schema.LocalTime) && !colkind.Words("created").In(f.name)
+		return (f.Class == schema.Instant || f.Class == schema.LocalTime) && f.Column.Dates == nil && !colkind.Words("created").In(f.name)
 	})
 	if lastOf(r.table()) == nil {
 		return field{}, false
@@ -33,7 +33,7 @@ func (r *rows) quoteTime() (field, bool) {
 
 // hasUnixSeconds reports whether a field has times as numbers of ten digits.
 func (r *rows) hasUnixSeconds(f field) bool {
-	if f.Class != schema.Integer || !colkind.Words("clock").In(f.name) {
+	if f.Column.Type() != schema.Integer || !colkind.Words("clock").In(f.name) {
 		return false
 	}
 	v := r.probes.Values(r.q, f.Expr)
@@ -79,7 +79,7 @@ func addQuotes(r *rows, when field, sections []*section, zoneTag string) bool {
 	}
 	r.identity = append(r.identity, when.Expr)
 	r.set("date", stamp, "")
-	if when.Class == schema.Integer {
+	if when.Column.Type() == schema.Integer {
 		r.set("date-layout", "seconds", "")
 	}
 	r.set("cadence", "day", "")

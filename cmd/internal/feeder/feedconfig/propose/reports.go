@@ -5,7 +5,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
@@ -30,15 +29,20 @@ func isDeclared(f field) bool {
 // reportDates returns the fields that are equally likely to have the report date.
 func (r *rows) reportDates() []field {
 	dates := r.matching(func(f field) bool { return f.isDate() && !colkind.Words("retired").In(f.name) })
-	if !slices.ContainsFunc(dates, func(f field) bool { return !isDeclared(f) }) {
+	// A date without a time type needs a key or a telling name to displace a column such as year.
+	if !slices.ContainsFunc(dates, func(f field) bool {
+		return !isDeclared(f) && (f.Column.Dates == nil || f.keyed || f.endsPeriod() || colkind.Names("table-date").Has(f.name))
+	}) {
 		dates = append(dates, r.matching(func(f field) bool { return canBeKey(f.Column) && colkind.Names("table-date").Has(f.name) })...)
 	}
 	dates = prefer(dates, func(f field) bool { return !isDeclared(f) })
+	dates = prefer(dates, func(f field) bool { return f.keyed || f.Column.Dates == nil || f.Column.Dates.Form != colkind.Unseen })
 	dates = prefer(dates, func(f field) bool { return f.Class != schema.Text || !colkind.Names("table-report-type").Has(f.name) })
 	dates = prefer(dates, func(f field) bool { return !colkind.Words("secondary-date").In(f.name) })
 	dates = prefer(prefer(dates, field.isKeyed), func(f field) bool { return colkind.Words("ex-date").In(f.name) })
 	// Beside the end of a period, report_date is often the day of publication.
-	return preferRole(prefer(dates, field.endsPeriod), colkind.Names("table-date"))
+	dates = preferRole(prefer(dates, field.endsPeriod), colkind.Names("table-date"))
+	return prefer(dates, func(f field) bool { return f.Column.Dates == nil })
 }
 
 // addReports completes the section of a table that has report dates.
@@ -60,6 +64,7 @@ func addReports(of *rows) {
 		return
 	}
 	r.addDeclared()
+	r.addLayout(keep(r.fields, func(f field) bool { return r.selects(f.Expr) })...)
 	series := r.addType()
 	if r.rate != nil {
 		r.addRate()
@@ -207,13 +212,12 @@ func (r *reports) addCadence(hasSeries bool) {
 	var sample []protocol.Report
 	times := map[[2]string]string{}
 	for _, row := range r.probes.Dates(r.q, r.q.Outputs[0].Expr, r.date.Expr) {
-		text := row[1][:min(len(row[1]), len(time.DateOnly))]
-		day, err := new(cells.Layout).Parse(text)
+		day, err := dayOf(r.date.Column, row[1])
 		if err != nil {
 			r.ask("%s has the value %q. How does it become a date?", r.date.name, row[1])
 			continue
 		}
-		at := [2]string{row[0], text}
+		at := [2]string{row[0], cells.Day(day)}
 		if cmp.Or(times[at], row[1]) != row[1] {
 			r.ask("a subject has several times of %s in a day, and a table keeps one report a day. Should market-zone keep the latest?", r.date.name)
 		}

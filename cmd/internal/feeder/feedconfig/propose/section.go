@@ -111,7 +111,7 @@ func (s *section) isPlain() bool {
 	seen := map[*schema.Column]bool{}
 	for _, o := range s.q.Outputs {
 		hides := func(c *schema.Column) bool { return c != o.Column && strings.EqualFold(c.Name, o.Name) }
-		if o.Source != s.q.Base || seen[o.Column] || s.table().Find(hides) != nil {
+		if o.Source != s.q.Base || seen[o.Column] || o.Column.Blanks() != nil || s.table().Find(hides) != nil {
 			return false
 		}
 		seen[o.Column] = true
@@ -154,7 +154,7 @@ func (s *section) queryKeys() []setting {
 		switch same := s.table().Find(func(c *schema.Column) bool { return strings.EqualFold(c.Name, o.Name) }); {
 		case same == nil && o.Source != s.q.Base:
 			short.Outputs = append(short.Outputs, o)
-		case same != o.Column:
+		case same != o.Column || same.Blanks() != nil:
 			return keys
 		}
 	}

@@ -127,13 +127,13 @@ func (d *describer) addAttributes() {
 		role colkind.Role
 		fits func(*schema.Column) bool
 	}{
-		{"listing_date", colkind.Names("listed"), func(c *schema.Column) bool { return isDate(c) || c.Name == "listing_date" }},
+		{"listing_date", colkind.Names("listed"), func(c *schema.Column) bool { return isDate(c) && c.CastsToDate() || c.Name == "listing_date" }},
 		{"status", colkind.Role{"status"}, func(c *schema.Column) bool { return canBeKey(c) && !c.Foreign }},
 		{"category", colkind.Role{"category"}, func(c *schema.Column) bool { return canBeKey(c) && !c.Foreign }},
 		{"topics", colkind.Role{"topics"}, func(c *schema.Column) bool { return !isNumber(c) }},
 	} {
 		if e, found := d.find(a.role, a.fits); found {
-			d.outputAs(query.Day(e), a.name)
+			d.outputAs(d.q.ISODay(e), a.name)
 		}
 	}
 	if e, found := d.find(colkind.Names("year-end"), isNumber); found {

@@ -35,8 +35,8 @@ func (d *describer) addTags() {
 			e := s.Column(c)
 			switch l := s.Table.LinkOf(c); {
 			case isDate(c) && colkind.Names("delisted").Has(c.Name):
-				d.tag(query.Day(e), c.Name, s)
-			case !isText(c) && c.Class != schema.List || d.selects(e) || isMarker(c) || l != nil || colkind.Words("id").Ends(c.Name):
+				d.tag(d.q.ISODay(e), c.Name, s)
+			case c.Type() != schema.Text && c.Class != schema.List || d.selects(e) || isMarker(c) || l != nil || colkind.Words("id").Ends(c.Name):
 			case !colkind.Names("table-name").Has(c.Name) &&
 				d.isTag(e, colkind.Words("lookup").In(c.Name) || colkind.Words("zone").In(c.Name) || s.Table.InKey(c) && c == tickerOf(s.Table)):
 				d.tag(e, c.Name, s)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // Expr is an expression of SQL.
@@ -19,9 +20,13 @@ type Expr struct {
 	reads []*Source
 }
 
-// Column returns a column of the source's table.
+// Column returns a column of the source's table, with NULL in place of its blanks.
 func (s *Source) Column(c *schema.Column) Expr {
-	return Expr{SQL: s.Alias + "." + schema.AfterDot(s.db, c.Name), Class: c.Class, Source: s, Column: c, reads: []*Source{s}}
+	sql := s.Alias + "." + schema.AfterDot(s.db, c.Name)
+	for _, blank := range c.Blanks() {
+		sql = fmt.Sprintf("nullif(%s, '%s')", sql, blank)
+	}
+	return Expr{SQL: sql, Class: c.Class, Source: s, Column: c, reads: []*Source{s}}
 }
 
 // Columns returns several columns of the source's table.
@@ -100,9 +105,25 @@ func Number(e Expr) Expr {
 	return e
 }
 
-// Day returns a value without its time of day.
+// Date returns a column that CastsToDate as an SQL date.
+func (q *Query) Date(e Expr) Expr {
+	if e.Column.Dates == nil {
+		return Day(e)
+	}
+	return Format("CAST(left(%s, 10) AS date)", q.Text(e))
+}
+
+// ISODay returns a column that CastsToDate in the form 2024-01-31, and any other column as it is.
+func (q *Query) ISODay(e Expr) Expr {
+	if d := e.Column.Dates; !e.Column.CastsToDate() || d != nil && d.Form == colkind.ISO && !d.Timed {
+		return e
+	}
+	return q.Date(e)
+}
+
+// Day returns a value without its time of day. Text and numbers are left to the feeder.
 func Day(e Expr) Expr {
-	if e.Class == schema.LocalTime || e.Class == schema.Instant {
+	if (e.Class == schema.LocalTime || e.Class == schema.Instant) && (e.Column == nil || e.Column.Dates == nil) {
 		return Format("CAST(%s AS date)", e)
 	}
 	return e

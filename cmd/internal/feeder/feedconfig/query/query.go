@@ -121,7 +121,7 @@ func (q *Query) String() string {
 	lines := []string{"SELECT"}
 	for i, o := range q.Outputs {
 		text := " " + o.SQL
-		if o.Name != "" && (o.Column == nil || o.Column.Name != o.Name) {
+		if o.Name != "" && (o.Column == nil || o.Column.Name != o.Name || o.Column.Blanks() != nil) {
 			text += " AS " + schema.AfterAs(q.DB, o.Name)
 		}
 		if i+1 < len(q.Outputs) {

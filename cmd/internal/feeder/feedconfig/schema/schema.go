@@ -2,9 +2,11 @@
 package schema
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
 
@@ -61,6 +63,36 @@ type Column struct {
 	NotNull   bool
 	Foreign   bool // it is in a foreign key, even if that leads to an omitted table
 	Generated bool // PostgreSQL does not replicate it
+
+	Dates  *colkind.Dates // nil unless it stores dates as text or numbers
+	stored Class          // of the type of such a column
+}
+
+// SetDates gives a column of text or numbers the class of the dates that it stores.
+func (c *Column) SetDates(d *colkind.Dates) {
+	c.Dates, c.stored, c.Class = d, c.Type(), Date
+	if d.Local {
+		c.Class = LocalTime
+	} else if d.Timed {
+		c.Class = Instant
+	}
+	c.NotNull = c.NotNull && d.Blanks == nil
+}
+
+// Type returns the class of the column's SQL type, whatever it stores.
+func (c *Column) Type() Class { return cmp.Or(c.stored, c.Class) }
+
+// Blanks returns the values that stand for no date. A query reads them as NULL.
+func (c *Column) Blanks() []string {
+	if c.Dates == nil {
+		return nil
+	}
+	return c.Dates.Blanks
+}
+
+// CastsToDate reports whether the column has dates that SQL reads whatever the server's settings.
+func (c *Column) CastsToDate() bool {
+	return c.Class.IsTime() && (c.Dates == nil || c.Dates.Form == colkind.Compact || c.Dates.Form == colkind.ISO)
 }
 
 // Key is a primary key or a unique index.

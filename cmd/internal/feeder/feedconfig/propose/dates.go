@@ -1,0 +1,90 @@
+package propose
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// findDates gives a time class to the columns that store dates as text or numbers, so that every
+// later rule treats them as dates. The feeder parses such values, so they need no cast.
+func (p *proposal) findDates(tables []*schema.Table) {
+	// The keys of a calendar with typed dates stay references to it.
+	others := slices.DeleteFunc(slices.Clone(tables), isCalendar)
+	for _, t := range others {
+		q := query.New(p.db, t)
+		columns := slices.DeleteFunc(slices.Clone(t.Columns), func(c *schema.Column) bool {
+			return !mayStoreDates(c) || len(others) < len(tables) && (c.Foreign || colkind.Words("id").Ends(c.Name))
+		})
+		for i, values := range p.probes.Head(q, q.Base.Columns(columns)) {
+			c := columns[i]
+			quantity := isNumber(c) && !t.InKey(c)
+			if colkind.DatesOf(c.Name, quantity, values) == nil && (len(values) > 0 || !colkind.SuggestsDates(c.Name)) {
+				continue
+			}
+			all := p.probes.Values(q, q.Base.Column(c))
+			if all.Blank {
+				values = append(values, "")
+			}
+			if d := colkind.DatesOf(c.Name, quantity, append(values, all.Texts...)); d != nil {
+				c.SetDates(d)
+			}
+		}
+	}
+}
+
+// mayStoreDates reports whether a column is worth a sample.
+func mayStoreDates(c *schema.Column) bool {
+	return (canBeKey(c) || c.Class == schema.Number && colkind.SuggestsDates(c.Name)) && c.Labels == nil &&
+		!colkind.Words("unsampled").In(c.Name)
+}
+
+// addLayout says how the feeder reads some dates, or asks. A feed has one layout for all its dates.
+func (s *section) addLayout(dates ...field) {
+	dates = keep(dates, func(f field) bool { return f.Column.Dates != nil && f.Column.Dates.Form != colkind.Unseen })
+	layout := ""
+	for _, f := range dates {
+		switch d := f.Column.Dates; {
+		case d.Invalid != "":
+			s.ask("%s has the value %q. How does it become a date?", f.name, d.Invalid)
+		case len(d.Layouts) > 1:
+			s.ask("%s can be read as %s. Which is its date-layout?", f.name, strings.Join(d.Layouts, " and "))
+			layout = feedconfig.Undecided
+		case !slices.Equal(d.Layouts, dates[0].Column.Dates.Layouts):
+			s.ask("%s and %s are written differently, and a feed has one date-layout. Can a query convert them?", dates[0].name, f.name)
+			layout = feedconfig.Undecided
+		default:
+			layout = strings.Join(d.Layouts, "")
+		}
+	}
+	s.set("date-layout", layout, "")
+}
+
+// dayOf returns the day of a value of a column, in UTC seconds.
+func dayOf(c *schema.Column, text string) (int64, error) {
+	if c.Dates == nil || c.Dates.Form == colkind.ISO {
+		return new(cells.Layout).Parse(text[:min(len(text), len(time.DateOnly))])
+	}
+	name := ""
+	if c.Dates.Layouts != nil {
+		name = c.Dates.Layouts[0]
+	}
+	layout, err := cells.ParseLayout(name, cells.Clock{Zone: time.UTC})
+	if err != nil {
+		return 0, err
+	}
+	seconds, err := layout.Parse(strings.TrimSpace(text))
+	return protocol.DayStart(seconds), err
+}
+
+// sortsByTime reports whether SQL orders the values of a column of dates as time does.
+func sortsByTime(c *schema.Column) bool {
+	return c.Dates == nil || c.Type().IsNumber() || c.CastsToDate() && c.Class != schema.Instant
+}
