@@ -6,12 +6,13 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/query"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/feedconfig/schema"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
 )
 
 // prove comments the section out unless every row has a date, and no two rows share an identity.
 func (r *reports) prove() {
-	if periodRole.Rank(r.date.name) >= 0 && r.date.Class == schema.Integer && (r.get("report-type") != "" ||
-		len(r.matching(func(f field) bool { return periodRole.Rank(f.name) >= 0 })) > 0) {
+	if colkind.Names("period-part").Has(r.date.name) && r.date.Class == schema.Integer && (r.get("report-type") != "" ||
+		len(r.matching(func(f field) bool { return colkind.Names("period-part").Has(f.name) })) > 0) {
 		r.ask("%s is only a part of a period's name. On which day does each period end?", r.date.name)
 	}
 	r.provePresent(r.date)
@@ -76,7 +77,7 @@ func (r *reports) keepLatestRevision() []query.Expr {
 		s = r.header
 	}
 	at := slices.IndexFunc(s.Table.Keys, func(k schema.Key) bool { return len(k.Columns) > 1 && slices.ContainsFunc(k.Columns, isRevision) })
-	if at < 0 || r.declared != nil && r.declared.Source != s {
+	if at < 0 || r.declared != nil && (r.declared.Source != s || !sortsByTime(r.declared.Column)) {
 		return nil
 	}
 	key, newer := s.Table.Keys[at].Columns, r.q.Use(s.Table)
@@ -93,7 +94,7 @@ func (r *reports) keepLatestRevision() []query.Expr {
 	replaces := append(r.alive(newer), query.Format("%s > %s", newer.Column(revision), s.Column(revision)))
 	if d := r.declared; d != nil {
 		layout := "%s < %s + INTERVAL '1' SECOND" // declare dates are stored in whole seconds
-		if d.Class == schema.Date {
+		if d.Class == schema.Date || d.Column.Dates != nil {
 			layout = "%s <= %s"
 		}
 		if !d.NotNull() {

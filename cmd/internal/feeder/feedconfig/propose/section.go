@@ -3,6 +3,7 @@ package propose
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -92,6 +93,8 @@ func (s *section) outputAs(e query.Expr, name string) string {
 // maxIdentifier is the number of bytes after which PostgreSQL cuts a name.
 const maxIdentifier = 63
 
+var notInWord = regexp.MustCompile(`[^\pL\pN]+`)
+
 // freeName returns a name of letters, digits and underscores that is not taken.
 func freeName(text string, taken func(string) bool) string {
 	base := cmp.Or(strings.Trim(notInWord.ReplaceAllString(text, "_"), "_"), "unnamed")
@@ -108,7 +111,7 @@ func (s *section) isPlain() bool {
 	seen := map[*schema.Column]bool{}
 	for _, o := range s.q.Outputs {
 		hides := func(c *schema.Column) bool { return c != o.Column && strings.EqualFold(c.Name, o.Name) }
-		if o.Source != s.q.Base || seen[o.Column] || s.table().Find(hides) != nil {
+		if o.Source != s.q.Base || seen[o.Column] || o.Column.Blanks() != nil || s.table().Find(hides) != nil {
 			return false
 		}
 		seen[o.Column] = true
@@ -151,7 +154,7 @@ func (s *section) queryKeys() []setting {
 		switch same := s.table().Find(func(c *schema.Column) bool { return strings.EqualFold(c.Name, o.Name) }); {
 		case same == nil && o.Source != s.q.Base:
 			short.Outputs = append(short.Outputs, o)
-		case same != o.Column:
+		case same != o.Column || same.Blanks() != nil:
 			return keys
 		}
 	}
