@@ -100,7 +100,7 @@ class Polars:
         return rows.join_asof(factors, on="date", by="subject", check_sortedness=False).sort("index").drop("index").collect()
 
     def backtest(self) -> Any:
-        """Follows docs/backtests.md: each trade takes the subject's first price from the next trading day on."""
+        """Follows docs/reference/queries.md#backtests: each trade takes the subject's first price from the next trading day on."""
         p = c.adj_close
         calendar = pl.DataFrame({"date": self.days, "buy_day": self.days.shift(-1)})[YEAR:-2].lazy()
         later = per("subject", key=change(p).rolling_std(YEAR), bought=c.date.shift(-1), gain=p.shift(-2) / p.shift(-1) - 1)
