@@ -96,7 +96,7 @@ func (g *group) run(ctx context.Context) {
 		began, advances, claims, limit := time.Now(), g.advances(), g.claims(), maxBackoff
 		switch err := g.follow(ctx); {
 		case ctx.Err() != nil:
-		case errors.Is(err, fault.ErrTakenOver) && g.lead.Configured():
+		case errors.Is(err, fault.ErrTakenOver) && g.lead.Policy.Leases:
 			if g.alliance != nil { // the group may have claimed its feeds before it lost its allies
 				g.release(ctx)
 			}

@@ -53,7 +53,7 @@ func (r *roster) report(ctx context.Context, f *pipeline.Feed, err error) time.D
 		f.Record.StoreFailure(ctx, err)
 	}
 	// The next step of a migration may repair a statement that has worked before.
-	mayHeal := f.Configured() && !f.IsNew() && sqldb.IsRejection(err) && !fault.IsStop(err)
+	mayHeal := f.Policy.FailsAlone && !f.IsNew() && sqldb.IsRejection(err) && !fault.IsStop(err)
 	switch {
 	case r.awaitsTable(f, err):
 		f.Block(nil)

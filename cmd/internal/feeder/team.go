@@ -26,7 +26,7 @@ type team struct {
 
 // endsSession reports whether an error of a feed ends the sessions of its whole group.
 func endsSession(f *pipeline.Feed, err error) bool {
-	return err != nil && (!f.Configured() || fault.IsShared(err))
+	return err != nil && (!f.Policy.FailsAlone || fault.IsShared(err))
 }
 
 // Join implements source.Supervisor.

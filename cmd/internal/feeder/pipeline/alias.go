@@ -34,28 +34,9 @@ func (p *Plan) mappedNames() (names []string) {
 	return names
 }
 
-// option spells an option as a key of the configuration file, or as a flag.
-func (f *Feed) option(name, value string) string {
-	if f.Configured() {
-		return name + " = " + value + f.section()
-	}
-	return "-" + name + " " + value
-}
-
-// section says where the keys of a configured feed belong.
-func (f *Feed) section() string { return " under [feed " + f.Name + "]" }
-
-// restart says how a changed option takes effect. A standby would take over with the old options.
-func (f *Feed) restart() string {
-	if f.Configured() {
-		return "start the feeder and any standby again"
-	}
-	return "start the feeder again"
-}
-
 // aliasOption spells the option that maps a new name to an old name, and keeps the present aliases.
 func (f *Feed) aliasOption(old string) string {
-	return f.option("alias", strings.TrimPrefix(f.Alias+",NEW="+old, ","))
+	return f.Policy.Option("alias", strings.TrimPrefix(f.Alias+",NEW="+old, ","))
 }
 
 // withAliasHint adds the remedies for a changed source to the error of a mapping that has worked.

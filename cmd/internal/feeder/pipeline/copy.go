@@ -101,7 +101,7 @@ func (s *Session) Copy(ctx context.Context, why string, open func() (*Reader, er
 	}
 	s.Feed.warnAfterCopy(&sum.Summary, why != "")
 	next := s.Cursor
-	next.Trusted, s.Feed.bad = s.Feed.Configured(), r.bad
+	next.Trusted, s.Feed.bad = s.Feed.Policy.TrustsSource, r.bad
 	if !r.partial {
 		next.Compared = time.Now().UnixMilli()
 	}

@@ -24,7 +24,7 @@ func (f *Feed) Blocker() error {
 // Suspend stores that the feed misses changes and must be copied, and returns the reason. The
 // cursor of a configured feed also gets the hold of the reason.
 func (s *Session) Suspend(ctx context.Context, reason error) error {
-	if hold := fault.HoldOf(reason); s.Feed.Configured() && hold != "" && s.Cursor.Hold == "" {
+	if hold := fault.HoldOf(reason); s.Feed.Policy.StoresHolds && hold != "" && s.Cursor.Hold == "" {
 		s.Cursor.Hold, s.Cursor.HeldWith = hold, s.Feed.optionsOf(hold)
 	}
 	if s.Feed.HoldsOnTruncate() && !errors.Is(reason, fault.ErrRestart) {
@@ -34,7 +34,9 @@ func (s *Session) Suspend(ctx context.Context, reason error) error {
 }
 
 // HoldsOnTruncate reports whether a TRUNCATE stops the feed until an operator acts.
-func (f *Feed) HoldsOnTruncate() bool { return f.Configured() && f.Poll == 0 && !f.CopyOnTruncate }
+func (f *Feed) HoldsOnTruncate() bool {
+	return f.Policy.StoresHolds && f.Poll == 0 && !f.CopyOnTruncate
+}
 
 // optionsOf returns a digest of the options with which an operator can lift a hold.
 func (f *Feed) optionsOf(hold fault.Hold) string {
@@ -52,7 +54,7 @@ func (f *Feed) optionsOf(hold fault.Hold) string {
 // restart may be automatic, so only a changed option shows that an operator has acted.
 func (f *Feed) Held() error {
 	c := f.Record.Known()
-	if c.Hold == "" || !f.Configured() {
+	if c.Hold == "" || !f.Policy.StoresHolds {
 		return nil
 	}
 	switch changed := c.HeldWith != f.optionsOf(c.Hold); {
@@ -74,25 +76,13 @@ func (f *Feed) Truncated(what string) error {
 	if f.CopyOnTruncate {
 		return fmt.Errorf("%w: %s was truncated", fault.ErrRestart, what)
 	}
-	remedy := "start the feed again to copy the source, or use -on-truncate copy; add -yes if the source now lacks more than half of the rows"
-	if f.Configured() {
-		remedy = "to copy the source even if it is empty, run kamaitachi feed resume " + f.Name + " -yes, and start the feeder if it has exited; " +
-			"or set on-truncate = copy" + f.section() + ", and " + f.restart() + " with -yes"
-	}
-	return fault.Truncated.Errorf("%s was truncated, and the table is kept as it was; %s", what, remedy)
+	return fault.Truncated.Errorf("%s was truncated, and the table is kept as it was; %s", what, f.Policy.AfterTruncate)
 }
 
 func (f *Feed) badRowError(bad error) error {
-	if f.Configured() {
-		return fault.BadRows.Errorf("%w; correct the row and run kamaitachi feed resume %s, or raise max-errors%s and %s",
-			bad, f.Name, f.section(), f.restart())
-	}
-	return fault.BadRows.Errorf("%w; correct the row and start the feed again, or skip bad rows with -max-errors", bad)
+	return fault.BadRows.Errorf("%w; %s", bad, f.Policy.AfterBadRow)
 }
 
 func (f *Feed) massRemovalError(err error) error {
-	if !f.Configured() {
-		return err
-	}
-	return fmt.Errorf("%w; kamaitachi feed resume %s -yes allows it once", err, f.Name)
+	return fmt.Errorf("%w%s", err, f.Policy.AfterMassRemoval)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/budget"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/hiding"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/policy"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/subjects"
@@ -56,6 +57,7 @@ type Options struct {
 type Feed struct {
 	Options
 	Record *record.Record
+	Policy *policy.Policy
 	Budget *budget.Budget // of PollLoad, which the feeds of a source share
 
 	query      string                    // of all rows
@@ -111,6 +113,7 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 		}
 	}
 	f.Record = record.New(record.Options{Name: o.Name, Definition: &f.Definition, Heartbeat: o.Heartbeat, Log: o.Log, Cluster: cluster})
+	f.Policy = f.Record.Policy
 	if o.ID != "" || o.References != "" {
 		f.directory = subjects.NewDirectory(cmp.Or(o.References, o.Name), f.Record.Subjects)
 		f.directory.Profiles, f.directory.Warn = f.storedProfiles, f.WarnOnce
@@ -131,12 +134,12 @@ func (f *Feed) Begin() {
 
 // IsNew reports whether the feed has never read its source as it is defined now.
 func (f *Feed) IsNew() bool {
-	return (f.Configured() || !f.Record.Claimed()) && f.Record.Known().Definition != f.digest()
+	return (f.Policy.FailsAlone || !f.Record.Claimed()) && f.Record.Known().Definition != f.digest()
 }
 
 // Named adds the name of the feed to an error, if the process may run other feeds too.
 func (f *Feed) Named(err error) error {
-	if !f.Configured() {
+	if !f.Policy.FailsAlone {
 		return err
 	}
 	return fault.OfFeed(f.Name, err)

@@ -59,7 +59,7 @@ func (f *Feed) choosePlan(ctx context.Context, columns []sqldb.Column) (*Plan, e
 	}
 	known := f.Record.Known()
 	p, err := f.planWithout(table, columns, nil)
-	if err == nil && p.digest() == known.Columns || known.Compared == 0 && !f.Configured() {
+	if err == nil && p.digest() == known.Columns || known.Compared == 0 && !f.Policy.IgnoresTexts {
 		return p, err
 	}
 	if f.Members && (err == nil || known.Definition != f.digest()) { // an unknown column may hold the days
@@ -228,7 +228,7 @@ func (f *Feed) Fingerprint(p *Plan, more ...string) string {
 	if p.IsLong() {
 		indicators = nil // rows add them
 	}
-	if f.Configured() {
+	if f.Policy.FingerprintsKeys {
 		more = append(more, f.ID, f.References, f.Tags, f.DatedBy)
 	}
 	if f.Members {

@@ -45,7 +45,7 @@ func (f *Feed) reserveQuotes(p *Plan) error {
 		return fault.Stopf("quotes needs bars with one row for each subject and date, without declare dates or report types")
 	case f.Quotes.Zone == "" && !p.Market().Zone.Given():
 		return fault.Stopf("the trading day of a quote needs a zone; set %s, or name a tag of the subjects with quote-zone",
-			f.option("market-zone", "America/New_York"))
+			f.Policy.Option("market-zone", "America/New_York"))
 	}
 	for i, c := range f.quoteColumns {
 		slot, shared, err := p.Reserve(c.Indicator)
@@ -88,7 +88,7 @@ func (f *Feed) InspectQuotes(ctx context.Context, bars *Plan) (q *QuotePlan, err
 	q.query = "SELECT " + strings.Join(names, ", ") + " FROM " + table
 	rows, err := f.Database.Read(ctx, sqldb.Query{SQL: q.query + " LIMIT 0", Unfiltered: f.Slot != ""})
 	if err != nil {
-		return nil, fmt.Errorf("%w; check quotes, quote-subject, quote-time and quote-columns%s", q.named(err), f.section())
+		return nil, fmt.Errorf("%w; check quotes, quote-subject, quote-time and quote-columns%s", q.named(err), f.Policy.Section)
 	}
 	q.Source.Fields = rows.Columns
 	_ = rows.Close() // nothing was written
@@ -120,7 +120,7 @@ func (q *QuotePlan) setClock() (err error) {
 		return fault.Stopf("the column %s has neither times nor Unix seconds; choose another quote-time", column.Name)
 	case wall == "":
 		return fault.Stopf("the times in %s have no zone; name it, as in %s, or use %s for the zone of each subject", column.Name,
-			f.option("quote-time-zone", "UTC"), quotes.LocalTime)
+			f.Policy.Option("quote-time-zone", "UTC"), quotes.LocalTime)
 	case wall == quotes.LocalTime:
 		q.clock.Local = true
 	default:

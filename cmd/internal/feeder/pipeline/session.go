@@ -53,7 +53,7 @@ func (f *Feed) tableOfClaim(ctx context.Context, p *Plan) (string, error) {
 			return f.LikelyTable, err
 		}
 		return stored.Table, nil
-	case f.Configured() && f.Record.Known().Compared == 0:
+	case f.Policy.FailsAlone && f.Record.Known().Compared == 0:
 		return p.Destination(), f.Record.DropPlaceholder(ctx, p.Destination())
 	}
 	return p.Destination(), nil
@@ -70,7 +70,7 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 		reasons = append(reasons, s.UnsentReason)
 	}
 	next.Skipped = len(next.Lost) + s.Unsent
-	if s.Feed.Configured() {
+	if s.Feed.Policy.ListsBadRows {
 		next.Skipped = len(next.Lost) + s.Feed.bad.count()
 		if rows := s.Feed.bad.summary(); rows != "" {
 			reasons = append(reasons, rows)

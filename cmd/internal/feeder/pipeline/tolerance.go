@@ -1,8 +1,6 @@
 package pipeline
 
-import (
-	"slices"
-)
+import "slices"
 
 // Release 0.2.0 followed some sources that a new feed rejects. Such a feed keeps running. Its first
 // claim after the upgrade stores the conditions that the checks have found. Each later claim keeps
@@ -11,7 +9,7 @@ import (
 // MayTolerate reports whether the feed had a condition when it was upgraded.
 func (f *Feed) MayTolerate(condition string) bool {
 	c := f.Record.Known()
-	return !f.Configured() && (c.AwaitsUpgrade() || c.Tolerated.Has(condition))
+	return f.Policy.KeepsOldConditions && (c.AwaitsUpgrade() || c.Tolerated.Has(condition))
 }
 
 // Tolerate reports whether the feed may run despite a condition. If so, it warns, and the next

@@ -186,5 +186,5 @@ func (s *Session) reviewLost(ctx context.Context, p *Plan) error {
 func (f *Feed) lossText(lost []string, consequence string) string {
 	return fmt.Sprintf("the source no longer has the column %s%s; map a new name with %s, or accept the loss with %s; then %s",
 		strings.Join(lost, ", "), consequence, f.aliasOption(lost[0]),
-		f.option("ignore", strings.Trim(f.Words["ignore"]+","+strings.Join(lost, ","), ",")), f.restart())
+		f.Policy.Option("ignore", strings.Trim(f.Words["ignore"]+","+strings.Join(lost, ","), ",")), f.Policy.Restart)
 }

@@ -49,9 +49,6 @@ const ByCommit = "commit"
 // Beginning is 1900-01-01, the date of the reports that extend the first copy into the past.
 const Beginning = -2_208_988_800
 
-// Configured reports whether the feed comes from a configuration file.
-func (d *Definition) Configured() bool { return d.Source != "" }
-
 // ReadMapping returns the mapping of Map and Words.
 func (d *Definition) ReadMapping() (*dataset.Mapping, error) {
 	if d.Members {

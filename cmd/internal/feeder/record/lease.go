@@ -16,7 +16,7 @@ import (
 
 // HeldByOther reports whether this feeder must leave the stored feed to another feeder.
 func (r *Record) HeldByOther(s *Stored) bool {
-	return r.o.Definition.Configured() && s.State.Owner != r.owner && !s.State.Inherited(s.Cluster) && IsLive(&s.Feed, s.Now)
+	return r.Policy.Leases && s.State.Owner != r.owner && !s.State.Inherited(s.Cluster) && IsLive(&s.Feed, s.Now)
 }
 
 // IsLive reports whether a feeder works on a feed.
@@ -101,7 +101,7 @@ func (r *Record) StepDown() {
 
 // Release lets a standby take over at once.
 func (r *Record) Release(ctx context.Context) {
-	if !r.o.Definition.Configured() || !r.Claimed() {
+	if !r.Policy.Leases || !r.Claimed() {
 		return
 	}
 	err := r.update(ctx, func(stored *Stored) error { // a canceled write may still be applied
@@ -123,7 +123,7 @@ func (r *Record) StoreFailure(ctx context.Context, failure error) {
 	defer cancel()
 	err := r.update(ctx, func(stored *Stored) error {
 		// The write is also a heartbeat, for which a standby would wait.
-		if stored.Name == "" || r.o.Definition.Configured() && stored.State.Owner != r.owner && !stored.State.Released {
+		if stored.Name == "" || r.Policy.Leases && stored.State.Owner != r.owner && !stored.State.Released {
 			return nil
 		}
 		r.inheritLag(stored)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/policy"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -54,6 +55,7 @@ type Cluster struct {
 // Record is one feeder's access to the record of a feed.
 type Record struct {
 	Status Status
+	Policy *policy.Policy
 
 	o       Options
 	owner   string // the ID of this feeder
@@ -66,7 +68,7 @@ type Record struct {
 
 // New returns the access of a new feeder. It sends no request.
 func New(o Options) *Record {
-	r := &Record{o: o, owner: rand.Text()[:12]}
+	r := &Record{Policy: policy.For(o.Definition.Source, o.Name), o: o, owner: rand.Text()[:12]}
 	r.known.Store(&Cursor{})
 	return r
 }

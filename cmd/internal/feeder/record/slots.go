@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/policy"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -30,7 +31,7 @@ func ForeignSlot(name string) error {
 func SharingSlot(feeds []protocol.Feed, d *Definition) []protocol.Feed {
 	return slices.DeleteFunc(slices.Clone(feeds), func(f protocol.Feed) bool {
 		other, err := ParseDefinition(f.Source)
-		return err != nil || !other.Configured() || other.Source != d.Source || other.Slot != d.Slot
+		return err != nil || !policy.For(other.Source, f.Name).SharesSlot || other.Source != d.Source || other.Slot != d.Slot
 	})
 }
 

@@ -126,7 +126,7 @@ func (s *Source) Follow(ctx context.Context, supervisor source.Supervisor) error
 // blame returns the error of a feed's check, or an error of all feeds if the source accepts no
 // query at all. A standby may then have more luck.
 func blame(ctx context.Context, f *pipeline.Feed, err error) error {
-	if !f.Configured() {
+	if !f.Policy.FailsAlone {
 		return err
 	}
 	_, refused := f.Database.Texts(ctx, "SELECT 1")

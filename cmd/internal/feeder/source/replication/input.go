@@ -70,7 +70,7 @@ func (i *input) checkLayout(ctx context.Context, c *control) error {
 	case err != nil:
 		return err
 	case reflect.DeepEqual(cat, i.catalog):
-	case !i.feed.Configured():
+	case !i.feed.Policy.FailsAlone:
 		return fault.Shared(errAltered) // a new session continues from the slot
 	case !slices.Equal(cat.versions(i.plan), i.catalog.versions(i.plan)):
 		return errAltered

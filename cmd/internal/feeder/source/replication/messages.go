@@ -209,7 +209,7 @@ func (a *applier) flush(ctx context.Context, all bool) error {
 			position = ""
 		}
 		err := a.store(ctx, f, f.committed, position)
-		if err != nil && isOfFeed(err) && (f.feed.Configured() || errors.Is(err, errRecheck)) {
+		if err != nil && isOfFeed(err) && (f.feed.Policy.FailsAlone || errors.Is(err, errRecheck)) {
 			err = a.remove(ctx, f, err)
 		}
 		if err != nil {
@@ -259,7 +259,7 @@ func (a *applier) remove(ctx context.Context, f *follower, reason error) error {
 	if err := f.session.Suspend(ctx, reason); !errors.Is(err, reason) {
 		return f.feed.Named(err)
 	}
-	if !f.feed.Configured() && !errors.Is(reason, errInvisible) { // its process has nothing else to do
+	if !f.feed.Policy.FailsAlone && !errors.Is(reason, errInvisible) { // its process has nothing else to do
 		return reason
 	}
 	a.followers = slices.DeleteFunc(slices.Clone(a.followers), func(other *follower) bool { return other == f })

@@ -83,7 +83,7 @@ func (r *replicator) lacksGenerated(m *member) bool {
 // it would require a copy of every table.
 func (r *replicator) canExtend() bool {
 	p, failed := &r.publication, len(r.configured())-len(r.inspected())
-	if !r.lead.Configured() || !p.exists || p.partial || slices.ContainsFunc(r.inspected(), r.lacksGenerated) {
+	if !r.lead.Policy.SharesSlot || !p.exists || p.partial || slices.ContainsFunc(r.inspected(), r.lacksGenerated) {
 		return false
 	}
 	if r.ownsPublication {
@@ -94,7 +94,7 @@ func (r *replicator) canExtend() bool {
 
 // publishingStatement returns the statement that publishes the table of one member.
 func (r *replicator) publishingStatement(m *member) string {
-	if r.publication.exists && m.feed.Configured() {
+	if r.publication.exists && m.feed.Policy.SharesSlot {
 		return `ALTER PUBLICATION "` + r.slot + `" ADD TABLE ` + m.catalog.table().name
 	}
 	return r.server.publicationStatement(r.slot, []string{m.catalog.table().name})

@@ -70,7 +70,7 @@ func (r *replicator) connect(ctx context.Context) error {
 	} else if err := r.server.check(); err != nil {
 		return err
 	}
-	r.slot = cmp.Or(r.givenSlot, slotName(slotOwner(&o.Definition, o.Name), r.server.database, stored.Cluster))
+	r.slot = cmp.Or(r.givenSlot, slotName(r.lead.Policy.SlotOwner, r.server.database, stored.Cluster))
 	for _, f := range r.feeds {
 		f.Slot = r.slot
 	}
@@ -93,10 +93,10 @@ func (r *replicator) inspect(ctx context.Context) ([]*source.Member, error) {
 		return r.members[i].plan, nil
 	})
 	r.members = slices.DeleteFunc(r.members, func(m *member) bool { return m == nil })
-	if !r.lead.Configured() {
-		if all[0].Err != nil {
-			return nil, all[0].Err
-		}
+	if all[0].Err != nil && !r.lead.Policy.FailsAlone {
+		return nil, all[0].Err
+	}
+	if r.lead.Policy.KeepsOldConditions {
 		if err := r.exemptPublication(ctx); err != nil {
 			return nil, err
 		}
@@ -186,7 +186,7 @@ func (s *Source) Follow(ctx context.Context, supervisor source.Supervisor) (err 
 // them may belong to the cluster that this one has replaced, and then nothing else would drop it.
 func (r *replicator) warnOfOtherSlots(ctx context.Context) error {
 	rows, err := r.control.query(ctx, "SELECT slot_name FROM pg_replication_slots WHERE NOT active AND starts_with(slot_name::text, $1) "+
-		"AND slot_name <> $2", slotPrefix(slotOwner(&r.lead.Definition, r.lead.Name), r.server.database), r.slot)
+		"AND slot_name <> $2", slotPrefix(r.lead.Policy.SlotOwner, r.server.database), r.slot)
 	for _, row := range rows {
 		r.log.Warn("an idle slot retains the source's log", "reason", record.ForeignSlot(row[0]))
 	}

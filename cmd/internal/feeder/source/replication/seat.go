@@ -105,7 +105,7 @@ func (s *seat) watch(ctx context.Context, f *follower) error {
 		}
 		var now *member
 		problem := s.stream.checkUnchanged(ctx, f.member)
-		if problem != nil && !s.Feed.Configured() { // a new session continues from the slot
+		if problem != nil && !s.Feed.Policy.FailsAlone { // a new session continues from the slot
 			return problem
 		}
 		if errors.Is(problem, errAltered) {

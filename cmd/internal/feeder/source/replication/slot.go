@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/policy"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -98,15 +99,6 @@ func (c *control) dropSlot(ctx context.Context, name string) error {
 	}
 }
 
-// slotOwner returns the name from which that of a feed's slot is derived. No feed's name has a
-// comma.
-func slotOwner(d *record.Definition, feed string) string {
-	if d.Configured() {
-		return d.Source + ",all"
-	}
-	return feed
-}
-
 // ErrRunning means that a feed cannot be dropped because its feeder holds the slot.
 var ErrRunning = errors.New("the feed is running; stop its feeder first")
 
@@ -134,7 +126,7 @@ func Drop(ctx context.Context, stored *protocol.Feed, d *record.Definition, clus
 		if err != nil {
 			return done, err
 		}
-		name = slotName(slotOwner(d, stored.Name), rows[0][0], cluster) // the cluster may have had it before the restore
+		name = slotName(policy.For(d.Source, stored.Name).SlotOwner, rows[0][0], cluster) // the cluster may have had it before the restore
 		done.Warnings = append(done.Warnings, record.ForeignSlot(d.Slot))
 	}
 	if s, err := c.readSlot(ctx, name); err != nil {
