@@ -35,7 +35,7 @@ func ally(groups []*group) {
 		}
 		a := &alliance{replicated: slices.Clone(leader.feeds)}
 		for _, g := range groups {
-			if g.lead.Poll > 0 && slices.ContainsFunc(leader.feeds, g.lead.SharesSubjects) {
+			if g.lead.Poll > 0 && slices.ContainsFunc(leader.feeds, g.lead.Keys.SharedWith) {
 				a.polled = append(a.polled, g.feeds...)
 				g.alliance, leader.alliance = a, a
 			}
@@ -88,7 +88,7 @@ func (a *alliance) secure(ctx context.Context, g *group, restart context.CancelC
 		a.restart.Store(&restart)
 	}
 	for _, f := range g.feeds {
-		f.ExpireSubjects()
+		f.Keys.Expire()
 	}
 	return nil
 }

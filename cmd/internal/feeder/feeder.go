@@ -124,7 +124,7 @@ func Check(ctx context.Context, feeds []*pipeline.Feed, log *slog.Logger, compar
 			return fmt.Errorf("%s: %w", f.Name, err)
 		}
 		compared(f.Name, sum)
-		if sum.NeedsYes() && !f.MayRemoveMost() {
+		if sum.NeedsYes() && !f.Holds.MayRemoveMost() {
 			return fmt.Errorf("%s: %w, so a copy needs -yes", f.Name, importer.ErrMassRemoval)
 		}
 	}

@@ -147,7 +147,7 @@ func (g *group) follow(ctx context.Context) error {
 func (g *group) report(ctx context.Context, err error) time.Duration {
 	limit := maxBackoff
 	for _, f := range g.feeds {
-		f.SetBusy(false)
+		f.Health.SetBusy(false)
 		if cmp.Or(fault.Feed(err), f.Name) == f.Name {
 			limit = min(limit, g.roster.report(ctx, f, err))
 		}

@@ -131,7 +131,7 @@ func (p *pair) start() *routedSource {
 	g, s := groupsOf([]*pipeline.Feed{f}, o.Log)[0], &routedSource{feed: f}
 	g.source, g.reach = s, s.reach
 	var running sync.WaitGroup
-	g.roster = &roster{feeds: g.feeds, stop: func() { p.Error(f.Blocker()) }}
+	g.roster = &roster{feeds: g.feeds, stop: func() { p.Error(f.Health.Blocker()) }}
 	running.Go(func() { g.run(p.Context()) })
 	p.Cleanup(running.Wait)
 	synctest.Wait()

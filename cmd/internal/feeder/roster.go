@@ -56,13 +56,13 @@ func (r *roster) report(ctx context.Context, f *pipeline.Feed, err error) time.D
 	mayHeal := f.Policy.FailsAlone && !f.IsNew() && sqldb.IsRejection(err) && !fault.IsStop(err)
 	switch {
 	case r.awaitsTable(f, err):
-		f.Block(nil)
+		f.Health.Block(nil)
 		f.Log.Warn("waiting for the source's table", "error", err)
 		return max(f.Heartbeat, minBackoff)
 	case fault.IsPermanent(err) && !mayHeal:
 		r.block(f, err)
 	default:
-		f.Block(nil)
+		f.Health.Block(nil)
 		f.Log.Warn("the feed is interrupted", "error", err)
 	}
 	return maxBackoff
@@ -79,10 +79,10 @@ func (r *roster) result() error {
 func (r *roster) block(f *pipeline.Feed, reason error) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	f.Block(reason)
+	f.Health.Block(reason)
 	var reasons []error
 	for _, other := range r.feeds {
-		blocker := other.Blocker()
+		blocker := other.Health.Blocker()
 		if blocker == nil {
 			f.Log.Error("the feed needs an operator", "error", reason)
 			return

@@ -44,7 +44,7 @@ func (g *group) awaitTurn(ctx context.Context) error {
 // stepDown forgets what the feeders knew as owners.
 func (g *group) stepDown() {
 	for _, f := range g.feeds {
-		f.Block(nil)
+		f.Health.Block(nil)
 		f.Record.StepDown()
 	}
 }

@@ -59,15 +59,15 @@ func (t *team) Join(ctx context.Context, members []*source.Member) error {
 func (t *team) claim(ctx context.Context, m *source.Member) (err error) {
 	f := m.Feed
 	judged := f.Record.Known()
-	held := f.Held()
-	if held != nil && fault.HoldOf(f.Blocker()) == fault.HoldOf(held) {
-		held = f.Blocker() // it has the details
+	held := f.Holds.Held()
+	if held != nil && fault.HoldOf(f.Health.Blocker()) == fault.HoldOf(held) {
+		held = f.Health.Blocker() // it has the details
 	}
 	m.Err = cmp.Or(held, m.Err)
 	if m.Err != nil {
 		f.Record.Status.SetFailure(m.Err)
 	} else {
-		f.Block(nil)
+		f.Health.Block(nil)
 	}
 	m.Session, err = f.Claim(ctx, m.Plan)
 	switch {
@@ -121,18 +121,18 @@ func (t *team) Keep(ctx context.Context, m *source.Member, attempt func(context.
 		for err := m.Err; ; err = nil {
 			advances, limit := f.Record.Status.Advances(), maxBackoff
 			if err == nil {
-				f.Block(nil)
-				f.SetBusy(true)
+				f.Health.Block(nil)
+				f.Health.SetBusy(true)
 				err = attempt(ctx)
 			}
 			switch {
 			case ctx.Err() != nil || endsSession(f, err):
 				return err
 			case errors.Is(err, fault.ErrRestart):
-				f.SetBusy(true)
+				f.Health.SetBusy(true)
 				f.Log.Info("restarting the feed", "reason", err)
 			default:
-				f.SetBusy(false)
+				f.Health.SetBusy(false)
 				held, failed := t.suspend(ctx, m, err)
 				if failed != nil {
 					return f.Named(failed)

@@ -41,7 +41,7 @@ func (f *Feed) aliasOption(old string) string {
 
 // withAliasHint adds the remedies for a changed source to the error of a mapping that has worked.
 func (f *Feed) withAliasHint(err error) error {
-	if f.Record.Known().Definition != f.digest() {
+	if f.Record.Known().Definition != f.digest {
 		return err
 	}
 	return fmt.Errorf("%w; if a column was renamed, map its new name with %s; if it was dropped, list it only under ignore", err,

@@ -3,7 +3,6 @@ package pipeline
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/members"
@@ -37,7 +36,7 @@ func (a *attributeChanges) originOf(row *dataset.Row) origin {
 	b, f := a.batch, a.batch.feed
 	unites := !b.Unique && a.unites
 	needsAll := unites || f.Members || f.repeats.watched() || b.session.Cursor.Shares && b.mapped.Effective.Given
-	if !needsAll || slices.Contains(f.tolerated, RowSecurity) {
+	if !needsAll || f.Tolerance.hidesRows() {
 		return origin{}
 	}
 	return origin{unsure: true, key: b.plan.spelling(row, a.field())}
@@ -52,7 +51,7 @@ func (a *attributeChanges) read(ctx context.Context, changes []Change) error {
 	a.rows, a.badIDs = nil, nil
 	err := b.eachRow(ctx, "1 = 1"+b.among(a.field(), subjects), func(row *dataset.Row) {
 		if bad := b.plan.convert(row, &b.record); bad != nil { // a change of another row has cleared it
-			b.feed.bad.add(b.feed.hashOf(row, b.plan.Key), bad)
+			b.feed.bad.add(b.feed.Hash.fields(row, b.plan.Key), bad)
 			if id, ok := b.badRowID(row); ok {
 				a.badIDs = append(a.badIDs, id)
 			}
@@ -78,7 +77,7 @@ type changedSubject struct {
 // subjectsOf groups changes by subject.
 func (a *attributeChanges) subjectsOf(changes []Change) (all []*changedSubject) {
 	f, byKey := a.batch.feed, map[string]*changedSubject{}
-	keyOf := f.keyOf
+	keyOf := f.Keys.Of
 	if f.ID != "" { // a new ID has no key yet
 		keyOf = func(id string) string { return id }
 	}
@@ -130,7 +129,7 @@ func (a *attributeChanges) apply(ctx context.Context, changes []Change) ([]Chang
 	a.reread, a.rows, a.badIDs = false, nil, nil
 	rows := map[string][]members.Row{}
 	for _, s := range subjects {
-		key := b.feed.keyOf(s.name)
+		key := b.feed.Keys.Of(s.name)
 		rows[key] = s.rows
 		b.touched.add(touch{subject: key})
 		if reread {
@@ -154,17 +153,17 @@ func (a *attributeChanges) compare(ctx context.Context, rows map[string][]member
 	if err != nil {
 		return nil, err
 	}
-	f.warnOfContested(d)
+	f.Warn.ofContested(d)
 	for key := range rows {
-		hash, reason := f.hashOfSubject(key), d.Rejected[key]
+		hash, reason := f.Hash.subject(key), d.Rejected[key]
 		b.touched.add(touch{row: hash})
 		if reason == nil {
 			f.bad.set(hash, "")
 			continue
 		}
-		f.logRejected(reason)
+		f.Rejects.Log(reason)
 		f.bad.set(hash, reason.Error())
-		if err := f.skip(hash, reason); err != nil {
+		if err := f.Rejects.skip(hash, reason); err != nil {
 			return nil, b.session.Suspend(ctx, err)
 		}
 	}

@@ -126,13 +126,13 @@ func (a *attributeCopy) compare(ctx context.Context, owner *members.Owner, maxEr
 	if err != nil {
 		return nil, err
 	}
-	f.warnOfContested(d)
+	f.Warn.ofContested(d)
 	for key, reason := range d.Rejected {
-		f.logRejected(reason)
-		a.reader.bad.set(f.hashOfSubject(key), reason.Error())
+		f.Rejects.Log(reason)
+		a.reader.bad.set(f.Hash.subject(key), reason.Error())
 		a.sum.Rejected++
 		if maxErrors >= 0 && a.sum.Rejected > maxErrors {
-			return nil, f.badRowError(reason)
+			return nil, f.Holds.badRowError(reason)
 		}
 	}
 	a.sum.Stored = d.Stored
@@ -144,16 +144,6 @@ func (a *attributeCopy) compare(ctx context.Context, owner *members.Owner, maxEr
 			importer.ErrMassRemoval, len(d.Cleared), d.Stored)
 	}
 	return d, nil
-}
-
-// hashOfSubject identifies a subject beyond its limits among the bad rows.
-func (f *Feed) hashOfSubject(key string) uint64 { return f.Mix(1, []byte(key)) }
-
-func (f *Feed) warnOfContested(d *members.Difference) {
-	if d.Contested.N > 0 {
-		f.WarnOnce(fmt.Sprintf("another feed gives other values to the same attributes of %d subjects, such as %s, and the stored values stay; "+
-			"keep each subject in one source, or ignore the column in one feed", d.Contested.N, d.Contested.First))
-	}
 }
 
 // editShare writes the result of a comparison, before any neighbor changes what that has read.

@@ -38,7 +38,7 @@ func (b *Batch) StartAudit(caughtUp func() error) *Audit {
 	a := &Audit{batch: b, touched: &touched{seed: maphash.MakeSeed()}, caughtUp: sync.OnceValue(caughtUp)}
 	b.touched = a.touched
 	a.hadRepeats, b.feed.repeats.recounted = b.feed.repeats.watched(), map[repeatID]bool{}
-	if d := b.feed.directory; d != nil {
+	if d := b.feed.Keys.directory; d != nil {
 		d.Observe(func(key string) { a.touched.add(touch{subject: key, whole: true}) })
 	}
 	return a
@@ -48,7 +48,7 @@ func (b *Batch) StartAudit(caughtUp func() error) *Audit {
 // need a repair, and those that concurrent changes may explain.
 func (a *Audit) Detach() (faults, excused int64) {
 	a.batch.touched = nil
-	if d := a.batch.feed.directory; d != nil {
+	if d := a.batch.feed.Keys.directory; d != nil {
 		d.Observe(nil)
 	}
 	return a.faults.Load(), a.excused.Load()
@@ -159,7 +159,7 @@ func (a *Audit) Remove(_ context.Context, _ string, removals []protocol.Removal)
 // Run compares all rows. It runs beside the goroutine that uses the batch.
 func (a *Audit) Run(ctx context.Context) error {
 	f := a.batch.feed
-	if _, err := f.keyMoves(ctx); err != nil {
+	if _, err := f.Keys.load(ctx); err != nil {
 		return err
 	}
 	r, err := f.ReadAll(ctx, "")
@@ -171,7 +171,7 @@ func (a *Audit) Run(ctx context.Context) error {
 		return err
 	}
 	a.ofReports = r.HasReports()
-	if slices.Contains(f.tolerated, RowSecurity) {
+	if f.Tolerance.hidesRows() {
 		a.visible = map[string]bool{}
 		r.seen = a.visible // a mirror reads all rows before it writes
 	}

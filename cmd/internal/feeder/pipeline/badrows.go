@@ -2,34 +2,50 @@ package pipeline
 
 import (
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // maxLoggedRows is the number of bad rows that are logged one by one; then every thousandth is.
 const maxLoggedRows = 20
 
-func (f *Feed) logRejected(bad error) {
-	if n := f.Record.Status.CountRejected(); f.MaxErrors != 0 && (n <= maxLoggedRows || n%1000 == 0) {
-		f.Log.Warn("bad row", "error", bad, "count", n)
+// Rejects logs and counts the bad rows of a feed, and enforces MaxErrors among changes.
+type Rejects struct {
+	limit  int // MaxErrors
+	log    *slog.Logger
+	record *record.Record
+	holds  *Holds
+	hash   *Hasher
+	// skipped has the hashes of the bad rows among changes, at most limit + 1. Polls and new
+	// sessions read rows again, and each must count once.
+	skipped map[uint64]bool
+}
+
+// Log counts a bad row in the metrics, and logs it unless there are many.
+func (r *Rejects) Log(bad error) {
+	if n := r.record.Status.CountRejected(); r.limit != 0 && (n <= maxLoggedRows || n%1000 == 0) {
+		r.log.Warn("bad row", "error", bad, "count", n)
 	}
 }
 
 // skip counts a bad row among changes, and fails if that exceeds MaxErrors.
-func (f *Feed) skip(row uint64, bad error) error {
-	if f.MaxErrors < 0 {
+func (r *Rejects) skip(row uint64, bad error) error {
+	if r.limit < 0 {
 		return nil
 	}
-	f.skipped[row] = true
-	if len(f.skipped) <= f.MaxErrors {
+	r.skipped[row] = true
+	if len(r.skipped) <= r.limit {
 		return nil
 	}
-	clear(f.skipped) // the count starts again when an operator resumes the feed
-	return f.badRowError(bad)
+	clear(r.skipped) // the count starts again when an operator resumes the feed
+	return r.holds.badRowError(bad)
 }
 
 // Limits of the bad rows that a feed counts, and that its status names.
@@ -80,3 +96,15 @@ func (b *badRows) summary() string {
 
 // MustFindBadRows reports whether the feed skips rows that only a comparison can find.
 func (f *Feed) MustFindBadRows() bool { return f.bad.unknown > 0 || f.mustFindRepeats() }
+
+// noteExcess adds a row to some bad rows, and returns its hash.
+func (r *Rejects) noteExcess(bad *badRows, e importer.Excess) uint64 {
+	r.Log(e)
+	row := r.hash.report((&Change{report: e.Report}).identity())
+	bad.set(row, e.Error())
+	if bad.full == nil {
+		bad.full = map[string]bool{}
+	}
+	bad.full[strings.Clone(e.Report.Subject)] = true
+	return row
+}

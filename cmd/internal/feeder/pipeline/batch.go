@@ -80,7 +80,7 @@ func (b *Batch) Fits(bytes int) bool { return bytes <= b.limit }
 func (b *Batch) Remove(row *dataset.Row, version uint64) {
 	p, key, rec := b.plan, &b.keyRow, &b.record
 	if b.touched != nil || b.feed.bad.count() > 0 {
-		hash := b.feed.hashOf(row, p.Key)
+		hash := b.feed.Hash.fields(row, p.Key)
 		b.feed.bad.set(hash, "")
 		b.touched.add(touch{row: hash})
 	}
@@ -111,7 +111,7 @@ func (b *Batch) Remove(row *dataset.Row, version uint64) {
 func (b *Batch) report() (r protocol.Report, column int) {
 	r = b.record.Report
 	if b.feed.References != "" { // so that all rows of a report have one identity
-		r.Subject = b.feed.directory.Spelling(r.Subject)
+		r.Subject = b.feed.Keys.directory.Spelling(r.Subject)
 	}
 	r.Subject, r.Type = strings.Clone(r.Subject), cmp.Or(r.Type, b.plan.table.DefaultReportType, protocol.DefaultReportType)
 	if b.feed.DatedBy != "" {
@@ -156,11 +156,11 @@ func (b *Batch) reject(row *dataset.Row, bad *dataset.RowError) error {
 	if bad.Skip {
 		return nil
 	}
-	b.feed.logRejected(bad)
-	hash := b.feed.hashOf(row, b.plan.Key)
+	b.feed.Rejects.Log(bad)
+	hash := b.feed.Hash.fields(row, b.plan.Key)
 	b.feed.bad.add(hash, bad)
 	b.touched.add(touch{row: hash})
-	return b.feed.skip(b.feed.Hash(row), bad)
+	return b.feed.Rejects.skip(b.feed.Hash.Row(row), bad)
 }
 
 // Store writes changes, in several parts if they exceed a write. Only the last part has the new
@@ -172,8 +172,8 @@ func (b *Batch) Store(ctx context.Context, changes []Change, position string, la
 	if err := b.assign(ctx, changes); err != nil {
 		return b.feed.Named(err)
 	}
-	b.feed.warnOfMidnights()
-	return b.feed.Named(b.feed.withKeys(ctx, func() error { return b.store(ctx, changes, position, last) }))
+	b.feed.Warn.ofMidnights()
+	return b.feed.Named(b.feed.Keys.Use(ctx, func() error { return b.store(ctx, changes, position, last) }))
 }
 
 func (b *Batch) store(ctx context.Context, changes []Change, position string, last record.Commit) (err error) {

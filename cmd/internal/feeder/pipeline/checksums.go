@@ -79,7 +79,7 @@ func (c *Checksums) Poll(ctx context.Context, p *Plan) error {
 		return c.Copy(ctx, p, "")
 	}
 	if c.groups.source.Ordered && c.groups.contested {
-		c.session.Feed.WarnOnce("every poll compares all rows, because ORDER BY decides between rows that share an identity, and checksums " +
+		c.session.Feed.Warn.Once("every poll compares all rows, because ORDER BY decides between rows that share an identity, and checksums " +
 			"ignore the order; select one row for each identity")
 		return c.Copy(ctx, p, "")
 	}

@@ -114,7 +114,7 @@ func (a *attributeTarget) mirror(ctx context.Context, why string, partial bool) 
 func (a *attributeTarget) digestStored(ctx context.Context) (uint64, error) {
 	f := a.session.Feed
 	var hash maphash.Hash
-	hash.SetSeed(f.seed)
+	hash.SetSeed(f.Hash.seed)
 	var encoded []byte
 	a.idle, a.subjects = 0, 0
 	q := protocol.ListSubjects{At: protocol.At(protocol.MinTime), History: true}

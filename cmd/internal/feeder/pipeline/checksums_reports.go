@@ -89,7 +89,7 @@ type scope struct {
 // open starts an attempt at the mirror.
 func (s *scope) open(ctx context.Context) (*Reader, error) {
 	f := s.target.session.Feed
-	if _, err := f.keyMoves(ctx); err != nil { // it loads the directory
+	if _, err := f.Keys.load(ctx); err != nil { // it loads the directory
 		return nil, err
 	}
 	s.widen()
@@ -112,7 +112,7 @@ func (s *scope) widen() (grown bool) {
 	if s == nil || s.groups == nil {
 		return false
 	}
-	keyOf := s.target.session.Feed.keyOf
+	keyOf := s.target.session.Feed.Keys.Of
 	for group := range s.groups {
 		if id, known := s.target.ids[group]; known {
 			s.keys[keyOf(id)] = true

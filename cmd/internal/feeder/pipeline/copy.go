@@ -23,7 +23,7 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 		OnReject: func(bad *dataset.RowError) {
 			last = bad
 			rejected++
-			f.logRejected(bad)
+			f.Rejects.Log(bad)
 		},
 		Stored: f.Record.Reports}
 	if m := f.Mapping; m != nil {
@@ -32,14 +32,14 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 	m := importer.MirrorOptions{Yes: yes, Subjects: f.Record.Subjects, Parts: r.IsLong()}
 	r.restrict(&m)
 	m.OnExcess = func(e importer.Excess) error {
-		f.noteExcess(&r.bad, e)
+		f.Rejects.noteExcess(&r.bad, e)
 		rejected++
 		if maxErrors >= 0 && rejected > maxErrors {
-			return f.badRowError(e)
+			return f.Holds.badRowError(e)
 		}
 		return nil
 	}
-	m.OnRepeat, m.Ordered, r.repeats.moves = r.repeatReport, r.ordered, f.moves()
+	m.OnRepeat, m.Ordered, r.repeats.moves = r.repeatReport, r.ordered, f.Keys.Moves()
 	run := importer.Mirror
 	if !r.HasReports() {
 		m.Attributes = new(r.attributes())
@@ -52,9 +52,9 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 	sum.Repeats, sum.FirstSuperseded = r.repeats.describe(maxLoggedRows), ""
 	r.contested = r.ordered && r.repeats.rows > 0
 	if errors.Is(err, importer.ErrTooManyErrors) && last != nil {
-		err = f.badRowError(last)
+		err = f.Holds.badRowError(last)
 	} else if errors.Is(err, importer.ErrMassRemoval) {
-		err = f.massRemovalError(err)
+		err = f.Holds.massRemovalError(err)
 	}
 	if errors.Is(err, importer.ErrCadence) {
 		err = fault.Stop(err)
@@ -69,7 +69,7 @@ func (s *Session) BeginCopy(ctx context.Context, p *Plan) error {
 	s.Cursor.Footprint = string(s.Feed.footprintOf(p))
 	s.Cursor.Lost = p.lost
 	if len(p.lost) > 0 {
-		s.Feed.WarnOnce(s.Feed.lossText(p.lost, ""))
+		s.Feed.Warn.Once(s.Feed.lossText(p.lost, ""))
 	}
 	return s.RequireCopy(ctx, nil)
 }
@@ -113,7 +113,7 @@ func (s *Session) Copy(ctx context.Context, why string, open func() (*Reader, er
 	s.Feed.adoptRepeats(r)
 	s.Feed.note(&next, r.Plan)
 	if s.Feed.References != "" {
-		next.IDs = s.Feed.directory.Equality()
+		next.IDs = s.Feed.Keys.directory.Equality()
 	}
 	finish(&next)
 	if err := s.Advance(ctx, &protocol.FeedWrite{}, next); err != nil || r.partial {
@@ -132,7 +132,7 @@ func (s *Session) Staleness(p *Plan, setup string) string {
 		return "the source, its columns or the mapping have changed"
 	case len(p.Created()) > 0:
 		return "the table lacks indicators"
-	case s.Feed.References != "" && s.Feed.directory.Misfiled() && s.Cursor.IDs != s.Feed.directory.Equality():
+	case s.Feed.References != "" && s.Feed.Keys.directory.Misfiled() && s.Cursor.IDs != s.Feed.Keys.directory.Equality():
 		return "rows are stored under another spelling of their ID"
 	}
 	return ""

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"regexp"
 	"strconv"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
@@ -23,18 +21,6 @@ var (
 	tooManyVersions = regexp.MustCompile(`subject ".*" would have (more than )?\d+ dated versions`)
 )
 
-// noteExcess adds a row to some bad rows, and returns its hash.
-func (f *Feed) noteExcess(bad *badRows, e importer.Excess) uint64 {
-	f.logRejected(e)
-	row := maphash.Comparable(f.seed, (&Change{report: e.Report}).identity())
-	bad.set(row, e.Error())
-	if bad.full == nil {
-		bad.full = map[string]bool{}
-	}
-	bad.full[strings.Clone(e.Report.Subject)] = true
-	return row
-}
-
 // reviewExcess forgets the skipped rows that some changes replace or remove. If the changes free a
 // place in a full subject, it requires a copy, because only the source has the skipped rows.
 func (b *Batch) reviewExcess(ctx context.Context, changes []Change) error {
@@ -44,7 +30,7 @@ func (b *Batch) reviewExcess(ctx context.Context, changes []Change) error {
 	}
 	for i := 0; i < len(changes) && len(bad.full) > 0; i++ {
 		id := changes[i].identity()
-		row := maphash.Comparable(b.feed.seed, id)
+		row := b.feed.Hash.report(id)
 		switch {
 		case !bad.full[id.subject]:
 		case bad.reasons[row] != "":
@@ -144,9 +130,9 @@ func (b *Batch) fit(ctx context.Context, changes []Change, room int) (removals, 
 			puts = append(puts, c)
 		default:
 			excess := importer.Excess{Report: c.report}
-			row := b.feed.noteExcess(&b.feed.bad, excess)
+			row := b.feed.Rejects.noteExcess(&b.feed.bad, excess)
 			b.touched.add(touch{row: row})
-			if err := b.feed.skip(row, excess); err != nil {
+			if err := b.feed.Rejects.skip(row, excess); err != nil {
 				return nil, nil, b.session.Suspend(ctx, err)
 			}
 		}

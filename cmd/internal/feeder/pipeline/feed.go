@@ -10,8 +10,6 @@ import (
 	"fmt"
 	"hash/maphash"
 	"log/slog"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/budget"
@@ -53,37 +51,34 @@ type Options struct {
 	Log    *slog.Logger
 }
 
-// Feed is the state of one feed that outlives its sessions.
+// Feed is the state of one feed that outlives its sessions. No part refers back to the Feed.
 type Feed struct {
 	Options
 	Record *record.Record
 	Policy *policy.Policy
 	Budget *budget.Budget // of PollLoad, which the feeds of a source share
 
-	query      string                    // of all rows
-	mapping    string                    // the text of Map, for fingerprints
-	directory  *subjects.Directory       // nil = the rows name their subjects
-	referenced *Feed                     // that of References; nil in a comparison of one feed
-	aliases    map[string]string         // the name under which a column is read, by its name in the source
-	busySince  atomic.Pointer[time.Time] // see SetBusy
-	blocker    atomic.Pointer[error]     // see Block
-	bad        badRows
-	repeats    repeats
-	sharing    sharing
-	times      timesSeen
-	warned     sync.Map
-	tolerated  []string // the conditions that this session has found: see Tolerate
+	Keys      Keys
+	Health    Health
+	Holds     Holds
+	Rejects   Rejects
+	Tolerance Tolerance
+	Hash      Hasher
+	Warn      Warnings
+
+	query   string            // of all rows
+	mapping string            // the text of Map, for fingerprints
+	aliases map[string]string // the name under which a column is read, by its name in the source
+	digest  string            // of the definition
+	bad     badRows
+	repeats repeats
+	sharing sharing
 
 	quoteColumns []quotes.Column // nil = the feed has no quotes
 	badQuotes    skippedQuotes
 
 	hider    *hiding.Hider // nil without HideMissing
 	yesSpent bool          // -yes no longer lets the feed hide most subjects
-
-	seed maphash.Seed // of the hashes of rows
-	// skipped has the hashes of the bad rows among changes, at most MaxErrors + 1. Polls and
-	// new sessions read rows again, and each must count once.
-	skipped map[uint64]bool
 }
 
 // New returns a feed, or why its options are invalid.
@@ -102,7 +97,8 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 	if _, key := o.Mapping.SubjectColumn(); o.References != "" && key("1") != "1" {
 		return nil, fmt.Errorf("the subject column has IDs, so pad and prefix belong to the feed %s", o.References)
 	}
-	f := &Feed{Options: o, query: query, mapping: string(mapping), seed: maphash.MakeSeed(), skipped: map[uint64]bool{}}
+	f := &Feed{Options: o, query: query, mapping: string(mapping), Hash: Hasher{maphash.MakeSeed()}, Warn: Warnings{log: o.Log}}
+	f.digest = Digest(o.Database.String(), query, string(mapping)+o.Alias, o.Words)
 	Introduce([]*Feed{f})
 	if f.aliases, err = parseAliases(o.Alias); err != nil {
 		return nil, err
@@ -114,12 +110,15 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 	}
 	f.Record = record.New(record.Options{Name: o.Name, Definition: &f.Definition, Heartbeat: o.Heartbeat, Log: o.Log, Cluster: cluster})
 	f.Policy = f.Record.Policy
+	f.Holds = Holds{o: &f.Options, record: f.Record, digest: f.digest}
+	f.Rejects = Rejects{limit: o.MaxErrors, log: o.Log, record: f.Record, holds: &f.Holds, hash: &f.Hash, skipped: map[uint64]bool{}}
+	f.Tolerance = Tolerance{record: f.Record, warn: &f.Warn}
 	if o.ID != "" || o.References != "" {
-		f.directory = subjects.NewDirectory(cmp.Or(o.References, o.Name), f.Record.Subjects)
-		f.directory.Profiles, f.directory.Warn = f.storedProfiles, f.WarnOnce
+		f.Keys = Keys{directory: subjects.NewDirectory(cmp.Or(o.References, o.Name), f.Record.Subjects), assigns: o.ID != ""}
+		f.Keys.directory.Profiles, f.Keys.directory.Warn = f.storedProfiles, f.Warn.Once
 	}
 	if o.HideMissing && o.ID != "" {
-		f.hider = hiding.New(hiding.Options{Feed: o.Name, List: f.Record.Subjects, Directory: f.directory, Peers: f.Record.HidingPeers, Log: o.Log})
+		f.hider = hiding.New(hiding.Options{Feed: o.Name, List: f.Record.Subjects, Directory: f.Keys.directory, Peers: f.Record.HidingPeers, Log: o.Log})
 	}
 	return f, nil
 }
@@ -127,14 +126,14 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 // Begin prepares the feed for a new session, before its source is checked.
 func (f *Feed) Begin() {
 	f.Record.Status.FallBehind(time.Now())
-	f.tolerated = nil
-	f.SetBusy(true)
-	f.ExpireSubjects()
+	f.Tolerance.found = nil
+	f.Health.SetBusy(true)
+	f.Keys.Expire()
 }
 
 // IsNew reports whether the feed has never read its source as it is defined now.
 func (f *Feed) IsNew() bool {
-	return (f.Policy.FailsAlone || !f.Record.Claimed()) && f.Record.Known().Definition != f.digest()
+	return (f.Policy.FailsAlone || !f.Record.Claimed()) && f.Record.Known().Definition != f.digest
 }
 
 // Named adds the name of the feed to an error, if the process may run other feeds too.
@@ -145,20 +144,13 @@ func (f *Feed) Named(err error) error {
 	return fault.OfFeed(f.Name, err)
 }
 
-// WarnOnce logs a warning that every session would repeat.
-func (f *Feed) WarnOnce(text string) {
-	if _, done := f.warned.LoadOrStore(text, true); !done {
-		f.Log.Warn(text)
-	}
-}
-
 // Verify compares the whole source with the table, and writes nothing.
 func (f *Feed) Verify(ctx context.Context) (*importer.MirrorSummary, error) {
 	if _, err := f.Record.Load(ctx); err != nil && !errors.Is(err, fault.ErrFenced) { // any program may own the feed
 		return nil, err
 	}
 	if f.Record.Known().Tolerated.Has(RowSecurity) {
-		f.Tolerate(RowSecurity, "row-level security may hide rows from this comparison")
+		f.Tolerance.Tolerate(RowSecurity, "row-level security may hide rows from this comparison")
 	}
 	if err := f.previewSubjects(ctx); err != nil {
 		return nil, err
@@ -181,10 +173,4 @@ func (f *Feed) Verify(ctx context.Context) (*importer.MirrorSummary, error) {
 		return sum, err
 	}
 	return sum, f.verifyQuotes(ctx, r, sum)
-}
-
-// MayRemoveMost reports whether the next copy may remove more than half of the table.
-func (f *Feed) MayRemoveMost() bool {
-	c := f.Record.Known()
-	return f.Yes || c.Approved || c.Trusted && c.Definition == f.digest()
 }

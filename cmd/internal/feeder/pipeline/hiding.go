@@ -20,8 +20,8 @@ import (
 func (f *Feed) attachHider(w *record.Writer) {
 	if f.hider != nil {
 		f.hider.Resume(w.Cursor.HidingWaits)
-	} else if f.referenced != nil && f.referenced.hider != nil {
-		w.Intercept = f.referenced.hider.Send
+	} else if f.Keys.Referenced != nil && f.Keys.Referenced.hider != nil {
+		w.Intercept = f.Keys.Referenced.hider.Send
 	}
 }
 
@@ -74,7 +74,7 @@ func (s *Session) withHiding(ctx context.Context, rows hiding.Rows, settle func(
 		if err := settle(); err != nil || !rows.Whole {
 			return err
 		}
-		return f.withKeys(ctx, func() error {
+		return f.Keys.Use(ctx, func() error {
 			updates, err := hiding.Release(ctx, f.Record.Subjects, f.Name)
 			if err != nil {
 				return err
@@ -101,7 +101,7 @@ func (s *Session) reviewHiding(ctx context.Context) error {
 		return nil
 	}
 	var supported bool
-	err := s.Feed.withKeys(ctx, func() (err error) {
+	err := s.Feed.Keys.Use(ctx, func() (err error) {
 		supported, err = s.Feed.hider.Supported(ctx, s.UpdateSubjects)
 		return err
 	})

@@ -35,14 +35,14 @@ func (f *Feed) inspectIDs(ctx context.Context, p *Plan) error {
 	if err != nil {
 		return fmt.Errorf("find out how the column %s compares IDs: %w", f.ID, err)
 	}
-	f.directory.SetProfile(subjects.Profile{Equality: equality, Sets: p.Attributes().Set &^ protocol.FieldTags, Tags: f.tags()})
+	f.Keys.directory.SetProfile(subjects.Profile{Equality: equality, Sets: p.Attributes().Set &^ protocol.FieldTags, Tags: f.tags()})
 	return nil
 }
 
 // storeProfile stores the profile for those who do not read this feed's source: other feeds of
 // subjects, feed verify, and the feeds that refer to this feed while its query fails.
 func (s *Session) storeProfile(ctx context.Context) error {
-	p := s.Feed.directory.Profile()
+	p := s.Feed.Keys.directory.Profile()
 	if p == nil || p.Equality == s.Cursor.IDs && p.Sets == s.Cursor.Sets {
 		return nil
 	}

@@ -33,24 +33,18 @@ func (t *timesSeen) add(timing dataset.Timing) {
 
 // noteTimes takes note of the times of the row that was put last.
 func (b *Batch) noteTimes() {
-	b.feed.times.add(b.record.Timing)
-	b.feed.warnOfDays(b.record.Guesses)
-}
-
-func (f *Feed) warnOfDays(g *dataset.Guesses) {
-	if text := g.DayWarning(); text != "" && !f.times.warned.Swap(true) {
-		f.Log.Warn(text)
-	}
+	b.feed.Warn.times.add(b.record.Timing)
+	b.feed.Warn.ofDays(b.record.Guesses)
 }
 
 // warnAfterCopy warns of the dates of a copy. reported says that OnCopy has had its summary.
 func (f *Feed) warnAfterCopy(sum *importer.Summary, reported bool) {
 	if sum.MarketDays.Merged > 0 && (f.Poll == 0 || f.Watermark != "") {
-		f.WarnOnce(mergeWarning)
+		f.Warn.Once(mergeWarning)
 	}
 	if !reported {
-		f.warnOfDays(&sum.Guesses)
-		f.warnOfMidnights()
+		f.Warn.ofDays(&sum.Guesses)
+		f.Warn.ofMidnights()
 	}
 }
 
@@ -73,11 +67,4 @@ func (b *Batch) checkMarket(ctx context.Context) error {
 	}
 	b.timed, b.checked = false, time.Now()
 	return nil
-}
-
-// warnOfMidnights warns if all report dates so far seem to be days, but were read as times.
-func (f *Feed) warnOfMidnights() {
-	if f.times.movedBack.Load() && !f.times.other.Load() {
-		f.WarnOnce(dataset.MovedBackWarning)
-	}
 }

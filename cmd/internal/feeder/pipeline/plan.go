@@ -62,7 +62,7 @@ func (f *Feed) choosePlan(ctx context.Context, columns []sqldb.Column) (*Plan, e
 	if err == nil && p.digest() == known.Columns || known.Compared == 0 && !f.Policy.IgnoresTexts {
 		return p, err
 	}
-	if f.Members && (err == nil || known.Definition != f.digest()) { // an unknown column may hold the days
+	if f.Members && (err == nil || known.Definition != f.digest) { // an unknown column may hold the days
 		return p, err
 	}
 	texts, numbers := f.strangers(&table, columns, known)
@@ -73,10 +73,10 @@ func (f *Feed) choosePlan(ctx context.Context, columns []sqldb.Column) (*Plan, e
 			return nil, f.withAliasHint(err)
 		}
 		p = narrow
-		f.WarnOnce(fmt.Sprintf("ignoring the new columns %q: %v", numbers, err))
+		f.Warn.Once(fmt.Sprintf("ignoring the new columns %q: %v", numbers, err))
 	}
 	for _, name := range texts {
-		f.WarnOnce(fmt.Sprintf("ignoring the column %s, which is not a number; map it, or list it under ignore", name))
+		f.Warn.Once(fmt.Sprintf("ignoring the column %s, which is not a number; map it, or list it under ignore", name))
 	}
 	return p, nil
 }
@@ -85,7 +85,7 @@ func (f *Feed) choosePlan(ctx context.Context, columns []sqldb.Column) (*Plan, e
 func (f *Feed) strangers(table *protocol.Table, columns []sqldb.Column, known *record.Cursor) (texts, numbers []string) {
 	for _, c := range columns {
 		c.Name = f.readAs(c.Name)
-		added := known.Definition == f.digest() && slices.Contains(descriptiveColumns, c.Name) && !slices.Contains(known.Described, c.Name) &&
+		added := known.Definition == f.digest && slices.Contains(descriptiveColumns, c.Name) && !slices.Contains(known.Described, c.Name) &&
 			!f.Mapping.Mentions(c.Name)
 		switch {
 		case c.Name == f.Watermark || c.Name == f.ID || slices.Contains(f.tags(), c.Name):
@@ -157,7 +157,7 @@ func (f *Feed) planWithout(table protocol.Table, columns []sqldb.Column, ignored
 	case c.HasReports() || c.Attributes().Effective.Given:
 		return nil, fault.Stopf("id needs one row per subject, without dates")
 	default:
-		p.Mapped, p.Key, p.keyTag = append(p.Mapped, key), []int{key}, f.directory.KeyTag()
+		p.Mapped, p.Key, p.keyTag = append(p.Mapped, key), []int{key}, f.Keys.directory.KeyTag()
 	}
 	return p, nil
 }
@@ -187,13 +187,9 @@ func Digest(parts ...any) string {
 
 func (p *Plan) digest() string { return Digest(p.Names(p.Mapped)) }
 
-func (f *Feed) digest() string {
-	return Digest(f.Database.String(), f.query, f.mapping+f.Alias, f.Words)
-}
-
 // note records in a cursor how the table was read.
 func (f *Feed) note(c *record.Cursor, p *Plan) {
-	c.Definition, c.Columns, c.Described = f.digest(), p.digest(), descriptiveColumns
+	c.Definition, c.Columns, c.Described = f.digest, p.digest(), descriptiveColumns
 	c.Roles, c.Footprint = p.roles(), string(f.footprintOf(p))
 	if p.HasReports() {
 		c.Described = slices.DeleteFunc(p.mappedNames(), func(name string) bool { return !slices.Contains(descriptiveColumns, name) })

@@ -38,7 +38,7 @@ func (s *Session) OpenQuotes(p *QuotePlan) {
 	s.Quotes = &QuoteBook{QuotePlan: p, session: s, ledger: newQuoteLedger(p), compared: now, checked: now, reported: now}
 }
 
-// use runs a function that has the ledger to itself, within withKeys.
+// use runs a function that has the ledger to itself, within Keys.Use.
 func (q *QuoteBook) use(ctx context.Context, do func() error) error {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
@@ -141,7 +141,7 @@ func (q *QuoteBook) Review(ctx context.Context) error {
 
 func (q *QuoteBook) review(ctx context.Context, news func(*quoteLedger) []Change) error {
 	l := q.ledger
-	return q.feed.withKeys(ctx, func() error {
+	return q.feed.Keys.Use(ctx, func() error {
 		return q.use(ctx, func() error {
 			if err := q.refresh(ctx); err != nil {
 				return err

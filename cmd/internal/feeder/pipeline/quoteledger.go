@@ -39,7 +39,7 @@ func newQuoteLedger(p *QuotePlan) *quoteLedger {
 // prepare discards what a rename has made wrong. It precedes each use.
 func (q *quoteLedger) prepare(ctx context.Context) error {
 	q.now = time.Now().Unix()
-	moves := q.plan.feed.moves()
+	moves := q.plan.feed.Keys.Moves()
 	if moves == q.moves {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (q *quoteLedger) prepare(ctx context.Context) error {
 	clear(q.ids)
 	for id, row := range q.rows {
 		if row.Values != nil {
-			q.ids[q.plan.feed.keyOf(id)] = id
+			q.ids[q.plan.feed.Keys.Of(id)] = id
 		}
 	}
 	_, err := q.zones.load(ctx)
@@ -77,7 +77,7 @@ func (q *quoteLedger) merge(ctx context.Context, changes []Change) ([]Change, er
 		case c.subject != nil, c.quote != nil && c.quote.Values == nil:
 			continue
 		case c.quote != nil:
-			key = q.plan.feed.keyOf(key)
+			key = q.plan.feed.Keys.Of(key)
 		}
 		removed := needed[key]
 		if c.removes {
@@ -141,7 +141,7 @@ func (q *quoteLedger) applyRow(out []Change, id string) []Change {
 	if row.Values == nil {
 		return out
 	}
-	key, clock := f.keyOf(id), q.plan.clock
+	key, clock := f.Keys.Of(id), q.plan.clock
 	q.ids[key], clock.Now = id, q.now
 	if f.Quotes.Zone != "" {
 		zone, err := q.zones.of(key)
@@ -165,7 +165,7 @@ func (q *quoteLedger) applyRow(out []Change, id string) []Change {
 	if err := clock.CheckDay(quote); err != nil {
 		q.skipped[id] = err
 	} else if clock.IsAhead(quote) {
-		f.WarnOnce("a quote in " + f.Quotes.From + " has a time in the future; check the clocks and quote-time-zone")
+		f.Warn.Once("a quote in " + f.Quotes.From + " has a time in the future; check the clocks and quote-time-zone")
 	}
 	return q.appendWrites(out, key, q.stored.tails[key].PutQuote(quote, &clock))
 }

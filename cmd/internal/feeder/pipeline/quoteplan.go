@@ -173,7 +173,7 @@ func (q *QuotePlan) ReadAll(ctx context.Context, snapshot string) (_ QuoteRows, 
 		return nil, fmt.Errorf("%w: the columns have changed", fault.ErrRestart)
 	}
 	if f.References == "" {
-		if err := rows.KeepStoredCodes(ctx, f.Mapping, f.Record.Subjects, f.WarnOnce); err != nil {
+		if err := rows.KeepStoredCodes(ctx, f.Mapping, f.Record.Subjects, f.Warn.Once); err != nil {
 			return nil, err
 		}
 	}

@@ -89,7 +89,7 @@ func (f *Feed) verifyQuotes(ctx context.Context, r *Reader, sum *importer.Mirror
 	sum.Rows += len(rows)
 	sum.Rejected += len(c.faults)
 	for _, reason := range c.faults {
-		f.logRejected(errors.New(reason))
+		f.Rejects.Log(errors.New(reason))
 	}
 	if err == nil && len(c.differences) > 0 && f.storesQuotes(p.bars) {
 		err = c.compareAgain(ctx, rows)

@@ -35,7 +35,7 @@ type subjectZones struct {
 
 // due reports whether the tags may have changed.
 func (s *subjectZones) due() bool {
-	age, other := time.Since(s.readAt), s.feed.referenced
+	age, other := time.Since(s.readAt), s.feed.Keys.Referenced
 	if other == nil {
 		return age > s.feed.Heartbeat
 	}
@@ -44,8 +44,8 @@ func (s *subjectZones) due() bool {
 
 // settled reports whether a missing zone is a fault. A new subject gets its key before its tags.
 func (s *subjectZones) settled() bool {
-	other := s.feed.referenced
-	return other == nil || s.feed.Quotes.Zone == "" || other.busySince.Load() == nil && other.Record.Status.SubjectUpdates() == s.updates
+	other := s.feed.Keys.Referenced
+	return other == nil || s.feed.Quotes.Zone == "" || !other.Health.IsBusy() && other.Record.Status.SubjectUpdates() == s.updates
 }
 
 // load reads today's tags, and reports whether they have changed.
@@ -53,7 +53,7 @@ func (s *subjectZones) load(ctx context.Context) (changed bool, err error) {
 	if s.feed.Quotes.Zone == "" {
 		return false, nil
 	}
-	if other := s.feed.referenced; other != nil {
+	if other := s.feed.Keys.Referenced; other != nil {
 		s.updates, s.hides = other.Record.Status.SubjectUpdates(), other.HideMissing
 	}
 	old := s.names
@@ -81,10 +81,10 @@ func (s *subjectZones) preview(ctx context.Context) error {
 	switch {
 	case s.feed.References == "" || s.feed.Quotes.Zone == "":
 		return nil
-	case s.feed.referenced == nil:
+	case s.feed.Keys.Referenced == nil:
 		return s.readHiding(ctx)
 	}
-	r, err := s.feed.referenced.ReadAll(ctx, "")
+	r, err := s.feed.Keys.Referenced.ReadAll(ctx, "")
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package pipeline
 import (
 	"context"
 	"errors"
-	"hash/maphash"
 	"io"
 	"slices"
 	"strings"
@@ -42,9 +41,9 @@ func (f *Feed) Read(ctx context.Context, q sqldb.Query) (*Reader, error) {
 }
 
 func (f *Feed) startQuery(ctx context.Context, q sqldb.Query) (*sqldb.Rows, error) {
-	q.Unfiltered = f.Slot != "" && (q.Snapshot != "" || !slices.Contains(f.tolerated, RowSecurity))
+	q.Unfiltered = f.Slot != "" && (q.Snapshot != "" || !f.Tolerance.hidesRows())
 	q.MayRound = func(column string) bool {
-		return f.Tolerate("float "+column, "the FLOAT column "+column+" has only six digits without a prepared statement; cast it to DOUBLE")
+		return f.Tolerance.Tolerate("float "+column, "the FLOAT column "+column+" has only six digits without a prepared statement; cast it to DOUBLE")
 	}
 	return f.Database.Read(ctx, q)
 }
@@ -53,7 +52,7 @@ func (f *Feed) startQuery(ctx context.Context, q sqldb.Query) (*sqldb.Rows, erro
 func (f *Feed) newReader(ctx context.Context, rows *sqldb.Rows) (*Reader, error) {
 	p, err := f.NewPlan(ctx, rows.Columns)
 	if err == nil && f.References == "" {
-		err = rows.KeepStoredCodes(ctx, f.Mapping, f.Record.Subjects, f.WarnOnce)
+		err = rows.KeepStoredCodes(ctx, f.Mapping, f.Record.Subjects, f.Warn.Once)
 	}
 	if err != nil {
 		return nil, errors.Join(err, rows.Close())
@@ -118,15 +117,15 @@ func (r *Reader) Next(rec *dataset.Record) error {
 		return err
 	}
 	if bad := r.convert(&r.Row, rec); bad != nil {
-		r.bad.add(r.feed.hashOf(&r.Row, r.Key), bad)
+		r.bad.add(r.feed.Hash.fields(&r.Row, r.Key), bad)
 		if !bad.Skip {
 			r.scope.noteBadRow()
 		}
 		return bad
 	}
-	r.feed.times.add(rec.Timing)
+	r.feed.Warn.times.add(rec.Timing)
 	id := rec.Report.Subject
-	if d := r.feed.directory; d != nil {
+	if d := r.feed.Keys.directory; d != nil {
 		rec.Report.Subject = d.Key(rec.Report.Subject)
 		rec.Attributes.Key = rec.Report.Subject
 	}
@@ -156,25 +155,4 @@ func (r *Reader) source(ctx context.Context) dataset.Source {
 		return &undatedReader{Reader: r, ctx: ctx, places: map[string]int{}}
 	}
 	return r
-}
-
-// hashOf returns the hash of some fields of a row.
-func (f *Feed) hashOf(row *dataset.Row, fields []int) (hash uint64) {
-	for _, i := range fields {
-		hash = f.Mix(hash, row.Fields[i])
-	}
-	return hash
-}
-
-// Hash returns the hash of a whole row.
-func (f *Feed) Hash(row *dataset.Row) (hash uint64) {
-	for _, field := range row.Fields {
-		hash = f.Mix(hash, field)
-	}
-	return hash
-}
-
-// Mix adds a value to a hash.
-func (f *Feed) Mix(hash uint64, value []byte) uint64 {
-	return maphash.Comparable(f.seed, [2]uint64{hash, maphash.Bytes(f.seed, value)})
 }

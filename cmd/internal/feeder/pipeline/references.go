@@ -4,11 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
-	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -27,87 +24,17 @@ func Link(feeds []*Feed) {
 	byName := map[string]*Feed{}
 	var first *Feed
 	for _, f := range feeds {
-		if f.directory == nil {
+		if f.Keys.directory == nil {
 			continue
 		}
 		byName[f.Name] = f
 		if other := byName[f.References]; other != nil {
-			f.referenced, f.directory = other, other.directory
-			other.SetBusy(true) // its group may start later
+			f.Keys.Referenced, f.Keys.directory = other, other.Keys.directory
+			other.Health.SetBusy(true) // its group may start later
 		}
 		first = cmp.Or(first, f)
-		f.directory.Join(first.directory, f.Record.RevokeAbandoned)
+		f.Keys.directory.Join(first.Keys.directory, f.Record.RevokeAbandoned)
 	}
-}
-
-// SharesSubjects reports whether two feeds use one directory.
-func (f *Feed) SharesSubjects(other *Feed) bool {
-	return f.directory != nil && f.directory == other.directory
-}
-
-// ExpireSubjects makes the feed read its directory again, as another feeder may have changed it.
-func (f *Feed) ExpireSubjects() {
-	if f.directory != nil {
-		f.directory.Expire()
-	}
-}
-
-// Wanted receives when rows have referred to IDs that this feed has not returned. It is nil for a
-// feed without an ID column.
-func (f *Feed) Wanted() <-chan struct{} {
-	if f.ID == "" {
-		return nil
-	}
-	return f.directory.Unknown()
-}
-
-// SetBusy notes whether the feed is about to read, or is reading, its source by a query.
-func (f *Feed) SetBusy(busy bool) {
-	if busy {
-		f.busySince.Store(new(time.Now()))
-	} else {
-		f.busySince.Store(nil)
-	}
-}
-
-// AwaitSubjects lets the referenced feed go first, so that new IDs are known. Before that feed has
-// its first copy, no ID is known, and a copy would remove the reports of every subject.
-func (f *Feed) AwaitSubjects(ctx context.Context) error {
-	for other := f.referenced; other != nil; {
-		copied, failing, since := other.Record.Known().Compared != 0, other.Record.Status.Failing(), other.busySince.Load()
-		switch {
-		case copied && (failing || since == nil || time.Since(*since) > subjectsWait):
-			return nil
-		case !copied && other.Blocker() != nil:
-			return fault.Stopf("waiting for the first copy of the feed %s, which needs an operator", other.Name)
-		case !copied && failing && since == nil:
-			return fmt.Errorf("waiting for the first copy of the feed %s, which has failed", other.Name)
-		}
-		if err := pause.For(ctx, 10*time.Millisecond); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// withKeys runs a function during which no other feed renames this feed's subjects.
-func (f *Feed) withKeys(ctx context.Context, use func() error) error {
-	if f.directory == nil {
-		return use()
-	}
-	return f.directory.Use(ctx, use)
-}
-
-// keyMoves loads the directory if necessary, and returns its Moves.
-func (f *Feed) keyMoves(ctx context.Context) (moves int64, err error) {
-	if f.directory == nil {
-		return 0, nil
-	}
-	err = f.directory.Use(ctx, func() error {
-		moves = f.directory.Moves()
-		return nil
-	})
-	return moves, err
 }
 
 // mirrorOnce makes the table equal to the rows that open reads, and returns the closed reader. It
@@ -119,10 +46,10 @@ func (s *Session) mirrorOnce(ctx context.Context, open func() (*Reader, error)) 
 	}
 	defer r.Close()
 	sink := &keyedSink{Session: s, ctx: ctx}
-	if sink.moves, err = s.Feed.keyMoves(ctx); err != nil {
+	if sink.moves, err = s.Feed.Keys.load(ctx); err != nil {
 		return nil, nil, err
 	}
-	sum, err := s.Feed.mirror(ctx, r, sink, s.Feed.MaxErrors, s.Feed.MayRemoveMost())
+	sum, err := s.Feed.mirror(ctx, r, sink, s.Feed.MaxErrors, s.Feed.Holds.MayRemoveMost())
 	return r, sum, sink.guard(func() error { return err })
 }
 
@@ -135,8 +62,8 @@ type keyedSink struct {
 }
 
 func (k *keyedSink) guard(write func() error) error {
-	return k.Feed.withKeys(k.ctx, func() error {
-		if k.Feed.directory != nil && k.Feed.directory.Moves() != k.moves {
+	return k.Feed.Keys.Use(k.ctx, func() error {
+		if k.Feed.Keys.directory != nil && k.Feed.Keys.directory.Moves() != k.moves {
 			return errRenamed
 		}
 		return write()

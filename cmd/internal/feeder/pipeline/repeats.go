@@ -164,30 +164,15 @@ func RepeatsText(r importer.Repeats) string {
 		"the rows in a query, or tell reports apart with report-type or declare-date", r.Rows, r.Identities)
 }
 
-func (f *Feed) moves() int64 {
-	if f.directory == nil {
-		return 0
-	}
-	return f.directory.Moves()
-}
-
 // mustFindRepeats reports whether the known identities are incomplete, or may have other keys now.
 func (f *Feed) mustFindRepeats() bool {
-	return f.repeats.outdated || f.repeats.watched() && f.repeats.moves != f.moves()
-}
-
-// keyOf returns the key of the subject that a converted row names.
-func (f *Feed) keyOf(subject string) string {
-	if f.directory == nil {
-		return subject
-	}
-	return f.directory.Key(subject)
+	return f.repeats.outdated || f.repeats.watched() && f.repeats.moves != f.Keys.Moves()
 }
 
 // repeatOf returns the identity of a change of reports whose subject is not resolved yet.
 func (b *Batch) repeatOf(c *Change) repeatID {
 	id := b.feed.repeatOf(b.plan, &c.report, c.column)
-	id.subject = b.feed.keyOf(id.subject)
+	id.subject = b.feed.Keys.Of(id.subject)
 	return id
 }
 

@@ -33,7 +33,7 @@ func (f *Feed) Claim(ctx context.Context, p *Plan) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	w, err := f.Record.Claim(ctx, table, f.tolerated)
+	w, err := f.Record.Claim(ctx, table, f.Tolerance.found)
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ func (s *Session) FinishRenames(ctx context.Context) error {
 	if err := s.storeProfile(ctx); err != nil {
 		return s.Feed.Named(err)
 	}
-	return s.Feed.Named(s.Feed.directory.Settle(ctx, s, nil))
+	return s.Feed.Named(s.Feed.Keys.directory.Settle(ctx, s, nil))
 }
 
 // UpdateSubjects implements subjects.Writer, with as many writes as the updates need.

@@ -72,7 +72,7 @@ func (f footprint) collides(columns []string, other footprint) bool {
 type neighbors struct {
 	feeds []*Feed
 	// editing is held from reading shared subjects until they are written. It is taken within
-	// withKeys, never around it.
+	// Keys.Use, never around it.
 	editing sync.Mutex
 }
 
@@ -174,7 +174,7 @@ func (f *Feed) asOwner(ctx context.Context, p *Plan) (o *members.Owner, shares b
 
 // reviewSharing requires a copy once another feed writes attributes that this feed has had alone.
 func (s *Session) reviewSharing(ctx context.Context, p *Plan) error {
-	if p.HasReports() || s.Cursor.Shares || slices.Contains(s.Feed.tolerated, RowSecurity) {
+	if p.HasReports() || s.Cursor.Shares || s.Feed.Tolerance.hidesRows() {
 		return nil
 	}
 	if _, shares, err := s.Feed.asOwner(ctx, p); err != nil || !shares {

@@ -3,7 +3,6 @@ package pipeline
 import (
 	"cmp"
 	"context"
-	"io"
 	"slices"
 	"strings"
 
@@ -30,45 +29,13 @@ func (p *Plan) identify(row *dataset.Row, rec *dataset.Record) error {
 	return nil
 }
 
-// wantedKeys reads a whole table of subjects, and returns the key of each ID; "" = it is gone.
-func (f *Feed) wantedKeys(ctx context.Context, open func() (*Reader, error)) (map[string]string, error) {
-	r, err := open()
-	if err != nil {
-		return nil, err
-	}
-	defer r.Close()
-	wanted := map[string]string{}
-	err = f.directory.Use(ctx, func() error {
-		for id := range f.directory.IDs() {
-			wanted[id] = ""
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	var rec dataset.Record
-	for err = r.NextRow(); err == nil; err = r.NextRow() {
-		if r.convert(&r.Row, &rec) == nil { // the copy reports bad rows
-			if key := f.directory.WantedKey(&rec.Attributes.Subject); r.ordered || key > wanted[rec.Attributes.Key] { // as members.Merge
-				wanted[rec.Attributes.Key] = key
-			}
-			f.directory.NoteName(rec.Attributes.Key, rec.Attributes.Name)
-		}
-	}
-	if err != io.EOF {
-		return nil, err
-	}
-	return wanted, nil
-}
-
 // copySubjects gives the subjects of a feed with an ID column their keys, before a copy.
 func (s *Session) copySubjects(ctx context.Context, open func() (*Reader, error)) error {
 	if s.Feed.ID == "" {
 		return nil
 	}
 	rows := hiding.Rows{Returned: map[string]bool{}, Whole: true}
-	wanted, err := s.Feed.wantedKeys(ctx, func() (*Reader, error) {
+	wanted, err := s.Feed.Keys.readWanted(ctx, func() (*Reader, error) {
 		r, err := open()
 		if err == nil {
 			r.noteIDs(rows.Returned)
@@ -78,19 +45,19 @@ func (s *Session) copySubjects(ctx context.Context, open func() (*Reader, error)
 	if err != nil {
 		return err
 	}
-	return s.withHiding(ctx, rows, func() error { return s.Feed.directory.Settle(ctx, s, wanted) })
+	return s.withHiding(ctx, rows, func() error { return s.Feed.Keys.directory.Settle(ctx, s, wanted) })
 }
 
 // previewSubjects prepares the directory for a comparison, and writes nothing.
 func (f *Feed) previewSubjects(ctx context.Context) error {
-	d := f.directory
+	d := f.Keys.directory
 	if d == nil || d.Loaded() {
 		return nil
 	}
 	if err := d.Load(ctx); err != nil || f.ID == "" {
 		return err
 	}
-	wanted, err := f.wantedKeys(ctx, func() (*Reader, error) { return f.ReadAll(ctx, "") })
+	wanted, err := f.Keys.readWanted(ctx, func() (*Reader, error) { return f.ReadAll(ctx, "") })
 	d.Preview(wanted)
 	return err
 }
@@ -103,7 +70,7 @@ func (b *Batch) assign(ctx context.Context, changes []Change) error {
 	if b.attributes.reread { // another row may have the ID
 		changes = changesOf(b.attributes.subjectsOf(changes))
 	}
-	d, wanted := b.feed.directory, map[string]string{}
+	d, wanted := b.feed.Keys.directory, map[string]string{}
 	rows := hiding.Rows{Returned: map[string]bool{}}
 	for i := range changes {
 		s := &changes[i].subject.Subject
@@ -119,7 +86,7 @@ func (b *Batch) assign(ctx context.Context, changes []Change) error {
 
 // resolve replaces the IDs in changes by the keys of their subjects.
 func (b *Batch) resolve(changes []Change) []Change {
-	d := b.feed.directory
+	d := b.feed.Keys.directory
 	if d == nil {
 		return changes
 	}

@@ -1,27 +1,38 @@
 package pipeline
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+)
 
 // Release 0.2.0 followed some sources that a new feed rejects. Such a feed keeps running. Its first
 // claim after the upgrade stores the conditions that the checks have found. Each later claim keeps
 // only those that are still present, so the set never grows.
 
-// MayTolerate reports whether the feed had a condition when it was upgraded.
-func (f *Feed) MayTolerate(condition string) bool {
-	c := f.Record.Known()
-	return f.Policy.KeepsOldConditions && (c.AwaitsUpgrade() || c.Tolerated.Has(condition))
+// Tolerance has the conditions despite which a feed runs.
+type Tolerance struct {
+	record *record.Record
+	warn   *Warnings
+	found  []string // by the current session
+}
+
+// Allows reports whether the feed had a condition when it was upgraded.
+func (t *Tolerance) Allows(condition string) bool {
+	c := t.record.Known()
+	return t.record.Policy.KeepsOldConditions && (c.AwaitsUpgrade() || c.Tolerated.Has(condition))
 }
 
 // Tolerate reports whether the feed may run despite a condition. If so, it warns, and the next
 // claim stores the condition.
-func (f *Feed) Tolerate(condition, warning string) bool {
-	if !f.MayTolerate(condition) {
+func (t *Tolerance) Tolerate(condition, warning string) bool {
+	if !t.Allows(condition) {
 		return false
 	}
-	if !slices.Contains(f.tolerated, condition) {
-		f.tolerated = append(f.tolerated, condition)
+	if !slices.Contains(t.found, condition) {
+		t.found = append(t.found, condition)
 	}
-	f.WarnOnce("this feed of release 0.2.0 continues with periodic comparisons, although " + warning)
+	t.warn.Once("this feed of release 0.2.0 continues with periodic comparisons, although " + warning)
 	return true
 }
 
@@ -29,5 +40,8 @@ func (f *Feed) Tolerate(condition, warning string) bool {
 // but no copy is possible.
 const RowSecurity = "row security"
 
-// Tolerates reports whether the current session runs despite some condition.
-func (f *Feed) Tolerates() bool { return len(f.tolerated) > 0 }
+// InUse reports whether the current session runs despite some condition.
+func (t *Tolerance) InUse() bool { return len(t.found) > 0 }
+
+// hidesRows reports whether queries may lack rows that replication sends.
+func (t *Tolerance) hidesRows() bool { return slices.Contains(t.found, RowSecurity) }

@@ -67,7 +67,7 @@ func (f *Feed) Inspect(ctx context.Context) (*Plan, error) {
 	}
 	known := f.Record.Known()
 	p.lost = f.stillLost(p, &p.table, known.Lost)
-	if known.Compared == 0 || known.Columns == p.digest() && known.Definition == f.digest() {
+	if known.Compared == 0 || known.Columns == p.digest() && known.Definition == f.digest {
 		return p, nil
 	}
 	vanished, err := f.findVanished(ctx, p)

@@ -38,7 +38,7 @@ func (p *pace) charge(d time.Duration) { p.busy.Add(int64(d)) }
 // await waits until the feed may poll. The feeds that refer to it do not wait with it.
 func (p *pace) await(ctx context.Context) error {
 	if p.account().Wait() > 0 {
-		p.feed.SetBusy(false)
+		p.feed.Health.SetBusy(false)
 	}
 	return p.account().Await(ctx)
 }

@@ -139,8 +139,8 @@ func (p *poller) run(ctx context.Context) error {
 		if err := p.quotes.during(func() error { return p.pace.await(ctx) }); err != nil {
 			return err
 		}
-		p.feed.SetBusy(true)
-		if err := p.feed.AwaitSubjects(ctx); err != nil {
+		p.feed.Health.SetBusy(true)
+		if err := p.feed.Keys.Await(ctx); err != nil {
 			return err
 		}
 		began := time.Now()
@@ -150,7 +150,7 @@ func (p *poller) run(ctx context.Context) error {
 		if err := p.quotes.afterBars(ctx); err != nil {
 			return err
 		}
-		p.feed.SetBusy(false)
+		p.feed.Health.SetBusy(false)
 		if p.due.IsZero() {
 			p.feed.Log.Info("polling", "interval", p.feed.Poll)
 		}
@@ -167,7 +167,9 @@ func (p *poller) run(ctx context.Context) error {
 			return err
 		}
 		rest := min(p.feed.Poll, p.feed.Heartbeat) // slow polls must not keep the source busy
-		wait := func() error { return awaitPoll(ctx, max(rest, time.Until(p.due)), time.Since(began), p.feed.Wanted()) }
+		wait := func() error {
+			return awaitPoll(ctx, max(rest, time.Until(p.due)), time.Since(began), p.feed.Keys.Wanted())
+		}
 		if err := p.quotes.during(wait); err != nil {
 			return err
 		}
@@ -263,7 +265,7 @@ func (p *poller) readChanges(ctx context.Context, condition string) error {
 	b, seen := p.session.NewBatch(r.Plan), map[uint64]bool{}
 	b.Rereads = p.seen == nil || len(p.seen) == maxRemembered
 	for err = r.NextRow(); err == nil; err = r.NextRow() {
-		hash := p.feed.Hash(&r.Row)
+		hash := p.feed.Hash.Row(&r.Row)
 		if len(seen) < maxRemembered {
 			seen[hash] = true
 		}

@@ -93,12 +93,12 @@ func (q *quotePoller) run(ctx context.Context) error {
 	}
 	f := q.session.Feed
 	account := f.Budget.Account(f.Name + ",quotes") // no feed's name has a comma
-	if err := f.AwaitSubjects(ctx); err != nil {
+	if err := f.Keys.Await(ctx); err != nil {
 		return err
 	}
 	for {
 		if account.Wait() > f.Heartbeat {
-			f.WarnOnce("poll-load delays the polls of the quotes; raise poll-load or quote-poll")
+			f.Warn.Once("poll-load delays the polls of the quotes; raise poll-load or quote-poll")
 		}
 		if err := account.Await(ctx); err != nil {
 			return err
@@ -155,7 +155,7 @@ func (q *quotePoller) update(ctx context.Context) error {
 		return err
 	}
 	if before == nil && !q.changing {
-		q.session.Feed.WarnOnce("the source has not computed the checksum of the quotes, so an idle poll has read all of them")
+		q.session.Feed.Warn.Once("the source has not computed the checksum of the quotes, so an idle poll has read all of them")
 	}
 	q.sum = nil
 	if q.changing, err = book.Replace(ctx, rows); !q.changing {

@@ -39,7 +39,7 @@ type watermark struct {
 }
 
 func newWatermark(f *pipeline.Feed, p *pipeline.Plan) (*watermark, error) {
-	w := &watermark{name: f.Watermark, zone: f.Mapping.Form().Zone(), now: math.MaxInt64, warn: f.WarnOnce}
+	w := &watermark{name: f.Watermark, zone: f.Mapping.Form().Zone(), now: math.MaxInt64, warn: f.Warn.Once}
 	if w.field = slices.IndexFunc(p.Fields, func(c sqldb.Column) bool { return c.Name == w.name }); w.field < 0 {
 		return nil, fault.Stopf("-watermark %s: the source has no such column; a query must select it", w.name)
 	}

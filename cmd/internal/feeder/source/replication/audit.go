@@ -53,7 +53,7 @@ func (f *follower) rewritten() bool { return f.session.Cursor.Storage != f.catal
 
 func (f *follower) needsAudit() bool {
 	interval := f.feed.Compare
-	if f.feed.Tolerates() {
+	if f.feed.Tolerance.InUse() {
 		interval = cmp.Or(interval, toleratedCompare)
 	}
 	due := interval > 0 && time.Since(time.UnixMilli(f.session.Cursor.Compared)).Abs() >= interval
@@ -109,7 +109,7 @@ func (s *stream) conclude(ctx context.Context, a *audit) error {
 	}
 	switch {
 	case f.rewritten() && faults > 0:
-		return s.abandon(ctx, f, f.feed.Truncated("a partition of "+f.catalog.table().name))
+		return s.abandon(ctx, f, f.feed.Holds.Truncated("a partition of "+f.catalog.table().name))
 	case f.rewritten() && (a.err != nil || excused > 0):
 		return s.abandon(ctx, f, fmt.Errorf("%w: a partition was truncated or rewritten", fault.ErrRestart))
 	case a.err != nil:

@@ -183,10 +183,10 @@ func (r *replicator) checkTable(ctx context.Context, m *member) error {
 		return fault.Stopf("the replica identity of %s does not cover %s, so a delete would not say which row is gone; run: %s",
 			cat.table().name, strings.Join(needed, ", "), strings.Join(statements, " "))
 	case problem != "":
-		m.feed.WarnOnce(problem)
+		m.feed.Warn.Once(problem)
 	}
 	if !cat.isUnique(m.plan, false) && !m.feed.UnitesRows(m.plan) {
-		m.feed.WarnOnce("no unique index covers the columns that identify a report; if two rows share them, deleting either removes the report")
+		m.feed.Warn.Once("no unique index covers the columns that identify a report; if two rows share them, deleting either removes the report")
 	}
 	return nil
 }
@@ -204,13 +204,13 @@ func (r *replicator) checkSlot(ctx context.Context, stored *record.Stored) error
 		} else if record.IsLive(&other, stored.Now) {
 			return fault.Stopf("the running feed %s has the replication slot %s; stop it, or give this source another name or slot", other.Name, r.slot)
 		}
-		r.lead.WarnOnce("the feed " + other.Name + " is no longer configured; run kamaitachi feed drop " + other.Name)
+		r.lead.Warn.Once("the feed " + other.Name + " is no longer configured; run kamaitachi feed drop " + other.Name)
 	}
 	if r.server.keepsAllLog {
-		r.lead.WarnOnce("the source keeps its log without limit while the feed is stopped; set max_slot_wal_keep_size")
+		r.lead.Warn.Once("the source keeps its log without limit while the feed is stopped; set max_slot_wal_keep_size")
 	}
 	if r.server.awaitsAnyStandby {
-		r.lead.WarnOnce("synchronous_standby_names has *, so commits may wait for this feed instead of a standby; name the standbys")
+		r.lead.Warn.Once("synchronous_standby_names has *, so commits may wait for this feed instead of a standby; name the standbys")
 	}
 	return nil
 }

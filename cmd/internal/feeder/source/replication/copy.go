@@ -33,7 +33,7 @@ func (s *seat) copy(ctx context.Context, m *member) (err error) {
 		}
 		m.session = s.Session
 	}
-	if err := s.Feed.AwaitSubjects(ctx); err != nil {
+	if err := s.Feed.Keys.Await(ctx); err != nil {
 		return err
 	}
 	for _, t := range m.tables() {

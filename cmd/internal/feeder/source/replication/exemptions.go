@@ -23,7 +23,7 @@ func (r *replicator) exempt(ctx context.Context, m *member) error {
 	}
 	for i := range m.checked.relations {
 		part := &m.checked.relations[i]
-		if i > 0 && part.unlogged && f.Tolerate("unlogged "+part.oid, unloggedWarning(part)) {
+		if i > 0 && part.unlogged && f.Tolerance.Tolerate("unlogged "+part.oid, unloggedWarning(part)) {
 			part.unlogged = false
 		}
 		if published { // publishing the table again would break updates that work now
@@ -32,12 +32,12 @@ func (r *replicator) exempt(ctx context.Context, m *member) error {
 				"REPLICA IDENTITY USING INDEX")
 		}
 	}
-	if !published || !f.MayTolerate(pipeline.RowSecurity) {
+	if !published || !f.Tolerance.Allows(pipeline.RowSecurity) {
 		return nil
 	}
 	rows, err := r.control.query(ctx, "SELECT quote_ident(current_user) WHERE row_security_active($1::oid)", table.oid)
 	if len(rows) > 0 {
-		f.Tolerate(pipeline.RowSecurity, fmt.Sprintf("row-level security applies to %s, so comparisons see only the visible rows, and the next copy "+
+		f.Tolerance.Tolerate(pipeline.RowSecurity, fmt.Sprintf("row-level security applies to %s, so comparisons see only the visible rows, and the next copy "+
 			"will fail; run: ALTER ROLE %s BYPASSRLS;", table.name, rows[0][0]))
 	}
 	return err
@@ -72,7 +72,7 @@ func (r *replicator) exemptPublication(ctx context.Context) error {
 func (m *member) exemptGenerated(part *relation, kind, warning string) {
 	for _, name := range part.identity {
 		c := m.catalog.columns[name]
-		if c.generated == kind && m.feed.Tolerate("generated "+part.oid+" "+c.number, warning) {
+		if c.generated == kind && m.feed.Tolerance.Tolerate("generated "+part.oid+" "+c.number, warning) {
 			part.generated = strings.Replace(part.generated, kind, "", 1)
 		}
 	}

@@ -111,7 +111,7 @@ func (i *input) version(row, old *pglogrepl.TupleData) (hash uint64) {
 		if c.DataType == pglogrepl.TupleDataTypeToast && old != nil {
 			c = old.Columns[at]
 		}
-		hash = i.feed.Mix(hash, c.Data)
+		hash = i.feed.Hash.Mix(hash, c.Data)
 	}
 	return hash
 }

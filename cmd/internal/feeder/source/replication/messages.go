@@ -129,7 +129,7 @@ func (a *applier) handleTruncate(ctx context.Context, tables []uint32) error {
 				return nil
 			}
 			f.last = a.current // a replay of this transaction must not stop the feed again
-			return f.feed.Truncated(f.catalog.table().name)
+			return f.feed.Holds.Truncated(f.catalog.table().name)
 		})
 		if err != nil {
 			return err

@@ -60,7 +60,7 @@ func (s *seat) attempt(ctx context.Context) error {
 			return err
 		}
 	}
-	s.Feed.SetBusy(false)
+	s.Feed.Health.SetBusy(false)
 	if f := s.follower; f.quotes != nil {
 		s.stream.supervisor.Go(func() error { return s.tendQuotes(ctx, f, !continues) })
 	}
@@ -209,7 +209,7 @@ func (s *seat) checkTruncated() error {
 		return nil
 	}
 	s.Session.Cursor.Last = s.truncated
-	return s.Feed.Truncated(s.Feed.From)
+	return s.Feed.Holds.Truncated(s.Feed.From)
 }
 
 // limit returns how much of a position the source may be told. The slot keeps a TRUNCATE until the

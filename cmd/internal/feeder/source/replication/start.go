@@ -55,7 +55,7 @@ func (r *replicator) follow(ctx context.Context, all []*source.Member) (err erro
 // must stop. Even if the feed needs a copy, the stream must read that log first.
 func (s *slot) mayHaveTruncate(m *source.Member) bool {
 	position, err := pglogrepl.ParseLSN(m.Feed.Record.Known().Position)
-	return m.Feed.HoldsOnTruncate() && err == nil && s.gap(position) == ""
+	return m.Feed.Holds.OnTruncate() && err == nil && s.gap(position) == ""
 }
 
 // addSeat decides whether a feed continues from its position. If not, the feed gives up that
@@ -78,7 +78,7 @@ func (s *stream) addSeat(ctx context.Context, m *source.Member, slot *slot) erro
 	if st.continues() || m.Session == nil {
 		return nil
 	}
-	if m.Feed.HoldsOnTruncate() {
+	if m.Feed.Holds.OnTruncate() {
 		m.Session.Cursor.Trusted = false // the log may be lost, or may omit the table
 	}
 	return m.Session.RequireCopy(ctx, nil)

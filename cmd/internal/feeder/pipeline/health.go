@@ -1,0 +1,35 @@
+package pipeline
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+// Health is what the other feeds of a process see of a feed. It is safe for concurrent use.
+type Health struct {
+	busySince atomic.Pointer[time.Time]
+	blocker   atomic.Pointer[error]
+}
+
+// Block notes why the feed needs an operator; nil = it does not.
+func (h *Health) Block(reason error) { h.blocker.Store(&reason) }
+
+// Blocker returns the reason of the last Block.
+func (h *Health) Blocker() error {
+	if reason := h.blocker.Load(); reason != nil {
+		return *reason
+	}
+	return nil
+}
+
+// SetBusy notes whether the feed is about to read, or is reading, its source by a query.
+func (h *Health) SetBusy(busy bool) {
+	if busy {
+		h.busySince.Store(new(time.Now()))
+	} else {
+		h.busySince.Store(nil)
+	}
+}
+
+// IsBusy returns the argument of the last SetBusy.
+func (h *Health) IsBusy() bool { return h.busySince.Load() != nil }
