@@ -21,7 +21,7 @@
 //
 //	feedconfig   reads configuration files; the packages below it propose them
 //	feeder       supervision: groups of feeds, standbys, heartbeats, retries
-//	source/...   replication and polling, behind source.Source
+//	source/...   replication and polling, behind follow.Method
 //	pipeline     turns rows into changes: plans, copies, batches, comparisons
 //	subjects     the directory that maps a source's IDs to subjects
 //	record       the stored state of a feed, and the Writer through which every write goes

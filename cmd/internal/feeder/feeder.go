@@ -13,6 +13,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/polling"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/sqlsource"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/importing"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
@@ -20,7 +21,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Options configure one feed. Open sets Mapping, Table, LikelyTable, OnCopy and Log.
+// Options configure one feed. Open sets Mapping, Origin, Table, LikelyTable, OnCopy and Log.
 type Options struct {
 	pipeline.Options
 	TableName string // or its number
@@ -46,6 +47,7 @@ func Open(o Options, c *client.Client, log *slog.Logger, report Reporter) (f *pi
 		return nil, err
 	}
 	remote := &destination.Remote{Client: c}
+	o.Origin = sqlsource.New(o.Database)
 	o.Log = log.With("feed", o.Name)
 	o.Table = func(ctx context.Context) (protocol.Table, error) { return o.table(ctx, remote) }
 	if o.ID == "" && !o.Members {
@@ -114,7 +116,7 @@ func Run(ctx context.Context, feeds []*pipeline.Feed, log *slog.Logger) error {
 // change to compared.
 func Check(ctx context.Context, feeds []*pipeline.Feed, log *slog.Logger, compared func(name string, sum *importer.MirrorSummary)) error {
 	for _, g := range groupsOf(feeds, log) {
-		if err := g.source.Check(ctx); err != nil {
+		if err := g.method.Check(ctx); err != nil {
 			return err
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/follow"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/polling"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/replication"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
@@ -40,8 +40,7 @@ func (b *backoff) wait(ctx context.Context, progress bool, limit time.Duration) 
 type group struct {
 	feeds    []*pipeline.Feed // those with an ID column are first
 	lead     *pipeline.Feed   // the first feed, which has the options that all share
-	source   source.Source
-	reach    func(context.Context) error // tests the route to the source
+	method   follow.Method
 	log      *slog.Logger
 	roster   *roster
 	alliance *alliance
@@ -68,8 +67,7 @@ func groupsOf(feeds []*pipeline.Feed, log *slog.Logger) (groups []*group) {
 		groups = append(groups, byKey[key])
 	}
 	for _, g := range groups {
-		g.reach = g.lead.Database.Reach
-		g.openSource()
+		g.chooseMethod()
 	}
 	ally(groups)
 	return groups
@@ -80,11 +78,11 @@ func subjectsFirst(feeds []*pipeline.Feed) []*pipeline.Feed {
 	return slices.SortedStableFunc(slices.Values(feeds), func(a, b *pipeline.Feed) int { return min(len(b.ID), 1) - min(len(a.ID), 1) })
 }
 
-func (g *group) openSource() {
+func (g *group) chooseMethod() {
 	if g.lead.Poll > 0 {
-		g.source = polling.New(g.feeds)
+		g.method = polling.New(g.feeds)
 	} else {
-		g.source = replication.New(g.feeds, g.log)
+		g.method = replication.New(g.feeds, g.log)
 	}
 }
 
@@ -139,7 +137,7 @@ func (g *group) follow(ctx context.Context) error {
 	}
 	ctx, restart := context.WithCancelCause(ctx)
 	defer restart(nil)
-	return g.whileReachable(ctx, func(ctx context.Context) error { return g.source.Follow(ctx, &team{group: g, restart: restart}) })
+	return g.whileReachable(ctx, func(ctx context.Context) error { return g.method.Follow(ctx, &team{group: g, restart: restart}) })
 }
 
 // report reports an error that has ended all sessions, and returns the longest wait before a retry.
@@ -160,6 +158,6 @@ func (g *group) dismiss(ctx context.Context, err error) {
 	g.report(ctx, err)
 	g.feeds = slices.DeleteFunc(g.feeds, func(f *pipeline.Feed) bool { return cmp.Or(fault.Feed(err), f.Name) == f.Name })
 	if len(g.feeds) > 0 {
-		g.openSource()
+		g.chooseMethod()
 	}
 }

@@ -49,7 +49,7 @@ func (g *group) watchRoute(ctx context.Context) error {
 		wait = time.Second
 		if slices.ContainsFunc(g.feeds, isBehind) {
 			wait = reachInterval
-			err = g.reach(ctx)
+			err = g.lead.Origin.Reach(ctx)
 		}
 		if err == nil {
 			failingSince = time.Time{}

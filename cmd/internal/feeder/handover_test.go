@@ -14,6 +14,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/follow"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
@@ -60,12 +61,13 @@ const (
 
 // routedSource is a source behind a route that can fail.
 type routedSource struct {
+	follow.Method
 	source.Source
 	feed          *pipeline.Feed
 	route, claims atomic.Int32
 }
 
-func (r *routedSource) reach(ctx context.Context) error {
+func (r *routedSource) Reach(ctx context.Context) error {
 	switch r.route.Load() {
 	case routeRefused:
 		return errors.New("connection refused")
@@ -75,15 +77,15 @@ func (r *routedSource) reach(ctx context.Context) error {
 	return nil
 }
 
-func (r *routedSource) Follow(ctx context.Context, supervisor source.Supervisor) error {
-	if err := r.reach(ctx); err != nil {
+func (r *routedSource) Follow(ctx context.Context, supervisor follow.Supervisor) error {
+	if err := r.Reach(ctx); err != nil {
 		return err
 	}
 	plan, err := r.feed.NewPlan(ctx, []sqldb.Column{{Name: "subject"}, {Name: "name"}})
 	if err != nil {
 		return err
 	}
-	if err := supervisor.Join(ctx, []*source.Member{{Feed: r.feed, Plan: plan}}); err != nil {
+	if err := supervisor.Join(ctx, []*follow.Member{{Feed: r.feed, Plan: plan}}); err != nil {
 		return err
 	}
 	r.claims.Add(1)
@@ -129,7 +131,7 @@ func (p *pair) start() *routedSource {
 		p.Fatal(err)
 	}
 	g, s := groupsOf([]*pipeline.Feed{f}, o.Log)[0], &routedSource{feed: f}
-	g.source, g.reach = s, s.reach
+	g.method, f.Origin = s, s
 	var running sync.WaitGroup
 	g.roster = &roster{feeds: g.feeds, stop: func() { p.Error(f.Health.Blocker()) }}
 	running.Go(func() { g.run(p.Context()) })

@@ -11,14 +11,14 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/follow"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 )
 
-// team is the sessions of a group, with their work in the background. It is a source.Supervisor.
+// team is the sessions of a group, with their work in the background. It is a follow.Supervisor.
 type team struct {
 	group      *group
-	members    []*source.Member
+	members    []*follow.Member
 	cancel     context.CancelCauseFunc
 	restart    context.CancelCauseFunc // like cancel, but it also works before Run
 	background sync.WaitGroup
@@ -29,15 +29,15 @@ func endsSession(f *pipeline.Feed, err error) bool {
 	return err != nil && (!f.Policy.FailsAlone || fault.IsShared(err))
 }
 
-// Join implements source.Supervisor.
-func (t *team) Join(ctx context.Context, members []*source.Member) error {
+// Join implements follow.Supervisor.
+func (t *team) Join(ctx context.Context, members []*follow.Member) error {
 	t.members = members
 	for _, m := range members {
 		if endsSession(m.Feed, m.Err) {
 			return m.Err
 		}
 	}
-	if !slices.ContainsFunc(members, func(m *source.Member) bool { return m.Err == nil || !m.Feed.IsNew() }) {
+	if !slices.ContainsFunc(members, func(m *follow.Member) bool { return m.Err == nil || !m.Feed.IsNew() }) {
 		for _, m := range members { // a file in which nothing works ends the process before any claim
 			t.group.roster.report(ctx, m.Feed, m.Err)
 		}
@@ -56,7 +56,7 @@ func (t *team) Join(ctx context.Context, members []*source.Member) error {
 }
 
 // claim claims a feed, and keeps or lifts its hold.
-func (t *team) claim(ctx context.Context, m *source.Member) (err error) {
+func (t *team) claim(ctx context.Context, m *follow.Member) (err error) {
 	f := m.Feed
 	judged := f.Record.Known()
 	held := f.Holds.Held()
@@ -82,8 +82,8 @@ func (t *team) claim(ctx context.Context, m *source.Member) (err error) {
 	return m.Session.Renew(ctx)
 }
 
-// Rejoin implements source.Supervisor.
-func (t *team) Rejoin(ctx context.Context, m *source.Member, p *pipeline.Plan) error {
+// Rejoin implements follow.Supervisor.
+func (t *team) Rejoin(ctx context.Context, m *follow.Member, p *pipeline.Plan) error {
 	switch {
 	case m.Session == nil:
 		s, err := m.Feed.Claim(ctx, p)
@@ -113,8 +113,8 @@ func (t *team) beat(ctx context.Context, s *pipeline.Session) {
 	t.Every(ctx, s.Feed.Heartbeat/2, func(ctx context.Context) error { return s.Feed.Named(s.Heartbeat(ctx)) })
 }
 
-// Keep implements source.Supervisor.
-func (t *team) Keep(ctx context.Context, m *source.Member, attempt func(context.Context) error) {
+// Keep implements follow.Supervisor.
+func (t *team) Keep(ctx context.Context, m *follow.Member, attempt func(context.Context) error) {
 	f := m.Feed
 	t.Go(func() error {
 		var retry backoff
@@ -151,7 +151,7 @@ func (t *team) Keep(ctx context.Context, m *source.Member, attempt func(context.
 
 // suspend stores what a failure means for the next attempt of any feeder, and reports whether the
 // feed has a hold. A polled feed without a hold keeps its watermark.
-func (t *team) suspend(ctx context.Context, m *source.Member, reason error) (held bool, err error) {
+func (t *team) suspend(ctx context.Context, m *follow.Member, reason error) (held bool, err error) {
 	if t.group.roster.awaitsTable(m.Feed, reason) {
 		reason = fault.Retry(reason)
 	}
@@ -193,7 +193,7 @@ func (t *team) Run(ctx context.Context, work func(context.Context) error) (err e
 	return context.Cause(ctx)
 }
 
-// Go implements source.Supervisor.
+// Go implements follow.Supervisor.
 func (t *team) Go(task func() error) {
 	t.background.Go(func() {
 		if err := task(); err != nil {
@@ -202,7 +202,7 @@ func (t *team) Go(task func() error) {
 	})
 }
 
-// Every implements source.Supervisor.
+// Every implements follow.Supervisor.
 func (t *team) Every(ctx context.Context, interval time.Duration, task func(context.Context) error) {
 	t.Go(func() (err error) {
 		for err == nil && pause.For(ctx, interval) == nil {
@@ -212,8 +212,8 @@ func (t *team) Every(ctx context.Context, interval time.Duration, task func(cont
 	})
 }
 
-// TableReplaced implements source.Supervisor.
+// TableReplaced implements follow.Supervisor.
 func (t *team) TableReplaced(f *pipeline.Feed) { t.group.roster.noteAbsence(f) }
 
-// Standbys implements source.Supervisor.
+// Standbys implements follow.Supervisor.
 func (t *team) Standbys() int { return t.group.standbys }

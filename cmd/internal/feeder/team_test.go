@@ -11,7 +11,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/follow"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
@@ -45,7 +45,7 @@ func TestAStopOutranksASimultaneousRestart(t *testing.T) {
 	must(err)
 	w, err := f.Record.Claim(t.Context(), "", nil)
 	must(err)
-	all.members = []*source.Member{{Feed: f, Session: &pipeline.Session{Writer: w, Feed: f}}}
+	all.members = []*follow.Member{{Feed: f, Session: &pipeline.Session{Writer: w, Feed: f}}}
 	truncated := fault.Stopf("truncated")
 	if err := all.Run(t.Context(), func(ctx context.Context) error { return w.RequireCopy(ctx, truncated) }); !errors.Is(err, truncated) {
 		t.Errorf("the session ends with: %v", err)

@@ -49,7 +49,7 @@ func (a *attributeChanges) read(ctx context.Context, changes []Change) error {
 		subjects[changes[i].key] = true
 	}
 	a.rows, a.badIDs = nil, nil
-	err := b.eachRow(ctx, "1 = 1"+b.among(a.field(), subjects), func(row *dataset.Row) {
+	err := b.eachRow(ctx, b.plan.among(a.field(), subjects), func(row *dataset.Row) {
 		if bad := b.plan.convert(row, &b.record); bad != nil { // a change of another row has cleared it
 			b.feed.bad.add(b.feed.Hash.fields(row, b.plan.Key), bad)
 			if id, ok := b.badRowID(row); ok {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -51,16 +52,13 @@ func (s *Session) NewChecksums(finish func(*record.Cursor)) *Checksums {
 }
 
 // Copy is Session.Copy for a current plan, and learns the checksums.
-func (c *Checksums) Copy(ctx context.Context, p *Plan, why string) error {
+func (c *Checksums) Copy(ctx context.Context, p *Plan, why string) (err error) {
 	f, keys := c.session.Feed, p.subject
 	if p.keyTag != "" {
 		keys = p.Key
 	}
-	source, err := f.Database.NewChecksummer(f.From, f.query, p.columnsAt(keys), p.columnsAt(p.Mapped))
-	if err != nil {
-		return err
-	}
-	c.groups = &groupReader{feed: f, source: source, fields: p.Fields, order: f.orderBy(p)}
+	checksum := source.Checksum{Keys: p.columnsAt(keys), Values: p.columnsAt(p.Mapped)}
+	c.groups = &groupReader{feed: f, checksum: checksum, fields: p.Fields, adjacent: p.adjacent()}
 	if p.HasReports() {
 		c.target = &reportTarget{session: c.session, finish: c.finish, groups: c.groups, ids: map[string]string{}}
 	} else {
@@ -78,7 +76,7 @@ func (c *Checksums) Poll(ctx context.Context, p *Plan) error {
 	if c.shape != p.shape() || c.session.Feed.mustFindRepeats() || p.HasReports() && (p.table.Number == 0 || len(p.Created()) > 0) {
 		return c.Copy(ctx, p, "")
 	}
-	if c.groups.source.Ordered && c.groups.contested {
+	if c.groups.contested {
 		c.session.Feed.Warn.Once("every poll compares all rows, because ORDER BY decides between rows that share an identity, and checksums " +
 			"ignore the order; select one row for each identity")
 		return c.Copy(ctx, p, "")
@@ -112,15 +110,15 @@ func (p *Plan) shape() string {
 
 // groupReader reads groups of rows, and keeps their checksums.
 type groupReader struct {
-	feed   *Feed
-	source *sqldb.Checksummer
-	fields []sqldb.Column
-	order  string // see orderBy
+	feed     *Feed
+	checksum source.Checksum
+	fields   []sqldb.Column
+	adjacent []sqldb.Column
 
 	sums      map[string]sqldb.Sum // of the rows that were read last, by group
 	total     sqldb.Sum            // of sums
 	probed    map[string]sqldb.Sum // at the source; nil = the last poll has found no change
-	contested bool                 // some rows share an identity
+	contested bool                 // ORDER BY decides between rows that share an identity
 }
 
 func noChecksums(err error) error { return fmt.Errorf("%w: %w", ErrNoChecksums, err) }
@@ -128,15 +126,15 @@ func noChecksums(err error) error { return fmt.Errorf("%w: %w", ErrNoChecksums, 
 // changed returns the groups that differ at the source. An idle source is asked only for its total.
 func (g *groupReader) changed(ctx context.Context) (groups []string, err error) {
 	if g.probed == nil {
-		total, err := g.source.Total(ctx)
+		total, err := g.feed.Origin.Sums(ctx, g.feed.Relation, source.Checksum{Values: g.checksum.Values})
 		if err != nil {
 			return nil, noChecksums(err)
 		}
-		if total == g.total {
+		if total[""] == g.total {
 			return nil, nil
 		}
 	}
-	if g.probed, err = g.source.Groups(ctx); err != nil {
+	if g.probed, err = g.feed.Origin.Sums(ctx, g.feed.Relation, g.checksum); err != nil {
 		return nil, noChecksums(err)
 	}
 	for group, sum := range g.probed {
@@ -167,11 +165,8 @@ func (g *groupReader) read(ctx context.Context, s selection, add func(group stri
 	if len(s.groups) > maxListedSubjects {
 		return nil, importer.ErrNeedsAll
 	}
-	sql := g.source.SelectAll()
-	if !s.all {
-		sql = g.source.Select(s.groups)
-	}
-	rows, err := g.feed.startQuery(ctx, sqldb.Query{SQL: sql + g.order})
+	tally := &source.Tally{Checksum: g.checksum, All: s.all, Groups: s.groups}
+	rows, err := g.feed.startQuery(ctx, source.Query{Tally: tally, Adjacent: g.adjacent})
 	if err != nil {
 		return nil, noChecksums(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/policy"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/subjects"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
@@ -29,6 +30,7 @@ type Options struct {
 	Name string
 	record.Definition
 	Mapping *dataset.Mapping // of Map and Words; nil = canonical
+	Origin  source.Source    // reads the rows of Database
 
 	// Table returns the destination as it is now, or as it will be created.
 	Table func(context.Context) (protocol.Table, error)
@@ -54,9 +56,10 @@ type Options struct {
 // Feed is the state of one feed that outlives its sessions. No part refers back to the Feed.
 type Feed struct {
 	Options
-	Record *record.Record
-	Policy *policy.Policy
-	Budget *budget.Budget // of PollLoad, which the feeds of a source share
+	Relation source.Relation
+	Record   *record.Record
+	Policy   *policy.Policy
+	Budget   *budget.Budget // of PollLoad, which the feeds of a source share
 
 	Keys      Keys
 	Health    Health
@@ -99,6 +102,7 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 	}
 	f := &Feed{Options: o, query: query, mapping: string(mapping), Hash: Hasher{maphash.MakeSeed()}, Warn: Warnings{log: o.Log}}
 	f.digest = Digest(o.Database.String(), query, string(mapping)+o.Alias, o.Words)
+	f.Relation = source.Relation{Table: o.From, Query: o.Mapping.Form().Query}
 	Introduce([]*Feed{f})
 	if f.aliases, err = parseAliases(o.Alias); err != nil {
 		return nil, err

@@ -31,7 +31,7 @@ func (f *Feed) inspectIDs(ctx context.Context, p *Plan) error {
 	if f.ID == "" {
 		return nil
 	}
-	equality, err := f.Database.EqualityOf(ctx, f.query, p.Fields[p.Key[0]])
+	equality, err := f.Origin.Equality(ctx, f.Relation, p.Fields[p.Key[0]])
 	if err != nil {
 		return fmt.Errorf("find out how the column %s compares IDs: %w", f.ID, err)
 	}

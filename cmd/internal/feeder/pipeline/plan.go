@@ -11,6 +11,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
@@ -198,17 +199,13 @@ func (f *Feed) note(c *record.Cursor, p *Plan) {
 
 // Describe returns the plan of the source without reading its rows.
 func (f *Feed) Describe(ctx context.Context) (*Plan, error) {
-	r, err := f.Read(ctx, sqldb.Query{SQL: f.Subquery() + " LIMIT 0"})
+	r, err := f.Read(ctx, source.Query{NoRows: true})
 	if err != nil {
 		return nil, err
 	}
 	r.Close()
 	return r.Plan, nil
 }
-
-// Subquery returns the query of all rows in a form that takes further clauses. The line break ends
-// a trailing comment.
-func (f *Feed) Subquery() string { return "SELECT * FROM (" + f.query + "\n) AS feed_source" }
 
 // Destination returns the table of the feed's record.
 func (p *Plan) Destination() string {

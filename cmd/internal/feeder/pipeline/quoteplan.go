@@ -11,6 +11,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
@@ -22,12 +23,12 @@ type QuotePlan struct {
 	// Source has only Fields, Mapped and Key. The fields are the subject, the time and the values.
 	Source *Plan
 
-	query string // selects those fields
-	feed  *Feed
-	clock quotes.Clock // with the market zone
-	blank []float64    // a report without values
-	mutex sync.Mutex   // guards the converter of bars, which spells the subjects
-	bars  *Plan
+	relation source.Relation // has those fields
+	feed     *Feed
+	clock    quotes.Clock // with the market zone
+	blank    []float64    // a report without values
+	mutex    sync.Mutex   // guards the converter of bars, which spells the subjects
+	bars     *Plan
 }
 
 // QuoteRows are rows of quotes, by the text of their subject column.
@@ -73,20 +74,16 @@ func (f *Feed) InspectQuotes(ctx context.Context, bars *Plan) (q *QuotePlan, err
 		return nil, err
 	}
 	q.blank = widened(nil, len(q.bars.Columns()))
-	table, err := f.Database.QuoteTable(f.Quotes.From)
-	if err != nil {
+	if _, err := f.Database.QuoteTable(f.Quotes.From); err != nil {
 		return nil, fault.Stop(err)
 	}
-	if f.Quotes.Query != "" {
-		table = "(" + strings.TrimRight(f.Quotes.Query, "; \t\r\n") + "\n) AS feed_quotes"
-	}
-	names := []string{f.Database.Quote(cmp.Or(f.Quotes.Subject, bars.Fields[bars.subject[0]].Name))}
+	names := []string{cmp.Or(f.Quotes.Subject, bars.Fields[bars.subject[0]].Name)}
 	for _, c := range f.quoteColumns {
 		q.Source.Mapped = append(q.Source.Mapped, len(names))
-		names = append(names, f.Database.Quote(c.Name))
+		names = append(names, c.Name)
 	}
-	q.query = "SELECT " + strings.Join(names, ", ") + " FROM " + table
-	rows, err := f.Database.Read(ctx, sqldb.Query{SQL: q.query + " LIMIT 0", Unfiltered: f.Slot != ""})
+	q.relation = source.Relation{Table: f.Quotes.From, Query: f.Quotes.Query, Columns: names}
+	rows, err := f.Origin.Read(ctx, q.relation, source.Query{NoRows: true, Unfiltered: f.Slot != ""})
 	if err != nil {
 		return nil, fmt.Errorf("%w; check quotes, quote-subject, quote-time and quote-columns%s", q.named(err), f.Policy.Section)
 	}
@@ -155,16 +152,17 @@ func (q *QuotePlan) convert(row *dataset.Row) (id string, _ quotes.Row) {
 	return id, quotes.ReadRow(q.feed.quoteColumns, row.Fields[1:], row.Types[1:])
 }
 
-// NewChecksummer returns the checksummer of the rows that ReadAll reads.
-func (q *QuotePlan) NewChecksummer() (*sqldb.Checksummer, error) {
-	return q.feed.Database.NewChecksummer("", q.query, nil, q.Source.Fields)
+// Checksum returns the checksum of the rows that ReadAll reads.
+func (q *QuotePlan) Checksum(ctx context.Context) (sqldb.Sum, error) {
+	sums, err := q.feed.Origin.Sums(ctx, q.relation, source.Checksum{Values: q.Source.Fields})
+	return sums[""], err
 }
 
 // ReadAll reads all quotes, in an exported snapshot unless that is "".
 func (q *QuotePlan) ReadAll(ctx context.Context, snapshot string) (_ QuoteRows, err error) {
 	defer func() { err = q.named(err) }()
 	f := q.feed
-	rows, err := f.Database.Read(ctx, sqldb.Query{SQL: q.query, Snapshot: snapshot, Unfiltered: f.Slot != ""})
+	rows, err := f.Origin.Read(ctx, q.relation, source.Query{Snapshot: snapshot, Unfiltered: f.Slot != ""})
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
@@ -32,7 +33,7 @@ type Reader struct {
 }
 
 // Read starts a query of the source. The caller closes the reader.
-func (f *Feed) Read(ctx context.Context, q sqldb.Query) (*Reader, error) {
+func (f *Feed) Read(ctx context.Context, q source.Query) (*Reader, error) {
 	rows, err := f.startQuery(ctx, q)
 	if err != nil {
 		return nil, err
@@ -40,12 +41,12 @@ func (f *Feed) Read(ctx context.Context, q sqldb.Query) (*Reader, error) {
 	return f.newReader(ctx, rows)
 }
 
-func (f *Feed) startQuery(ctx context.Context, q sqldb.Query) (*sqldb.Rows, error) {
+func (f *Feed) startQuery(ctx context.Context, q source.Query) (*sqldb.Rows, error) {
 	q.Unfiltered = f.Slot != "" && (q.Snapshot != "" || !f.Tolerance.hidesRows())
 	q.MayRound = func(column string) bool {
 		return f.Tolerance.Tolerate("float "+column, "the FLOAT column "+column+" has only six digits without a prepared statement; cast it to DOUBLE")
 	}
-	return f.Database.Read(ctx, q)
+	return f.Origin.Read(ctx, f.Relation, q)
 }
 
 // newReader takes over a result, and closes it after an error.
@@ -63,37 +64,27 @@ func (f *Feed) newReader(ctx context.Context, rows *sqldb.Rows) (*Reader, error)
 // ReadAll reads all rows, in an exported snapshot unless that is "". The values of a report in long
 // format arrive together.
 func (f *Feed) ReadAll(ctx context.Context, snapshot string) (*Reader, error) {
-	sql := f.query
+	q := source.Query{Snapshot: snapshot}
 	if f.Mapping.IsLong() {
 		p, err := f.Describe(ctx)
 		if err != nil {
 			return nil, err
 		}
-		sql = f.Subquery() + f.orderBy(p)
+		q.Adjacent = p.adjacent()
 	}
-	return f.Read(ctx, sqldb.Query{SQL: sql, Snapshot: snapshot})
+	return f.Read(ctx, q)
 }
 
-// orderBy returns the clause that brings the rows of each report in long format together; "" for
-// other formats. Bytes separate the texts that a collation takes for equal. The collation still
-// comes first: it can use an index, and keeps the spellings of an ID adjacent.
-func (f *Feed) orderBy(p *Plan) string {
-	if !p.IsLong() {
-		return ""
+// adjacent returns the columns that bring the rows of each report in long format together; nil for
+// other formats.
+func (p *Plan) adjacent() []sqldb.Column {
+	switch {
+	case !p.IsLong():
+		return nil
+	case p.Market().Zone.Given(): // see longDaysReader
+		return p.columnsAt(slices.Concat(p.subject, p.Key))
 	}
-	fields := p.Key
-	if p.Market().Zone.Given() { // see longDaysReader
-		fields = slices.Concat(p.subject, p.Key)
-	}
-	var order []string
-	for _, c := range p.columnsAt(fields) {
-		name := f.Database.Quote(c.Name)
-		order = append(order, name)
-		if c.Kind == sqldb.Text {
-			order = append(order, f.Database.Bytes(name))
-		}
-	}
-	return " ORDER BY " + strings.Join(order, ", ")
+	return p.columnsAt(p.Key)
 }
 
 // Close ends the query.

@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
-	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -136,9 +136,9 @@ func (b *Batch) findLatest(row *dataset.Row, latest map[identity]*latestRow) {
 	}
 }
 
-// eachRow calls a function with the rows of the source that meet a condition.
-func (b *Batch) eachRow(ctx context.Context, condition string, call func(*dataset.Row)) error {
-	r, err := b.feed.Read(ctx, sqldb.Query{SQL: b.feed.Subquery() + " WHERE " + condition})
+// eachRow calls a function with the rows of the source that pass a filter.
+func (b *Batch) eachRow(ctx context.Context, filter *source.Filter, call func(*dataset.Row)) error {
+	r, err := b.feed.Read(ctx, source.Query{Filter: filter})
 	if err != nil {
 		return err
 	}
@@ -155,10 +155,10 @@ func (b *Batch) eachRow(ctx context.Context, condition string, call func(*datase
 	return nil
 }
 
-// around returns a condition that includes all rows of the unsure changes' reports.
-func (b *Batch) around(changes []Change) string {
+// around returns a filter that includes all rows of the unsure changes' reports.
+func (b *Batch) around(changes []Change) *source.Filter {
 	const margin = 2 * protocol.SecondsPerDay // exceeds the distance between any two zones
-	p, db := b.plan, b.feed.Database
+	p := b.plan
 	from, to, subjects := int64(protocol.MaxTime), int64(protocol.MinTime), map[string]bool{}
 	for i := range changes {
 		if c := &changes[i]; c.unsure {
@@ -166,20 +166,19 @@ func (b *Batch) around(changes []Change) string {
 			from, to, subjects[c.key] = min(from, day-margin), max(to, day+protocol.SecondsPerDay+margin), true
 		}
 	}
-	condition := "1 = 1"
+	filter := p.among(p.subjectField(), subjects)
 	if at := p.DateField(); at >= 0 && from >= protocol.MinTime && to <= protocol.MaxTime {
 		if field := p.Fields[at]; field.Kind == sqldb.Local || field.Kind == sqldb.Instant {
-			condition = fmt.Sprintf("%s BETWEEN '%s' AND '%s'", db.Quote(field.Name), times.Format(from), times.Format(to))
+			filter.DateColumn, filter.From, filter.To = field.Name, from, to
 		}
 	}
-	return condition + b.among(p.subjectField(), subjects)
+	return filter
 }
 
-// among returns a further condition that selects some values of origin.key; "" if it cannot.
-func (b *Batch) among(field int, subjects map[string]bool) string {
-	keys := slices.Sorted(maps.Keys(subjects))
-	if len(keys) > maxListedSubjects || slices.ContainsFunc(keys, func(key string) bool { return !sqldb.IsPlain(key) }) {
-		return ""
+// among returns a filter that includes the rows with some values of origin.key in a field.
+func (p *Plan) among(field int, subjects map[string]bool) *source.Filter {
+	if len(subjects) > maxListedSubjects || subjects[""] {
+		return &source.Filter{}
 	}
-	return fmt.Sprintf(" AND %s IN ('%s')", b.feed.Database.Quote(b.plan.Fields[field].Name), strings.Join(keys, "', '"))
+	return &source.Filter{KeyColumn: p.Fields[field].Name, Keys: slices.Sorted(maps.Keys(subjects))}
 }

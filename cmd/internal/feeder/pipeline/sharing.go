@@ -12,8 +12,8 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/members"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
 
 // A feed of subjects owns the attributes that it maps for all subjects, as long as no other feed
@@ -103,7 +103,7 @@ func (f *Feed) currentFootprint(ctx context.Context) footprint {
 		}
 		ctx, cancel := context.WithTimeout(ctx, probeTime)
 		defer cancel()
-		if rows, err := f.Database.Read(ctx, sqldb.Query{SQL: f.Subquery() + " LIMIT 0"}); err == nil {
+		if rows, err := f.Origin.Read(ctx, f.Relation, source.Query{NoRows: true}); err == nil {
 			_, _ = f.NewPlan(ctx, rows.Columns) // it stores the footprint
 			_ = rows.Close()                    // nothing was written
 		}

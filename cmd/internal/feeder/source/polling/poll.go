@@ -1,4 +1,4 @@
-// Package polling follows any SQL source by repeated queries: of the subjects whose checksums have
+// Package polling follows any source by repeated queries: of the subjects whose checksums have
 // changed, or of the rows whose watermark is recent.
 package polling
 
@@ -9,14 +9,13 @@ import (
 	"io"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/follow"
 )
 
 // maxRemembered bounds the rows of a poll that are remembered, so that the next poll does not write
@@ -25,15 +24,15 @@ const maxRemembered = 1 << 18
 
 var errColumns = fmt.Errorf("%w: the columns of the source have changed", fault.ErrRestart)
 
-// Source polls feeds that share their subjects.
-type Source struct{ feeds []*pipeline.Feed }
+// Method polls feeds that share their subjects.
+type Method struct{ feeds []*pipeline.Feed }
 
-// New returns the source of some feeds, each after the feed that it references.
-func New(feeds []*pipeline.Feed) *Source { return &Source{feeds} }
+// New returns the method for some feeds, each after the feed that it references.
+func New(feeds []*pipeline.Feed) *Method { return &Method{feeds} }
 
-// Check implements source.Source.
-func (s *Source) Check(ctx context.Context) error {
-	for _, f := range s.feeds {
+// Check implements follow.Method.
+func (m *Method) Check(ctx context.Context) error {
+	for _, f := range m.feeds {
 		if _, err := f.Record.Load(ctx); err != nil {
 			return err
 		}
@@ -84,17 +83,17 @@ func newPoller(ctx context.Context, f *pipeline.Feed) (p *poller, err error) {
 		return nil, err
 	}
 	p.setup = f.Fingerprint(p.plan, p.setup, fmt.Sprint(p.mark.kind))
-	_, err = p.mark.readClock(ctx, f.Database)
+	_, err = p.mark.readClock(ctx, f.Origin)
 	return p, err
 }
 
-// Follow implements source.Source.
-func (s *Source) Follow(ctx context.Context, supervisor source.Supervisor) error {
-	pollers := make([]*poller, len(s.feeds))
-	members := source.CheckAll(ctx, s.feeds, func(limited context.Context, i int) (*pipeline.Plan, error) {
-		p, err := newPoller(limited, s.feeds[i])
+// Follow implements follow.Method.
+func (m *Method) Follow(ctx context.Context, supervisor follow.Supervisor) error {
+	pollers := make([]*poller, len(m.feeds))
+	members := follow.CheckAll(ctx, m.feeds, func(limited context.Context, i int) (*pipeline.Plan, error) {
+		p, err := newPoller(limited, m.feeds[i])
 		if err != nil {
-			return nil, blame(ctx, s.feeds[i], err)
+			return nil, blame(ctx, m.feeds[i], err)
 		}
 		pollers[i] = p
 		return p.plan, nil
@@ -129,8 +128,7 @@ func blame(ctx context.Context, f *pipeline.Feed, err error) error {
 	if !f.Policy.FailsAlone {
 		return err
 	}
-	_, refused := f.Database.Texts(ctx, "SELECT 1")
-	return cmp.Or(fault.Shared(refused), err)
+	return cmp.Or(fault.Shared(f.Origin.Ping(ctx)), err)
 }
 
 // run polls until an error.
@@ -188,7 +186,7 @@ func (p *poller) poll(ctx context.Context) error {
 		}
 		return p.compare(ctx, why)
 	}
-	w, db := p.mark, p.feed.Database
+	w := p.mark
 	if w == nil {
 		return p.pollUnmarked(ctx, "")
 	}
@@ -198,7 +196,7 @@ func (p *poller) poll(ctx context.Context) error {
 		}
 	}
 	age := p.sinceComparison()
-	uptime, err := w.readClock(ctx, db)
+	uptime, err := w.readClock(ctx, p.feed.Origin)
 	if err != nil {
 		return err
 	}
@@ -207,21 +205,20 @@ func (p *poller) poll(ctx context.Context) error {
 	if w.known = err == nil; !w.known || age >= min(p.feed.Compare, uptime) || w.value > w.now || p.feed.MustFindBadRows() {
 		return p.compare(ctx, "")
 	}
-	rows, err := db.Texts(ctx, strings.Replace(p.feed.Subquery(), "*", w.summary(db), 1)+" WHERE "+w.recent(db))
+	recent := w.recent()
+	found, err := p.feed.Origin.Summarize(ctx, p.feed.Relation, recent)
 	if err != nil {
 		return err
 	}
-	if newest, ok := w.parse(rows[0][0]); rows[0][0] == "" || ok && newest < w.value { // the source went back in time
+	if newest, ok := w.parse(found.Newest); found.Newest == "" || ok && newest < w.value { // the source went back in time
 		return p.compare(ctx, "")
 	}
-	if summary := w.position() + fmt.Sprint(rows); summary != p.summary {
+	if summary := w.position() + found.Digest; summary != p.summary {
 		p.summary, p.since, p.settled = summary, time.Now(), false
 	}
-	condition := db.Quote(w.name) + " IS NULL"
-	if !p.settled {
-		condition, p.settled = condition+" OR "+w.recent(db), w.settled(time.Since(p.since))
-	}
-	return p.readChanges(ctx, condition)
+	recent.OnlyNull = p.settled
+	p.settled = p.settled || w.settled(time.Since(p.since))
+	return p.readChanges(ctx, recent)
 }
 
 // sinceComparison returns the age of the last full comparison. The clock may step back.
@@ -255,9 +252,9 @@ func (p *poller) compare(ctx context.Context, why string) error {
 // finish completes the cursor of a comparison.
 func (p *poller) finish(c *record.Cursor) { c.Position, c.Setup = p.mark.position(), p.setup }
 
-// readChanges writes the rows of a condition, except those that the previous poll has written.
-func (p *poller) readChanges(ctx context.Context, condition string) error {
-	r, err := p.admit(p.feed.Read(ctx, sqldb.Query{SQL: p.feed.Subquery() + " WHERE " + condition + " ORDER BY " + p.feed.Database.Quote(p.mark.name)}))
+// readChanges writes the rows of a mark, except those that the previous poll has written.
+func (p *poller) readChanges(ctx context.Context, mark source.Mark) error {
+	r, err := p.admit(p.feed.Read(ctx, source.Query{Mark: &mark}))
 	if err != nil {
 		return err
 	}

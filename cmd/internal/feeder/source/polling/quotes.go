@@ -24,10 +24,9 @@ type quotePoller struct {
 	// turn is the right to change the session's cursor. The bars have it during their polls.
 	turn sync.Mutex
 
-	busy        time.Duration // of the last poll's queries
-	checksummer *sqldb.Checksummer
-	sum         *sqldb.Sum // taken between two readings that were equal; nil = unknown
-	changing    bool       // the last reading has found changes, so a checksum would only add load
+	busy     time.Duration // of the last poll's queries
+	sum      *sqldb.Sum    // taken between two readings that were equal; nil = unknown
+	changing bool          // the last reading has found changes, so a checksum would only add load
 }
 
 // runWithQuotes is run for a feed that may have quotes. An error of either table ends both.
@@ -38,9 +37,6 @@ func (p *poller) runWithQuotes(ctx context.Context) (err error) {
 	p.session.OpenQuotes(p.quotePlan)
 	p.feed.Record.Status.AwaitQuotes()
 	q := &quotePoller{session: p.session, copied: make(chan struct{})}
-	if q.checksummer, err = p.quotePlan.NewChecksummer(); err != nil {
-		return err
-	}
 	if p.session.Staleness(p.plan, p.setup) == "" {
 		close(q.copied)
 	}
@@ -143,7 +139,7 @@ func (q *quotePoller) update(ctx context.Context) error {
 	book := q.session.Quotes
 	var before *sqldb.Sum
 	if !q.changing {
-		if sum, err := q.checksummer.Total(ctx); err == nil { // otherwise the reading reports the cause
+		if sum, err := book.Checksum(ctx); err == nil { // otherwise the reading reports the cause
 			before = &sum
 		}
 	}

@@ -3,7 +3,6 @@ package polling
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -106,38 +106,25 @@ func (w *watermark) position() string {
 
 // readClock sets now, and returns for how long the source has been running. A local time of an
 // unknown zone is in UTC or in the server's zone, and the earlier one hides nothing.
-func (w *watermark) readClock(ctx context.Context, db *sqldb.Database) (uptime time.Duration, err error) {
-	queries := []string{"SELECT extract(epoch FROM now()), extract(timezone FROM now()), extract(epoch FROM now() - pg_postmaster_start_time())"}
-	if !db.IsPostgres() {
-		queries = []string{"SELECT unix_timestamp(), coalesce(timestampdiff(SECOND, now(), convert_tz(now(), '+00:00', @@global.time_zone)), 0)",
-			"SHOW GLOBAL STATUS LIKE 'Uptime'"}
+func (w *watermark) readClock(ctx context.Context, origin source.Source) (uptime time.Duration, err error) {
+	clock, err := origin.Clock(ctx)
+	if err != nil {
+		return 0, err
 	}
-	var seconds []int64
-	for _, sql := range queries {
-		rows, err := db.Texts(ctx, sql)
-		if err != nil && !sqldb.IsRejection(err) {
-			return 0, err
-		}
-		for _, text := range slices.Concat(rows...) {
-			if v, err := strconv.ParseFloat(text, 64); err == nil {
-				seconds = append(seconds, int64(v))
-			}
-		}
-	}
-	if len(seconds) != 3 {
+	if clock == nil {
 		w.warn("the source does not report its time and uptime, so only -compare finds a restore, or changes behind a watermark in the future")
 		w.now = math.MaxInt64
 		return math.MaxInt64, nil
 	}
-	switch now := seconds[0]; {
+	switch now := clock.Now; {
 	case w.kind == sqldb.Instant:
 		w.now = now
 	case w.kind == sqldb.Local && w.zone != nil:
 		w.now = now + w.offsetAt(now)
 	case w.kind == sqldb.Local:
-		w.now = now + min(0, seconds[1])
+		w.now = now + min(0, clock.Offset)
 	}
-	return time.Duration(seconds[2]+1) * time.Second, nil
+	return time.Duration(clock.Uptime+1) * time.Second, nil
 }
 
 func (w *watermark) offsetAt(seconds int64) int64 {
@@ -145,33 +132,15 @@ func (w *watermark) offsetAt(seconds int64) int64 {
 	return int64(offset)
 }
 
-// recent returns the condition of the rows from the overlap on. Near a change of the local clocks,
+// recent selects the rows from the overlap on. Near a change of the local clocks,
 // the overlap grows by that change.
-func (w *watermark) recent(db *sqldb.Database) string {
+func (w *watermark) recent() source.Mark {
 	from := w.value - w.overlap
-	if w.kind == sqldb.Decimal {
-		return fmt.Sprintf("%s >= %d", db.Quote(w.name), from)
-	}
 	if w.kind == sqldb.Local && w.zone != nil {
 		step := w.offsetAt(from-protocol.SecondsPerDay) - w.offsetAt(w.value+protocol.SecondsPerDay)
 		from -= max(step, -step)
 	}
-	text := time.Unix(max(from, time.Time{}.Unix()), 0).UTC().Format(time.DateTime)
-	if w.kind == sqldb.Instant && db.IsPostgres() {
-		text += "+00"
-	}
-	return fmt.Sprintf("%s >= '%s'", db.Quote(w.name), text)
-}
-
-// summary returns the aggregates that change with any watermark: the maximum, the count and the
-// sum. An index of the column has all that they need.
-func (w *watermark) summary(db *sqldb.Database) string {
-	name := db.Quote(w.name)
-	sum := "sum(" + name + " + 0)"
-	if w.kind != sqldb.Decimal && db.IsPostgres() {
-		sum = fmt.Sprintf("sum(extract(epoch FROM %s)::numeric) FILTER (WHERE isfinite(%[1]s))", name)
-	}
-	return fmt.Sprintf("max(%s), count(*), %s", name, sum)
+	return source.Mark{Column: sqldb.Column{Name: w.name, Kind: w.kind}, From: from}
 }
 
 // settled reports whether rows whose watermarks have not changed for some time can no longer change

@@ -33,7 +33,7 @@ func (c *control) awaitReadable(ctx context.Context, cat *catalog) error {
 	for began := time.Now(); ; {
 		rows, err := c.query(ctx, blockersQuery, cat.oids())
 		switch {
-		case hasState(err, insufficientPrivilege): // source.CheckAll still limits the wait
+		case hasState(err, insufficientPrivilege): // follow.CheckAll still limits the wait
 			return nil
 		case len(rows) == 0:
 			return err

@@ -17,13 +17,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/follow"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Source replicates the feeds that share a slot.
-type Source struct {
+// Method replicates the feeds that share a slot.
+type Method struct {
 	feeds []*pipeline.Feed
 	lead  *pipeline.Feed // the first feed, which has the options that all share
 	log   *slog.Logger
@@ -33,15 +33,15 @@ type Source struct {
 	evictedAt int      // Supervisor.Standbys when a predecessor was last disconnected
 }
 
-// New returns the source of some feeds, each after the feed that it references.
-func New(feeds []*pipeline.Feed, log *slog.Logger) *Source {
-	return &Source{feeds: feeds, lead: feeds[0], log: log, givenSlot: feeds[0].Slot}
+// New returns the method for some feeds, each after the feed that it references.
+func New(feeds []*pipeline.Feed, log *slog.Logger) *Method {
+	return &Method{feeds: feeds, lead: feeds[0], log: log, givenSlot: feeds[0].Slot}
 }
 
 // replicator is a session of the feeds that follow the log of one PostgreSQL database.
 type replicator struct {
-	*Source
-	supervisor source.Supervisor // nil in a dry run
+	*Method
+	supervisor follow.Supervisor // nil in a dry run
 	members    []*member         // that have passed the first inspection
 	control    *control
 	conn       *pgconn.PgConn // for replication
@@ -81,12 +81,12 @@ func (r *replicator) connect(ctx context.Context) error {
 }
 
 // inspect checks that the source can be replicated, and returns the result for each table.
-func (r *replicator) inspect(ctx context.Context) ([]*source.Member, error) {
+func (r *replicator) inspect(ctx context.Context) ([]*follow.Member, error) {
 	if err := r.connect(ctx); err != nil {
 		return nil, err
 	}
 	r.members = make([]*member, len(r.feeds))
-	all := source.CheckAll(ctx, r.feeds, func(limited context.Context, i int) (_ *pipeline.Plan, err error) {
+	all := follow.CheckAll(ctx, r.feeds, func(limited context.Context, i int) (_ *pipeline.Plan, err error) {
 		if r.members[i], err = r.inspectTable(ctx, limited, r.feeds[i]); err != nil {
 			return nil, err
 		}
@@ -129,14 +129,14 @@ func (r *replicator) close() {
 	}
 }
 
-// Check implements source.Source.
-func (s *Source) Check(ctx context.Context) error {
-	for _, f := range s.feeds {
+// Check implements follow.Method.
+func (m *Method) Check(ctx context.Context) error {
+	for _, f := range m.feeds {
 		if _, err := f.Record.Load(ctx); err != nil {
 			return err
 		}
 	}
-	r := &replicator{Source: s}
+	r := &replicator{Method: m}
 	defer r.close()
 	all, err := r.inspect(ctx)
 	if err != nil {
@@ -156,15 +156,15 @@ func (s *Source) Check(ctx context.Context) error {
 	return r.publish(ctx, "ROLLBACK")
 }
 
-// Follow implements source.Source.
-func (s *Source) Follow(ctx context.Context, supervisor source.Supervisor) (err error) {
-	r := &replicator{Source: s, supervisor: supervisor}
+// Follow implements follow.Method.
+func (m *Method) Follow(ctx context.Context, supervisor follow.Supervisor) (err error) {
+	r := &replicator{Method: m, supervisor: supervisor}
 	defer r.close()
 	all, err := r.inspect(ctx)
 	if err != nil {
 		return err
 	}
-	if !s.lead.Record.Claimed() {
+	if !m.lead.Record.Claimed() {
 		if err := r.warnOfOtherSlots(ctx); err != nil {
 			return err
 		}

@@ -13,14 +13,14 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/follow"
 )
 
 // seat is the place of a feed in a stream. The feed follows the stream, or is being copied while a
 // backlog collects its changes, or has failed and ignores them. While it follows, its session may
 // be used only under the stream's mutex; otherwise the session belongs to the feed's goroutine.
 type seat struct {
-	*source.Member
+	*follow.Member
 	stream *stream
 	first  *member // for the first attempt; nil = an attempt inspects the table
 	why    string  // the reason for the next copy

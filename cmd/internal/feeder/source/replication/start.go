@@ -10,11 +10,11 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/follow"
 )
 
 // follow prepares the publication and the slot, and then streams until an error of all feeds.
-func (r *replicator) follow(ctx context.Context, all []*source.Member) (err error) {
+func (r *replicator) follow(ctx context.Context, all []*follow.Member) (err error) {
 	if len(r.feeds) > 1 { // a locked table must not block the connection that all feeds use
 		r.control.settings = append(r.control.settings, "SELECT set_config('lock_timeout', '2s', true)")
 	}
@@ -31,7 +31,7 @@ func (r *replicator) follow(ctx context.Context, all []*source.Member) (err erro
 		return err
 	}
 	r.noteSlotBytes(slot.bytes)
-	s := &stream{replicator: r, tables: map[uint32]*tableLog{}, copies: make(chan struct{}, source.MaxReaders)}
+	s := &stream{replicator: r, tables: map[uint32]*tableLog{}, copies: make(chan struct{}, follow.MaxReaders)}
 	s.queries = r.control
 	searchLog := slices.ContainsFunc(all, slot.mayHaveTruncate) // before addSeat clears positions
 	for _, m := range all {
@@ -53,14 +53,14 @@ func (r *replicator) follow(ctx context.Context, all []*source.Member) (err erro
 
 // mayHaveTruncate reports whether the slot has the log since the position of a feed that a TRUNCATE
 // must stop. Even if the feed needs a copy, the stream must read that log first.
-func (s *slot) mayHaveTruncate(m *source.Member) bool {
+func (s *slot) mayHaveTruncate(m *follow.Member) bool {
 	position, err := pglogrepl.ParseLSN(m.Feed.Record.Known().Position)
 	return m.Feed.Holds.OnTruncate() && err == nil && s.gap(position) == ""
 }
 
 // addSeat decides whether a feed continues from its position. If not, the feed gives up that
 // position before the slot moves on.
-func (s *stream) addSeat(ctx context.Context, m *source.Member, slot *slot) error {
+func (s *stream) addSeat(ctx context.Context, m *follow.Member, slot *slot) error {
 	st := &seat{Member: m, stream: s, claimed: m.Session != nil}
 	s.seats = append(s.seats, st)
 	if oid, ok := s.tableOIDs.Load(m.Feed); ok {
