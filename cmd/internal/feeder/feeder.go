@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotebook"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/polling"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/sqlsource"
@@ -27,6 +29,7 @@ type Options struct {
 	TableName string // or its number
 	Series    string // of a new table
 	Layout    importing.Layout
+	QuotePoll time.Duration // between polls of the quotes; 0 = the default
 }
 
 // Reporter receives the results of a feed's copies.
@@ -57,7 +60,10 @@ func Open(o Options, c *client.Client, log *slog.Logger, report Reporter) (f *pi
 		report.Copied(f, t, sum)
 		return importing.OfferFormulas(ctx, report, definer{remote, w}, o.Name, t.Name, o.Mapping.Formulas())
 	}
-	if f, err = pipeline.New(o.Options, record.Cluster{Client: c, Retry: destination.Patiently}); err != nil {
+	if f, err = pipeline.New(o.Options, record.Cluster{Client: c, Retry: destination.Patiently}); err == nil {
+		err = quotebook.Attach(f, o.QuotePoll)
+	}
+	if err != nil {
 		return nil, command.UsageError("%v", err)
 	}
 	return f, nil

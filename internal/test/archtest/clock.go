@@ -65,7 +65,7 @@ var wallClocks = []Exception{
 	{"cmd/internal/feeder/source/sqlsource/statements.go", "watermarks, which are data"},
 	{"cmd/internal/feeder/source/polling/watermark.go", "watermarks, which are data"},
 	{"cmd/internal/feeder/source/replication/messages.go", "the time of a commit at the source, which is data"},
-	{"cmd/internal/feeder/pipeline/quoteledger.go", "whether the time of a quote is in the future"},
+	{"cmd/internal/feeder/quotebook/ledger.go", "whether the time of a quote is in the future"},
 	{"cmd/internal/feeder/quotes/row.go", "the times of quotes, which are data"},
 	{"cmd/internal/feeder/pipeline/undated.go", "the day from which a value counts, which is data"},
 	{"cmd/internal/feeder/record/status.go", "the time of the last success, for people"},

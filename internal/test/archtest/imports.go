@@ -59,6 +59,7 @@ var limits = []limit{
 	{"cmd/internal/daemon/...", []string{"conf", "gateway", "httpcompat", "protocol", "server/...", "internal/..."}, "nodes and gateways link no commands"},
 	{"cmd/internal/feeder/source/...", []string{"protocol", "internal/data/...", "cmd/internal/feeder/..."}, "a feeder writes only through record.Writer"},
 	{"cmd/internal/feeder/pipeline", []string{"protocol", "internal/data/...", "cmd/internal/feeder/..."}, "a feeder writes only through record.Writer"},
+	{"cmd/internal/feeder/quotebook", []string{"protocol", "internal/data/...", "cmd/internal/feeder/..."}, "a feeder writes only through record.Writer"},
 	{"cmd/internal/feeder/subjects", []string{"protocol", "internal/data/..."}, "the directory depends on neither sources nor sessions"},
 	{"internal/test/oracle/...", []string{"protocol"}, "the oracle is written from the docs alone, so that it can check the engine"},
 }

@@ -23,8 +23,8 @@ func parseAliases(text string) (map[string]string, error) {
 	return aliases, nil
 }
 
-// readAs returns the name under which a column of the source is read.
-func (f *Feed) readAs(column string) string { return cmp.Or(f.aliases[column], column) }
+// ReadAs returns the name under which a column of the source is read.
+func (f *Feed) ReadAs(column string) string { return cmp.Or(f.aliases[column], column) }
 
 // mappedNames returns the names under which the used fields are read.
 func (p *Plan) mappedNames() (names []string) {

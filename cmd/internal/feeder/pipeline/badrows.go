@@ -51,7 +51,7 @@ func (r *Rejects) skip(row uint64, bad error) error {
 // Limits of the bad rows that a feed counts, and that its status names.
 const (
 	maxBadRows    = 10_000
-	maxListedRows = 5
+	MaxListedRows = 5
 )
 
 // badRows are the rows of the source that are being skipped.
@@ -89,7 +89,7 @@ func (b *badRows) set(row uint64, reason string) {
 func (b *badRows) summary() string {
 	if b.list == "" && len(b.reasons) > 0 {
 		reasons := slices.Sorted(maps.Values(b.reasons))
-		b.list = protocol.FeedText("skipping bad rows: " + strings.Join(reasons[:min(len(reasons), maxListedRows)], " | "))
+		b.list = protocol.FeedText("skipping bad rows: " + strings.Join(reasons[:min(len(reasons), MaxListedRows)], " | "))
 	}
 	return b.list
 }

@@ -30,7 +30,7 @@ type Batch struct {
 	attributes attributeChanges
 
 	open    transaction
-	quoted  transaction // its rows of quotes
+	staged  transaction // see StageRows
 	day     int64       // of its commit
 	touched *touched    // by a running comparison; nil = there is none
 	created int         // how many of the plan's new indicators exist
@@ -57,20 +57,20 @@ func (s *Session) NewBatch(p *Plan) *Batch {
 // SetTime sets the time from whose day the following rows count, if the source has no dates.
 func (b *Batch) SetTime(seconds int64) { b.day = b.plan.Market().Zone.Day(seconds) }
 
-// Take returns the net changes of the rows since the last call. Quotes come first, so that a
-// deleted bar gives way to the quote that its transaction has left.
+// Take returns the net changes of the rows since the last call. Those of the stage come first, so
+// that a deleted report gives way to the provisional report that its transaction has left.
 func (b *Batch) Take() []Change {
-	if quotes := b.quoted.take(); len(quotes) > 0 {
-		return append(quotes, b.open.take()...)
+	if staged := b.staged.take(); len(staged) > 0 {
+		return append(staged, b.open.take()...)
 	}
 	return b.open.take()
 }
 
 // HasPart reports whether the rows since Take are enough to be stored as a part of a transaction.
-func (b *Batch) HasPart() bool { return b.open.bytes+b.quoted.bytes > partBytes }
+func (b *Batch) HasPart() bool { return b.open.bytes+b.staged.bytes > partBytes }
 
 // Overflows reports whether the rows since Take need more memory than a transaction may have.
-func (b *Batch) Overflows() bool { return b.open.bytes+b.quoted.bytes > transactionBytes }
+func (b *Batch) Overflows() bool { return b.open.bytes+b.staged.bytes > transactionBytes }
 
 // Fits reports whether changes of some size fit into one write.
 func (b *Batch) Fits(bytes int) bool { return bytes <= b.limit }
@@ -191,7 +191,7 @@ func (b *Batch) store(ctx context.Context, changes []Change, position string, la
 	if err != nil {
 		return err
 	}
-	return b.session.Quotes.pass(ctx, changes, func(changes []Change) error { return b.write(ctx, changes, position, last) })
+	return b.session.merge(ctx, changes, func(changes []Change) error { return b.write(ctx, changes, position, last) })
 }
 
 // write stores changes of subjects and of whole reports.
@@ -219,14 +219,22 @@ func (b *Batch) write(ctx context.Context, changes []Change, position string, la
 	return err
 }
 
-// fill moves changes into a write until it is full, and returns the others.
+// fill is pack for the batch, and tells a running audit of the changes.
 func (b *Batch) fill(w *protocol.FeedWrite, changes []Change) []Change {
+	rest := pack(w, b.plan.Columns(), changes, b.limit)
+	for i := range len(changes) - len(rest) {
+		b.touched.addChange(&changes[i])
+	}
+	return rest
+}
+
+// pack moves up to limit bytes of changes into a write, and returns the others.
+func pack(w *protocol.FeedWrite, columns []string, changes []Change, limit int) []Change {
 	for i, bytes := 0, 0; i < len(changes); i++ {
 		c := &changes[i]
-		if bytes += c.size(); bytes > b.limit && i > 0 {
+		if bytes += c.size(); bytes > limit && i > 0 {
 			return changes[i:]
 		}
-		b.touched.addChange(c)
 		switch r := &c.report; {
 		case c.subject != nil && c.removes:
 			w.Subjects = append(w.Subjects, c.subject.Cleared())
@@ -235,7 +243,7 @@ func (b *Batch) fill(w *protocol.FeedWrite, changes []Change) []Change {
 		case c.removes:
 			w.Remove(r.Subject, r.ReportDate, r.Type, r.DeclareDate)
 		default:
-			w.Put.IDs, w.Put.Reports = b.plan.Columns(), append(w.Put.Reports, *r)
+			w.Put.IDs, w.Put.Reports = columns, append(w.Put.Reports, *r)
 		}
 	}
 	return nil

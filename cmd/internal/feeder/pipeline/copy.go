@@ -45,8 +45,12 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 		m.Attributes = new(r.attributes())
 		run = (&attributeCopy{reader: r}).mirror
 	}
-	if err := f.spareQuotes(ctx, r.Plan, &m); err != nil {
-		return nil, err
+	if f.Stage != nil {
+		newest, err := f.Stage.Newest(ctx, r.Plan)
+		if err != nil {
+			return nil, err
+		}
+		m.Provisional, m.Newest = f.Stage.Marker(), protocol.Instant{Given: newest > protocol.MinTime, Seconds: newest}
 	}
 	sum, err := run(ctx, r.source(ctx), sink, o, m)
 	sum.Repeats, sum.FirstSuperseded = r.repeats.describe(maxLoggedRows), ""

@@ -16,7 +16,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/hiding"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/policy"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/subjects"
@@ -39,7 +38,6 @@ type Options struct {
 
 	Poll      time.Duration // between polls; 0 = logical replication
 	PollLoad  budget.Share  // of all polls of the source
-	QuotePoll time.Duration // between polls of the quotes
 	Compare   time.Duration // between full comparisons; with replication, 0 = none
 	Overlap   string        // how far before the watermark a poll starts; "" = the default
 	Heartbeat time.Duration // between status writes, and between checks of the source's catalog
@@ -51,6 +49,9 @@ type Options struct {
 	// OnCopy is called after a copy that the cursor required. May be nil.
 	OnCopy func(context.Context, *record.Writer, *protocol.Table, *importer.MirrorSummary) error
 	Log    *slog.Logger
+
+	// Stage may be set on the Feed until its first use; nil = rows go straight to the writer.
+	Stage Stage
 }
 
 // Feed is the state of one feed that outlives its sessions. No part refers back to the Feed.
@@ -76,9 +77,6 @@ type Feed struct {
 	bad     badRows
 	repeats repeats
 	sharing sharing
-
-	quoteColumns []quotes.Column // nil = the feed has no quotes
-	badQuotes    skippedQuotes
 
 	hider    *hiding.Hider // nil without HideMissing
 	yesSpent bool          // -yes no longer lets the feed hide most subjects
@@ -106,11 +104,6 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 	Introduce([]*Feed{f})
 	if f.aliases, err = parseAliases(o.Alias); err != nil {
 		return nil, err
-	}
-	if o.Quotes != (quotes.Options{}) {
-		if f.quoteColumns, err = o.Quotes.Parse(); err != nil {
-			return nil, err
-		}
 	}
 	f.Record = record.New(record.Options{Name: o.Name, Definition: &f.Definition, Heartbeat: o.Heartbeat, Log: o.Log, Cluster: cluster})
 	f.Policy = f.Record.Policy
@@ -164,7 +157,7 @@ func (f *Feed) Verify(ctx context.Context) (*importer.MirrorSummary, error) {
 		return nil, err
 	}
 	defer r.Close()
-	if f.HasQuotes() {
+	if f.Stage != nil {
 		r.newest = map[string]int64{}
 	}
 	returned := map[string]bool{}
@@ -173,8 +166,8 @@ func (f *Feed) Verify(ctx context.Context) (*importer.MirrorSummary, error) {
 	if err == nil {
 		err = f.verifyHiding(ctx, returned, sum)
 	}
-	if err != nil {
+	if err != nil || f.Stage == nil {
 		return sum, err
 	}
-	return sum, f.verifyQuotes(ctx, r, sum)
+	return sum, f.Stage.Verify(ctx, r.Plan, r.newest, sum)
 }

@@ -26,6 +26,15 @@ func (p *Plan) Convert(row *dataset.Row, rec *dataset.Record) error {
 	return err
 }
 
+// SubjectOf returns the subject or ID in a cell of another table, as Convert would spell it.
+func (p *Plan) SubjectOf(row *dataset.Row, field int) (string, error) {
+	cell := row.Fields[field]
+	if p.refersByText {
+		cell = sqldb.IDText(cell)
+	}
+	return p.SubjectKey(row.Types[field], string(cell))
+}
+
 // inspectIDs gives the directory the profile of a feed with an ID column.
 func (f *Feed) inspectIDs(ctx context.Context, p *Plan) error {
 	if f.ID == "" {

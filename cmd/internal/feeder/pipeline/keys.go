@@ -85,7 +85,7 @@ func (k *Keys) Await(ctx context.Context) error {
 	for other := k.Referenced; other != nil; {
 		copied, failing, since := other.Record.Known().Compared != 0, other.Record.Status.Failing(), other.Health.busySince.Load()
 		switch {
-		case copied && (failing || since == nil || time.Since(*since) > subjectsWait):
+		case copied && (failing || since == nil || time.Since(*since) > SubjectsWait):
 			return nil
 		case !copied && other.Health.Blocker() != nil:
 			return fault.Stopf("waiting for the first copy of the feed %s, which needs an operator", other.Name)

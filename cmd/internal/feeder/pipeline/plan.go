@@ -35,7 +35,8 @@ type Plan struct {
 	subject      []int // the fields that have the subject
 	ordered      bool  // of the rows that share an identity, the last one wins: see ordersBeyond
 	refersByText bool  // the only such field has IDs that are text or bytes
-	quoteSlots   []int // the place in Columns of each column of the quotes
+
+	Reserved []int // the places in Columns of the indicators of the feed's Stage
 }
 
 // descriptiveColumns are the canonical columns that an application may well add to its reports with
@@ -85,7 +86,7 @@ func (f *Feed) choosePlan(ctx context.Context, columns []sqldb.Column) (*Plan, e
 // strangers returns the columns that nothing gives a use.
 func (f *Feed) strangers(table *protocol.Table, columns []sqldb.Column, known *record.Cursor) (texts, numbers []string) {
 	for _, c := range columns {
-		c.Name = f.readAs(c.Name)
+		c.Name = f.ReadAs(c.Name)
 		added := known.Definition == f.digest && slices.Contains(descriptiveColumns, c.Name) && !slices.Contains(known.Described, c.Name) &&
 			!f.Mapping.Mentions(c.Name)
 		switch {
@@ -115,7 +116,7 @@ func (f *Feed) tags() (names []string) {
 func (f *Feed) planWithout(table protocol.Table, columns []sqldb.Column, ignored []string) (*Plan, error) {
 	var names []string
 	for _, c := range columns {
-		names = append(names, f.readAs(c.Name))
+		names = append(names, f.ReadAs(c.Name))
 	}
 	for _, name := range append(f.tags(), f.ID) {
 		if name != "" && !slices.Contains(names, name) {
@@ -138,8 +139,10 @@ func (f *Feed) planWithout(table protocol.Table, columns []sqldb.Column, ignored
 	p := &Plan{Converter: c, table: table, Fields: columns, Mapped: c.Used(), Key: c.Identity(), names: names, filled: slices.Clone(c.Columns())}
 	p.subject = c.SubjectFields()
 	p.refersByText = f.References != "" && len(p.subject) == 1 && columns[p.subject[0]].Kind == sqldb.Text
-	if err := f.reserveQuotes(p); err != nil {
-		return nil, err
+	if f.Stage != nil {
+		if err := f.Stage.Reserve(p); err != nil {
+			return nil, err
+		}
 	}
 	if f.DatedBy != "" { // a column that is renamed or dropped keeps its history
 		if err := c.Cover(&table); err != nil {
@@ -162,6 +165,9 @@ func (f *Feed) planWithout(table protocol.Table, columns []sqldb.Column, ignored
 	}
 	return p, nil
 }
+
+// Target returns the table that the plan fills. The caller must not change it.
+func (p *Plan) Target() *protocol.Table { return &p.table }
 
 // Names returns the names of some columns.
 func (p *Plan) Names(fields []int) (names []string) {
@@ -227,8 +233,8 @@ func (f *Feed) Fingerprint(p *Plan, more ...string) string {
 	if f.Members {
 		more = append(more, "members", f.MemberDays.From, f.MemberDays.To)
 	}
-	if f.HasQuotes() {
-		more = append(more, Digest(f.Quotes))
+	if f.Stage != nil {
+		more = append(more, f.Stage.Fingerprint())
 	}
 	if f.HideMissing {
 		more = append(more, record.HideMissingKey)

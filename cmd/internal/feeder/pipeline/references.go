@@ -13,8 +13,8 @@ import (
 // A feed runs beside the feed of the subjects that it references, which may rename them at any
 // time.
 
-// subjectsWait is how long a copy or poll of subjects delays the feeds that reference them.
-const subjectsWait = 5 * time.Second
+// SubjectsWait is how long a copy or poll of subjects delays the feeds that reference them.
+const SubjectsWait = 5 * time.Second
 
 var errRenamed = errors.New("a subject was renamed during the copy")
 
@@ -72,10 +72,7 @@ func (k *keyedSink) guard(write func() error) error {
 
 // Put implements importer.Sink.
 func (k *keyedSink) Put(_ context.Context, w *protocol.Put) error {
-	if k.Quotes != nil {
-		return k.guard(func() error { return k.Quotes.putBars(k.ctx, w) })
-	}
-	return k.guard(func() error { return k.Writer.Put(k.ctx, w) })
+	return k.guard(func() error { return k.putCopied(k.ctx, w) })
 }
 
 // PutSubjects implements importer.Sink.
@@ -85,8 +82,5 @@ func (k *keyedSink) PutSubjects(_ context.Context, w *protocol.PutSubjects) erro
 
 // Remove implements importer.MirrorSink.
 func (k *keyedSink) Remove(_ context.Context, table string, removals []protocol.Removal) error {
-	if k.Quotes != nil {
-		return k.guard(func() error { return k.Quotes.removeBars(k.ctx, removals) })
-	}
-	return k.guard(func() error { return k.Writer.Remove(k.ctx, table, removals) })
+	return k.guard(func() error { return k.removeCopied(k.ctx, table, removals) })
 }

@@ -152,7 +152,7 @@ func (r *repeats) describe(examples int) importer.Repeats {
 // summary names the first identities and the remedy; "" if there are none.
 func (r *repeats) summary() string {
 	if r.text == "" && r.rows > 0 {
-		all := r.describe(maxListedRows)
+		all := r.describe(MaxListedRows)
 		r.text = RepeatsText(all) + ": " + strings.Join(all.Examples, " | ")
 	}
 	return r.text

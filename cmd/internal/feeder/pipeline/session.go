@@ -14,8 +14,8 @@ import (
 type Session struct {
 	*record.Writer
 	Feed *Feed
-	// Quotes is set by OpenQuotes; nil = the feed has none.
-	Quotes *QuoteBook
+	// Merger is set by the feed's Stage for each attempt; nil = the feed has no stage.
+	Merger Merger
 	// Unsent is the number of rows whose changes the source does not send. They degrade the feed.
 	Unsent       int
 	UnsentReason string // "" = not known yet
@@ -84,9 +84,11 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 	if s.Delay != "" {
 		reasons = append(reasons, s.Delay)
 	}
-	if bad := s.Feed.badQuotes; bad.count > 0 {
-		next.Skipped += bad.count
-		reasons = append(reasons, bad.reason)
+	if stage := s.Feed.Stage; stage != nil {
+		if count, reason := stage.Skipped(); count > 0 {
+			next.Skipped += count
+			reasons = append(reasons, reason)
+		}
 	}
 	next.HidingWaits = s.Feed.hider.Behind()
 	if next.HidingWaits {
@@ -125,11 +127,15 @@ func (s *Session) UpdateSubjects(ctx context.Context, updates []protocol.Subject
 	for i := range updates {
 		changes[i].subject = &updates[i]
 	}
-	b := Batch{limit: s.Feed.Record.WriteBytes()}
+	return s.WriteChanges(ctx, nil, changes)
+}
+
+// WriteChanges stores changes as they are, and keeps the cursor. It is safe for concurrent use.
+func (s *Session) WriteChanges(ctx context.Context, columns []string, changes []Change) error {
 	for len(changes) > 0 {
 		var w protocol.FeedWrite
-		changes = b.fill(&w, changes)
-		if err := s.PutSubjects(ctx, &protocol.PutSubjects{Subjects: w.Subjects}); err != nil {
+		changes = pack(&w, columns, changes, s.Feed.Record.WriteBytes())
+		if err := s.Write(ctx, &w); err != nil {
 			return err
 		}
 	}

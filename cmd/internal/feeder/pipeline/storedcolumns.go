@@ -21,7 +21,7 @@ var reportFields = map[string]func(*protocol.Table, *protocol.Head) bool{
 }
 
 // storedColumns returns those of some indicators and reportFields that have a value in a table.
-// Quotes do not count: they come from other columns.
+// Provisional reports do not count: they come from other columns.
 func (f *Feed) storedColumns(ctx context.Context, t *protocol.Table, names []string) ([]string, error) {
 	if len(names) == 0 || t.Number == 0 {
 		return nil, nil
@@ -30,8 +30,8 @@ func (f *Feed) storedColumns(ctx context.Context, t *protocol.Table, names []str
 	err := sqldb.Subjects(f.Record.Subjects).Each(ctx, func(s *protocol.Subject) { keys = append(keys, strings.Clone(s.Key)) })
 	ids := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return reportFields[name] != nil })
 	marker := -1
-	if f.HasQuotes() && slices.Contains(t.IDs(), f.quoteColumns[0].Indicator) {
-		id := f.quoteColumns[0].Indicator
+	if f.Stage != nil && slices.Contains(t.IDs(), f.Stage.Marker()) {
+		id := f.Stage.Marker()
 		ids = append(slices.DeleteFunc(ids, func(name string) bool { return name == id }), id)
 		marker = len(ids) - 1
 	}
@@ -60,12 +60,6 @@ func (f *Feed) storedColumns(ctx context.Context, t *protocol.Table, names []str
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(empty, name) }), err
 }
 
-// subjectsToday lists subjects with the attributes that they have now.
-func (f *Feed) subjectsToday(ctx context.Context, q *protocol.ListSubjects, list *protocol.SubjectList) error {
-	q.At = protocol.Instant{}
-	return f.Record.Subjects(ctx, q, list)
-}
-
 // storedAttributes returns the canonical columns for which some subject has a value today.
 func (f *Feed) storedAttributes(ctx context.Context) ([]string, error) {
 	found := map[string]bool{protocol.EffectiveField: true} // its values are versions, which are not listed
@@ -74,7 +68,7 @@ func (f *Feed) storedAttributes(ctx context.Context) ([]string, error) {
 			found[name] = true
 		}
 	}
-	err := sqldb.Subjects(f.subjectsToday).Each(ctx, func(s *protocol.Subject) {
+	err := sqldb.Subjects(f.Record.SubjectsToday).Each(ctx, func(s *protocol.Subject) {
 		blank := protocol.NewSubject(s.Key)
 		note("name", s.Name != blank.Name)
 		note("status", s.Status != blank.Status)

@@ -96,7 +96,7 @@ func (b *Batch) resolve(changes []Change) []Change {
 	for i := range changes {
 		if c := &changes[i]; c.subject != nil {
 			c.subject.Key = d.Key(c.subject.Key)
-		} else if c.quote == nil {
+		} else if c.staged == nil {
 			c.report.Subject = d.Key(c.report.Subject)
 		}
 	}

@@ -3,7 +3,6 @@ package pipeline
 import (
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -14,10 +13,10 @@ const (
 	valueBytes  = 9
 )
 
-// Change is an update of a subject, a row of quotes, or else the put or removal of a report.
+// Change is an update of a subject, a row of a Stage, or else the put or removal of a report.
 type Change struct {
 	subject *protocol.SubjectUpdate // with removes: the attributes to clear
-	quote   *quotes.Row             // of the ID in report.Subject; a QuoteBook turns it into reports
+	staged  any                     // see StageChange
 	report  protocol.Report
 	removes bool
 	badRow  bool // with removes: the source still has the row of the subject

@@ -140,6 +140,12 @@ func (r *Record) Subjects(ctx context.Context, q *protocol.ListSubjects, list *p
 	return r.o.Retry(ctx, func() error { return r.o.Client.Subjects(ctx, q, list, client.Linearizable()) })
 }
 
+// SubjectsToday lists subjects with the attributes that they have now.
+func (r *Record) SubjectsToday(ctx context.Context, q *protocol.ListSubjects, list *protocol.SubjectList) error {
+	q.At = protocol.Instant{}
+	return r.Subjects(ctx, q, list)
+}
+
 // Reports queries reports, and sees all earlier writes.
 func (r *Record) Reports(ctx context.Context, q *protocol.Period, result *protocol.Result) error {
 	return r.o.Retry(ctx, func() error { return r.o.Client.Period(ctx, q, result, client.Linearizable()) })

@@ -14,7 +14,7 @@ import (
 type Status struct {
 	failure     atomic.Pointer[string]    // nil = the feed makes progress
 	behind      atomic.Pointer[horizon]   // nil = no change is missing
-	quotesDue   atomic.Pointer[time.Time] // nil = quotes are not polled
+	stageDue    atomic.Pointer[time.Time] // nil = no stage polls a second table
 	slotBytes   atomic.Int64
 	lastSuccess atomic.Int64 // Unix seconds
 
@@ -51,11 +51,11 @@ func (s *Status) Advances() int64 { return s.advances.Load() }
 // SubjectUpdates returns the number of updates of subjects that were written.
 func (s *Status) SubjectUpdates() int64 { return s.subjects.Load() }
 
-// SetQuotesDue notes from when polled quotes count as late, however current the bars are.
-func (s *Status) SetQuotesDue(due time.Time) { s.quotesDue.Store(&due) }
+// SetStageDue notes from when the polled table of a stage is late, however current the feed's is.
+func (s *Status) SetStageDue(due time.Time) { s.stageDue.Store(&due) }
 
-// AwaitQuotes makes the quotes as late as the feed, unless they have been polled.
-func (s *Status) AwaitQuotes() { s.quotesDue.CompareAndSwap(nil, new(time.Now().Add(-s.Lag()))) }
+// AwaitStage makes that table as late as the feed, unless it has been polled.
+func (s *Status) AwaitStage() { s.stageDue.CompareAndSwap(nil, new(time.Now().Add(-s.Lag()))) }
 
 // SetSlotBytes notes how much log the source retains for the feed.
 func (s *Status) SetSlotBytes(n int64) { s.slotBytes.Store(n) }
@@ -88,7 +88,7 @@ func (s *Status) Lag() (lag time.Duration) {
 	if h := s.behind.Load(); h != nil && time.Since(h.since) > h.grace {
 		lag = time.Since(h.since)
 	}
-	if due := s.quotesDue.Load(); due != nil {
+	if due := s.stageDue.Load(); due != nil {
 		lag = max(lag, time.Since(*due))
 	}
 	return lag

@@ -58,7 +58,6 @@ type poller struct {
 	pace    pace
 
 	checksums checksumState
-	quotePlan *pipeline.QuotePlan // nil = the feed has no quotes
 	quotes    *quotePoller
 
 	seen    map[uint64]bool // the rows of the previous poll
@@ -73,7 +72,7 @@ func newPoller(ctx context.Context, f *pipeline.Feed) (p *poller, err error) {
 	if p.plan, err = f.Inspect(ctx); err != nil {
 		return nil, err
 	}
-	if p.quotePlan, err = f.InspectQuotes(ctx, p.plan); err != nil {
+	if p.quotes, err = newQuotePoller(ctx, f, p.plan); err != nil {
 		return nil, err
 	}
 	if p.setup = f.Fingerprint(p.plan, f.Database.String(), f.Watermark); f.Watermark == "" {
@@ -114,7 +113,7 @@ func (m *Method) Follow(ctx context.Context, supervisor follow.Supervisor) error
 					}
 				}
 				p.session, checked = m.Session, false
-				return p.runWithQuotes(ctx)
+				return p.quotes.runBeside(ctx, p)
 			})
 		}
 		<-ctx.Done()
@@ -134,7 +133,7 @@ func blame(ctx context.Context, f *pipeline.Feed, err error) error {
 // run polls until an error.
 func (p *poller) run(ctx context.Context) error {
 	for {
-		if err := p.quotes.during(func() error { return p.pace.await(ctx) }); err != nil {
+		if err := p.quotes.during(ctx, p.pace.await); err != nil {
 			return err
 		}
 		p.feed.Health.SetBusy(true)
@@ -165,10 +164,10 @@ func (p *poller) run(ctx context.Context) error {
 			return err
 		}
 		rest := min(p.feed.Poll, p.feed.Heartbeat) // slow polls must not keep the source busy
-		wait := func() error {
+		wait := func(ctx context.Context) error {
 			return awaitPoll(ctx, max(rest, time.Until(p.due)), time.Since(began), p.feed.Keys.Wanted())
 		}
-		if err := p.quotes.during(wait); err != nil {
+		if err := p.quotes.during(ctx, wait); err != nil {
 			return err
 		}
 	}

@@ -9,40 +9,46 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/budget"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotebook"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
 
-// defaultQuotePoll is the longest interval of polls of quotes without the key quote-poll.
-const defaultQuotePoll = time.Second
-
 // quotePoller polls the quotes of a feed beside its bars, with its own interval and its own part of
 // the source's budget. nil = the feed has no quotes.
 type quotePoller struct {
+	plan    *quotebook.Plan
+	book    *quotebook.Book
 	session *pipeline.Session
 	copied  chan struct{} // closed once the table has its bars and indicators
-	// turn is the right to change the session's cursor. The bars have it during their polls.
-	turn sync.Mutex
+	// polled asks the goroutine of the bars, which alone may change the cursor, to report.
+	polled chan struct{}
 
 	busy     time.Duration // of the last poll's queries
 	sum      *sqldb.Sum    // taken between two readings that were equal; nil = unknown
 	changing bool          // the last reading has found changes, so a checksum would only add load
 }
 
-// runWithQuotes is run for a feed that may have quotes. An error of either table ends both.
-func (p *poller) runWithQuotes(ctx context.Context) (err error) {
-	if p.quotePlan == nil {
+// newQuotePoller checks the quotes that complete a plan. The result has no session yet.
+func newQuotePoller(ctx context.Context, f *pipeline.Feed, bars *pipeline.Plan) (*quotePoller, error) {
+	plan, err := quotebook.Inspect(ctx, f, bars)
+	if plan == nil || err != nil {
+		return nil, err
+	}
+	return &quotePoller{plan: plan, copied: make(chan struct{}), polled: make(chan struct{}, 1)}, nil
+}
+
+// runBeside runs the poller of the bars, and polls the quotes meanwhile. An error of either table
+// ends both.
+func (q *quotePoller) runBeside(ctx context.Context, p *poller) error {
+	if q == nil {
 		return p.run(ctx)
 	}
-	p.session.OpenQuotes(p.quotePlan)
-	p.feed.Record.Status.AwaitQuotes()
-	q := &quotePoller{session: p.session, copied: make(chan struct{})}
+	q.session, q.book = p.session, quotebook.Open(p.session, q.plan)
+	p.feed.Record.Status.AwaitStage()
 	if p.session.Staleness(p.plan, p.setup) == "" {
 		close(q.copied)
 	}
-	p.quotes = q
-	q.turn.Lock()
-	defer q.turn.Unlock()
 	ctx, cancel := context.WithCancelCause(ctx)
 	var beside sync.WaitGroup
 	beside.Go(func() { cancel(q.run(ctx)) })
@@ -64,20 +70,30 @@ func (q *quotePoller) afterBars(ctx context.Context) error {
 		}
 		close(q.copied)
 	}
-	return q.session.ReportQuotes(ctx)
+	return q.book.Report(ctx)
 }
 
-// during lends the session to the quotes while the poller of the bars waits.
-func (q *quotePoller) during(wait func() error) error {
-	if q != nil {
-		q.turn.Unlock()
-		defer q.turn.Lock()
+// during runs a wait of the bars' poller, and stores the status after each poll of quotes.
+func (q *quotePoller) during(ctx context.Context, wait func(context.Context) error) error {
+	if q == nil {
+		return wait(ctx)
 	}
-	return wait()
-}
-
-func (q *quotePoller) interval() time.Duration {
-	return cmp.Or(q.session.Feed.QuotePoll, min(q.session.Feed.Poll, defaultQuotePoll))
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	done := make(chan error)
+	go func() { done <- wait(ctx) }()
+	for {
+		select {
+		case err := <-done:
+			return err
+		case <-q.polled:
+		}
+		if err := cmp.Or(q.book.Report(ctx), q.session.ReportRecovery(ctx)); err != nil {
+			cancel()
+			<-done
+			return err
+		}
+	}
 }
 
 // run polls until an error.
@@ -100,15 +116,14 @@ func (q *quotePoller) run(ctx context.Context) error {
 			return err
 		}
 		began := time.Now()
-		err := q.measure(ctx, account)
-		if err == nil && q.turn.TryLock() {
-			err = cmp.Or(q.session.ReportQuotes(ctx), q.session.ReportRecovery(ctx))
-			q.turn.Unlock()
-		}
-		if err != nil {
+		if err := q.measure(ctx, account); err != nil {
 			return err
 		}
-		if err := pause.For(ctx, max(q.interval()/2, q.interval()-time.Since(began))); err != nil {
+		select {
+		case q.polled <- struct{}{}:
+		default:
+		}
+		if err := pause.For(ctx, max(q.plan.Interval()/2, q.plan.Interval()-time.Since(began))); err != nil {
 			return err
 		}
 	}
@@ -130,13 +145,13 @@ func (q *quotePoller) poll(ctx context.Context) error {
 	if err := q.update(ctx); err != nil {
 		return err
 	}
-	q.session.Feed.Record.Status.SetQuotesDue(began.Add(q.interval()))
+	q.session.Feed.Record.Status.SetStageDue(began.Add(q.plan.Interval()))
 	return nil
 }
 
 // update reads the quotes, unless their checksum shows that they have not changed.
 func (q *quotePoller) update(ctx context.Context) error {
-	book := q.session.Quotes
+	book := q.book
 	var before *sqldb.Sum
 	if !q.changing {
 		if sum, err := book.Checksum(ctx); err == nil { // otherwise the reading reports the cause

@@ -41,7 +41,7 @@ func (s *seat) copy(ctx context.Context, m *member) (err error) {
 			return err
 		}
 	}
-	s.Session.OpenQuotes(m.quotePlan)
+	m.openStage()
 	s.why = cmp.Or(s.why, missedChanges)
 	s.Feed.Log.Info("copying the source", "reason", s.why, "slot", s.stream.slot)
 	if err := s.Session.BeginCopy(ctx, m.plan); err != nil {
@@ -52,9 +52,10 @@ func (s *seat) copy(ctx context.Context, m *member) (err error) {
 		return err
 	}
 	waiting := time.AfterFunc(10*time.Second, func() { s.Feed.Log.Info("the copy waits for the transactions that are changing its table") })
-	err = s.stream.control.awaitWriters(ctx, m.catalog)
-	if err == nil && m.quotes != nil {
-		err = s.stream.control.awaitWriters(ctx, m.quotes.catalog)
+	for _, t := range m.tables() {
+		if err == nil {
+			err = s.stream.control.awaitWriters(ctx, t.catalog)
+		}
 	}
 	waiting.Stop()
 	if err != nil {
@@ -86,10 +87,10 @@ func (s *seat) openBacklog(m *member) (layouts []*pglogrepl.RelationMessage, err
 	defer s.stream.mutex.Unlock()
 	s.table, s.backlog = numberOf(m.catalog.table().oid), b
 	s.claimed, s.copying, s.begun = true, true, false
-	layouts = append(layouts, s.stream.logOf(s.table).layout)
-	if m.quotes != nil {
-		s.quotes = numberOf(m.quotes.catalog.table().oid)
-		layouts = append(layouts, s.stream.logOf(s.quotes).layout)
+	s.copied = nil
+	for _, t := range m.tables() {
+		oid := numberOf(t.catalog.table().oid)
+		s.copied, layouts = append(s.copied, oid), append(layouts, s.stream.logOf(oid).layout)
 	}
 	return layouts, nil
 }
@@ -124,7 +125,7 @@ func (s *seat) mirror(ctx context.Context, m *member) (*snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return state, s.copyQuotes(ctx, m, state)
+	return state, s.copyStage(ctx, m, state)
 }
 
 // read reads a table, unless it was altered, truncated or rewritten before the query got its locks.
@@ -181,8 +182,10 @@ func (s *seat) catchUp(ctx context.Context, f *follower) error {
 func (s *seat) join(ctx context.Context, f *follower) error {
 	next, position := s.Session.Cursor, s.stream.received
 	next.Position, next.Setup, next.Last = position.String(), f.setup(s.stream.system), s.stream.logOf(s.table).last
-	if f.quotes != nil && s.stream.logOf(s.quotes).last.LSN > next.Last.LSN {
-		next.Last = s.stream.logOf(s.quotes).last
+	for _, in := range f.inputs {
+		if last := s.stream.logOf(in.table).last; last.LSN > next.Last.LSN {
+			next.Last = last
+		}
 	}
 	if err := s.Session.Advance(ctx, &protocol.FeedWrite{}, next); err != nil {
 		return err

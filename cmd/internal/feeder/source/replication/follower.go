@@ -37,8 +37,8 @@ func newFollower(m *member) *follower {
 		left: make(chan struct{}), altered: make(chan struct{}, 1)}
 	for _, t := range m.tables() {
 		in := &input{member: t, table: numberOf(t.catalog.table().oid), rows: f.batch, unique: t.catalog.isUnique(t.plan, true), altered: f.altered}
-		if t == m.quotes {
-			in.rows = f.batch.Quotes()
+		if t != m {
+			m.stage.connect(in, f.batch)
 		}
 		f.inputs = append(f.inputs, in)
 	}

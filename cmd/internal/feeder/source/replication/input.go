@@ -17,10 +17,11 @@ import (
 // input decodes the changed rows of one table of a follower.
 type input struct {
 	*member
-	table   uint32 // its OID; partitions send their rows as the table's
-	rows    rowSink
-	unique  bool            // no two rows ever share an identity
-	altered chan<- struct{} // see follower
+	table    uint32 // its OID; partitions send their rows as the table's
+	rows     rowSink
+	truncate func()          // applies a TRUNCATE; nil = that interrupts the feed
+	unique   bool            // no two rows ever share an identity
+	altered  chan<- struct{} // see follower
 
 	relation      *pglogrepl.RelationMessage // the layout of the following rows
 	fields        []int                      // see fieldsIn; nil = the layout is not checked yet

@@ -26,15 +26,15 @@ type member struct {
 	published string   // the table's version in the publication; "" = it is not published
 	plan      *pipeline.Plan
 
-	quotes    *member // the table of the feed's quotes; nil = it has none
-	quotePlan *pipeline.QuotePlan
+	stage *stageTable // nil = the feed has no stage
 }
 
 // readTable returns a member without a plan. It waits for no lock.
 func (r *replicator) readTable(ctx context.Context, f *pipeline.Feed) (*member, error) {
 	m, err := r.readRelation(ctx, f, f.From)
-	if err == nil && f.HasQuotes() {
-		m.quotes, err = r.readRelation(ctx, f, f.Quotes.From)
+	if err == nil && f.Stage != nil {
+		m.stage = &stageTable{}
+		m.stage.member, err = r.readRelation(ctx, f, f.Stage.Table())
 	}
 	return m, err
 }
@@ -85,7 +85,7 @@ func (r *replicator) inspectTable(ctx, limited context.Context, f *pipeline.Feed
 	if m.plan, err = f.Inspect(limited); err == nil {
 		if err = r.checkTable(ctx, m); err != nil {
 			err = fault.OfTable(err)
-		} else if err = r.inspectQuotes(ctx, limited, m); err == nil {
+		} else if err = r.inspectStage(ctx, limited, m); err == nil {
 			return m, nil
 		}
 	}

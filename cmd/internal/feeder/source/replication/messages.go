@@ -123,9 +123,9 @@ func (a *applier) handleRelation(ctx context.Context, m *pglogrepl.RelationMessa
 func (a *applier) handleTruncate(ctx context.Context, tables []uint32) error {
 	for _, table := range tables {
 		err := a.change(ctx, table, func(f *follower) error {
-			if f.inputOf(table).member == f.quotes {
+			if in := f.inputOf(table); in.truncate != nil {
 				f.changed = true
-				f.batch.Quotes().Truncate()
+				in.truncate()
 				return nil
 			}
 			f.last = a.current // a replay of this transaction must not stop the feed again

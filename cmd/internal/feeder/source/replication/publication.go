@@ -33,7 +33,7 @@ func (c *control) readPublication(ctx context.Context, name string) (publication
 	return p, err
 }
 
-// inspected returns the members, and the members of their quotes.
+// inspected returns all tables of the feeds that have passed the first inspection.
 func (r *replicator) inspected() (all []*member) {
 	for _, m := range r.members {
 		all = append(all, m.tables()...)
@@ -44,10 +44,7 @@ func (r *replicator) inspected() (all []*member) {
 // configured returns the tables of all feeds, as their options name them.
 func (r *replicator) configured() (names []string) {
 	for _, f := range r.feeds {
-		names = append(names, f.From)
-		if f.HasQuotes() {
-			names = append(names, f.Quotes.From)
-		}
+		names = append(names, f.Tables()...)
 	}
 	return names
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotebook"
 )
 
 // A feed with quotes follows two tables at one position. The table of its quotes is a second
@@ -13,50 +15,70 @@ import (
 // reviewInterval limits how long a quote waits after its subject has got a zone.
 const reviewInterval = time.Second
 
-// tables returns the member, and the member of its quotes.
-func (m *member) tables() []*member {
-	if m.quotes == nil {
-		return []*member{m}
-	}
-	return []*member{m, m.quotes}
+// stageTable is the table of a feed's quotes.
+type stageTable struct {
+	*member
+	quotes *quotebook.Plan
+	book   *quotebook.Book // of the attempt that uses this inspection
 }
 
-// inspectQuotes checks that the quotes of a member can be replicated, if it has any.
-func (r *replicator) inspectQuotes(ctx, limited context.Context, m *member) (err error) {
-	q := m.quotes
+// openStage starts an attempt with a new book, if the feed has quotes.
+func (m *member) openStage() {
+	if m.stage != nil {
+		m.stage.book = quotebook.Open(m.session, m.stage.quotes)
+	}
+}
+
+// connect sends the rows of the table's input to the batch of the bars.
+func (s *stageTable) connect(in *input, b *pipeline.Batch) {
+	sink := s.quotes.Sink(b)
+	in.rows, in.truncate = sink, sink.Truncate
+}
+
+// tables returns the member, and the member of its quotes.
+func (m *member) tables() []*member {
+	if m.stage == nil {
+		return []*member{m}
+	}
+	return []*member{m, m.stage.member}
+}
+
+// inspectStage checks that the quotes of a member can be replicated, if it has any.
+func (r *replicator) inspectStage(ctx, limited context.Context, m *member) (err error) {
+	q := m.stage
 	if q == nil {
 		return nil
 	}
 	if q.catalog.table().oid == m.catalog.table().oid {
 		return fault.Stopf("quotes = %s: expected another table than that of the bars", m.feed.Quotes.From)
 	}
-	if m.quotePlan, err = m.feed.InspectQuotes(limited, m.plan); err != nil {
+	if m.stage.quotes, err = quotebook.Inspect(limited, m.feed, m.plan); err != nil {
 		return err
 	}
-	q.plan = m.quotePlan.Source
+	q.plan = m.stage.quotes.Source
 	if !q.catalog.isUnique(q.plan, false) && q.catalog.check(nil) == nil {
 		return fault.OfTable(fault.Stopf("%s must have one quote for each subject; run: CREATE UNIQUE INDEX ON %[1]s (%s); or %s",
 			q.catalog.table().name, m.feed.Database.Quote(q.plan.Fields[0].Name), usePolling))
 	}
-	if err := r.checkTable(ctx, q); err != nil {
+	if err := r.checkTable(ctx, q.member); err != nil {
 		return fault.OfTable(err)
 	}
 	return nil
 }
 
-// copyQuotes applies the quotes of a snapshot, after its bars.
-func (s *seat) copyQuotes(ctx context.Context, m *member, state *snapshot) error {
-	if m.quotes == nil {
+// copyStage applies the quotes of a snapshot, after its bars.
+func (s *seat) copyStage(ctx context.Context, m *member, state *snapshot) error {
+	if m.stage == nil {
 		return nil
 	}
-	rows, err := m.quotePlan.ReadAll(ctx, state.name)
+	rows, err := m.stage.quotes.ReadAll(ctx, state.name)
 	if err == nil {
 		err = s.stream.checkUnchanged(ctx, m)
 	}
 	if err != nil {
 		return err
 	}
-	return s.Session.Quotes.Complete(ctx, rows)
+	return m.stage.book.Complete(ctx, rows)
 }
 
 // recallQuotes reads the quotes for a feed that has continued without a copy. The stream does not
@@ -71,7 +93,7 @@ func (s *seat) recallQuotes(ctx context.Context, f *follower) error {
 		state.close()
 		return err
 	}
-	rows, err := f.quotePlan.ReadAll(ctx, state.name)
+	rows, err := f.stage.quotes.ReadAll(ctx, state.name)
 	state.close()
 	if err == nil {
 		err = s.stream.await(ctx, end)
@@ -79,11 +101,11 @@ func (s *seat) recallQuotes(ctx context.Context, f *follower) error {
 	if err != nil {
 		return err
 	}
-	return s.whileFollowing(ctx, f, func() error { return s.Session.Quotes.Complete(ctx, rows) })
+	return s.whileFollowing(ctx, f, func() error { return f.stage.book.Complete(ctx, rows) })
 }
 
-// tendQuotes reviews the quotes of a follower, until it has left the stream.
-func (s *seat) tendQuotes(ctx context.Context, f *follower, copied bool) error {
+// tendStage reviews the quotes of a follower, until it has left the stream.
+func (s *seat) tendStage(ctx context.Context, f *follower, copied bool) error {
 	if !copied {
 		problem := s.recallQuotes(ctx, f)
 		if err := s.whileFollowing(ctx, f, func() error { return problem }); err != nil {
@@ -94,10 +116,10 @@ func (s *seat) tendQuotes(ctx context.Context, f *follower, copied bool) error {
 	defer ticker.Stop()
 	for {
 		err := s.whileFollowing(ctx, f, func() error {
-			if err := s.Session.Quotes.Review(ctx); err != nil {
+			if err := f.stage.book.Review(ctx); err != nil {
 				return err
 			}
-			return s.Session.ReportQuotes(ctx)
+			return f.stage.book.Report(ctx)
 		})
 		if err != nil {
 			return err

@@ -26,8 +26,8 @@ type seat struct {
 	why    string  // the reason for the next copy
 
 	// The stream's mutex guards the rest.
-	table     uint32 // its OID; 0 = unknown
-	quotes    uint32 // the OID of its quotes during a copy; 0 = it has none
+	table     uint32   // its OID; 0 = unknown
+	copied    []uint32 // the OIDs of all tables of the last copy
 	claimed   bool
 	copying   bool
 	follower  *follower // the last one
@@ -61,8 +61,8 @@ func (s *seat) attempt(ctx context.Context) error {
 		}
 	}
 	s.Feed.Health.SetBusy(false)
-	if f := s.follower; f.quotes != nil {
-		s.stream.supervisor.Go(func() error { return s.tendQuotes(ctx, f, !continues) })
+	if f := s.follower; f.stage != nil {
+		s.stream.supervisor.Go(func() error { return s.tendStage(ctx, f, !continues) })
 	}
 	err := s.watch(ctx, s.follower)
 	s.why = missedChanges
@@ -170,7 +170,7 @@ func (s *seat) collect(message pglogrepl.Message, data []byte, tables []uint32) 
 		s.begun = false
 	}
 	own := slices.Contains(tables, s.table)
-	if !own && (s.quotes == 0 || !slices.Contains(tables, s.quotes)) {
+	if !own && !slices.ContainsFunc(tables, func(oid uint32) bool { return slices.Contains(s.copied, oid) }) {
 		return
 	}
 	if own && message.Type() == pglogrepl.MessageTypeTruncate && s.mustStop() {

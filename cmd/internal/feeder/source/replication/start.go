@@ -125,7 +125,7 @@ func (s *stream) start(ctx context.Context) error {
 			return cmp.Or(err, fmt.Errorf("%w: %s", fault.ErrRestart, why))
 		}
 		c.Timeline = cmp.Or(c.Timeline, s.system.Timeline)
-		st.Session.OpenQuotes(st.first.quotePlan)
+		st.first.openStage()
 		f := newFollower(st.first)
 		f.stored, f.history = position, history{position: position, last: c.Last, awaited: c.Last.LSN >= slot.confirmed}
 		st.attach(ctx, f)

@@ -1,4 +1,4 @@
-package pipeline
+package quotebook
 
 import (
 	"cmp"
@@ -9,17 +9,18 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
 )
 
 // quoteLedger turns changes of bars and of the source's quotes into changes of reports. The caller
 // keeps subjects from being renamed, and writes every result or discards the ledger.
 type quoteLedger struct {
-	plan   *QuotePlan
+	plan   *Plan
 	stored storedTails
 	zones  subjectZones
 
-	rows      QuoteRows         // the source's current quotes; a deleted row stays as a zero Row
+	rows      Rows              // the source's current quotes; a deleted row stays as a zero Row
 	truncated bool              // so rows lacks none of them
 	ids       map[string]string // the keys of rows, by subject
 	skipped   map[string]error  // why a row is not stored, or only for a future day
@@ -30,10 +31,10 @@ type quoteLedger struct {
 	waiting map[string]quotes.Waiting // by ID
 }
 
-func newQuoteLedger(p *QuotePlan) *quoteLedger {
-	return &quoteLedger{plan: p, rows: QuoteRows{}, ids: map[string]string{}, skipped: map[string]error{}, moves: -1,
+func newQuoteLedger(p *Plan) *quoteLedger {
+	return &quoteLedger{plan: p, rows: Rows{}, ids: map[string]string{}, skipped: map[string]error{}, moves: -1,
 		waiting: map[string]quotes.Waiting{}, zones: subjectZones{feed: p.feed},
-		stored: storedTails{feed: p.feed, table: p.bars.table.Name, tails: map[string]*quotes.Tail{}}}
+		stored: storedTails{stage: p.stage, table: p.bars.Target().Name, tails: map[string]*quotes.Tail{}}}
 }
 
 // prepare discards what a rename has made wrong. It precedes each use.
@@ -56,7 +57,7 @@ func (q *quoteLedger) prepare(ctx context.Context) error {
 }
 
 // takeDoubtful returns the rows that may have another result if they are applied again.
-func (q *quoteLedger) takeDoubtful() (changes []Change) {
+func (q *quoteLedger) takeDoubtful() (changes []pipeline.Change) {
 	ids := maps.Keys(q.skipped)
 	if q.outdated {
 		ids, q.outdated = maps.Keys(q.rows), false
@@ -68,30 +69,31 @@ func (q *quoteLedger) takeDoubtful() (changes []Change) {
 }
 
 // merge returns what some changes do to the table. Bars have their keys, and quotes their IDs.
-func (q *quoteLedger) merge(ctx context.Context, changes []Change) ([]Change, error) {
+func (q *quoteLedger) merge(ctx context.Context, changes []pipeline.Change) ([]pipeline.Change, error) {
 	needed := map[string]map[int64]bool{}
 	for i := range changes {
 		c := &changes[i]
-		key := c.report.Subject
-		switch {
-		case c.subject != nil, c.quote != nil && c.quote.Values == nil:
+		r, quote := c.Report(), quoteOf(c)
+		if r == nil || quote != nil && quote.Values == nil {
 			continue
-		case c.quote != nil:
+		}
+		key := r.Subject
+		if quote != nil {
 			key = q.plan.feed.Keys.Of(key)
 		}
 		removed := needed[key]
-		if c.removes {
+		if c.Removes() {
 			if removed == nil {
 				removed = map[int64]bool{}
 			}
-			removed[c.report.ReportDate] = true
+			removed[r.ReportDate] = true
 		}
 		needed[key] = removed
 	}
 	if err := q.stored.load(ctx, needed); err != nil {
 		return nil, err
 	}
-	out := make([]Change, 0, len(changes))
+	out := make([]pipeline.Change, 0, len(changes))
 	for i := range changes {
 		out = q.apply(out, &changes[i])
 	}
@@ -101,24 +103,24 @@ func (q *quoteLedger) merge(ctx context.Context, changes []Change) ([]Change, er
 	return out, nil
 }
 
-func (q *quoteLedger) apply(out []Change, c *Change) []Change {
-	r := &c.report
+func (q *quoteLedger) apply(out []pipeline.Change, c *pipeline.Change) []pipeline.Change {
+	r, quote := c.Report(), quoteOf(c)
 	switch {
-	case c.subject != nil:
+	case r == nil:
 		return append(out, *c)
-	case c.quote == truncatedQuotes:
+	case quote == truncatedQuotes:
 		clear(q.rows)
 		clear(q.skipped)
 		q.truncated = true
 		return out
-	case c.quote != nil:
-		q.rows[r.Subject] = *c.quote
+	case quote != nil:
+		q.rows[r.Subject] = *quote
 		return q.applyRow(out, r.Subject)
 	}
 	tail, typ := q.stored.tails[r.Subject], q.plan.reportType()
 	likeQuote := cmp.Or(r.Type, typ) == typ && !r.DeclareDate.Given
 	switch {
-	case !c.removes:
+	case !c.Removes():
 		return append(q.appendWrites(out, r.Subject, tail.PutBar(r.ReportDate, likeQuote)), *c)
 	case likeQuote && tail.HasQuote(r.ReportDate): // the bar was never stored
 		return out
@@ -132,7 +134,7 @@ func (q *quoteLedger) apply(out []Change, c *Change) []Change {
 }
 
 // applyRow stores the current quote of an ID, or notes why that is impossible.
-func (q *quoteLedger) applyRow(out []Change, id string) []Change {
+func (q *quoteLedger) applyRow(out []pipeline.Change, id string) []pipeline.Change {
 	row, f := q.rows[id], q.plan.feed
 	delete(q.skipped, id)
 	if row.Bad != "" {
@@ -170,7 +172,7 @@ func (q *quoteLedger) applyRow(out []Change, id string) []Change {
 	return q.appendWrites(out, key, q.stored.tails[key].PutQuote(quote, &clock))
 }
 
-func (q *quoteLedger) appendWrites(out []Change, key string, writes []quotes.Quote) []Change {
+func (q *quoteLedger) appendWrites(out []pipeline.Change, key string, writes []quotes.Quote) []pipeline.Change {
 	for _, w := range writes {
 		out = append(out, q.plan.change(key, w))
 	}

@@ -1,4 +1,4 @@
-package pipeline
+package quotebook
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/internal/base/tagkind"
@@ -26,7 +27,7 @@ var errHiddenSubject = errors.New("the subject is hidden, and has no zone")
 
 // subjectZones caches the tag that has the zone of each subject.
 type subjectZones struct {
-	feed    *Feed
+	feed    *pipeline.Feed
 	names   map[string]string // by key; "" = the subject has no such tag, and is not hidden
 	hides   bool              // the feed of subjects has hide-missing
 	readAt  time.Time
@@ -58,7 +59,7 @@ func (s *subjectZones) load(ctx context.Context) (changed bool, err error) {
 	}
 	old := s.names
 	s.names, s.readAt = map[string]string{}, time.Now()
-	err = sqldb.Subjects(s.feed.subjectsToday).Each(ctx, s.note)
+	err = sqldb.Subjects(s.feed.Record.SubjectsToday).Each(ctx, s.note)
 	return !maps.Equal(old, s.names), err
 }
 

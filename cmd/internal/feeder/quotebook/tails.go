@@ -1,4 +1,4 @@
-package pipeline
+package quotebook
 
 import (
 	"context"
@@ -19,7 +19,7 @@ const (
 
 // storedTails caches the ends of the stored series, by subject.
 type storedTails struct {
-	feed  *Feed
+	stage *Stage
 	table string
 	tails map[string]*quotes.Tail
 }
@@ -48,7 +48,7 @@ func (s *storedTails) load(ctx context.Context, needed map[string]map[int64]bool
 // read replaces the tails of some subjects by at least limit reports, if they have as many.
 func (s *storedTails) read(ctx context.Context, keys []string, limit int) error {
 	view := protocol.View{Table: s.table, With: protocol.WithReports}
-	for _, c := range s.feed.quoteColumns {
+	for _, c := range s.stage.columns {
 		view.IDs = append(view.IDs, c.Indicator)
 	}
 	for _, key := range keys {
@@ -56,7 +56,7 @@ func (s *storedTails) read(ctx context.Context, keys []string, limit int) error 
 	}
 	if limit <= protocol.MaxRecentLimit {
 		var r protocol.Result
-		switch err := s.feed.Record.Recent(ctx, &protocol.Recent{View: view, Subjects: keys, Limit: limit}, &r); {
+		switch err := s.stage.feed.Record.Recent(ctx, &protocol.Recent{View: view, Subjects: keys, Limit: limit}, &r); {
 		case err == nil:
 			for key, n := range s.add(&r) {
 				s.tails[key].Whole = n < limit
@@ -67,13 +67,13 @@ func (s *storedTails) read(ctx context.Context, keys []string, limit int) error 
 		}
 	}
 	all := protocol.Range{From: protocol.At(protocol.MinTime), To: protocol.At(protocol.MaxTime)}
-	return importer.EachStored(ctx, s.feed.Record.Reports, protocol.Period{View: view, Subjects: keys, Range: all},
+	return importer.EachStored(ctx, s.stage.feed.Record.Reports, protocol.Period{View: view, Subjects: keys, Range: all},
 		func(r *protocol.Result) { s.add(r) })
 }
 
 // add adds stored reports to their tails, and counts them by subject.
 func (s *storedTails) add(r *protocol.Result) map[string]int {
-	counts, values := map[string]int{}, make([]float64, len(s.feed.quoteColumns))
+	counts, values := map[string]int{}, make([]float64, len(s.stage.columns))
 	for i := len(r.Heads) - 1; i >= 0; i-- { // oldest first
 		for column := range values {
 			values[column] = r.Value(i, column)
