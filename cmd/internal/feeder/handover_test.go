@@ -81,7 +81,7 @@ func (r *routedSource) Follow(ctx context.Context, supervisor follow.Supervisor)
 	if err := r.Reach(ctx); err != nil {
 		return err
 	}
-	plan, err := r.feed.NewPlan(ctx, []sqldb.Column{{Name: "subject"}, {Name: "name"}})
+	plan, err := r.feed.Mapper.NewPlan(ctx, []sqldb.Column{{Name: "subject"}, {Name: "name"}})
 	if err != nil {
 		return err
 	}

@@ -145,7 +145,7 @@ func (a *attributeChanges) apply(ctx context.Context, changes []Change) ([]Chang
 // compare compares the feed's part of some subjects with their rows.
 func (a *attributeChanges) compare(ctx context.Context, rows map[string][]members.Row) (*members.Difference, error) {
 	b, f := a.batch, a.batch.feed
-	owner, _, err := f.asOwner(ctx, b.plan)
+	owner, _, err := f.sharing.asOwner(ctx, b.plan)
 	if err != nil {
 		return nil, err
 	}

@@ -29,7 +29,7 @@ func (a *attributeCopy) mirror(ctx context.Context, src dataset.Source, sink imp
 		return a.sum, err
 	}
 	r, linksTopics := a.reader, a.merge()
-	owner, shares, err := r.feed.asOwner(ctx, r.Plan)
+	owner, shares, err := r.feed.sharing.asOwner(ctx, r.Plan)
 	if err != nil {
 		return a.sum, err
 	}

@@ -47,7 +47,7 @@ type Batch struct {
 
 // NewBatch returns an empty batch for rows of a plan.
 func (s *Session) NewBatch(p *Plan) *Batch {
-	s.Feed.note(&s.Cursor, p) // for a cursor of an earlier release
+	s.Feed.Mapper.note(&s.Cursor, p) // for a cursor of an earlier release
 	b := &Batch{session: s, feed: s.Feed, plan: p, mapped: p.attributes(), limit: s.Feed.Record.WriteBytes(), day: p.today(),
 		described: map[string]*protocol.SubjectUpdate{}}
 	b.attributes = attributeChanges{batch: b, unites: s.Feed.UnitesRows(p)}

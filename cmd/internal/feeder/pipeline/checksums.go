@@ -126,7 +126,7 @@ func noChecksums(err error) error { return fmt.Errorf("%w: %w", ErrNoChecksums, 
 // changed returns the groups that differ at the source. An idle source is asked only for its total.
 func (g *groupReader) changed(ctx context.Context) (groups []string, err error) {
 	if g.probed == nil {
-		total, err := g.feed.Origin.Sums(ctx, g.feed.Relation, source.Checksum{Values: g.checksum.Values})
+		total, err := g.feed.Origin.Sums(ctx, g.feed.Relation(), source.Checksum{Values: g.checksum.Values})
 		if err != nil {
 			return nil, noChecksums(err)
 		}
@@ -134,7 +134,7 @@ func (g *groupReader) changed(ctx context.Context) (groups []string, err error) 
 			return nil, nil
 		}
 	}
-	if g.probed, err = g.feed.Origin.Sums(ctx, g.feed.Relation, g.checksum); err != nil {
+	if g.probed, err = g.feed.Origin.Sums(ctx, g.feed.Relation(), g.checksum); err != nil {
 		return nil, noChecksums(err)
 	}
 	for group, sum := range g.probed {

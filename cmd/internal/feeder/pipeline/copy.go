@@ -70,10 +70,10 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 // The copy erases their values, so a crash must not erase their names.
 func (s *Session) BeginCopy(ctx context.Context, p *Plan) error {
 	s.Cursor.Skipped = max(0, s.Cursor.Skipped-len(s.Cursor.Lost)) + len(p.lost)
-	s.Cursor.Footprint = string(s.Feed.footprintOf(p))
+	s.Cursor.Footprint = string(s.Feed.Mapper.footprintOf(p))
 	s.Cursor.Lost = p.lost
 	if len(p.lost) > 0 {
-		s.Feed.Warn.Once(s.Feed.lossText(p.lost, ""))
+		s.Feed.Warn.Once(s.Feed.losses.text(p.lost, ""))
 	}
 	return s.RequireCopy(ctx, nil)
 }
@@ -110,12 +110,12 @@ func (s *Session) Copy(ctx context.Context, why string, open func() (*Reader, er
 		next.Compared = time.Now().UnixMilli()
 	}
 	if next.Undated = 0; s.Feed.DatedBy != "" {
-		next.Undated = s.Feed.firstDay(r.Plan)
+		next.Undated = s.Feed.stored.firstDay(r.Plan)
 	}
 	next.Approved, next.HidesMost = false, false
 	next.Shares = r.shares
 	s.Feed.adoptRepeats(r)
-	s.Feed.note(&next, r.Plan)
+	s.Feed.Mapper.note(&next, r.Plan)
 	if s.Feed.References != "" {
 		next.IDs = s.Feed.Keys.directory.Equality()
 	}

@@ -51,9 +51,9 @@ func readerOf(catalog *protocol.Catalog, table *protocol.Table, column string) s
 
 // hiddenTable returns a table whose definitions the catalog may omit; "" if there is none. A
 // catalog does not say that it is restricted, so a small query tests the access to each table.
-func (f *Feed) hiddenTable(ctx context.Context, catalog *protocol.Catalog) (hidden string, _ error) {
+func (l *losses) hiddenTable(ctx context.Context, catalog *protocol.Catalog) (hidden string, _ error) {
 	for _, t := range catalog.Tables {
-		err := f.Record.Reports(ctx, &protocol.Period{View: protocol.View{Table: t.Name}, Subjects: []string{"_"}}, &protocol.Result{})
+		err := l.record.Reports(ctx, &protocol.Period{View: protocol.View{Table: t.Name}, Subjects: []string{"_"}}, &protocol.Result{})
 		switch {
 		case err == nil, errors.Is(err, protocol.ErrNotFound), errors.Is(err, protocol.ErrBadRequest): // access is checked first
 		case !errors.Is(err, protocol.ErrForbidden):

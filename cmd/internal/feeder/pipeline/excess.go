@@ -108,7 +108,7 @@ func (b *Batch) fit(ctx context.Context, changes []Change, room int) (removals, 
 		from, to = min(from, changes[i].report.ReportDate), max(to, changes[i].report.ReportDate)
 	}
 	stored := map[identity]bool{}
-	err = b.feed.eachStored(ctx, b.plan, changes, from, to, func(r protocol.Report) { stored[(&Change{report: r}).identity()] = true })
+	err = b.feed.stored.each(ctx, b.plan, changes, from, to, func(r protocol.Report) { stored[(&Change{report: r}).identity()] = true })
 	if err != nil {
 		return nil, nil, err
 	}

@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"hash/maphash"
 	"log/slog"
 	"time"
@@ -54,14 +53,19 @@ type Options struct {
 	Stage Stage
 }
 
-// Feed is the state of one feed that outlives its sessions. No part refers back to the Feed.
+// Relation returns the rows that the feed reads from Origin.
+func (o *Options) Relation() source.Relation {
+	return source.Relation{Table: o.From, Query: o.Mapping.Form().Query}
+}
+
+// Feed is the state of one feed that outlives its sessions.
 type Feed struct {
 	Options
-	Relation source.Relation
-	Record   *record.Record
-	Policy   *policy.Policy
-	Budget   *budget.Budget // of PollLoad, which the feeds of a source share
+	Record *record.Record
+	Policy *policy.Policy
+	Budget *budget.Budget // of PollLoad, which the feeds of a source share
 
+	Mapper    Mapper
 	Keys      Keys
 	Health    Health
 	Holds     Holds
@@ -70,13 +74,11 @@ type Feed struct {
 	Hash      Hasher
 	Warn      Warnings
 
-	query   string            // of all rows
-	mapping string            // the text of Map, for fingerprints
-	aliases map[string]string // the name under which a column is read, by its name in the source
-	digest  string            // of the definition
 	bad     badRows
 	repeats repeats
 	sharing sharing
+	losses  losses
+	stored  contents
 
 	hider    *hiding.Hider // nil without HideMissing
 	yesSpent bool          // -yes no longer lets the feed hide most subjects
@@ -84,35 +86,24 @@ type Feed struct {
 
 // New returns a feed, or why its options are invalid.
 func New(o Options, cluster record.Cluster) (*Feed, error) {
-	query, err := o.Database.Statement(o.From, o.Mapping.Form().Query)
-	if err != nil {
-		return nil, err
-	}
-	mapping, err := dataset.MappingText(o.Map)
-	if err != nil {
-		return nil, err
-	}
-	if err := o.Validate(); err != nil {
-		return nil, err
-	}
-	if _, key := o.Mapping.SubjectColumn(); o.References != "" && key("1") != "1" {
-		return nil, fmt.Errorf("the subject column has IDs, so pad and prefix belong to the feed %s", o.References)
-	}
-	f := &Feed{Options: o, query: query, mapping: string(mapping), Hash: Hasher{maphash.MakeSeed()}, Warn: Warnings{log: o.Log}}
-	f.digest = Digest(o.Database.String(), query, string(mapping)+o.Alias, o.Words)
-	f.Relation = source.Relation{Table: o.From, Query: o.Mapping.Form().Query}
-	Introduce([]*Feed{f})
-	if f.aliases, err = parseAliases(o.Alias); err != nil {
-		return nil, err
-	}
+	f := &Feed{Options: o, Hash: Hasher{maphash.MakeSeed()}, Warn: Warnings{log: o.Log}}
 	f.Record = record.New(record.Options{Name: o.Name, Definition: &f.Definition, Heartbeat: o.Heartbeat, Log: o.Log, Cluster: cluster})
 	f.Policy = f.Record.Policy
-	f.Holds = Holds{o: &f.Options, record: f.Record, digest: f.digest}
+	f.Mapper = Mapper{o: &f.Options, record: f.Record, warn: &f.Warn}
+	if err := f.Mapper.init(); err != nil {
+		return nil, err
+	}
+	f.stored = contents{f.Record}
+	f.losses = losses{o: &f.Options, record: f.Record, mapper: &f.Mapper}
+	f.sharing = sharing{o: &f.Options, record: f.Record, mapper: &f.Mapper}
+	Introduce([]*Feed{f})
+	f.Holds = Holds{o: &f.Options, record: f.Record, digest: f.Mapper.digest}
 	f.Rejects = Rejects{limit: o.MaxErrors, log: o.Log, record: f.Record, holds: &f.Holds, hash: &f.Hash, skipped: map[uint64]bool{}}
 	f.Tolerance = Tolerance{record: f.Record, warn: &f.Warn}
 	if o.ID != "" || o.References != "" {
 		f.Keys = Keys{directory: subjects.NewDirectory(cmp.Or(o.References, o.Name), f.Record.Subjects), assigns: o.ID != ""}
-		f.Keys.directory.Profiles, f.Keys.directory.Warn = f.storedProfiles, f.Warn.Once
+		f.Keys.directory.Profiles, f.Keys.directory.Warn = f.stored.profiles, f.Warn.Once
+		f.Mapper.keyTag = f.Keys.directory.KeyTag()
 	}
 	if o.HideMissing && o.ID != "" {
 		f.hider = hiding.New(hiding.Options{Feed: o.Name, List: f.Record.Subjects, Directory: f.Keys.directory, Peers: f.Record.HidingPeers, Log: o.Log})
@@ -130,7 +121,7 @@ func (f *Feed) Begin() {
 
 // IsNew reports whether the feed has never read its source as it is defined now.
 func (f *Feed) IsNew() bool {
-	return (f.Policy.FailsAlone || !f.Record.Claimed()) && f.Record.Known().Definition != f.digest
+	return (f.Policy.FailsAlone || !f.Record.Claimed()) && f.Record.Known().Definition != f.Mapper.digest
 }
 
 // Named adds the name of the feed to an error, if the process may run other feeds too.

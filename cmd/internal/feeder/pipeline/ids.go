@@ -40,11 +40,11 @@ func (f *Feed) inspectIDs(ctx context.Context, p *Plan) error {
 	if f.ID == "" {
 		return nil
 	}
-	equality, err := f.Origin.Equality(ctx, f.Relation, p.Fields[p.Key[0]])
+	equality, err := f.Origin.Equality(ctx, f.Relation(), p.Fields[p.Key[0]])
 	if err != nil {
 		return fmt.Errorf("find out how the column %s compares IDs: %w", f.ID, err)
 	}
-	f.Keys.directory.SetProfile(subjects.Profile{Equality: equality, Sets: p.Attributes().Set &^ protocol.FieldTags, Tags: f.tags()})
+	f.Keys.directory.SetProfile(subjects.Profile{Equality: equality, Sets: p.Attributes().Set &^ protocol.FieldTags, Tags: f.Mapper.tags()})
 	return nil
 }
 
@@ -59,21 +59,21 @@ func (s *Session) storeProfile(ctx context.Context) error {
 	return s.Renew(ctx)
 }
 
-// storedProfiles returns the profiles of the cluster's feeds that have an ID column, by name.
-func (f *Feed) storedProfiles(ctx context.Context) (map[string]subjects.Profile, error) {
-	feeds, err := f.Record.Feeds(ctx)
+// profiles returns the profiles of the cluster's feeds that have an ID column, by name.
+func (c *contents) profiles(ctx context.Context) (map[string]subjects.Profile, error) {
+	feeds, err := c.record.Feeds(ctx)
 	profiles := map[string]subjects.Profile{}
 	for _, stored := range feeds {
-		var c record.Cursor
+		var cursor record.Cursor
 		d, foreign := record.ParseDefinition(stored.Source)
-		if foreign != nil || d.ID == "" || json.Unmarshal([]byte(stored.Cursor), &c) != nil {
+		if foreign != nil || d.ID == "" || json.Unmarshal([]byte(stored.Cursor), &cursor) != nil {
 			continue
 		}
 		tags := strings.FieldsFunc(d.Tags, func(r rune) bool { return r == ',' })
 		for i := range tags {
 			tags[i] = strings.TrimSpace(tags[i])
 		}
-		profiles[stored.Name] = subjects.Profile{Equality: c.IDs, Sets: c.Sets, Tags: tags}
+		profiles[stored.Name] = subjects.Profile{Equality: cursor.IDs, Sets: cursor.Sets, Tags: tags}
 	}
 	return profiles, err
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -75,7 +76,7 @@ func (b *Batch) wholeReports(ctx context.Context, cells []Change) (changes []Cha
 			from, to = min(from, c.report.ReportDate), max(to, c.report.ReportDate)
 		}
 	}
-	err = b.feed.eachStored(ctx, b.plan, changes, from, to, func(r protocol.Report) {
+	err = b.feed.stored.each(ctx, b.plan, changes, from, to, func(r protocol.Report) {
 		if at, ok := places[(&Change{report: r}).identity()]; ok {
 			changes[at].report = r
 		}
@@ -118,9 +119,12 @@ func (b *Batch) createIndicators(ctx context.Context) (err error) {
 // storedSubjects is the number of subjects whose reports are read with one query.
 const storedSubjects = 128
 
-// eachStored calls a function with the stored reports between two dates of the subjects of some
+// contents reads what the cluster stores, for changes that depend on it.
+type contents struct{ record *record.Record }
+
+// each calls a function with the stored reports between two dates of the subjects of some
 // changes. They have the columns of the plan.
-func (f *Feed) eachStored(ctx context.Context, p *Plan, changes []Change, from, to int64, call func(protocol.Report)) error {
+func (c *contents) each(ctx context.Context, p *Plan, changes []Change, from, to int64, call func(protocol.Report)) error {
 	q := protocol.Period{Range: protocol.Range{From: protocol.At(from), To: protocol.At(to)},
 		View: protocol.View{Table: p.table.Name, With: protocol.WithReports | protocol.WithSuperseded}}
 	var columns []int
@@ -137,7 +141,7 @@ func (f *Feed) eachStored(ctx context.Context, p *Plan, changes []Change, from, 
 		subjects[changes[i].report.Subject] = true
 	}
 	for q.Subjects = range slices.Chunk(slices.Sorted(maps.Keys(subjects)), storedSubjects) {
-		err := importer.EachStored(ctx, f.Record.Reports, q, func(stored *protocol.Result) {
+		err := importer.EachStored(ctx, c.record.Reports, q, func(stored *protocol.Result) {
 			for i, h := range stored.Heads {
 				r := protocol.Report{Subject: stored.Subjects[i].Key, ReportDate: h.ReportDate, Type: h.Type, DeclareDate: h.DeclareDate,
 					Period: h.Period, Year: h.Year, Values: widened(nil, len(p.Columns()))}

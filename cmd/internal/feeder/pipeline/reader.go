@@ -46,12 +46,12 @@ func (f *Feed) startQuery(ctx context.Context, q source.Query) (*sqldb.Rows, err
 	q.MayRound = func(column string) bool {
 		return f.Tolerance.Tolerate("float "+column, "the FLOAT column "+column+" has only six digits without a prepared statement; cast it to DOUBLE")
 	}
-	return f.Origin.Read(ctx, f.Relation, q)
+	return f.Origin.Read(ctx, f.Relation(), q)
 }
 
 // newReader takes over a result, and closes it after an error.
 func (f *Feed) newReader(ctx context.Context, rows *sqldb.Rows) (*Reader, error) {
-	p, err := f.NewPlan(ctx, rows.Columns)
+	p, err := f.Mapper.NewPlan(ctx, rows.Columns)
 	if err == nil && f.References == "" {
 		err = rows.KeepStoredCodes(ctx, f.Mapping, f.Record.Subjects, f.Warn.Once)
 	}
@@ -59,6 +59,31 @@ func (f *Feed) newReader(ctx context.Context, rows *sqldb.Rows) (*Reader, error)
 		return nil, errors.Join(err, rows.Close())
 	}
 	return &Reader{Plan: p, feed: f, rows: rows}, nil
+}
+
+// Describe returns the plan of the source without reading its rows.
+func (f *Feed) Describe(ctx context.Context) (*Plan, error) {
+	r, err := f.Read(ctx, source.Query{NoRows: true})
+	if err != nil {
+		return nil, err
+	}
+	r.Close()
+	return r.Plan, nil
+}
+
+// Inspect is Describe, and also finds out how IDs compare, and which columns have vanished.
+func (f *Feed) Inspect(ctx context.Context) (*Plan, error) {
+	p, err := f.Describe(ctx)
+	if err == nil {
+		err = f.inspectIDs(ctx, p)
+	}
+	if err == nil {
+		err = f.losses.check(ctx, p)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return p, nil
 }
 
 // ReadAll reads all rows, in an exported snapshot unless that is "". The values of a report in long

@@ -64,7 +64,7 @@ func (f *Feed) tableOfClaim(ctx context.Context, p *Plan) (string, error) {
 func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next record.Cursor) error {
 	var reasons []string
 	if len(next.Lost) > 0 {
-		reasons = append(reasons, s.Feed.lossText(next.Lost, ""))
+		reasons = append(reasons, s.Feed.losses.text(next.Lost, ""))
 	}
 	if s.Unsent > 0 && s.UnsentReason != "" {
 		reasons = append(reasons, s.UnsentReason)

@@ -5,9 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
@@ -36,26 +34,6 @@ const (
 	anyColumn    = "*"
 )
 
-func (f *Feed) footprintOf(p *Plan) footprint {
-	if p.HasReports() {
-		return ""
-	}
-	form, mapped := ofInitialValues, p.Attributes()
-	if f.Members {
-		form = ofMemberships
-	} else if mapped.Effective.Given {
-		form = ofVersions
-	}
-	digests := members.Columns(&mapped)
-	for i, column := range digests {
-		digests[i] = roleDigest(column)
-	}
-	if len(digests) > maxFootprint {
-		digests = []string{anyColumn}
-	}
-	return footprint(string(form) + strings.Join(digests, ""))
-}
-
 func (f footprint) has(column string) bool {
 	return f[1:] == anyColumn || hasRole(&record.Cursor{Roles: string(f[1:])}, column)
 }
@@ -70,7 +48,7 @@ func (f footprint) collides(columns []string, other footprint) bool {
 
 // neighbors are the feeds of one process.
 type neighbors struct {
-	feeds []*Feed
+	feeds []*sharing
 	// editing is held from reading shared subjects until they are written. It is taken within
 	// Keys.Use, never around it.
 	editing sync.Mutex
@@ -79,15 +57,17 @@ type neighbors struct {
 // sharing is what a feed knows and shows about the attributes of subjects.
 type sharing struct {
 	*neighbors
-	footprint atomic.Pointer[footprint] // of the last plan
-	probe     sync.Once
+	o      *Options
+	record *record.Record
+	mapper *Mapper
+	probe  sync.Once
 }
 
 // Introduce lets the feeds of a process know of each other before the cluster has their records.
 func Introduce(feeds []*Feed) {
-	all := &neighbors{feeds: feeds}
+	all := &neighbors{}
 	for _, f := range feeds {
-		f.sharing.neighbors = all
+		f.sharing.neighbors, all.feeds = all, append(all.feeds, &f.sharing)
 	}
 }
 
@@ -96,27 +76,27 @@ const probeTime = 2 * time.Second
 
 // currentFootprint returns the footprint of a neighbor, which may not have read its source yet. If
 // that source fails, the neighbor reports the error, and writes nothing until it has a plan.
-func (f *Feed) currentFootprint(ctx context.Context) footprint {
-	f.sharing.probe.Do(func() {
-		if f.sharing.footprint.Load() != nil || f.DatedBy != "" || f.Words["date"] != "" {
+func (s *sharing) currentFootprint(ctx context.Context) footprint {
+	s.probe.Do(func() {
+		if s.mapper.footprint.Load() != nil || s.o.DatedBy != "" || s.o.Words["date"] != "" {
 			return
 		}
 		ctx, cancel := context.WithTimeout(ctx, probeTime)
 		defer cancel()
-		if rows, err := f.Origin.Read(ctx, f.Relation, source.Query{NoRows: true}); err == nil {
-			_, _ = f.NewPlan(ctx, rows.Columns) // it stores the footprint
-			_ = rows.Close()                    // nothing was written
+		if rows, err := s.o.Origin.Read(ctx, s.o.Relation(), source.Query{NoRows: true}); err == nil {
+			_, _ = s.mapper.NewPlan(ctx, rows.Columns) // it stores the footprint
+			_ = rows.Close()                           // nothing was written
 		}
 	})
-	if known := f.sharing.footprint.Load(); known != nil {
+	if known := s.mapper.footprint.Load(); known != nil {
 		return *known
 	}
 	return ""
 }
 
 // otherWriters returns the cursors of the other feeds, with their current footprints.
-func (f *Feed) otherWriters(ctx context.Context) (map[string]record.Cursor, error) {
-	stored, err := f.Record.Feeds(ctx)
+func (s *sharing) otherWriters(ctx context.Context) (map[string]record.Cursor, error) {
+	stored, err := s.record.Feeds(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -127,29 +107,29 @@ func (f *Feed) otherWriters(ctx context.Context) (map[string]record.Cursor, erro
 			cursors[stored[i].Name], ofReports[stored[i].Name] = c, stored[i].Table != "" && c.Compared != 0
 		}
 	}
-	for _, other := range f.sharing.feeds {
-		if ofReports[other.Name] {
+	for _, other := range s.feeds {
+		if ofReports[other.o.Name] {
 			continue
 		}
 		if now := other.currentFootprint(ctx); now != "" {
-			c := cursors[other.Name]
+			c := cursors[other.o.Name]
 			c.Footprint = string(now)
-			cursors[other.Name] = c
+			cursors[other.o.Name] = c
 		}
 	}
-	delete(cursors, f.Name)
+	delete(cursors, s.o.Name)
 	return cursors, nil
 }
 
 // asOwner returns the feed as one of several owners, and whether it must act as such.
-func (f *Feed) asOwner(ctx context.Context, p *Plan) (o *members.Owner, shares bool, _ error) {
-	others, err := f.otherWriters(ctx)
+func (s *sharing) asOwner(ctx context.Context, p *Plan) (o *members.Owner, shares bool, _ error) {
+	others, err := s.otherWriters(ctx)
 	if err != nil {
 		return nil, false, err
 	}
-	known, own := f.Record.Known(), f.footprintOf(p)
-	o = &members.Owner{Name: f.Name, Mapped: p.attributes(), Links: f.Members, WasAlone: known.Compared != 0 && !known.Shares,
-		Subjects: f.Record.Subjects, MaxRequest: f.Record.WriteBytes()}
+	known, own := s.record.Known(), s.mapper.footprintOf(p)
+	o = &members.Owner{Name: s.o.Name, Mapped: p.attributes(), Links: s.o.Members, WasAlone: known.Compared != 0 && !known.Shares,
+		Subjects: s.record.Subjects, MaxRequest: s.record.WriteBytes()}
 	all, columns := []footprint{own}, members.Columns(new(p.Attributes()))
 	for name, c := range others {
 		if c.Footprint == "" {
@@ -169,7 +149,7 @@ func (f *Feed) asOwner(ctx context.Context, p *Plan) (o *members.Owner, shares b
 		return func(column string) bool { return filled[column] }
 	}
 	o.Linked, o.Versioned = fills(ofMemberships), fills(ofVersions)
-	return o, shares || known.Shares || f.Members, nil
+	return o, shares || known.Shares || s.o.Members, nil
 }
 
 // reviewSharing requires a copy once another feed writes attributes that this feed has had alone.
@@ -177,7 +157,7 @@ func (s *Session) reviewSharing(ctx context.Context, p *Plan) error {
 	if p.HasReports() || s.Cursor.Shares || s.Feed.Tolerance.hidesRows() {
 		return nil
 	}
-	if _, shares, err := s.Feed.asOwner(ctx, p); err != nil || !shares {
+	if _, shares, err := s.Feed.sharing.asOwner(ctx, p); err != nil || !shares {
 		return err
 	}
 	return s.RequireCopy(ctx, fmt.Errorf("%w: another feed writes the same attributes of subjects", fault.ErrRestart))

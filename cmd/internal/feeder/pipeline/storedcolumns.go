@@ -22,16 +22,16 @@ var reportFields = map[string]func(*protocol.Table, *protocol.Head) bool{
 
 // storedColumns returns those of some indicators and reportFields that have a value in a table.
 // Provisional reports do not count: they come from other columns.
-func (f *Feed) storedColumns(ctx context.Context, t *protocol.Table, names []string) ([]string, error) {
+func (l *losses) storedColumns(ctx context.Context, t *protocol.Table, names []string) ([]string, error) {
 	if len(names) == 0 || t.Number == 0 {
 		return nil, nil
 	}
 	var keys []string
-	err := sqldb.Subjects(f.Record.Subjects).Each(ctx, func(s *protocol.Subject) { keys = append(keys, strings.Clone(s.Key)) })
+	err := sqldb.Subjects(l.record.Subjects).Each(ctx, func(s *protocol.Subject) { keys = append(keys, strings.Clone(s.Key)) })
 	ids := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return reportFields[name] != nil })
 	marker := -1
-	if f.Stage != nil && slices.Contains(t.IDs(), f.Stage.Marker()) {
-		id := f.Stage.Marker()
+	if l.o.Stage != nil && slices.Contains(t.IDs(), l.o.Stage.Marker()) {
+		id := l.o.Stage.Marker()
 		ids = append(slices.DeleteFunc(ids, func(name string) bool { return name == id }), id)
 		marker = len(ids) - 1
 	}
@@ -42,7 +42,7 @@ func (f *Feed) storedColumns(ctx context.Context, t *protocol.Table, names []str
 		if err != nil || len(empty) == 0 {
 			break
 		}
-		err = importer.EachStored(ctx, f.Record.Reports, q, func(r *protocol.Result) {
+		err = importer.EachStored(ctx, l.record.Reports, q, func(r *protocol.Result) {
 			empty = slices.DeleteFunc(empty, func(name string) bool {
 				column := slices.Index(ids, name)
 				for i := range r.Heads {
@@ -61,14 +61,14 @@ func (f *Feed) storedColumns(ctx context.Context, t *protocol.Table, names []str
 }
 
 // storedAttributes returns the canonical columns for which some subject has a value today.
-func (f *Feed) storedAttributes(ctx context.Context) ([]string, error) {
+func (l *losses) storedAttributes(ctx context.Context) ([]string, error) {
 	found := map[string]bool{protocol.EffectiveField: true} // its values are versions, which are not listed
 	note := func(name string, has bool) {
 		if has {
 			found[name] = true
 		}
 	}
-	err := sqldb.Subjects(f.Record.SubjectsToday).Each(ctx, func(s *protocol.Subject) {
+	err := sqldb.Subjects(l.record.SubjectsToday).Each(ctx, func(s *protocol.Subject) {
 		blank := protocol.NewSubject(s.Key)
 		note("name", s.Name != blank.Name)
 		note("status", s.Status != blank.Status)

@@ -22,12 +22,12 @@ import (
 func (p *Plan) today() int64 { return p.Market().Zone.Day(time.Now().Unix()) }
 
 // firstDay returns the day of the feed's first copy.
-func (f *Feed) firstDay(p *Plan) int64 { return cmp.Or(f.Record.Known().Undated, p.today()) }
+func (c *contents) firstDay(p *Plan) int64 { return cmp.Or(c.record.Known().Undated, p.today()) }
 
 // histories returns the stored reports of the subjects of some changes, oldest first.
-func (f *Feed) histories(ctx context.Context, p *Plan, changes []Change) (map[string][]protocol.Report, error) {
+func (c *contents) histories(ctx context.Context, p *Plan, changes []Change) (map[string][]protocol.Report, error) {
 	all := map[string][]protocol.Report{}
-	err := f.eachStored(ctx, p, changes, protocol.MinTime, protocol.MaxTime, func(r protocol.Report) { all[r.Subject] = append(all[r.Subject], r) })
+	err := c.each(ctx, p, changes, protocol.MinTime, protocol.MaxTime, func(r protocol.Report) { all[r.Subject] = append(all[r.Subject], r) })
 	for _, reports := range all {
 		slices.SortFunc(reports, func(a, b protocol.Report) int { return cmp.Compare(a.ReportDate, b.ReportDate) })
 	}
@@ -36,7 +36,7 @@ func (f *Feed) histories(ctx context.Context, p *Plan, changes []Change) (map[st
 
 // extend returns a history that ends with the values of a report, and how many of its reports are
 // unchanged.
-func (f *Feed) extend(p *Plan, history []protocol.Report, r protocol.Report) (_ []protocol.Report, same int) {
+func (c *contents) extend(p *Plan, history []protocol.Report, r protocol.Report) (_ []protocol.Report, same int) {
 	n := len(history)
 	if n > 0 {
 		r.Values = widened(r.Values, len(history[0].Values))
@@ -45,7 +45,7 @@ func (f *Feed) extend(p *Plan, history []protocol.Report, r protocol.Report) (_ 
 	switch {
 	case n == 0 && r.Values == nil:
 		return nil, 0
-	case n == 0 && r.ReportDate <= f.firstDay(p):
+	case n == 0 && r.ReportDate <= c.firstDay(p):
 		first := r
 		first.ReportDate = record.Beginning
 		return []protocol.Report{first, r}, 0
@@ -61,11 +61,11 @@ func (f *Feed) extend(p *Plan, history []protocol.Report, r protocol.Report) (_ 
 
 // datedReports returns what changes of current values do to the histories.
 func (b *Batch) datedReports(ctx context.Context, current []Change) (changes []Change, err error) {
-	all, err := b.feed.histories(ctx, b.plan, current)
+	all, err := b.feed.stored.histories(ctx, b.plan, current)
 	for i := range current {
 		subject := current[i].report.Subject
 		b.touched.add(touch{subject: subject, whole: true})
-		history, same := b.feed.extend(b.plan, all[subject], current[i].report)
+		history, same := b.feed.stored.extend(b.plan, all[subject], current[i].report)
 		for _, r := range history[same:] {
 			changes = append(changes, Change{report: r})
 		}
@@ -90,12 +90,12 @@ func (u *undatedReader) Next(rec *dataset.Record) error {
 			return cmp.Or(err, io.EOF)
 		}
 		some := u.current[:min(len(u.current), storedSubjects)]
-		all, err := u.feed.histories(u.ctx, u.Plan, some)
+		all, err := u.feed.stored.histories(u.ctx, u.Plan, some)
 		if err != nil {
 			return err
 		}
 		for i := range some {
-			history, _ := u.feed.extend(u.Plan, all[some[i].report.Subject], some[i].report)
+			history, _ := u.feed.stored.extend(u.Plan, all[some[i].report.Subject], some[i].report)
 			u.ready = append(u.ready, history...)
 		}
 		u.current = u.current[len(some):]

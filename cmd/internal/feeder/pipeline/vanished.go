@@ -55,81 +55,81 @@ func hasRole(c *record.Cursor, name string) bool {
 	return false
 }
 
-// Inspect is Describe, and also finds the columns that have vanished. It fails if a formula, a
-// saved screen or splits reads one of them, or if the feeder's user cannot rule that out.
-func (f *Feed) Inspect(ctx context.Context) (*Plan, error) {
-	p, err := f.Describe(ctx)
-	if err == nil {
-		err = f.inspectIDs(ctx, p)
+// losses finds the vanished columns of a feed.
+type losses struct {
+	o      *Options
+	record *record.Record
+	mapper *Mapper
+}
+
+// check lists the vanished columns in a plan. It fails if a formula, a saved screen or splits reads
+// one of them, or if the feeder's user cannot rule that out.
+func (l *losses) check(ctx context.Context, p *Plan) error {
+	known := l.record.Known()
+	p.lost = l.stillLost(p, &p.table, known.Lost)
+	if known.Compared == 0 || known.Columns == p.digest() && known.Definition == l.mapper.digest {
+		return nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	known := f.Record.Known()
-	p.lost = f.stillLost(p, &p.table, known.Lost)
-	if known.Compared == 0 || known.Columns == p.digest() && known.Definition == f.digest {
-		return p, nil
-	}
-	vanished, err := f.findVanished(ctx, p)
+	vanished, err := l.findVanished(ctx, p)
 	if err != nil || len(vanished) == 0 {
-		return p, err
+		return err
 	}
-	catalog, err := f.Record.Catalog(ctx)
+	catalog, err := l.record.Catalog(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, name := range vanished {
 		if reader := readerOf(catalog, &p.table, name); reader != "" {
-			return nil, fault.Stopf("%s", f.lossText(vanished, fmt.Sprintf(", and %s reads %s, so the table is kept as it was", reader, name)))
+			return fault.Stopf("%s", l.text(vanished, fmt.Sprintf(", and %s reads %s, so the table is kept as it was", reader, name)))
 		}
 	}
-	hidden, err := f.hiddenTable(ctx, catalog)
+	hidden, err := l.hiddenTable(ctx, catalog)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if hidden != "" {
-		return nil, fault.Stopf("%s", f.lossText(vanished, ", and this user cannot check the formulas of "+hidden+", so the table is kept as it was"))
+		return fault.Stopf("%s", l.text(vanished, ", and this user cannot check the formulas of "+hidden+", so the table is kept as it was"))
 	}
 	p.lost = shortened(append(vanished, p.lost...))
-	return p, nil
+	return nil
 }
 
 // findVanished returns the vanished columns that the cursor does not list yet.
-func (f *Feed) findVanished(ctx context.Context, p *Plan) ([]string, error) {
-	known := f.Record.Known()
-	isRole := func(name string) bool { return hasRole(known, name) && f.lacks(p, name) }
+func (l *losses) findVanished(ctx context.Context, p *Plan) ([]string, error) {
+	known := l.record.Known()
+	isRole := func(name string) bool { return hasRole(known, name) && l.lacks(p, name) }
 	var vanished []string
 	if known.Roles != "" && known.Roles != p.roles() {
-		attributes, err := f.storedAttributes(ctx)
+		attributes, err := l.storedAttributes(ctx)
 		if err != nil {
 			return nil, err
 		}
 		vanished = slices.DeleteFunc(attributes, func(name string) bool { return !isRole(name) })
 	}
-	candidates := f.lackingIndicators(p, &p.table)
+	candidates := l.lackingIndicators(p, &p.table)
 	for _, name := range slices.Sorted(maps.Keys(reportFields)) {
 		if isRole(name) {
 			candidates = append(candidates, name)
 		}
 	}
-	columns, err := f.storedColumns(ctx, &p.table, candidates)
+	columns, err := l.storedColumns(ctx, &p.table, candidates)
 	return slices.DeleteFunc(append(columns, vanished...), func(name string) bool { return slices.Contains(known.Lost, name) }), err
 }
 
 // lacks reports whether a plan has no values for a column, although the operator has neither
 // ignored the column nor given it another use.
-func (f *Feed) lacks(p *Plan, name string) bool {
+func (l *losses) lacks(p *Plan, name string) bool {
 	bare := strings.TrimPrefix(name, protocol.TagPrefix)
 	inSource := slices.ContainsFunc(p.Fields, func(c sqldb.Column) bool { return c.Name == name || c.Name == bare })
-	return !inSource && !slices.Contains(p.filled, name) && !p.Provides(name) && !f.Mapping.Ignores(name) && !f.Mapping.Ignores(bare)
+	return !inSource && !slices.Contains(p.filled, name) && !p.Provides(name) && !l.o.Mapping.Ignores(name) && !l.o.Mapping.Ignores(bare)
 }
 
-func (f *Feed) lackingIndicators(p *Plan, t *protocol.Table) (ids []string) {
+func (l *losses) lackingIndicators(p *Plan, t *protocol.Table) (ids []string) {
 	if !p.HasReports() || p.IsLong() { // in long format, indicators come and go with rows
 		return nil
 	}
 	for _, in := range t.Indicators {
-		if !in.Retired && f.lacks(p, in.ID) && (in.Code == "" || f.lacks(p, in.Code)) {
+		if !in.Retired && l.lacks(p, in.ID) && (in.Code == "" || l.lacks(p, in.Code)) {
 			ids = append(ids, in.ID)
 		}
 	}
@@ -137,14 +137,14 @@ func (f *Feed) lackingIndicators(p *Plan, t *protocol.Table) (ids []string) {
 }
 
 // stillLost returns the columns of a list that are neither back, nor ignored, nor deleted.
-func (f *Feed) stillLost(p *Plan, t *protocol.Table, lost []string) (still []string) {
-	lacking := f.lackingIndicators(p, t)
+func (l *losses) stillLost(p *Plan, t *protocol.Table, lost []string) (still []string) {
+	lacking := l.lackingIndicators(p, t)
 	for _, name := range lost {
 		isIndicator := slices.ContainsFunc(t.Indicators, func(in protocol.Indicator) bool { return in.ID == name })
 		switch {
 		case name == otherColumns:
 			still = append(still, lacking...)
-		case slices.Contains(lacking, name), !isIndicator && f.lacks(p, name):
+		case slices.Contains(lacking, name), !isIndicator && l.lacks(p, name):
 			still = append(still, name)
 		}
 	}
@@ -178,13 +178,13 @@ func (s *Session) reviewLost(ctx context.Context, p *Plan) error {
 		return err
 	}
 	next := s.Cursor
-	next.Lost = s.Feed.stillLost(p, &table, next.Lost)
+	next.Lost = s.Feed.losses.stillLost(p, &table, next.Lost)
 	return s.Advance(ctx, &protocol.FeedWrite{}, next)
 }
 
-// lossText names vanished columns, a consequence and the remedies.
-func (f *Feed) lossText(lost []string, consequence string) string {
+// text names vanished columns, a consequence and the remedies.
+func (l *losses) text(lost []string, consequence string) string {
 	return fmt.Sprintf("the source no longer has the column %s%s; map a new name with %s, or accept the loss with %s; then %s",
-		strings.Join(lost, ", "), consequence, f.aliasOption(lost[0]),
-		f.Policy.Option("ignore", strings.Trim(f.Words["ignore"]+","+strings.Join(lost, ","), ",")), f.Policy.Restart)
+		strings.Join(lost, ", "), consequence, l.mapper.aliasOption(lost[0]),
+		l.record.Policy.Option("ignore", strings.Trim(l.o.Words["ignore"]+","+strings.Join(lost, ","), ",")), l.record.Policy.Restart)
 }

@@ -43,7 +43,7 @@ func Inspect(ctx context.Context, f *pipeline.Feed, bars *pipeline.Plan) (p *Pla
 		return nil, nil
 	}
 	p = &Plan{stage: stage, feed: f, Source: &pipeline.Plan{Key: []int{0}, Mapped: []int{0}}}
-	if p.bars, err = f.NewPlan(ctx, bars.Fields); err != nil {
+	if p.bars, err = f.Mapper.NewPlan(ctx, bars.Fields); err != nil {
 		return nil, err
 	}
 	p.blank = slices.Repeat([]float64{protocol.Missing}, len(p.bars.Columns()))

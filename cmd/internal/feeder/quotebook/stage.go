@@ -73,7 +73,7 @@ func (s *Stage) Reserve(p *pipeline.Plan) error {
 		}
 		// A column that is ignored for its type would be read once the table has the indicator.
 		namesake := !shared && !s.feed.Mapping.Ignores(c.Indicator) && !s.feed.Mapping.Mentions(c.Indicator) &&
-			slices.ContainsFunc(p.Fields, func(field sqldb.Column) bool { return strings.EqualFold(s.feed.ReadAs(field.Name), c.Indicator) })
+			slices.ContainsFunc(p.Fields, func(field sqldb.Column) bool { return strings.EqualFold(s.feed.Mapper.ReadAs(field.Name), c.Indicator) })
 		if namesake || i == 0 && shared {
 			return fault.Stopf("the bars also have %s; give the column of the quotes another indicator: %s=quote_%[1]s", c.Indicator, c.Name)
 		}

@@ -75,13 +75,13 @@ func newPoller(ctx context.Context, f *pipeline.Feed) (p *poller, err error) {
 	if p.quotes, err = newQuotePoller(ctx, f, p.plan); err != nil {
 		return nil, err
 	}
-	if p.setup = f.Fingerprint(p.plan, f.Database.String(), f.Watermark); f.Watermark == "" {
+	if p.setup = f.Mapper.Fingerprint(p.plan, f.Database.String(), f.Watermark); f.Watermark == "" {
 		return p, nil
 	}
 	if p.mark, err = newWatermark(f, p.plan); err != nil {
 		return nil, err
 	}
-	p.setup = f.Fingerprint(p.plan, p.setup, fmt.Sprint(p.mark.kind))
+	p.setup = f.Mapper.Fingerprint(p.plan, p.setup, fmt.Sprint(p.mark.kind))
 	_, err = p.mark.readClock(ctx, f.Origin)
 	return p, err
 }
@@ -205,7 +205,7 @@ func (p *poller) poll(ctx context.Context) error {
 		return p.compare(ctx, "")
 	}
 	recent := w.recent()
-	found, err := p.feed.Origin.Summarize(ctx, p.feed.Relation, recent)
+	found, err := p.feed.Origin.Summarize(ctx, p.feed.Relation(), recent)
 	if err != nil {
 		return err
 	}

@@ -65,7 +65,7 @@ func (s *seat) copy(ctx context.Context, m *member) (err error) {
 	if err != nil {
 		return err
 	}
-	if m.plan, err = s.Feed.NewPlan(ctx, m.plan.Fields); err != nil { // with the indicators that the copy has created
+	if m.plan, err = s.Feed.Mapper.NewPlan(ctx, m.plan.Fields); err != nil { // with the indicators that the copy has created
 		return err
 	}
 	f := newFollower(m)

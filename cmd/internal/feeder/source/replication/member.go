@@ -122,7 +122,7 @@ func (m *member) setup(system pglogrepl.IdentifySystemResult) string {
 	for _, t := range m.tables() {
 		parts = append(append(parts, t.catalog.versions(t.plan)...), t.published)
 	}
-	return m.feed.Fingerprint(m.plan, append(parts, system.SystemID, fmt.Sprint(system.Timeline))...)
+	return m.feed.Mapper.Fingerprint(m.plan, append(parts, system.SystemID, fmt.Sprint(system.Timeline))...)
 }
 
 // whyCopy returns why a member cannot continue from its position; "" if it can.
