@@ -108,14 +108,18 @@ func Run(ctx context.Context, feeds []*pipeline.Feed, log *slog.Logger) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	polling.ShareBudgets(feeds)
-	all := &roster{feeds: feeds, stop: cancel}
+	var verdict error
+	block := stopWhenAllBlocked(feeds, func(reasons error) {
+		verdict = reasons
+		cancel()
+	})
 	var running sync.WaitGroup
 	for _, g := range groupsOf(feeds, log) {
-		g.roster = all
+		g.block = block
 		running.Go(func() { g.run(ctx) })
 	}
 	running.Wait()
-	return all.result()
+	return verdict
 }
 
 // Check makes every check of Run, and changes nothing. It passes what a copy of each feed would

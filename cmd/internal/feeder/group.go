@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	mathrand "math/rand/v2"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
@@ -36,15 +38,24 @@ func (b *backoff) wait(ctx context.Context, progress bool, limit time.Duration) 
 }
 
 // group is feeds that one feeder must own together: those that share a replication slot, or polled
-// feeds that share their subjects.
+// feeds that share their subjects. It is a follow.Group.
 type group struct {
 	feeds    []*pipeline.Feed // those with an ID column are first
 	lead     *pipeline.Feed   // the first feed, which has the options that all share
 	method   follow.Method
 	log      *slog.Logger
-	roster   *roster
-	alliance *alliance
-	standbys int // how often the slot may have been left to a dead connection
+	block    func(*pipeline.Feed, error) // notes that a feed needs an operator
+	standbys int                         // how often the slot may have been left to a dead connection
+
+	related  []*pipeline.Feed                        // of other groups, with the same subjects: see fencing.go
+	yieldsTo *group                                  // the replicated group of those feeds, if this group polls
+	refence  atomic.Pointer[context.CancelCauseFunc] // restart, as of the last fenceRelated
+
+	// The rest belongs to the current call of follow.
+	sessions   []*pipeline.Session
+	cancel     context.CancelCauseFunc // ends Supervise
+	restart    context.CancelCauseFunc // like cancel, but it also works before Supervise
+	background sync.WaitGroup
 }
 
 // groupsOf divides feeds into groups. A feed and the feed that it references must have the same
@@ -69,7 +80,7 @@ func groupsOf(feeds []*pipeline.Feed, log *slog.Logger) (groups []*group) {
 	for _, g := range groups {
 		g.chooseMethod()
 	}
-	ally(groups)
+	relate(groups)
 	return groups
 }
 
@@ -95,7 +106,7 @@ func (g *group) run(ctx context.Context) {
 		switch err := g.follow(ctx); {
 		case ctx.Err() != nil:
 		case errors.Is(err, fault.ErrTakenOver) && g.lead.Policy.Leases:
-			if g.alliance != nil { // the group may have claimed its feeds before it lost its allies
+			if len(g.related) > 0 { // the group may have claimed its feeds before it lost the related feeds
 				g.release(ctx)
 			}
 			g.stepDown()
@@ -135,9 +146,9 @@ func (g *group) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx, restart := context.WithCancelCause(ctx)
-	defer restart(nil)
-	return g.whileReachable(ctx, func(ctx context.Context) error { return g.method.Follow(ctx, &team{group: g, restart: restart}) })
+	ctx, g.restart = context.WithCancelCause(ctx)
+	defer g.restart(nil)
+	return g.whileReachable(ctx, func(ctx context.Context) error { return g.method.Follow(ctx, g) })
 }
 
 // report reports an error that has ended all sessions, and returns the longest wait before a retry.
@@ -147,7 +158,7 @@ func (g *group) report(ctx context.Context, err error) time.Duration {
 	for _, f := range g.feeds {
 		f.Health.SetBusy(false)
 		if cmp.Or(fault.Feed(err), f.Name) == f.Name {
-			limit = min(limit, g.roster.report(ctx, f, err))
+			limit = min(limit, g.reportFeed(ctx, f, err))
 		}
 	}
 	return limit

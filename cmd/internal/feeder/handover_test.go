@@ -77,7 +77,7 @@ func (r *routedSource) Reach(ctx context.Context) error {
 	return nil
 }
 
-func (r *routedSource) Follow(ctx context.Context, supervisor follow.Supervisor) error {
+func (r *routedSource) Follow(ctx context.Context, group follow.Group) error {
 	if err := r.Reach(ctx); err != nil {
 		return err
 	}
@@ -85,12 +85,12 @@ func (r *routedSource) Follow(ctx context.Context, supervisor follow.Supervisor)
 	if err != nil {
 		return err
 	}
-	if err := supervisor.Join(ctx, []*follow.Member{{Feed: r.feed, Plan: plan}}); err != nil {
+	if err := group.Join(ctx, []*pipeline.Session{{Feed: r.feed, Plan: plan}}); err != nil {
 		return err
 	}
 	r.claims.Add(1)
 	r.feed.Record.Status.Resume()
-	return supervisor.Run(ctx, func(ctx context.Context) error {
+	return group.Supervise(ctx, func(ctx context.Context) error {
 		for pause.For(ctx, time.Second) == nil {
 			switch r.route.Load() {
 			case routeUp:
@@ -133,7 +133,7 @@ func (p *pair) start() *routedSource {
 	g, s := groupsOf([]*pipeline.Feed{f}, o.Log)[0], &routedSource{feed: f}
 	g.method, f.Origin = s, s
 	var running sync.WaitGroup
-	g.roster = &roster{feeds: g.feeds, stop: func() { p.Error(f.Health.Blocker()) }}
+	g.block = func(_ *pipeline.Feed, reason error) { p.Error(reason) }
 	running.Go(func() { g.run(p.Context()) })
 	p.Cleanup(running.Wait)
 	synctest.Wait()

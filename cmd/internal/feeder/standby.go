@@ -21,7 +21,7 @@ func (g *group) awaitTurn(ctx context.Context) error {
 		at++
 		held := f.Record.HeldByOther(stored)
 		if f.Poll > 0 && (held || at == len(g.feeds)) {
-			if held, err = g.alliance.mustWait(ctx, held); err != nil {
+			if held, err = g.mustWait(ctx, held); err != nil {
 				return err
 			}
 		}

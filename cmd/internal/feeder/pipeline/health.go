@@ -9,6 +9,7 @@ import (
 type Health struct {
 	busySince atomic.Pointer[time.Time]
 	blocker   atomic.Pointer[error]
+	absentAt  atomic.Pointer[time.Time]
 }
 
 // Block notes why the feed needs an operator; nil = it does not.
@@ -33,3 +34,12 @@ func (h *Health) SetBusy(busy bool) {
 
 // IsBusy returns the argument of the last SetBusy.
 func (h *Health) IsBusy() bool { return h.busySince.Load() != nil }
+
+// NoteAbsence notes that the source's table is missing or was replaced.
+func (h *Health) NoteAbsence() { h.absentAt.Store(new(time.Now())) }
+
+// WasAbsent reports whether NoteAbsence was called within some time.
+func (h *Health) WasAbsent(within time.Duration) bool {
+	at := h.absentAt.Load()
+	return at != nil && time.Since(*at) < within
+}

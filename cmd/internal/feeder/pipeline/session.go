@@ -10,10 +10,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Session is a feed from its claim until an error of its whole group.
+// Session is a feed from the check of its source until an error of its whole group. A feed that
+// fails alone makes several attempts within one session.
 type Session struct {
-	*record.Writer
-	Feed *Feed
+	*record.Writer // nil until Claim
+	Feed           *Feed
+	Plan           *Plan // of the first check; nil = that has failed
+	Err            error // why the feed cannot start with the others
+
 	// Merger is set by the feed's Stage for each attempt; nil = the feed has no stage.
 	Merger Merger
 	// Unsent is the number of rows whose changes the source does not send. They degrade the feed.
@@ -27,23 +31,28 @@ type Session struct {
 
 // Claim takes over the feed for the destination of a plan. Without a plan, the session only
 // reports why the source cannot be read.
-func (f *Feed) Claim(ctx context.Context, p *Plan) (*Session, error) {
+func (s *Session) Claim(ctx context.Context, p *Plan) error {
+	f := s.Feed
 	first := !f.Record.Claimed()
 	table, err := f.tableOfClaim(ctx, p)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	w, err := f.Record.Claim(ctx, table, f.Tolerance.found)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if first {
 		f.bad = badRows{unknown: w.Cursor.SkippedRows()}
 		f.repeats = repeats{inherited: w.Cursor.Repeated, outdated: w.Cursor.Watched}
 	}
 	f.attachHider(w)
-	return &Session{Writer: w, Feed: f}, nil
+	s.Writer = w
+	return nil
 }
+
+// Claimed reports whether the session may write.
+func (s *Session) Claimed() bool { return s.Writer != nil }
 
 func (f *Feed) tableOfClaim(ctx context.Context, p *Plan) (string, error) {
 	switch {

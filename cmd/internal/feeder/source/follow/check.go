@@ -11,14 +11,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 )
 
-// Member is a feed during one call of Follow.
-type Member struct {
-	Feed    *pipeline.Feed
-	Plan    *pipeline.Plan    // of the first check; nil = that has failed
-	Session *pipeline.Session // nil = the feed is not claimed
-	Err     error             // why the feed cannot start with the others
-}
-
 // MaxReaders limits the feeds of a group that are checked at once, and the replicated feeds that
 // are copied at once. Each needs connections to the source.
 const MaxReaders = 4
@@ -29,12 +21,12 @@ const checkTimeout = 10 * time.Second
 var errSlowCheck = errors.New("the source has not described the rows in time; their table may be locked")
 
 // CheckAll checks each feed, concurrently. check gets the index of the feed.
-func CheckAll(ctx context.Context, feeds []*pipeline.Feed, check func(context.Context, int) (*pipeline.Plan, error)) []*Member {
-	members, turns := make([]*Member, len(feeds)), make(chan struct{}, MaxReaders)
+func CheckAll(ctx context.Context, feeds []*pipeline.Feed, check func(context.Context, int) (*pipeline.Plan, error)) []*pipeline.Session {
+	sessions, turns := make([]*pipeline.Session, len(feeds)), make(chan struct{}, MaxReaders)
 	var checking sync.WaitGroup
 	for i, f := range feeds {
-		m := &Member{Feed: f}
-		members[i] = m
+		s := &pipeline.Session{Feed: f}
+		sessions[i] = s
 		turns <- struct{}{}
 		checking.Go(func() {
 			defer func() { <-turns }()
@@ -43,12 +35,12 @@ func CheckAll(ctx context.Context, feeds []*pipeline.Feed, check func(context.Co
 			if len(feeds) == 1 {
 				limited = ctx
 			}
-			m.Plan, m.Err = check(limited, i)
-			if m.Err != nil && limited.Err() != nil && !fault.IsShared(m.Err) {
-				m.Err = cmp.Or(ctx.Err(), errSlowCheck)
+			s.Plan, s.Err = check(limited, i)
+			if s.Err != nil && limited.Err() != nil && !fault.IsShared(s.Err) {
+				s.Err = cmp.Or(ctx.Err(), errSlowCheck)
 			}
 		})
 	}
 	checking.Wait()
-	return members
+	return sessions
 }

@@ -87,9 +87,9 @@ func newPoller(ctx context.Context, f *pipeline.Feed) (p *poller, err error) {
 }
 
 // Follow implements follow.Method.
-func (m *Method) Follow(ctx context.Context, supervisor follow.Supervisor) error {
+func (m *Method) Follow(ctx context.Context, group follow.Group) error {
 	pollers := make([]*poller, len(m.feeds))
-	members := follow.CheckAll(ctx, m.feeds, func(limited context.Context, i int) (*pipeline.Plan, error) {
+	sessions := follow.CheckAll(ctx, m.feeds, func(limited context.Context, i int) (*pipeline.Plan, error) {
 		p, err := newPoller(limited, m.feeds[i])
 		if err != nil {
 			return nil, blame(ctx, m.feeds[i], err)
@@ -97,22 +97,22 @@ func (m *Method) Follow(ctx context.Context, supervisor follow.Supervisor) error
 		pollers[i] = p
 		return p.plan, nil
 	})
-	if err := supervisor.Join(ctx, members); err != nil {
+	if err := group.Join(ctx, sessions); err != nil {
 		return err
 	}
-	return supervisor.Run(ctx, func(ctx context.Context) error {
-		for i, m := range members {
-			p, checked := pollers[i], m.Err == nil
-			supervisor.Keep(ctx, m, func(ctx context.Context) (err error) {
+	return group.Supervise(ctx, func(ctx context.Context) error {
+		for i, s := range sessions {
+			p, checked := pollers[i], s.Err == nil
+			group.Keep(ctx, s, func(ctx context.Context) (err error) {
 				if !checked {
-					if p, err = newPoller(ctx, m.Feed); err != nil {
-						return blame(ctx, m.Feed, err)
+					if p, err = newPoller(ctx, s.Feed); err != nil {
+						return blame(ctx, s.Feed, err)
 					}
-					if err := supervisor.Rejoin(ctx, m, p.plan); err != nil {
+					if err := group.Rejoin(ctx, s, p.plan); err != nil {
 						return err
 					}
 				}
-				p.session, checked = m.Session, false
+				p.session, checked = s, false
 				return p.quotes.runBeside(ctx, p)
 			})
 		}

@@ -15,14 +15,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 )
 
-// audit is a running comparison of a follower's table.
+// audit is a running comparison of a feed's table.
 type audit struct {
 	*pipeline.Audit
-	follower *follower
-	catalog  *catalog // of the follower at the start
-	cancel   context.CancelFunc
-	done     atomic.Bool // then err is set
-	err      error
+	target  *feedStream
+	catalog *catalog // of the feed at the start
+	cancel  context.CancelFunc
+	done    atomic.Bool // then err is set
+	err     error
 }
 
 // endQuery returns the end of the log, which includes asynchronous commits. No record ends within
@@ -49,9 +49,9 @@ func (s *stream) catchUp(ctx context.Context) error {
 }
 
 // rewritten reports whether a partition may have been truncated.
-func (f *follower) rewritten() bool { return f.session.Cursor.Storage != f.catalog.storage() }
+func (f *feedStream) rewritten() bool { return f.session.Cursor.Storage != f.catalog.storage() }
 
-func (f *follower) needsAudit() bool {
+func (f *feedStream) needsAudit() bool {
 	interval := f.feed.Compare
 	if f.feed.Tolerance.InUse() {
 		interval = cmp.Or(interval, toleratedCompare)
@@ -63,7 +63,7 @@ func (f *follower) needsAudit() bool {
 // tendAudit acts on an audit that has ended, and starts the one that has been due longest.
 func (s *stream) tendAudit(ctx context.Context) error {
 	if a := s.audit; a != nil {
-		if a.follower.reason != nil {
+		if a.target.reason != nil {
 			a.cancel()
 		}
 		if !a.done.Load() {
@@ -74,17 +74,17 @@ func (s *stream) tendAudit(ctx context.Context) error {
 			return err
 		}
 	}
-	due := slices.DeleteFunc(slices.Clone(s.followers), func(f *follower) bool { return !f.needsAudit() })
+	due := slices.DeleteFunc(slices.Clone(s.attached), func(f *feedStream) bool { return !f.needsAudit() })
 	if len(due) == 0 {
 		return nil
 	}
-	f := slices.MinFunc(due, func(a, b *follower) int { return cmp.Compare(a.session.Cursor.Compared, b.session.Cursor.Compared) })
+	f := slices.MinFunc(due, func(a, b *feedStream) int { return cmp.Compare(a.session.Cursor.Compared, b.session.Cursor.Compared) })
 	reading, cancel := context.WithCancel(ctx)
-	a := &audit{follower: f, catalog: f.catalog, cancel: cancel, Audit: f.batch.StartAudit(func() error { return s.catchUp(ctx) })}
+	a := &audit{target: f, catalog: f.catalog, cancel: cancel, Audit: f.batch.StartAudit(func() error { return s.catchUp(ctx) })}
 	f.unlogged.stayed = f.unlogged.empty
 	s.audit = a
 	streamed := f.xid
-	s.supervisor.Go(func() error {
+	s.group.Go(func() error {
 		defer cancel()
 		if a.err = s.control.awaitVisible(ctx, streamed); a.err == nil {
 			a.err = a.Run(reading)
@@ -96,13 +96,13 @@ func (s *stream) tendAudit(ctx context.Context) error {
 }
 
 func (s *stream) conclude(ctx context.Context, a *audit) error {
-	f := a.follower
+	f := a.target
 	faults, excused := a.Detach()
 	if f.reason != nil || f.catalog != a.catalog {
 		return nil
 	}
 	// A changed table explains differences. The feed's goroutine handles the change.
-	if err := s.checkUnchanged(ctx, f.member); fault.IsShared(err) {
+	if err := s.checkUnchanged(ctx, f.mappedTable); fault.IsShared(err) {
 		return err
 	} else if err != nil {
 		return nil

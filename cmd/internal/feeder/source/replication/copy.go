@@ -19,8 +19,8 @@ import (
 // shortBacklog is the size of a backlog for which the stream may wait, in bytes.
 const shortBacklog = 256 << 10
 
-// copy copies the table of a member, and attaches its follower. nil = it inspects the table first.
-func (s *seat) copy(ctx context.Context, m *member) (err error) {
+// copy copies an inspected table, and attaches the feed. nil = it inspects the table first.
+func (s *session) copy(ctx context.Context, m *mappedTable) (err error) {
 	if err := s.checkTruncated(); err != nil {
 		return err
 	}
@@ -28,7 +28,7 @@ func (s *seat) copy(ctx context.Context, m *member) (err error) {
 		if m, err = s.stream.inspectTable(ctx, ctx, s.Feed); err != nil {
 			return err
 		}
-		if err := s.stream.supervisor.Rejoin(ctx, s.Member, m.plan); err != nil {
+		if err := s.stream.group.Rejoin(ctx, s.Session, m.plan); err != nil {
 			return err
 		}
 		m.session = s.Session
@@ -68,7 +68,7 @@ func (s *seat) copy(ctx context.Context, m *member) (err error) {
 	if m.plan, err = s.Feed.Mapper.NewPlan(ctx, m.plan.Fields); err != nil { // with the indicators that the copy has created
 		return err
 	}
-	f := newFollower(m)
+	f := newFeedStream(m)
 	f.copied = copied
 	for i, in := range f.inputs {
 		in.relation = layouts[i]
@@ -76,9 +76,9 @@ func (s *seat) copy(ctx context.Context, m *member) (err error) {
 	return s.catchUp(ctx, f)
 }
 
-// openBacklog starts to collect the changes of a member, and returns the layout of the next rows of
+// openBacklog starts to collect the changes of a feed, and returns the layout of the next rows of
 // each of its tables.
-func (s *seat) openBacklog(m *member) (layouts []*pglogrepl.RelationMessage, err error) {
+func (s *session) openBacklog(m *mappedTable) (layouts []*pglogrepl.RelationMessage, err error) {
 	b, err := newBacklog()
 	if err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func (s *seat) openBacklog(m *member) (layouts []*pglogrepl.RelationMessage, err
 }
 
 // mirror makes the table equal to a new snapshot, and returns that, closed.
-func (s *seat) mirror(ctx context.Context, m *member) (*snapshot, error) {
+func (s *session) mirror(ctx context.Context, m *mappedTable) (*snapshot, error) {
 	select {
 	case s.stream.copies <- struct{}{}:
 		defer func() { <-s.stream.copies }()
@@ -130,7 +130,7 @@ func (s *seat) mirror(ctx context.Context, m *member) (*snapshot, error) {
 
 // read reads a table, unless it was altered, truncated or rewritten before the query got its locks.
 // The snapshot would then show it wrong or empty.
-func (s *seat) read(ctx context.Context, m *member, state *snapshot) (*pipeline.Reader, error) {
+func (s *session) read(ctx context.Context, m *mappedTable, state *snapshot) (*pipeline.Reader, error) {
 	rows, err := s.Feed.ReadAll(ctx, state.name)
 	if err != nil {
 		return nil, err
@@ -142,9 +142,9 @@ func (s *seat) read(ctx context.Context, m *member, state *snapshot) (*pipeline.
 	return rows, nil
 }
 
-// catchUp applies one backlog after another, and attaches the follower after a short one.
-func (s *seat) catchUp(ctx context.Context, f *follower) error {
-	private := &applier{queries: s.stream.control, followers: []*follower{f}}
+// catchUp applies one backlog after another, and attaches the feed after a short one.
+func (s *session) catchUp(ctx context.Context, f *feedStream) error {
+	private := &applier{queries: s.stream.control, attached: []*feedStream{f}}
 	replay := func(b *backlog) error {
 		err := b.each(func(m pglogrepl.Message) error {
 			err := private.handle(ctx, m)
@@ -177,9 +177,9 @@ func (s *seat) catchUp(ctx context.Context, f *follower) error {
 	}
 }
 
-// join stores the stream's position for a follower that has applied its backlog, and attaches it.
+// join stores the stream's position for a feed that has applied its backlog, and attaches it.
 // A transaction may be open.
-func (s *seat) join(ctx context.Context, f *follower) error {
+func (s *session) join(ctx context.Context, f *feedStream) error {
 	next, position := s.Session.Cursor, s.stream.received
 	next.Position, next.Setup, next.Last = position.String(), f.setup(s.stream.system), s.stream.logOf(s.table).last
 	for _, in := range f.inputs {

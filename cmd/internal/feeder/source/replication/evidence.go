@@ -186,7 +186,7 @@ func (s *stream) prove(ctx context.Context) error {
 	e := &s.evidence
 	e.position = s.received
 	if asOf := e.readings.reach(&e.progress); !asOf.IsZero() {
-		for _, f := range s.followers {
+		for _, f := range s.attached {
 			f.feed.Record.Status.Confirm(asOf, readingInterval(s.lead.Heartbeat)+proofAllowance)
 			if err := f.session.ReportRecovery(ctx); err != nil {
 				return err

@@ -14,7 +14,7 @@ import (
 const toleratedCompare = time.Hour
 
 // exempt finds the conditions of a table that its feed tolerates, and hides them from the checks.
-func (r *replicator) exempt(ctx context.Context, m *member) error {
+func (r *replicator) exempt(ctx context.Context, m *mappedTable) error {
 	f, table := m.feed, m.catalog.table()
 	m.checked = m.catalog.clone()
 	published := r.publication.versions[table.oid] != "" && !r.publication.partial
@@ -53,7 +53,7 @@ func unloggedWarning(part *relation) string {
 // exemptPublication tolerates a publication that omits stored generated columns, unless the feed
 // can replace it.
 func (r *replicator) exemptPublication(ctx context.Context) error {
-	m := r.members[0] // a feed of release 0.2.0 has its publication to itself
+	m := r.mapped[0] // a feed of release 0.2.0 has its publication to itself
 	known := m.feed.Record.Known()
 	if !known.AwaitsUpgrade() && len(known.Tolerated) == 0 || !r.publishesTables() {
 		return nil
@@ -69,7 +69,7 @@ func (r *replicator) exemptPublication(ctx context.Context) error {
 }
 
 // exemptGenerated hides the tolerated generated columns of a kind in a replica identity.
-func (m *member) exemptGenerated(part *relation, kind, warning string) {
+func (m *mappedTable) exemptGenerated(part *relation, kind, warning string) {
 	for _, name := range part.identity {
 		c := m.catalog.columns[name]
 		if c.generated == kind && m.feed.Tolerance.Tolerate("generated "+part.oid+" "+c.number, warning) {

@@ -14,14 +14,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
 
-// input decodes the changed rows of one table of a follower.
+// input decodes the changed rows of one table of a feed.
 type input struct {
-	*member
+	*mappedTable
 	table    uint32 // its OID; partitions send their rows as the table's
 	rows     rowSink
 	truncate func()          // applies a TRUNCATE; nil = that interrupts the feed
 	unique   bool            // no two rows ever share an identity
-	altered  chan<- struct{} // see follower
+	altered  chan<- struct{} // see feedStream
 
 	relation      *pglogrepl.RelationMessage // the layout of the following rows
 	fields        []int                      // see fieldsIn; nil = the layout is not checked yet

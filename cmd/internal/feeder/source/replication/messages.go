@@ -15,17 +15,17 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 )
 
-// applier applies the messages of pgoutput, from the stream or from a backlog. A follower that
+// applier applies the messages of pgoutput, from the stream or from a backlog. A feed that
 // fails leaves, and the others continue.
 type applier struct {
-	queries   *control
-	followers []*follower // replaced, never changed, so a loop may meet one that has left
+	queries  *control
+	attached []*feedStream // replaced, never changed, so a loop may meet one that has left
 
 	current   record.Commit // zero = no transaction is open
 	xid       uint32        // of current
 	seconds   int64         // the time of current
 	described uint32        // the relation whose layout the last message had; 0 = none
-	received  pglogrepl.LSN // up to which every transaction is committed in a follower, or stored
+	received  pglogrepl.LSN // up to which every transaction is committed in a feed, or stored
 	flushAt   time.Time     // when committed changes are due; zero = there are none
 }
 
@@ -39,7 +39,7 @@ func (a *applier) handle(ctx context.Context, message pglogrepl.Message) error {
 	case *pglogrepl.BeginMessage:
 		a.current, a.xid = record.Commit{LSN: m.FinalLSN, Time: m.CommitTime.UnixMicro()}, m.Xid
 		a.seconds = m.CommitTime.Unix()
-		for _, f := range a.followers {
+		for _, f := range a.attached {
 			f.batch.SetTime(a.seconds)
 		}
 	case *pglogrepl.CommitMessage:
@@ -59,9 +59,9 @@ func (a *applier) handle(ctx context.Context, message pglogrepl.Message) error {
 	return nil
 }
 
-// change applies a change of a table to its followers that lack the open transaction.
-func (a *applier) change(ctx context.Context, table uint32, apply func(*follower) error) error {
-	for _, f := range a.followers {
+// change applies a change of a table to its attached feeds that lack the open transaction.
+func (a *applier) change(ctx context.Context, table uint32, apply func(*feedStream) error) error {
+	for _, f := range a.attached {
 		if f.inputOf(table) == nil || f.reason != nil || f.copied != nil && f.copied.has(a.xid) {
 			continue
 		}
@@ -81,9 +81,9 @@ func (a *applier) change(ctx context.Context, table uint32, apply func(*follower
 // transactions share a write only if all change the same table alone. And they share it only if
 // they fit, so that a transaction is divided only if it exceeds a write by itself.
 func (a *applier) handleCommit(ctx context.Context, end pglogrepl.LSN) error {
-	followers := a.followers
-	changes, tables, full := make([][]pipeline.Change, len(followers)), 0, false
-	for i, f := range followers {
+	attached := a.attached
+	changes, tables, full := make([][]pipeline.Change, len(attached)), 0, false
+	for i, f := range attached {
 		if changes[i] = f.batch.Take(); len(changes[i])+len(f.committed) > 0 {
 			tables, full = tables+1, full || !f.batch.Fits(f.bytes+pipeline.SizeOf(changes[i]))
 		}
@@ -93,7 +93,7 @@ func (a *applier) handleCommit(ctx context.Context, end pglogrepl.LSN) error {
 			return err
 		}
 	}
-	for i, f := range followers {
+	for i, f := range attached {
 		if f.changed {
 			f.committed, f.bytes, f.last, f.changed = append(f.committed, changes[i]...), f.bytes+pipeline.SizeOf(changes[i]), a.current, false
 		}
@@ -107,12 +107,12 @@ func (a *applier) handleCommit(ctx context.Context, end pglogrepl.LSN) error {
 // handleRelation notes the layout of the tuples that follow. The layout of a partition directly
 // follows that of its table, which is then parent.
 func (a *applier) handleRelation(ctx context.Context, m *pglogrepl.RelationMessage, parent uint32) error {
-	for _, f := range a.followers {
+	for _, f := range a.attached {
 		if in := f.inputOf(m.RelationID); in != nil {
 			in.relation, in.fields = m, nil
 		}
 	}
-	return a.change(ctx, parent, func(f *follower) error {
+	return a.change(ctx, parent, func(f *feedStream) error {
 		if cat := f.inputOf(parent).catalog; cat.table().kind == partitionedTable && !cat.has(m.RelationID) {
 			return fmt.Errorf("%w: the log has changes of a partition that is new or gone", fault.ErrRestart)
 		}
@@ -122,7 +122,7 @@ func (a *applier) handleRelation(ctx context.Context, m *pglogrepl.RelationMessa
 
 func (a *applier) handleTruncate(ctx context.Context, tables []uint32) error {
 	for _, table := range tables {
-		err := a.change(ctx, table, func(f *follower) error {
+		err := a.change(ctx, table, func(f *feedStream) error {
 			if in := f.inputOf(table); in.truncate != nil {
 				f.changed = true
 				in.truncate()
@@ -139,7 +139,7 @@ func (a *applier) handleTruncate(ctx context.Context, tables []uint32) error {
 }
 
 func (a *applier) handleRow(ctx context.Context, table uint32, before, after *pglogrepl.TupleData) error {
-	return a.change(ctx, table, func(f *follower) error {
+	return a.change(ctx, table, func(f *feedStream) error {
 		f.changed = true
 		err := f.inputOf(table).apply(ctx, a.queries, f.xid, before, after)
 		switch {
@@ -156,7 +156,7 @@ func (a *applier) handleRow(ctx context.Context, table uint32, before, after *pg
 
 // bound limits the memory of the open transaction. A part of it can be written only if no later
 // row can undo a removal, which takes unique keys.
-func (a *applier) bound(ctx context.Context, f *follower) error {
+func (a *applier) bound(ctx context.Context, f *feedStream) error {
 	switch {
 	case f.batch.Overflows():
 		f.session.Cursor.Trusted = true // the transaction may be a DELETE
@@ -177,8 +177,8 @@ const recheckWithin = 15 * time.Second
 // errRecheck means that only a copy can tell what deleted rows have left of their days.
 var errRecheck = fmt.Errorf("%w: rows were deleted", fault.ErrRestart)
 
-// store writes changes of a follower, up to its last transaction.
-func (a *applier) store(ctx context.Context, f *follower, changes []pipeline.Change, position string) error {
+// store writes changes of a feed, up to its last transaction.
+func (a *applier) store(ctx context.Context, f *feedStream, changes []pipeline.Change, position string) error {
 	if pipeline.NeedsRecheck(changes) {
 		err := a.queries.awaitVisible(ctx, f.xid)
 		if err != nil && !errors.Is(err, errInvisible) {
@@ -200,7 +200,7 @@ func (a *applier) store(ctx context.Context, f *follower, changes []pipeline.Cha
 // flush writes the committed changes. With all, it also stores positions that only other tables'
 // changes have moved, so that the slot releases that log.
 func (a *applier) flush(ctx context.Context, all bool) error {
-	for _, f := range a.followers {
+	for _, f := range a.attached {
 		if a.received <= f.stored || !all && len(f.committed) == 0 && f.last == f.session.Cursor.Last {
 			continue
 		}
@@ -223,7 +223,7 @@ func (a *applier) flush(ctx context.Context, all bool) error {
 
 // reach notes that the source has sent everything before a position.
 func (a *applier) reach(ctx context.Context, position pglogrepl.LSN) error {
-	for _, f := range a.followers {
+	for _, f := range a.attached {
 		if rewound := f.history.reach(position); rewound != nil {
 			if err := a.remove(ctx, f, rewound); err != nil {
 				return err
@@ -234,16 +234,16 @@ func (a *applier) reach(ctx context.Context, position pglogrepl.LSN) error {
 	return nil
 }
 
-// blame abandons a follower after an error of its own, and returns any other error.
-func (a *applier) blame(ctx context.Context, f *follower, err error) error {
+// blame abandons a feed after an error of its own, and returns any other error.
+func (a *applier) blame(ctx context.Context, f *feedStream, err error) error {
 	if err == nil || !isOfFeed(err) {
 		return err
 	}
 	return a.abandon(ctx, f, err)
 }
 
-// abandon writes the complete transactions, and removes a follower.
-func (a *applier) abandon(ctx context.Context, f *follower, reason error) error {
+// abandon writes the complete transactions, and removes a feed.
+func (a *applier) abandon(ctx context.Context, f *feedStream, reason error) error {
 	if fault.IsShared(reason) {
 		return reason
 	}
@@ -253,8 +253,8 @@ func (a *applier) abandon(ctx context.Context, f *follower, reason error) error 
 	return a.remove(ctx, f, reason)
 }
 
-// remove stores that a follower needs a copy. Only then may the slot pass its position.
-func (a *applier) remove(ctx context.Context, f *follower, reason error) error {
+// remove stores that a feed needs a copy. Only then may the slot pass its position.
+func (a *applier) remove(ctx context.Context, f *feedStream, reason error) error {
 	f.session.Cursor.Last = f.last
 	if err := f.session.Suspend(ctx, reason); !errors.Is(err, reason) {
 		return f.feed.Named(err)
@@ -262,7 +262,7 @@ func (a *applier) remove(ctx context.Context, f *follower, reason error) error {
 	if !f.feed.Policy.FailsAlone && !errors.Is(reason, errInvisible) { // its process has nothing else to do
 		return reason
 	}
-	a.followers = slices.DeleteFunc(slices.Clone(a.followers), func(other *follower) bool { return other == f })
+	a.attached = slices.DeleteFunc(slices.Clone(a.attached), func(other *feedStream) bool { return other == f })
 	f.reason = reason
 	close(f.left)
 	return nil

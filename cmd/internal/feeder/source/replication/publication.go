@@ -34,8 +34,8 @@ func (c *control) readPublication(ctx context.Context, name string) (publication
 }
 
 // inspected returns all tables of the feeds that have passed the first inspection.
-func (r *replicator) inspected() (all []*member) {
-	for _, m := range r.members {
+func (r *replicator) inspected() (all []*mappedTable) {
+	for _, m := range r.mapped {
 		all = append(all, m.tables()...)
 	}
 	return all
@@ -63,7 +63,7 @@ func (r *replicator) tables() (names []string) {
 func (r *replicator) publishesTables() bool {
 	p := &r.publication
 	return !p.partial && len(p.versions) == len(r.tables()) &&
-		!slices.ContainsFunc(r.inspected(), func(m *member) bool { return p.versions[m.catalog.table().oid] == "" })
+		!slices.ContainsFunc(r.inspected(), func(m *mappedTable) bool { return p.versions[m.catalog.table().oid] == "" })
 }
 
 // isPublished reports whether the publication also has the generated columns that updates need.
@@ -71,7 +71,7 @@ func (r *replicator) isPublished() bool {
 	return r.publishesTables() && !slices.ContainsFunc(r.inspected(), r.lacksGenerated)
 }
 
-func (r *replicator) lacksGenerated(m *member) bool {
+func (r *replicator) lacksGenerated(m *mappedTable) bool {
 	return r.server.version >= generatedPostgres && !r.publication.generated &&
 		slices.ContainsFunc(m.checked.relations, func(t relation) bool { return t.generated != "" })
 }
@@ -84,21 +84,21 @@ func (r *replicator) canExtend() bool {
 		return false
 	}
 	if r.ownsPublication {
-		return len(r.members) == 0 || slices.ContainsFunc(r.inspected(), func(m *member) bool { return m.published != "" })
+		return len(r.mapped) == 0 || slices.ContainsFunc(r.inspected(), func(m *mappedTable) bool { return m.published != "" })
 	}
-	return len(p.versions) <= len(r.tables())+failed && !slices.ContainsFunc(r.inspected(), func(m *member) bool { return m.published == "" })
+	return len(p.versions) <= len(r.tables())+failed && !slices.ContainsFunc(r.inspected(), func(m *mappedTable) bool { return m.published == "" })
 }
 
-// publishingStatement returns the statement that publishes the table of one member.
-func (r *replicator) publishingStatement(m *member) string {
+// publishingStatement returns the statement that publishes one table.
+func (r *replicator) publishingStatement(m *mappedTable) string {
 	if r.publication.exists && m.feed.Policy.SharesSlot {
 		return `ALTER PUBLICATION "` + r.slot + `" ADD TABLE ` + m.catalog.table().name
 	}
 	return r.server.publicationStatement(r.slot, []string{m.catalog.table().name})
 }
 
-// addTable publishes the table of a member, unless it is published.
-func (r *replicator) addTable(ctx context.Context, m *member) error {
+// addTable publishes a table, unless it is published.
+func (r *replicator) addTable(ctx context.Context, m *mappedTable) error {
 	const duplicateObject = "42710" // another feed of this table has added it
 	if r.lacksGenerated(m) {
 		return fault.Shared(fmt.Errorf("%w: the publication omits a generated column", fault.ErrRestart))
@@ -116,7 +116,7 @@ func (r *replicator) addTable(ctx context.Context, m *member) error {
 	return err
 }
 
-// tryAdding returns why addTable would fail for some member, and changes nothing.
+// tryAdding returns why addTable would fail for some feed, and changes nothing.
 func (r *replicator) tryAdding(ctx context.Context) error {
 	for _, m := range r.inspected() {
 		if m.published != "" {
@@ -233,7 +233,7 @@ func (r *replicator) createPublication(ctx context.Context, tables []string, end
 }
 
 // withdraw removes a table from the publication if its updates have come to fail because of it.
-func (r *replicator) withdraw(ctx context.Context, m *member) {
+func (r *replicator) withdraw(ctx context.Context, m *mappedTable) {
 	used := r.ownsPublication || m.feed.Record.Status.Advances() > 0
 	if !used || m.published == "" || !slices.ContainsFunc(m.checked.relations, r.server.blocksWrites) {
 		return

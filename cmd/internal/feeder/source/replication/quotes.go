@@ -9,21 +9,21 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotebook"
 )
 
-// A feed with quotes follows two tables at one position. The table of its quotes is a second
-// member, which is checked and published like the first, and fails with it.
+// A feed with quotes follows two tables at one position. The table of its quotes is checked and
+// published like that of its bars, and fails with it.
 
 // reviewInterval limits how long a quote waits after its subject has got a zone.
 const reviewInterval = time.Second
 
 // stageTable is the table of a feed's quotes.
 type stageTable struct {
-	*member
+	*mappedTable
 	quotes *quotebook.Plan
 	book   *quotebook.Book // of the attempt that uses this inspection
 }
 
 // openStage starts an attempt with a new book, if the feed has quotes.
-func (m *member) openStage() {
+func (m *mappedTable) openStage() {
 	if m.stage != nil {
 		m.stage.book = quotebook.Open(m.session, m.stage.quotes)
 	}
@@ -35,16 +35,16 @@ func (s *stageTable) connect(in *input, b *pipeline.Batch) {
 	in.rows, in.truncate = sink, sink.Truncate
 }
 
-// tables returns the member, and the member of its quotes.
-func (m *member) tables() []*member {
+// tables returns the table, and that of its quotes.
+func (m *mappedTable) tables() []*mappedTable {
 	if m.stage == nil {
-		return []*member{m}
+		return []*mappedTable{m}
 	}
-	return []*member{m, m.stage.member}
+	return []*mappedTable{m, m.stage.mappedTable}
 }
 
-// inspectStage checks that the quotes of a member can be replicated, if it has any.
-func (r *replicator) inspectStage(ctx, limited context.Context, m *member) (err error) {
+// inspectStage checks that the quotes of a feed can be replicated, if it has any.
+func (r *replicator) inspectStage(ctx, limited context.Context, m *mappedTable) (err error) {
 	q := m.stage
 	if q == nil {
 		return nil
@@ -60,14 +60,14 @@ func (r *replicator) inspectStage(ctx, limited context.Context, m *member) (err 
 		return fault.OfTable(fault.Stopf("%s must have one quote for each subject; run: CREATE UNIQUE INDEX ON %[1]s (%s); or %s",
 			q.catalog.table().name, m.feed.Database.Quote(q.plan.Fields[0].Name), usePolling))
 	}
-	if err := r.checkTable(ctx, q.member); err != nil {
+	if err := r.checkTable(ctx, q.mappedTable); err != nil {
 		return fault.OfTable(err)
 	}
 	return nil
 }
 
 // copyStage applies the quotes of a snapshot, after its bars.
-func (s *seat) copyStage(ctx context.Context, m *member, state *snapshot) error {
+func (s *session) copyStage(ctx context.Context, m *mappedTable, state *snapshot) error {
 	if m.stage == nil {
 		return nil
 	}
@@ -83,7 +83,7 @@ func (s *seat) copyStage(ctx context.Context, m *member, state *snapshot) error 
 
 // recallQuotes reads the quotes for a feed that has continued without a copy. The stream does not
 // repeat them, and they count again when a bar is deleted or a zone changes.
-func (s *seat) recallQuotes(ctx context.Context, f *follower) error {
+func (s *session) recallQuotes(ctx context.Context, f *feedStream) error {
 	state, err := exportSnapshot(ctx, s.Feed.Database)
 	if err != nil {
 		return err
@@ -104,8 +104,8 @@ func (s *seat) recallQuotes(ctx context.Context, f *follower) error {
 	return s.whileFollowing(ctx, f, func() error { return f.stage.book.Complete(ctx, rows) })
 }
 
-// tendStage reviews the quotes of a follower, until it has left the stream.
-func (s *seat) tendStage(ctx context.Context, f *follower, copied bool) error {
+// tendStage reviews the quotes of a feed, until it has left the stream.
+func (s *session) tendStage(ctx context.Context, f *feedStream, copied bool) error {
 	if !copied {
 		problem := s.recallQuotes(ctx, f)
 		if err := s.whileFollowing(ctx, f, func() error { return problem }); err != nil {
@@ -134,8 +134,8 @@ func (s *seat) tendStage(ctx context.Context, f *follower, copied bool) error {
 	}
 }
 
-// whileFollowing runs a function between two messages, unless the follower has left the stream.
-func (s *seat) whileFollowing(ctx context.Context, f *follower, do func() error) error {
+// whileFollowing runs a function between two messages, unless the feed has left the stream.
+func (s *session) whileFollowing(ctx context.Context, f *feedStream, do func() error) error {
 	return s.stream.exclusively(func() error {
 		if f.reason != nil {
 			return nil

@@ -30,7 +30,7 @@ type Method struct {
 
 	givenSlot string   // by the user; the feeds' Slot is the slot in use
 	tableOIDs sync.Map // by feed, at its last inspection
-	evictedAt int      // Supervisor.Standbys when a predecessor was last disconnected
+	evictedAt int      // Group.Standbys when a predecessor was last disconnected
 }
 
 // New returns the method for some feeds, each after the feed that it references.
@@ -41,13 +41,13 @@ func New(feeds []*pipeline.Feed, log *slog.Logger) *Method {
 // replicator is a session of the feeds that follow the log of one PostgreSQL database.
 type replicator struct {
 	*Method
-	supervisor follow.Supervisor // nil in a dry run
-	members    []*member         // that have passed the first inspection
-	control    *control
-	conn       *pgconn.PgConn // for replication
-	server     *server
-	stored     *record.Stored // of the lead, before its claim
-	system     pglogrepl.IdentifySystemResult
+	group   follow.Group   // nil in a dry run
+	mapped  []*mappedTable // that have passed the first inspection
+	control *control
+	conn    *pgconn.PgConn // for replication
+	server  *server
+	stored  *record.Stored // of the lead, before its claim
+	system  pglogrepl.IdentifySystemResult
 
 	slot            string      // also the name of the publication
 	publication     publication // when the stream starts
@@ -81,18 +81,18 @@ func (r *replicator) connect(ctx context.Context) error {
 }
 
 // inspect checks that the source can be replicated, and returns the result for each table.
-func (r *replicator) inspect(ctx context.Context) ([]*follow.Member, error) {
+func (r *replicator) inspect(ctx context.Context) ([]*pipeline.Session, error) {
 	if err := r.connect(ctx); err != nil {
 		return nil, err
 	}
-	r.members = make([]*member, len(r.feeds))
+	r.mapped = make([]*mappedTable, len(r.feeds))
 	all := follow.CheckAll(ctx, r.feeds, func(limited context.Context, i int) (_ *pipeline.Plan, err error) {
-		if r.members[i], err = r.inspectTable(ctx, limited, r.feeds[i]); err != nil {
+		if r.mapped[i], err = r.inspectTable(ctx, limited, r.feeds[i]); err != nil {
 			return nil, err
 		}
-		return r.members[i].plan, nil
+		return r.mapped[i].plan, nil
 	})
-	r.members = slices.DeleteFunc(r.members, func(m *member) bool { return m == nil })
+	r.mapped = slices.DeleteFunc(r.mapped, func(m *mappedTable) bool { return m == nil })
 	if all[0].Err != nil && !r.lead.Policy.FailsAlone {
 		return nil, all[0].Err
 	}
@@ -142,12 +142,12 @@ func (m *Method) Check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, m := range all {
-		if m.Err == nil {
-			m.Err = m.Feed.Record.CheckClaim(ctx, m.Plan.Destination())
+	for _, s := range all {
+		if s.Err == nil {
+			s.Err = s.Feed.Record.CheckClaim(ctx, s.Plan.Destination())
 		}
-		if m.Err != nil {
-			return m.Feed.Named(m.Err)
+		if s.Err != nil {
+			return s.Feed.Named(s.Err)
 		}
 	}
 	if r.canExtend() {
@@ -157,8 +157,8 @@ func (m *Method) Check(ctx context.Context) error {
 }
 
 // Follow implements follow.Method.
-func (m *Method) Follow(ctx context.Context, supervisor follow.Supervisor) (err error) {
-	r := &replicator{Method: m, supervisor: supervisor}
+func (m *Method) Follow(ctx context.Context, group follow.Group) (err error) {
+	r := &replicator{Method: m, group: group}
 	defer r.close()
 	all, err := r.inspect(ctx)
 	if err != nil {
@@ -169,11 +169,11 @@ func (m *Method) Follow(ctx context.Context, supervisor follow.Supervisor) (err 
 			return err
 		}
 	}
-	if err := supervisor.Join(ctx, all); err != nil {
+	if err := group.Join(ctx, all); err != nil {
 		return err
 	}
 	r.evictPredecessor(ctx)
-	err = supervisor.Run(ctx, func(ctx context.Context) error { return r.follow(ctx, all) })
+	err = group.Supervise(ctx, func(ctx context.Context) error { return r.follow(ctx, all) })
 	closeConn(r.conn)
 	needed := slices.ContainsFunc(r.feeds, needsSlot)
 	if r.holdsSlot && !needed && !errors.Is(err, protocol.ErrCursorMismatch) && !errors.Is(err, fault.ErrFenced) {
@@ -228,7 +228,7 @@ func (r *replicator) measureSlot(ctx context.Context) error {
 // evictPredecessor ends the replication of the feeder whose feeds a standby has claimed. If that
 // feeder hangs or its host is gone, the source would keep the slot busy until wal_sender_timeout.
 func (r *replicator) evictPredecessor(ctx context.Context) {
-	if r.supervisor.Standbys() == r.evictedAt || !r.ownsPublication {
+	if r.group.Standbys() == r.evictedAt || !r.ownsPublication {
 		return
 	}
 	_, err := r.control.query(ctx, "SELECT pg_terminate_backend(pid) FROM pg_replication_slots JOIN pg_stat_activity ON pid = active_pid "+
@@ -237,5 +237,5 @@ func (r *replicator) evictPredecessor(ctx context.Context) {
 		r.log.Warn("cannot disconnect the previous feeder; the slot may stay busy until wal_sender_timeout", "error", err)
 		return
 	}
-	r.evictedAt = r.supervisor.Standbys()
+	r.evictedAt = r.group.Standbys()
 }

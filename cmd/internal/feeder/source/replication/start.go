@@ -10,11 +10,12 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/follow"
 )
 
 // follow prepares the publication and the slot, and then streams until an error of all feeds.
-func (r *replicator) follow(ctx context.Context, all []*follow.Member) (err error) {
+func (r *replicator) follow(ctx context.Context, all []*pipeline.Session) (err error) {
 	if len(r.feeds) > 1 { // a locked table must not block the connection that all feeds use
 		r.control.settings = append(r.control.settings, "SELECT set_config('lock_timeout', '2s', true)")
 	}
@@ -22,7 +23,7 @@ func (r *replicator) follow(ctx context.Context, all []*follow.Member) (err erro
 		return err
 	}
 	r.removeOtherTables(ctx)
-	r.supervisor.Every(ctx, r.lead.Heartbeat, r.measureSlot)
+	r.group.Every(ctx, r.lead.Heartbeat, r.measureSlot)
 	if r.system, err = pglogrepl.IdentifySystem(ctx, r.conn); err != nil {
 		return err
 	}
@@ -33,14 +34,14 @@ func (r *replicator) follow(ctx context.Context, all []*follow.Member) (err erro
 	r.noteSlotBytes(slot.bytes)
 	s := &stream{replicator: r, tables: map[uint32]*tableLog{}, copies: make(chan struct{}, follow.MaxReaders)}
 	s.queries = r.control
-	searchLog := slices.ContainsFunc(all, slot.mayHaveTruncate) // before addSeat clears positions
-	for _, m := range all {
-		if err := s.addSeat(ctx, m, &slot); err != nil {
-			return m.Feed.Named(err)
+	searchLog := slices.ContainsFunc(all, slot.mayHaveTruncate) // before addSession clears positions
+	for _, one := range all {
+		if err := s.addSession(ctx, one, &slot); err != nil {
+			return one.Feed.Named(err)
 		}
 	}
 	switch {
-	case !searchLog && !slices.ContainsFunc(s.seats, (*seat).continues):
+	case !searchLog && !slices.ContainsFunc(s.sessions, (*session).continues):
 		err = r.replaceSlot(ctx)
 	case r.server.version >= failoverPostgres && !slot.failover:
 		err = r.conn.Exec(ctx, `ALTER_REPLICATION_SLOT "`+r.slot+`" (FAILOVER)`).Close()
@@ -53,35 +54,35 @@ func (r *replicator) follow(ctx context.Context, all []*follow.Member) (err erro
 
 // mayHaveTruncate reports whether the slot has the log since the position of a feed that a TRUNCATE
 // must stop. Even if the feed needs a copy, the stream must read that log first.
-func (s *slot) mayHaveTruncate(m *follow.Member) bool {
-	position, err := pglogrepl.ParseLSN(m.Feed.Record.Known().Position)
-	return m.Feed.Holds.OnTruncate() && err == nil && s.gap(position) == ""
+func (s *slot) mayHaveTruncate(one *pipeline.Session) bool {
+	position, err := pglogrepl.ParseLSN(one.Feed.Record.Known().Position)
+	return one.Feed.Holds.OnTruncate() && err == nil && s.gap(position) == ""
 }
 
-// addSeat decides whether a feed continues from its position. If not, the feed gives up that
+// addSession decides whether a feed continues from its position. If not, the feed gives up that
 // position before the slot moves on.
-func (s *stream) addSeat(ctx context.Context, m *follow.Member, slot *slot) error {
-	st := &seat{Member: m, stream: s, claimed: m.Session != nil}
-	s.seats = append(s.seats, st)
-	if oid, ok := s.tableOIDs.Load(m.Feed); ok {
+func (s *stream) addSession(ctx context.Context, one *pipeline.Session, slot *slot) error {
+	st := &session{Session: one, stream: s, claimed: one.Claimed()}
+	s.sessions = append(s.sessions, st)
+	if oid, ok := s.tableOIDs.Load(one.Feed); ok {
 		st.table = numberOf(oid.(string))
 	}
-	if m.Err == nil {
-		st.first = s.members[slices.IndexFunc(s.members, func(other *member) bool { return other.feed == m.Feed })]
-		st.first.session = m.Session
+	if one.Err == nil {
+		st.first = s.mapped[slices.IndexFunc(s.mapped, func(other *mappedTable) bool { return other.feed == one.Feed })]
+		st.first.session = one
 		if len(st.first.catalog.unloggedPartitions()) > 0 { // the feed stays degraded until they are counted
-			m.Session.Unsent = m.Session.Cursor.SkippedRows()
+			one.Unsent = one.Cursor.SkippedRows()
 		}
 		st.why = st.first.whyCopy(slot, s.system)
 		st.copying = st.why != ""
 	}
-	if st.continues() || m.Session == nil {
+	if st.continues() || !one.Claimed() {
 		return nil
 	}
-	if m.Feed.Holds.OnTruncate() {
-		m.Session.Cursor.Trusted = false // the log may be lost, or may omit the table
+	if one.Feed.Holds.OnTruncate() {
+		one.Cursor.Trusted = false // the log may be lost, or may omit the table
 	}
-	return m.Session.RequireCopy(ctx, nil)
+	return one.RequireCopy(ctx, nil)
 }
 
 // replaceSlot creates a slot that starts at the end of the log.
@@ -115,7 +116,7 @@ func (s *stream) start(ctx context.Context) error {
 		return err
 	}
 	s.began, s.received, s.heard = slot.confirmed, slot.confirmed, time.Now()
-	for _, st := range s.seats {
+	for _, st := range s.sessions {
 		if !st.continues() {
 			continue
 		}
@@ -126,15 +127,15 @@ func (s *stream) start(ctx context.Context) error {
 		}
 		c.Timeline = cmp.Or(c.Timeline, s.system.Timeline)
 		st.first.openStage()
-		f := newFollower(st.first)
+		f := newFeedStream(st.first)
 		f.stored, f.history = position, history{position: position, last: c.Last, awaited: c.Last.LSN >= slot.confirmed}
 		st.attach(ctx, f)
 	}
 	s.holdsSlot = true
 	s.announce()
-	for _, st := range s.seats {
-		s.supervisor.Keep(ctx, st.Member, st.attempt)
+	for _, st := range s.sessions {
+		s.group.Keep(ctx, st.Session, st.attempt)
 	}
-	s.supervisor.Go(func() error { return s.evidence.collect(ctx, s.control, s.slot, s.lead.Heartbeat) })
+	s.group.Go(func() error { return s.evidence.collect(ctx, s.control, s.slot, s.lead.Heartbeat) })
 	return nil
 }

@@ -27,8 +27,8 @@ const maxReportInterval = 15 * time.Second
 // stream reads the slot for all feeds of a session.
 type stream struct {
 	*replicator
-	seats  []*seat
-	copies chan struct{} // has an element for each running copy
+	sessions []*session
+	copies   chan struct{} // has an element for each running copy
 
 	// mutex guards the rest. The stream holds it, except while it waits for a message.
 	mutex sync.Mutex
@@ -78,7 +78,7 @@ func (s *stream) exclusively(do func() error) error {
 	return fault.Shared(s.err)
 }
 
-// await waits until the followers have stored all transactions before a position.
+// await waits until the attached feeds have stored all transactions before a position.
 func (s *stream) await(ctx context.Context, position pglogrepl.LSN) error {
 	for {
 		reached := false
@@ -100,8 +100,8 @@ func (s *stream) await(ctx context.Context, position pglogrepl.LSN) error {
 
 // announce logs that no feed is being copied any more.
 func (s *stream) announce() {
-	if len(s.followers) > 0 && !slices.ContainsFunc(s.seats, func(st *seat) bool { return st.copying }) {
-		s.log.Info("streaming", "position", s.received, "feeds", len(s.followers))
+	if len(s.attached) > 0 && !slices.ContainsFunc(s.sessions, func(st *session) bool { return st.copying }) {
+		s.log.Info("streaming", "position", s.received, "feeds", len(s.attached))
 	}
 }
 
@@ -157,13 +157,13 @@ func (s *stream) step(ctx context.Context) error {
 	return nil
 }
 
-// report flushes, and acknowledges the position that all followers have stored.
+// report flushes, and acknowledges the position that all attached feeds have stored.
 func (s *stream) report(ctx context.Context, all, periodic bool) error {
 	if err := s.flush(ctx, all); err != nil {
 		return err
 	}
 	if periodic {
-		for _, f := range s.followers {
+		for _, f := range s.attached {
 			if err := f.reportUnlogged(ctx); err != nil {
 				return err
 			}
@@ -176,14 +176,14 @@ func (s *stream) report(ctx context.Context, all, periodic bool) error {
 	return s.acknowledge(ctx, periodic)
 }
 
-// acknowledge sends the position that all followers have stored. A reply tells how far the source
+// acknowledge sends the position that all feeds have stored. A reply tells how far the source
 // has read its log.
 func (s *stream) acknowledge(ctx context.Context, reply bool) error {
 	stored := s.received
-	for _, f := range s.followers {
+	for _, f := range s.attached {
 		stored = min(stored, f.stored)
 	}
-	for _, st := range s.seats {
+	for _, st := range s.sessions {
 		stored = st.limit(stored)
 	}
 	return pglogrepl.SendStandbyStatusUpdate(ctx, s.conn, pglogrepl.StandbyStatusUpdate{WALWritePosition: stored, ReplyRequested: reply})
@@ -241,8 +241,8 @@ func (s *stream) note(message pglogrepl.Message, data []byte) {
 	for _, table := range tables {
 		s.logOf(table).last = s.current
 	}
-	for _, st := range s.seats {
-		if st.follower == nil || st.follower.reason != nil {
+	for _, st := range s.sessions {
+		if st.joined == nil || st.joined.reason != nil {
 			st.collect(message, data, tables)
 		}
 	}

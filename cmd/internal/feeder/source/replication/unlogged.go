@@ -42,7 +42,7 @@ func (c *catalog) unloggedPartitions() []relation {
 
 // countUnlogged counts the rows at each heartbeat, until an error. It has a connection of its own,
 // so that the stream never waits for it.
-func (f *follower) countUnlogged(ctx context.Context) error {
+func (f *feedStream) countUnlogged(ctx context.Context) error {
 	c, err := connectControl(ctx, f.feed.Database)
 	if err != nil {
 		return err
@@ -99,7 +99,7 @@ func (c *control) countRows(ctx context.Context, table, partition *relation) (in
 }
 
 // reportUnlogged stores the latest count in the feed's record.
-func (f *follower) reportUnlogged(ctx context.Context) error {
+func (f *feedStream) reportUnlogged(ctx context.Context) error {
 	u := &f.unlogged
 	found := u.latest.Load()
 	if found == nil {

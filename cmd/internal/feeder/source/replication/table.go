@@ -16,8 +16,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// member is a feed with its table as one inspection has found it.
-type member struct {
+// mappedTable is a table of the source with its plan, as one inspection has found it.
+type mappedTable struct {
 	feed      *pipeline.Feed
 	session   *pipeline.Session // nil until it is claimed
 	source    string            // the table, quoted
@@ -29,18 +29,18 @@ type member struct {
 	stage *stageTable // nil = the feed has no stage
 }
 
-// readTable returns a member without a plan. It waits for no lock.
-func (r *replicator) readTable(ctx context.Context, f *pipeline.Feed) (*member, error) {
+// readTable returns a table without a plan. It waits for no lock.
+func (r *replicator) readTable(ctx context.Context, f *pipeline.Feed) (*mappedTable, error) {
 	m, err := r.readRelation(ctx, f, f.From)
 	if err == nil && f.Stage != nil {
 		m.stage = &stageTable{}
-		m.stage.member, err = r.readRelation(ctx, f, f.Stage.Table())
+		m.stage.mappedTable, err = r.readRelation(ctx, f, f.Stage.Table())
 	}
 	return m, err
 }
 
-func (r *replicator) readRelation(ctx context.Context, f *pipeline.Feed, name string) (m *member, err error) {
-	m = &member{feed: f}
+func (r *replicator) readRelation(ctx context.Context, f *pipeline.Feed, name string) (m *mappedTable, err error) {
+	m = &mappedTable{feed: f}
 	if m.source, err = f.Database.QuoteTable(name); err != nil {
 		return nil, fault.Stop(err)
 	}
@@ -63,14 +63,14 @@ func (r *replicator) readRelation(ctx context.Context, f *pipeline.Feed, name st
 // inspectTable checks that the table of a feed can be replicated. It reads the catalog before the
 // columns, so that checkUnchanged notices a change in between. limited bounds the steps that wait
 // for locks; canceling a query of the control connection would close it for all feeds.
-func (r *replicator) inspectTable(ctx, limited context.Context, f *pipeline.Feed) (*member, error) {
+func (r *replicator) inspectTable(ctx, limited context.Context, f *pipeline.Feed) (*mappedTable, error) {
 	m, err := r.readTable(ctx, f)
 	if err != nil {
 		return nil, err
 	}
 	oid := m.catalog.table().oid
-	if old, known := r.tableOIDs.Swap(f, oid); known && old != oid && r.supervisor != nil {
-		r.supervisor.TableReplaced(f)
+	if old, known := r.tableOIDs.Swap(f, oid); known && old != oid && r.group != nil {
+		f.Health.NoteAbsence()
 	}
 	for _, t := range m.tables() {
 		if err := r.exempt(ctx, t); err != nil {
@@ -89,7 +89,7 @@ func (r *replicator) inspectTable(ctx, limited context.Context, f *pipeline.Feed
 			return m, nil
 		}
 	}
-	if r.supervisor != nil {
+	if r.group != nil {
 		for _, t := range m.tables() {
 			r.withdraw(ctx, t)
 		}
@@ -100,24 +100,26 @@ func (r *replicator) inspectTable(ctx, limited context.Context, f *pipeline.Feed
 // delaysOthers reports whether other feeds wait for an inspection. They do until the replication
 // connection is open.
 func (r *replicator) delaysOthers() bool {
-	return r.supervisor != nil && r.conn == nil && len(r.feeds) > 1
+	return r.group != nil && r.conn == nil && len(r.feeds) > 1
 }
 
 // errAltered means that an inspection is out of date. The change may not need a copy.
 var errAltered = fmt.Errorf("%w: the definition, the storage or the publication of the table has changed", fault.ErrRestart)
 
-// checkUnchanged returns errAltered if a member is out of date.
-func (r *replicator) checkUnchanged(ctx context.Context, m *member) error {
+// checkUnchanged returns errAltered if an inspection is out of date.
+func (r *replicator) checkUnchanged(ctx context.Context, m *mappedTable) error {
 	now, err := r.readTable(ctx, m.feed)
-	same := func(a, b *member) bool { return a.published == b.published && reflect.DeepEqual(a.catalog, b.catalog) }
+	same := func(a, b *mappedTable) bool {
+		return a.published == b.published && reflect.DeepEqual(a.catalog, b.catalog)
+	}
 	if err == nil && !slices.EqualFunc(now.tables(), m.tables(), same) {
 		return errAltered
 	}
 	return err
 }
 
-// setup returns the fingerprint of a member.
-func (m *member) setup(system pglogrepl.IdentifySystemResult) string {
+// setup returns the fingerprint of a feed.
+func (m *mappedTable) setup(system pglogrepl.IdentifySystemResult) string {
 	var parts []string
 	for _, t := range m.tables() {
 		parts = append(append(parts, t.catalog.versions(t.plan)...), t.published)
@@ -125,8 +127,8 @@ func (m *member) setup(system pglogrepl.IdentifySystemResult) string {
 	return m.feed.Mapper.Fingerprint(m.plan, append(parts, system.SystemID, fmt.Sprint(system.Timeline))...)
 }
 
-// whyCopy returns why a member cannot continue from its position; "" if it can.
-func (m *member) whyCopy(slot *slot, system pglogrepl.IdentifySystemResult) string {
+// whyCopy returns why a feed cannot continue from its position; "" if it can.
+func (m *mappedTable) whyCopy(slot *slot, system pglogrepl.IdentifySystemResult) string {
 	c := &m.session.Cursor
 	if slot.failover && c.Last.LSN != 0 { // history finds out whether a new timeline lacks something
 		system.Timeline = c.Timeline

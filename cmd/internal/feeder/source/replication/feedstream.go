@@ -10,9 +10,9 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 )
 
-// follower is the state of a member in a stream.
-type follower struct {
-	*member
+// feedStream is the part of a stream that one feed applies, from joining the stream to leaving it.
+type feedStream struct {
+	*mappedTable
 	inputs   []*input  // for each of its tables
 	copied   *snapshot // while it applies a backlog, and so has no position; otherwise nil
 	batch    *pipeline.Batch
@@ -32,11 +32,11 @@ type follower struct {
 	failedAt  time.Time         // of the last comparison that failed
 }
 
-func newFollower(m *member) *follower {
-	f := &follower{member: m, batch: m.session.NewBatch(m.plan), last: m.session.Cursor.Last,
+func newFeedStream(m *mappedTable) *feedStream {
+	f := &feedStream{mappedTable: m, batch: m.session.NewBatch(m.plan), last: m.session.Cursor.Last,
 		left: make(chan struct{}), altered: make(chan struct{}, 1)}
 	for _, t := range m.tables() {
-		in := &input{member: t, table: numberOf(t.catalog.table().oid), rows: f.batch, unique: t.catalog.isUnique(t.plan, true), altered: f.altered}
+		in := &input{mappedTable: t, table: numberOf(t.catalog.table().oid), rows: f.batch, unique: t.catalog.isUnique(t.plan, true), altered: f.altered}
 		if t != m {
 			m.stage.connect(in, f.batch)
 		}
@@ -45,8 +45,8 @@ func newFollower(m *member) *follower {
 	return f
 }
 
-// inputOf returns the input of a table; nil if the follower does not read it.
-func (f *follower) inputOf(table uint32) *input {
+// inputOf returns the input of a table; nil if the feed does not read it.
+func (f *feedStream) inputOf(table uint32) *input {
 	for _, in := range f.inputs {
 		if in.table == table {
 			return in
@@ -56,6 +56,6 @@ func (f *follower) inputOf(table uint32) *input {
 }
 
 // isUnique reports whether no two rows of a table ever share an identity.
-func (f *follower) isUnique() bool {
+func (f *feedStream) isUnique() bool {
 	return !slices.ContainsFunc(f.inputs, func(in *input) bool { return !in.unique })
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// alliedGroups returns the groups of a feeder with polled subjects and replicated prices.
-func alliedGroups(t *testing.T, c record.Client) (polled, replicated *group) {
+// relatedGroups returns the groups of a feeder with polled subjects and replicated prices.
+func relatedGroups(t *testing.T, c record.Client) (polled, replicated *group) {
 	var feeds []*pipeline.Feed
 	for _, o := range []pipeline.Options{{Name: "listing", Poll: time.Minute, Definition: record.Definition{ID: "id"}},
 		{Name: "prices", Definition: record.Definition{References: "listing"}}} {
@@ -34,11 +34,11 @@ func alliedGroups(t *testing.T, c record.Client) (polled, replicated *group) {
 	return groups[0], groups[1]
 }
 
-func claimAllied(t *testing.T, g *group, want error) *record.Writer {
+func claimRelated(t *testing.T, g *group, want error) *record.Writer {
 	t.Helper()
 	w, err := g.lead.Record.Claim(t.Context(), "", nil)
 	if err == nil {
-		err = g.alliance.secure(t.Context(), g, func(error) {})
+		err = g.fenceRelated(t.Context())
 	}
 	if !errors.Is(err, want) {
 		t.Fatalf("the claim of %s: %v, want %v", g.lead.Name, err, want)
@@ -46,13 +46,13 @@ func claimAllied(t *testing.T, g *group, want error) *record.Writer {
 	return w
 }
 
-func TestAClaimFencesTheAlliedFeeds(t *testing.T) {
+func TestAClaimFencesTheRelatedFeeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &modelCluster{model: oracle.New()}
-		polled, _ := alliedGroups(t, c)
-		_, replicated := alliedGroups(t, c)
-		listing := claimAllied(t, polled, nil)
-		prices := claimAllied(t, replicated, nil)
+		polled, _ := relatedGroups(t, c)
+		_, replicated := relatedGroups(t, c)
+		listing := claimRelated(t, polled, nil)
+		prices := claimRelated(t, replicated, nil)
 		if err := listing.Renew(t.Context()); !errors.Is(err, protocol.ErrCursorMismatch) {
 			t.Errorf("a write of the displaced feeder: %v", err)
 		}
@@ -61,9 +61,9 @@ func TestAClaimFencesTheAlliedFeeds(t *testing.T) {
 		if err := prices.Renew(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		claimAllied(t, polled, fault.ErrTakenOver)
+		claimRelated(t, polled, fault.ErrTakenOver)
 		time.Sleep(time.Minute)
-		claimAllied(t, polled, nil)
+		claimRelated(t, polled, nil)
 		if err := prices.Renew(t.Context()); !errors.Is(err, protocol.ErrCursorMismatch) {
 			t.Errorf("a write after the lease: %v", err)
 		}
@@ -92,9 +92,9 @@ func (s *slowCluster) Nodes() []client.NodeStatus { return nil }
 
 func TestADelayedWriteCannotFollowARename(t *testing.T) {
 	c := &slowCluster{modelCluster: modelCluster{model: oracle.New()}}
-	polled, replicated := alliedGroups(t, c)
-	listing := &pipeline.Session{Writer: claimAllied(t, polled, nil), Feed: polled.lead}
-	claimAllied(t, replicated, nil).PutSubjects(t.Context(), &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{{Subject: protocol.NewSubject("a")}}})
+	polled, replicated := relatedGroups(t, c)
+	listing := &pipeline.Session{Writer: claimRelated(t, polled, nil), Feed: polled.lead}
+	claimRelated(t, replicated, nil).PutSubjects(t.Context(), &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{{Subject: protocol.NewSubject("a")}}})
 	if err := listing.FinishRenames(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/follow"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
@@ -25,7 +24,7 @@ func TestAStopOutranksASimultaneousRestart(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	log, all := slog.New(slog.DiscardHandler), &team{}
+	log, all := slog.New(slog.DiscardHandler), &group{}
 	node, err := server.Open(server.Options{Dir: t.TempDir(), Listen: "127.0.0.1:0", Logger: log})
 	must(err)
 	defer node.Close()
@@ -45,9 +44,9 @@ func TestAStopOutranksASimultaneousRestart(t *testing.T) {
 	must(err)
 	w, err := f.Record.Claim(t.Context(), "", nil)
 	must(err)
-	all.members = []*follow.Member{{Feed: f, Session: &pipeline.Session{Writer: w, Feed: f}}}
+	all.sessions = []*pipeline.Session{{Writer: w, Feed: f}}
 	truncated := fault.Stopf("truncated")
-	if err := all.Run(t.Context(), func(ctx context.Context) error { return w.RequireCopy(ctx, truncated) }); !errors.Is(err, truncated) {
+	if err := all.Supervise(t.Context(), func(ctx context.Context) error { return w.RequireCopy(ctx, truncated) }); !errors.Is(err, truncated) {
 		t.Errorf("the session ends with: %v", err)
 	}
 }

@@ -12,25 +12,25 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/follow"
 )
 
-// seat is the place of a feed in a stream. The feed follows the stream, or is being copied while a
-// backlog collects its changes, or has failed and ignores them. While it follows, its session may
+// session is that of a replicated feed. The feed follows the stream, or is being copied while a
+// backlog collects its changes, or has failed and ignores them. While it follows, the Session may
 // be used only under the stream's mutex; otherwise the session belongs to the feed's goroutine.
-type seat struct {
-	*follow.Member
+type session struct {
+	*pipeline.Session
 	stream *stream
-	first  *member // for the first attempt; nil = an attempt inspects the table
-	why    string  // the reason for the next copy
+	first  *mappedTable // for the first attempt; nil = an attempt inspects the table
+	why    string       // the reason for the next copy
 
 	// The stream's mutex guards the rest.
 	table     uint32   // its OID; 0 = unknown
 	copied    []uint32 // the OIDs of all tables of the last copy
 	claimed   bool
 	copying   bool
-	follower  *follower // the last one
+	joined    *feedStream // the last one
 	backlog   *backlog
 	begun     bool          // a backlog has the start of the open transaction
 	truncated record.Commit // the TRUNCATE that must stop the feed, which was not following
@@ -40,10 +40,10 @@ type seat struct {
 const missedChanges = "the feed has failed, and has missed changes"
 
 // continues reports whether the feed starts from its stored position.
-func (s *seat) continues() bool { return s.first != nil && s.why == "" }
+func (s *session) continues() bool { return s.first != nil && s.why == "" }
 
 // attempt copies the table if necessary, and follows the stream until an error.
-func (s *seat) attempt(ctx context.Context) error {
+func (s *session) attempt(ctx context.Context) error {
 	m, continues := s.first, s.continues()
 	s.first = nil
 	if !continues {
@@ -61,10 +61,10 @@ func (s *seat) attempt(ctx context.Context) error {
 		}
 	}
 	s.Feed.Health.SetBusy(false)
-	if f := s.follower; f.stage != nil {
-		s.stream.supervisor.Go(func() error { return s.tendStage(ctx, f, !continues) })
+	if f := s.joined; f.stage != nil {
+		s.stream.group.Go(func() error { return s.tendStage(ctx, f, !continues) })
 	}
-	err := s.watch(ctx, s.follower)
+	err := s.watch(ctx, s.joined)
 	s.why = missedChanges
 	if errors.Is(err, fault.ErrRestart) {
 		s.why = strings.TrimPrefix(err.Error(), fault.ErrRestart.Error()+": ")
@@ -72,23 +72,23 @@ func (s *seat) attempt(ctx context.Context) error {
 	return err
 }
 
-// attach makes a follower that has everything up to the stream's position follow it.
-func (s *seat) attach(ctx context.Context, f *follower) {
-	s.follower = f
+// attach makes a feed that has everything up to the stream's position follow it.
+func (s *session) attach(ctx context.Context, f *feedStream) {
+	s.joined = f
 	// Subjects are written before the rows that refer to them.
-	followers := append(slices.Clone(s.stream.followers), f)
-	slices.SortFunc(followers, func(a, b *follower) int {
+	attached := append(slices.Clone(s.stream.attached), f)
+	slices.SortFunc(attached, func(a, b *feedStream) int {
 		return slices.Index(s.stream.feeds, a.feed) - slices.Index(s.stream.feeds, b.feed)
 	})
-	s.stream.followers = followers
+	s.stream.attached = attached
 	s.Feed.Record.Status.Resume()
 	if len(f.catalog.unloggedPartitions()) > 0 {
-		s.stream.supervisor.Go(func() error { return f.countUnlogged(ctx) })
+		s.stream.group.Go(func() error { return f.countUnlogged(ctx) })
 	}
 }
 
-// watch checks the definition of a follower's table, until the follower has left the stream.
-func (s *seat) watch(ctx context.Context, f *follower) error {
+// watch checks the definition of a feed's table, until the feed has left the stream.
+func (s *session) watch(ctx context.Context, f *feedStream) error {
 	ticker := time.NewTicker(s.Feed.Heartbeat)
 	defer ticker.Stop()
 	for {
@@ -103,8 +103,8 @@ func (s *seat) watch(ctx context.Context, f *follower) error {
 		case <-f.altered:
 		case <-ticker.C:
 		}
-		var now *member
-		problem := s.stream.checkUnchanged(ctx, f.member)
+		var now *mappedTable
+		problem := s.stream.checkUnchanged(ctx, f.mappedTable)
 		if problem != nil && !s.Feed.Policy.FailsAlone { // a new session continues from the slot
 			return problem
 		}
@@ -133,9 +133,9 @@ func (s *seat) watch(ctx context.Context, f *follower) error {
 // that may have changed the rows.
 const alteredPatience = 10 * time.Second
 
-// inspectAltered inspects the table of a follower. If that takes too long, as behind a lock, the
+// inspectAltered inspects the table of a feed. If that takes too long, as behind a lock, the
 // change counts as needing a copy.
-func (s *seat) inspectAltered(ctx context.Context) (*member, error) {
+func (s *session) inspectAltered(ctx context.Context) (*mappedTable, error) {
 	limited, cancel := context.WithTimeout(ctx, alteredPatience)
 	defer cancel()
 	m, err := s.stream.inspectTable(ctx, limited, s.Feed)
@@ -146,7 +146,7 @@ func (s *seat) inspectAltered(ctx context.Context) (*member, error) {
 }
 
 // adopt continues with a new inspection, unless the change needs a copy.
-func (s *seat) adopt(f *follower, now *member) error {
+func (s *session) adopt(f *feedStream, now *mappedTable) error {
 	switch system := s.stream.system; {
 	case now.setup(system) != f.setup(system) || len(now.plan.Created()) > 0 || slices.ContainsFunc(now.tables(), s.stream.lacksGenerated):
 		return errAltered
@@ -162,7 +162,7 @@ func (s *seat) adopt(f *follower, now *member) error {
 
 // collect handles a message of the stream while the feed does not follow it. tables are those that
 // the message is about.
-func (s *seat) collect(message pglogrepl.Message, data []byte, tables []uint32) {
+func (s *session) collect(message pglogrepl.Message, data []byte, tables []uint32) {
 	if message.Type() == pglogrepl.MessageTypeCommit {
 		if s.begun && s.backlog != nil {
 			s.keep(data)
@@ -188,7 +188,7 @@ func (s *seat) collect(message pglogrepl.Message, data []byte, tables []uint32) 
 
 // keep adds a message to the backlog, and reports a failure at once. The copy still runs to its
 // end, so that the next one has less to write.
-func (s *seat) keep(message []byte) {
+func (s *session) keep(message []byte) {
 	if err := s.backlog.add(message); err != nil {
 		s.Feed.Log.Warn("the running copy cannot catch up", "error", err)
 		s.Feed.Record.Status.SetFailure(err)
@@ -196,13 +196,13 @@ func (s *seat) keep(message []byte) {
 }
 
 // mustStop reports whether a TRUNCATE in the open transaction forbids the next copy.
-func (s *seat) mustStop() bool {
+func (s *session) mustStop() bool {
 	c := s.Feed.Record.Known()
 	return s.claimed && !s.Feed.CopyOnTruncate && c.Compared != 0 && c.Hold == "" && !c.Approved && s.stream.current.LSN > c.Last.LSN
 }
 
 // checkTruncated returns the stop of a TRUNCATE that collect has seen.
-func (s *seat) checkTruncated() error {
+func (s *session) checkTruncated() error {
 	s.stream.mutex.Lock()
 	defer s.stream.mutex.Unlock()
 	if s.truncated.LSN == 0 {
@@ -214,7 +214,7 @@ func (s *seat) checkTruncated() error {
 
 // limit returns how much of a position the source may be told. The slot keeps a TRUNCATE until the
 // feed has stored its hold.
-func (s *seat) limit(position pglogrepl.LSN) pglogrepl.LSN {
+func (s *session) limit(position pglogrepl.LSN) pglogrepl.LSN {
 	if s.pinned != 0 && s.Feed.Record.Known().Hold == "" {
 		return min(position, s.pinned)
 	}
