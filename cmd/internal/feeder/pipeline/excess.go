@@ -2,24 +2,16 @@ package pipeline
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"regexp"
-	"strconv"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/internal/base/subjectlimit"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // A row beyond the limit of its subject is a bad row. Only the cluster knows how many reports a
 // subject has, so a batch learns of the limit when a write is rejected.
-
-// The rejections have no codes of their own, and the same texts in all releases.
-var (
-	tooManyReports  = regexp.MustCompile(`subject (".*") would have (\d+) rows, at most`)
-	tooManyVersions = regexp.MustCompile(`subject ".*" would have (more than )?\d+ dated versions`)
-)
 
 // reviewExcess forgets the skipped rows that some changes replace or remove. If the changes free a
 // place in a full subject, it requires a copy, because only the source has the skipped rows.
@@ -46,19 +38,12 @@ func (b *Batch) reviewExcess(ctx context.Context, changes []Change) error {
 // makeRoom handles the failure of w, which has the first of some changes. If a subject is full, it
 // returns the changes that remain to be written, and otherwise the failure.
 func (b *Batch) makeRoom(ctx context.Context, changes []Change, w *protocol.FeedWrite, failure error) ([]Change, error) {
-	if !errors.Is(failure, protocol.ErrBadRequest) {
-		return nil, failure
-	}
-	if tooManyVersions.MatchString(failure.Error()) { // a copy skips them
+	limit := fault.LimitOf(failure)
+	if limit == subjectlimit.Versions { // a copy skips them
 		return nil, b.session.RequireCopy(ctx, fmt.Errorf("%w: %w", fault.ErrRestart, fault.Retry(failure)))
 	}
-	match := tooManyReports.FindStringSubmatch(failure.Error())
-	if match == nil {
-		return nil, failure
-	}
-	subject, badName := strconv.Unquote(match[1])
-	stored, badCount := strconv.Atoi(match[2])
-	if badName != nil || badCount != nil {
+	subject, stored, full := subjectlimit.ParseReports(limit)
+	if !full {
 		return nil, failure
 	}
 	for i := range w.Put.Reports {

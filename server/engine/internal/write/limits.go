@@ -1,6 +1,7 @@
 package write
 
 import (
+	"github.com/kamaitachi/kamaitachi/internal/base/subjectlimit"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
@@ -19,7 +20,7 @@ func checkAttributeLimits(s *protocol.Subject, versions []protocol.SubjectVersio
 	case tags > protocol.MaxTags:
 		return validate.BadRequest("subject %q would have %d tags, at most %d are allowed", s.Key, tags, protocol.MaxTags)
 	case len(versions) > protocol.MaxVersions:
-		return validate.BadRequest("subject %q would have %d dated versions, at most %d are allowed", s.Key, len(versions), protocol.MaxVersions)
+		return subjectFull(subjectlimit.Versions, "subject %q would have %d dated versions, at most %d are allowed", s.Key, len(versions), protocol.MaxVersions)
 	}
 	return nil
 }
@@ -122,8 +123,16 @@ func checkVersions(rt *model.Root, p *protocol.PutSubjects) error {
 			}
 		}
 		if dated[u.Key]++; dated[u.Key] > protocol.MaxVersions {
-			return validate.BadRequest("subject %q would have more than %d dated versions", u.Key, protocol.MaxVersions)
+			return subjectFull(subjectlimit.Versions, "subject %q would have more than %d dated versions", u.Key, protocol.MaxVersions)
 		}
 	}
 	return nil
+}
+
+// subjectFull returns a rejection with a detail of package subjectlimit. Feeders up to 0.4.0
+// parse the message instead, so its wording must stay.
+func subjectFull(detail, format string, args ...any) error {
+	err := protocol.Errorf(protocol.CodeBadRequest, format, args...)
+	err.Detail = detail
+	return err
 }

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/subjectlimit"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
 // Only the owner knows whether a subject of a split table has room for more reports, so the limit
@@ -111,7 +111,7 @@ func CheckRoom(rt *model.Root, slot int, key string, incoming int) error {
 
 func checkRows(key string, rows int) error {
 	if rows > protocol.MaxSubjectRows {
-		return validate.BadRequest("subject %q would have %d rows, at most %d are allowed", key, rows, protocol.MaxSubjectRows)
+		return subjectFull(subjectlimit.Reports(key, rows), "subject %q would have %d rows, at most %d are allowed", key, rows, protocol.MaxSubjectRows)
 	}
 	return nil
 }
