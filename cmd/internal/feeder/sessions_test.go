@@ -18,15 +18,9 @@ import (
 
 // A new session would find that a copy is required, and copy the truncated table.
 func TestAStopOutranksASimultaneousRestart(t *testing.T) {
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	log, all := slog.New(slog.DiscardHandler), &group{}
 	node, err := server.Open(server.Options{Dir: t.TempDir(), Listen: "127.0.0.1:0", Logger: log})
-	must(err)
+	must(t, err)
 	defer node.Close()
 	sdk, err := client.Connect(t.Context(), client.Options{Addresses: []string{node.Addr().String()},
 		Trace: func(_ context.Context, op protocol.Op) (string, func(client.RequestStats)) {
@@ -35,15 +29,15 @@ func TestAStopOutranksASimultaneousRestart(t *testing.T) {
 			}
 			return "", nil
 		}})
-	must(err)
+	must(t, err)
 	defer sdk.Close()
 	o := pipeline.Options{Name: "fin", Definition: record.Definition{From: "reports"}, Heartbeat: time.Hour}
 	o.Database, err = sqldb.Parse("postgres://app@db/market") // it is never read
-	must(err)
+	must(t, err)
 	f, err := Open(Options{Options: o}, sdk, log, nil)
-	must(err)
+	must(t, err)
 	w, err := f.Record.Claim(t.Context(), "", nil)
-	must(err)
+	must(t, err)
 	all.sessions = []*pipeline.Session{{Writer: w, Feed: f}}
 	truncated := fault.Stopf("truncated")
 	if err := all.Supervise(t.Context(), func(ctx context.Context) error { return w.RequireCopy(ctx, truncated) }); !errors.Is(err, truncated) {

@@ -63,6 +63,7 @@ var wallClocks = []Exception{
 	{"cmd/internal/feeder/source/replication/audit.go", "the time of the last comparison, which outlives the process"},
 	{"cmd/internal/feeder/source/replication/evidence.go", "compares times of the source with each other"},
 	{"cmd/internal/feeder/source/sqlsource/statements.go", "watermarks, which are data"},
+	{"cmd/internal/feeder/source/memory/memory.go", "the clock of a source, which is data"},
 	{"cmd/internal/feeder/source/polling/watermark.go", "watermarks, which are data"},
 	{"cmd/internal/feeder/source/replication/messages.go", "the time of a commit at the source, which is data"},
 	{"cmd/internal/feeder/quotebook/ledger.go", "whether the time of a quote is in the future"},

@@ -77,6 +77,7 @@ var guards = []guard{
 	{Module + "/cmd/...", nil, false, "libraries do not import programs"},
 	{Module + "/cmd/internal/cli", []string{"cmd/kamaitachi/...", "cmd/internal/querytest"}, false, "it links every command"},
 	{Module + "/server/engine/internal/screen", []string{"server/engine"}, false, "writes and derived views do not depend on screens"},
+	{Module + "/cmd/internal/feeder/source/memory", nil, true, "test support is not linked into programs"},
 	{Module + "/internal/test/...", nil, true, "test support is not linked into programs"},
 	{Module + "/internal/cluster/transport", []string{"client/...", "gateway/...", "internal/cluster/...", "cmd/internal/daemon/..."}, true,
 		"only proxies bypass the SDK"},

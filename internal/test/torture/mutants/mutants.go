@@ -26,7 +26,7 @@ const (
 )
 
 // mutants are all mutants. One program has all of them, and is one at a time.
-var mutants = slices.Concat(known, unseen)
+var mutants = slices.Concat(known, unseen, ofFeeds)
 
 // known are the mutants of promises, and of defects that were mended.
 var known = []mutant{
