@@ -6,13 +6,16 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"time"
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotebook"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/polling"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/sqlsource"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/importing"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
@@ -20,12 +23,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Options configure one feed. Open sets Mapping, Table, LikelyTable, OnCopy and Log.
+// Options configure one feed. Open sets Mapping, Origin, Table, LikelyTable, OnCopy and Log.
 type Options struct {
 	pipeline.Options
 	TableName string // or its number
 	Series    string // of a new table
 	Layout    importing.Layout
+	QuotePoll time.Duration // between polls of the quotes; 0 = the default
 }
 
 // Reporter receives the results of a feed's copies.
@@ -46,6 +50,7 @@ func Open(o Options, c *client.Client, log *slog.Logger, report Reporter) (f *pi
 		return nil, err
 	}
 	remote := &destination.Remote{Client: c}
+	o.Origin = sqlsource.New(o.Database)
 	o.Log = log.With("feed", o.Name)
 	o.Table = func(ctx context.Context) (protocol.Table, error) { return o.table(ctx, remote) }
 	if o.ID == "" && !o.Members {
@@ -55,7 +60,10 @@ func Open(o Options, c *client.Client, log *slog.Logger, report Reporter) (f *pi
 		report.Copied(f, t, sum)
 		return importing.OfferFormulas(ctx, report, definer{remote, w}, o.Name, t.Name, o.Mapping.Formulas())
 	}
-	if f, err = pipeline.New(o.Options, record.Cluster{Client: c, Retry: destination.Patiently}); err != nil {
+	if f, err = pipeline.New(o.Options, record.Cluster{Client: c, Retry: destination.Patiently}); err == nil {
+		err = quotebook.Attach(f, o.QuotePoll)
+	}
+	if err != nil {
 		return nil, command.UsageError("%v", err)
 	}
 	return f, nil
@@ -100,21 +108,25 @@ func Run(ctx context.Context, feeds []*pipeline.Feed, log *slog.Logger) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	polling.ShareBudgets(feeds)
-	all := &roster{feeds: feeds, stop: cancel}
+	var verdict error
+	block := stopWhenAllBlocked(feeds, func(reasons error) {
+		verdict = reasons
+		cancel()
+	})
 	var running sync.WaitGroup
 	for _, g := range groupsOf(feeds, log) {
-		g.roster = all
+		g.block = block
 		running.Go(func() { g.run(ctx) })
 	}
 	running.Wait()
-	return all.result()
+	return verdict
 }
 
 // Check makes every check of Run, and changes nothing. It passes what a copy of each feed would
 // change to compared.
 func Check(ctx context.Context, feeds []*pipeline.Feed, log *slog.Logger, compared func(name string, sum *importer.MirrorSummary)) error {
 	for _, g := range groupsOf(feeds, log) {
-		if err := g.source.Check(ctx); err != nil {
+		if err := g.method.Check(ctx); err != nil {
 			return err
 		}
 	}
@@ -124,7 +136,7 @@ func Check(ctx context.Context, feeds []*pipeline.Feed, log *slog.Logger, compar
 			return fmt.Errorf("%s: %w", f.Name, err)
 		}
 		compared(f.Name, sum)
-		if sum.NeedsYes() && !f.MayRemoveMost() {
+		if sum.NeedsYes() && !f.Holds.MayRemoveMost() {
 			return fmt.Errorf("%s: %w, so a copy needs -yes", f.Name, importer.ErrMassRemoval)
 		}
 	}

@@ -7,11 +7,13 @@ import (
 	"log/slog"
 	mathrand "math/rand/v2"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/follow"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/polling"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/replication"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
@@ -36,16 +38,24 @@ func (b *backoff) wait(ctx context.Context, progress bool, limit time.Duration) 
 }
 
 // group is feeds that one feeder must own together: those that share a replication slot, or polled
-// feeds that share their subjects.
+// feeds that share their subjects. It is a follow.Group.
 type group struct {
 	feeds    []*pipeline.Feed // those with an ID column are first
 	lead     *pipeline.Feed   // the first feed, which has the options that all share
-	source   source.Source
-	reach    func(context.Context) error // tests the route to the source
+	method   follow.Method
 	log      *slog.Logger
-	roster   *roster
-	alliance *alliance
-	standbys int // how often the slot may have been left to a dead connection
+	block    func(*pipeline.Feed, error) // notes that a feed needs an operator
+	standbys int                         // how often the slot may have been left to a dead connection
+
+	related  []*pipeline.Feed                        // of other groups, with the same subjects: see fencing.go
+	yieldsTo *group                                  // the replicated group of those feeds, if this group polls
+	refence  atomic.Pointer[context.CancelCauseFunc] // restart, as of the last fenceRelated
+
+	// The rest belongs to the current call of follow.
+	sessions   []*pipeline.Session
+	cancel     context.CancelCauseFunc // ends Supervise
+	restart    context.CancelCauseFunc // like cancel, but it also works before Supervise
+	background sync.WaitGroup
 }
 
 // groupsOf divides feeds into groups. A feed and the feed that it references must have the same
@@ -68,10 +78,9 @@ func groupsOf(feeds []*pipeline.Feed, log *slog.Logger) (groups []*group) {
 		groups = append(groups, byKey[key])
 	}
 	for _, g := range groups {
-		g.reach = g.lead.Database.Reach
-		g.openSource()
+		g.chooseMethod()
 	}
-	ally(groups)
+	relate(groups)
 	return groups
 }
 
@@ -80,11 +89,11 @@ func subjectsFirst(feeds []*pipeline.Feed) []*pipeline.Feed {
 	return slices.SortedStableFunc(slices.Values(feeds), func(a, b *pipeline.Feed) int { return min(len(b.ID), 1) - min(len(a.ID), 1) })
 }
 
-func (g *group) openSource() {
+func (g *group) chooseMethod() {
 	if g.lead.Poll > 0 {
-		g.source = polling.New(g.feeds)
+		g.method = polling.New(g.feeds)
 	} else {
-		g.source = replication.New(g.feeds, g.log)
+		g.method = replication.New(g.feeds, g.log)
 	}
 }
 
@@ -96,8 +105,8 @@ func (g *group) run(ctx context.Context) {
 		began, advances, claims, limit := time.Now(), g.advances(), g.claims(), maxBackoff
 		switch err := g.follow(ctx); {
 		case ctx.Err() != nil:
-		case errors.Is(err, fault.ErrTakenOver) && g.lead.Configured():
-			if g.alliance != nil { // the group may have claimed its feeds before it lost its allies
+		case errors.Is(err, fault.ErrTakenOver) && g.lead.Policy.Leases:
+			if len(g.related) > 0 { // the group may have claimed its feeds before it lost the related feeds
 				g.release(ctx)
 			}
 			g.stepDown()
@@ -137,9 +146,9 @@ func (g *group) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx, restart := context.WithCancelCause(ctx)
-	defer restart(nil)
-	return g.whileReachable(ctx, func(ctx context.Context) error { return g.source.Follow(ctx, &team{group: g, restart: restart}) })
+	ctx, g.restart = context.WithCancelCause(ctx)
+	defer g.restart(nil)
+	return g.whileReachable(ctx, func(ctx context.Context) error { return g.method.Follow(ctx, g) })
 }
 
 // report reports an error that has ended all sessions, and returns the longest wait before a retry.
@@ -147,9 +156,9 @@ func (g *group) follow(ctx context.Context) error {
 func (g *group) report(ctx context.Context, err error) time.Duration {
 	limit := maxBackoff
 	for _, f := range g.feeds {
-		f.SetBusy(false)
+		f.Health.SetBusy(false)
 		if cmp.Or(fault.Feed(err), f.Name) == f.Name {
-			limit = min(limit, g.roster.report(ctx, f, err))
+			limit = min(limit, g.reportFeed(ctx, f, err))
 		}
 	}
 	return limit
@@ -160,6 +169,6 @@ func (g *group) dismiss(ctx context.Context, err error) {
 	g.report(ctx, err)
 	g.feeds = slices.DeleteFunc(g.feeds, func(f *pipeline.Feed) bool { return cmp.Or(fault.Feed(err), f.Name) == f.Name })
 	if len(g.feeds) > 0 {
-		g.openSource()
+		g.chooseMethod()
 	}
 }

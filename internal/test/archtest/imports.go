@@ -59,6 +59,7 @@ var limits = []limit{
 	{"cmd/internal/daemon/...", []string{"conf", "gateway", "httpcompat", "protocol", "server/...", "internal/..."}, "nodes and gateways link no commands"},
 	{"cmd/internal/feeder/source/...", []string{"protocol", "internal/data/...", "cmd/internal/feeder/..."}, "a feeder writes only through record.Writer"},
 	{"cmd/internal/feeder/pipeline", []string{"protocol", "internal/data/...", "cmd/internal/feeder/..."}, "a feeder writes only through record.Writer"},
+	{"cmd/internal/feeder/quotebook", []string{"protocol", "internal/data/...", "cmd/internal/feeder/..."}, "a feeder writes only through record.Writer"},
 	{"cmd/internal/feeder/subjects", []string{"protocol", "internal/data/..."}, "the directory depends on neither sources nor sessions"},
 	{"internal/test/oracle/...", []string{"protocol"}, "the oracle is written from the docs alone, so that it can check the engine"},
 }
@@ -76,6 +77,7 @@ var guards = []guard{
 	{Module + "/cmd/...", nil, false, "libraries do not import programs"},
 	{Module + "/cmd/internal/cli", []string{"cmd/kamaitachi/...", "cmd/internal/querytest"}, false, "it links every command"},
 	{Module + "/server/engine/internal/screen", []string{"server/engine"}, false, "writes and derived views do not depend on screens"},
+	{Module + "/cmd/internal/feeder/source/memory", nil, true, "test support is not linked into programs"},
 	{Module + "/internal/test/...", nil, true, "test support is not linked into programs"},
 	{Module + "/internal/cluster/transport", []string{"client/...", "gateway/...", "internal/cluster/...", "cmd/internal/daemon/..."}, true,
 		"only proxies bypass the SDK"},

@@ -30,7 +30,7 @@ type Batch struct {
 	attributes attributeChanges
 
 	open    transaction
-	quoted  transaction // its rows of quotes
+	staged  transaction // see StageRows
 	day     int64       // of its commit
 	touched *touched    // by a running comparison; nil = there is none
 	created int         // how many of the plan's new indicators exist
@@ -47,7 +47,7 @@ type Batch struct {
 
 // NewBatch returns an empty batch for rows of a plan.
 func (s *Session) NewBatch(p *Plan) *Batch {
-	s.Feed.note(&s.Cursor, p) // for a cursor of an earlier release
+	s.Feed.Mapper.note(&s.Cursor, p) // for a cursor of an earlier release
 	b := &Batch{session: s, feed: s.Feed, plan: p, mapped: p.attributes(), limit: s.Feed.Record.WriteBytes(), day: p.today(),
 		described: map[string]*protocol.SubjectUpdate{}}
 	b.attributes = attributeChanges{batch: b, unites: s.Feed.UnitesRows(p)}
@@ -57,20 +57,20 @@ func (s *Session) NewBatch(p *Plan) *Batch {
 // SetTime sets the time from whose day the following rows count, if the source has no dates.
 func (b *Batch) SetTime(seconds int64) { b.day = b.plan.Market().Zone.Day(seconds) }
 
-// Take returns the net changes of the rows since the last call. Quotes come first, so that a
-// deleted bar gives way to the quote that its transaction has left.
+// Take returns the net changes of the rows since the last call. Those of the stage come first, so
+// that a deleted report gives way to the provisional report that its transaction has left.
 func (b *Batch) Take() []Change {
-	if quotes := b.quoted.take(); len(quotes) > 0 {
-		return append(quotes, b.open.take()...)
+	if staged := b.staged.take(); len(staged) > 0 {
+		return append(staged, b.open.take()...)
 	}
 	return b.open.take()
 }
 
 // HasPart reports whether the rows since Take are enough to be stored as a part of a transaction.
-func (b *Batch) HasPart() bool { return b.open.bytes+b.quoted.bytes > partBytes }
+func (b *Batch) HasPart() bool { return b.open.bytes+b.staged.bytes > partBytes }
 
 // Overflows reports whether the rows since Take need more memory than a transaction may have.
-func (b *Batch) Overflows() bool { return b.open.bytes+b.quoted.bytes > transactionBytes }
+func (b *Batch) Overflows() bool { return b.open.bytes+b.staged.bytes > transactionBytes }
 
 // Fits reports whether changes of some size fit into one write.
 func (b *Batch) Fits(bytes int) bool { return bytes <= b.limit }
@@ -80,7 +80,7 @@ func (b *Batch) Fits(bytes int) bool { return bytes <= b.limit }
 func (b *Batch) Remove(row *dataset.Row, version uint64) {
 	p, key, rec := b.plan, &b.keyRow, &b.record
 	if b.touched != nil || b.feed.bad.count() > 0 {
-		hash := b.feed.hashOf(row, p.Key)
+		hash := b.feed.Hash.fields(row, p.Key)
 		b.feed.bad.set(hash, "")
 		b.touched.add(touch{row: hash})
 	}
@@ -111,7 +111,7 @@ func (b *Batch) Remove(row *dataset.Row, version uint64) {
 func (b *Batch) report() (r protocol.Report, column int) {
 	r = b.record.Report
 	if b.feed.References != "" { // so that all rows of a report have one identity
-		r.Subject = b.feed.directory.Spelling(r.Subject)
+		r.Subject = b.feed.Keys.directory.Spelling(r.Subject)
 	}
 	r.Subject, r.Type = strings.Clone(r.Subject), cmp.Or(r.Type, b.plan.table.DefaultReportType, protocol.DefaultReportType)
 	if b.feed.DatedBy != "" {
@@ -156,11 +156,11 @@ func (b *Batch) reject(row *dataset.Row, bad *dataset.RowError) error {
 	if bad.Skip {
 		return nil
 	}
-	b.feed.logRejected(bad)
-	hash := b.feed.hashOf(row, b.plan.Key)
+	b.feed.Rejects.Log(bad)
+	hash := b.feed.Hash.fields(row, b.plan.Key)
 	b.feed.bad.add(hash, bad)
 	b.touched.add(touch{row: hash})
-	return b.feed.skip(b.feed.Hash(row), bad)
+	return b.feed.Rejects.skip(b.feed.Hash.Row(row), bad)
 }
 
 // Store writes changes, in several parts if they exceed a write. Only the last part has the new
@@ -172,8 +172,8 @@ func (b *Batch) Store(ctx context.Context, changes []Change, position string, la
 	if err := b.assign(ctx, changes); err != nil {
 		return b.feed.Named(err)
 	}
-	b.feed.warnOfMidnights()
-	return b.feed.Named(b.feed.withKeys(ctx, func() error { return b.store(ctx, changes, position, last) }))
+	b.feed.Warn.ofMidnights()
+	return b.feed.Named(b.feed.Keys.Use(ctx, func() error { return b.store(ctx, changes, position, last) }))
 }
 
 func (b *Batch) store(ctx context.Context, changes []Change, position string, last record.Commit) (err error) {
@@ -191,7 +191,7 @@ func (b *Batch) store(ctx context.Context, changes []Change, position string, la
 	if err != nil {
 		return err
 	}
-	return b.session.Quotes.pass(ctx, changes, func(changes []Change) error { return b.write(ctx, changes, position, last) })
+	return b.session.merge(ctx, changes, func(changes []Change) error { return b.write(ctx, changes, position, last) })
 }
 
 // write stores changes of subjects and of whole reports.
@@ -219,14 +219,22 @@ func (b *Batch) write(ctx context.Context, changes []Change, position string, la
 	return err
 }
 
-// fill moves changes into a write until it is full, and returns the others.
+// fill is pack for the batch, and tells a running audit of the changes.
 func (b *Batch) fill(w *protocol.FeedWrite, changes []Change) []Change {
+	rest := pack(w, b.plan.Columns(), changes, b.limit)
+	for i := range len(changes) - len(rest) {
+		b.touched.addChange(&changes[i])
+	}
+	return rest
+}
+
+// pack moves up to limit bytes of changes into a write, and returns the others.
+func pack(w *protocol.FeedWrite, columns []string, changes []Change, limit int) []Change {
 	for i, bytes := 0, 0; i < len(changes); i++ {
 		c := &changes[i]
-		if bytes += c.size(); bytes > b.limit && i > 0 {
+		if bytes += c.size(); bytes > limit && i > 0 {
 			return changes[i:]
 		}
-		b.touched.addChange(c)
 		switch r := &c.report; {
 		case c.subject != nil && c.removes:
 			w.Subjects = append(w.Subjects, c.subject.Cleared())
@@ -235,7 +243,7 @@ func (b *Batch) fill(w *protocol.FeedWrite, changes []Change) []Change {
 		case c.removes:
 			w.Remove(r.Subject, r.ReportDate, r.Type, r.DeclareDate)
 		default:
-			w.Put.IDs, w.Put.Reports = b.plan.Columns(), append(w.Put.Reports, *r)
+			w.Put.IDs, w.Put.Reports = columns, append(w.Put.Reports, *r)
 		}
 	}
 	return nil

@@ -2,38 +2,16 @@ package pipeline
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"hash/maphash"
-	"regexp"
-	"strconv"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
+	"github.com/kamaitachi/kamaitachi/internal/base/subjectlimit"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // A row beyond the limit of its subject is a bad row. Only the cluster knows how many reports a
 // subject has, so a batch learns of the limit when a write is rejected.
-
-// The rejections have no codes of their own, and the same texts in all releases.
-var (
-	tooManyReports  = regexp.MustCompile(`subject (".*") would have (\d+) rows, at most`)
-	tooManyVersions = regexp.MustCompile(`subject ".*" would have (more than )?\d+ dated versions`)
-)
-
-// noteExcess adds a row to some bad rows, and returns its hash.
-func (f *Feed) noteExcess(bad *badRows, e importer.Excess) uint64 {
-	f.logRejected(e)
-	row := maphash.Comparable(f.seed, (&Change{report: e.Report}).identity())
-	bad.set(row, e.Error())
-	if bad.full == nil {
-		bad.full = map[string]bool{}
-	}
-	bad.full[strings.Clone(e.Report.Subject)] = true
-	return row
-}
 
 // reviewExcess forgets the skipped rows that some changes replace or remove. If the changes free a
 // place in a full subject, it requires a copy, because only the source has the skipped rows.
@@ -44,7 +22,7 @@ func (b *Batch) reviewExcess(ctx context.Context, changes []Change) error {
 	}
 	for i := 0; i < len(changes) && len(bad.full) > 0; i++ {
 		id := changes[i].identity()
-		row := maphash.Comparable(b.feed.seed, id)
+		row := b.feed.Hash.report(id)
 		switch {
 		case !bad.full[id.subject]:
 		case bad.reasons[row] != "":
@@ -60,19 +38,12 @@ func (b *Batch) reviewExcess(ctx context.Context, changes []Change) error {
 // makeRoom handles the failure of w, which has the first of some changes. If a subject is full, it
 // returns the changes that remain to be written, and otherwise the failure.
 func (b *Batch) makeRoom(ctx context.Context, changes []Change, w *protocol.FeedWrite, failure error) ([]Change, error) {
-	if !errors.Is(failure, protocol.ErrBadRequest) {
-		return nil, failure
-	}
-	if tooManyVersions.MatchString(failure.Error()) { // a copy skips them
+	limit := fault.LimitOf(failure)
+	if limit == subjectlimit.Versions { // a copy skips them
 		return nil, b.session.RequireCopy(ctx, fmt.Errorf("%w: %w", fault.ErrRestart, fault.Retry(failure)))
 	}
-	match := tooManyReports.FindStringSubmatch(failure.Error())
-	if match == nil {
-		return nil, failure
-	}
-	subject, badName := strconv.Unquote(match[1])
-	stored, badCount := strconv.Atoi(match[2])
-	if badName != nil || badCount != nil {
+	subject, stored, full := subjectlimit.ParseReports(limit)
+	if !full {
 		return nil, failure
 	}
 	for i := range w.Put.Reports {
@@ -122,7 +93,7 @@ func (b *Batch) fit(ctx context.Context, changes []Change, room int) (removals, 
 		from, to = min(from, changes[i].report.ReportDate), max(to, changes[i].report.ReportDate)
 	}
 	stored := map[identity]bool{}
-	err = b.feed.eachStored(ctx, b.plan, changes, from, to, func(r protocol.Report) { stored[(&Change{report: r}).identity()] = true })
+	err = b.feed.stored.each(ctx, b.plan, changes, from, to, func(r protocol.Report) { stored[(&Change{report: r}).identity()] = true })
 	if err != nil {
 		return nil, nil, err
 	}
@@ -144,9 +115,9 @@ func (b *Batch) fit(ctx context.Context, changes []Change, room int) (removals, 
 			puts = append(puts, c)
 		default:
 			excess := importer.Excess{Report: c.report}
-			row := b.feed.noteExcess(&b.feed.bad, excess)
+			row := b.feed.Rejects.noteExcess(&b.feed.bad, excess)
 			b.touched.add(touch{row: row})
-			if err := b.feed.skip(row, excess); err != nil {
+			if err := b.feed.Rejects.skip(row, excess); err != nil {
 				return nil, nil, b.session.Suspend(ctx, err)
 			}
 		}

@@ -7,18 +7,16 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"hash/maphash"
 	"log/slog"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/budget"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/hiding"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/quotes"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/policy"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/subjects"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
@@ -30,6 +28,7 @@ type Options struct {
 	Name string
 	record.Definition
 	Mapping *dataset.Mapping // of Map and Words; nil = canonical
+	Origin  source.Source    // reads the rows of Database
 
 	// Table returns the destination as it is now, or as it will be created.
 	Table func(context.Context) (protocol.Table, error)
@@ -38,7 +37,6 @@ type Options struct {
 
 	Poll      time.Duration // between polls; 0 = logical replication
 	PollLoad  budget.Share  // of all polls of the source
-	QuotePoll time.Duration // between polls of the quotes
 	Compare   time.Duration // between full comparisons; with replication, 0 = none
 	Overlap   string        // how far before the watermark a poll starts; "" = the default
 	Heartbeat time.Duration // between status writes, and between checks of the source's catalog
@@ -50,73 +48,65 @@ type Options struct {
 	// OnCopy is called after a copy that the cursor required. May be nil.
 	OnCopy func(context.Context, *record.Writer, *protocol.Table, *importer.MirrorSummary) error
 	Log    *slog.Logger
+
+	// Stage may be set on the Feed until its first use; nil = rows go straight to the writer.
+	Stage Stage
+}
+
+// Relation returns the rows that the feed reads from Origin.
+func (o *Options) Relation() source.Relation {
+	return source.Relation{Table: o.From, Query: o.Mapping.Form().Query}
 }
 
 // Feed is the state of one feed that outlives its sessions.
 type Feed struct {
 	Options
 	Record *record.Record
+	Policy *policy.Policy
 	Budget *budget.Budget // of PollLoad, which the feeds of a source share
 
-	query      string                    // of all rows
-	mapping    string                    // the text of Map, for fingerprints
-	directory  *subjects.Directory       // nil = the rows name their subjects
-	referenced *Feed                     // that of References; nil in a comparison of one feed
-	aliases    map[string]string         // the name under which a column is read, by its name in the source
-	busySince  atomic.Pointer[time.Time] // see SetBusy
-	blocker    atomic.Pointer[error]     // see Block
-	bad        badRows
-	repeats    repeats
-	sharing    sharing
-	times      timesSeen
-	warned     sync.Map
-	tolerated  []string // the conditions that this session has found: see Tolerate
+	Mapper    Mapper
+	Keys      Keys
+	Health    Health
+	Holds     Holds
+	Rejects   Rejects
+	Tolerance Tolerance
+	Hash      Hasher
+	Warn      Warnings
 
-	quoteColumns []quotes.Column // nil = the feed has no quotes
-	badQuotes    skippedQuotes
+	bad     badRows
+	repeats repeats
+	sharing sharing
+	losses  losses
+	stored  contents
 
 	hider    *hiding.Hider // nil without HideMissing
 	yesSpent bool          // -yes no longer lets the feed hide most subjects
-
-	seed maphash.Seed // of the hashes of rows
-	// skipped has the hashes of the bad rows among changes, at most MaxErrors + 1. Polls and
-	// new sessions read rows again, and each must count once.
-	skipped map[uint64]bool
 }
 
 // New returns a feed, or why its options are invalid.
 func New(o Options, cluster record.Cluster) (*Feed, error) {
-	query, err := o.Database.Statement(o.From, o.Mapping.Form().Query)
-	if err != nil {
-		return nil, err
-	}
-	mapping, err := dataset.MappingText(o.Map)
-	if err != nil {
-		return nil, err
-	}
-	if err := o.Validate(); err != nil {
-		return nil, err
-	}
-	if _, key := o.Mapping.SubjectColumn(); o.References != "" && key("1") != "1" {
-		return nil, fmt.Errorf("the subject column has IDs, so pad and prefix belong to the feed %s", o.References)
-	}
-	f := &Feed{Options: o, query: query, mapping: string(mapping), seed: maphash.MakeSeed(), skipped: map[uint64]bool{}}
-	Introduce([]*Feed{f})
-	if f.aliases, err = parseAliases(o.Alias); err != nil {
-		return nil, err
-	}
-	if o.Quotes != (quotes.Options{}) {
-		if f.quoteColumns, err = o.Quotes.Parse(); err != nil {
-			return nil, err
-		}
-	}
+	f := &Feed{Options: o, Hash: Hasher{maphash.MakeSeed()}, Warn: Warnings{log: o.Log}}
 	f.Record = record.New(record.Options{Name: o.Name, Definition: &f.Definition, Heartbeat: o.Heartbeat, Log: o.Log, Cluster: cluster})
+	f.Policy = f.Record.Policy
+	f.Mapper = Mapper{o: &f.Options, record: f.Record, warn: &f.Warn}
+	if err := f.Mapper.init(); err != nil {
+		return nil, err
+	}
+	f.stored = contents{f.Record}
+	f.losses = losses{o: &f.Options, record: f.Record, mapper: &f.Mapper}
+	f.sharing = sharing{o: &f.Options, record: f.Record, mapper: &f.Mapper}
+	Introduce([]*Feed{f})
+	f.Holds = Holds{o: &f.Options, record: f.Record, digest: f.Mapper.digest}
+	f.Rejects = Rejects{limit: o.MaxErrors, log: o.Log, record: f.Record, holds: &f.Holds, hash: &f.Hash, skipped: map[uint64]bool{}}
+	f.Tolerance = Tolerance{record: f.Record, warn: &f.Warn}
 	if o.ID != "" || o.References != "" {
-		f.directory = subjects.NewDirectory(cmp.Or(o.References, o.Name), f.Record.Subjects)
-		f.directory.Profiles, f.directory.Warn = f.storedProfiles, f.WarnOnce
+		f.Keys = Keys{directory: subjects.NewDirectory(cmp.Or(o.References, o.Name), f.Record.Subjects), assigns: o.ID != ""}
+		f.Keys.directory.Profiles, f.Keys.directory.Warn = f.stored.profiles, f.Warn.Once
+		f.Mapper.keyTag = f.Keys.directory.KeyTag()
 	}
 	if o.HideMissing && o.ID != "" {
-		f.hider = hiding.New(hiding.Options{Feed: o.Name, List: f.Record.Subjects, Directory: f.directory, Peers: f.Record.HidingPeers, Log: o.Log})
+		f.hider = hiding.New(hiding.Options{Feed: o.Name, List: f.Record.Subjects, Directory: f.Keys.directory, Peers: f.Record.HidingPeers, Log: o.Log})
 	}
 	return f, nil
 }
@@ -124,29 +114,22 @@ func New(o Options, cluster record.Cluster) (*Feed, error) {
 // Begin prepares the feed for a new session, before its source is checked.
 func (f *Feed) Begin() {
 	f.Record.Status.FallBehind(time.Now())
-	f.tolerated = nil
-	f.SetBusy(true)
-	f.ExpireSubjects()
+	f.Tolerance.found = nil
+	f.Health.SetBusy(true)
+	f.Keys.Expire()
 }
 
 // IsNew reports whether the feed has never read its source as it is defined now.
 func (f *Feed) IsNew() bool {
-	return (f.Configured() || !f.Record.Claimed()) && f.Record.Known().Definition != f.digest()
+	return (f.Policy.FailsAlone || !f.Record.Claimed()) && f.Record.Known().Definition != f.Mapper.digest
 }
 
 // Named adds the name of the feed to an error, if the process may run other feeds too.
 func (f *Feed) Named(err error) error {
-	if !f.Configured() {
+	if !f.Policy.FailsAlone {
 		return err
 	}
 	return fault.OfFeed(f.Name, err)
-}
-
-// WarnOnce logs a warning that every session would repeat.
-func (f *Feed) WarnOnce(text string) {
-	if _, done := f.warned.LoadOrStore(text, true); !done {
-		f.Log.Warn(text)
-	}
 }
 
 // Verify compares the whole source with the table, and writes nothing.
@@ -155,7 +138,7 @@ func (f *Feed) Verify(ctx context.Context) (*importer.MirrorSummary, error) {
 		return nil, err
 	}
 	if f.Record.Known().Tolerated.Has(RowSecurity) {
-		f.Tolerate(RowSecurity, "row-level security may hide rows from this comparison")
+		f.Tolerance.Tolerate(RowSecurity, "row-level security may hide rows from this comparison")
 	}
 	if err := f.previewSubjects(ctx); err != nil {
 		return nil, err
@@ -165,7 +148,7 @@ func (f *Feed) Verify(ctx context.Context) (*importer.MirrorSummary, error) {
 		return nil, err
 	}
 	defer r.Close()
-	if f.HasQuotes() {
+	if f.Stage != nil {
 		r.newest = map[string]int64{}
 	}
 	returned := map[string]bool{}
@@ -174,14 +157,8 @@ func (f *Feed) Verify(ctx context.Context) (*importer.MirrorSummary, error) {
 	if err == nil {
 		err = f.verifyHiding(ctx, returned, sum)
 	}
-	if err != nil {
+	if err != nil || f.Stage == nil {
 		return sum, err
 	}
-	return sum, f.verifyQuotes(ctx, r, sum)
-}
-
-// MayRemoveMost reports whether the next copy may remove more than half of the table.
-func (f *Feed) MayRemoveMost() bool {
-	c := f.Record.Known()
-	return f.Yes || c.Approved || c.Trusted && c.Definition == f.digest()
+	return sum, f.Stage.Verify(ctx, r.Plan, r.newest, sum)
 }

@@ -3,11 +3,11 @@ package pipeline
 import (
 	"context"
 	"errors"
-	"hash/maphash"
 	"io"
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
@@ -33,7 +33,7 @@ type Reader struct {
 }
 
 // Read starts a query of the source. The caller closes the reader.
-func (f *Feed) Read(ctx context.Context, q sqldb.Query) (*Reader, error) {
+func (f *Feed) Read(ctx context.Context, q source.Query) (*Reader, error) {
 	rows, err := f.startQuery(ctx, q)
 	if err != nil {
 		return nil, err
@@ -41,19 +41,19 @@ func (f *Feed) Read(ctx context.Context, q sqldb.Query) (*Reader, error) {
 	return f.newReader(ctx, rows)
 }
 
-func (f *Feed) startQuery(ctx context.Context, q sqldb.Query) (*sqldb.Rows, error) {
-	q.Unfiltered = f.Slot != "" && (q.Snapshot != "" || !slices.Contains(f.tolerated, RowSecurity))
+func (f *Feed) startQuery(ctx context.Context, q source.Query) (*sqldb.Rows, error) {
+	q.Unfiltered = f.Slot != "" && (q.Snapshot != "" || !f.Tolerance.hidesRows())
 	q.MayRound = func(column string) bool {
-		return f.Tolerate("float "+column, "the FLOAT column "+column+" has only six digits without a prepared statement; cast it to DOUBLE")
+		return f.Tolerance.Tolerate("float "+column, "the FLOAT column "+column+" has only six digits without a prepared statement; cast it to DOUBLE")
 	}
-	return f.Database.Read(ctx, q)
+	return f.Origin.Read(ctx, f.Relation(), q)
 }
 
 // newReader takes over a result, and closes it after an error.
 func (f *Feed) newReader(ctx context.Context, rows *sqldb.Rows) (*Reader, error) {
-	p, err := f.NewPlan(ctx, rows.Columns)
+	p, err := f.Mapper.NewPlan(ctx, rows.Columns)
 	if err == nil && f.References == "" {
-		err = rows.KeepStoredCodes(ctx, f.Mapping, f.Record.Subjects, f.WarnOnce)
+		err = rows.KeepStoredCodes(ctx, f.Mapping, f.Record.Subjects, f.Warn.Once)
 	}
 	if err != nil {
 		return nil, errors.Join(err, rows.Close())
@@ -61,40 +61,55 @@ func (f *Feed) newReader(ctx context.Context, rows *sqldb.Rows) (*Reader, error)
 	return &Reader{Plan: p, feed: f, rows: rows}, nil
 }
 
+// Describe returns the plan of the source without reading its rows.
+func (f *Feed) Describe(ctx context.Context) (*Plan, error) {
+	r, err := f.Read(ctx, source.Query{NoRows: true})
+	if err != nil {
+		return nil, err
+	}
+	r.Close()
+	return r.Plan, nil
+}
+
+// Inspect is Describe, and also finds out how IDs compare, and which columns have vanished.
+func (f *Feed) Inspect(ctx context.Context) (*Plan, error) {
+	p, err := f.Describe(ctx)
+	if err == nil {
+		err = f.inspectIDs(ctx, p)
+	}
+	if err == nil {
+		err = f.losses.check(ctx, p)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
 // ReadAll reads all rows, in an exported snapshot unless that is "". The values of a report in long
 // format arrive together.
 func (f *Feed) ReadAll(ctx context.Context, snapshot string) (*Reader, error) {
-	sql := f.query
+	q := source.Query{Snapshot: snapshot}
 	if f.Mapping.IsLong() {
 		p, err := f.Describe(ctx)
 		if err != nil {
 			return nil, err
 		}
-		sql = f.Subquery() + f.orderBy(p)
+		q.Adjacent = p.adjacent()
 	}
-	return f.Read(ctx, sqldb.Query{SQL: sql, Snapshot: snapshot})
+	return f.Read(ctx, q)
 }
 
-// orderBy returns the clause that brings the rows of each report in long format together; "" for
-// other formats. Bytes separate the texts that a collation takes for equal. The collation still
-// comes first: it can use an index, and keeps the spellings of an ID adjacent.
-func (f *Feed) orderBy(p *Plan) string {
-	if !p.IsLong() {
-		return ""
+// adjacent returns the columns that bring the rows of each report in long format together; nil for
+// other formats.
+func (p *Plan) adjacent() []sqldb.Column {
+	switch {
+	case !p.IsLong():
+		return nil
+	case p.Market().Zone.Given(): // see longDaysReader
+		return p.columnsAt(slices.Concat(p.subject, p.Key))
 	}
-	fields := p.Key
-	if p.Market().Zone.Given() { // see longDaysReader
-		fields = slices.Concat(p.subject, p.Key)
-	}
-	var order []string
-	for _, c := range p.columnsAt(fields) {
-		name := f.Database.Quote(c.Name)
-		order = append(order, name)
-		if c.Kind == sqldb.Text {
-			order = append(order, f.Database.Bytes(name))
-		}
-	}
-	return " ORDER BY " + strings.Join(order, ", ")
+	return p.columnsAt(p.Key)
 }
 
 // Close ends the query.
@@ -118,15 +133,15 @@ func (r *Reader) Next(rec *dataset.Record) error {
 		return err
 	}
 	if bad := r.convert(&r.Row, rec); bad != nil {
-		r.bad.add(r.feed.hashOf(&r.Row, r.Key), bad)
+		r.bad.add(r.feed.Hash.fields(&r.Row, r.Key), bad)
 		if !bad.Skip {
 			r.scope.noteBadRow()
 		}
 		return bad
 	}
-	r.feed.times.add(rec.Timing)
+	r.feed.Warn.times.add(rec.Timing)
 	id := rec.Report.Subject
-	if d := r.feed.directory; d != nil {
+	if d := r.feed.Keys.directory; d != nil {
 		rec.Report.Subject = d.Key(rec.Report.Subject)
 		rec.Attributes.Key = rec.Report.Subject
 	}
@@ -156,25 +171,4 @@ func (r *Reader) source(ctx context.Context) dataset.Source {
 		return &undatedReader{Reader: r, ctx: ctx, places: map[string]int{}}
 	}
 	return r
-}
-
-// hashOf returns the hash of some fields of a row.
-func (f *Feed) hashOf(row *dataset.Row, fields []int) (hash uint64) {
-	for _, i := range fields {
-		hash = f.Mix(hash, row.Fields[i])
-	}
-	return hash
-}
-
-// Hash returns the hash of a whole row.
-func (f *Feed) Hash(row *dataset.Row) (hash uint64) {
-	for _, field := range row.Fields {
-		hash = f.Mix(hash, field)
-	}
-	return hash
-}
-
-// Mix adds a value to a hash.
-func (f *Feed) Mix(hash uint64, value []byte) uint64 {
-	return maphash.Comparable(f.seed, [2]uint64{hash, maphash.Bytes(f.seed, value)})
 }

@@ -10,12 +10,16 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Session is a feed from its claim until an error of its whole group.
+// Session is a feed from the check of its source until an error of its whole group. A feed that
+// fails alone makes several attempts within one session.
 type Session struct {
-	*record.Writer
-	Feed *Feed
-	// Quotes is set by OpenQuotes; nil = the feed has none.
-	Quotes *QuoteBook
+	*record.Writer // nil until Claim
+	Feed           *Feed
+	Plan           *Plan // of the first check; nil = that has failed
+	Err            error // why the feed cannot start with the others
+
+	// Merger is set by the feed's Stage for each attempt; nil = the feed has no stage.
+	Merger Merger
 	// Unsent is the number of rows whose changes the source does not send. They degrade the feed.
 	Unsent       int
 	UnsentReason string // "" = not known yet
@@ -27,23 +31,28 @@ type Session struct {
 
 // Claim takes over the feed for the destination of a plan. Without a plan, the session only
 // reports why the source cannot be read.
-func (f *Feed) Claim(ctx context.Context, p *Plan) (*Session, error) {
+func (s *Session) Claim(ctx context.Context, p *Plan) error {
+	f := s.Feed
 	first := !f.Record.Claimed()
 	table, err := f.tableOfClaim(ctx, p)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	w, err := f.Record.Claim(ctx, table, f.tolerated)
+	w, err := f.Record.Claim(ctx, table, f.Tolerance.found)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if first {
 		f.bad = badRows{unknown: w.Cursor.SkippedRows()}
 		f.repeats = repeats{inherited: w.Cursor.Repeated, outdated: w.Cursor.Watched}
 	}
 	f.attachHider(w)
-	return &Session{Writer: w, Feed: f}, nil
+	s.Writer = w
+	return nil
 }
+
+// Claimed reports whether the session may write.
+func (s *Session) Claimed() bool { return s.Writer != nil }
 
 func (f *Feed) tableOfClaim(ctx context.Context, p *Plan) (string, error) {
 	switch {
@@ -53,7 +62,7 @@ func (f *Feed) tableOfClaim(ctx context.Context, p *Plan) (string, error) {
 			return f.LikelyTable, err
 		}
 		return stored.Table, nil
-	case f.Configured() && f.Record.Known().Compared == 0:
+	case f.Policy.FailsAlone && f.Record.Known().Compared == 0:
 		return p.Destination(), f.Record.DropPlaceholder(ctx, p.Destination())
 	}
 	return p.Destination(), nil
@@ -64,13 +73,13 @@ func (f *Feed) tableOfClaim(ctx context.Context, p *Plan) (string, error) {
 func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next record.Cursor) error {
 	var reasons []string
 	if len(next.Lost) > 0 {
-		reasons = append(reasons, s.Feed.lossText(next.Lost, ""))
+		reasons = append(reasons, s.Feed.losses.text(next.Lost, ""))
 	}
 	if s.Unsent > 0 && s.UnsentReason != "" {
 		reasons = append(reasons, s.UnsentReason)
 	}
 	next.Skipped = len(next.Lost) + s.Unsent
-	if s.Feed.Configured() {
+	if s.Feed.Policy.ListsBadRows {
 		next.Skipped = len(next.Lost) + s.Feed.bad.count()
 		if rows := s.Feed.bad.summary(); rows != "" {
 			reasons = append(reasons, rows)
@@ -84,9 +93,11 @@ func (s *Session) Advance(ctx context.Context, w *protocol.FeedWrite, next recor
 	if s.Delay != "" {
 		reasons = append(reasons, s.Delay)
 	}
-	if bad := s.Feed.badQuotes; bad.count > 0 {
-		next.Skipped += bad.count
-		reasons = append(reasons, bad.reason)
+	if stage := s.Feed.Stage; stage != nil {
+		if count, reason := stage.Skipped(); count > 0 {
+			next.Skipped += count
+			reasons = append(reasons, reason)
+		}
 	}
 	next.HidingWaits = s.Feed.hider.Behind()
 	if next.HidingWaits {
@@ -116,7 +127,7 @@ func (s *Session) FinishRenames(ctx context.Context) error {
 	if err := s.storeProfile(ctx); err != nil {
 		return s.Feed.Named(err)
 	}
-	return s.Feed.Named(s.Feed.directory.Settle(ctx, s, nil))
+	return s.Feed.Named(s.Feed.Keys.directory.Settle(ctx, s, nil))
 }
 
 // UpdateSubjects implements subjects.Writer, with as many writes as the updates need.
@@ -125,11 +136,15 @@ func (s *Session) UpdateSubjects(ctx context.Context, updates []protocol.Subject
 	for i := range updates {
 		changes[i].subject = &updates[i]
 	}
-	b := Batch{limit: s.Feed.Record.WriteBytes()}
+	return s.WriteChanges(ctx, nil, changes)
+}
+
+// WriteChanges stores changes as they are, and keeps the cursor. It is safe for concurrent use.
+func (s *Session) WriteChanges(ctx context.Context, columns []string, changes []Change) error {
 	for len(changes) > 0 {
 		var w protocol.FeedWrite
-		changes = b.fill(&w, changes)
-		if err := s.PutSubjects(ctx, &protocol.PutSubjects{Subjects: w.Subjects}); err != nil {
+		changes = pack(&w, columns, changes, s.Feed.Record.WriteBytes())
+		if err := s.Write(ctx, &w); err != nil {
 			return err
 		}
 	}

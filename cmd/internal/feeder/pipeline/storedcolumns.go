@@ -21,17 +21,17 @@ var reportFields = map[string]func(*protocol.Table, *protocol.Head) bool{
 }
 
 // storedColumns returns those of some indicators and reportFields that have a value in a table.
-// Quotes do not count: they come from other columns.
-func (f *Feed) storedColumns(ctx context.Context, t *protocol.Table, names []string) ([]string, error) {
+// Provisional reports do not count: they come from other columns.
+func (l *losses) storedColumns(ctx context.Context, t *protocol.Table, names []string) ([]string, error) {
 	if len(names) == 0 || t.Number == 0 {
 		return nil, nil
 	}
 	var keys []string
-	err := sqldb.Subjects(f.Record.Subjects).Each(ctx, func(s *protocol.Subject) { keys = append(keys, strings.Clone(s.Key)) })
+	err := sqldb.Subjects(l.record.Subjects).Each(ctx, func(s *protocol.Subject) { keys = append(keys, strings.Clone(s.Key)) })
 	ids := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return reportFields[name] != nil })
 	marker := -1
-	if f.HasQuotes() && slices.Contains(t.IDs(), f.quoteColumns[0].Indicator) {
-		id := f.quoteColumns[0].Indicator
+	if l.o.Stage != nil && slices.Contains(t.IDs(), l.o.Stage.Marker()) {
+		id := l.o.Stage.Marker()
 		ids = append(slices.DeleteFunc(ids, func(name string) bool { return name == id }), id)
 		marker = len(ids) - 1
 	}
@@ -42,7 +42,7 @@ func (f *Feed) storedColumns(ctx context.Context, t *protocol.Table, names []str
 		if err != nil || len(empty) == 0 {
 			break
 		}
-		err = importer.EachStored(ctx, f.Record.Reports, q, func(r *protocol.Result) {
+		err = importer.EachStored(ctx, l.record.Reports, q, func(r *protocol.Result) {
 			empty = slices.DeleteFunc(empty, func(name string) bool {
 				column := slices.Index(ids, name)
 				for i := range r.Heads {
@@ -60,21 +60,15 @@ func (f *Feed) storedColumns(ctx context.Context, t *protocol.Table, names []str
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(empty, name) }), err
 }
 
-// subjectsToday lists subjects with the attributes that they have now.
-func (f *Feed) subjectsToday(ctx context.Context, q *protocol.ListSubjects, list *protocol.SubjectList) error {
-	q.At = protocol.Instant{}
-	return f.Record.Subjects(ctx, q, list)
-}
-
 // storedAttributes returns the canonical columns for which some subject has a value today.
-func (f *Feed) storedAttributes(ctx context.Context) ([]string, error) {
+func (l *losses) storedAttributes(ctx context.Context) ([]string, error) {
 	found := map[string]bool{protocol.EffectiveField: true} // its values are versions, which are not listed
 	note := func(name string, has bool) {
 		if has {
 			found[name] = true
 		}
 	}
-	err := sqldb.Subjects(f.subjectsToday).Each(ctx, func(s *protocol.Subject) {
+	err := sqldb.Subjects(l.record.SubjectsToday).Each(ctx, func(s *protocol.Subject) {
 		blank := protocol.NewSubject(s.Key)
 		note("name", s.Name != blank.Name)
 		note("status", s.Status != blank.Status)

@@ -19,8 +19,8 @@ import (
 // shortBacklog is the size of a backlog for which the stream may wait, in bytes.
 const shortBacklog = 256 << 10
 
-// copy copies the table of a member, and attaches its follower. nil = it inspects the table first.
-func (s *seat) copy(ctx context.Context, m *member) (err error) {
+// copy copies an inspected table, and attaches the feed. nil = it inspects the table first.
+func (s *session) copy(ctx context.Context, m *mappedTable) (err error) {
 	if err := s.checkTruncated(); err != nil {
 		return err
 	}
@@ -28,12 +28,12 @@ func (s *seat) copy(ctx context.Context, m *member) (err error) {
 		if m, err = s.stream.inspectTable(ctx, ctx, s.Feed); err != nil {
 			return err
 		}
-		if err := s.stream.supervisor.Rejoin(ctx, s.Member, m.plan); err != nil {
+		if err := s.stream.group.Rejoin(ctx, s.Session, m.plan); err != nil {
 			return err
 		}
 		m.session = s.Session
 	}
-	if err := s.Feed.AwaitSubjects(ctx); err != nil {
+	if err := s.Feed.Keys.Await(ctx); err != nil {
 		return err
 	}
 	for _, t := range m.tables() {
@@ -41,7 +41,7 @@ func (s *seat) copy(ctx context.Context, m *member) (err error) {
 			return err
 		}
 	}
-	s.Session.OpenQuotes(m.quotePlan)
+	m.openStage()
 	s.why = cmp.Or(s.why, missedChanges)
 	s.Feed.Log.Info("copying the source", "reason", s.why, "slot", s.stream.slot)
 	if err := s.Session.BeginCopy(ctx, m.plan); err != nil {
@@ -52,9 +52,10 @@ func (s *seat) copy(ctx context.Context, m *member) (err error) {
 		return err
 	}
 	waiting := time.AfterFunc(10*time.Second, func() { s.Feed.Log.Info("the copy waits for the transactions that are changing its table") })
-	err = s.stream.control.awaitWriters(ctx, m.catalog)
-	if err == nil && m.quotes != nil {
-		err = s.stream.control.awaitWriters(ctx, m.quotes.catalog)
+	for _, t := range m.tables() {
+		if err == nil {
+			err = s.stream.control.awaitWriters(ctx, t.catalog)
+		}
 	}
 	waiting.Stop()
 	if err != nil {
@@ -64,10 +65,10 @@ func (s *seat) copy(ctx context.Context, m *member) (err error) {
 	if err != nil {
 		return err
 	}
-	if m.plan, err = s.Feed.NewPlan(ctx, m.plan.Fields); err != nil { // with the indicators that the copy has created
+	if m.plan, err = s.Feed.Mapper.NewPlan(ctx, m.plan.Fields); err != nil { // with the indicators that the copy has created
 		return err
 	}
-	f := newFollower(m)
+	f := newFeedStream(m)
 	f.copied = copied
 	for i, in := range f.inputs {
 		in.relation = layouts[i]
@@ -75,9 +76,9 @@ func (s *seat) copy(ctx context.Context, m *member) (err error) {
 	return s.catchUp(ctx, f)
 }
 
-// openBacklog starts to collect the changes of a member, and returns the layout of the next rows of
+// openBacklog starts to collect the changes of a feed, and returns the layout of the next rows of
 // each of its tables.
-func (s *seat) openBacklog(m *member) (layouts []*pglogrepl.RelationMessage, err error) {
+func (s *session) openBacklog(m *mappedTable) (layouts []*pglogrepl.RelationMessage, err error) {
 	b, err := newBacklog()
 	if err != nil {
 		return nil, err
@@ -86,16 +87,16 @@ func (s *seat) openBacklog(m *member) (layouts []*pglogrepl.RelationMessage, err
 	defer s.stream.mutex.Unlock()
 	s.table, s.backlog = numberOf(m.catalog.table().oid), b
 	s.claimed, s.copying, s.begun = true, true, false
-	layouts = append(layouts, s.stream.logOf(s.table).layout)
-	if m.quotes != nil {
-		s.quotes = numberOf(m.quotes.catalog.table().oid)
-		layouts = append(layouts, s.stream.logOf(s.quotes).layout)
+	s.copied = nil
+	for _, t := range m.tables() {
+		oid := numberOf(t.catalog.table().oid)
+		s.copied, layouts = append(s.copied, oid), append(layouts, s.stream.logOf(oid).layout)
 	}
 	return layouts, nil
 }
 
 // mirror makes the table equal to a new snapshot, and returns that, closed.
-func (s *seat) mirror(ctx context.Context, m *member) (*snapshot, error) {
+func (s *session) mirror(ctx context.Context, m *mappedTable) (*snapshot, error) {
 	select {
 	case s.stream.copies <- struct{}{}:
 		defer func() { <-s.stream.copies }()
@@ -124,12 +125,12 @@ func (s *seat) mirror(ctx context.Context, m *member) (*snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return state, s.copyQuotes(ctx, m, state)
+	return state, s.copyStage(ctx, m, state)
 }
 
 // read reads a table, unless it was altered, truncated or rewritten before the query got its locks.
 // The snapshot would then show it wrong or empty.
-func (s *seat) read(ctx context.Context, m *member, state *snapshot) (*pipeline.Reader, error) {
+func (s *session) read(ctx context.Context, m *mappedTable, state *snapshot) (*pipeline.Reader, error) {
 	rows, err := s.Feed.ReadAll(ctx, state.name)
 	if err != nil {
 		return nil, err
@@ -141,9 +142,9 @@ func (s *seat) read(ctx context.Context, m *member, state *snapshot) (*pipeline.
 	return rows, nil
 }
 
-// catchUp applies one backlog after another, and attaches the follower after a short one.
-func (s *seat) catchUp(ctx context.Context, f *follower) error {
-	private := &applier{queries: s.stream.control, followers: []*follower{f}}
+// catchUp applies one backlog after another, and attaches the feed after a short one.
+func (s *session) catchUp(ctx context.Context, f *feedStream) error {
+	private := &applier{queries: s.stream.control, attached: []*feedStream{f}}
 	replay := func(b *backlog) error {
 		err := b.each(func(m pglogrepl.Message) error {
 			err := private.handle(ctx, m)
@@ -176,13 +177,15 @@ func (s *seat) catchUp(ctx context.Context, f *follower) error {
 	}
 }
 
-// join stores the stream's position for a follower that has applied its backlog, and attaches it.
+// join stores the stream's position for a feed that has applied its backlog, and attaches it.
 // A transaction may be open.
-func (s *seat) join(ctx context.Context, f *follower) error {
+func (s *session) join(ctx context.Context, f *feedStream) error {
 	next, position := s.Session.Cursor, s.stream.received
 	next.Position, next.Setup, next.Last = position.String(), f.setup(s.stream.system), s.stream.logOf(s.table).last
-	if f.quotes != nil && s.stream.logOf(s.quotes).last.LSN > next.Last.LSN {
-		next.Last = s.stream.logOf(s.quotes).last
+	for _, in := range f.inputs {
+		if last := s.stream.logOf(in.table).last; last.LSN > next.Last.LSN {
+			next.Last = last
+		}
 	}
 	if err := s.Session.Advance(ctx, &protocol.FeedWrite{}, next); err != nil {
 		return err

@@ -14,13 +14,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 )
 
-// input decodes the changed rows of one table of a follower.
+// input decodes the changed rows of one table of a feed.
 type input struct {
-	*member
-	table   uint32 // its OID; partitions send their rows as the table's
-	rows    rowSink
-	unique  bool            // no two rows ever share an identity
-	altered chan<- struct{} // see follower
+	*mappedTable
+	table    uint32 // its OID; partitions send their rows as the table's
+	rows     rowSink
+	truncate func()          // applies a TRUNCATE; nil = that interrupts the feed
+	unique   bool            // no two rows ever share an identity
+	altered  chan<- struct{} // see feedStream
 
 	relation      *pglogrepl.RelationMessage // the layout of the following rows
 	fields        []int                      // see fieldsIn; nil = the layout is not checked yet
@@ -70,7 +71,7 @@ func (i *input) checkLayout(ctx context.Context, c *control) error {
 	case err != nil:
 		return err
 	case reflect.DeepEqual(cat, i.catalog):
-	case !i.feed.Configured():
+	case !i.feed.Policy.FailsAlone:
 		return fault.Shared(errAltered) // a new session continues from the slot
 	case !slices.Equal(cat.versions(i.plan), i.catalog.versions(i.plan)):
 		return errAltered
@@ -111,7 +112,7 @@ func (i *input) version(row, old *pglogrepl.TupleData) (hash uint64) {
 		if c.DataType == pglogrepl.TupleDataTypeToast && old != nil {
 			c = old.Columns[at]
 		}
-		hash = i.feed.Mix(hash, c.Data)
+		hash = i.feed.Hash.Mix(hash, c.Data)
 	}
 	return hash
 }

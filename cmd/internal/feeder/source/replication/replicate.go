@@ -17,37 +17,37 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/fault"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/pipeline"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/record"
-	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/follow"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqldb"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Source replicates the feeds that share a slot.
-type Source struct {
+// Method replicates the feeds that share a slot.
+type Method struct {
 	feeds []*pipeline.Feed
 	lead  *pipeline.Feed // the first feed, which has the options that all share
 	log   *slog.Logger
 
 	givenSlot string   // by the user; the feeds' Slot is the slot in use
 	tableOIDs sync.Map // by feed, at its last inspection
-	evictedAt int      // Supervisor.Standbys when a predecessor was last disconnected
+	evictedAt int      // Group.Standbys when a predecessor was last disconnected
 }
 
-// New returns the source of some feeds, each after the feed that it references.
-func New(feeds []*pipeline.Feed, log *slog.Logger) *Source {
-	return &Source{feeds: feeds, lead: feeds[0], log: log, givenSlot: feeds[0].Slot}
+// New returns the method for some feeds, each after the feed that it references.
+func New(feeds []*pipeline.Feed, log *slog.Logger) *Method {
+	return &Method{feeds: feeds, lead: feeds[0], log: log, givenSlot: feeds[0].Slot}
 }
 
 // replicator is a session of the feeds that follow the log of one PostgreSQL database.
 type replicator struct {
-	*Source
-	supervisor source.Supervisor // nil in a dry run
-	members    []*member         // that have passed the first inspection
-	control    *control
-	conn       *pgconn.PgConn // for replication
-	server     *server
-	stored     *record.Stored // of the lead, before its claim
-	system     pglogrepl.IdentifySystemResult
+	*Method
+	group   follow.Group   // nil in a dry run
+	mapped  []*mappedTable // that have passed the first inspection
+	control *control
+	conn    *pgconn.PgConn // for replication
+	server  *server
+	stored  *record.Stored // of the lead, before its claim
+	system  pglogrepl.IdentifySystemResult
 
 	slot            string      // also the name of the publication
 	publication     publication // when the stream starts
@@ -70,7 +70,7 @@ func (r *replicator) connect(ctx context.Context) error {
 	} else if err := r.server.check(); err != nil {
 		return err
 	}
-	r.slot = cmp.Or(r.givenSlot, slotName(slotOwner(&o.Definition, o.Name), r.server.database, stored.Cluster))
+	r.slot = cmp.Or(r.givenSlot, slotName(r.lead.Policy.SlotOwner, r.server.database, stored.Cluster))
 	for _, f := range r.feeds {
 		f.Slot = r.slot
 	}
@@ -81,22 +81,22 @@ func (r *replicator) connect(ctx context.Context) error {
 }
 
 // inspect checks that the source can be replicated, and returns the result for each table.
-func (r *replicator) inspect(ctx context.Context) ([]*source.Member, error) {
+func (r *replicator) inspect(ctx context.Context) ([]*pipeline.Session, error) {
 	if err := r.connect(ctx); err != nil {
 		return nil, err
 	}
-	r.members = make([]*member, len(r.feeds))
-	all := source.CheckAll(ctx, r.feeds, func(limited context.Context, i int) (_ *pipeline.Plan, err error) {
-		if r.members[i], err = r.inspectTable(ctx, limited, r.feeds[i]); err != nil {
+	r.mapped = make([]*mappedTable, len(r.feeds))
+	all := follow.CheckAll(ctx, r.feeds, func(limited context.Context, i int) (_ *pipeline.Plan, err error) {
+		if r.mapped[i], err = r.inspectTable(ctx, limited, r.feeds[i]); err != nil {
 			return nil, err
 		}
-		return r.members[i].plan, nil
+		return r.mapped[i].plan, nil
 	})
-	r.members = slices.DeleteFunc(r.members, func(m *member) bool { return m == nil })
-	if !r.lead.Configured() {
-		if all[0].Err != nil {
-			return nil, all[0].Err
-		}
+	r.mapped = slices.DeleteFunc(r.mapped, func(m *mappedTable) bool { return m == nil })
+	if all[0].Err != nil && !r.lead.Policy.FailsAlone {
+		return nil, all[0].Err
+	}
+	if r.lead.Policy.KeepsOldConditions {
 		if err := r.exemptPublication(ctx); err != nil {
 			return nil, err
 		}
@@ -129,25 +129,25 @@ func (r *replicator) close() {
 	}
 }
 
-// Check implements source.Source.
-func (s *Source) Check(ctx context.Context) error {
-	for _, f := range s.feeds {
+// Check implements follow.Method.
+func (m *Method) Check(ctx context.Context) error {
+	for _, f := range m.feeds {
 		if _, err := f.Record.Load(ctx); err != nil {
 			return err
 		}
 	}
-	r := &replicator{Source: s}
+	r := &replicator{Method: m}
 	defer r.close()
 	all, err := r.inspect(ctx)
 	if err != nil {
 		return err
 	}
-	for _, m := range all {
-		if m.Err == nil {
-			m.Err = m.Feed.Record.CheckClaim(ctx, m.Plan.Destination())
+	for _, s := range all {
+		if s.Err == nil {
+			s.Err = s.Feed.Record.CheckClaim(ctx, s.Plan.Destination())
 		}
-		if m.Err != nil {
-			return m.Feed.Named(m.Err)
+		if s.Err != nil {
+			return s.Feed.Named(s.Err)
 		}
 	}
 	if r.canExtend() {
@@ -156,24 +156,24 @@ func (s *Source) Check(ctx context.Context) error {
 	return r.publish(ctx, "ROLLBACK")
 }
 
-// Follow implements source.Source.
-func (s *Source) Follow(ctx context.Context, supervisor source.Supervisor) (err error) {
-	r := &replicator{Source: s, supervisor: supervisor}
+// Follow implements follow.Method.
+func (m *Method) Follow(ctx context.Context, group follow.Group) (err error) {
+	r := &replicator{Method: m, group: group}
 	defer r.close()
 	all, err := r.inspect(ctx)
 	if err != nil {
 		return err
 	}
-	if !s.lead.Record.Claimed() {
+	if !m.lead.Record.Claimed() {
 		if err := r.warnOfOtherSlots(ctx); err != nil {
 			return err
 		}
 	}
-	if err := supervisor.Join(ctx, all); err != nil {
+	if err := group.Join(ctx, all); err != nil {
 		return err
 	}
 	r.evictPredecessor(ctx)
-	err = supervisor.Run(ctx, func(ctx context.Context) error { return r.follow(ctx, all) })
+	err = group.Supervise(ctx, func(ctx context.Context) error { return r.follow(ctx, all) })
 	closeConn(r.conn)
 	needed := slices.ContainsFunc(r.feeds, needsSlot)
 	if r.holdsSlot && !needed && !errors.Is(err, protocol.ErrCursorMismatch) && !errors.Is(err, fault.ErrFenced) {
@@ -186,7 +186,7 @@ func (s *Source) Follow(ctx context.Context, supervisor source.Supervisor) (err 
 // them may belong to the cluster that this one has replaced, and then nothing else would drop it.
 func (r *replicator) warnOfOtherSlots(ctx context.Context) error {
 	rows, err := r.control.query(ctx, "SELECT slot_name FROM pg_replication_slots WHERE NOT active AND starts_with(slot_name::text, $1) "+
-		"AND slot_name <> $2", slotPrefix(slotOwner(&r.lead.Definition, r.lead.Name), r.server.database), r.slot)
+		"AND slot_name <> $2", slotPrefix(r.lead.Policy.SlotOwner, r.server.database), r.slot)
 	for _, row := range rows {
 		r.log.Warn("an idle slot retains the source's log", "reason", record.ForeignSlot(row[0]))
 	}
@@ -228,7 +228,7 @@ func (r *replicator) measureSlot(ctx context.Context) error {
 // evictPredecessor ends the replication of the feeder whose feeds a standby has claimed. If that
 // feeder hangs or its host is gone, the source would keep the slot busy until wal_sender_timeout.
 func (r *replicator) evictPredecessor(ctx context.Context) {
-	if r.supervisor.Standbys() == r.evictedAt || !r.ownsPublication {
+	if r.group.Standbys() == r.evictedAt || !r.ownsPublication {
 		return
 	}
 	_, err := r.control.query(ctx, "SELECT pg_terminate_backend(pid) FROM pg_replication_slots JOIN pg_stat_activity ON pid = active_pid "+
@@ -237,5 +237,5 @@ func (r *replicator) evictPredecessor(ctx context.Context) {
 		r.log.Warn("cannot disconnect the previous feeder; the slot may stay busy until wal_sender_timeout", "error", err)
 		return
 	}
-	r.evictedAt = r.supervisor.Standbys()
+	r.evictedAt = r.group.Standbys()
 }
