@@ -187,7 +187,11 @@ func (t *task) reply() {
 
 // runAndWait returns when the response is written. The calling goroutine must be allowed to wait.
 func (t *task) runAndWait() {
-	if !t.x.admit() || t.x.repeatScreen() {
+	if !t.x.admit() {
+		return
+	}
+	if t.x.repeatScreen() {
+		t.holdResponse(nil)
 		return
 	}
 	err := t.enqueue()

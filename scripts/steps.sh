@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sourced by .ci/run and ci-full.sh. Runs named steps, each even if an earlier one has failed, and reports failures last, so that a log
+# Sourced by .ci/run, ci-full.sh and bench-all.sh. Runs named steps, each even if an earlier one has failed, and reports failures last, so that a log
 # whose beginning was cut still shows them.
 
 step_logs=$(mktemp -d)

@@ -20,8 +20,8 @@ const maxCachedScreen = 256 << 10
 // replyVersions makes a response without dependencies expire with any write.
 type replyVersions struct{ *engine.Engine }
 
-func (v replyVersions) Unchanged(on []engine.Dependency, since uint64) bool {
-	return len(on) > 0 && v.Engine.Unchanged(on, since)
+func (r replyVersions) Unchanged(on []engine.Dependency, since uint64) bool {
+	return len(on) > 0 && r.Engine.Unchanged(on, since)
 }
 
 // screenKey is the key of one request. Its memory is reused.

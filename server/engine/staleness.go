@@ -36,6 +36,7 @@ func (e *Engine) stalenessOf(tables []string) protocol.Staleness {
 // index. ok is false while the node is behind. It is for the node's reply cache.
 func (e *Engine) AppendClockState(dst []byte) (_ []byte, applied uint64, ok bool) {
 	rt, now := e.root.Load(), e.now()
+	dst = binary.AppendUvarint(dst, rt.Epoch()) // a repair or new settings can change results at one index
 	dst = binary.AppendVarint(dst, protocol.DayStart(now))
 	for _, day := range rt.Catalog().ZoneDays(now) {
 		dst = binary.AppendVarint(dst, day)
