@@ -46,6 +46,7 @@ var (
 	screenerLoss  = translated{"An application's screener over HTTP takes more CPU than in %s.", "应用通过 HTTP 选股比 %s 更耗 CPU。"}
 	pastValueLoss = translated{"A screen by past P/E over HTTP takes more CPU than in %s.", "通过 HTTP 按历史市盈率筛选比 %s 更耗 CPU。"}
 	gatewayLoss   = translated{"An application's requests take more CPU through our gateway than through %s.", "应用的请求经我方网关比经 %s 更耗 CPU。"}
+	derivedLoss   = translated{"A screen by growth or ranks takes more CPU than in %s on ready arrays.", "按增长率或排名筛选比 %s 在现成数组上计算更耗 CPU。"}
 	peerSeparator = translated{" or ", " 或 "}
 )
 
@@ -57,6 +58,7 @@ var headlineLosses = []headline{
 	{"screen-past-new/best", translated{"A screen at a new past date takes more CPU than in %s.", "在新的历史日期上筛选比 %s 更耗 CPU。"}},
 	{"screen-newest/numpy", translated{"A screen takes more CPU than in %s on ready arrays.", "筛选比 %s 在现成数组上计算更耗 CPU。"}},
 	{"screen-past-new/numpy", translated{"A screen of the past takes more CPU than in %s on ready arrays.", "历史筛选比 %s 在现成数组上计算更耗 CPU。"}},
+	{"screen-periods/numpy", derivedLoss}, {"screen-groups/numpy", derivedLoss}, {"screen-past-periods/numpy", derivedLoss},
 	{"app-screener/polars", screenerLoss}, {"app-screener/numpy", screenerLoss},
 	{"app-past/polars", pastValueLoss}, {"app-past/numpy", pastValueLoss},
 	{"app-gateway-watchlist/nginx", gatewayLoss}, {"app-gateway-chart/nginx", gatewayLoss},
