@@ -32,21 +32,21 @@ type screenKey struct {
 
 // set makes the key for the present moment, and reports whether the cache may be used. features are
 // those of a native connection, which decide the fields of its responses.
-func (k *screenKey) set(n *Node, features protocol.FeatureSet, request []byte) (ok bool) {
-	if k.text, k.applied, ok = n.engine.AppendClockState(k.text[:0]); !ok || len(request) > cache.MaxKey {
-		k.text = k.text[:0]
+func (s *screenKey) set(n *Node, features protocol.FeatureSet, request []byte) (ok bool) {
+	if s.text, s.applied, ok = n.engine.AppendClockState(s.text[:0]); !ok || len(request) > cache.MaxKey {
+		s.text = s.text[:0]
 		return false
 	}
-	k.text = append(binary.AppendUvarint(k.text, uint64(features)), request...)
+	s.text = append(binary.AppendUvarint(s.text, uint64(features)), request...)
 	return true
 }
 
 // describes reports whether a result that was computed after set belongs under the key.
-func (k *screenKey) describes(n *Node, r *protocol.ScreenResult) bool {
+func (s *screenKey) describes(n *Node, r *protocol.ScreenResult) bool {
 	state, applied, ok := n.engine.AppendClockState(nil)
 	// Unlike a day or a feed, a node can fall behind and recover without a write.
 	wasBehind := slices.ContainsFunc(r.Notices, func(n protocol.Notice) bool { return n.Code == protocol.NoticeNodeBehind })
-	return ok && !wasBehind && applied == k.applied && applied == r.Applied && bytes.HasPrefix(k.text, state)
+	return ok && !wasBehind && applied == s.applied && applied == r.Applied && bytes.HasPrefix(s.text, state)
 }
 
 // keepScreen caches the encoded form of a result under the key that was set before it was computed.
