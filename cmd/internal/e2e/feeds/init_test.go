@@ -90,6 +90,21 @@ var commonProposals = map[string]proposalCase{
 		[]string{fed, "declare-date = report_date", "NOT EXISTS"}},
 	"a year beside a text date": {"CREATE TABLE t (ticker varchar(9), year int, meeting_date text, v int); INSERT INTO t VALUES ('A', 2023, '20240502', 1)",
 		[]string{fed, "\ndate = year"}},
+	"an empty text date beside a filing date": {`CREATE TABLE t (ticker varchar(9), period_end date, filed_at date, ann_date text, v int);
+		INSERT INTO t VALUES ('A', '2024-03-31', '2024-05-02', NULL, 1)`, []string{fed, "declare-date = filed_at"}},
+	"a year has no layout": {"CREATE TABLE t (ticker varchar(9), year int, ann_date text, v int); INSERT INTO t VALUES ('A', 2023, '31/03/2024', 1)",
+		[]string{asked, "one date-layout"}},
+	"a year in the key": {`CREATE TABLE t (ticker varchar(9), fiscal_year int, report_date text, v int, PRIMARY KEY (ticker, fiscal_year));
+		INSERT INTO t VALUES ('A', 2023, '20240502', 1)`, []string{fed, "\ndate = fiscal_year"}},
+	"a text date in bars": {keylessBars + "ALTER TABLE t ADD ex_dividend_date text; INSERT INTO t VALUES ('A', '2024-01-02', 1, '20240502')",
+		[]string{fed, "\ndate = day"}},
+	"a text date in lines": {`CREATE TABLE companies (id int PRIMARY KEY, ticker varchar(9) NOT NULL UNIQUE, name text);
+		CREATE TABLE filings (id int PRIMARY KEY, company_id int NOT NULL, period_end date NOT NULL, FOREIGN KEY (company_id) REFERENCES companies (id));
+		CREATE TABLE t (filing_id int PRIMARY KEY, v int, restated_date text, FOREIGN KEY (filing_id) REFERENCES filings (id))`,
+		[]string{"date = period_end", "!date = restated_date"}},
+	"a revision like a date": {`CREATE TABLE t (ticker varchar(9), period_end date, version int, v int, PRIMARY KEY (ticker, period_end, version));
+		INSERT INTO t VALUES ('A', '2024-03-31', 20240502, 1), ('A', '2024-03-31', 20240602, 2)`, []string{fed, "NOT EXISTS"}},
+	"an empty number named like a date": {keyedBars + "ALTER TABLE t ADD roe_dt float8", []string{fed, "!ignore = roe_dt"}},
 	"a year is no part of a subject": {`CREATE TABLE t (ticker varchar(9), year int, v int, PRIMARY KEY (ticker, year));
 		CREATE TABLE bars (ticker varchar(9), year int, close int); INSERT INTO t VALUES ('A', 2024, 1); INSERT INTO bars SELECT * FROM t`,
 		[]string{fed, "\ndate = year", "!dated-by"}},
@@ -148,7 +163,7 @@ func TestInitProvesWhatItProposes(t *testing.T) {
 
 func TestMariaDBInitProvesWhatItProposes(t *testing.T) {
 	t.Parallel()
-	checkProposals(t, dbtest.MariaDB(t), "DROP TABLE IF EXISTS t, bars, users, companies", commonProposals)
+	checkProposals(t, dbtest.MariaDB(t), "DROP TABLE IF EXISTS t, bars, users, filings, companies", commonProposals)
 }
 
 func checkProbeBounds(t *testing.T, d *dbtest.Database, slow string) {

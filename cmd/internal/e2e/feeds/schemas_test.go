@@ -138,7 +138,7 @@ CREATE TABLE factors (ticker varchar(9), trade_date varchar(8), factor int, PRIM
 CREATE TABLE income (ticker varchar(9), end_date int, ann_date int NOT NULL, eps int, PRIMARY KEY (ticker, end_date));
 CREATE TABLE scores (ticker varchar(9), ts bigint, score int, PRIMARY KEY (ticker, ts));
 CREATE TABLE index_members (ticker varchar(9), index_code varchar(9), in_date text, out_date text);
-INSERT INTO stocks VALUES ('A', 'Alder', 20100601), ('B', 'Birch', 0);
+INSERT INTO stocks VALUES ('A', 'Alder', 20100601), ('B', 'Birch', NULL);
 INSERT INTO daily VALUES ('A', '20240130', 1, 20000101), ('A', '20240131', 2, 20000102), ('B', '20240131', 3, 20000103);
 INSERT INTO factors SELECT ticker, trade_date, 4 FROM daily;
 INSERT INTO income VALUES ('A', 20230930, 0, 5), ('A', 20231231, 20240325, 6);
@@ -146,7 +146,9 @@ INSERT INTO scores VALUES ('A', 1706659200000, 7);
 INSERT INTO index_members VALUES ('A', 'BIG', '15/01/2020', ''), ('B', 'BIG', '15/01/2020', '15/01/2024')`
 
 func checkUntypedDates(w *world) {
-	w.launch("-config", w.proposedFile())
+	file := w.proposedFile()
+	w.db.Exec("UPDATE stocks SET list_date = 0 WHERE ticker = 'B'") // a placeholder that init has not seen
+	w.launch("-config", file)
 	w.screenEquals("SELECT 'A', 'Alder', '2010-06-01', '2024-01-31', 8, 20000102", "daily",
 		"listing_date, report_date, adjusted = close * factors.factor, volume", "-topic", "BIG")
 	w.screenEquals("SELECT 'A', 'Alder', '2024-01-31', 7", "scores", "report_date, score")

@@ -33,7 +33,7 @@ func (p *proposal) findDates(tables []*schema.Table) {
 			if all.Blank {
 				values = append(values, "")
 			}
-			if d := colkind.DatesOf(c.Name, quantity, append(values, all.Texts...)); d != nil {
+			if d := colkind.DatesOf(c.Name, quantity, append(values, all.Texts...)); d != nil && (d.Form != colkind.Unseen || c.Class != schema.Number) {
 				c.SetDates(d)
 			}
 		}
@@ -43,12 +43,22 @@ func (p *proposal) findDates(tables []*schema.Table) {
 // mayStoreDates reports whether a column is worth a sample.
 func mayStoreDates(c *schema.Column) bool {
 	return (canBeKey(c) || c.Class == schema.Number && colkind.SuggestsDates(c.Name)) && c.Labels == nil &&
-		!colkind.Words("unsampled").In(c.Name)
+		!colkind.Words("unsampled").In(c.Name) && !isRevision(c)
 }
+
+// isTyped reports whether the class of a field is that of its SQL type.
+func (f field) isTyped() bool { return f.Column.Dates == nil }
+
+// isConfirmed is false for a field that counts as dates only by its name, because it is empty.
+func (f field) isConfirmed() bool { return f.isTyped() || f.Column.Dates.Form != colkind.Unseen }
+
+// mayDisplace reports whether a field may be the report date although its row has another
+// candidate. A date without a time type needs a key, or the name of a period's end.
+func (f field) mayDisplace() bool { return f.isTyped() || f.keyed || f.endsPeriod() && f.isConfirmed() }
 
 // addLayout says how the feeder reads some dates, or asks. A feed has one layout for all its dates.
 func (s *section) addLayout(dates ...field) {
-	dates = keep(dates, func(f field) bool { return f.Column.Dates != nil && f.Column.Dates.Form != colkind.Unseen })
+	dates = keep(dates, func(f field) bool { return !f.isTyped() && f.isConfirmed() })
 	layout := ""
 	for _, f := range dates {
 		switch d := f.Column.Dates; {
@@ -58,13 +68,17 @@ func (s *section) addLayout(dates ...field) {
 			s.ask("%s can be read as %s. Which is its date-layout?", f.name, strings.Join(d.Layouts, " and "))
 			layout = feedconfig.Undecided
 		case !slices.Equal(d.Layouts, dates[0].Column.Dates.Layouts):
-			s.ask("%s and %s are written differently, and a feed has one date-layout. Can a query convert them?", dates[0].name, f.name)
+			s.askForOneLayout(dates[0], f)
 			layout = feedconfig.Undecided
 		default:
 			layout = strings.Join(d.Layouts, "")
 		}
 	}
 	s.set("date-layout", layout, "")
+}
+
+func (s *section) askForOneLayout(a, b field) {
+	s.ask("%s and %s are written differently, and a feed has one date-layout. Can a query convert them?", a.name, b.name)
 }
 
 // dayOf returns the day of a value of a column, in UTC seconds.

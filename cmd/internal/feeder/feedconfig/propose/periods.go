@@ -22,9 +22,10 @@ func (f field) endsPeriod() bool {
 // addDeclared selects the date of publication, or names a date that may have been misread.
 func (r *reports) addDeclared() {
 	declared := r.matching(func(f field) bool { return f.isDate() && isDeclared(f) })
-	if len(declared) == 0 {
-		declared = r.matching(r.followsPeriod)
+	if !slices.ContainsFunc(declared, field.isConfirmed) {
+		declared = append(declared, r.matching(r.followsPeriod)...)
 	}
+	declared = prefer(prefer(declared, field.isConfirmed), func(f field) bool { return f.keyed || f.isTyped() })
 	if declared = preferRole(prefer(declared, field.isKeyed), colkind.Names("declare-date")); len(declared) > 0 {
 		r.declared = &declared[0]
 		r.identify("declare-date", declared[0])

@@ -29,20 +29,20 @@ func isDeclared(f field) bool {
 // reportDates returns the fields that are equally likely to have the report date.
 func (r *rows) reportDates() []field {
 	dates := r.matching(func(f field) bool { return f.isDate() && !colkind.Words("retired").In(f.name) })
-	// A date without a time type needs a key or a telling name to displace a column such as year.
-	if !slices.ContainsFunc(dates, func(f field) bool {
-		return !isDeclared(f) && (f.Column.Dates == nil || f.keyed || f.endsPeriod() || colkind.Names("table-date").Has(f.name))
-	}) {
+	if !slices.ContainsFunc(dates, func(f field) bool { return !isDeclared(f) && f.mayDisplace() }) {
 		dates = append(dates, r.matching(func(f field) bool { return canBeKey(f.Column) && colkind.Names("table-date").Has(f.name) })...)
 	}
 	dates = prefer(dates, func(f field) bool { return !isDeclared(f) })
-	dates = prefer(dates, func(f field) bool { return f.keyed || f.Column.Dates == nil || f.Column.Dates.Form != colkind.Unseen })
+	dates = prefer(dates, func(f field) bool { return f.keyed || f.isConfirmed() })
 	dates = prefer(dates, func(f field) bool { return f.Class != schema.Text || !colkind.Names("table-report-type").Has(f.name) })
 	dates = prefer(dates, func(f field) bool { return !colkind.Words("secondary-date").In(f.name) })
+	if slices.ContainsFunc(dates, func(f field) bool { return f.isDate() && f.isTyped() }) {
+		dates = keep(dates, field.mayDisplace)
+	}
 	dates = prefer(prefer(dates, field.isKeyed), func(f field) bool { return colkind.Words("ex-date").In(f.name) })
 	// Beside the end of a period, report_date is often the day of publication.
 	dates = preferRole(prefer(dates, field.endsPeriod), colkind.Names("table-date"))
-	return prefer(dates, func(f field) bool { return f.Column.Dates == nil })
+	return prefer(dates, field.isTyped)
 }
 
 // addReports completes the section of a table that has report dates.
@@ -65,6 +65,9 @@ func addReports(of *rows) {
 	}
 	r.addDeclared()
 	r.addLayout(keep(r.fields, func(f field) bool { return r.selects(f.Expr) })...)
+	if !r.date.Class.IsTime() && r.declared != nil && r.get("date-layout") != "" {
+		r.askForOneLayout(r.date, *r.declared)
+	}
 	series := r.addType()
 	if r.rate != nil {
 		r.addRate()

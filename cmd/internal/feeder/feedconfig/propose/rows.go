@@ -128,7 +128,7 @@ func (r *rows) resolve(from *query.Source, c *schema.Column) field {
 // gather finds the fields. Those of the header count only if the table has no date itself.
 func (r *rows) gather(f *family) {
 	for _, from := range []*query.Source{r.q.Base, r.header} {
-		if from == nil || len(r.matching(field.isDate)) > 0 {
+		if from == nil || slices.ContainsFunc(r.matching(field.isDate), field.mayDisplace) {
 			return
 		}
 		for _, c := range from.Table.Columns {

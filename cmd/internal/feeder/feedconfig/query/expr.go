@@ -110,7 +110,8 @@ func (q *Query) Date(e Expr) Expr {
 	if e.Column.Dates == nil {
 		return Day(e)
 	}
-	return Format("CAST(left(%s, 10) AS date)", q.Text(e))
+	// A blank or a 0 that is written later must not fail the whole query.
+	return Format("CASE WHEN char_length(trim(%s)) >= 8 THEN CAST(left(trim(%s), 10) AS date) END", q.Text(e), q.Text(e))
 }
 
 // ISODay returns a column that CastsToDate in the form 2024-01-31, and any other column as it is.
