@@ -82,7 +82,6 @@ func New(t Text, maxArgs int, define func(f *pflag.FlagSet) Run) *cobra.Command 
 	if maxArgs == 0 {
 		c.ValidArgsFunction = cobra.NoFileCompletions
 	}
-	completeFlags(c)
 	return c
 }
 

@@ -14,9 +14,16 @@ import (
 const Choices = "kamaitachi_choices"
 
 // completeFlags declares how shells complete the values of flags: with choices, files, directories
-// or nothing.
+// or nothing. cobra keeps these flags, and all that they refer to, for the life of the process, so
+// this runs only when a shell asks for completions.
 func completeFlags(c *cobra.Command) {
+	for _, sub := range c.Commands() {
+		completeFlags(sub)
+	}
 	c.Flags().VisitAll(func(f *pflag.Flag) {
+		if _, registered := c.GetFlagCompletionFunc(f.Name); registered {
+			return
+		}
 		choices := f.Annotations[Choices]
 		complete := cobra.FixedCompletions(choices, cobra.ShellCompDirectiveNoFileComp)
 		switch value, _ := unquoted(f); {
@@ -36,6 +43,7 @@ func completeFlags(c *cobra.Command) {
 // complete answers the request of a shell for completions. It returns flags with as many dashes as
 // were typed.
 func complete(ctx context.Context, root *cobra.Command, args []string) (*cobra.Command, error) {
+	completeFlags(root)
 	last := len(args) - 1
 	typed := args[last]
 	one := strings.HasPrefix(typed, "-") && !strings.HasPrefix(typed, "--")
