@@ -313,16 +313,25 @@ func TestOnlyVerifiedUploadsArePublished(t *testing.T) {
 	must(t, a.Recover(t.Context(), cluster, 3))
 }
 
-func TestLocalDamageIsNotUploaded(t *testing.T) {
-	a := newNode(t, newBucket(t), 0, 1).advance(3)
-	must(t, a.state.SetMember()) // flushes
-	files, _ := filepath.Glob(filepath.Join(filepath.Dir(a.scratch), "*.sst"))
-	for _, name := range files {
-		f, err := os.OpenFile(name, os.O_WRONLY, 0)
-		must(t, err)
-		_, err = f.WriteAt([]byte("damage"), 20)
-		must(t, errors.Join(err, f.Close()))
+// damagingLinks damages each data file as a checkpoint links it. Any earlier, a compaction could
+// replace the file.
+type damagingLinks struct{ vfs.FS }
+
+func (d damagingLinks) Link(from, to string) error {
+	if err := d.FS.Link(from, to); err != nil || filepath.Ext(to) != ".sst" {
+		return err
 	}
+	f, err := os.OpenFile(to, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteAt([]byte("damage"), 20)
+	return errors.Join(err, f.Close())
+}
+
+func TestLocalDamageIsNotUploaded(t *testing.T) {
+	a := newNodeOn(t, damagingLinks{vfs.Default}, newBucket(t), 0, 1).advance(3)
+	must(t, a.state.SetMember()) // flushes
 	wantError(t, a.cycle(t.Context()), store.ErrDamaged)
 	a.wantStored()
 }
