@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"sync"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
@@ -87,7 +88,6 @@ type Job struct {
 	limits    *importer.Limits // shared by the files of a dry run
 	latest    importer.Latest
 	wouldLose shipped.Definitions
-	spare     []byte // see Load
 }
 
 // New returns a job. The caller closes the target.
@@ -98,14 +98,15 @@ func New(o Options, sources *Sources, target destination.Target, report Reporter
 // WouldLose returns the sample definitions that would give way to the files of a dry run.
 func (j *Job) WouldLose() shipped.Definitions { return j.wouldLose }
 
+// reserveHeap allocates memory that nobody touches, so that it is not resident. The collector
+// counts it, and lets the heap grow by as much more before it scans all rows again. It is allocated
+// once for the process, since the runtime would have to clear memory that it reuses.
+var reserveHeap = sync.OnceValue(func() []byte { return make([]byte, 96<<20) })
+
 // Load imports one file, database or stream. A source that can be read twice is checked in full
 // before its first row is written.
 func (j *Job) Load(ctx context.Context, path string, stdin io.Reader) error {
-	// Nobody touches this memory, so it is not in use. The collector counts it, and lets the heap
-	// grow by as much more before it looks through all rows again, which took a tenth of an import.
-	if j.spare == nil {
-		j.spare = make([]byte, 96<<20)
-	}
+	reserveHeap()
 	f := &file{Job: j, path: path, stdin: stdin}
 	if j.o.Members {
 		return membersFile{f}.load(ctx)

@@ -80,7 +80,7 @@ func textFormula(field []byte) (text []byte, ok bool) {
 const separators = ",\t;|"
 
 // separatorHint matches the first line with which a file tells Excel its separator.
-var separatorHint = regexp.MustCompile(`^(?i)"?sep=([^"\r\n\x{80}-\x{10FFFF}])"?[,;\t|]*\r?\n`)
+var separatorHint = regexp.MustCompile(`^"?(?i:sep)=([^"\r\n\x{80}-\x{10FFFF}])"?[,;\t|]*\r?\n`)
 
 // open reads a separator hint and skips the leading lines that the form names.
 func (c *csvTable) open(f *Form) error {
