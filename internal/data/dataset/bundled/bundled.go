@@ -54,6 +54,9 @@ func Reports(table protocol.Table) (dataset.Source, error) {
 	if err := b.omitSharedSymbols(); err != nil {
 		return nil, err
 	}
+	if err := b.omitImplausible(); err != nil {
+		return nil, err
+	}
 	return b, nil
 }
 

@@ -41,16 +41,16 @@ func TestSampleOmitsOnlyContradictoryRevenue(t *testing.T) {
 			}
 		}
 	}
-	if values != 1_845 || len(companies) != 305 {
+	if values != 2_481 || len(companies) != 499 {
 		t.Errorf("omitted %d values of %d companies; NOTICE and docs/guides/check.md state other counts", values, len(companies))
 	}
-	for symbol := range strings.FieldsSeq("LPNT NEE FDP LUK FNF INCY JNJ UTHR XNCR CYH AHL PBF") {
+	for symbol := range strings.FieldsSeq("LPNT NEE FDP LUK FNF INCY JNJ UTHR XNCR CYH AHL PBF MTOR ABBV JPM QEP ZBH SCG NNI") {
 		if !companies["us:"+symbol] {
 			t.Errorf("the wrong revenue of %s remains", symbol)
 		}
 	}
-	// Seasons, fast growth, mergers and spin-offs.
-	for symbol := range strings.FieldsSeq("HRB CRAY INTU FB NVDA CHTR MPLX XRX BAX") {
+	// Seasons, fast growth, mergers, spin-offs and one-off gains.
+	for symbol := range strings.FieldsSeq("HRB CRAY INTU FB NVDA CHTR MPLX XRX BAX SIX FUN SMG MDLZ RAI CPT AAPL AMZN") {
 		if companies["us:"+symbol] {
 			t.Errorf("true revenue of %s is omitted", symbol)
 		}

@@ -57,8 +57,8 @@ func TestMappingUSReports(t *testing.T) {
 	if len(store.reports) != 31_652 || len(store.subjects) != 4_540 {
 		t.Errorf("stored %d reports of %d subjects", len(store.reports), len(store.subjects))
 	}
-	if n := store.values(); n != 417_051 {
-		t.Errorf("%d values, want 417,051: the file's 419,864 less those of superseded rows and the omitted revenue", n)
+	if n := store.values(); n != 416_421 {
+		t.Errorf("%d values, want 416,421: the file's 419,864 less those of superseded rows and the omitted revenue", n)
 	}
 }
 
