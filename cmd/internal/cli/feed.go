@@ -119,6 +119,7 @@ func (f *feedFlags) complete(set *pflag.FlagSet, args []string) (err error) {
 			return err
 		}
 	}
+	o.DropIdleSkipEmpty()
 	if o.Poll == 0 && (!o.Database.IsPostgres() || o.From == "" || o.Watermark != "") {
 		o.Poll = defaultPoll
 	}

@@ -26,7 +26,7 @@ const (
 		members of topics and tags: members member-from member-to
 		dates, numbers and names: date-layout time-zone pivot decimal thousands percent suffix missing pad comma
 		file layout: format encoding delimiter sheet path skip merged
-		bad rows: max-errors errors check partial` + connectionGroup
+		bad and empty rows: skip-empty max-errors errors check partial` + connectionGroup
 
 	importGroups = `
 		source database: from query` + mappingGroups

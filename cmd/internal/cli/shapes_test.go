@@ -71,7 +71,7 @@ func TestMappingsDocumentEveryWord(t *testing.T) {
 	options, _, _ = strings.Cut(options, "\n#")
 	_, help, _ := run(t, nil, "help", "import")
 	for _, m := range regexp.MustCompile("(?m)^\\| `([a-z-]+)` \\| ").FindAllStringSubmatch(options, -1) {
-		if !strings.Contains(help, "\n  -"+m[1]+" ") {
+		if !strings.Contains(help, "\n  -"+m[1]+" ") && !strings.Contains(help, "\n  -"+m[1]+"\n") {
 			t.Errorf("the import command has no flag -%s", m[1])
 		}
 	}

@@ -13,7 +13,11 @@ type wordFlags struct{ flags *pflag.FlagSet }
 func (w *wordFlags) define(f *pflag.FlagSet) {
 	w.flags = f
 	for _, word := range dataset.Words {
-		f.String(word.Name, "", word.Usage)
+		if word.Name == dataset.SkipEmptyWord {
+			f.Bool(word.Name, false, word.Usage)
+		} else {
+			f.String(word.Name, "", word.Usage)
+		}
 	}
 	var formats []string
 	for _, format := range dataset.Formats {

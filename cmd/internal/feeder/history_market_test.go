@@ -142,6 +142,9 @@ func (m *market) quote() string {
 func (m *market) want(feed string, stored map[rowKey]string) map[rowKey]string {
 	want, lastBar := map[rowKey]string{}, map[string]string{}
 	for key, row := range m.rows[feed] {
+		if row[2] == "" {
+			continue
+		}
 		want[key], lastBar[key.id] = row[2], max(lastBar[key.id], key.day)
 		if feed == listings {
 			want[key] = row[1] + ", " + row[2]

@@ -60,6 +60,7 @@ type history struct {
 	log     *slog.Logger
 	cluster *engineCluster
 	feeds   []pipeline.Options
+	empties bool // see skipsEmpty
 	feeders [2]*process
 	changed map[string]time.Time // from when a poll must find all changes, by feed
 }
@@ -83,12 +84,18 @@ func (p *process) respond(ctx context.Context) error {
 	return pause.For(ctx, 20*time.Millisecond)
 }
 
+// skipsEmpty reports whether the source of a history has rows without a value.
+func skipsEmpty(seed int) bool { return seed%12 >= 6 }
+
 // feedsOf returns a single feed for every third seed, and otherwise the feeds of a configuration
 // file. Bars and ratios take turns at having a watermark.
 func feedsOf(seed int) []pipeline.Options {
 	reports := func(name string, marked bool) pipeline.Options {
 		o := pipeline.Options{Name: name, LikelyTable: name}
 		o.Words = map[string]string{"subject": "listing_id", "date": "day"}
+		if skipsEmpty(seed) {
+			o.Words["skip-empty"], o.Words["ignore"] = "true", "version"
+		}
 		if marked {
 			o.Watermark, o.Overlap, o.Compare = "version", "4", compareInterval
 		}
@@ -109,7 +116,7 @@ func feedsOf(seed int) []pipeline.Options {
 
 func newHistory(t *testing.T, seed int) *history {
 	h := &history{market: newMarket(rand.New(rand.NewPCG(uint64(seed), 0))), t: t, log: slog.New(slog.NewTextHandler(t.Output(), nil)),
-		cluster: openEngine(t), feeds: feedsOf(seed), changed: map[string]time.Time{}}
+		cluster: openEngine(t), feeds: feedsOf(seed), empties: skipsEmpty(seed), changed: map[string]time.Time{}}
 	for _, o := range h.feeds {
 		h.changed[o.Name] = time.Now()
 	}
@@ -192,6 +199,8 @@ func (h *history) note(feed, change string, unseen time.Duration) {
 func (h *history) change() {
 	table := []string{bars, ratios}[h.random.IntN(2)]
 	switch n := h.random.IntN(30); {
+	case n < 4 && h.empties:
+		h.note(table, h.put(table, h.anyKey(), ""), 0)
 	case n < 10:
 		h.note(table, h.put(table, h.anyKey(), h.next()), 0)
 	case n < 13:

@@ -92,6 +92,7 @@ type assembler struct {
 	guesses        *Guesses
 	skipNoSubject  bool
 	skipNoDate     bool
+	skipEmpty      bool
 	nulls          []string          // texts that stand for an empty field
 	attributesOnly bool              // rows without report_date may describe their subject
 	bareSubjects   bool              // in a list of subjects, a row may have no attribute
@@ -332,6 +333,8 @@ func (a *assembler) finish(rec *Record) *fault {
 	if f := a.finishDates(rec); f != nil {
 		return f
 	}
+	rec.Empty = a.skipEmpty && a.dated && !a.valued
+	rec.NoReport = rec.NoReport || rec.Empty
 	rec.TypeWarning = a.mapping.typeWarning(a.report.Type)
 	if name, ok := a.names[a.join]; ok && a.update.Set&protocol.FieldName == 0 {
 		a.update.Name = name

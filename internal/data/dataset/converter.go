@@ -56,6 +56,7 @@ func NewConverter(names []string, spare string, o SourceOptions) (*Converter, er
 	a.bareSubjects = true
 	c := &Converter{Assembler: a}
 	if o.Mapping.IsLong() {
+		a.skipEmpty = false // an empty row clears one value; feeds drop reports that have none
 		c.long = newPivot(&tableSource{Assembler: a})
 		err = c.Cover(&o.Table)
 	}

@@ -13,6 +13,9 @@ import (
 // of section [file] of a mapping, with the same value.
 type Word struct{ Name, Usage string }
 
+// SkipEmptyWord is the only word whose value is true or false. See Record.Empty.
+const SkipEmptyWord = "skip-empty"
+
 // Words are all of them.
 var Words = []Word{
 	{"format", "file `format`: csv, ndjson, json, xlsx, parquet, sqlite or companyfacts (default: detected from the content)"},
@@ -28,6 +31,7 @@ var Words = []Word{
 	{"time-zone", "time `zone` of times that have none: UTC, Asia/Shanghai, ... (default: the market zone of the table)"},
 	{"skip", "`what` to skip: a number of leading lines, units (the line after the header), notes (lines without a subject or date), " +
 		"commas (at the ends of lines)"},
+	{SkipEmptyWord, "store no report for a row without any value, such as a day without trading; its attributes still apply"},
 	{"sheet", "`name` of the sheet of a workbook, or of the file in a zip archive"},
 	{"merged", "`mode` for merged cells of a workbook: fill (each gets the value) or first (only the first gets it)"},
 	{"query", "`SQL` that reads a SQLite, PostgreSQL or MySQL database"},
@@ -93,6 +97,7 @@ type Form struct {
 	Encoding  string
 	Delimiter byte // 0 = detected
 	Skip      Skip
+	SkipEmpty bool // rows without values are no reports
 	Sheet     string
 	Merged    string // fill, first, or "" = an error
 	Query     string
@@ -180,6 +185,8 @@ func (f *Form) set(word, text string) (err error) {
 		f.numbers.Missing = list(text)
 	case "skip":
 		return f.skip(text)
+	case SkipEmptyWord:
+		return setBool(&f.SkipEmpty, text)
 	case "pivot":
 		f.clock.Pivot, err = strconv.Atoi(text)
 		if err != nil || f.clock.Pivot < 1 || f.clock.Pivot > 99 {
@@ -191,6 +198,13 @@ func (f *Form) set(word, text string) (err error) {
 		}
 	}
 	return err
+}
+
+func setBool(dst *bool, text string) (err error) {
+	if *dst, err = strconv.ParseBool(text); err != nil {
+		return fmt.Errorf("expected true or false")
+	}
+	return nil
 }
 
 // choose sets a value that must be one of some.

@@ -24,8 +24,8 @@ func fileKeys() string {
 	return strings.Join(names, " ")
 }
 
-// openingWords are the words by which a file is opened.
-const openingWords = "format encoding sheet merged query path"
+// openingWords are the words that leave the columns and cells of a file canonical.
+const openingWords = "format encoding sheet merged query path " + SkipEmptyWord
 
 // readForm reads the words that say how the cells of the file are found and written.
 func (m *mappingParser) readForm(s section) error {

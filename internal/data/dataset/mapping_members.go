@@ -25,7 +25,7 @@ func ReadMembersMapping(name string, words map[string]string, days MemberDays) (
 
 const (
 	memberSections = "file rows subject constants attributes optional ignore"
-	reportWords    = "decimal thousands percent suffix columns declare-date report-type indicator value"
+	reportWords    = "decimal thousands percent suffix columns declare-date report-type indicator value " + SkipEmptyWord
 )
 
 // memberOptions rejects the options that a file of memberships has no use for.

@@ -34,7 +34,7 @@ func NewNDJSON(in Input, o SourceOptions) (Source, error) {
 	s := &ndjsonSource{input: in, size: o.Size, actions: map[string]*action{}}
 	s.file = o.name()
 	s.columns, s.uses = newColumns(&o.Table, o.Create), map[kind]bool{}
-	s.attributesOnly = true
+	s.attributesOnly, s.skipEmpty = true, o.Mapping.Form().SkipEmpty
 	for _, name := range o.Columns {
 		if _, err := s.action(name); err != nil {
 			return nil, fmt.Errorf("%s: %w", s.file, err)

@@ -90,19 +90,26 @@ func (p *pivot) Next(rec *Record) error {
 			p.finish()
 			break
 		}
-		if err == nil && !rec.NoReport {
+		if err == nil && rec.Empty {
+			err = p.addAttributes(rec)
+		} else if err == nil && !rec.NoReport {
 			err = p.add(rec)
 		}
 		if p.rows++; p.rows%onReadEvery == 0 && p.onRead != nil {
 			p.onRead(p.rows)
 		}
-		if err != nil || rec.NoReport {
+		if err != nil || rec.NoReport && !rec.Empty {
 			return err
 		}
 	}
 	for p.next < len(p.groups) {
 		g := &p.groups[p.next]
 		p.next++
+		if p.skipEmpty && g.first < 0 {
+			g.fill(rec)
+			rec.NoReport, rec.Empty = true, true
+			return nil
+		}
 		if changed, overwritten := p.values(g); changed {
 			g.fill(rec)
 			rec.Guesses, rec.Currencies, rec.Dropped = p.guesses, p.signs.take(g.subject), p.dropped[g.subject]
@@ -162,13 +169,10 @@ func (p *pivot) add(rec *Record) error {
 	key := identity{r.Subject, r.Type, r.ReportDate, r.DeclareDate}
 	place, ok := p.places[key]
 	if !ok {
-		if len(p.groups) == MaxPivotedReports {
-			return fmt.Errorf("%s:%d: %w: the file has more than %d reports in long format (indicator names in rows); "+
-				"import it in parts", p.file, rec.Line,
-				ErrTooMany, MaxPivotedReports)
-		}
 		place = int32(len(p.groups))
-		p.groups = append(p.groups, p.group(rec))
+		if err := p.addGroup(p.group(rec)); err != nil {
+			return err
+		}
 		p.places[p.groups[place].identity] = place
 	} else if g := &p.groups[place]; rec.Attributes.Set&(protocol.FieldTopics|protocol.FieldTags) != 0 {
 		if item := g.lacking(&rec.Attributes); item != "" && p.dropped[g.subject] == "" {
@@ -186,6 +190,24 @@ func (p *pivot) add(rec *Record) error {
 	g.first = int32(p.count)
 	p.count++
 	p.signs.add(g.subject, slot, rec)
+	return nil
+}
+
+// addAttributes keeps the new attributes of an empty row as a group without cells, so that they
+// apply in the order of the file.
+func (p *pivot) addAttributes(rec *Record) error {
+	if g := p.group(rec); g.describes {
+		return p.addGroup(g)
+	}
+	return nil
+}
+
+func (p *pivot) addGroup(g group) error {
+	if len(p.groups) == MaxPivotedReports {
+		return fmt.Errorf("%s:%d: %w: the file has more than %d reports in long format (indicator names in rows); "+
+			"import it in parts", p.file, g.line, ErrTooMany, MaxPivotedReports)
+	}
+	p.groups = append(p.groups, g)
 	return nil
 }
 

@@ -24,6 +24,9 @@ type Record struct {
 	Report protocol.Report
 	// NoReport is set if the row only describes its subject.
 	NoReport bool
+	// Empty is set, with NoReport, if Form.SkipEmpty has left out the row's report because it has
+	// no value. Report still has its identity.
+	Empty bool
 	// ZeroDate is set if the report date is the digit 0, which is 1970-01-01 but in many files
 	// stands for no date.
 	ZeroDate bool

@@ -1,11 +1,18 @@
 package dataset
 
-import "github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
+import (
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/cells"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
 
 // nextCell returns the report of the next value, where columns are named by dates or subjects. An
 // empty cell is no report.
 func (t *tableSource) nextCell(rec *Record) error {
 	for {
+		if t.cell == len(t.spread) && t.bare {
+			t.bare = false
+			return t.assembleCell(&t.spread[0], protocol.Missing, rec)
+		}
 		if t.cell == len(t.spread) {
 			if err := t.nextRow(); err != nil {
 				return err
@@ -15,6 +22,8 @@ func (t *tableSource) nextCell(rec *Record) error {
 				t.cell = len(t.spread)
 				return t.otherWidth(t.row.Line, t.row.Fields)
 			}
+			t.cellTypes = t.row.Types
+			t.bare = t.skipEmpty && t.spread[0].subject == "" && !t.lacks(kindSubject, t.row.Fields)
 		}
 		s := &t.spread[t.cell]
 		t.cell++
@@ -33,6 +42,7 @@ func (t *tableSource) nextCell(rec *Record) error {
 		default:
 			err = t.assembleCell(s, v, rec)
 		}
+		t.bare = false
 		if err == nil || !t.late.teach(t, err) {
 			return err
 		}
@@ -51,7 +61,7 @@ func (t *tableSource) assembleCell(s *spread, v float64, rec *Record) error {
 	} else {
 		t.dated, t.dates.row.report, t.shift.ReportDate = true, s.date, s.shift
 	}
-	t.value, t.valued = v, true
+	t.value, t.valued = v, v == v
 	err := t.fill(t.row.Line, t.row.Fields)
 	if err == nil {
 		if !t.pivoted {

@@ -103,7 +103,7 @@ func stack(source *tableSource, rows []Row, order Names, m *Mapping) (*stacked, 
 			return nil, nil, err
 		}
 	}
-	own := Mapping{canonical: true}
+	own := Mapping{canonical: true, form: Form{SkipEmpty: m.Form().SkipEmpty}}
 	if !m.Empty() {
 		own = *m
 	}

@@ -34,7 +34,8 @@ type tableSource struct {
 	table Table
 	csv   *csvTable // the table, if it is CSV: then each row has all its fields
 	row   Row
-	cell  int // of a.spread: the next one of the row
+	cell  int  // of a.spread: the next one of the row
+	bare  bool // no cell of the row has had a value, and skip-empty asks for its attributes
 	waits bool
 	lines *lineTable // the table, if it can gain columns
 	late  *lateSample

@@ -92,7 +92,7 @@ func (b *Batch) Remove(row *dataset.Row, version uint64) {
 		if *rec = (dataset.Record{}); p.identify(key, rec) != nil {
 			return
 		}
-	} else if p.Convert(key, rec) != nil || rec.NoReport && p.HasReports() {
+	} else if p.Convert(key, rec) != nil || rec.NoReport && !rec.Empty && p.HasReports() {
 		return // it has written nothing
 	}
 	c := Change{removes: true}

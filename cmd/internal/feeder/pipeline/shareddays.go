@@ -34,7 +34,8 @@ const maxListedSubjects = 10_000
 func (b *Batch) originOf(c *Change, row *dataset.Row) origin {
 	p, declared := b.plan, c.report.DeclareDate
 	b.timed = b.timed || b.record.Timing.Timed || b.feed.DatedBy != ""
-	o := origin{unsure: b.mayRepeat(c)}
+	// With skip-empty, a removed row may be an empty duplicate, which no comparison has counted.
+	o := origin{unsure: b.mayRepeat(c) || b.record.Empty && !b.Unique}
 	if p.Market().Zone.Given() && b.feed.DatedBy == "" {
 		shared := p.Market().Daily || declared.Given && declared.Seconds%protocol.SecondsPerDay == 0
 		clears := c.removes || p.IsLong() && protocol.IsMissing(c.report.Values[0])

@@ -57,8 +57,17 @@ func (d *Definition) ReadMapping() (*dataset.Mapping, error) {
 	words := map[string]string{}
 	if maps.Copy(words, d.Words); d.DatedBy != "" {
 		words["date"] = "=" + times.Format(Beginning)
+		words[dataset.SkipEmptyWord] = "false" // an empty report ends the values of earlier days
 	}
 	return dataset.ReadMapping(d.Map, words)
+}
+
+// DropIdleSkipEmpty removes the word skip-empty where it has no effect. All feeds of a source may
+// inherit it, and a changed word would make them copy again.
+func (d *Definition) DropIdleSkipEmpty() {
+	if d.DatedBy != "" || d.ID != "" || d.Members || d.Map == "" && d.Words[dataset.SkipEmptyWord] == "false" {
+		delete(d.Words, dataset.SkipEmptyWord)
+	}
 }
 
 const maxErrorsOption = "max-errors"

@@ -123,6 +123,7 @@ func Describe(s Sample) (*Mapping, error) {
 	}
 	g.askDeclared()
 	g.askZone()
+	g.proposeSkipEmpty()
 	return g.write(), nil
 }
 

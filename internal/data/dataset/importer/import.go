@@ -279,6 +279,13 @@ func (i *importer) add(rec *dataset.Record) error {
 	}
 	i.line = rec.Line
 	i.sum.Guesses.Add(rec.Guesses)
+	if rec.Empty {
+		i.sum.Empty++
+		if rec.Attributes.Set == 0 {
+			i.sum.Skipped++
+			return nil
+		}
+	}
 	b := i.current
 	if changed, again := i.seen.attributes(&rec.Attributes); changed {
 		b.ordered = b.ordered || again

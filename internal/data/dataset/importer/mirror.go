@@ -170,7 +170,7 @@ func (m *mirror) plan() error {
 	}
 	s := &m.sum
 	m.markAttributes()
-	s.OfAttributes = m.mo.Only == nil && s.Written == 0 && (s.Described > 0 || m.mo.Attributes != nil || onlyAttributes(m.src))
+	s.OfAttributes = m.mo.Only == nil && s.Written+s.Empty == 0 && (s.Described > 0 || m.mo.Attributes != nil || onlyAttributes(m.src))
 	err := m.findCutoff()
 	if err == nil {
 		err = m.compareAttributes()

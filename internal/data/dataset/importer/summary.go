@@ -24,6 +24,7 @@ type Summary struct {
 	Described       int // rows that only describe a subject
 	Rejected        int // bad rows
 	Skipped         int // rows that the mapping skips
+	Empty           int // rows that skip-empty left out: Described with attributes, else Skipped
 	Subjects        int // distinct subjects of the written rows
 	Changes         Changes
 	// Early counts the reports that are declared before the day of their report date; FirstEarly is

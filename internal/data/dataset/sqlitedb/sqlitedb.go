@@ -203,6 +203,7 @@ func (s *Source) plan(has []string, o dataset.SourceOptions) error {
 		}
 	}
 	var ini strings.Builder
+	fmt.Fprintf(&ini, "[file]\n%s = %t\n", dataset.SkipEmptyWord, o.Mapping.Form().SkipEmpty)
 	for _, name := range s.header {
 		ini.WriteString(mappings[name])
 	}

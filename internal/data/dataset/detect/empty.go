@@ -1,0 +1,69 @@
+package detect
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/colkind"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// proposeSkipEmpty adds skip-empty if a row would become a report without values.
+func (g *guess) proposeSkipEmpty() {
+	values := g.valueColumns()
+	if len(values) == 0 {
+		return
+	}
+	markers := strings.Split(g.Words["missing"], ",")
+	for _, r := range g.rows {
+		hasValue := func(c *column) bool {
+			text := r.field(c.index)
+			return !colkind.IsMissing(text) && c.Words[text] == 0 && !slices.Contains(markers, text)
+		}
+		if g.isReport(r) && !slices.ContainsFunc(values, hasValue) {
+			g.say(dataset.SkipEmptyWord, "true", fmt.Sprintf("line %d has no value; as a report, it would hide the values before it", r.Line))
+			return
+		}
+	}
+}
+
+// valueColumns returns the columns with the values of a row's report. There are none if each value
+// has its own row or date, since those layouts store no empty reports.
+func (g *guess) valueColumns() []*column {
+	at := slices.IndexFunc(g.columns, func(c column) bool { return c.name == g.value("value") })
+	if at >= 0 && strings.HasPrefix(g.value("indicator"), "=") {
+		return []*column{&g.columns[at]}
+	}
+	if g.pivoted {
+		return nil
+	}
+	year := g.named(colkind.Names("year"), colkind.Year)
+	return slices.DeleteFunc(slices.Concat(g.of(colkind.Number), g.of(colkind.Year)), func(c *column) bool {
+		return c == year || indicator(c.name) == "" || c.IsDates()
+	})
+}
+
+// isReport tells a report from a blank line, a note, and a row that only describes its subject.
+func (g *guess) isReport(r Row) bool {
+	if g.CSV && len(r.Fields) < len(g.header) {
+		return false
+	}
+	date := slices.Index(g.header, protocol.ReportDateField)
+	if g.reported != nil {
+		date = g.reported.index
+	}
+	if date < 0 {
+		return filled(r.Fields) > 0
+	}
+	return strings.ContainsAny(r.field(date), "0123456789")
+}
+
+// field returns "" for the empty fields that a row omits at its end.
+func (r Row) field(i int) string {
+	if i < len(r.Fields) {
+		return r.Fields[i]
+	}
+	return ""
+}
