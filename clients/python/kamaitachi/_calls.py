@@ -61,6 +61,8 @@ class Request(Generic[T]):
     complete: Optional[Callable[[T], Generator[Request[Any], Any, T]]] = None
     #: The feature of HELLO that a node needs to decode the request. "" = none.
     needs: str = ""
+    #: Whether the response must show every write that was acknowledged before the request.
+    linearizable: bool = False
 
     @property
     def writes(self) -> bool:

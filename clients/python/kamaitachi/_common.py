@@ -66,6 +66,8 @@ class Shared:
         origin = (self._id, next(self._sequence)) if request.writes else (b"", 0)
         if request.at_least > demands.at_least:
             demands = replace(demands, at_least=request.at_least)
+        if request.linearizable:
+            demands = replace(demands, linearizable=True)
         return Call(request, self.cluster, patience, demands, origin)
 
     def greeted(self, node: Node, welcome: Dict[str, Any]) -> None:

@@ -7,8 +7,10 @@ import threading
 import weakref
 from typing import Any, Mapping, Optional, Union
 
+from ._importing import run_import
 from ._process import NodeProcess
 from .client import Client, _Pool
+from .errors import ClosedError
 
 _SAMPLE_TOPIC = "us_listed"
 
@@ -50,6 +52,17 @@ class LocalClient(Client):
     def url(self) -> str:
         """The URL of the node's HTTP API. The console is at /console/."""
         return "http://" + self._shared.node.addresses["http"]
+
+    def import_file(self, path: Union[str, os.PathLike[str]], *more: Union[str, os.PathLike[str]], **flags: object) -> str:
+        """Runs ``kamaitachi import`` on files or database URLs, and returns its summary.
+
+        Each keyword is a flag, with underscores for hyphens: ``import_file("index.csv", members=True, member_from="added")``, or
+        ``import_file("px.csv", map="px.ini", table="px", create=True)``. ``from_`` is ``-from``. A list is joined by commas, and
+        None omits the flag. The program's warnings become a UserWarning each, and a failure raises ImportFailedError.
+        """
+        if self._shared not in self._shared.node.clients:
+            raise ClosedError("the client is closed")
+        return run_import(self._shared.node, (path, *more), flags)
 
 
 def _setting(value: object) -> str:

@@ -83,6 +83,14 @@ class NodeProcess:
         """Whether the node has not ended."""
         return self.stop.alive and self._process.poll() is None
 
+    def run(self, arguments: List[str]) -> subprocess.CompletedProcess[str]:
+        """Runs a command of the program as a client of the node. The token stays out of the list of processes."""
+        env = {**self._env, "KAMAITACHI_ADDR": self.addresses["native"], "KAMAITACHI_TOKEN": self.token}
+        command = [self._program, *arguments]
+        return subprocess.run(
+            command, stdin=subprocess.DEVNULL, capture_output=True, env=env, encoding="utf-8", errors="replace", **_OWN_GROUP
+        )
+
     def _add_user(self) -> str:
         """Writes the users file, and returns the token of its only user."""
         command = [self._program, "user", "add", "-role", "read,write,admin,monitor", "-token", str(self._folder / "users"), "local"]

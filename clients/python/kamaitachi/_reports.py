@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from itertools import repeat
+from itertools import compress, repeat
 from operator import add
 from typing import Any, Dict, Generator, Iterable, List, Mapping, Sequence, Tuple
 
@@ -25,7 +25,7 @@ _checked_year = next(kind.write for label, _, kind in REPORT.fields if label == 
 class Reports:
     """The rows of a put. Creating it converts all of them, so that an invalid row leaves nothing written."""
 
-    def __init__(self, columns: Mapping[str, Any], ids: Sequence[str]) -> None:
+    def __init__(self, columns: Mapping[str, Any], ids: Sequence[str], skip_empty: bool = False) -> None:
         rows = len(columns["subject"])
         subjects, reported, kinds, declared, periods, years = (
             distinct(name, columns[name]) if name in columns else constant(None, rows) for name in REPORT_COLUMNS
@@ -33,16 +33,22 @@ class Reports:
         self.subjects = subjects.map(lambda value: text(value, "subject"))
         self.dates = RowDates(self.subjects, reported, kinds.map(lambda value: text(value, "report_type")), declared)
         labels = [periods.map(lambda value: text(value, "period")), years.map(lambda value: _checked_year(whole("year", value)))]
-        self._contents = map(add, _joined(b"", labels), packed_figures({name: columns[name] for name in ids}, rows))
+        figures: Iterable[bytes] = packed_figures({name: columns[name] for name in ids}, rows)
+        self._rows: Sequence[int] = range(rows)  # that are written
+        if skip_empty:
+            figures = list(figures)
+            self._rows = list(compress(self._rows, map(pack([None] * len(ids)).__ne__, figures)))
+        self._contents = map(add, _joined(b"", labels), figures)
 
     def packed(self, table: str) -> Generator[Request[Any], Any, List[bytes]]:
         """Returns the packed reports, with the dates that a table stores. It can be called once."""
         yield from self.dates.convert(table)
         identities = list(_joined(_HEAD, self.dates.identities))
         repeats = len(set(identities)) < len(identities)
-        placed = yield from self.dates.place(table, repeats)
+        placed = yield from self.dates.place(table, repeats, self._rows)
         if placed is None:
-            return list(map(add, identities, self._contents))
+            packed = list(map(add, identities, self._contents))
+            return packed if len(packed) == len(self._rows) else list(map(packed.__getitem__, self._rows))
         contents = list(self._contents)
         written = [
             (row, identities[row] if identity is None else _HEAD + b"".join(map(pack, identity)), contents[row]) for row, identity in placed

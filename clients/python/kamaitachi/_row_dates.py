@@ -67,29 +67,31 @@ class RowDates:
         declared = self._declared.map(lambda time: market.declare_date(time) if time else None)
         self.identities = (self._subjects, self._reported.map(market.report_date), kinds, declared)
 
-    def place(self, table: str, repeats: bool) -> Generator[Request[Any], Any, Optional[List[Placed]]]:
+    def place(self, table: str, repeats: bool, rows: Sequence[int]) -> Generator[Request[Any], Any, Optional[List[Placed]]]:
         """Returns the reports that the rows write, in order; None = each row writes a report of its own, at its converted dates.
-        repeats says that some rows have equal identities."""
-        rows = self._latest() if repeats and self._market.zone else range(len(self._subjects))
+        repeats says that some rows have equal identities. Only the given rows are written."""
+        if repeats and self._market.zone:
+            rows = self._latest(rows)
         stored = yield from self._stored_at_instants(table)
         if stored:
             return self._adopt_instants(rows, stored)
         return [(row, None) for row in rows] if repeats else None
 
-    def _latest(self) -> Sequence[int]:
+    def _latest(self, among: Sequence[int]) -> Sequence[int]:
         """Returns the rows with the latest time of each report. A day precedes all its times."""
 
         def order(time: Optional[Reading]) -> float:
             return self._market.instant(time) if time and time.timed else -math.inf
 
-        rows = list(zip(zip(*self.identities), zip(self._reported.map(order), self._declared.map(order))))
+        timed = list(zip(zip(*self.identities), zip(self._reported.map(order), self._declared.map(order))))
+        rows = [timed[row] for row in among]
         latest: Dict[Identity, Tuple[float, float]] = {}
         for identity, times in rows:
             latest[identity] = max(times, latest.get(identity, times))
-        merged = [row for row, (identity, times) in enumerate(rows) if times < latest[identity]]
+        merged = [row for row, (identity, times) in zip(among, rows) if times < latest[identity]]
         if merged:
             _warn(f"rows of one day in the market zone are merged, and the latest time wins over row {merged[0]} ({len(merged)} in all)")
-        return [row for row, (identity, times) in enumerate(rows) if times == latest[identity]]
+        return [row for row, (identity, times) in zip(among, rows) if times == latest[identity]]
 
     def _warn_of_other_days(self) -> None:
         """A declare time that counts on a later day needs no warning: it is never seen too early, and a zone would not move it."""

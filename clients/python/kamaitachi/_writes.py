@@ -9,7 +9,7 @@ from __future__ import annotations
 import datetime as dt
 import warnings
 from itertools import accumulate, takewhile
-from typing import Any, Callable, Dict, Generator, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Union
+from typing import Any, Callable, Dict, Generator, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple, Union
 
 from . import _answers as answers
 from . import _attributes as attributes
@@ -23,6 +23,7 @@ from ._frames import columns_of, given_columns
 from ._market import in_market
 from ._messages import SUBJECT_UPDATE, TABLE, Message
 from ._msgpack import Packed, array_of, pack
+from ._replaced import ReplacedLists
 from ._reports import REPORT_COLUMNS, Reports
 from .errors import Error, ForbiddenError, TooLargeError
 from .table import Table
@@ -51,14 +52,17 @@ class Removed(NamedTuple):
     applied: int
 
 
-def put(rows: Rows, *, table: Union[str, int] = "", replace: bool = False, create: bool = False, cadence: str = "") -> Writing:
+def put(
+    rows: Rows, *, table: Union[str, int] = "", replace: bool = False, create: bool = False, cadence: str = "", skip_empty: bool = False
+) -> Writing:
     """Writes reports, and returns the applied index that shows them once they are durable.
 
     ``subject`` and ``report_date`` are required columns; ``report_type``, ``declare_date``, ``period`` and ``year`` are
     optional. The columns of ``put_subjects``, such as ``name``, ``topics`` and ``tag.KIND``, update the subjects, as in an
     import. Every other column is an indicator of the table, by id or code; None, NaN and pandas' NA are missing
     values. A stored report of the same subject, dates and type keeps the values of other columns, unless ``replace`` is
-    set. ``create`` adds indicators for unknown columns, and the table if it is unknown.
+    set. ``create`` adds indicators for unknown columns, and the table if it is unknown. ``skip_empty`` writes no report for a row
+    without any value, such as a day without trading; its attributes still apply.
 
     The ``date`` of a panel serves as ``report_date``. ``cadence`` is that of the table: "day", "month", or "quarter", which a new
     table has by default. Without it, daily rows for a table that is not daily raise a warning.
@@ -85,9 +89,9 @@ def put(rows: Rows, *, table: Union[str, int] = "", replace: bool = False, creat
     described = attributes.subject_columns(given)
     ids = [name for name in columns if name not in REPORT_COLUMNS and name not in described]
     # Every row is converted before the first write, so that an invalid one leaves nothing behind.
-    reports = Reports(columns, ids)
+    reports = Reports(columns, ids, skip_empty)
     packed = yield from reports.packed(str(table))
-    updates = [_subject(row, values) for row, values in attributes.changes(reports.subjects, given, described)]
+    updates = yield from _subject_updates(attributes.changes(reports.subjects, given, described))
 
     applied = yield from prepare_table(str(table), ids if create else None, cadence, reports.dates.are_daily())
     fields = {"table": str(table), "ids": ids, "keep": 0 if replace else _KEEP_ALL}
@@ -110,6 +114,8 @@ def put_subjects(rows: Rows) -> Writing:
     ``category``, ``topics`` (a list, which replaces all), ``tags`` (from kind to a text or a list of texts, each of which
     replaces those of its kind) or columns ``tag.KIND``, ``fiscal_year_end`` (a month), and ``effective``, the day from which
     on it counts. What is None or absent stays.
+
+    It warns before it writes if a subject loses a topic, or if rows replace each other's topics or tags.
     """
     columns = columns_of(rows)
     if not columns:
@@ -117,15 +123,23 @@ def put_subjects(rows: Rows) -> Writing:
     unknown = [name for name in columns if name != "subject" and not attributes.describes_subject(name)]
     if unknown or "subject" not in columns:
         raise ValueError(f"subjects have no column {unknown[0]!r}" if unknown else "rows have no column 'subject'")
-    updates = [_subject(row, dict(zip(columns, values))) for row, values in enumerate(zip(*columns.values()))]
+    updates = yield from _subject_updates(enumerate(dict(zip(columns, values)) for values in zip(*columns.values())))
     return (yield from _update_subjects(updates))
 
 
-def _subject(row: int, values: Dict[str, Any]) -> bytes:
-    try:
-        return _packed(SUBJECT_UPDATE, attributes.update(values))
-    except (ValueError, TypeError, OverflowError) as error:
-        raise numbered(row, error) from None
+def _subject_updates(rows: Iterable[Tuple[int, Dict[str, Any]]]) -> Generator[Request[Any], Any, List[bytes]]:
+    """Returns the packed updates of numbered rows, and warns of the topics and tags that they take away."""
+    packed: List[bytes] = []
+    replaced = ReplacedLists()
+    for row, values in rows:
+        try:
+            update = attributes.update(values)
+            packed.append(_packed(SUBJECT_UPDATE, update))
+        except (ValueError, TypeError, OverflowError) as error:
+            raise numbered(row, error) from None
+        replaced.add(update)
+    yield from replaced.warn()
+    return packed
 
 
 def _update_subjects(packed: List[bytes]) -> Writing:

@@ -57,6 +57,10 @@ class StartError(Error):
     """``local`` could not start its node."""
 
 
+class ImportFailedError(Error):
+    """The program of a local client could not import a file. The message says why, and what is stored."""
+
+
 class ClosedError(Error):
     """The client was closed."""
 

@@ -1,0 +1,126 @@
+"""Empty rows, replaced topics, and the imports of a local client."""
+
+import asyncio
+import contextlib
+import os
+import tempfile
+import unittest
+import warnings
+from pathlib import Path
+from unittest import mock
+
+import kamaitachi
+import pandas as pd
+from kamaitachi import _writes
+
+from .node import PROGRAM
+
+
+class Loading(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(folder.cleanup)
+        cls.folder = Path(folder.name)
+        with mock.patch.dict(os.environ, PATH=os.path.dirname(PROGRAM)):
+            cls.client = kamaitachi.local(cls.folder / "data")
+        cls.addClassCleanup(cls.client.close)
+
+    @contextlib.contextmanager
+    def warns(self, pattern=""):
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always", UserWarning)
+            yield
+        found = [w for w in caught if w.category is UserWarning]
+        self.assertEqual([w.filename for w in found], [__file__] * bool(pattern), [str(w.message) for w in found])
+        if pattern:
+            self.assertRegex(str(found[0].message), pattern)
+
+    def file(self, name, text):
+        (self.folder / name).write_text(text, "utf-8")
+        return self.folder / name
+
+    def closes(self, table, subject):
+        return [row["close"] for row in self.client.period("close", subjects=subject, table=table, start="2024-01-01", end="2025")]
+
+    def test_skip_empty(self):
+        days = [f"2024-03-0{day}" for day in (4, 5, 6)]
+        rows = {"subject": ["B"] * 3, "report_date": days, "close": [0, None, None], "volume": [None, 5, None], "name": [None, None, "Bee"]}
+        for table, given in (("lists", rows), ("frame", pd.DataFrame(rows))):
+            with self.warns():
+                self.client.put(given, table=table, create=True, cadence="day", skip_empty=True)
+            self.assertCountEqual(self.closes(table, "B"), [0, None])
+        self.assertEqual(self.client.subjects(q="Bee")["subject"], ["B"])
+        self.assertEqual(self.client.put([{"subject": "B", "report_date": days[0], "close": None}], table="lists", skip_empty=True), 0)
+        self.client.put(rows, table="lists")
+        self.assertEqual(len(self.closes("lists", "B")), 3)
+
+    def test_an_empty_row_does_not_win_its_day(self):
+        self.client.put_tables([{"name": "ny", "cadence": "day", "market_zone": "America/New_York", "indicators": ["close"]}])
+        rows = {"subject": ["N"] * 3, "report_date": [f"2024-03-04T{hour}:00Z" for hour in (14, 15, 16)], "close": [None, 7, None]}
+        with self.warns():
+            self.client.put(rows, table="ny", skip_empty=True)
+        self.assertEqual(self.closes("ny", "N"), [7])
+
+    def test_replaced_topics_and_tags(self):
+        for rows, pattern in (
+            ([{"topics": "x"}, {"topics": "x;y"}], ""),
+            ([{"topics": "y"}], "1 subjects lose a topic, such as 'x' of 'T'"),
+            ([{"topics": "y;z"}], ""),
+            ([{"topics": []}], ""),
+            ([{"topics": "x"}, {"topics": "y"}], "replace each other's topics or tags, such as 'x'"),
+            ([{"tag.j": "x", "effective": "2018-01-01"}, {"tag.k": "y", "effective": "2018-01-01"}], ""),
+            ([{"tag.j": "x", "effective": "2018-01-01"}, {"tag.j": "z", "effective": "2019-01-01"}], ""),
+            ([{"tag.m": "x"}, {"tags": {"m": "y"}}], "replace each other's"),
+            ([{"topics": "y;z", "effective": "2021-01-01"}], ""),
+            ([{"topics": "y", "effective": "2020-01-01"}], ""),
+            ([{"topics": "y", "effective": "2022-01-01"}], "such as 'z'"),
+        ):
+            with self.subTest(rows), self.warns(pattern):
+                self.client.put_subjects([{"subject": "T", **row} for row in rows])
+
+    def test_many_subjects_put_and_asyncio(self):
+        keys = [f"é{n}" for n in range(600)]
+        self.client.put_subjects({"subject": keys, "topics": ["old"] * 600})
+        with warnings.catch_warnings(), self.assertRaisesRegex(UserWarning, "1 subjects lose"):
+            warnings.simplefilter("error", UserWarning)  # which stops the write
+            self.client.put([{"subject": keys[0], "report_date": "2024", "assets": 1, "topics": "new"}])
+
+        async def replace():
+            async with kamaitachi.AsyncClient(self.client.address, token=self.client.token, tls=False) as client:
+                await client.put_subjects({"subject": keys[::3], "topics": ["new"] * 200})
+
+        with self.warns("200 subjects lose"):
+            asyncio.run(replace())
+
+    def test_a_failed_check_does_not_stop_the_write(self):
+        for error, pattern in ((kamaitachi.ForbiddenError(), ""), (kamaitachi.OverloadedError(), "cannot check")):
+            steps = _writes.put_subjects([{"subject": "A", "topics": "x"}])
+            self.assertTrue(next(steps).linearizable)
+            with self.warns(pattern):
+                self.assertEqual(steps.throw(error).operation, "PUT_SUBJECTS")
+
+    def test_members_keep_other_topics(self):
+        self.client.put_subjects([{"subject": "M", "topics": "large"}])
+        with self.warns():
+            self.client.import_file(self.file("科技 $x; 1.csv", "subject,a,b\nM,,\n"), members=True, topic="=tech", ignore=["a", "b"])
+        self.assertCountEqual(self.client.subjects("tech")["topics"][0], ["large", "tech"])
+        with self.warns("lose a topic"):
+            self.client.import_file(self.file("topics.csv", "subject,topics\nM,tech\n"), dry_run=False, from_=None)
+
+    def test_mapping(self):
+        prices = self.file("px.csv", "ticker,date,close\nP,2024-03-04,10.5\nP,2024-03-05,\nQ,2024-03-05,3.5\n")
+        mapping = self.file("px.ini", self.client.import_file(prices, detect=True))
+        self.assertIn("1 skipped", self.client.import_file(prices, map=mapping, table="px", create=True, cadence="day"))
+        self.assertEqual(self.closes("px", "P"), [10.5])
+
+    def test_failed_imports(self):
+        bad = self.file("bad.csv", "subject,report_date,assets\nA,never,1\n")
+        for path, flags, text in ((bad, {}, "never"), (bad, {"membres": True}, "membres"), ("-list", {}, "open -list")):
+            with self.assertRaisesRegex(kamaitachi.ImportFailedError, text):
+                self.client.import_file(path, **flags)
+        self.assertRaisesRegex(TypeError, "not DataFrame", self.client.import_file, pd.DataFrame())
+        self.assertRaisesRegex(TypeError, "own node", self.client.import_file, bad, db=self.folder / "other")
+        closed = kamaitachi.local(self.folder / "data")
+        closed.close()
+        self.assertRaises(kamaitachi.ClosedError, closed.import_file, bad)
