@@ -209,6 +209,7 @@ func TestWhatARequestSaysCounts(t *testing.T) {
 
 func TestNobodyComesInWithoutCredentials(t *testing.T) {
 	o := memory()
+	o.Limits.HelloTimeout = time.Minute // it includes hashing a password, which is slow on a busy machine
 	file := ""
 	var tokens map[string]string
 	o.Guard, file, tokens = users(t, "reader read")

@@ -72,14 +72,15 @@ func load(t *testing.T, program, native, http string) string {
 	return id[1]
 }
 
-// addFeed stores a feed that has every field.
+// addFeed stores a feed that has every field. Its interval outlasts the test, since a stopped feed
+// lacks some metrics.
 func addFeed(t *testing.T, c *clustertest.Cluster) {
 	t.Helper()
 	sdk := c.Client()
 	w := protocol.FeedWrite{Name: "pg", Cursor: "0/1", Source: "postgres://db/app", Put: protocol.Put{Table: "finance"}}
 	_, err := sdk.Feed(t.Context(), &w)
 	check(t, err)
-	w.Expected, w.Status = w.Cursor, protocol.FeedStatus{Error: "connection refused", LagMillis: 1500, SlotBytes: 4096, Interval: 10}
+	w.Expected, w.Status = w.Cursor, protocol.FeedStatus{Error: "connection refused", LagMillis: 1500, SlotBytes: 4096, Interval: 3600}
 	_, err = sdk.Feed(t.Context(), &w)
 	check(t, err)
 }
