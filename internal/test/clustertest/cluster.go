@@ -12,6 +12,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/internal/test/testport"
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 )
 
 // Timeout bounds the waits of tests on a busy machine.
@@ -216,12 +217,10 @@ func (c *Cluster) AwaitReady() {
 // Within polls done until it returns true, and fails the test after Timeout.
 func (c *Cluster) Within(what string, done func() bool) {
 	c.t.Helper()
-	deadline := time.Now().Add(Timeout)
-	for !done() {
-		if time.Now().After(deadline) {
+	for began := time.Now(); !done(); wait.Pause(began, 10*time.Millisecond) {
+		if time.Since(began) > Timeout {
 			c.t.Fatalf("not within %v: %s", Timeout, what)
 		}
-		time.Sleep(10 * time.Millisecond)
 	}
 }
 

@@ -178,8 +178,9 @@ type Database struct {
 	URL, Address string
 	Name         string
 
-	t     testing.TB
-	query func(sql string) ([][]string, error)
+	t      testing.TB
+	query  func(sql string) ([][]string, error)
+	poller *poller // nil = Poll connects each time
 }
 
 // Try runs statements, separated by semicolons, and returns their rows. NULL is "".

@@ -68,6 +68,8 @@ func (s *Server) PostgresDatabase(t testing.TB) *Database {
 		t.Fatal(err)
 	}
 	d.query = func(sql string) ([][]string, error) { return postgresQuery(t.Context(), d.URL, sql) }
+	d.poller = new(poller)
+	t.Cleanup(d.poller.close)
 	t.Cleanup(func() { // tests share a server, which has a limited number of slots
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
@@ -107,6 +109,10 @@ func postgresQuery(ctx context.Context, url, sql string) (rows [][]string, err e
 		return nil, err
 	}
 	defer conn.Close(ctx)
+	return postgresRows(ctx, conn, sql)
+}
+
+func postgresRows(ctx context.Context, conn *pgconn.PgConn, sql string) (rows [][]string, err error) {
 	results, err := conn.Exec(ctx, sql).ReadAll()
 	for _, result := range results {
 		for _, values := range result.Rows {

@@ -18,3 +18,9 @@ func Until(t testing.TB, what string, holds func() bool) {
 		}
 	}
 }
+
+// Pause sleeps between two checks of a condition that has been awaited since began. It sleeps
+// longer as the wait goes on, since the checks take processor time from what they wait for.
+func Pause(began time.Time, shortest time.Duration) {
+	time.Sleep(max(shortest, min(time.Since(began)/8, 100*time.Millisecond)))
+}

@@ -23,6 +23,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
 	"github.com/kamaitachi/kamaitachi/internal/test/dbtest"
+	"github.com/kamaitachi/kamaitachi/internal/test/wait"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -227,7 +228,7 @@ func (w *world) stored() (*protocol.Result, error) {
 
 // difference returns how the table differs from its source, without using feed verify.
 func (w *world) difference() error {
-	source, err := w.db.Try(w.rows)
+	source, err := w.db.Poll(w.rows)
 	r, storedErr := w.stored()
 	if err = errors.Join(err, storedErr); err != nil {
 		return err
@@ -264,7 +265,7 @@ func (w *world) difference() error {
 // eventually waits until check returns nil.
 func (w *world) eventually(check func() error) {
 	w.Helper()
-	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
+	for began := time.Now(); ; wait.Pause(began, 20*time.Millisecond) {
 		if err := check(); err == nil {
 			return
 		} else if time.Since(began) > clustertest.Timeout {
@@ -283,7 +284,13 @@ func (w *world) change(sql string) {
 // holds waits until a query of the source returns true.
 func (w *world) holds(sql string) {
 	w.Helper()
-	w.cluster.Within(sql, func() bool { return w.db.Exec(sql)[0][0] == "t" })
+	w.cluster.Within(sql, func() bool {
+		rows, err := w.db.Poll(sql)
+		if err != nil {
+			w.Fatalf("%s: %v", sql, err)
+		}
+		return rows[0][0] == "t"
+	})
 }
 
 const ownSlots = "FROM pg_replication_slots WHERE database = current_database()"
