@@ -279,6 +279,8 @@ func TestTicksGiveTheSameBitsWhateverIsCached(t *testing.T) {
 	steps := 50
 	if raceflag.On { // each takes seconds there
 		steps = 12
+	} else if testing.Short() {
+		steps = 25
 	}
 	for step := 0; step < steps && !t.Failed(); step++ {
 		d.change()

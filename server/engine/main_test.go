@@ -5,6 +5,7 @@ import (
 	"flag"
 	"math/rand/v2"
 	"os"
+	"runtime"
 	"strconv"
 	"testing"
 
@@ -12,8 +13,8 @@ import (
 )
 
 // TestMain lets each test of random histories run 150 of them, and 75 under the race detector,
-// which takes ten times as long for each. With -short, which make test gives, rapid runs a fifth:
-// all tests of the package then end within 40 s on two cores. make histories runs a thousand.
+// which takes ten times as long for each. With -short, which make test gives, rapid runs a fifth.
+// make histories runs a thousand.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if f := flag.Lookup("rapid.checks"); f.Value.String() == f.DefValue {
@@ -25,7 +26,12 @@ func TestMain(m *testing.M) {
 			panic(err)
 		}
 	}
-	os.Exit(m.Run())
+	// The tests open thousands of small engines. Untouched memory that the collector counts keeps
+	// it from running for every few of them.
+	spare := make([]byte, 128<<20)
+	status := m.Run()
+	runtime.KeepAlive(spare)
+	os.Exit(status)
 }
 
 // newSeeds returns a source of seeds for tests that do not draw from rapid. It follows -rapid.seed.

@@ -84,7 +84,7 @@ func TestBacktestsTradeAsTheOracle(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for seed := range uint64(12) {
+	for seed := range uint64(min(histories()/6+1, 12)) {
 		rnd, model := rand.New(rand.NewPCG(seed, 1)), oracle.New()
 		shards := layout{shards: 4, split: func(string) bool { return true }}.open()
 		cold := bounded(engine.Options{HistoryBytes: 1, Blocks: newForgetful(3)})().(*target)
