@@ -18,6 +18,9 @@ type Options struct {
 	DryRun bool // only check the file and show the difference
 	Prune  bool // remove the formulas and saved screens that the file lacks, in all tables
 	Yes    bool // allow a shorter retention and a split placement
+
+	// OnApplied receives the catalog before and after a change. May be nil.
+	OnApplied func(before, after []*protocol.Table)
 }
 
 // ErrUnconfirmed is returned for a change that needs Options.Yes.
@@ -70,6 +73,9 @@ func (f *File) Apply(ctx context.Context, to *destination.Remote, o Options, out
 	fmt.Fprintf(out, "applied: %d added, %d changed, %d removed\n", d.added, d.changed, d.removed)
 	if err := f.verify(ctx, to.Client, o.Prune); err != nil {
 		return fmt.Errorf("the file was applied, but the final check failed: %w", err)
+	}
+	if o.OnApplied != nil {
+		o.OnApplied(before, after)
 	}
 	return nil
 }

@@ -49,6 +49,8 @@ type catalogChange struct {
 	table, series, cadence, placement     string
 	keep, reportTypes, amendments, splits string
 	marketZone                            string
+
+	before, after []*protocol.Table // the catalog, as preview found and predicted it
 }
 
 func (c *catalogChange) flags(f *pflag.FlagSet) {
@@ -102,6 +104,9 @@ func (c *catalogChange) run(ctx context.Context, args []string) (err error) {
 		fmt.Fprintf(c.link.Out, "dropped the reports before %s\n", times.Format(would.Cutoff.Seconds))
 	}
 	printDescription(c.link.Out, t, &w.Tables[0])
+	if !c.ask.dry {
+		warnOfClaims(ctx, c.link.Err, r, c.before, c.after)
+	}
 	return c.warnOfUnusedTypes(ctx, r.Client, t)
 }
 
@@ -133,6 +138,7 @@ func (c *catalogChange) preview(ctx context.Context, r *destination.Remote, w *p
 	if c.ask.dry {
 		warnOfLost(c.link.Err, shipped.Lost(tables, grown))
 	}
+	c.before, c.after = tables, grown
 	return grown[at], nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/catalogfile"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 var catalogDumpText = command.Text{
@@ -65,6 +66,7 @@ func catalogApplyFlags(f *pflag.FlagSet, l link) command.Run {
 			}
 			defer r.Close()
 		}
+		o.OnApplied = func(before, after []*protocol.Table) { warnOfClaims(ctx, l.Err, r, before, after) }
 		return file.Apply(ctx, r, o, l.Out)
 	}
 }

@@ -71,11 +71,16 @@ func (c *checker) run(ctx context.Context, format string) error {
 	}
 	out := &findingPrinter{w: c.Out, format: format}
 	sum, err := check.Table(ctx, sdkReader{conn}, c.scope, c.o, out.add)
-	if err == nil {
-		err = out.finish()
-	}
 	if err != nil {
 		return err
+	}
+	wrong, warnings, err := c.checkClaims(ctx, conn)
+	out.batch = append(out.batch, wrong...)
+	if err := errors.Join(err, out.finish()); err != nil {
+		return err
+	}
+	for _, text := range warnings {
+		fmt.Fprintf(c.Err, "kamaitachi check: warning: %s\n", text)
 	}
 	if c.o.Applies(check.RuleYear) {
 		printCoverage(c.Err, check.RuleYear, sum.Flows, "-nonnegative")
@@ -84,10 +89,16 @@ func (c *checker) run(ctx context.Context, format string) error {
 		printCoverage(c.Err, check.RuleSplit, sum.Prices, "-prices")
 	}
 	fmt.Fprintf(c.Err, "read %d reports of %d subjects from table %s\n", sum.Reports, sum.Subjects, c.scope.Table.Name)
-	if sum.Findings > 0 {
+	switch {
+	case len(wrong) > 0:
+		return fmt.Errorf("%w: findings %d, of which %d contradict the catalog", errSuspicious, sum.Findings+len(wrong), len(wrong))
+	case sum.Findings > 0:
 		return fmt.Errorf("%w: findings %d, subjects %d", errSuspicious, sum.Findings, sum.Flagged)
+	case len(warnings) > 0:
+		fmt.Fprintln(c.Err, "no findings besides the warnings")
+	default:
+		fmt.Fprintln(c.Err, "no findings")
 	}
-	fmt.Fprintln(c.Err, "no findings")
 	return nil
 }
 

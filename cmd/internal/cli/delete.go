@@ -36,7 +36,7 @@ func (c *confirmation) flags(f *pflag.FlagSet, s Streams) {
 type deletion struct {
 	confirmation
 	w                      protocol.Remove
-	all                    bool
+	all, empty, sameDay    bool
 	whole, subjects, types list
 	wholeTable             string
 	importID               string
@@ -54,6 +54,8 @@ func (d *deletion) flags(f *pflag.FlagSet, s Streams) {
 	momentVar(f, &d.w.Declared.From, "declared-from", times.Lower, "only reports declared on or after this `date` or UTC second")
 	momentVar(f, &d.w.Declared.To, "declared-to", times.Upper, "only reports declared up to this `date` or UTC second")
 	f.BoolVar(&d.w.Undeclared, "undeclared", false, "only reports without a declare date")
+	f.BoolVar(&d.empty, "empty", false, "only the reports of a daily table that have no value")
+	f.BoolVar(&d.sameDay, "same-day", false, "only the extra reports of a day in a daily table; the final report of each day stays")
 	f.BoolVar(&d.all, "all", false, "delete all reports of the table")
 	f.Var(&d.whole, "whole-subject", "delete this `subject`, its attributes and its reports in all tables; may be repeated")
 	f.StringVar(&d.w.Indicator, "indicator", "", "delete the indicator with this `id` or code; its position is not reused")
@@ -67,7 +69,8 @@ func (d *deletion) flags(f *pflag.FlagSet, s Streams) {
 func (d *deletion) what() error {
 	w := &d.w
 	w.Subjects, w.Types = d.subjects, d.types
-	narrowed := w.Narrowed()
+	surplus := d.empty || d.sameDay
+	narrowed := w.Narrowed() || surplus
 	kinds := 0
 	pick := func(chosen bool, kind protocol.RemoveKind) {
 		if chosen {
@@ -83,10 +86,12 @@ func (d *deletion) what() error {
 	tabled := w.Kind == protocol.RemoveReports || w.Kind == protocol.RemoveIndicator
 	switch {
 	case kinds == 0:
-		return usageError("specify what to delete: reports (-subject, -from, -to, -type, -declared-from, -declared-to, -undeclared or " +
-			"-all), -whole-subject, -indicator, -whole-table or -import")
+		return usageError("specify what to delete: reports (-subject, -from, -to, -type, -declared-from, -declared-to, -undeclared, " +
+			"-empty, -same-day or -all), -whole-subject, -indicator, -whole-table or -import")
 	case kinds > 1:
 		return usageError("specify only one of: reports, -whole-subject, -indicator, -whole-table or -import")
+	case surplus && (w.Undeclared || w.Declared != protocol.Range{}):
+		return usageError("-empty and -same-day delete all declarations of a report; omit -declared-from, -declared-to and -undeclared")
 	case narrowed && d.all:
 		return usageError("-all means every report of the table; omit it to delete only some")
 	case tabled && w.Table == "":
@@ -151,6 +156,9 @@ func (d *deletion) run(ctx context.Context, s Streams) error {
 		}
 		if catalog := new(protocol.Catalog); dry && d.w.Indicator != "" && c.Catalog(ctx, catalog) == nil {
 			warnOfLost(s.Err, shipped.Reading(catalog.Tables, &d.w))
+		}
+		if d.empty || d.sameDay {
+			return d.removeSurplus(ctx, c, dry)
 		}
 		d.w.Dry = dry
 		return c.Remove(ctx, &d.w)

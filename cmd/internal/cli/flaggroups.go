@@ -37,7 +37,7 @@ const (
 		polling: poll poll-load watermark overlap` + mappingGroups
 
 	deleteGroups = `
-		reports: all subject type from to declared-from declared-to undeclared
+		reports: all subject type from to declared-from declared-to undeclared empty same-day
 		indicators, subjects, tables and imports: indicator whole-subject whole-table import list-imports` + connectionGroup
 
 	catalogSetGroups = `

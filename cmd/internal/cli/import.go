@@ -107,6 +107,9 @@ func (i *importFlags) run(ctx context.Context, args []string, s Streams) error {
 			break
 		}
 	}
+	if err == nil {
+		job.CheckClaims(ctx)
+	}
 	warnOfLost(s.Err, job.WouldLose())
 	return errors.Join(err, bad.close(), d.Close())
 }

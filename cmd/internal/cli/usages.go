@@ -108,7 +108,9 @@ var exportText = command.Text{
 var checkText = command.Text{
 	Name: "check", Args: "[flags]", Short: "list suspicious values in a table",
 	Long: "Lists years that contradict their quarters, jumps by a power of 1,000, price moves that look like unrecorded splits, and\n" +
-		"reports declared before their period ends. It changes nothing, and exits with status 1 if it finds any.",
+		"reports declared before their period ends. It changes nothing, and exits with status 1 if it finds any.\n" +
+		"It also warns where the data contradicts the catalog's kinds, splits or daily cadence, and prints the command that corrects\n" +
+		"each claim. These warnings count as findings only if -rules names their rules (docs/guides/check.md).",
 	FlagGroups: queryGroups,
 	Examples: `
   kamaitachi check -table finance

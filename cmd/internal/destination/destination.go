@@ -5,6 +5,7 @@ package destination
 import (
 	"context"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/claims"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -29,6 +30,7 @@ type Target interface {
 	Stored(ctx context.Context, q *protocol.Period, res *protocol.Result) error
 	Expired(ctx context.Context, dry *protocol.Remove) (protocol.Removed, error)
 	Limit(ctx context.Context, limits *importer.Limits) error // adds what is known of its limits
+	Source() claims.Source                                    // for the check after an import
 	Sync() error                                              // makes all writes durable
 	Close() error
 }

@@ -17,13 +17,14 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/polling"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/feeder/source/sqlsource"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/importing"
+	"github.com/kamaitachi/kamaitachi/internal/data/claims"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/security/credentials"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Options configure one feed. Open sets Mapping, Origin, Table, LikelyTable, OnCopy and Log.
+// Options configure one feed. Open sets Mapping, Origin, Table, LikelyTable, Log and the hooks.
 type Options struct {
 	pipeline.Options
 	TableName string // or its number
@@ -56,8 +57,13 @@ func Open(o Options, c *client.Client, log *slog.Logger, report Reporter) (f *pi
 	if o.ID == "" && !o.Members {
 		o.LikelyTable = o.TableName
 	}
+	var written claims.Written
+	o.OnBatch = written.Add
 	o.OnCopy = func(ctx context.Context, w *record.Writer, t *protocol.Table, sum *importer.MirrorSummary) error {
 		report.Copied(f, t, sum)
+		for _, text := range claims.AfterWrite(ctx, remote.Source(), t.Name, &written) {
+			report.Warnf(o.Name, "%s", text)
+		}
 		return importing.OfferFormulas(ctx, report, definer{remote, w}, o.Name, t.Name, o.Mapping.Formulas())
 	}
 	if f, err = pipeline.New(o.Options, record.Cluster{Client: c, Retry: destination.Patiently}); err == nil {

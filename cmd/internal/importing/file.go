@@ -57,6 +57,7 @@ func (f *file) load(ctx context.Context) error {
 	o.Expect(pass.About)
 	pass.Latest = &f.latest
 	defer f.latest.NextFile()
+	f.table, pass.OnBatch = table.Name, f.noteBatch
 	write := f.transfer
 	if f.o.Mirror {
 		write = f.mirrorFile
@@ -66,6 +67,13 @@ func (f *file) load(ctx context.Context) error {
 	}
 	f.legacy.settle(ctx, f.report, f.target, f.path, f.o.DryRun)
 	return nil
+}
+
+// noteBatch keeps leads for CheckClaims. The kinds of a legacy database have their own message.
+func (f *file) noteBatch(put *protocol.Put) {
+	if !f.o.DryRun && f.legacy.ids == nil {
+		f.written.Add(put)
+	}
 }
 
 // transfer checks and writes the rows of a file, and reports the outcome.
@@ -83,6 +91,7 @@ func (f *file) transfer(ctx context.Context, o dataset.SourceOptions, pass impor
 	began := time.Now()
 	if f.checksFirst() {
 		check := pass
+		check.OnBatch = nil
 		check.DryRun, check.Stored, check.Keep, check.Limits = true, nil, &read, limits
 		checked, columns, err := f.pass(ctx, f.target, "check", o, check)
 		f.report.EndRejects(f.path)

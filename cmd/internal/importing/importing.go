@@ -11,6 +11,7 @@ import (
 	"os"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/data/claims"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
@@ -88,6 +89,9 @@ type Job struct {
 	latest    importer.Latest
 	wouldLose shipped.Definitions
 	spare     []byte // see Load
+
+	table   string // the name of Options.Table
+	written claims.Written
 }
 
 // New returns a job. The caller closes the target.
@@ -97,6 +101,14 @@ func New(o Options, sources *Sources, target destination.Target, report Reporter
 
 // WouldLose returns the sample definitions that would give way to the files of a dry run.
 func (j *Job) WouldLose() shipped.Definitions { return j.wouldLose }
+
+// CheckClaims warns if the imported reports contradict the catalog. Call it after the last file,
+// since files may complete each other.
+func (j *Job) CheckClaims(ctx context.Context) {
+	for _, text := range claims.AfterWrite(ctx, j.target.Source(), j.table, &j.written) {
+		j.report.Warnf("kamaitachi import", "%s", text)
+	}
+}
 
 // Load imports one file, database or stream. A source that can be read twice is checked in full
 // before its first row is written.

@@ -5,11 +5,11 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -68,7 +68,7 @@ func (l *legacyKinds) settle(ctx context.Context, report Messages, d destination
 	if l.ids == nil {
 		return
 	}
-	change, command := protocol.Table{Name: l.table}, "kamaitachi catalog set -table "+shellWord(l.table)
+	change, command := protocol.Table{Name: l.table}, "kamaitachi catalog set -table "+shellword.Quote(l.table)
 	for _, id := range l.ids {
 		change.Indicators = append(change.Indicators, protocol.Indicator{ID: id, Kind: protocol.MeasureYTD})
 		command += " " + id + "=ytd"
@@ -115,14 +115,4 @@ func hasValues(ctx context.Context, d destination.Target, table string, ids []st
 			return true, nil
 		}
 	}
-}
-
-var plainWord = regexp.MustCompile(`^[\w.-]+$`)
-
-// shellWord returns a name as one argument of a POSIX shell.
-func shellWord(name string) string {
-	if plainWord.MatchString(name) {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
 }

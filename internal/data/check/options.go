@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
+	"github.com/kamaitachi/kamaitachi/internal/data/claims"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -19,8 +20,8 @@ const (
 	RuleEarly = "early" // a report is declared before its period ends
 )
 
-// Rules lists all rules.
-var Rules = []string{RuleYear, RuleScale, RuleSplit, RuleEarly}
+// Rules lists all rules, including those that package claims applies.
+var Rules = append([]string{RuleYear, RuleScale, RuleSplit, RuleEarly}, claims.Rules...)
 
 // ErrOptions means that the options are invalid, or do not fit the table.
 var ErrOptions = errors.New("cannot check")

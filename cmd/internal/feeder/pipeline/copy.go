@@ -25,7 +25,7 @@ func (f *Feed) mirror(ctx context.Context, r *Reader, sink importer.MirrorSink, 
 			rejected++
 			f.Rejects.Log(bad)
 		},
-		Stored: f.Record.Reports}
+		Stored: f.Record.Reports, OnBatch: f.OnBatch}
 	if m := f.Mapping; m != nil {
 		o.Kinds, o.PerShare, o.Shares = m.Kinds(), m.PerShare(), m.Shares()
 	}

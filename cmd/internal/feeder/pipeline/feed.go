@@ -45,6 +45,8 @@ type Options struct {
 	Yes            bool // a copy may remove more than half of the table
 	CopyOnTruncate bool
 
+	// OnBatch is importer.Options.OnBatch for copies and comparisons. May be nil.
+	OnBatch func(*protocol.Put)
 	// OnCopy is called after a copy that the cursor required. May be nil.
 	OnCopy func(context.Context, *record.Writer, *protocol.Table, *importer.MirrorSummary) error
 	Log    *slog.Logger

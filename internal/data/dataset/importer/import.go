@@ -96,6 +96,8 @@ type Options struct {
 	CountDays bool
 	// OnFirstRow is called with the subject of the first row, if that is good. May be nil.
 	OnFirstRow func(subject string)
+	// OnBatch is called with the reports of each batch, and must not keep them. May be nil.
+	OnBatch func(*protocol.Put)
 	// OnReject is called for each bad row. May be nil.
 	OnReject func(*dataset.RowError)
 	// OnWarning is called with a warning that cannot wait for the summary. May be nil.

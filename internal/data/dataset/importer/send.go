@@ -48,6 +48,9 @@ func (i *importer) flush() (err error) {
 	if err := i.extendSpan(b); err != nil {
 		return err
 	}
+	if i.o.OnBatch != nil {
+		i.o.OnBatch(&b.put)
+	}
 	b.place = place{rows: i.sum.Rows, line: i.line, rejected: i.sum.Rejected, skipped: i.sum.Skipped}
 	if !i.window.replaying {
 		i.zeros.add(b)

@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/data/check"
+	"github.com/kamaitachi/kamaitachi/internal/data/claims"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// checkClaims tests the claims of the catalog. It returns the findings of the rules that -rules
+// names. Without that flag, findings and failures are only warnings.
+func (c *checker) checkClaims(ctx context.Context, conn *client.Client) (listed []check.Finding, warnings []string, err error) {
+	if !slices.ContainsFunc(claims.Rules, c.o.Applies) {
+		return nil, nil, nil
+	}
+	s, named := &c.scope, len(c.o.Rules) > 0
+	found, err := claims.Check(ctx, destination.SourceOf(conn), &s.Table,
+		claims.Scope{Rules: c.o.Rules, IDs: s.IDs, Subjects: s.Subjects, Topic: s.Topic, ReportTypes: s.ReportTypes, Range: s.Range})
+	for _, f := range found {
+		if named {
+			listed = append(listed, check.Finding{Head: f.Head, Subject: f.Subject, Name: f.Name, Indicator: f.Indicator, Value: f.Value,
+				Rule: f.Rule, Reason: f.String()})
+		} else {
+			warnings = append(warnings, f.String())
+		}
+	}
+	if err != nil && !named {
+		return nil, append(warnings, err.Error()), ctx.Err()
+	}
+	return listed, warnings, err
+}
+
+// warnOfClaims warns of the changed claims of a catalog that the stored data contradicts.
+func warnOfClaims(ctx context.Context, w io.Writer, r *destination.Remote, before, after []*protocol.Table) {
+	for _, text := range claims.AfterChange(ctx, r.Source(), before, after) {
+		fmt.Fprintf(w, "kamaitachi catalog: warning: %s\n", text)
+	}
+}

@@ -1,0 +1,67 @@
+package destination
+
+import (
+	"context"
+
+	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/data/claims"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// SourceOf returns the data of a cluster for the checks of package claims.
+func SourceOf(c *client.Client, opts ...client.CallOption) claims.Source {
+	return remoteSource{c, opts}
+}
+
+// Source sees all earlier writes.
+func (r *Remote) Source() claims.Source { return SourceOf(r.Client, client.Linearizable()) }
+
+type remoteSource struct {
+	client *client.Client
+	opts   []client.CallOption
+}
+
+func (r remoteSource) Tables(ctx context.Context) ([]*protocol.Table, error) {
+	var catalog protocol.Catalog
+	err := Patiently(ctx, func() error { return r.client.Catalog(ctx, &catalog, r.opts...) })
+	return catalog.Tables, err
+}
+
+func (r remoteSource) Subjects(ctx context.Context, q *protocol.ListSubjects, list *protocol.SubjectList) error {
+	return Patiently(ctx, func() error { return r.client.Subjects(ctx, q, list, r.opts...) })
+}
+
+func (r remoteSource) Period(ctx context.Context, q *protocol.Period, result *protocol.Result) error {
+	return Patiently(ctx, func() error { return r.client.Period(ctx, q, result, r.opts...) })
+}
+
+func (r remoteSource) Feeds(ctx context.Context) ([]protocol.Feed, error) {
+	var list protocol.FeedList
+	err := Patiently(ctx, func() error { return r.client.Feeds(ctx, &list, r.opts...) })
+	return list.Feeds, err
+}
+
+// Source has only the history that is loaded already, because the engine cannot load more for just
+// a few subjects. It must not be used while writes are in flight.
+func (l *Local) Source() claims.Source { return localSource{l} }
+
+type localSource struct{ *Local }
+
+func (l localSource) Subjects(_ context.Context, q *protocol.ListSubjects, list *protocol.SubjectList) error {
+	return l.engine.Subjects(q, list)
+}
+
+func (l localSource) Period(_ context.Context, q *protocol.Period, result *protocol.Result) error {
+	loaded := *q
+	if r := &loaded.Range; l.since.Given && (!r.From.Given || r.From.Seconds < l.since.Seconds) {
+		if r.From = l.since; r.To.Given && r.To.Seconds < r.From.Seconds {
+			result.Reset()
+			return nil
+		}
+	}
+	return l.engine.Query(&loaded, result)
+}
+
+func (l localSource) Feeds(context.Context) ([]protocol.Feed, error) {
+	return l.engine.Feeds().Feeds, nil
+}

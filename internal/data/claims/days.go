@@ -1,0 +1,197 @@
+package claims
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// ErrExempt means that RuleEmpty or RuleSameDay does not apply to a table.
+var ErrExempt = errors.New("nothing was deleted")
+
+// report is all declarations of one date and type. An empty declaration that withdraws earlier
+// values is deliberate, so a report is empty only if all its declarations are.
+type report struct {
+	rows   []int
+	date   int64
+	typ    string
+	values int
+	// completes is set if the day's final report has none of this report's indicators, as with a
+	// dividend beside a bar. Deleting it would lose data.
+	completes bool
+}
+
+// surplusOf calls visit for each report of a history, with the rule that it breaks or "".
+func surplusOf(h *history, visit func(rule string, r *report)) {
+	rows, columns := make([]int, h.len), h.columns()
+	for row := range rows {
+		rows[row] = row
+	}
+	slices.SortStableFunc(rows, func(a, b int) int { return cmp.Compare(h.head(a).Type, h.head(b).Type) })
+	var day []report
+	for at, row := range rows {
+		head := h.head(row)
+		if len(day) > 0 && (day[0].typ != head.Type || dayOf(day[0].date) != h.day(row)) {
+			judgeDay(h, day, visit)
+			day = day[:0]
+		}
+		if len(day) == 0 || day[len(day)-1].date != head.ReportDate {
+			day = append(day, report{date: head.ReportDate, typ: head.Type})
+		}
+		r := &day[len(day)-1]
+		r.rows = rows[at-len(r.rows) : at+1]
+		for column := range columns {
+			if !protocol.IsMissing(h.value(row, column)) {
+				r.values++
+			}
+		}
+	}
+	judgeDay(h, day, visit)
+}
+
+// overlap reports whether two reports have a value of the same indicator.
+func overlap(h *history, a, b *report) bool {
+	for column := range h.columns() {
+		has := func(row int) bool { return !protocol.IsMissing(h.value(row, column)) }
+		if slices.ContainsFunc(a.rows, has) && slices.ContainsFunc(b.rows, has) {
+			return true
+		}
+	}
+	return false
+}
+
+// judgeDay finds the final report of a day: the report without a time of day, else the latest.
+func judgeDay(h *history, day []report, visit func(rule string, r *report)) {
+	keep := len(day) - 1
+	for keep > 0 && day[keep].values == 0 {
+		keep--
+	}
+	if day[0].date%protocol.SecondsPerDay == 0 && day[0].values > 0 {
+		keep = 0
+	}
+	for at := range day {
+		switch r := &day[at]; {
+		case r.values == 0:
+			visit(RuleEmpty, r)
+		case at != keep:
+			r.completes = !overlap(h, r, &day[keep])
+			visit(RuleSameDay, r)
+		default:
+			visit("", r)
+		}
+	}
+}
+
+// scanDays reads every declaration with all indicators, whichever the scope names.
+func (i *inquiry) scanDays(ctx context.Context, visit func(*history) error) error {
+	_, ids := (&inquiry{table: i.table}).indicators(func(*protocol.Indicator) bool { return true })
+	if len(ids) == 0 {
+		return nil
+	}
+	q := i.query(ids)
+	q.With |= protocol.WithSuperseded
+	var p pick
+	if i.sample != nil {
+		p.first = slices.Concat(i.sample.empty, i.sample.timed)
+	}
+	return i.scan(ctx, q, p, visit)
+}
+
+// feeding reports whether a feed writes the table, and whether such a feed has dated-by, which
+// ends a history with an empty report.
+func (i *inquiry) feeding(ctx context.Context) (fed, undated bool, err error) {
+	feeds, err := i.source.Feeds(ctx)
+	if errors.Is(err, protocol.ErrUnsupported) { // such a node has no feeds
+		return false, false, nil
+	}
+	for _, f := range feeds {
+		if f.Table == i.table.Name { // the cursor shows dated-by only after a copy
+			fed, undated = true, undated || feedstate.UndatedBefore(&f) != 0 || strings.Contains(f.Source, " -dated-by ")
+		}
+	}
+	return fed, undated, err
+}
+
+// days applies RuleEmpty and RuleSameDay.
+func (i *inquiry) days(ctx context.Context) (found []Finding, err error) {
+	if i.table.Cadence != protocol.CadenceDay || !i.applies(RuleEmpty) && !i.applies(RuleSameDay) {
+		return nil, nil
+	}
+	var empty, sameDay tally
+	completes := false
+	err = i.scanDays(ctx, func(h *history) error {
+		surplusOf(h, func(rule string, r *report) {
+			empty.judged++
+			sameDay.judged++
+			if rule == RuleEmpty && i.applies(rule) {
+				empty.contradict(h, r.rows[0], protocol.Missing)
+			} else if rule == RuleSameDay && i.applies(rule) {
+				completes = completes || r.completes
+				sameDay.contradict(h, r.rows[0], protocol.Missing)
+			}
+		})
+		return nil
+	})
+	if err != nil || empty.against+sameDay.against == 0 {
+		return nil, err
+	}
+	fed, undated, err := i.feeding(ctx)
+	if err != nil {
+		return nil, err
+	}
+	add := func(rule string, t *tally, problem, advice string) {
+		found = append(found, Finding{Example: t.example, Rule: rule, Command: command("delete", i.table, "-"+rule),
+			Reason: fmt.Sprintf("the daily table %s has %s: %s, such as %s on %s. %s, run", i.table.Name, problem, i.share(t, "reports"),
+				t.example.Subject, times.Format(t.example.ReportDate), advice)})
+	}
+	skip, zone := "Import with -skip-empty", "A table with -market-zone stores one report a day"
+	if fed {
+		skip, zone = "Give the feed skip-empty, or it restores them", "Give the table a market zone afterwards, or its feed restores them"
+	}
+	if completes {
+		zone += ". Some have only indicators that the day's final report lacks: first import their values with that report's date"
+	}
+	if empty.against > 0 && !undated {
+		add(RuleEmpty, &empty, "rows without any value", "Each counts as a trading day, and leaves a gap in windows. "+skip+". To remove the stored rows")
+	}
+	if sameDay.against > 0 {
+		add(RuleSameDay, &sameDay, "extra reports on one day", "Queries read only the latest time of a UTC day. "+zone+
+			". To keep only each day's final report")
+	}
+	return found, nil
+}
+
+// Surplus passes the reports that break RuleEmpty or RuleSameDay to remove, one subject at a time,
+// with the number of their values.
+func Surplus(ctx context.Context, source Source, table *protocol.Table, scope Scope, remove func(reports []protocol.Removal, values int) error) error {
+	i := &inquiry{Scope: scope, source: source, table: table}
+	if table.Cadence != protocol.CadenceDay {
+		return fmt.Errorf("%w: table %s does not have the cadence day", ErrExempt, table.Name)
+	}
+	if _, undated, err := i.feeding(ctx); err != nil {
+		return err
+	} else if undated && i.applies(RuleEmpty) {
+		return fmt.Errorf("%w: table %s has a feed with dated-by, whose empty reports mark deleted rows", ErrExempt, table.Name)
+	}
+	return i.scanDays(ctx, func(h *history) error {
+		var reports []protocol.Removal
+		values := 0
+		surplusOf(h, func(rule string, r *report) {
+			if rule == "" || r.completes || !i.applies(rule) {
+				return
+			}
+			values += r.values
+			for _, row := range r.rows {
+				reports = append(reports, protocol.Removal{Subject: h.subject.Key, ReportDate: r.date, Type: r.typ, DeclareDate: h.head(row).DeclareDate})
+			}
+		})
+		return remove(reports, values)
+	})
+}
