@@ -21,6 +21,8 @@ const (
 	// Erratic items fit the wrong kind by chance, so a finding needs this many years, or fewer
 	// years that are very even.
 	minYears, minEvenYears = 8, 2
+	// Only about half of the years of real profits fit either kind, so this many need no majority.
+	manyYears = 20
 	// kindMargin completes the years that a range touches; in days.
 	kindMargin = 3 * 366
 )
@@ -73,7 +75,7 @@ func (i *inquiry) kinds(ctx context.Context) (found []Finding, err error) {
 		return nil, err
 	}
 	for column, in := range flows {
-		if t := &tallies[column]; t.mostlyAgainst() && t.against >= 4*t.supporting && (t.against >= minYears || t.even >= minEvenYears) {
+		if t := &tallies[column]; t.convincing() {
 			found = append(found, i.kindFinding(in, &t.tally))
 		}
 	}
@@ -88,6 +90,11 @@ func (i *inquiry) kindFinding(in *protocol.Indicator, t *tally) Finding {
 	return Finding{Example: t.example, Rule: RuleKind, Indicator: in.ID, Command: setKind(i.table, in.ID, kind),
 		Reason: fmt.Sprintf("%s.%s has the kind %s, but %s in %s (%s up to %s: %s). If its values are %s, ttm and sq are wrong until you run",
 			i.table.Name, in.ID, in.Kind, behaviour, i.share(t, "years"), t.example.Subject, times.Format(t.example.ReportDate), t.detail, meaning)}
+}
+
+func (k *kindTally) convincing() bool {
+	most := k.mostlyAgainst() && (k.against >= minYears || k.even >= minEvenYears)
+	return k.against >= 4*k.supporting && (most || k.against >= manyYears && 4*k.against >= k.judged)
 }
 
 func (k *kindTally) add(h *history, claimed protocol.Measure, years []year) {
