@@ -41,8 +41,8 @@ func (i importTarget) claimsHold(tables ...string) {
 	}
 }
 
-// claimedMarket is a node with a realistic market.
-type claimedMarket struct {
+// marketNode is a node with a realistic market.
+type marketNode struct {
 	importTarget
 	node      *server.Node
 	dir       string
@@ -50,13 +50,13 @@ type claimedMarket struct {
 	last      int64
 }
 
-func openClaimedMarket(t *testing.T, o generator.RealisticOptions) *claimedMarket {
+func openMarketNode(t *testing.T, o generator.RealisticOptions) *marketNode {
 	t.Helper()
 	market, err := generator.NewRealistic(o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &claimedMarket{dir: t.TempDir(), companies: slices.Collect(market.Companies()), last: market.LastDay()}
+	m := &marketNode{dir: t.TempDir(), companies: slices.Collect(market.Companies()), last: market.LastDay()}
 	if err := market.WriteFiles(m.dir); err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func openClaimedMarket(t *testing.T, o generator.RealisticOptions) *claimedMarke
 }
 
 // errors counts the companies for which an expression differs from the truth.
-func (m *claimedMarket) errors(table, of string, truth func(*generator.Company) float64) (n int) {
+func (m *marketNode) errors(table, of string, truth func(*generator.Company) float64) (n int) {
 	m.t.Helper()
 	for _, c := range m.companies {
 		q := protocol.Screen{Table: table, Subjects: []string{c.Key}, At: protocol.At(m.last), KnownAt: protocol.At(m.last),
@@ -83,7 +83,7 @@ func (m *claimedMarket) errors(table, of string, truth func(*generator.Company) 
 
 // corrects checks that an expression is wrong, that check finds the cause, and that the remedies
 // in an output make it right.
-func (m *claimedMarket) corrects(said string, remedies int, rule, table, of string, truth func(*generator.Company) float64) {
+func (m *marketNode) corrects(said string, remedies int, rule, table, of string, truth func(*generator.Company) float64) {
 	m.t.Helper()
 	if m.errors(table, of, truth) == 0 {
 		m.t.Errorf("%s: the wrong claim does not affect %s", rule, of)
@@ -97,7 +97,7 @@ func (m *claimedMarket) corrects(said string, remedies int, rule, table, of stri
 }
 
 // importBars imports a row for each bar, given the company's last bar.
-func (m *claimedMarket) importBars(column string, row func(b, last *generator.Bar) (date int64, value any)) string {
+func (m *marketNode) importBars(column string, row func(b, last *generator.Bar) (date int64, value any)) string {
 	m.t.Helper()
 	var text strings.Builder
 	fmt.Fprintln(&text, "subject,report_date,"+column)
@@ -112,7 +112,7 @@ func (m *claimedMarket) importBars(column string, row func(b, last *generator.Ba
 }
 
 func TestRemediesGiveTheTruePricesOfTheRealisticMarket(t *testing.T) {
-	m := openClaimedMarket(t, generator.RealisticOptions{Subjects: 20, Seed: 1})
+	m := openMarketNode(t, generator.RealisticOptions{Subjects: 20, Seed: 1})
 	const of = "close / ago(close, 200d)"
 	truth := func(c *generator.Company) float64 {
 		if n := len(c.Bars); n > 200 {
@@ -153,7 +153,7 @@ func TestRemediesGiveTheTruePricesOfTheRealisticMarket(t *testing.T) {
 }
 
 func TestRemediesGiveTheTrueTrailingFiguresOfTheRealisticMarket(t *testing.T) {
-	m := openClaimedMarket(t, generator.RealisticOptions{Subjects: 20, Seed: 2})
+	m := openMarketNode(t, generator.RealisticOptions{Subjects: 20, Seed: 2})
 	const of = "ttm(revenue) + ttm(profit) * ttm(eps)"
 	truth := func(c *generator.Company) float64 {
 		f := c.FiguresOn(m.last).Trailing
@@ -184,6 +184,6 @@ func TestRemediesGiveTheTrueTrailingFiguresOfTheRealisticMarket(t *testing.T) {
 
 func TestARightCatalogRaisesNoWarning(t *testing.T) {
 	for seed, subjects := range []int{1, 3, 30} {
-		openClaimedMarket(t, generator.RealisticOptions{Subjects: subjects, Seed: uint64(seed + 3)}).claimsHold("finance", "px", "fx")
+		openMarketNode(t, generator.RealisticOptions{Subjects: subjects, Seed: uint64(seed + 3)}).claimsHold("finance", "px", "fx")
 	}
 }

@@ -187,7 +187,7 @@ const catalogExamples = `
   kamaitachi catalog set -table finance -keep 1y -dry-run
   # These need a table of prices:
   kamaitachi catalog set -table finance -splits px.split eps_basic=flow,per_share
-  kamaitachi catalog set -table px -splits px.split close=per_share volume=shares
+  kamaitachi catalog set -table px -splits px.split open=per_share high=per_share low=per_share close=per_share volume=shares
 `
 
 var screenText = command.Text{

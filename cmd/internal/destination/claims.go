@@ -2,9 +2,12 @@ package destination
 
 import (
 	"context"
+	"errors"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/data/claims"
+	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -35,10 +38,14 @@ func (r remoteSource) Period(ctx context.Context, q *protocol.Period, result *pr
 	return Patiently(ctx, func() error { return r.client.Period(ctx, q, result, r.opts...) })
 }
 
-func (r remoteSource) Feeds(ctx context.Context) ([]protocol.Feed, error) {
+func (r remoteSource) Feeding(ctx context.Context, table string) (fed, undated bool, err error) {
 	var list protocol.FeedList
-	err := Patiently(ctx, func() error { return r.client.Feeds(ctx, &list, r.opts...) })
-	return list.Feeds, err
+	err = Patiently(ctx, func() error { return r.client.Feeds(ctx, &list, r.opts...) })
+	if errors.Is(err, protocol.ErrUnsupported) { // such a node has no feeds
+		return false, false, nil
+	}
+	fed, undated = feeding(&list, table)
+	return fed, undated, err
 }
 
 // Source has only the history that is loaded already, because the engine cannot load more for just
@@ -62,6 +69,16 @@ func (l localSource) Period(_ context.Context, q *protocol.Period, result *proto
 	return l.engine.Query(&loaded, result)
 }
 
-func (l localSource) Feeds(context.Context) ([]protocol.Feed, error) {
-	return l.engine.Feeds().Feeds, nil
+func (l localSource) Feeding(_ context.Context, table string) (fed, undated bool, err error) {
+	fed, undated = feeding(l.engine.Feeds(), table)
+	return fed, undated, nil
+}
+
+func feeding(list *protocol.FeedList, table string) (fed, undated bool) {
+	for _, f := range list.Feeds {
+		if f.Table == table { // the cursor shows dated-by only after a copy
+			fed, undated = true, undated || feedstate.UndatedBefore(&f) != 0 || strings.Contains(f.Source, " -dated-by ")
+		}
+	}
+	return fed, undated
 }

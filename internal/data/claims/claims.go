@@ -33,7 +33,9 @@ type Source interface {
 	Tables(context.Context) ([]*protocol.Table, error)
 	Subjects(context.Context, *protocol.ListSubjects, *protocol.SubjectList) error
 	Period(context.Context, *protocol.Period, *protocol.Result) error
-	Feeds(context.Context) ([]protocol.Feed, error)
+	// Feeding reports whether a feed writes a table, and whether such a feed has dated-by, which
+	// ends a history with an empty report.
+	Feeding(ctx context.Context, table string) (fed, undated bool, err error)
 }
 
 // Scope selects rules and a part of a table. The zero value selects everything.

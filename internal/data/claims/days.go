@@ -6,10 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
-	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -104,21 +102,6 @@ func (i *inquiry) scanDays(ctx context.Context, visit func(*history) error) erro
 	return i.scan(ctx, q, p, visit)
 }
 
-// feeding reports whether a feed writes the table, and whether such a feed has dated-by, which
-// ends a history with an empty report.
-func (i *inquiry) feeding(ctx context.Context) (fed, undated bool, err error) {
-	feeds, err := i.source.Feeds(ctx)
-	if errors.Is(err, protocol.ErrUnsupported) { // such a node has no feeds
-		return false, false, nil
-	}
-	for _, f := range feeds {
-		if f.Table == i.table.Name { // the cursor shows dated-by only after a copy
-			fed, undated = true, undated || feedstate.UndatedBefore(&f) != 0 || strings.Contains(f.Source, " -dated-by ")
-		}
-	}
-	return fed, undated, err
-}
-
 // days applies RuleEmpty and RuleSameDay.
 func (i *inquiry) days(ctx context.Context) (found []Finding, err error) {
 	if i.table.Cadence != protocol.CadenceDay || !i.applies(RuleEmpty) && !i.applies(RuleSameDay) {
@@ -142,7 +125,7 @@ func (i *inquiry) days(ctx context.Context) (found []Finding, err error) {
 	if err != nil || empty.against+sameDay.against == 0 {
 		return nil, err
 	}
-	fed, undated, err := i.feeding(ctx)
+	fed, undated, err := i.source.Feeding(ctx, i.table.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -163,7 +146,7 @@ func (i *inquiry) days(ctx context.Context) (found []Finding, err error) {
 	}
 	if sameDay.against > 0 {
 		add(RuleSameDay, &sameDay, "extra reports on one day", "Queries read only the latest time of a UTC day. "+zone+
-			". To keep only each day's final report")
+			". If you need only each day's final report")
 	}
 	return found, nil
 }
@@ -175,7 +158,7 @@ func Surplus(ctx context.Context, source Source, table *protocol.Table, scope Sc
 	if table.Cadence != protocol.CadenceDay {
 		return fmt.Errorf("%w: table %s does not have the cadence day", ErrExempt, table.Name)
 	}
-	if _, undated, err := i.feeding(ctx); err != nil {
+	if _, undated, err := source.Feeding(ctx, table.Name); err != nil {
 		return err
 	} else if undated && i.applies(RuleEmpty) {
 		return fmt.Errorf("%w: table %s has a feed with dated-by, whose empty reports mark deleted rows", ErrExempt, table.Name)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -25,12 +24,13 @@ const (
 	manyYears = 20
 	// kindMargin completes the years that a range touches; in days.
 	kindMargin = 3 * 366
+	monthDays  = 365.2425 / 12
 )
 
 // quarter is the report of one series that ends a quarter.
 type quarter struct {
 	row   int
-	month int // since the year 0
+	month int // the nearest end of a month, counted from 1970
 	span  int // in quarters
 }
 
@@ -130,8 +130,7 @@ func quartersOf(h *history, series protocol.Series) (all [][]quarter) {
 			at, all = len(all), append(all, nil)
 			places[name] = at
 		}
-		y, m, _ := time.Unix(head.ReportDate-15*protocol.SecondsPerDay, 0).UTC().Date() // 3 January ends December
-		q := quarter{row: row, month: 12*y + int(m), span: series.Months(head.Type) / 3}
+		q := quarter{row: row, month: int(math.Round(float64(h.day(row)+1) / monthDays)), span: series.Months(head.Type) / 3}
 		if n := len(all[at]); n == 0 || all[at][n-1].month != q.month {
 			all[at] = append(all[at], q)
 		} else if q.span >= all[at][n-1].span {
