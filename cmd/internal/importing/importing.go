@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/data/claims"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
@@ -88,6 +89,9 @@ type Job struct {
 	limits    *importer.Limits // shared by the files of a dry run
 	latest    importer.Latest
 	wouldLose shipped.Definitions
+
+	table   string // the name of Options.Table
+	written claims.Written
 }
 
 // New returns a job. The caller closes the target.
@@ -102,6 +106,14 @@ func (j *Job) WouldLose() shipped.Definitions { return j.wouldLose }
 // counts it, and lets the heap grow by as much more before it scans all rows again. It is allocated
 // once for the process, since the runtime would have to clear memory that it reuses.
 var reserveHeap = sync.OnceValue(func() []byte { return make([]byte, 96<<20) })
+
+// CheckClaims warns if the imported reports contradict the catalog. Call it after the last file,
+// since files may complete each other.
+func (j *Job) CheckClaims(ctx context.Context) {
+	for _, text := range claims.AfterWrite(ctx, j.target.Source(), j.table, &j.written) {
+		j.report.Warnf("kamaitachi import", "%s", text)
+	}
+}
 
 // Load imports one file, database or stream. A source that can be read twice is checked in full
 // before its first row is written.
