@@ -25,7 +25,7 @@ var features = withLanguageFeatures(FeatureRepeats, FeatureCredentials, FeatureN
 	FeatureOptions, FeatureNotices, FeatureSettings, FeatureFormulas, FeatureUndo, FeatureWatch, FeatureSearch,
 	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel, FeatureTableImports, FeatureParams, FeatureCursors,
 	FeaturePanel, FeatureWeights, FeatureBackupTime, FeatureFence, FeatureStaleness, FeatureMarketZone, FeatureExpectedSubjects,
-	FeatureOmitInherited, FeatureFreshFormulas, FeatureEndUsers)
+	FeatureOmitInherited, FeatureFreshFormulas, FeatureEndUsers, FeatureScreenDetails)
 
 // FeatureSet is a set of the features that this version knows. Its value is not part of the
 // protocol.
@@ -107,7 +107,7 @@ func (o Op) Downgrade(m Message, have FeatureSet) (Message, error) {
 
 // DowngradePayload is Downgrade for an encoded response that is not an error.
 func (o Op) DowngradePayload(payload []byte, have FeatureSet) ([]byte, error) {
-	if !o.NeedsDowngrade(have) {
+	if !o.NeedsDowngrade(have) || responseGates[o].of == reflect.TypeFor[*ScreenResult]() && endsBeforeUnknown(payload) {
 		return payload, nil
 	}
 	m, err := o.decodeFor(payload, have)
@@ -128,6 +128,12 @@ func (o Op) decodeFor(payload []byte, have FeatureSet) (Message, error) {
 	}
 	if l, ok := m.(*ImportList); ok && have&FeatureSetOf(FeatureTableImports) == 0 {
 		l.Imports = l.Imports[max(len(l.Imports)-MaxImports, 0):]
+	}
+	if p, ok := m.(*PageResult); ok && p.Op == OpScreen {
+		var err error
+		if p.Result, err = p.Op.DowngradePayload(p.Result, have); err != nil {
+			return nil, err
+		}
 	}
 	if err := withholdScreens(m, have); err != nil {
 		return nil, err

@@ -2,7 +2,7 @@ package protocol
 
 // The codec of the notices of Result and ScreenResult.
 
-// appendNotices appends the field notices, which is the last one of its message.
+// appendNotices appends the field notices, unless it is empty.
 func appendNotices(dst []byte, w *fieldWriter, notices []Notice) []byte {
 	if len(notices) == 0 {
 		return dst

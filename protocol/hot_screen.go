@@ -23,7 +23,23 @@ func (s *ScreenResult) AppendTo(dst []byte) []byte {
 	}
 	w.wrote(dst, len(s.Columns) > 0)
 	dst = appendNotices(dst, &w, s.Notices)
+	if s.Unknown != 0 || len(s.Formats) > 0 {
+		if len(s.Notices) == 0 {
+			dst = appendArray(dst, 0)
+			w.wrote(dst, false)
+		}
+		dst = appendInt(dst, int64(s.Unknown))
+		w.wrote(dst, s.Unknown != 0)
+		dst = appendStrings(dst, s.Formats)
+		w.wrote(dst, len(s.Formats) > 0)
+	}
 	return w.finish(dst)
+}
+
+// endsBeforeUnknown reports whether an encoded ScreenResult has only the fields that all clients
+// know, so that a gateway need not decode it.
+func endsBeforeUnknown(payload []byte) bool {
+	return len(payload) > 0 && payload[0] >= markFixArray && payload[0] <= markFixArray|6
 }
 
 // Decode reads the message, which owns what it holds.
@@ -35,7 +51,7 @@ func (s *ScreenResult) Decode(payload []byte) error {
 }
 
 func (s *ScreenResult) decode(c *cursor) {
-	f := c.fields(6)
+	f := c.fields(8)
 	if f.next(c, "total") {
 		s.Total = c.count()
 	}
@@ -59,6 +75,12 @@ func (s *ScreenResult) decode(c *cursor) {
 	}
 	if f.next(c, "notices") {
 		s.Notices = c.notices()
+	}
+	if f.next(c, "unknown") {
+		s.Unknown = c.count()
+	}
+	if f.next(c, "formats") {
+		s.Formats = c.strings(nil, MaxIndicators)
 	}
 }
 

@@ -61,7 +61,7 @@ func TestOptionsAndNoticesNeedTheirFeatures(t *testing.T) {
 		if got := tt.op.RequestFeatures(tt.m).Names(); !slices.Equal(got, tt.want) {
 			t.Errorf("case %d needs %v, want %v", i, got, tt.want)
 		}
-		if OmitNotices(tt.m); tt.op.RequestFeatures(tt.m)&FeatureSetOf(FeatureNotices) != 0 || tt.op.NeedsDowngrade(0) {
+		if OmitNotices(tt.m); tt.op.RequestFeatures(tt.m)&FeatureSetOf(FeatureNotices) != 0 || tt.op.NeedsDowngrade(FeatureSetOf(FeatureScreenDetails)) {
 			t.Errorf("case %d still requests notices, or its response depends on features", i)
 		}
 	}

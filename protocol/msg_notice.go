@@ -30,9 +30,9 @@ const (
 	NoticeZeroPrice         = "zero_price"          // the prices of a subject in a backtest end with 0
 	NoticeFeedStopped       = "feed_stopped"        // a feed is failing or lagging, or its feeder is not running
 	NoticeNodeBehind        = "node_behind"         // the node may lack recent writes
-	NoticeUnknownSubjects   = "unknown_subjects"    // a panel names subjects that do not exist
+	NoticeUnknownSubjects   = "unknown_subjects"    // a query lists subjects that do not exist
 	NoticeIntraday          = "intraday"            // a window meets several report dates in one day
-	NoticeUnknownKey        = "unknown_key"         // a computed key of the function "of" names no subject
+	NoticeUnknownKey        = "unknown_key"         // a key of the function "of" names no subject
 	NoticeStaleUniverse     = "stale_universe"      // a function of the universe counts old reports
 	NoticeArbitraryCut      = "arbitrary_cut"       // the keys of subjects decide which of them a backtest holds
 	NoticeWarmUp            = "warm_up"             // the first periods of a backtest are empty for lack of history
@@ -40,6 +40,7 @@ const (
 	NoticeSameDay           = "same_day"            // a time of day sees a report that may have been published later
 	NoticeMovedMidnight     = "moved_midnight"      // a midnight among times of day was read as a whole day
 	NoticeLateRanks         = "late_ranks"          // ranks inside a window lack reports that were declared late
+	NoticeMissingData       = "missing_data"        // most subjects lack the data for a condition or a sort key
 )
 
 // WantsNotices reports whether a query requests notices. Only rankings can.

@@ -44,6 +44,9 @@ type PageResult struct {
 	Applied uint64
 	Result  []byte `wire:"result"` // the response of the query's operation
 	Next    string `wire:"next"`   // "" = this page is the last
+	// Op is OpScreen if Result is a ScreenResult, whose fields depend on the client's features.
+	// Otherwise it is 0.
+	Op Op `wire:"operation,feature=screen_details"`
 }
 
 // AppendTo appends the message.

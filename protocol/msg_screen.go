@@ -133,7 +133,16 @@ type ScreenResult struct {
 	Rows     []ScreenRow    `wire:"rows,max=MaxLimit"`
 	Columns  []ScreenValues `wire:"columns,max=MaxIndicators"`
 	Notices  []Notice       `wire:"notices,max=MaxNotices,feature=notices,requested"` // if requested
+	// Unknown is how many subjects of Universe lack the data to decide the condition. It is counted
+	// only if notices were requested, and only by nodes with FeatureScreenDetails.
+	Unknown int `wire:"unknown,feature=screen_details"`
+	// Formats has the display format (ParseFormat) of each column that is an indicator or a
+	// formula. It is sent as Unknown is, and is empty if no column has a format.
+	Formats []string `wire:"formats,max=MaxIndicators,feature=screen_details"`
 }
+
+// FeatureScreenDetails is the feature of HELLO for Unknown and Formats of a ScreenResult.
+const FeatureScreenDetails = "screen_details"
 
 // ScreenRow is a subject that a screen answers.
 type ScreenRow struct {

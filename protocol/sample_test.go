@@ -326,6 +326,8 @@ func replySamples() []sample {
 				{Name: "close", Numbers: []float64{1.5, Missing}}, {Name: "name", Type: ValueText, Texts: []string{"A", ""}}}}},
 		{name: "screen_notices_reply", op: OpScreen, isReply: true, empty: fresh[ScreenResult], message: &ScreenResult{Universe: 2,
 			Notices: []Notice{{Code: NoticeStale, Count: 2, Message: "2 reports are old"}}}},
+		{name: "screen_details_reply", op: OpScreen, isReply: true, empty: fresh[ScreenResult], message: &ScreenResult{Universe: 2, Unknown: 2,
+			Columns: []ScreenValues{{Name: "margin"}}, Formats: []string{"0.0%"}}},
 		{name: "snapshot_notices_reply", op: OpSnapshot, isReply: true, empty: fresh[Result], message: &Result{
 			Subjects: []*Subject{{Key: "us:A"}}, Values: []float64{1},
 			Notices: []Notice{{Code: NoticeStale, Count: 2, Message: "2 reports are old"}}}},

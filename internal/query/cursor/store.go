@@ -74,6 +74,7 @@ type cursor struct {
 	id           string
 	owner        owner
 	request      [sha256.Size]byte
+	op           protocol.Op
 	applied      uint64
 	pages        [][]byte
 	bytes        int
@@ -86,6 +87,9 @@ func digest(q *protocol.Page) [sha256.Size]byte {
 
 func (c *cursor) page(n int) protocol.PageResult {
 	r := protocol.PageResult{Applied: c.applied, Result: c.pages[n]}
+	if c.op == protocol.OpScreen {
+		r.Op = c.op
+	}
 	if n+1 < len(c.pages) {
 		r.Next = c.id + "-" + strconv.Itoa(n+1)
 	}
@@ -94,7 +98,7 @@ func (c *cursor) page(n int) protocol.PageResult {
 
 // Open computes a result with read, which must stay at one index, and returns its first page.
 func (s *Store) Open(ctx context.Context, read operation.Handler, user string, q *protocol.Page) (protocol.PageResult, error) {
-	c := &cursor{id: rand.Text(), owner: owner{user, strings.Clone(q.EndUser)}, request: digest(q), bytes: cursorBytes + len(q.EndUser)}
+	c := &cursor{id: rand.Text(), owner: owner{user, strings.Clone(q.EndUser)}, op: q.Op, request: digest(q), bytes: cursorBytes + len(q.EndUser)}
 	err := eachPage(ctx, read, q, func(response protocol.Message) error {
 		page := bytes.Clone(response.AppendTo(nil))
 		c.applied, c.pages, c.bytes = *operation.Applied(response), append(c.pages, page), c.bytes+cap(page)+pageBytes
