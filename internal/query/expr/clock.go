@@ -155,7 +155,7 @@ const wholeHistory = 1 << 22
 func (c *compiler) plan(n *node, at context) (*window, context, error) {
 	stepped := n.withoutKey()
 	clock, uses, step := c.clockOf(stepped), c.uses(stepped), n.step()
-	w := &window{fn: fnAgo, keyTree: n.key(), param: n.param, walk: Walk{Table: clock.Slot, Days: step.weekDays(), Months: step.Months(), Count: 1}}
+	w := &window{fn: fnAgo, keyTree: n.key(), keyItem: c.item, param: n.param, walk: Walk{Table: clock.Slot, Days: step.weekDays(), Months: step.Months(), Count: 1}}
 	inner := context{pass: at.pass, steps: stepping{active: true, table: clock.Slot, clock: clock.Slot, yearEnds: readsYearEnds(n, at)}}
 	switch n.fn.id {
 	case fnOf:

@@ -21,8 +21,10 @@ type Item struct {
 	// behind all others.
 	Named bool
 	// Where says that the expression must be a condition. Of which subjects it
-	// is false is not computed.
+	// is false is not computed, unless Unknowns is set.
 	Where bool
+	// Unknowns says that a condition must tell false from unknown.
+	Unknowns bool
 	// Grouped says that the expression is one of groups: every name in it must stand in a function
 	// of the universe.
 	Grouped bool
@@ -80,6 +82,7 @@ type compiler struct {
 	program  *Program
 	item     int        // that is compiled
 	deriving bool       // into the list of a derived column
+	solitary bool       // for a diagnosis of one subject; see standIn
 	walks    []WalkKind // around the node that is compiled
 
 	measures map[int]measured // of named items
@@ -116,7 +119,7 @@ func Compile(catalog Catalog, items []Item) (*Program, error) {
 			return nil, err
 		}
 		of := needBoth
-		if items[i].Where {
+		if items[i].Where && !items[i].Unknowns {
 			of = needTrue
 		}
 		c.show(v, of)
@@ -127,18 +130,29 @@ func Compile(catalog Catalog, items []Item) (*Program, error) {
 // begin returns a compiler for items that are not too much work, and those of them that have a
 // result.
 func begin(catalog Catalog, items []Item) (c *compiler, shown []Item, err error) {
+	c = newCompiler(catalog, items)
+	shown, err = c.prepare()
+	return c, shown, err
+}
+
+func newCompiler(catalog Catalog, items []Item) *compiler {
 	own, _ := catalog.Table("")
-	c = &compiler{catalog: catalog, own: own, items: items, program: &Program{}, measures: map[int]measured{},
+	return &compiler{catalog: catalog, own: own, items: items, program: &Program{}, measures: map[int]measured{},
 		usesOf: map[*node]tableUses{}, costs: map[*node]float64{}, gains: map[*node]float64{}}
+}
+
+// prepare expands the formulas of the items, checks their limits, and returns those with a result.
+func (c *compiler) prepare() (shown []Item, err error) {
+	items := c.items
 	for i := range items {
 		c.offsets = append(c.offsets, c.program.constants)
 		c.program.constants += len(items[i].Tree.constants)
 		if err := c.checkName(i); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
 	if err := c.expandFormulas(); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	items = c.items
 	shown = items
@@ -149,16 +163,16 @@ func begin(catalog Catalog, items []Item) (c *compiler, shown []Item, err error)
 	for i := range shown {
 		c.item = i
 		if err := c.checkAhead(); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		w := c.measure(items[i].Tree.root)
 		if work += w.work; work > maxWork {
-			return nil, nil, c.fail(items[i].Tree.root, ErrLimit, "found %.0f nodes, counting each use of a column and each period of "+
+			return nil, c.fail(items[i].Tree.root, ErrLimit, "found %.0f nodes, counting each use of a column and each period of "+
 				"yoy, qoq, cagr, sq and ttm, expected at most %d in total", work, maxWork)
 		}
 		cost, err := c.cost(items[i].Tree.root, context{}, grid{copies: 1, steps: 1})
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		c.program.work += cost
 		depth = max(depth, w.universe)
@@ -166,7 +180,7 @@ func begin(catalog Catalog, items []Item) (c *compiler, shown []Item, err error)
 	for range depth + 1 {
 		c.program.passes = append(c.program.passes, new(code))
 	}
-	return c, shown, nil
+	return shown, nil
 }
 
 // last returns the number of the pass that has the results.

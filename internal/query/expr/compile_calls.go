@@ -22,6 +22,9 @@ func (c *compiler) call(n *node, at context) (value, error) {
 		}
 		return v, err
 	case syntax.OfUniverse:
+		if c.solitary {
+			return c.standIn(n, at)
+		}
 		if at.steps.active {
 			return c.section(n, at)
 		}

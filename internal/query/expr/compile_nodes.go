@@ -139,6 +139,7 @@ func (c *compiler) logic(n *node, at context) (value, error) {
 		return value{}, err
 	}
 	v := value{typ: Condition, varies: left.varies || right.varies}
+	left.id, right.id = c.undecided(n, 0, left.id, at), c.undecided(n, 1, right.id, at)
 	if n.op == opAnd {
 		v.id = c.emit(at, codeAnd, Condition, left.id, right.id)
 	} else {

@@ -40,11 +40,21 @@ func (r route) asFiled() route {
 
 // along compiles an expression at the end of a route.
 func (e *explainer) along(r route, compile body) (value, error) {
+	compile = e.inItem(e.item, compile)
 	for i := len(r.legs) - 1; i >= 0; i-- {
 		w, inner, rest := *r.legs[i].window, r.legs[i].inner, compile
-		compile = func(at context) (value, error) { return e.pick(&w, at, inner, rest) }
+		compile = e.inItem(w.keyItem, func(at context) (value, error) { return e.pick(&w, at, inner, rest) })
 	}
 	return compile(context{pass: e.last()})
+}
+
+// inItem compiles with the names and constants of an item. A route may lead through named columns.
+func (e *explainer) inItem(item int, compile body) body {
+	return func(at context) (value, error) {
+		defer func(before int) { e.item = before }(e.item)
+		e.item = item
+		return compile(at)
+	}
 }
 
 // hide adds a result that is not a part, and returns its number among those.

@@ -190,7 +190,7 @@ func (e *expansion) copyOf(n *node, from *origin) *node {
 	}
 	if use := e.formulaOf(&out); use != nil {
 		out.op, out.formula = opFormula, use
-		if f := use.Formula; !f.AcrossUniverse() {
+		if f := use.Formula; !f.AcrossUniverse() || e.solitary {
 			out.args = []*node{e.copyOf(f.tree.root, &origin{&use.table, f.table, out.pos})}
 		}
 	}

@@ -114,6 +114,15 @@ func (t *Tree) Text() string { return t.text }
 // kind of tag, and nothing else.
 func (t *Tree) IsName() bool { return t.root.op == opName || t.root.op == opTag }
 
+// Indicator returns the name of which the expression consists, unless that is an attribute.
+// Otherwise name is empty.
+func (t *Tree) Indicator() (table, name string) {
+	if t.root.op != opName || isAttribute(t.root) {
+		return "", ""
+	}
+	return t.root.table, t.root.name
+}
+
 // String returns the tree in its canonical spelling, which parses to the same tree.
 func (t *Tree) String() string {
 	var w writer

@@ -171,7 +171,7 @@ func (k *keyFinder) walkOf(n *node, at keyContext) {
 	inner := k.inside(at, n, 0)
 	inner.reads = &use.Reads
 	k.walk(n.args[len(n.args)-1], inner)
-	if use.Literal && !slices.ContainsFunc(use.Reads, func(r KeyRead) bool { return r.Table != k.own.Slot }) {
+	if use.Literal && k.catalog.HasSubject(n.name) && !slices.ContainsFunc(use.Reads, func(r KeyRead) bool { return r.Table != k.own.Slot }) {
 		return // it needs a report of the same day, which cannot be older than the subject's own
 	}
 	id := k.identifyPath(inner.path)

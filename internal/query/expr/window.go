@@ -24,6 +24,7 @@ type window struct {
 
 	key     *computedKey // in a call to of(); nil = the key is Walk.Subject
 	keyTree *node        // until key is compiled
+	keyItem int          // the item that has keyTree
 }
 
 // step returns a window without arguments that picks step k of w.
