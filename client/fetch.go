@@ -30,6 +30,8 @@ type Fetched[T any] struct {
 	Notices []protocol.Notice
 	// Applied is the index of the data that the rows show, for AtLeast.
 	Applied uint64
+	// Unknown is the number of subjects that lack the data to decide the condition of a screen.
+	Unknown int
 }
 
 // FetchResult is Fetch with the total and the notices. It requests the notices itself, which costs
@@ -57,7 +59,7 @@ func fetch[T any](ctx context.Context, c *Client, query protocol.Message, detail
 				return f, err
 			}
 		}
-		f = Fetched[T]{Total: r.Total, More: max(q.Offset, 0)+len(r.Rows) < r.Kept, Notices: r.Notices, Applied: r.Applied}
+		f = Fetched[T]{Total: r.Total, Unknown: r.Unknown, More: max(q.Offset, 0)+len(r.Rows) < r.Kept, Notices: r.Notices, Applied: r.Applied}
 		f.Rows, err = Collect[T](&r)
 		return f, err
 	case protocol.Query:

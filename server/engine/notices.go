@@ -52,6 +52,7 @@ func (p *plan) describe(q protocol.Query, c *protocol.Change, sc *scratch) scree
 	switch q := q.(type) {
 	case *protocol.Snapshot:
 		page, audited.Timestamp, audited.Bounded = q.Ranking, c.When(q.Timestamp), q.Range.From.Given
+		audited.Listed = q.Subjects
 	case *protocol.SelectSnapshot:
 		page, audited.Timestamp, audited.Bounded = q.Ranking, c.When(q.Timestamp), q.Range.From.Given
 	case *protocol.SelectPeriod:

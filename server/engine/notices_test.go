@@ -33,7 +33,7 @@ func noticesOf(t *testing.T, e *engine.Engine, m protocol.Message) string {
 		case *protocol.Screen:
 			err = e.Screen(t.Context(), q, &screened)
 		}
-		notices, screened.Notices = screened.Notices, nil
+		notices, screened.Notices, screened.Unknown = screened.Notices, nil, 0
 		return &screened, notices, err
 	}
 	protocol.OmitNotices(m)
@@ -45,7 +45,9 @@ func noticesOf(t *testing.T, e *engine.Engine, m protocol.Message) string {
 	}
 	var all []string
 	for _, n := range notices {
-		all = append(all, fmt.Sprintf("%s %d: %s", n.Code, n.Count, n.Message))
+		if n.Code != protocol.NoticeMissingData { // these fixtures have short histories; see notices_missing_test.go
+			all = append(all, fmt.Sprintf("%s %d: %s", n.Code, n.Count, n.Message))
+		}
 	}
 	return strings.Join(all, "\n")
 }

@@ -221,5 +221,9 @@ func (p *plan) notices(audited *screen.Ranking, returned []*protocol.Subject, sc
 	p.completeAudit(audited, returned, sc)
 	s := screen.Plan{Session: sc.beginScreen(p.Root), Shards: shards}
 	defer s.End()
-	return s.RankingNotices(audited)
+	found, err := s.RankingNotices(audited)
+	if errors.Is(err, ErrExpensive) { // for a ranking, event loops expect only this error
+		return nil, ErrNotResident
+	}
+	return found, err
 }

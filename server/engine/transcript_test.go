@@ -178,6 +178,7 @@ func transcriptQueries(s *sharded) []namedQuery {
 		{"history of a formula of the universe", &protocol.Recent{View: protocol.View{Table: "px", IDs: []string{"place"}}, Subjects: []string{own}, Limit: 1}},
 		{"notices of windows and series", &protocol.Screen{Table: "finance", Where: "sum(px.close, 1y) > ttm(eps)", Notices: true}},
 		{"ranks inside a window", &protocol.Screen{Table: "px", Where: "sum(rank(close), 2d) < 6"}},
+		{"notice of missing data", &protocol.Screen{Table: "px", Where: "mean(close, 5d) > 0", Notices: true}},
 	}
 }
 

@@ -973,7 +973,7 @@ export interface components {
         };
         /** @description The result is valid, but probably not what was meant; see docs/reference/notices.md */
         Notice: {
-            /** @description mixed_spans, mixed_types, look_ahead, stale, stale_universe, assumed_fiscal_year, one_step, old_window, intraday, unknown_key, unadjusted_price, zero_price, feed_stopped, node_behind or truncated; later versions may add codes */
+            /** @description mixed_spans, mixed_types, look_ahead, stale, stale_universe, assumed_fiscal_year, one_step, old_window, intraday, unknown_key, unknown_subjects, missing_data, unadjusted_price, zero_price, feed_stopped, node_behind or truncated; later versions may add codes */
             code: string;
             /**
              * Format: int64
@@ -1384,6 +1384,11 @@ export interface components {
             total: number;
             /** Format: int64 */
             universe: number;
+            /**
+             * Format: int64
+             * @description Subjects of the universe that lack the data to decide the condition. Counted only with notices, and omitted if 0
+             */
+            unknown?: number;
         };
         /** @description Unknown fields are errors. Expressions are described in docs/reference/expressions.md */
         ScreenQuery: {
@@ -1461,6 +1466,11 @@ export interface components {
              * @description Subjects that have an eligible report
              */
             universe: number;
+            /**
+             * Format: int64
+             * @description Subjects of the universe that lack the data to decide the condition. Counted only with notices, and omitted if 0
+             */
+            unknown?: number;
         };
         ScreenRow: {
             /** @description Each column under its name; null = missing or unknown */

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -51,11 +52,24 @@ func screenCommand(l link) *cobra.Command {
 				return screenGrid(r, q.TopPer.By != ""), nil
 			})
 			if err == nil && *format == "table" {
-				fmt.Fprintf(l.Err, "%d of %d subjects satisfy the condition%s; %d are shown\n", r.Total, r.Universe, keptNote(r), len(r.Rows))
+				fmt.Fprintf(l.Err, "%s; %d are shown\n", screenCounts(r), len(r.Rows))
 			}
 			return atExpression(err, &q.Screen)
 		}
 	})
+}
+
+// screenCounts says how the condition divides the universe.
+func screenCounts(r *protocol.ScreenResult) string {
+	if r.Unknown == 0 {
+		return fmt.Sprintf("%d of %d subjects satisfy the condition%s", r.Total, r.Universe, keptNote(r))
+	}
+	counts := fmt.Sprintf("%s match, %s do not, %s lack data",
+		humanize.Comma(int64(r.Total)), humanize.Comma(int64(r.Universe-r.Total-r.Unknown)), humanize.Comma(int64(r.Unknown)))
+	if r.Kept != r.Total {
+		counts += fmt.Sprintf("; %d matches are the first of their groups", r.Kept)
+	}
+	return counts
 }
 
 func keptNote(r *protocol.ScreenResult) string {

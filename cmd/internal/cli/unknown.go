@@ -22,6 +22,23 @@ const (
 	sharedEnding = 3     // bytes at the end of a key in which a suggestion may differ
 )
 
+// keysToLookUp returns the listed keys that may need a warning, so that none is reported twice. A
+// screen keeps the notice unknown_subjects. All kinds of query warn alike, so a ranking loses the
+// notice if the warnings cover its list.
+func (a *asked) keysToLookUp(answer *grid) []string {
+	i := slices.IndexFunc(answer.notices, func(n protocol.Notice) bool { return n.Code == protocol.NoticeUnknownSubjects })
+	switch {
+	case i < 0:
+	case a.screen == nil && len(a.subjects) <= maxMissing:
+		answer.notices = slices.Delete(answer.notices, i, i+1)
+	default:
+		return slices.DeleteFunc(slices.Clone(a.subjects), func(key string) bool {
+			return strings.Contains(answer.notices[i].Message, fmt.Sprintf("such as %q; did you mean", key))
+		})
+	}
+	return a.subjects
+}
+
 // warnOfUnanswered prints a warning for each unknown subject of a query. Answers also omit subjects
 // without reports, so it looks up the missing ones.
 func warnOfUnanswered(ctx context.Context, c *client.Client, asked []string, answer *grid, w io.Writer) error {

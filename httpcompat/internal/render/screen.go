@@ -8,6 +8,9 @@ func AppendScreen(dst []byte, r *protocol.ScreenResult, grouped bool) []byte {
 	dst = AppendInteger(dst, `"total":`, int64(r.Total))
 	dst = AppendInteger(dst, `,"kept":`, int64(r.Kept))
 	dst = AppendInteger(dst, `,"universe":`, int64(r.Universe))
+	if r.Unknown > 0 { // 0 may also mean that the node has not counted
+		dst = AppendInteger(dst, `,"unknown":`, int64(r.Unknown))
+	}
 	dst = AppendInteger(dst, `,"applied_index":`, int64(r.Applied))
 	dst = append(dst, `,"data":[`...)
 	for i := range r.Rows {

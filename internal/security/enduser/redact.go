@@ -56,7 +56,7 @@ func (u *User) Redact(err error) error {
 	return &protocol.Error{Code: known.Code, Detail: known.Detail, Message: message}
 }
 
-// RedactNotices returns notices with their codes and counts, and fixed messages.
+// RedactNotices returns notices with fixed messages, and without what a saved screen hides.
 func RedactNotices(notices []protocol.Notice) (redacted []protocol.Notice) {
 	for _, n := range notices {
 		switch n.Code {
@@ -64,6 +64,10 @@ func RedactNotices(notices []protocol.Notice) (redacted []protocol.Notice) {
 			n.Message = Delayed
 		case protocol.NoticeStale, protocol.NoticeStaleUniverse, protocol.NoticeOldWindow:
 			n.Message = "some values come from old reports"
+		case protocol.NoticeUnknownSubjects: // of the saved screen's list, which the user may not see
+			continue
+		case protocol.NoticeMissingData: // its count may be of subjects that among leaves out
+			n.Count, n.Message = 1, "most subjects lack data that the screen needs"
 		default:
 			n.Message = "some values may be incomplete or not comparable"
 		}

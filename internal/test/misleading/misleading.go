@@ -14,6 +14,7 @@ import (
 var codes = []string{
 	protocol.NoticeArbitraryCut, protocol.NoticeWarmUp, protocol.NoticeYearToDate,
 	protocol.NoticeSameDay, protocol.NoticeMovedMidnight, protocol.NoticeLateRanks, protocol.NoticeStaleUniverse,
+	protocol.NoticeMissingData, protocol.NoticeUnknownSubjects, protocol.NoticeUnknownKey,
 }
 
 // raised matches such a notice as the command line, Python, JSON or a header has it.

@@ -21,6 +21,9 @@ func (s *screened) answer(r *protocol.ScreenResult) {
 		}
 		r.Universe++
 		if s.where != nil && judge.Value(s.where, of) != true {
+			if s.q.Notices && judge.Value(s.where, of) != false {
+				r.Unknown++
+			}
 			continue
 		}
 		passed = append(passed, of)
@@ -148,6 +151,7 @@ func DiffScreens(want, got *protocol.ScreenResult) string {
 	expect(&d, want.Total, got.Total, "total")
 	expect(&d, want.Kept, got.Kept, "kept")
 	expect(&d, want.Universe, got.Universe, "universe")
+	expect(&d, want.Unknown, got.Unknown, "unknown")
 	expect(&d, len(want.Rows), len(got.Rows), "number of rows")
 	for i := range min(len(want.Rows), len(got.Rows)) {
 		expect(&d, want.Rows[i], got.Rows[i], "row %d", i)

@@ -51,11 +51,11 @@ func (t *Target) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each f
 		return nil
 	})
 	var data []struct {
-		At                    string
-		Total, Kept, Universe int
-		AppliedIndex          uint64 `json:"applied_index"`
-		Data                  []screenRowJSON
-		Error                 string
+		At                             string
+		Total, Kept, Universe, Unknown int
+		AppliedIndex                   uint64 `json:"applied_index"`
+		Data                           []screenRowJSON
+		Error                          string
 	}
 	body, dates := screenBody(&q.Screen), []any{}
 	for _, date := range q.Dates {
@@ -82,7 +82,7 @@ func (t *Target) Backtest(q *protocol.Backtest, r *protocol.ScreenResult, each f
 		if day := string(protocol.AppendDay(nil, q.Dates[i])); date.At != day || i >= len(want) {
 			return fmt.Errorf("back-test: date %d of %d is %s, want %s", i, len(want), date.At, day)
 		}
-		*r = protocol.ScreenResult{Applied: date.AppliedIndex, Total: date.Total, Kept: date.Kept, Universe: date.Universe}
+		*r = protocol.ScreenResult{Applied: date.AppliedIndex, Total: date.Total, Kept: date.Kept, Universe: date.Universe, Unknown: date.Unknown}
 		if err := addRows(r, date.Data, want[i].Columns); err != nil {
 			return err
 		}

@@ -30,7 +30,7 @@ func (t *Target) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
 	if data == nil || e.AppliedIndex != applied {
 		return fmt.Errorf("screen: data %s, applied_index %d, in the header %d", e.Data, e.AppliedIndex, applied)
 	}
-	*r = protocol.ScreenResult{Applied: applied, Total: e.Total, Kept: e.Kept, Universe: e.Universe}
+	*r = protocol.ScreenResult{Applied: applied, Total: e.Total, Kept: e.Kept, Universe: e.Universe, Unknown: e.Unknown}
 	return addRows(r, data, want.Columns)
 }
 
@@ -75,6 +75,9 @@ func screenBody(q *protocol.Screen) object {
 	}
 	if q.At.Given {
 		o["at"] = timeJSON(q.At.Seconds)
+	}
+	if q.Notices {
+		o["notices"] = true
 	}
 	if q.Today {
 		o["universe_at"] = "now"

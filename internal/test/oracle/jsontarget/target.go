@@ -45,9 +45,9 @@ type envelopeJSON struct {
 	Message    string          `json:"message"`
 	Data       json.RawMessage `json:"data"`
 
-	Total, Kept, Universe int    // of a screen
-	Groups, Ungrouped     int    // of groups
-	AppliedIndex          uint64 `json:"applied_index"`
+	Total, Kept, Universe, Unknown int    // of a screen
+	Groups, Ungrouped              int    // of groups
+	AppliedIndex                   uint64 `json:"applied_index"`
 
 	Subject          subjectJSON // of an explanation, as what follows
 	Group            string

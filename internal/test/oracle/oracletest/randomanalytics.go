@@ -193,6 +193,7 @@ func (m *market) screen() *protocol.Screen {
 // query returns a screen, or one of the queries that are built on screens.
 func (m *market) query() Query {
 	q := m.screen()
+	q.Notices = len(q.Columns[0].Of)%2 == 1 // they change the program of the condition
 	switch m.rnd.IntN(12) {
 	case 0, 1:
 		return &protocol.Explain{Screen: *q, Subject: among(m, m.keys...)}

@@ -24,7 +24,9 @@ func RunScreens(t *rapid.T, target Target) string {
 	}
 	for range rapid.IntRange(1, 5).Draw(t, "rounds") {
 		for range 12 {
-			s.ask(s.world.screen(t))
+			q := s.world.screen(t)
+			q.Notices = rapid.Bool().Draw(t, "notices")
+			s.ask(q)
 		}
 		if analyst {
 			for range 4 {

@@ -144,12 +144,12 @@ func (r *Root) WithReports(subjects Members, table string, least int) (Members, 
 // keyNeighbours is how many keys before and behind an unknown one are compared with it.
 const keyNeighbours = 1_000
 
-// KeysNear returns the keys of subjects around one in their order.
+// KeysNear returns the keys of visible subjects around one in their order.
 func (r *Root) KeysNear(key string) iter.Seq[string] {
 	at := sort.Search(len(r.all), func(i int) bool { return r.Key(r.all[i]) >= key })
 	return func(yield func(string) bool) {
 		for _, n := range r.all[max(at-keyNeighbours, 0):min(at+keyNeighbours, len(r.all))] {
-			if !yield(r.Key(n)) {
+			if !r.Hidden(n) && !yield(r.Key(n)) {
 				return
 			}
 		}

@@ -27,6 +27,7 @@ type Query struct {
 	Now           int64            // UTC seconds
 	Today         int64            // the start of the day of Now, in the zone of its own table
 	Offset, Limit int
+	Listed        []string // the keys of its list of subjects; a panel has a rule of its own
 
 	Tables []int              // the slots of all tables that it reads, also through formulas and split ratios
 	Node   protocol.Staleness // of this node
@@ -66,6 +67,8 @@ type Cache interface {
 	// AppendCurrent is pit.Table.AppendCurrent, except that a report has only its day, its type,
 	// and whether it has a declare date.
 	AppendCurrent(dst []pit.Current, t *pit.Table, numbers []uint32) []pit.Current
+	// KeyHint returns the result of the function KeyHint.
+	KeyHint(key string) string
 }
 
 // Audit applies the rules to one result at a time. It runs after the query and finds its own

@@ -3,6 +3,7 @@ package notices
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -130,14 +131,14 @@ func (k *keyFindings) inspect(a *Audit, use *expr.KeyUsage, day int64) {
 // keyFault is what is wrong with a key. The zero value is nothing.
 type keyFault struct {
 	kind *affected
-	text string
+	text string // followed by a zero byte and the key, if no subject has it
 }
 
 func (k *keyFindings) faultOf(a *Audit, use *expr.KeyUsage, key string, day int64) keyFault {
 	rt := a.reader.Root
 	number, exists := rt.Find(key)
 	if !exists {
-		return keyFault{&k.unknown, fmt.Sprintf("no subject has the key %.80q; import its reports, or correct the key", key)}
+		return keyFault{&k.unknown, fmt.Sprintf("no subject has the key %.80q; import its reports, or correct the key\x00%s", key, key)}
 	}
 	reported := false
 	for _, read := range use.Reads {
@@ -182,7 +183,11 @@ func unknownKeys(a *Audit) protocol.Notice {
 	if k == nil {
 		return protocol.Notice{}
 	}
-	return notice(protocol.NoticeUnknownKey, k.unknown.count, "the function of has no value for %s: %s", subjects(k.unknown.count), k.unknown.example)
+	fault, key, unknown := strings.Cut(k.unknown.example, "\x00")
+	if unknown {
+		fault += a.Cache.KeyHint(key)
+	}
+	return notice(protocol.NoticeUnknownKey, k.unknown.count, "the function of has no value for %s: %s", subjects(k.unknown.count), fault)
 }
 
 // staleKeys finds old reports of other subjects, such as exchange rates.

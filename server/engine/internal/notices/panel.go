@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
@@ -114,5 +113,5 @@ func unknownSubjects(p *Panel) protocol.Notice {
 			"kamaitachi query subjects -hidden lists the hidden subjects", len(unknown), key)
 	}
 	return notice(protocol.NoticeUnknownSubjects, len(unknown), "subjects that do not exist have no values: %d, such as %.80q%s",
-		len(unknown), key, suggest.Hint(key, p.Root.KeysNear(key)))
+		len(unknown), key, KeyHint(p.Root, key))
 }

@@ -37,6 +37,7 @@ var (
 		{count: findAges, followUp: countStale, describe: stale},
 		{count: findUniverseEnds, followUp: countStaleMembers, describeQuery: staleUniverses},
 		{describeQuery: unknownKeys},
+		{describeQuery: unknownListed},
 		{count: countAssumed, describe: assumedFiscalYear},
 		{describe: oneStep},
 		{describe: yearToDate},

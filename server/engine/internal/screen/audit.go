@@ -82,9 +82,9 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 	if a.usages == nil {
 		names := screenCatalog{s.Root, s.reader.Own}
 		var ofAmong []expr.Usage
-		own, err := program.usages.of(&s.expressions, q, names, usagesOfScreen)
+		own, err := program.usages.of(program, &s.expressions, q, names, usagesOfScreen)
 		if err == nil && among.program != nil {
-			ofAmong, err = among.program.amongUsages.of(&among.expressions, &among.question, names, usagesOfAmong)
+			ofAmong, err = among.program.amongUsages.of(among.program, &among.expressions, &among.question, names, usagesOfAmong)
 		}
 		if err != nil {
 			return err
@@ -135,6 +135,7 @@ type Ranking struct {
 	Column        int          // of the sort field; negative = it is no indicator
 	Formulas      []int        // the columns of its formulas
 	FormulaTables []int        // the slots that its formulas read
+	Listed        []string     // the keys of its list
 	Matches       []uint32
 	Returned      []uint32
 	Days          [][]pit.Current // of a ranking by day: the candidates of each day; else nil
@@ -170,7 +171,7 @@ func (s *Session) auditRanking(r *Ranking) (rows int, err error) {
 	a.begin()
 	a.Begin(&s.reader, notices.Query{
 		Usages: usages, At: r.Timestamp, Now: s.Host.Now(), Today: s.Host.Today(s.reader.Own), Offset: r.Offset, Limit: r.Limit,
-		Ranking: true, Counted: r.Where != "", Bounded: r.Bounded, Days: r.Days, Cache: &s.universe,
+		Ranking: true, Counted: r.Where != "", Bounded: r.Bounded, Days: r.Days, Listed: r.Listed, Cache: &s.universe,
 		Tables: a.reads.Tables, Node: s.Host.Staleness(), Formulas: formulaMembers{&s.universe},
 	})
 	if a.needsReaches(s.Root) {

@@ -18,7 +18,11 @@ type keptUsages struct {
 
 // of returns the usages of a screen that was scanned. If they are not kept, it parses the screen
 // and calls find.
-func (k *keptUsages) of(e *expressions, q *protocol.Screen, names screenCatalog, find func(*expressions, screenCatalog) []expr.Usage) ([]expr.Usage, error) {
+func (k *keptUsages) of(p *screenProgram, e *expressions, q *protocol.Screen, names screenCatalog,
+	find func(*expressions, screenCatalog) []expr.Usage) ([]expr.Usage, error) {
+	if slices.ContainsFunc(p.reads().Subjects, func(key string) bool { return !names.HasSubject(key) }) {
+		k = new(keptUsages) // a formula's key has a usage only while it names no subject
+	}
 	if usages := k.last.Load().With(e.shape.Constants); usages != nil {
 		return usages, nil
 	}

@@ -63,7 +63,7 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 	}
 	var own, ofColumns []expr.Constant
 	if q.Among != "" {
-		condition := protocol.Screen{Where: q.Among, Params: q.Params}
+		condition := protocol.Screen{Where: q.Among, Params: q.Params, Notices: q.Notices}
 		if !c.grouped {
 			condition.Columns = q.Columns
 		}

@@ -77,14 +77,19 @@ func (fixedHost) AsOf(int, *series.Filter, *model.DateRange, int) (*model.Table,
 // openEvaluation returns an empty universe of a table at a moment, and whether any report counts
 // there. The view needs no Host. release must follow.
 func (s *Service) openEvaluation(ctx context.Context, view View, e *model.Evaluation) (u *universe, reported bool) {
+	u = s.idleUniverse()
+	view.Host = fixedHost(e.Today)
+	u.start(ctx, view)
+	return u, u.openAt(e)
+}
+
+func (s *Service) idleUniverse() *universe {
 	u, ok := s.universes.Get().(*universe)
 	if !ok {
 		u = new(universe)
 		u.init(s)
 	}
-	view.Host = fixedHost(e.Today)
-	u.start(ctx, view)
-	return u, u.openAt(e)
+	return u
 }
 
 func (s *Service) release(u *universe) {

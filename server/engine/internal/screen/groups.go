@@ -44,6 +44,7 @@ func (s *Session) keepMatches(m *expr.Machine, r *protocol.GroupList) error {
 		}
 		if s.question.Notices {
 			s.audit.add(&s.block, results.Members, passed)
+			s.noteMissing(results.Members, passed, results)
 		}
 		matches = s.block.AppendNumbers(matches, passed)
 		return nil

@@ -84,3 +84,16 @@ func (a *audit) inspectKeysByDay(u *universe, r *Ranking, usages []expr.Usage) e
 	}
 	return nil
 }
+
+// KeyHint implements notices.Cache. A list or a formula repeats its unknown key in every request.
+func (u *universe) KeyHint(key string) string {
+	id := binary.AppendUvarint(binary.AppendUvarint(nil, u.Root.Epoch()), u.Root.SubjectsVersion())
+	hint, err := u.service.keyHints.get(append(id, key...), func() (string, error) {
+		if u.Quick {
+			return "", ErrExpensive
+		}
+		return notices.KeyHint(u.Root, key), nil
+	})
+	u.reader.Fail(err)
+	return hint
+}

@@ -86,6 +86,9 @@ func (s *Session) apply(o *option, m *expr.Machine) error {
 	o.seen, o.kept, o.seenRows = o.seen[:0], o.kept[:0], o.seenRows[:0]
 	err := m.Finish(&s.universe, func(_ int, results *expr.Results) error {
 		o.seen, o.kept = s.block.AppendNumbers(o.seen, results.Members), s.block.AppendNumbers(o.kept, results.Passed(0))
+		if o.question.Notices { // only among has them
+			s.missing[notices.Among].addCondition(&s.block, s.filter.keep(&s.block, results.Members), results)
+		}
 		if s.block.Chunk >= 0 {
 			o.seenRows = appendChunk(o.seenRows, s.block.Chunk, results.Members)
 		}

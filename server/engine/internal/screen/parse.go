@@ -74,6 +74,9 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool
 	if grouped {
 		flags |= 2
 	}
+	if q.Notices { // see expr.Item.Unknowns
+		flags |= 4
+	}
 	s.Reset()
 	if s.Params, err = e.paramsOf(q); err != nil {
 		return err
@@ -121,7 +124,7 @@ func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
 		if err != nil {
 			return atExpression("where", err)
 		}
-		e.picks = append(e.picks, expr.Item{Tree: tree, Where: true})
+		e.picks = append(e.picks, expr.Item{Tree: tree, Where: true, Unknowns: q.Notices})
 	}
 	for i := range q.Sort {
 		tree, err := expr.Bind(q.Sort[i].Of, params)
@@ -325,7 +328,7 @@ func (e *expressions) compile(names screenCatalog) (*screenProgram, error) {
 	if p.shows, err = expr.Compile(catalog, e.shows); err != nil {
 		return nil, e.located(e.shows, err)
 	}
-	p.bytes = p.picks.Bytes() + p.shows.Bytes()
+	p.bytes, p.formats = p.picks.Bytes()+p.shows.Bytes(), formatsOf(e.shows, names)
 	for i := range e.sorts {
 		typ := p.typeOfKey(e, i)
 		if typ == expr.Condition {

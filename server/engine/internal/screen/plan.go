@@ -48,6 +48,7 @@ func (p Plan) narrow(program *screenProgram) error {
 // options applies fresh and among.
 func (p Plan) options() error {
 	fresh, among := &p.narrowing.fresh, &p.narrowing.among
+	p.missing.reset()
 	if p.scope.fresh, p.scope.among = nil, nil; p.Share != nil {
 		clear(p.Share.formulas) // those of the previous date
 	}
@@ -123,13 +124,26 @@ func (p Plan) screenNotices(q *protocol.Screen, program *screenProgram, returned
 	if !p.Shards.Leads() {
 		rows = 0
 	}
-	return p.notices(rows)
+	p.audit.Listed = q.Subjects
+	all, err := p.notices(rows)
+	if err != nil || p.audit.Simulated { // a backtest has the notice warm_up instead
+		return all, err
+	}
+	n, err := p.missingNotice(q, program)
+	if n.Count > 0 {
+		all = append(all, n)
+	}
+	return all, err
 }
 
 // notices gathers the findings of an audit. The rows of all shards are summed.
 func (p Plan) notices(rows int) ([]protocol.Notice, error) {
 	p.audit.Inspect(rows)
-	if err := p.share("findings", p.audit.FirstRound); err != nil {
+	err := p.share("findings", func(f *partial.Fold) {
+		p.audit.FirstRound(f)
+		p.missing.counts(f)
+	})
+	if err != nil {
 		return nil, err
 	}
 	p.audit.FollowUp()

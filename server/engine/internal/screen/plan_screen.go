@@ -1,8 +1,11 @@
 package screen
 
 import (
+	"slices"
+
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
@@ -158,6 +161,7 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines,
 	}
 	if err == nil && q.Notices {
 		r.Notices, err = p.screenNotices(q, program, p.page.numbers, r.Kept)
+		r.Unknown, r.Formats = p.missing[notices.Where].missing, slices.Clone(program.formats)
 	}
 	if cut.Count > 0 {
 		r.Notices = append(r.Notices, cut)

@@ -3,6 +3,7 @@ package screen
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -14,6 +15,7 @@ type screenProgram struct {
 	catalog  *model.Catalog // with which they were compiled
 	picks    *expr.Program
 	shows    *expr.Program
+	formats  []string  // of the columns; see protocol.ScreenResult
 	kinds    []string  // of tags that they name
 	subjects []string  // that they name
 	machines sync.Pool // of *screenMachines
@@ -21,6 +23,8 @@ type screenProgram struct {
 	reads    func() *model.Reads
 
 	usages, amongUsages keptUsages // one shape may be both a screen and an option
+
+	thresholds atomic.Pointer[[]int] // see diagnoser.thresholds
 }
 
 // screenMachines runs a screenProgram.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/timeindex"
@@ -19,6 +20,8 @@ type Service struct {
 	universes  sync.Pool // for formulas
 	sessions   sync.Pool // for cross-sections
 	owned      ownedSets
+	diagnoses  memo[notices.Example]
+	keyHints   memo[string]
 	screenCost int64
 	panelCost  int64
 	maxValues  int

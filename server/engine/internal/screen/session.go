@@ -18,6 +18,7 @@ type Session struct {
 	audit  audit
 	passed []expr.Bits // by chunk or block: who satisfies the condition of a ranking
 
+	missing   missingValues
 	filter    rowFilter
 	matchKeys *matchKeys // nil unless a backtest needs them
 }
@@ -50,6 +51,7 @@ func (s *Session) End() {
 	s.universe.end()
 	s.page.end()
 	s.audit.end()
+	s.missing.reset()
 	s.matchKeys, s.filter = nil, nil
 	if cap(s.page.list) > maxScreened {
 		s.reset(s.service)
@@ -88,14 +90,16 @@ func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.Screen
 		s.matchKeys.begin(s.page.sorted[0], s.Blocks())
 	}
 	err := m.Finish(&s.universe, func(block int, results *expr.Results) error {
-		passed := s.filter.keep(&s.block, results.Members)
-		r.Universe += count(&passed)
+		members := s.filter.keep(&s.block, results.Members)
+		r.Universe += count(&members)
+		passed := members
 		if s.where {
 			passed = passed.And(results.Passed(0))
 		}
 		r.Total += count(&passed)
 		if s.question.Notices {
 			s.audit.add(&s.block, results.Members, passed)
+			s.noteMissing(members, passed, results)
 		}
 		if s.matchKeys != nil {
 			s.matchKeys.add(s.page.sorted[0], block, passed, &s.block, results)

@@ -1,0 +1,130 @@
+package screen
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
+)
+
+// diagnoser finds out why one clause of a screen is missing for some subjects, and caches that.
+type diagnoser struct {
+	screen   *universe // still at the screen's point in time
+	clause   *expressions
+	texts    *protocol.Screen // from which clause was scanned
+	program  *screenProgram
+	item     int
+	prepared bool
+}
+
+func (s *Session) diagnoser(q *protocol.Screen, program *screenProgram, clause notices.Clause) *diagnoser {
+	d := &diagnoser{screen: &s.universe, clause: &s.expressions, texts: q, program: program, prepared: s.executed.Prepared != nil}
+	switch among := &s.narrowing.among; clause {
+	case notices.Among:
+		d.clause, d.texts, d.program = &among.expressions, &among.question, among.program
+	case notices.SortKey:
+		d.item = s.firstKey()
+	}
+	return d
+}
+
+func (d *diagnoser) names() screenCatalog { return screenCatalog{d.screen.Root, d.screen.reader.Own} }
+
+// examples diagnoses those subjects that this node owns, and leaves the others empty.
+func (d *diagnoser) examples(keys []string) ([]notices.Example, error) {
+	u, examples := d.screen, make([]notices.Example, len(keys))
+	query, err := d.queryKey()
+	for i := 0; err == nil && i < len(keys); i++ {
+		if number, ok := u.Root.Find(keys[i]); ok && (u.Share == nil || u.Root.Owns(number)) {
+			examples[i], err = u.service.diagnoses.get(d.appendSubject(query, number), func() (notices.Example, error) { return d.run(keys[i]) })
+		}
+	}
+	return examples, err
+}
+
+func (d *diagnoser) run(key string) (notices.Example, error) {
+	screen, q := d.screen, d.screen.question
+	if screen.Quick {
+		return notices.Example{}, ErrExpensive
+	}
+	u := screen.service.idleUniverse()
+	u.start(screen.ctx, screen.View)
+	defer screen.service.release(u)
+	_, err := u.open(&protocol.Screen{Table: q.Table, Subjects: []string{key}, At: q.At, KnownAt: q.KnownAt, Today: q.Today, ReportTypes: q.ReportTypes})
+	if err = cmp.Or(err, d.clause.parse(d.texts, d.names())); err != nil {
+		return notices.Example{}, err
+	}
+	u.members.dealList(u.members.list)
+	diagnosis := expr.Diagnosis{Catalog: d.names(), Items: d.clause.picks, Item: d.item, Constants: d.clause.picked()}
+	for slot := range u.Root.Slots() {
+		if table, column, ok := u.Root.Catalog().Splits(slot); ok {
+			diagnosis.Events = append(diagnosis.Events, expr.Column{Table: table, Column: column})
+		}
+	}
+	cause, err := diagnosis.Run(u)
+	if err = cmp.Or(u.reader.Failure(), err); errors.Is(err, protocol.ErrBadRequest) {
+		return notices.Example{}, nil // a remedy has exceeded a limit on steps, but the screen has not
+	}
+	return notices.ExampleOf(key, &cause), err
+}
+
+// queryKey identifies all that a diagnosis depends on, except its subject.
+func (d *diagnoser) queryKey() ([]byte, error) {
+	thresholds, err := d.thresholds()
+	if err != nil {
+		return nil, err
+	}
+	u, q, reads := d.screen, d.screen.question, d.program.reads()
+	point := protocol.Screen{Table: q.Table, At: q.At, KnownAt: q.KnownAt, Today: q.Today, ReportTypes: q.ReportTypes}
+	if d.prepared || d.texts.Params != "" { // the shape and the constants do not give the text that is quoted
+		point.Where, point.Sort, point.Columns = d.texts.Where, d.texts.Sort, d.texts.Columns
+	}
+	key := appendSized(point.AppendTo(make([]byte, 0, 1024)), d.clause.shape.Key)
+	for i, c := range d.clause.picked() {
+		if !slices.Contains(thresholds, i) {
+			key = appendSized(binary.AppendUvarint(key, math.Float64bits(c.Number)), c.Text)
+		}
+	}
+	var others uint64
+	if reads.HasOthers() {
+		others = universeVersion(&u.reader, reads.Tables, reads.Later)
+	}
+	for _, n := range [...]uint64{uint64(d.item), uint64(u.reader.Day), uint64(u.Host.Today(u.reader.Own)), u.Root.Epoch(),
+		u.Root.Catalog().Version(), u.Root.SubjectsVersion(), others} {
+		key = binary.AppendUvarint(key, n)
+	}
+	return key, nil
+}
+
+// appendSubject appends what identifies a subject and the series that the clause reads.
+func (d *diagnoser) appendSubject(key []byte, number uint32) []byte {
+	rt := d.screen.Root
+	key = binary.AppendUvarint(appendSized(key, rt.Key(number)), seriesVersion(rt, d.screen.reader.Own, number))
+	for _, slot := range d.program.reads().Tables {
+		key = binary.AppendUvarint(key, seriesVersion(rt, slot, number))
+	}
+	return key
+}
+
+// thresholds returns expr.Tree.Thresholds of the program's condition.
+func (d *diagnoser) thresholds() ([]int, error) {
+	if !d.clause.where {
+		return nil, nil
+	}
+	if d.program.thresholds.Load() == nil {
+		if err := d.clause.parse(d.texts, d.names()); err != nil {
+			return nil, err
+		}
+		d.program.thresholds.Store(new(d.clause.picks[0].Tree.Thresholds()))
+	}
+	return *d.program.thresholds.Load(), nil
+}
+
+func appendSized[T string | []byte](dst []byte, text T) []byte {
+	return append(binary.AppendUvarint(dst, uint64(len(text))), text...)
+}
