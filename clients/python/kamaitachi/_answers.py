@@ -105,6 +105,8 @@ def screen(grouped: bool, offset: int = 0) -> Callable[[Dict[str, Any], int], Ta
         table = _listing(columns, len(rows), applied)
         table.total = answer["total"]
         table.about = {"kept": answer["kept"], "universe": answer["universe"]}
+        table.unknown = answer.get("unknown", 0)  # the page of a watch has neither this nor formats
+        table._formats = {column["name"]: text for column, text in zip(answer["columns"], answer.get("formats", ()))}
         table.more = max(offset, 0) + len(rows) < answer["kept"]
         table.notices = notices_of(answer)
         return table
@@ -133,6 +135,7 @@ def _of_dates(dates: Sequence[int], tables: List[Table], counts: Sequence[str], 
     columns.update({name: Column("whole", [table.about[name] for table in tables]) for name in counts})
     table.dates = _listing(columns, len(days), applied)
     table.notices = of_dates(dates, [date.notices for date in tables])
+    table._formats = rows._formats
     table.more = any(date.more for date in tables)
     table._indexes, table._rows_by_date = [date.applied for date in tables], [len(date) for date in tables]
     return table

@@ -45,7 +45,7 @@ def define(
 ) -> Generator[Request[Any], Any, int]:
     """Defines a formula, which queries use like an indicator of the table. It returns the applied index that shows it.
 
-    ``format`` is how the command line displays it, such as ``"0.0%"``. ``topic`` is the universe of functions such as pct.
+    ``format`` is how the results of screens display it, such as ``"0.0%"``. ``topic`` is the universe of functions such as pct.
     ``fresh``, such as ``"10d"``, leaves subjects with older reports out of that universe; ``""`` clears it.
     Defining a name again replaces the expression, and keeps the texts that are not given.
     """

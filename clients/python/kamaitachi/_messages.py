@@ -247,7 +247,7 @@ RETURNS = Message(
     "weight str, trading_days u8",
 )
 PAGE = Message("Page", "operation u8, query bin, cursor str")
-PAGE_RESULT = Message("PageResult", "result bin, next str")
+PAGE_RESULT = Message("PageResult", "result bin, next str, operation u8")
 PANEL = Message(
     "Panel", "screen Screen, from instant, to instant, dates [i64], known u8, lag i64, row_subjects [str], row_times [i64], total_rows i64"
 )
@@ -325,7 +325,10 @@ PANEL_VALUES = Message("PanelValues", "name str, type u8, numbers bin, texts [st
 PANEL_BATCH = Message(
     "PanelBatch", "more u8, done i64, total i64, keys [str], subjects bin, times bin, columns [PanelValues], notices [Notice]"
 )
-SCREEN_RESULT = Message("ScreenResult", "total i64, kept i64, universe i64, rows [ScreenRow], columns [ScreenValues], notices [Notice]")
+SCREEN_RESULT = Message(
+    "ScreenResult",
+    "total i64, kept i64, universe i64, rows [ScreenRow], columns [ScreenValues], notices [Notice], unknown i64, formats [str]",
+)
 EXPLAINED_PART = Message(
     "ExplainedPart",
     "in str, depth i64, column i64, value ScreenValues, failed u8, report_date instant, declare_date instant, report_type str",

@@ -7,6 +7,7 @@ import unicodedata
 from typing import Any, Dict, Iterable, Iterator, List, Mapping, Optional, Sequence, Tuple, Type, Union, overload
 
 from ._columns import Column, Numbers, show
+from ._formats import formatted
 from ._notices import Notice, merged
 from ._text import printable
 
@@ -59,6 +60,8 @@ class Table:
     more: bool = False
     #: How many subjects there are before paging, of a screen those that satisfy its condition; else None.
     total: Optional[int] = None
+    #: Of a screen at one date: how many subjects lack the data to decide its condition.
+    unknown: int = 0
     #: What the answer says besides. Of a screen: "universe", the subjects that it was asked of, and "kept", those that
     #: top_per has left; of groups: "universe", "groups" and "ungrouped"; of an explanation: 1 or 0 for "member" of the
     #: universe, "reported" and "passes".
@@ -70,6 +73,7 @@ class Table:
     #: Of an explanation: "fresh" or "among" if that argument removed the subject from the universe; else None.
     excluded_by: Optional[str] = None
 
+    _formats: Mapping[str, str] = {}  # by column; they change only what is displayed
     # Of a page of a back-test: the applied index and the number of rows of each date.
     _indexes: Sequence[int] = ()
     _rows_by_date: Sequence[int] = ()
@@ -151,21 +155,34 @@ class Table:
         for line in zip(*cells):
             padded = (_pad(*cell) for cell in zip(line, widths, self._columns.values()))
             lines.append("  ".join(padded).rstrip())
-        return "\n".join(lines + ([self._rest()] if self._rest() else []))
+        return "\n".join(lines + self._footer())
 
     def _repr_html_(self) -> str:
         head, *rows = zip(*self._cells()) if self._columns else ((),)
         out = ["<table><thead><tr>", *(f"<th>{html.escape(name)}</th>" for name in head), "</tr></thead><tbody>"]
         for row in rows:
             out += ["<tr>", *(f"<td>{html.escape(text)}</td>" for text in row), "</tr>"]
-        return "".join(out) + f"</tbody></table>{self._rest()}"
+        return "".join(out) + "</tbody></table>" + "<br>".join(self._footer())
 
     def _cells(self) -> List[List[str]]:
         """Returns each column as it is printed, its name first."""
-        return [[printable(name), *(_cut(printable(show(v))) for v in column.items[:_ROWS])] for name, column in self._columns.items()]
+        return [
+            [printable(name), *(_cut(printable(formatted(v, self._formats.get(name, "")))) for v in column.items[:_ROWS])]
+            for name, column in self._columns.items()
+        ]
 
-    def _rest(self) -> str:
-        return f"... {self._rows - _ROWS} more rows" if self._rows > _ROWS else ""
+    def _footer(self) -> List[str]:
+        """Returns the lines that say what the display, the page and the condition leave out."""
+        lines = [f"... {self._rows - _ROWS} more rows"] if self._rows > _ROWS else []
+        whole = self.about.get("kept", self.about.get("groups", self.total))
+        if whole is not None and whole > self._rows:
+            lines.append(f"{self._rows:,} of {whole:,} rows")
+        elif self.more:
+            lines.append("more rows follow this page")
+        if self.unknown and self.total is not None:
+            failing = self.about["universe"] - self.total - self.unknown
+            lines.append(f"{self.total:,} match, {failing:,} do not, {self.unknown:,} lack data")
+        return lines
 
 
 def _width(text: str) -> int:
@@ -207,5 +224,5 @@ def _like(other: Table, columns: Mapping[str, Column], rows: int) -> Table:
     """Returns a table of the columns, with the attributes of another one."""
     table = Table(columns, rows)
     table.applied, table.more, table.total, table.about, table.dates = other.applied, other.more, other.total, other.about, other.dates
-    table.notices = other.notices
+    table.notices, table.unknown, table._formats = other.notices, other.unknown, other._formats
     return table
