@@ -28,6 +28,7 @@ func TestScreener(t *testing.T) {
 		{"keeps the meaning of a typed condition", node.testTypedChips},
 		{"sorts and picks columns", node.testSorting},
 		{"opens and saves presets", node.testPresets},
+		{"tells missing data from a false condition", node.testCounts},
 		{"follows writes", node.testLive},
 		{"finds a subject and shows its restatements", node.testSubjectPage},
 		{"defines a formula", node.testCatalog},

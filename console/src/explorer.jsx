@@ -14,7 +14,7 @@ import { complete, empty, fromHash, hasRanks, nameOf, requestOf, screenOf, toHas
 import { Result } from "./result.tsx"
 import { Missing } from "./subjects.jsx"
 import { Welcome } from "./welcome.tsx"
-import { t } from "./words.js"
+import { fill, t } from "./words.js"
 
 // start completes a query that says nothing yet with what the server has.
 function start(q, { catalog, topics, tags }) {
@@ -115,11 +115,11 @@ export function Explorer({ hash, theme, user }) {
 }
 
 function Answer({ answer, move, theme, catalog }) {
-  const { q, rows, total, error } = answer
+  const { q, rows, total, universe, unknown, error } = answer
   if (error) return <section class="answer"><Trouble error={error} /></section>
   return <section class="answer">
     <div class="bar">
-      <span role="status"><strong data-figure="rows">{rows.length}</strong> {t("rows")}{total !== undefined && <span>, <span data-figure="total">{total}</span> {t("satisfy the condition")}</span>}
+      <span role="status"><strong data-figure="rows">{rows.length}</strong> {t("rows")}{total !== undefined && <span>, <span data-figure="total">{total}</span> {unknown ? fill(t("match, {0} do not, {1} lack data"), universe - total - unknown, unknown) : t("satisfy the condition")}</span>}
         <More q={q} rows={rows} total={total} move={move} /></span>
       <span class="right">{q.kind === "screen" && <a href={toHash(q, "screener")}>{t("Open in the screener")}</a>}<Export request={requestOf(q)} name={q.kind} hash={toHash(q)} /></span>
     </div>

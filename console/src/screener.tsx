@@ -5,6 +5,7 @@ import { useAnswer } from "./answer.ts"
 import { Backtest, testFromHash, type Test } from "./backtest.tsx"
 import { useCheck } from "./check.js"
 import { Chips } from "./chips.tsx"
+import { Counts, useRecount } from "./counts.tsx"
 import { tablesRead } from "./dates.ts"
 import { Export, Same } from "./export.tsx"
 import { display, indicatorsOf, know, offered, readable, tableOf, type Scope } from "./fields.ts"
@@ -138,15 +139,16 @@ interface ResultsProps {
 function Results({ scope, asked, tags, change, live, goLive, theme, tabs, hash }: ResultsProps) {
   const query: Query = complete(asked, null), { answer, run } = useAnswer(), watched = useLive(live ? [query] : [])
   useEffect(() => { run(query) }, [toHash(query), live])
+  useRecount(answer, live && watched.current ? watched.answers[0] : undefined, () => { run(query) })
   // The last good table stays, dimmed, while a screen that is being typed has an error.
   const good = useRef<Answer | null>(null)
   if (answer && !answer.error) good.current = answer
-  const shown = live && watched.current ? { ...watched.answers[0], notices: liveNotices(answer?.notices, watched.stale) } : good.current
+  const shown = live && watched.current ? { ...watched.answers[0], unknown: answer?.unknown, notices: liveNotices(answer?.notices, watched.stale) } : good.current
   const more = shown && shown.rows.length >= Number(query.limit || 10) && shown.rows.length < Math.min(shown.total ?? 0, maxRows)
   return <section class="answer">
     <div class="bar">
       {tabs}
-      {shown && <span role="status" class="count"><strong data-figure="total">{display(shown.total)}</strong> {fill(t("of {0} match"), display(shown.universe))}</span>}
+      {shown && <Counts of={shown} />}
       <span class="right">
         <LiveSwitch on={live} live={watched} change={goLive} />
         <ListChoice />

@@ -70,6 +70,7 @@ export interface Answer {
   rows: Row[]
   total?: number
   universe?: number
+  unknown?: number // subjects that lack the data to decide the condition
   notices?: Notice[]
   before?: { q: Query; rows: Row[] } | null // the same query at the previous position of the sliders
   error?: Error
