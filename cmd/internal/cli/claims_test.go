@@ -105,7 +105,7 @@ func TestDeleteKeepsTheFinalReportOfADay(t *testing.T) {
 	target, n := nodeTarget(t, server.Options{})
 	said := target.output(`subject,report_date,declare_date,report_type,close,paid
 dated,2020-01-02,,a,1,
-dated,2020-01-02T15:00:01Z,,a,99,99
+dated,2020-01-02T15:00:01Z,,a,99,
 timed,2020-01-02,,a,,
 timed,2020-01-02T15:00:01Z,,a,99,
 timed,2020-01-02T16:00:01Z,,a,1,
@@ -133,4 +133,36 @@ parts,2020-01-02T15:00:01Z,,a,,1
 	target.output("", 1, "dated-by", "delete", "-table", "t", "-empty", "-yes")
 	target.output("", 0, "", "catalog", "set", "-table", "t", "-cadence", "month")
 	target.output("", 1, "cadence day", "delete", "-table", "t", "-same-day", "-yes")
+}
+
+func TestDeleteOfExtraReportsLosesNoIndicator(t *testing.T) {
+	target, _ := nodeTarget(t, server.Options{})
+	// Exactly the reports with a close of 99 are extra.
+	target.remedy(target.output(`subject,report_date,declare_date,close,split
+split,2020-01-02T20:00:01Z,,1,4
+split,2020-01-02T21:00:01Z,,1,
+hourly,2020-01-02T00:00:00Z,,99,
+hourly,2020-01-02T01:00:01Z,,99,
+hourly,2020-01-02T02:00:01Z,,1,
+hourly,2020-01-03T00:00:00Z,,1,
+withdrawn,2020-01-02T15:00:01Z,,1,
+withdrawn,2020-01-02T16:00:01Z,2020-01-03,99,
+withdrawn,2020-01-02T16:00:01Z,2020-01-04,,
+event,2020-01-02,,,4
+event,2020-01-02T15:00:01Z,,99,
+event,2020-01-02T21:00:01Z,,1,
+`, 0, "", "import", "-", "-create", "-table", "t", "-cadence", "day"), 1)
+	target.output("", 0, "7 reports with 8 values", "delete", "-table", "t", "-all", "-dry-run")
+	if out := target.output("", 0, "", "export", "-table", "t", "-superseded"); strings.Contains(out, ",99") {
+		t.Error(out)
+	}
+}
+
+func TestDetectDoesNotProposeToSkipAWithdrawal(t *testing.T) {
+	for _, header := range []string{"subject,report_date,declare_date,v", "ticker,period_end,filed,v"} {
+		file := tempFile(t, "rows.csv", header+"\nA,2020-03-31,2020-04-20,1.5\nB,2020-03-31,2020-04-21,2.5\nA,2020-03-31,2020-04-22,\n")
+		if status, out, errs := run(t, nil, "import", "-detect", file); status != 0 || strings.Contains(out+errs, "skip-empty") {
+			t.Errorf("status %d: %s%s", status, out, errs)
+		}
+	}
 }

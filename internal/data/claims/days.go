@@ -14,6 +14,9 @@ import (
 // ErrExempt means that RuleEmpty or RuleSameDay does not apply to a table.
 var ErrExempt = errors.New("nothing was deleted")
 
+// A subject has intraday bars if at least half of its days have this many reports.
+const intradayReports = 3
+
 // report is all declarations of one date and type. An empty declaration that withdraws earlier
 // values is deliberate, so a report is empty only if all its declarations are.
 type report struct {
@@ -21,24 +24,44 @@ type report struct {
 	date   int64
 	typ    string
 	values int
-	// completes is set if the day's final report has none of this report's indicators, as with a
+	// completes is set if the report has an indicator that the day's final report lacks, as with a
 	// dividend beside a bar. Deleting it would lose data.
 	completes bool
 }
 
 // surplusOf calls visit for each report of a history, with the rule that it breaks or "".
 func surplusOf(h *history, visit func(rule string, r *report)) {
+	days, crowded := daysOf(h), 0
+	for _, day := range days {
+		if len(day) >= intradayReports {
+			crowded++
+		}
+	}
+	covered := make([]bool, h.columns())
+	for _, day := range days {
+		// A report without a time of day is the day's bar. Among intraday bars it is the first.
+		if day[0].date%protocol.SecondsPerDay == 0 && 2*crowded < len(days) {
+			slices.Reverse(day[1:])
+		} else {
+			slices.Reverse(day)
+		}
+		clear(covered)
+		judgeDay(h, day, covered, visit)
+	}
+}
+
+// daysOf returns the reports of each type and day, oldest first.
+func daysOf(h *history) (days [][]report) {
 	rows, columns := make([]int, h.len), h.columns()
 	for row := range rows {
 		rows[row] = row
 	}
 	slices.SortStableFunc(rows, func(a, b int) int { return cmp.Compare(h.head(a).Type, h.head(b).Type) })
-	var day []report
+	day := make([]report, 0, h.len)
 	for at, row := range rows {
 		head := h.head(row)
 		if len(day) > 0 && (day[0].typ != head.Type || dayOf(day[0].date) != h.day(row)) {
-			judgeDay(h, day, visit)
-			day = day[:0]
+			days, day = append(days, day), day[len(day):]
 		}
 		if len(day) == 0 || day[len(day)-1].date != head.ReportDate {
 			day = append(day, report{date: head.ReportDate, typ: head.Type})
@@ -51,35 +74,29 @@ func surplusOf(h *history, visit func(rule string, r *report)) {
 			}
 		}
 	}
-	judgeDay(h, day, visit)
+	return append(days, day)
 }
 
-// overlap reports whether two reports have a value of the same indicator.
-func overlap(h *history, a, b *report) bool {
-	for column := range h.columns() {
-		has := func(row int) bool { return !protocol.IsMissing(h.value(row, column)) }
-		if slices.ContainsFunc(a.rows, has) && slices.ContainsFunc(b.rows, has) {
-			return true
+// judgeDay takes the reports of a day in the order of preference. The first report that still has
+// a value is the final report. covered collects the indicators of the reports that stay.
+func judgeDay(h *history, day []report, covered []bool, visit func(rule string, r *report)) {
+	final := -1
+	for at := range day {
+		r := &day[at]
+		for column := range covered {
+			if !covered[column] && !protocol.IsMissing(h.value(r.rows[len(r.rows)-1], column)) {
+				covered[column], r.completes = true, true
+			}
 		}
-	}
-	return false
-}
-
-// judgeDay finds the final report of a day: the report without a time of day, else the latest.
-func judgeDay(h *history, day []report, visit func(rule string, r *report)) {
-	keep := len(day) - 1
-	for keep > 0 && day[keep].values == 0 {
-		keep--
-	}
-	if day[0].date%protocol.SecondsPerDay == 0 && day[0].values > 0 {
-		keep = 0
+		if final < 0 && r.completes {
+			final = at
+		}
 	}
 	for at := range day {
 		switch r := &day[at]; {
 		case r.values == 0:
 			visit(RuleEmpty, r)
-		case at != keep:
-			r.completes = !overlap(h, r, &day[keep])
+		case final >= 0 && at != final:
 			visit(RuleSameDay, r)
 		default:
 			visit("", r)
@@ -134,19 +151,19 @@ func (i *inquiry) days(ctx context.Context) (found []Finding, err error) {
 			Reason: fmt.Sprintf("the daily table %s has %s: %s, such as %s on %s. %s, run", i.table.Name, problem, i.share(t, "reports"),
 				t.example.Subject, times.Format(t.example.ReportDate), advice)})
 	}
-	skip, zone := "Import with -skip-empty", "A table with -market-zone stores one report a day"
+	skip, zone := "Import with -skip-empty", "A new table with -market-zone stores one report a day"
 	if fed {
-		skip, zone = "Give the feed skip-empty, or it restores them", "Give the table a market zone afterwards, or its feed restores them"
+		skip, zone = "Give the feed skip-empty, or it restores them", "Leave them out of the feed's query, or it restores them"
 	}
 	if completes {
-		zone += ". Some have only indicators that the day's final report lacks: first import their values with that report's date"
+		zone += ". Some have indicators that the day's final report lacks: first import their values with that report's date"
 	}
 	if empty.against > 0 && !undated {
 		add(RuleEmpty, &empty, "rows without any value", "Each counts as a trading day, and leaves a gap in windows. "+skip+". To remove the stored rows")
 	}
 	if sameDay.against > 0 {
 		add(RuleSameDay, &sameDay, "extra reports on one day", "Queries read only the latest time of a UTC day. "+zone+
-			". If you need only each day's final report")
+			". If you need only each day's final report (its daily bar, or else its latest)")
 	}
 	return found, nil
 }

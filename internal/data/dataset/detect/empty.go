@@ -22,7 +22,7 @@ func (g *guess) proposeSkipEmpty() {
 			text := r.field(c.index)
 			return !colkind.IsMissing(text) && c.Words[text] == 0 && !slices.Contains(markers, text)
 		}
-		if g.isReport(r) && !slices.ContainsFunc(values, hasValue) {
+		if g.isReport(r) && !g.isDeclared(r) && !slices.ContainsFunc(values, hasValue) {
 			g.say(dataset.SkipEmptyWord, "true", fmt.Sprintf("line %d has no value; as a report, it would hide the values before it", r.Line))
 			return
 		}
@@ -58,6 +58,11 @@ func (g *guess) isReport(r Row) bool {
 		return filled(r.Fields) > 0
 	}
 	return strings.ContainsAny(r.field(date), "0123456789")
+}
+
+// isDeclared reports whether a row has a declare date. Without values, it may be a withdrawal.
+func (g *guess) isDeclared(r Row) bool {
+	return slices.ContainsFunc(g.declared, func(c *column) bool { return strings.ContainsAny(r.field(c.index), "0123456789") })
 }
 
 // field returns "" for the empty fields that a row omits at its end.
