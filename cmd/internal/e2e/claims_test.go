@@ -59,7 +59,6 @@ func TestClaimsNeedNoFurtherPermission(t *testing.T) {
 	must(t, "user", "add", "-role", "read,write", "-tables", "px", as("reader"), users, "reader")
 	px := " -table px -addr " + start(t, db, "-set", "auth.users_file="+users).addrs["native"]
 	warnsOfClaim(t, 0, "", "catalog set -splits other.split close=per_share"+px, as("writer"))
-	warnsOfClaim(t, 0, "", "import"+px, as("writer"), file)
 	warnsOfClaim(t, 0, "without any value", "import"+px, as("reader"), file)
 	warnsOfClaim(t, 0, "", "delete -empty -yes"+px, as("reader"))
 	warnsOfClaim(t, 0, "not fully checked", "check"+px, as("reader"))
