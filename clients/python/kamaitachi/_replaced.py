@@ -17,7 +17,7 @@ History = Dict[float, List[str]]
 
 _SETS_TOPICS = 1 << ATTRIBUTES.index("topics")
 _FIRST_PAGE, _MAX_PAGE = 32, 1_024
-_MEMBERS = "use kamaitachi import -members, which a local client runs with import_file(path, members=True)"
+_MEMBERS = "use kamaitachi import -members, which the client of kamaitachi.local() runs with import_file(path, members=True)"
 
 
 class ReplacedLists:

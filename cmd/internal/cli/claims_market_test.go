@@ -16,7 +16,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server"
 )
 
-var printedRemedy = regexp.MustCompile(`(?m)warning: .* run: (kamaitachi .*)$`)
+var printedRemedy = regexp.MustCompile(`(?m)warning: .* run(?: \(.*\))?: (kamaitachi .*)$`)
 
 // remedy runs the commands of the warnings in an output, of which there must be count.
 func (i importTarget) remedy(said string, count int) {

@@ -166,3 +166,16 @@ func TestDetectDoesNotProposeToSkipAWithdrawal(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRemedyForAPriceNamesItsVolume(t *testing.T) {
+	s, header := newScript(t), "subject,report_date,close,volume,s\n"
+	s.pipe(header+datedRows("A", "day", "50,9, 50,9,2"), 0, "import - -create -table adjusted -cadence day")
+	s.ok("catalog set -table adjusted -splits s close=per_share volume=shares", "add volume=not_shares")
+	s.ok("catalog set -table adjusted close=not_per_share volume=not_shares", "!warning")
+	s.pipe(header+datedRows("A", "day", "50,9, 25,18,2"), 0, "import - -create -table traded -cadence day")
+	s.ok("catalog set -table traded -splits s", "add volume=shares")
+	s.ok("catalog set -table traded close=per_share volume=shares", "!warning")
+	for _, table := range []string{"adjusted", "traded"} {
+		s.ok("screen -o csv -columns x=mean(close*volume,2d) -table "+table, ",450\n")
+	}
+}

@@ -26,6 +26,7 @@ const (
 var (
 	closeID  = regexp.MustCompile(`(?i)^(close|price|last|prc)([_ ]?price)?$|^收盘价?$`)
 	priceID  = regexp.MustCompile(`(?i)^(adj(usted)?[_ ]?)?(open|high|low|close|price|last|prc|vwap|bid|ask)([_ ]?price)?$|^(开盘|收盘|最高|最低)价?$`)
+	volumeID = regexp.MustCompile(`(?i)^vol(ume)?$|^成交量$`)
 	factorID = regexp.MustCompile(`(?i)factor|cfac|ratio|split|^adj$|因子`)
 )
 
@@ -171,8 +172,23 @@ func (p *prices) findings() (found []Finding) {
 			behaviour, effect, flag = "is per_share, but does not move", "If its source has adjusted it, it is adjusted twice", "not_per_share"
 		}
 		found = append(found, Finding{Example: t.example, Rule: RuleAdjusted, Indicator: in.ID, Command: setKind(table, in.ID, flag),
-			Reason: fmt.Sprintf("%s.%s %s at %s (%s on %s: %s). %s until you run", table.Name, in.ID, behaviour, p.inquiry.share(t, "splits"),
-				t.example.Subject, times.Format(t.example.ReportDate), t.detail, effect)})
+			Reason: fmt.Sprintf("%s.%s %s at %s (%s on %s: %s). %s until you run%s", table.Name, in.ID, behaviour, p.inquiry.share(t, "splits"),
+				t.example.Subject, times.Format(t.example.ReportDate), t.detail, effect, volumeAdvice(table, in))})
 	}
 	return found
+}
+
+// volumeAdvice names a volume whose flag matches the wrong flag of a price. Correcting only the
+// price would falsify their product, but a volume varies too much to be judged by its values.
+func volumeAdvice(table *protocol.Table, price *protocol.Indicator) string {
+	for _, in := range table.Indicators {
+		if in.Retired || in.Shares != price.PerShare || !volumeID.MatchString(in.ID) {
+			continue
+		}
+		if in.Shares {
+			return fmt.Sprintf(" (add %s=not_shares if the volume is adjusted too)", in.ID)
+		}
+		return fmt.Sprintf(" (add %s=shares if the volume is as traded too)", in.ID)
+	}
+	return ""
 }
