@@ -29,7 +29,8 @@ func openPatchy(t *testing.T) research {
 		{Name: "books", Indicators: []protocol.Indicator{{ID: "sales", Kind: protocol.MeasureFlow}, {ID: "staff"}}},
 	}}})
 	r.write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{
-		{Name: "bar", Formulas: []protocol.Formula{{ID: "per_head", Expression: "close / books.staff"}}}}}})
+		{Name: "bar", Formulas: []protocol.Formula{{ID: "per_head", Expression: "close / books.staff"},
+			{ID: "per_sale", Expression: "close / books.sales"}, {ID: "turnover", Expression: "volume / books.sales"}}}}}})
 	oneIf := func(has bool) float64 { return map[bool]float64{true: 1, false: protocol.Missing}[has] }
 	bars, books := &protocol.Put{Table: "bar"}, &protocol.Put{Table: "books"}
 	for s := range patchyStocks + 1 {
@@ -82,7 +83,12 @@ func TestMissingDataNamesTheCauseAndARemedyThatWorks(t *testing.T) {
 		`of("x:INDEX", volume) > 0`:                   `lacks volume in of("x:INDEX", volume),`,
 		"books.staff > 0":                             "of 2020-12-31, lacks books.staff,",
 		"yoy(books.staff) = 0":                        "of 2020-12-31, lacks books.staff,",
-		"sum(holed, 30d) > 0":                         "has a gap: holed is missing on 2021-01-21",
+		"close > 0 and close > median(volume)":        newest,
+		"volume / ago(volume, 1d) > 0":                newest,
+		"sum(volume, 5d) = 5":                         newest,
+		"mean(per_sale, 200d) > 0":                    "too short for mean(per_sale, 200d)",
+		"mean(turnover, 5d) > 0":                      newest,
+		"mean(holed, 30d) > 0":                        "has a gap: holed is missing on 2021-01-21",
 		"mean(mean(holed, 5d), 18d) > 0":              "mean(holed, 5d) has a gap: holed is missing on 2021-01-21",
 		"mean(pct(holed), 30d) >= 0":                  "has a gap: holed is missing on 2021-01-21",
 		`beta(move, of("x:INDEX", move), 30d) > 0`:    `has a gap: of("x:INDEX", move) is missing on 2021-01-16`,
@@ -116,6 +122,7 @@ func TestExpectedMissingValuesAreCountedWithoutANotice(t *testing.T) {
 		"if(close < 0, volume, missing) > 0", "mean(if(close > 11, close, missing), 20d) > 0", "close / 0 > 0", "volume > missing",
 		"books.sales within 1d > 0", "last(volume, 1d) > 0", "since(close < 0, 99d) > 0", "corr(close, 1, 9d) > 0", `of(tag("kind"), close) > 0`,
 		"(close > 0 or volume > 0) and never > 0", "coalesce(volume, 0) > never", "if(rank(close) > 99, volume, missing) > 0",
+		"never > median(volume)", "close > median(never)",
 	} {
 		if result, notices := r.screenBars(protocol.Screen{Where: where}); result.Unknown < patchyStocks || notices[protocol.NoticeMissingData] != "" {
 			t.Errorf("%s: %d are unknown, with %v", where, result.Unknown, notices)

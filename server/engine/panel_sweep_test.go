@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
@@ -92,9 +93,18 @@ func TestNoticesAtManyDatesAreThoseOfSingleScreens(t *testing.T) {
 			q.Dates = append(q.Dates, (day+1)*protocol.SecondsPerDay-1)
 		}
 		var got, want protocol.ScreenResult
-		date := 0
+		date, firstExample := 0, ""
 		err := e.Backtest(t.Context(), &q, &got, func() error {
 			err := e.Screen(t.Context(), new(q.Single(date)), &want)
+			for i, n := range want.Notices { // later dates repeat the first example of missing data
+				switch counts, example, _ := strings.Cut(n.Message, ", such as "); {
+				case n.Code != protocol.NoticeMissingData:
+				case firstExample == "":
+					firstExample = fmt.Sprintf("; an example as of %s is %s", protocol.AppendDay(nil, q.Dates[date]), example)
+				default:
+					want.Notices[i].Message = counts + firstExample
+				}
+			}
 			if !slices.Equal(got.Notices, want.Notices) {
 				t.Errorf("date %d: got %v, want %v", date, got.Notices, want.Notices)
 			}

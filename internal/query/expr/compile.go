@@ -83,6 +83,8 @@ type compiler struct {
 	item     int        // that is compiled
 	deriving bool       // into the list of a derived column
 	solitary bool       // for a diagnosis of one subject; see standIn
+	typical  bool       // the diagnosed subject stands for the whole universe; see standIn
+	outside  []Column   // see Diagnosis.Outside
 	walks    []WalkKind // around the node that is compiled
 
 	measures map[int]measured // of named items

@@ -49,29 +49,82 @@ type Diagnosis struct {
 	Item      int
 	Constants []Constant
 	Events    []Column // indicators that most reports lack by design
+	Outside   []Column // formulas whose universe does not have the subject
+}
+
+// Suspects are the parts of an item in which a diagnosis can find a cause.
+type Suspects struct {
+	Indicators []Column // the stored ones, also those of formulas, but no Events
+	// OverTime says that the item has a function over time. Without one, the only possible cause is
+	// an indicator that the subject has had and that its current report lacks.
+	OverTime bool
+}
+
+// Suspects depends on neither the subject nor the constants.
+func (d *Diagnosis) Suspects() (s Suspects, err error) {
+	c, err := d.compiler()
+	if err != nil {
+		return s, universeError(err)
+	}
+	visited := map[int]bool{}
+	var visit func(n *node, item int)
+	visit = func(n *node, item int) {
+		s.OverTime = s.OverTime || n.op == opCall && n.fn.Family == syntax.OfPeriods
+		for _, arg := range n.args {
+			visit(arg, item)
+		}
+		if c.item = item; n.op != opName {
+			return
+		}
+		if i := c.named(n); i < 0 {
+			s.Indicators = c.appendNames(s.Indicators, n)
+		} else if !visited[i] {
+			visited[i] = true
+			visit(c.items[i].Tree.root, i)
+		}
+	}
+	visit(c.items[d.Item].Tree.root, d.Item)
+	s.Indicators = slices.DeleteFunc(s.Indicators, func(in Column) bool { return slices.Contains(d.Events, in) })
+	return s, nil
+}
+
+func (d *Diagnosis) compiler() (*compiler, error) {
+	c := newCompiler(d.Catalog, d.Items)
+	c.solitary, c.outside = true, d.Outside
+	c.deriving = true // parts that run once must not fill the cache of derived columns
+	_, err := c.prepare()
+	c.item = d.Item
+	return c, err
+}
+
+// universeError drops the errors of compiling: the query has compiled, so a probe caused them.
+func universeError(err error) error {
+	if _, ok := errors.AsType[*Error](err); ok || errors.Is(err, ErrLimit) {
+		return nil
+	}
+	return err
 }
 
 // Run diagnoses the only subject of a universe, for which the item is missing. It finds no cause in
 // an expression that is too costly to examine. Errors are those of the universe.
 func (d *Diagnosis) Run(u Universe) (Cause, error) {
-	c := newCompiler(d.Catalog, d.Items)
-	c.solitary, c.deriving = true, true // parts that run once must not fill the cache of derived columns
-	_, err := c.prepare()
-	var cause Cause
-	if err == nil {
-		p := prober{explainer: explainer{compiler: c}, universe: u, constants: d.Constants, left: min(maxProbes, int(maxProbeCost/c.program.work))}
-		f := causeFinder{prober: &p, events: d.Events, readable: []int{c.own.Slot}}
-		for _, item := range d.Items {
-			f.addReadable(item.Tree.root)
-		}
-		c.item = d.Item
-		cause = f.cause(c.items[d.Item].Tree.root, site{})
-		err = p.err
+	c, err := d.compiler()
+	if err != nil {
+		return Cause{}, universeError(err)
 	}
-	if errors.Is(err, ErrLimit) {
-		return Cause{}, nil
+	p := prober{explainer: explainer{compiler: c}, universe: u, constants: d.Constants, left: min(maxProbes, int(maxProbeCost/c.program.work))}
+	f := causeFinder{prober: &p, events: d.Events, readable: []int{c.own.Slot}}
+	for _, item := range d.Items {
+		f.addReadable(item.Tree.root)
 	}
-	return cause, err
+	// If the subject's own values suffice for the item, an aggregate of the universe is missing.
+	root := c.items[d.Item].Tree.root
+	c.typical = c.measure(root).across && !f.lacks(root, route{})
+	cause := f.cause(root, site{})
+	if p.err != nil {
+		return Cause{}, universeError(p.err)
+	}
+	return cause, nil
 }
 
 // causeFinder holds the rules of a diagnosis.
@@ -110,7 +163,7 @@ func (s site) step(w *window, inner context, past bool) site {
 // cause returns why a node is missing.
 func (c *causeFinder) cause(n *node, s site) Cause {
 	switch {
-	case c.err != nil:
+	case c.err != nil, n.op == opFormula && c.isOutside(n):
 		return Cause{}
 	case n.op == opName:
 		return c.ofName(n, s)
@@ -126,7 +179,11 @@ func (c *causeFinder) cause(n *node, s site) Cause {
 	case n.fn.Family == syntax.OfPeriods:
 		return c.concealed(c.overTime(n, s), n, s)
 	}
-	return c.ofAll(n.args, s)
+	cause := c.ofAll(n.args, s)
+	if cause.Remedy.New != "" && comparesPeriods(n) {
+		return c.withLastValue(cause, n, s)
+	}
+	return cause
 }
 
 func (c *causeFinder) ofName(n *node, s site) Cause {
@@ -141,15 +198,15 @@ func (c *causeFinder) ofName(n *node, s site) Cause {
 	return c.concealed(c.ofIndicator(n, s), n, s)
 }
 
-// concealed removes the details of a cause in a node if the user may lack access to them.
+// concealed removes the details of a cause in a node if the user may lack access to them. Details
+// that the node itself has found come from its clock; its arguments have concealed their own.
 func (c *causeFinder) concealed(cause Cause, n *node, s site) Cause {
-	unreadable := func(t tableUse) bool { return !slices.Contains(c.readable, t.Slot) }
 	switch {
 	case cause.Lack == NoLack:
 		return Cause{}
 	case cause.Formula != "":
 		return Cause{Lack: cause.Lack, Formula: cause.Formula}
-	case s.private || slices.ContainsFunc(c.uses(n).tables, unreadable):
+	case s.private || !slices.Contains(c.readable, c.clockOf(n).Slot):
 		if s.formula == "" { // the query has a function over time of such a formula
 			s.formula = spelled(n)
 		}
@@ -201,7 +258,7 @@ func (c *causeFinder) ofBranches(n *node, s site) Cause {
 	return c.ofAny(n.args[2:], s)
 }
 
-// Thresholds returns the constants of a condition whose numbers cannot change the diagnosis of a
+// Thresholds returns the constants of a condition whose values cannot change the diagnosis of a
 // subject for which it is unknown. Applications vary these from request to request.
 func (t *Tree) Thresholds() []int { return appendThresholds(nil, t.root, opMissing) }
 
@@ -217,16 +274,16 @@ func appendThresholds(dst []int, n *node, chain op) []int {
 			chain = n.op
 		}
 		return appendThresholds(appendThresholds(dst, n.args[0], chain), n.args[1], chain)
-	case opEqual, opUnequal, opLess, opAtMost, opGreater, opAtLeast, opBetween, opIsMissing:
+	case opEqual, opUnequal, opLess, opAtMost, opGreater, opAtLeast, opBetween, opIsMissing, opIn, opHas, opContains, opStartsWith, opEndsWith:
 		fixed := slices.DeleteFunc(slices.Clone(n.args), func(arg *node) bool { return !isFixed(arg) || arg.op == opMissing })
-		if n.op != opIsMissing && (isFixed(n) || len(fixed) != len(n.args)-1 || n.op == opBetween && isFixed(n.args[0])) {
+		if n.op != opIsMissing && (isFixed(n) || len(fixed) != len(n.args)-1 || (n.op == opBetween || n.op == opIn) && isFixed(n.args[0])) {
 			return dst
 		}
 		for _, arg := range fixed {
 			if arg.op == opNegate {
 				arg = arg.args[0]
 			}
-			if arg.op == opNumber {
+			if arg.op == opNumber || arg.op == opText || arg.op == opDate || arg.op == opList {
 				dst = append(dst, arg.constant)
 			}
 		}

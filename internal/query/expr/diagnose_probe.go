@@ -2,6 +2,7 @@ package expr
 
 import (
 	"math"
+	"slices"
 	"sync"
 )
 
@@ -131,10 +132,11 @@ var probeFunctions = sync.OnceValue(func() map[functionID]*function {
 })
 
 // standIn compiles a function of the universe for a subject that is alone. The result is missing
-// where the subject's own arguments make the function missing. Its value means nothing.
+// where the subject's own arguments make the function missing. Its value means nothing. Those of a
+// typical subject also make an aggregate such as median missing.
 func (c *compiler) standIn(n *node, at context) (value, error) {
 	v, needed := value{typ: Number, id: c.immediate(1, at)}, n.args
-	if !n.fn.perSubject {
+	if !n.fn.perSubject && (!c.typical || n.fn.id == fnCount) {
 		needed = n.args[len(n.operands()):]
 	}
 	for _, arg := range needed {
@@ -145,6 +147,11 @@ func (c *compiler) standIn(n *node, at context) (value, error) {
 		v.id = c.choose(at, Number, c.missing(of, at), -1, v.id)
 	}
 	return v, nil
+}
+
+// isOutside reports whether the diagnosed subject is outside the universe of a formula's node.
+func (c *compiler) isOutside(n *node) bool {
+	return slices.Contains(c.outside, Column{n.formula.table.Slot, n.formula.Column})
 }
 
 // undecided keeps a stand-in from deciding "and" or "or": wherever an operand that depends on the

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
 )
 
 // The rules of a diagnosis for what reads reports: indicators, of, and functions over time.
@@ -64,7 +66,7 @@ func (c *causeFinder) overTime(n *node, s site) Cause {
 	case w.fn == fnAgo:
 		return c.withLastValue(c.ofPick(n, s, w, inner), n, s)
 	}
-	return c.ofAll(n.args, s)
+	return c.withLastValue(c.ofAll(n.args, s), n, s)
 }
 
 func (c *causeFinder) ofOther(n *node, s site, w *window, inner context) Cause {
@@ -151,7 +153,7 @@ func (c *causeFinder) ofWindow(n *node, s site, w *window, inner context) Cause 
 		if w.row.reducer != byPlace {
 			return Cause{}
 		}
-		return c.ofAll(n.args, s)
+		return c.withLastValue(c.ofAll(n.args, s), n, s)
 	}
 	var cause Cause
 	switch step := c.scan(n, s.route, fnSince, c.absence(complete)); {
@@ -163,10 +165,28 @@ func (c *causeFinder) ofWindow(n *node, s site, w *window, inner context) Cause 
 	default:
 		cause = c.ofReports(n, s, &w.walk, w.need-1, c.firstDay(n, s.route, c.one))
 	}
-	if remedy.New != "" {
-		cause.Remedy = remedy
+	if remedy.New == "" || isTotal(n) {
+		return c.withLastValue(cause, n, s)
 	}
+	cause.Remedy = remedy
 	return cause
+}
+
+// isTotal reports whether the result of a window grows with the number of its values, so that a
+// least count would pass a part off as the whole.
+func isTotal(n *node) bool {
+	return n.fn.id == fnSum || n.fn.id == fnCount || n.fn.reducer == byProduct
+}
+
+// comparesPeriods reports whether a node combines operands of which one is from a certain earlier
+// period, as x / ago(x, 1d) does.
+func comparesPeriods(n *node) bool {
+	for _, arg := range n.operands() {
+		if callOf(arg, "ago") != nil || callOf(arg, "eom") != nil {
+			return slices.ContainsFunc(n.operands(), func(other *node) bool { return other != arg && !isFixed(other) })
+		}
+	}
+	return false
 }
 
 // leastCount proposes that a window accepts fewer values. It leaves room for subjects that have
@@ -180,10 +200,14 @@ func (c *causeFinder) leastCount(n *node, s site, w *window, values int) Replace
 	return c.replacement(n, &tolerant, s)
 }
 
-// withLastValue replaces the remedy of a cause inside a function that compares or adds certain
-// periods. An earlier value in the place of one period would falsify such a function.
+// withLastValue replaces the remedy of a cause inside a node that compares or adds periods. An
+// earlier value or a shorter window in one period would falsify the node, so only an earlier result
+// of the whole node is proposed.
 func (c *causeFinder) withLastValue(cause Cause, n *node, s site) Cause {
-	if cause.Lack == NewestLacks || cause.Lack == Gap {
+	cause.Remedy = Replacement{}
+	number := n.op >= opAdd && n.op <= opPower && !c.measure(n).across ||
+		n.op == opCall && n.fn.Family == syntax.OfPeriods && n.fn.id != fnCross
+	if number && (cause.Lack == NewestLacks || cause.Lack == Gap) {
 		cause.Remedy = c.lastValue(n, s)
 	}
 	return cause
@@ -208,7 +232,7 @@ func (c *causeFinder) lastValue(n *node, s site) Replacement {
 	return try([]Span{{1, 'y'}, {10, 'y'}}, true) // these also reach reports that belong to no period
 }
 
-// replacement returns a change of a node if it gives the node a value.
+// replacement returns a change of a node if it compiles and gives the node a value.
 func (c *causeFinder) replacement(old, proposed *node, s site) Replacement {
 	if _, err := c.cost(proposed, s.at, grid{copies: 1, steps: 1}); err != nil || c.lacks(proposed, s.route) {
 		return Replacement{}

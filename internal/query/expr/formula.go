@@ -220,6 +220,8 @@ func (c *compiler) ownOf(n *node) Table {
 func (c *compiler) formula(n *node, at context) (value, error) {
 	slot, v := n.formula.table.Slot, value{typ: Number, varies: true}
 	switch {
+	case c.isOutside(n):
+		v.id = c.immediate(missing, at)
 	case len(n.args) > 0:
 		body, err := c.deriveFormula(n.args[0], at)
 		if err != nil {

@@ -72,8 +72,9 @@ func remedyText(c *expr.Cause) string {
 }
 
 // MissingData returns the notice of a clause that is missing for most of the subjects that it has
-// seen. The examples stand for those subjects, so most examples must have a cause.
-func MissingData(clause Clause, missing, seen int, examples []Example) protocol.Notice {
+// seen. The examples stand for those subjects, so most examples must have a cause. otherDay is
+// set if they are from another date of the request.
+func MissingData(clause Clause, missing, seen int, examples []Example, otherDay string) protocol.Notice {
 	var common Example
 	votes, causes := map[string]int{}, 0
 	for _, e := range examples {
@@ -91,5 +92,9 @@ func MissingData(clause Clause, missing, seen int, examples []Example) protocol.
 		}
 	}
 	what := [...]string{Among: "among is unknown", Where: "the condition is unknown", SortKey: "the first sort key is missing"}[clause]
-	return notice(protocol.NoticeMissingData, missing, "%s for %d of %s, such as %s", what, missing, subjects(seen), common.Text)
+	example := ", such as "
+	if otherDay != "" {
+		example = "; an example as of " + otherDay + " is "
+	}
+	return notice(protocol.NoticeMissingData, missing, "%s for %d of %s%s", what, missing, subjects(seen), example+common.Text)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
@@ -20,6 +21,7 @@ type diagnoser struct {
 	program  *screenProgram
 	item     int
 	prepared bool
+	suspects *expr.Suspects
 }
 
 func (s *Session) diagnoser(q *protocol.Screen, program *screenProgram, clause notices.Clause) *diagnoser {
@@ -35,42 +37,112 @@ func (s *Session) diagnoser(q *protocol.Screen, program *screenProgram, clause n
 
 func (d *diagnoser) names() screenCatalog { return screenCatalog{d.screen.Root, d.screen.reader.Own} }
 
-// examples diagnoses those subjects that this node owns, and leaves the others empty.
+// errNoSuspect ends a diagnosis before it takes a worker or a place in the cache.
+var errNoSuspect = errors.New("the subject lacks no value that it has had")
+
+// examples diagnoses those subjects that this node owns, and leaves the others empty. A lack of
+// memory also leaves an example empty: it must not fail a screen that has finished.
 func (d *diagnoser) examples(keys []string) ([]notices.Example, error) {
 	u, examples := d.screen, make([]notices.Example, len(keys))
 	query, err := d.queryKey()
 	for i := 0; err == nil && i < len(keys); i++ {
 		if number, ok := u.Root.Find(keys[i]); ok && (u.Share == nil || u.Root.Owns(number)) {
-			examples[i], err = u.service.diagnoses.get(d.appendSubject(query, number), func() (notices.Example, error) { return d.run(keys[i]) })
+			examples[i], err = u.service.diagnoses.get(d.appendSubject(query, number), func() (notices.Example, error) { return d.run(number) })
+		}
+		if errors.Is(err, errNoSuspect) || errors.Is(err, protocol.ErrTooLarge) || errors.Is(err, protocol.ErrOverloaded) {
+			examples[i], err = notices.Example{}, nil
 		}
 	}
 	return examples, err
 }
 
-func (d *diagnoser) run(key string) (notices.Example, error) {
-	screen, q := d.screen, d.screen.question
-	if screen.Quick {
-		return notices.Example{}, ErrExpensive
-	}
+func (d *diagnoser) run(number uint32) (notices.Example, error) {
+	screen, q, key := d.screen, d.screen.question, d.screen.Root.Key(number)
 	u := screen.service.idleUniverse()
 	u.start(screen.ctx, screen.View)
 	defer screen.service.release(u)
-	_, err := u.open(&protocol.Screen{Table: q.Table, Subjects: []string{key}, At: q.At, KnownAt: q.KnownAt, Today: q.Today, ReportTypes: q.ReportTypes})
-	if err = cmp.Or(err, d.clause.parse(d.texts, d.names())); err != nil {
+	if _, err := u.open(&protocol.Screen{Table: q.Table, Subjects: []string{key}, At: q.At, KnownAt: q.KnownAt, Today: q.Today, ReportTypes: q.ReportTypes}); err != nil {
 		return notices.Example{}, err
 	}
 	u.members.dealList(u.members.list)
-	diagnosis := expr.Diagnosis{Catalog: d.names(), Items: d.clause.picks, Item: d.item, Constants: d.clause.picked()}
-	for slot := range u.Root.Slots() {
-		if table, column, ok := u.Root.Catalog().Splits(slot); ok {
-			diagnosis.Events = append(diagnosis.Events, expr.Column{Table: table, Column: column})
-		}
+	if !d.suspects.OverTime && !u.lacksAny(d.suspects.Indicators, number) {
+		return notices.Example{}, cmp.Or(u.reader.Failure(), errNoSuspect)
 	}
+	if screen.Quick {
+		return notices.Example{}, ErrExpensive
+	}
+	diagnosis, err := d.diagnosis()
+	if err != nil {
+		return notices.Example{}, err
+	}
+	diagnosis.Outside = u.formulasWithout(number, d.program.reads())
 	cause, err := diagnosis.Run(u)
 	if err = cmp.Or(u.reader.Failure(), err); errors.Is(err, protocol.ErrBadRequest) {
 		return notices.Example{}, nil // a remedy has exceeded a limit on steps, but the screen has not
 	}
 	return notices.ExampleOf(key, &cause), err
+}
+
+func (d *diagnoser) diagnosis() (*expr.Diagnosis, error) {
+	if err := d.clause.parse(d.texts, d.names()); err != nil {
+		return nil, err
+	}
+	diagnosis := &expr.Diagnosis{Catalog: d.names(), Items: d.clause.picks, Item: d.item, Constants: d.clause.picked()}
+	for slot := range d.screen.Root.Slots() {
+		if table, column, ok := d.screen.Root.Catalog().Splits(slot); ok {
+			diagnosis.Events = append(diagnosis.Events, expr.Column{Table: table, Column: column})
+		}
+	}
+	return diagnosis, nil
+}
+
+// findSuspects sets d.suspects, which the program keeps.
+func (d *diagnoser) findSuspects() error {
+	kept := &d.program.suspects[d.item]
+	if d.suspects = kept.Load(); d.suspects != nil {
+		return nil
+	}
+	diagnosis, err := d.diagnosis()
+	if err != nil {
+		return err
+	}
+	suspects, err := diagnosis.Suspects()
+	if d.suspects = &suspects; err == nil {
+		kept.Store(d.suspects)
+	}
+	return err
+}
+
+// lacksAny reports whether the only subject of a universe currently lacks an indicator that it may
+// have had. Errors stay in the reader.
+func (u *universe) lacksAny(indicators []expr.Column, number uint32) bool {
+	block, err := u.Block(0)
+	value := make([]float64, 1)
+	return err == nil && slices.ContainsFunc(indicators, func(in expr.Column) bool {
+		if s, exists := u.Root.Table(in.Table).Resident(number); !exists || s != nil && !s.HasColumn(in.Column) {
+			return false
+		}
+		return math.IsNaN(block.Numbers(expr.Place{Table: in.Table, Other: in.Table != u.reader.Own}, in.Column, value)[0])
+	})
+}
+
+// formulasWithout returns the formulas that are read, directly or not, and whose topic or fresh
+// leaves a subject out. Errors stay in the reader.
+func (u *universe) formulasWithout(number uint32, reads *model.Reads) (without []expr.Column) {
+	all := model.Reads{Formulas: slices.Clone(reads.Formulas)}
+	for i := 0; i < len(all.Formulas); i++ {
+		f := all.Formulas[i]
+		if all.Add(u.Root.Catalog().ReadsOf(f)); f.Topic == "" && f.Fresh == (expr.Span{}) {
+			continue
+		}
+		own := u.universeOf(f, u.Share)
+		if !slices.Contains(own.members.list, number) {
+			without = append(without, expr.Column{Table: f.Slot, Column: f.Column})
+		}
+		u.reader.Fail(own.reader.Failure())
+		u.service.release(own)
+	}
+	return without
 }
 
 // queryKey identifies all that a diagnosis depends on, except its subject.
@@ -86,12 +158,19 @@ func (d *diagnoser) queryKey() ([]byte, error) {
 	}
 	key := appendSized(point.AppendTo(make([]byte, 0, 1024)), d.clause.shape.Key)
 	for i, c := range d.clause.picked() {
-		if !slices.Contains(thresholds, i) {
-			key = appendSized(binary.AppendUvarint(key, math.Float64bits(c.Number)), c.Text)
+		if slices.Contains(thresholds, i) {
+			c = expr.Constant{Number: float64(min(len(c.Text), 1))} // an empty text is missing
+		}
+		key = appendSized(binary.AppendUvarint(key, math.Float64bits(c.Number)), c.Text)
+	}
+	for _, other := range reads.Subjects {
+		if number, ok := u.Root.Find(other); ok {
+			key = d.appendSubject(key, number)
 		}
 	}
 	var others uint64
-	if reads.HasOthers() {
+	key, few := appendKeyed(key, u.Root, reads.Keys, reads.Tables)
+	if !few {
 		others = universeVersion(&u.reader, reads.Tables, reads.Later)
 	}
 	for _, n := range [...]uint64{uint64(d.item), uint64(u.reader.Day), uint64(u.Host.Today(u.reader.Own)), u.Root.Epoch(),

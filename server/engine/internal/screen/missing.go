@@ -72,6 +72,13 @@ func (s *Session) noteMissing(members, passed expr.Bits, results *expr.Results) 
 	}
 }
 
+// diagnosedClause has the examples of a clause. A request finds them once, for all its dates.
+type diagnosedClause struct {
+	done     bool
+	day      int64
+	examples []notices.Example
+}
+
 // maxExamples is how many subjects are diagnosed for a clause.
 const maxExamples = 3
 

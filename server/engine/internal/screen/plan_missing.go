@@ -4,6 +4,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
 // missingNotice explains the first clause that is missing for most subjects because data is absent.
@@ -14,23 +15,41 @@ func (p Plan) missingNotice(q *protocol.Screen, program *screenProgram) (protoco
 		if 2*rows.missing <= rows.seen {
 			continue
 		}
-		turns := rows.examples(p.Root)
-		if err := p.share("examples", func(f *partial.Fold) { f.Counts(&turns) }); err != nil {
-			return protocol.Notice{}, err
-		}
-		examples, err := p.diagnoser(q, program, clause).examples(firstExamples(turns))
-		if err != nil {
-			return protocol.Notice{}, err
-		}
-		err = p.share("causes", func(f *partial.Fold) {
-			for i := range examples {
-				f.Least(&examples[i].Part)
-				f.Least(&examples[i].Text)
+		found, otherDay := &p.diagnosed[clause], ""
+		if !found.done {
+			examples, err := p.diagnose(p.diagnoser(q, program, clause), rows)
+			if err != nil {
+				return protocol.Notice{}, err
 			}
-		})
-		if n := notices.MissingData(clause, rows.missing, rows.seen, examples); err != nil || n.Count > 0 {
-			return n, err
+			*found = diagnosedClause{done: true, day: p.reader.Day, examples: examples}
+		}
+		if found.day != p.reader.Day {
+			otherDay = pit.DayText(found.day)
+		}
+		if n := notices.MissingData(clause, rows.missing, rows.seen, found.examples, otherDay); n.Count > 0 {
+			return n, nil
 		}
 	}
 	return protocol.Notice{}, nil
+}
+
+// diagnose returns the examples of all shards. It takes no stage if the clause reads no indicator.
+func (p Plan) diagnose(d *diagnoser, rows *missingRows) ([]notices.Example, error) {
+	if err := d.findSuspects(); err != nil || len(d.suspects.Indicators) == 0 {
+		return nil, err
+	}
+	turns := rows.examples(p.Root)
+	if err := p.share("examples", func(f *partial.Fold) { f.Counts(&turns) }); err != nil {
+		return nil, err
+	}
+	examples, err := d.examples(firstExamples(turns))
+	if err != nil {
+		return nil, err
+	}
+	return examples, p.share("causes", func(f *partial.Fold) {
+		for i := range examples {
+			f.Least(&examples[i].Part)
+			f.Least(&examples[i].Text)
+		}
+	})
 }

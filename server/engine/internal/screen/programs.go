@@ -24,7 +24,8 @@ type screenProgram struct {
 
 	usages, amongUsages keptUsages // one shape may be both a screen and an option
 
-	thresholds atomic.Pointer[[]int] // see diagnoser.thresholds
+	thresholds atomic.Pointer[[]int]            // see diagnoser.thresholds
+	suspects   [2]atomic.Pointer[expr.Suspects] // by diagnoser.item
 }
 
 // screenMachines runs a screenProgram.

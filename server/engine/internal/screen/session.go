@@ -7,6 +7,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 )
 
 // Session is a screen under way, and the working memory of the next one. Its methods run compiled
@@ -19,6 +20,7 @@ type Session struct {
 	passed []expr.Bits // by chunk or block: who satisfies the condition of a ranking
 
 	missing   missingValues
+	diagnosed [notices.Clauses]diagnosedClause
 	filter    rowFilter
 	matchKeys *matchKeys // nil unless a backtest needs them
 }
@@ -52,6 +54,7 @@ func (s *Session) End() {
 	s.page.end()
 	s.audit.end()
 	s.missing.reset()
+	clear(s.diagnosed[:])
 	s.matchKeys, s.filter = nil, nil
 	if cap(s.page.list) > maxScreened {
 		s.reset(s.service)

@@ -147,6 +147,9 @@ type Summary struct {
 	Values  uint32 // that are not missing
 }
 
+// HasColumn reports whether a column has, or had, a value.
+func (s *Series) HasColumn(column int) bool { return s.shape.Index(column) >= 0 }
+
 // Summary returns the summary of the series at a version; zero for nil. It reads only the head.
 func (s *Series) Summary(version uint64) Summary {
 	if s == nil {
