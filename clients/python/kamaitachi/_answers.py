@@ -120,7 +120,9 @@ def backtest(dates: Sequence[int], grouped: bool, offset: int = 0) -> Callable[[
 
     def read(found: Any, applied: int) -> Table:
         tables = [read_one(answer, answer.get("applied", applied)) for answer in (found if isinstance(found, list) else [found])]
-        return _of_dates(dates, tables, ("kept", "universe"), applied)
+        table = _of_dates(dates, tables, ("kept", "universe"), applied)
+        table.unknown_by_date = [date.unknown for date in tables]
+        return table
 
     return read
 

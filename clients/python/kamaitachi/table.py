@@ -62,6 +62,8 @@ class Table:
     total: Optional[int] = None
     #: Of a screen at one date: how many subjects lack the data to decide its condition.
     unknown: int = 0
+    #: Of a screen at many dates: that count for each row of ``dates``.
+    unknown_by_date: Sequence[int] = ()
     #: What the answer says besides. Of a screen: "universe", the subjects that it was asked of, and "kept", those that
     #: top_per has left; of groups: "universe", "groups" and "ungrouped"; of an explanation: 1 or 0 for "member" of the
     #: universe, "reported" and "passes".
@@ -182,6 +184,8 @@ class Table:
         if self.unknown and self.total is not None:
             failing = self.about["universe"] - self.total - self.unknown
             lines.append(f"{self.total:,} match, {failing:,} do not, {self.unknown:,} lack data")
+        if counts := [count for count in self.unknown_by_date if count]:
+            lines.append(f"up to {max(counts):,} lack data, at {len(counts):,} of {len(self.unknown_by_date):,} dates")
         return lines
 
 
@@ -225,4 +229,5 @@ def _like(other: Table, columns: Mapping[str, Column], rows: int) -> Table:
     table = Table(columns, rows)
     table.applied, table.more, table.total, table.about, table.dates = other.applied, other.more, other.total, other.about, other.dates
     table.notices, table.unknown, table._formats = other.notices, other.unknown, other._formats
+    table.unknown_by_date = other.unknown_by_date
     return table

@@ -31,6 +31,12 @@ class Display(unittest.TestCase):
         self.shows(self.client.groups("a", table="shown", limit=1), "1 of 3 rows")
         self.shows(self.client.snapshot("a", table="shown", subjects=["us:AAPL", "us:IBM"], limit=1), "more rows follow")
 
+    def test_many_dates_say_how_many_lack_data(self) -> None:
+        for limit in (1, None):
+            table = self.client.backtest("a > 0", ["2022-06-30", "2024-06-30"], "latest", table="shown", limit=limit)
+            self.shows(table, "up to 1 lack data, at 1 of 2 dates")
+            self.assertEqual(table.unknown_by_date, [0, 1])
+
     def test_a_whole_result_has_no_footer(self) -> None:
         self.assertEqual(len(repr(self.client.screen("b > 0", table="shown")).splitlines()), 5)
 

@@ -2,6 +2,8 @@ package cli
 
 import (
 	"context"
+	"fmt"
+	"io"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -108,9 +110,9 @@ func (d *dateFlags) resolveKnownAt(q *protocol.Screen) error {
 // screenAtDates asks a screen at many dates and prints the answers as one.
 func screenAtDates(ctx context.Context, l *link, format string, q *protocol.Backtest) error {
 	a := asked{screen: &q.Screen}
-	return a.run(ctx, l, format, func(ctx context.Context, c *client.Client) (*grid, error) {
-		results, err := fetchBacktest(ctx, c, *q)
-		if err != nil {
+	var results []*protocol.ScreenResult
+	err := a.run(ctx, l, format, func(ctx context.Context, c *client.Client) (_ *grid, err error) {
+		if results, err = fetchBacktest(ctx, c, *q); err != nil {
 			return nil, err
 		}
 		all := &grid{notices: noticesOfDates(q.Dates, results)}
@@ -121,6 +123,26 @@ func screenAtDates(ctx context.Context, l *link, format string, q *protocol.Back
 				all.rows = append(all.rows, append([]cell{day}, row...))
 			}
 		}
-		return all, warnOfUnknown(ctx, c, "query", q.Subjects, l.Err)
+		return all, warnOfUnknown(ctx, c, "query", unnoticedKeys(ctx, c, q.Subjects, all.notices), l.Err)
 	})
+	if err == nil && format == "table" {
+		printMostUnknown(l.Err, q.Dates, results)
+	}
+	return err
+}
+
+// printMostUnknown prints the counts of the date at which the most subjects lack data, if any do.
+func printMostUnknown(w io.Writer, dates []int64, results []*protocol.ScreenResult) {
+	affected, worst := 0, 0
+	for i, r := range results {
+		if r.Unknown > 0 {
+			affected++
+		}
+		if r.Unknown > results[worst].Unknown {
+			worst = i
+		}
+	}
+	if affected > 0 {
+		fmt.Fprintf(w, "data is missing at %d of %d dates, most on %s: %s\n", affected, len(dates), protocol.AppendDay(nil, dates[worst]), screenCounts(results[worst]))
+	}
 }

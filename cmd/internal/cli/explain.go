@@ -113,7 +113,7 @@ func analysisFlags(f *pflag.FlagSet, l *link, q *protocol.Screen) func(ctx conte
 		return *format, a.run(ctx, l, *format, func(ctx context.Context, c *client.Client) (*grid, error) {
 			g, err := ask(ctx, c, *format)
 			if err == nil {
-				err = warnOfUnknown(ctx, c, "query", subjects, l.Err)
+				err = warnOfUnknown(ctx, c, "query", unnoticedKeys(ctx, c, subjects, g.notices), l.Err)
 			}
 			return g, err
 		})

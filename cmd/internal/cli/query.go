@@ -120,7 +120,7 @@ func (a *asked) run(ctx context.Context, l *link, format string, ask asker) erro
 	if a.note != "" {
 		fmt.Fprintf(s.Err, "kamaitachi query: warning: %s\n", a.note)
 	}
-	if err := warnOfUnanswered(ctx, c, a.keysToLookUp(g), g, s.Err); err != nil {
+	if err := warnOfUnanswered(ctx, c, a.keysToLookUp(ctx, c, g), g, s.Err); err != nil {
 		return err
 	}
 	if format == "table" {

@@ -150,7 +150,7 @@ func runReturns(ctx context.Context, l *link, q *protocol.Returns, out returnsOu
 	if err := c.Returns(ctx, q, &p); err != nil {
 		return err
 	}
-	if err := warnOfUnknown(ctx, c, "backtest", q.Subjects, l.Err); err != nil {
+	if err := warnOfUnknown(ctx, c, "backtest", unnoticedKeys(ctx, c, q.Subjects, p.Notices), l.Err); err != nil {
 		return err
 	}
 	switch {

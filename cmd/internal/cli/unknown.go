@@ -25,18 +25,31 @@ const (
 // keysToLookUp returns the listed keys that may need a warning, so that none is reported twice. A
 // screen keeps the notice unknown_subjects. All kinds of query warn alike, so a ranking loses the
 // notice if the warnings cover its list.
-func (a *asked) keysToLookUp(answer *grid) []string {
-	i := slices.IndexFunc(answer.notices, func(n protocol.Notice) bool { return n.Code == protocol.NoticeUnknownSubjects })
-	switch {
-	case i < 0:
-	case a.screen == nil && len(a.subjects) <= maxMissing:
-		answer.notices = slices.Delete(answer.notices, i, i+1)
-	default:
-		return slices.DeleteFunc(slices.Clone(a.subjects), func(key string) bool {
-			return strings.Contains(answer.notices[i].Message, fmt.Sprintf("such as %q; did you mean", key))
-		})
+func (a *asked) keysToLookUp(ctx context.Context, c *client.Client, answer *grid) []string {
+	if a.screen == nil && len(a.subjects) > 0 && len(a.subjects) <= maxMissing {
+		answer.notices = slices.DeleteFunc(answer.notices, isOfUnknownSubjects)
 	}
-	return a.subjects
+	return unnoticedKeys(ctx, c, a.subjects, answer.notices)
+}
+
+func isOfUnknownSubjects(n protocol.Notice) bool { return n.Code == protocol.NoticeUnknownSubjects }
+
+// unnoticedKeys returns the keys other than the one that the notice unknown_subjects names. Nodes
+// suggest only similar keys, so it adds subjects of that name to a notice without a suggestion.
+func unnoticedKeys(ctx context.Context, c *client.Client, keys []string, notices []protocol.Notice) []string {
+	i := slices.IndexFunc(notices, isOfUnknownSubjects)
+	if i < 0 {
+		return keys
+	}
+	for _, key := range keys {
+		if _, rest, ok := strings.Cut(notices[i].Message, fmt.Sprintf("such as %.80q", key)); ok {
+			if !strings.Contains(rest, "did you mean") {
+				notices[i].Message += named(ctx, c, key)
+			}
+			return slices.DeleteFunc(slices.Clone(keys), func(other string) bool { return other == key })
+		}
+	}
+	return keys
 }
 
 // warnOfUnanswered prints a warning for each unknown subject of a query. Answers also omit subjects
