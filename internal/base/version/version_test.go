@@ -37,7 +37,7 @@ func TestBuildStampsTheCommit(t *testing.T) {
 		t.Errorf("the Makefile does not say %s$(COMMIT)", flag)
 	}
 	program := filepath.Join(t.TempDir(), "slave")
-	build := raceflag.Build("-ldflags", flag+"abc1234", "-o", program, "../../../cmd/slave")
+	build := raceflag.Build("-ldflags", "-w "+flag+"abc1234", "-o", program, "../../../cmd/slave")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
