@@ -16,7 +16,7 @@ func SourceOf(c *client.Client, opts ...client.CallOption) claims.Source {
 	return remoteSource{c, opts}
 }
 
-// Source sees all earlier writes.
+// Source returns the cluster's data for package claims. Its reads see all earlier writes.
 func (r *Remote) Source() claims.Source { return SourceOf(r.Client, client.Linearizable()) }
 
 type remoteSource struct {

@@ -78,9 +78,7 @@ func (r *Remote) Stored(ctx context.Context, q *protocol.Period, res *protocol.R
 }
 
 func (r *Remote) Tables(ctx context.Context) ([]*protocol.Table, error) {
-	var catalog protocol.Catalog
-	err := Patiently(ctx, func() error { return r.Client.Catalog(ctx, &catalog) })
-	return catalog.Tables, err
+	return SourceOf(r.Client).Tables(ctx)
 }
 
 func (r *Remote) Sync() error { return nil } // each was when it was acknowledged

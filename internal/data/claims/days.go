@@ -39,7 +39,8 @@ func surplusOf(h *history, visit func(rule string, r *report)) {
 	}
 	covered := make([]bool, h.columns())
 	for _, day := range days {
-		// A report without a time of day is the day's bar. Among intraday bars it is the first.
+		// Prefer later reports. A report at midnight is the daily bar and comes before them, unless
+		// the subject has intraday bars: then it is only the earliest bar of its day.
 		if day[0].date%protocol.SecondsPerDay == 0 && 2*crowded < len(days) {
 			slices.Reverse(day[1:])
 		} else {
@@ -151,18 +152,18 @@ func (i *inquiry) days(ctx context.Context) (found []Finding, err error) {
 			Reason: fmt.Sprintf("the daily table %s has %s: %s, such as %s on %s. %s, run", i.table.Name, problem, i.share(t, "reports"),
 				t.example.Subject, times.Format(t.example.ReportDate), advice)})
 	}
-	skip, zone := "Import with -skip-empty", "A new table with -market-zone stores one report a day"
+	forEmpty, forExtra := "Import with -skip-empty", "A new table with -market-zone stores one report a day"
 	if fed {
-		skip, zone = "Give the feed skip-empty, or it restores them", "Leave them out of the feed's query, or it restores them"
+		forEmpty, forExtra = "Give the feed skip-empty, or it restores them", "Leave them out of the feed's query, or it restores them"
 	}
 	if completes {
-		zone += ". Some have indicators that the day's final report lacks: first import their values with that report's date"
+		forExtra += ". Some have indicators that the day's final report lacks: first import their values with that report's date"
 	}
 	if empty.against > 0 && !undated {
-		add(RuleEmpty, &empty, "rows without any value", "Each counts as a trading day, and leaves a gap in windows. "+skip+". To remove the stored rows")
+		add(RuleEmpty, &empty, "rows without any value", "Each counts as a trading day, and leaves a gap in windows. "+forEmpty+". To remove the stored rows")
 	}
 	if sameDay.against > 0 {
-		add(RuleSameDay, &sameDay, "extra reports on one day", "Queries read only the latest time of a UTC day. "+zone+
+		add(RuleSameDay, &sameDay, "extra reports on one day", "Queries read only the latest time of a UTC day. "+forExtra+
 			". If you need only each day's final report (its daily bar, or else its latest)")
 	}
 	return found, nil

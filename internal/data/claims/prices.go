@@ -22,7 +22,8 @@ const (
 	minCalmMoves  = 2
 )
 
-// The catalog does not mark prices. An indicator with another name counts if it moves like one.
+// The catalog does not mark prices. These patterns recognize them by name, and likePrice
+// recognizes the other prices by their moves.
 var (
 	closeID  = regexp.MustCompile(`(?i)^(close|price|last|prc)([_ ]?price)?$|^收盘价?$`)
 	priceID  = regexp.MustCompile(`(?i)^(adj(usted)?[_ ]?)?(open|high|low|close|price|last|prc|vwap|bid|ask)([_ ]?price)?$|^(开盘|收盘|最高|最低)价?$`)
@@ -108,8 +109,10 @@ func (m *move) ratio(splits []split) float64 {
 	return product
 }
 
-// shows reports whether a price moved as at a split, and ignores whether it stayed level.
-func (m *move) shows(ratio float64) bool   { return negligible(m.size+math.Log(ratio), ratio) }
+// shows reports whether a price moved as a split with this ratio would move it.
+func (m *move) shows(ratio float64) bool { return negligible(m.size+math.Log(ratio), ratio) }
+
+// ignores reports whether a price stayed level, compared with a split of this ratio.
 func (m *move) ignores(ratio float64) bool { return negligible(m.size, ratio) }
 
 func negligible(size, ratio float64) bool {

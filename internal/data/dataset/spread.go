@@ -61,7 +61,7 @@ func (t *tableSource) assembleCell(s *spread, v float64, rec *Record) error {
 	} else {
 		t.dated, t.dates.row.report, t.shift.ReportDate = true, s.date, s.shift
 	}
-	t.value, t.valued = v, v == v
+	t.value, t.valued = v, !protocol.IsMissing(v)
 	err := t.fill(t.row.Line, t.row.Fields)
 	if err == nil {
 		if !t.pivoted {

@@ -60,7 +60,7 @@ type Suspects struct {
 	OverTime bool
 }
 
-// Suspects depends on neither the subject nor the constants.
+// Suspects returns the suspects of the item. They depend on neither the subject nor the constants.
 func (d *Diagnosis) Suspects() (s Suspects, err error) {
 	c, err := d.compiler()
 	if err != nil {

@@ -132,8 +132,8 @@ var probeFunctions = sync.OnceValue(func() map[functionID]*function {
 })
 
 // standIn compiles a function of the universe for a subject that is alone. The result is missing
-// where the subject's own arguments make the function missing. Its value means nothing. Those of a
-// typical subject also make an aggregate such as median missing.
+// where the subject's own arguments make the function missing. Its value means nothing. If
+// c.typical is set, missing arguments also make an aggregate such as median missing.
 func (c *compiler) standIn(n *node, at context) (value, error) {
 	v, needed := value{typ: Number, id: c.immediate(1, at)}, n.args
 	if !n.fn.perSubject && (!c.typical || n.fn.id == fnCount) {

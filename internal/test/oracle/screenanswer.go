@@ -20,8 +20,12 @@ func (s *screened) answer(r *protocol.ScreenResult) {
 			continue
 		}
 		r.Universe++
-		if s.where != nil && judge.Value(s.where, of) != true {
-			if s.q.Notices && judge.Value(s.where, of) != false {
+		var verdict any = true
+		if s.where != nil {
+			verdict = judge.Value(s.where, of)
+		}
+		if verdict != true {
+			if s.q.Notices && verdict != false {
 				r.Unknown++
 			}
 			continue
