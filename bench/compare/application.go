@@ -78,6 +78,12 @@ var applicationSuite = []*benchmark{
 	proxiedBenchmark("watchlist", "a saved watchlist of 30", screenRoute, (*appMarket).watchlist),
 	proxiedBenchmark("chart", "a chart of 250 closes", periodRoute, func(a *appMarket, rnd *rand.Rand) string { return a.chart(rnd, "close") }),
 	{
+		name: "app-import", what: "an import of a million daily bars, with the check of the catalog's claims",
+		cached: nothingCached,
+		sides:  []side{sideFunc{subject, openAppImport}},
+		builds: ratio{release: release040, of: totalCPU, floor: 1.1, aim: 1},
+	},
+	{
 		name: "app-memory", what: "a node's RSS after the loads of app-screener, app-sectors and app-watch", rounds: DefaultLargeRounds,
 		cached: "what those loads left",
 		sides:  []side{sideFunc{subject, openAppMemory}},
