@@ -131,6 +131,16 @@ func (a *Audit) AddReports(b *pit.Block) {
 	}
 }
 
+// givenReports returns what AddReports has supplied for a table.
+func (a *Audit) givenReports(slot int) (reports []pit.Current, ok bool) {
+	for i := range a.given {
+		if a.given[i].slot == slot {
+			return a.given[i].reports, true
+		}
+	}
+	return nil, false
+}
+
 // appendAmong appends the reports of some subjects, from reports that ascend by subject number.
 func appendAmong(dst, reports []pit.Current, numbers []uint32) []pit.Current {
 	const near = 8 // subjects up to which a scan is faster than a binary search
@@ -165,9 +175,9 @@ func (a *Audit) Current(slot int, scope expr.Scope) []pit.Current {
 	if a.day != nil {
 		return a.day
 	}
-	given := slices.IndexFunc(a.given, func(g foundReports) bool { return g.slot == slot })
-	if given >= 0 && scope == expr.WholeUniverse {
-		return a.given[given].reports
+	given, isGiven := a.givenReports(slot)
+	if isGiven && scope == expr.WholeUniverse {
+		return given
 	}
 	numbers := a.list(scope)
 	for i := range a.found {
@@ -180,8 +190,8 @@ func (a *Audit) Current(slot int, scope expr.Scope) []pit.Current {
 	f.slot, f.subjects = slot, len(numbers)
 	if d := a.reader.Table(slot); a.Panel {
 		f.reports = a.Memo.appendCurrent(f.reports[:0], d, numbers)
-	} else if given >= 0 && scope < expr.WholeUniverse {
-		f.reports = appendAmong(f.reports[:0], a.given[given].reports, numbers)
+	} else if isGiven && scope < expr.WholeUniverse {
+		f.reports = appendAmong(f.reports[:0], given, numbers)
 	} else if a.Cached && d.Shown == nil && !a.needsDeclareDates() {
 		f.reports = a.Cache.AppendCurrent(f.reports[:0], d, numbers)
 	} else {

@@ -41,10 +41,33 @@ func (a *Audit) older(slot int, scope expr.Scope, day int64) []ReportDay {
 		}
 		return a.old
 	}
+	if reports, ok := a.givenReports(slot); ok && scope == expr.Matches && a.day == nil {
+		a.old = appendOlderAmong(a.old, reports, a.Rows[scope], day)
+		return a.old
+	}
 	for _, c := range a.Current(slot, scope) {
 		if reported := pit.DayOf(c.Date); reported < day {
 			a.old = append(a.old, ReportDay{c.Number, reported})
 		}
 	}
 	return a.old
+}
+
+// appendOlderAmong appends the reports from before a day whose subjects are in some chunks. Both
+// lists ascend. It tests the day first, since few reports are old.
+func appendOlderAmong(dst []ReportDay, reports []pit.Current, chunks []ChunkRows, day int64) []ReportDay {
+	for _, c := range reports {
+		reported := pit.DayOf(c.Date)
+		if reported >= day {
+			continue
+		}
+		chunk, row := int(c.Number/expr.BlockSize), int(c.Number%expr.BlockSize)
+		for len(chunks) > 0 && chunks[0].Chunk < chunk {
+			chunks = chunks[1:]
+		}
+		if len(chunks) > 0 && chunks[0].Chunk == chunk && chunks[0].Rows.Has(row) {
+			dst = append(dst, ReportDay{c.Number, reported})
+		}
+	}
+	return dst
 }

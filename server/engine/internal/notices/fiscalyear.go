@@ -30,15 +30,30 @@ func countAssumed(a *Audit, use *expr.Usage, t *tableFindings) {
 		}
 		return
 	}
-	date, inQuarter := int64(series.NoDate), false // most subjects have the same report date
+	var quarters quarterDates
 	for _, c := range a.Current(use.Table, expr.WholeUniverse) {
-		if c.Date != date && !use.Fiscal {
-			date, inQuarter = c.Date, inCalendarQuarter(c.Date)
+		if !use.Fiscal && quarters.has(c.Date) {
+			continue
 		}
-		if !inQuarter && a.holds(factAssumed, d, c.Number, func(of series.Cursor) bool { return d.AssumesYearEnd(of, c) }) {
+		if a.holds(factAssumed, d, c.Number, func(of series.Cursor) bool { return d.AssumesYearEnd(of, c) }) {
 			add(c.Number)
 		}
 	}
+}
+
+// quarterDates caches inCalendarQuarter. The current reports of a market have few dates, but during
+// a reporting season those dates alternate from subject to subject.
+type quarterDates [64]struct {
+	date             int64
+	known, inQuarter bool
+}
+
+func (q *quarterDates) has(date int64) bool {
+	e := &q[uint64(date)/protocol.SecondsPerDay%uint64(len(q))]
+	if !e.known || e.date != date {
+		e.date, e.known, e.inQuarter = date, true, inCalendarQuarter(date)
+	}
+	return e.inQuarter
 }
 
 func inCalendarQuarter(date int64) bool {
