@@ -79,6 +79,7 @@ var applicationSuite = []*benchmark{
 	proxiedBenchmark("chart", "a chart of 250 closes", periodRoute, func(a *appMarket, rnd *rand.Rand) string { return a.chart(rnd, "close") }),
 	{
 		name: "app-import", what: "an import of a million daily bars, with the check of the catalog's claims",
+		rounds: 9, // the compactions of a round vary
 		cached: nothingCached,
 		sides:  []side{sideFunc{subject, openAppImport}},
 		builds: ratio{release: release040, of: totalCPU, floor: 1.1, aim: 1},
