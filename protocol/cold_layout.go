@@ -82,7 +82,7 @@ var limits = map[string]int{
 	"MaxBackupPart": MaxBackupPart, "MaxNotices": MaxNotices, "MaxFormulas": MaxFormulas, "MaxSavedScreens": MaxSavedScreens,
 	"maxRowChanges": maxRowChanges,
 	"MaxFeeds":      MaxFeeds, "MaxCalendars": MaxCalendars, "MaxCalendarDays": MaxCalendarDays,
-	"MaxPanelRows": MaxPanelRows, "MaxPanelDays": MaxPanelDays, "MaxBatchRows": MaxBatchRows,
+	"MaxPanelRows": MaxPanelRows, "MaxPanelDays": MaxPanelDays, "MaxBatchRows": MaxBatchRows, "MaxFilters": MaxFilters,
 }
 
 // layoutOf returns the layout of a request, which borrows from its payload.

@@ -25,7 +25,7 @@ var features = withLanguageFeatures(FeatureRepeats, FeatureCredentials, FeatureN
 	FeatureOptions, FeatureNotices, FeatureSettings, FeatureFormulas, FeatureUndo, FeatureWatch, FeatureSearch,
 	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel, FeatureTableImports, FeatureParams, FeatureCursors,
 	FeaturePanel, FeatureWeights, FeatureBackupTime, FeatureFence, FeatureStaleness, FeatureMarketZone, FeatureExpectedSubjects,
-	FeatureOmitInherited, FeatureFreshFormulas, FeatureEndUsers, FeatureScreenDetails, FeatureCalendars)
+	FeatureOmitInherited, FeatureFreshFormulas, FeatureEndUsers, FeatureScreenDetails, FeatureCalendars, FeatureAdjusted, FeatureFilters)
 
 // FeatureSet is a set of the features that this version knows. Its value is not part of the
 // protocol.
@@ -71,7 +71,11 @@ func (o Op) RequestFeatures(m Message) FeatureSet {
 			return 0
 		}
 	case *Period:
-		if !m.OmitInherited { // likewise
+		if !m.OmitInherited && !m.Adjusted { // likewise
+			return 0
+		}
+	case *Recent:
+		if !m.Adjusted {
 			return 0
 		}
 	case *Backtest:

@@ -124,3 +124,11 @@ func appendInts(dst []byte, list []int64) []byte {
 	}
 	return dst
 }
+
+// appendFlag appends a bool as the integer 0 or 1.
+func appendFlag(dst []byte, set bool) []byte {
+	if set {
+		return append(dst, 1)
+	}
+	return append(dst, 0)
+}

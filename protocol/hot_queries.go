@@ -166,9 +166,9 @@ func (p *Period) AppendTo(dst []byte) []byte {
 	w.wrote(dst, len(p.Subjects) > 0)
 	dst = p.Range.appendTo(dst)
 	w.wrote(dst, p.Range.given())
-	if p.OmitInherited {
-		dst = appendUint(dst, 1)
-		w.wrote(dst, true)
+	for _, flag := range [...]bool{p.OmitInherited, p.Adjusted} {
+		dst = appendFlag(dst, flag)
+		w.wrote(dst, flag)
 	}
 	return w.finish(dst)
 }
@@ -178,7 +178,7 @@ func (p *Period) Decode(payload []byte) error {
 	p.View.reset()
 	*p = Period{View: p.View, Subjects: p.Subjects[:0]}
 	c := cursor{buf: payload, message: "Period"}
-	f := c.fields(4)
+	f := c.fields(5)
 	if f.next(&c, "view") {
 		p.View.decode(&c)
 	}
@@ -190,6 +190,9 @@ func (p *Period) Decode(payload []byte) error {
 	}
 	if f.next(&c, "omit_inherited") {
 		p.OmitInherited = c.uint(1) != 0
+	}
+	if f.next(&c, "adjusted") {
+		p.Adjusted = c.uint(1) != 0
 	}
 	return c.end()
 }
@@ -205,6 +208,8 @@ func (r *Recent) AppendTo(dst []byte) []byte {
 	w.wrote(dst, len(r.Periods) > 0)
 	dst = appendInt(dst, int64(r.Limit))
 	w.wrote(dst, r.Limit != 0)
+	dst = appendFlag(dst, r.Adjusted)
+	w.wrote(dst, r.Adjusted)
 	return w.finish(dst)
 }
 
@@ -213,7 +218,7 @@ func (r *Recent) Decode(payload []byte) error {
 	r.View.reset()
 	*r = Recent{View: r.View, Subjects: r.Subjects[:0], Periods: r.Periods[:0]}
 	c := cursor{buf: payload, message: "Recent"}
-	f := c.fields(4)
+	f := c.fields(5)
 	if f.next(&c, "view") {
 		r.View.decode(&c)
 	}
@@ -225,6 +230,9 @@ func (r *Recent) Decode(payload []byte) error {
 	}
 	if f.next(&c, "limit") {
 		r.Limit = c.count()
+	}
+	if f.next(&c, "adjusted") {
+		r.Adjusted = c.uint(1) != 0
 	}
 	return c.end()
 }

@@ -147,10 +147,16 @@ type Period struct {
 	// inherit them, so that each appears under the date from which it is adjusted for splits
 	// (docs/reference/semantics.md, rule 29).
 	OmitInherited bool `wire:"omit_inherited,feature=omit_inherited"`
+	// Adjusted gives stored values and formulas in the shares of the query's last day, so that a
+	// split is no jump.
+	Adjusted bool `wire:"adjusted,feature=adjusted"`
 }
 
 // FeatureOmitInherited is the feature of HELLO for Period.OmitInherited.
 const FeatureOmitInherited = "omit_inherited"
+
+// FeatureAdjusted is the feature of HELLO for Adjusted of Period and Recent.
+const FeatureAdjusted = "adjusted"
 
 // Op returns OpPeriod.
 func (p *Period) Op() Op { return OpPeriod }
@@ -167,6 +173,8 @@ type Recent struct {
 	Subjects []string `wire:"subjects,max=maxList"`
 	Periods  []int64  `wire:"periods,max=maxList"` // period ends: any second of their UTC day. When given, exactly those that exist, and Limit is ignored
 	Limit    int      `wire:"limit"`               // of rows of a subject; 0 = DefaultRecentLimit; at most MaxRecentLimit; All = MaxRecentLimit
+	// Adjusted is as in Period.
+	Adjusted bool `wire:"adjusted,feature=adjusted"`
 }
 
 // Op returns OpRecent.

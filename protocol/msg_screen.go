@@ -53,6 +53,11 @@ type Screen struct {
 	// the maximum length of its page. Its Params and Sort are then restricted
 	// (docs/reference/end-users.md).
 	EndUserRows int `wire:"end_user_rows,feature=end_users"`
+	// Filters are further conditions on the columns of the screen of Saved, all of which must hold.
+	// They apply where Only does.
+	Filters []ScreenFilter `wire:"filters,max=MaxFilters,feature=filters"`
+	// Select names the columns of the screen of Saved to return, in this order; none = all.
+	Select []string `wire:"select,max=MaxIndicators,feature=filters"`
 }
 
 // FeatureOptions is the feature of HELLO of nodes that accept Among, Fresh and ReportTypes of a

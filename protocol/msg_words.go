@@ -92,6 +92,8 @@ func wordOf(name string, v reflect.Value) string {
 		return orderWord(x)
 	case Optional[int]:
 		return strconv.Itoa(x.Value)
+	case Optional[float64]:
+		return strconv.FormatFloat(x.Value, 'g', -1, 64)
 	case Optional[Order]:
 		return orderWord(x.Value)
 	case Optional[string]:

@@ -118,6 +118,9 @@ func fill(t *rapid.T, v reflect.Value, limit int) {
 				fill(t, v.Field(i), limitOf(tag))
 			}
 		}
+		if saved, ok := v.Addr().Interface().(*SavedScreen); ok {
+			saved.Screen.Filters = nil // only requests may have them; in a catalog they exceed MaxDepth
+		}
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), rapid.IntRange(0, min(limit, 5)).Draw(t, "length"), 5))
 		fallthrough

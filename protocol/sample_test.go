@@ -144,6 +144,11 @@ func requestSamples() []sample {
 		{name: "queries", op: OpQueries, empty: fresh[Empty], message: &Empty{}},
 		{name: "cancel", op: OpCancel, empty: fresh[Cancel], message: &Cancel{ID: "k3x7qa2m5d"}},
 		{name: "unwatch", op: OpUnwatch, empty: fresh[Unwatch], message: &Unwatch{ID: 6}},
+		{name: "period_adjusted", op: OpPeriod, empty: fresh[Period], message: &Period{Subjects: []string{"us:A"}, Adjusted: true}},
+		{name: "recent_adjusted", op: OpRecent, empty: fresh[Recent], message: &Recent{Subjects: []string{"us:A"}, Adjusted: true}},
+		{name: "screen_filters", op: OpScreen, empty: fresh[Screen], message: &Screen{Saved: "screener", Select: []string{"pe"}, Filters: []ScreenFilter{
+			{Column: "pe", Min: Some(0.0), Max: Some(12.5)}, {Column: "earnings", From: "2024-01-01", To: "2024-01-31"},
+			{Column: "sector", In: []string{"Energy"}}, {Column: "name", Contains: "oil"}}}},
 		{name: "resolve", op: OpResolve, empty: fresh[Resolve], message: &Resolve{Request: Backtest{Screen: Screen{Saved: "cheap"}}}},
 		{name: "page", op: OpPage, empty: fresh[Page], message: &Page{Op: OpScreen, Cursor: "A-1.n",
 			Query: (&Screen{Where: "pe < $max", Params: `{"max":9}`}).AppendTo(nil)}},

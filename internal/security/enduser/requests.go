@@ -18,14 +18,15 @@ func same(a, b protocol.Message) bool { return bytes.Equal(a.AppendTo(nil), b.Ap
 // and the sort depend on the definition, so the node that resolves the screen checks them.
 func (u *User) Screen(q *protocol.Backtest) (*protocol.Screen, error) {
 	rows := u.Limits().Rows
-	allowed := protocol.Screen{Saved: q.Saved, Params: q.Params, Sort: q.Sort, Subjects: q.Subjects, Offset: q.Offset, Limit: q.Limit, Notices: q.Notices}
+	allowed := protocol.Screen{Saved: q.Saved, Params: q.Params, Sort: q.Sort, Subjects: q.Subjects, Offset: q.Offset, Limit: q.Limit, Notices: q.Notices,
+		Filters: q.Filters, Select: q.Select}
 	switch {
 	case q.Saved == "":
 		return nil, publicError(protocol.CodeForbidden, "saved: an end user may run only saved screens")
 	case !slices.Contains(u.screens, q.Saved):
 		return nil, publicError(protocol.CodeForbidden, "saved: the token does not name the screen %.80q", q.Saved)
 	case !same(q, &protocol.Backtest{Screen: allowed}):
-		return nil, publicError(protocol.CodeForbidden, "an end user may set only saved, params, sort, offset, limit, cursor, notices and universe.subjects")
+		return nil, publicError(protocol.CodeForbidden, "an end user may set only saved, params, filters, select, sort, offset, limit, cursor, notices and universe.subjects")
 	case q.Offset < protocol.All:
 		return nil, publicError(protocol.CodeBadRequest, "offset: found %d, expected at least 0", q.Offset)
 	case q.Limit < protocol.All || q.Limit > rows:
