@@ -32,8 +32,11 @@ func endUserServer(t *testing.T) (url string, tokens map[string]string) {
 }
 
 // signed returns a token whose sub is also the name of a user of the users file.
-func signed(t *testing.T, method jwt.SigningMethod, key any, lifetime time.Duration) string {
+func signed(t *testing.T, method jwt.SigningMethod, key any, lifetime time.Duration, history ...string) string {
 	claims := jwt.MapClaims{"sub": "peer", "aud": "kamaitachi", "exp": time.Now().Add(lifetime).Unix(), "screens": []string{"movers"}}
+	if history != nil {
+		claims["history"] = history
+	}
 	token, err := jwt.NewWithClaims(method, claims).SignedString(key)
 	if err != nil {
 		t.Fatal(err)
@@ -42,15 +45,27 @@ func signed(t *testing.T, method jwt.SigningMethod, key any, lifetime time.Durat
 }
 
 func TestEndUsersAreDeniedOnAllOtherRoutes(t *testing.T) {
+	t.Run("without history", func(t *testing.T) { checkRoutesOfEndUser(t) })
+	t.Run("with history", func(t *testing.T) { checkRoutesOfEndUser(t, "movers") })
+}
+
+func checkRoutesOfEndUser(t *testing.T, history ...string) {
 	url, tokens := endUserServer(t)
-	token := signed(t, jwt.SigningMethodHS256, endUserSecret, time.Hour)
+	token := signed(t, jwt.SigningMethodHS256, endUserSecret, time.Hour, history...)
 	allowed := []string{"POST /api/v2/screen", "GET /api/v2/screens/{name}", "POST /api/v2/watch", "GET /api/v2/subjects"}
+	if history != nil {
+		allowed = append(allowed, "POST /api/v2/history")
+	}
 	for _, r := range slices.Concat(routes, routesV2) {
 		path := strings.NewReplacer(subjectParameter, "33:1", nameParameter, "movers").Replace(r.path)
+		body, denial := aRanking, "does not allow "+r.method
+		if path == "/api/v2/history" {
+			body, denial = `{"saved":"movers","subject":"33:1"}`, "claim history"
+		}
 		for _, way := range []string{url + path, url + path + "/", url + "/data" + path} {
-			ask(t, r.method, way, aRanking, "Authorization: Bearer "+tokens["read"]) // a response may now be cached
-			got := ask(t, r.method, way, aRanking, "Authorization: Bearer "+token)
-			denied := got.status == 403 && strings.Contains(got.body, "does not allow "+r.method)
+			ask(t, r.method, way, body, "Authorization: Bearer "+tokens["read"]) // a response may now be cached
+			got := ask(t, r.method, way, body, "Authorization: Bearer "+token)
+			denied := got.status == 403 && strings.Contains(got.body, denial)
 			if denied == (r.public() || slices.Contains(allowed, r.method+" "+r.path)) || got.status == 401 {
 				t.Errorf("%s %s: %d %s", r.method, way, got.status, got.body)
 			}

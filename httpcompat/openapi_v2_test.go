@@ -65,7 +65,7 @@ func TestOpenAPIV2IsUpToDate(t *testing.T) {
 			panel[name] = shared
 		}
 	}
-	for _, name := range []string{"PanelQuery", "RowsRequest", "WatchRequest", "Watch"} {
+	for _, name := range []string{"HistoryQuery", "PanelQuery", "RowsRequest", "WatchRequest", "Watch"} {
 		if described := slices.Sorted(maps.Keys(objectAt(schemas, name, "properties"))); !slices.Equal(described, decode.Fields(name)) {
 			t.Errorf("%s has %q, but %q are read", name, described, decode.Fields(name))
 		}

@@ -32,6 +32,7 @@ var routesV2 = []route{
 	derived("imports", "imports"), derived("undo_import", "imports/undo"), derived("feeds", "feeds"), derived("sample", "sample"),
 	derived("whoami", "whoami"), derived("cluster", "cluster"), derived("requests", "requests"),
 	withEndUsers(handledBy(derived("screen", "screens/"+nameParameter), fasthttp.MethodGet, serveSavedScreen), serveEndUserSavedScreen),
+	withEndUsers(handledBy(derived("screen", "history"), fasthttp.MethodPost, serveHistory), serveEndUserHistory),
 	handledBy(derived("save", "rows"), fasthttp.MethodPost, servePutRows),
 	withEndUsers(handledBy(derived("watch", "watch"), fasthttp.MethodPost, serveWatches), serveWatches),
 	handledBy(derived("openapi", "openapi.json"), fasthttp.MethodGet, serveOpenAPIV2),

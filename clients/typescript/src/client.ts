@@ -3,7 +3,7 @@ import { bind, type Bindable } from "./expression.js"
 import type { paths } from "./schema.js"
 import { Servers, type Served } from "./servers.js"
 import { Tokens, type GetToken, type Token } from "./tokens.js"
-import type { Groups, Notice, Schemas, Screen } from "./types.js"
+import type { Groups, History, Notice, Schemas, Screen } from "./types.js"
 import { follow, type LivePage, type WatchFailure, type WatchOptions, type WatchQuery } from "./watch.js"
 
 export interface ClientOptions {
@@ -111,6 +111,15 @@ export class Client {
   /** The latest reports of subjects. */
   async recent(request: Schemas["RecentQuery"], options?: CallOptions): Promise<Schemas["RecentResponse"]> {
     return this.#json("/api/v2/recent", request, options)
+  }
+
+  /** The past values of a saved screen's columns for one of its subjects, newest first. A result that may be out of date has `stale`. */
+  async history(request: Schemas["HistoryQuery"], { signal }: CallOptions = {}): Promise<History> {
+    const response = await this.request("/api/v2/history", { body: request, signal })
+    const result: History = await connected(response.json(), signal)
+    const delay = /^(\w+); since=(\d+)/.exec(response.headers.get("Kamaitachi-Delayed") ?? "")
+    if (delay) result.stale = { code: delay[1], since: Number(delay[2]), message: "the data may be delayed" }
+    return result
   }
 
   /** Writes a batch of reports atomically. */

@@ -140,6 +140,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/v2/history": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** The past values of a saved screen's columns, for one subject that the screen returns */
+        post: operations["history"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/v2/imports": {
         parameters: {
             query?: never;
@@ -569,6 +586,8 @@ export interface components {
             at?: string | number;
             /** @description Names of indicators and attributes, and named expressions */
             columns?: (string | components["schemas"]["ScreenColumn"])[];
+            /** @description Further conditions on the columns of the saved screen, which must all hold */
+            filters?: components["schemas"]["ScreenFilter"][];
             /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
             fresh?: string;
             /** @description Only data declared by this time. May also be at, at+30d, at-1d or latest */
@@ -833,6 +852,36 @@ export interface components {
              */
             universe: number;
         };
+        HistoryQuery: {
+            /** @description Adjust for splits, as in a period query */
+            adjusted?: boolean;
+            /** @description The first day, month, quarter or year */
+            from?: string;
+            /** @description How many of the newest rows in the range; by default and at most 5,000 */
+            limit?: number;
+            params?: components["schemas"]["Params"];
+            /** @description The saved screen. An end user's token must name it in the claim history */
+            saved: string;
+            /** @description Columns that are the plain name of an indicator or formula, all of one table; by default those of the screen's table */
+            select?: string[];
+            /** @description A key that the screen returns; any other is not found */
+            subject: string;
+            /** @description The last day, month, quarter or year */
+            to?: string;
+        };
+        HistoryResponse: {
+            applied_index: number;
+            columns: string[];
+            data: components["schemas"]["HistoryRow"][];
+            subject: string;
+        };
+        HistoryRow: {
+            report_date: string;
+            /** @description By column; null = missing */
+            values: {
+                [key: string]: number | null;
+            };
+        };
         Import: {
             /**
              * Format: int64
@@ -1043,6 +1092,8 @@ export interface components {
             [key: string]: (number | string | boolean | null) | components["schemas"]["Day"] | ((number | string) | components["schemas"]["Day"])[];
         };
         PeriodQuery: {
+            /** @description Give stored values and formulas in the shares of the query's last day, so that a split is no jump */
+            adjusted?: boolean;
             /** @description Date or UTC seconds; inclusive; a day, month, quarter or year means its first second. Absent = open */
             from?: string | number;
             /** @description Comma-separated indicator ids or codes, which may include report_date, end_date, declare_date, report_type, period, year and name. If this, indicators and indicator_codes are all absent: operating_income and parent_holder_net_profit, if the table has both */
@@ -1098,6 +1149,8 @@ export interface components {
             data: components["schemas"]["Count"];
         };
         RecentQuery: {
+            /** @description Adjust for splits, as in a period query */
+            adjusted?: boolean;
             /** @description Comma-separated indicator ids or codes, which may include report_date, end_date, declare_date, report_type, period, year and name. Required, here or as indicators or indicator_codes */
             ids?: string | string[];
             /** @description Alias of ids */
@@ -1371,6 +1424,23 @@ export interface components {
             data: components["schemas"]["ScreenOfDate"][];
             error?: components["schemas"]["Problem"];
         };
+        /** @description Bounds are inclusive, and a missing value passes no filter */
+        ScreenFilter: {
+            /** @description The name of a column of the saved screen */
+            column: string;
+            /** @description A substring of a text, in upper or lower case */
+            contains?: string;
+            /** @description The first day of a date, as YYYY-MM-DD */
+            from?: string;
+            /** @description The texts that pass */
+            in?: string[];
+            /** @description The maximum of a number */
+            max?: number | null;
+            /** @description The minimum of a number */
+            min?: number | null;
+            /** @description The last day of a date */
+            to?: string;
+        };
         ScreenOfDate: {
             /** Format: int64 */
             applied_index: number;
@@ -1405,6 +1475,8 @@ export interface components {
              * @enum {string}
              */
             every?: "day" | "week" | "month";
+            /** @description Further conditions on the columns of the saved screen, which must all hold */
+            filters?: components["schemas"]["ScreenFilter"][];
             /** @description Leave out subjects whose current report is older than this span, such as 200d or 6m */
             fresh?: string;
             /** @description Only data declared by this time. May also be at, at+30d, at-1d or latest. Many dates require it */
@@ -1430,6 +1502,8 @@ export interface components {
             report_types?: string | string[];
             /** @description The name of a saved screen to run; other fields may override its dates, page, sort, universe and params */
             saved?: string;
+            /** @description The columns of the saved screen to return, in this order; by default all */
+            select?: string[];
             sort?: components["schemas"]["SortKey"][];
             /** @description Name or number; default 1 */
             table?: string | number;
@@ -2250,6 +2324,42 @@ export interface operations {
             };
         };
     };
+    history: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["HistoryQuery"];
+            };
+        };
+        responses: {
+            /** @description A row for each report date, newest first */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["HistoryResponse"];
+                    "application/vnd.apache.arrow.stream": string;
+                    "application/x-ndjson": string;
+                    "text/csv": string;
+                };
+            };
+            /** @description An error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     imports: {
         parameters: {
             query?: never;
@@ -2647,6 +2757,10 @@ export interface operations {
                 topic?: string;
                 /** @description Replaces what is saved */
                 subjects?: string[];
+                /** @description A JSON list of filters */
+                filters?: string;
+                /** @description The columns to return */
+                select?: string[];
                 /** @description Each other name, and each with a $, is a parameter of the screen. A list repeats the name */
                 params?: {
                     [key: string]: unknown;

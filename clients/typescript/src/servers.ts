@@ -13,7 +13,7 @@ export interface Served {
 const avoidFor = 10_000, checkEvery = 2_000, checkTimeout = 3_000
 
 // The POST requests that change nothing, and so may be repeated.
-const queries = /^\/api\/v\d\/(backtest|explain|groups|panel|period|recent|screen|selection|snapshot|watch)\b/
+const queries = /^\/api\/v\d\/(backtest|explain|groups|history|panel|period|recent|screen|selection|snapshot|watch)\b/
 
 /** Returns a signal that is aborted with either of two. */
 const either = (own: AbortSignal, outer?: AbortSignal | null) => outer ? AbortSignal.any([own, outer]) : own

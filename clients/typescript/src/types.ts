@@ -6,6 +6,8 @@ export type Schemas = components["schemas"]
 
 export type Screen = Bindable<Schemas["ScreenQuery"]>
 export type Groups = Bindable<Schemas["GroupsQuery"]>
+export type Filter = Schemas["ScreenFilter"]
+export type History = Schemas["HistoryResponse"] & { stale?: Staleness }
 export type Row = Schemas["ScreenRow"]
 export type Notice = Schemas["Notice"]
 export type Problem = Schemas["Problem"]

@@ -9,7 +9,7 @@ const admin = new Client({ url: gateway, token: adminToken }), screen = { saved:
 const expired = -3600, brief = 5, lasting = 3600 // lifetimes in seconds
 
 function sign(seconds, sub = randomUUID()) {
-  const claims = { sub, aud: "kamaitachi", screens: ["quotes"], exp: Math.ceil(Date.now() / 1000) + seconds }
+  const claims = { sub, aud: "kamaitachi", screens: ["quotes"], history: ["quotes"], exp: Math.ceil(Date.now() / 1000) + seconds }
   const text = [{ alg: "HS256" }, claims].map(part => Buffer.from(JSON.stringify(part)).toString("base64url")).join(".")
   return `${text}.${createHmac("sha256", secret).update(text).digest("base64url")}`
 }
@@ -46,6 +46,20 @@ describe("tokens", { concurrency: true, timeout: 120_000 }, () => {
       await assert.rejects(client.request("/api/v2/screens/quotes", { headers: { authorization: "Bearer own" } }), { status: 401 })
       assert.equal(getToken.mock.callCount(), 1)
     }
+  })
+
+  test("a customer filters a screen and reads the history of its subject", async () => {
+    const client = new Client({ url: gateway, token: sign(lasting) })
+    assert.equal((await client.screen({ ...screen, filters: [{ column: "close", min: 2 }], select: ["close"] })).total, 0)
+    const { columns, data, stale } = await client.history({ ...screen, subject: "a", adjusted: true })
+    assert.deepEqual([columns, data.map(row => row.report_date), stale], [["close"], ["2024-01-02"], undefined])
+    await assert.rejects(client.history({ ...screen, subject: "b" }), { status: 404 })
+  })
+
+  test("a delayed history is stale", async () => {
+    const client = new Client({ url: node, fetch: async () => new Response("{}", { headers: { "Kamaitachi-Delayed": "data_late; since=7" } }) })
+    const { stale } = await client.history({ ...screen, subject: "a" })
+    assert.deepEqual([stale.code, stale.since], ["data_late", 7])
   })
 
   test("a rejected request is repeated once", async t => {

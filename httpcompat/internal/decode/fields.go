@@ -23,7 +23,7 @@ func Fields(schema string) []string {
 		"Selection": slices.Values(criterionFields), "ScreenQuery": maps.Keys(backtestFields),
 		"Universe": maps.Keys(universeFields), "ScreenColumn": maps.Keys(columnFields),
 		"ExplainQuery": maps.Keys(explainFields), "GroupsQuery": maps.Keys(groupsFields), "ReturnsQuery": maps.Keys(returnsFields),
-		"RowsRequest": maps.Keys(rowsFields), "WatchRequest": maps.Keys(watchesFields), "Watch": maps.Keys(watchFields),
+		"HistoryQuery": maps.Keys(historyFields), "RowsRequest": maps.Keys(rowsFields), "WatchRequest": maps.Keys(watchesFields), "Watch": maps.Keys(watchFields),
 		"SortKey": maps.Keys(sortKeyFields), "TopPer": maps.Keys(topPerFields), "PanelQuery": maps.Keys(panelFields),
 	}[schema]
 	if names == nil {

@@ -38,6 +38,14 @@ func (u *User) Screen(q *protocol.Backtest) (*protocol.Screen, error) {
 	return &allowed, nil
 }
 
+// History returns the screen whose past rows a request may read, or why the user may not send it.
+func (u *User) History(saved string, params protocol.Params) (*protocol.Screen, error) {
+	if !slices.Contains(u.history, any(saved)) {
+		return nil, publicError(protocol.CodeForbidden, "saved: the token's claim history is not a list that names the screen %.80q", saved)
+	}
+	return &protocol.Screen{Saved: saved, Params: params, EndUserRows: u.Limits().Rows}, nil
+}
+
 // Watch returns the watch of a query, or why the user may not open it.
 func (u *User) Watch(query protocol.Message) (*protocol.Watch, error) {
 	q, ok := query.(*protocol.Screen)

@@ -39,6 +39,9 @@ var parser = jwt.NewParser(jwt.WithValidMethods([]string{jwt.SigningMethodHS256.
 type claims struct {
 	jwt.RegisteredClaims
 	Screens []string `json:"screens"`
+	// History is a list of names too. Any other value grants nothing but leaves the token valid,
+	// since an application may use this name for a claim of its own.
+	History any `json:"history,omitempty"`
 }
 
 // Validate implements jwt.ClaimsValidator. The parser checks the other claims.
@@ -59,7 +62,7 @@ func (c *claims) Validate() error {
 // Sign returns a token as an application would sign it.
 func Sign(secret []byte, sub string, expires time.Time, screens ...string) (string, error) {
 	registered := jwt.RegisteredClaims{Subject: sub, Audience: jwt.ClaimStrings{audience}, ExpiresAt: jwt.NewNumericDate(expires)}
-	return jwt.NewWithClaims(jwt.SigningMethodHS256, &claims{registered, screens}).SignedString(secret)
+	return jwt.NewWithClaims(jwt.SigningMethodHS256, &claims{RegisteredClaims: registered, Screens: screens}).SignedString(secret)
 }
 
 // IsToken reports whether a bearer token has the three parts of a JWT.
@@ -70,6 +73,7 @@ type User struct {
 	authority *Authority
 	name      string
 	screens   []string
+	history   []any
 	expires   time.Time
 	secret    *secret
 }
@@ -89,7 +93,8 @@ func Verify(a *Authority, token string, from auth.Client) (_ *User, err error) {
 	for _, s := range *a.secrets.current.Load() {
 		var c claims
 		if _, err = parser.ParseWithClaims(token, &c, func(*jwt.Token) (any, error) { return s.key, nil }); err == nil {
-			return &User{authority: a, name: namePrefix + c.Subject, screens: c.Screens, expires: c.ExpiresAt.Time, secret: s}, nil
+			history, _ := c.History.([]any)
+			return &User{authority: a, name: namePrefix + c.Subject, screens: c.Screens, history: history, expires: c.ExpiresAt.Time, secret: s}, nil
 		}
 		if !errors.Is(err, jwt.ErrTokenSignatureInvalid) {
 			break

@@ -113,6 +113,7 @@ func TestEndUsersOnShardsAndGateways(t *testing.T) {
 
 func testEndUsers(t *testing.T, prepare func(*clustertest.Cluster)) {
 	r, g := startRetail(t, prepare)
+	r.loadHistories()
 	for name, front := range map[string][2]string{"node": {r.cluster.Nodes[0].HTTP, r.cluster.Nodes[0].Native}, "gateway": {g.HTTP, g.Native}} {
 		t.Run(name, func(t *testing.T) {
 			r := r
@@ -124,6 +125,9 @@ func testEndUsers(t *testing.T, prepare func(*clustertest.Cluster)) {
 			r.checkWatches()
 			r.checkLimits()
 			r.checkStaleness()
+			r.checkHistory()
+			r.checkHistoryDenials()
+			r.checkDelayedHistory()
 			options := client.Options{Addresses: front[1:], Credentials: client.Credentials{Token: r.customer("root", time.Hour).token}}
 			if _, err := client.Connect(t.Context(), options); !errors.Is(err, protocol.ErrUnauthenticated) {
 				t.Errorf("at the native port: %v", err)

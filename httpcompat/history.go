@@ -1,0 +1,95 @@
+package httpcompat
+
+import (
+	"context"
+
+	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
+	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
+	"github.com/kamaitachi/kamaitachi/internal/query/history"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// serveHistory is POST /api/v2/history.
+func serveHistory(r *request) (response, error) {
+	if r.at.onLoop {
+		return response{}, errPostponed
+	}
+	body, err := r.decoder.History(r.body())
+	if err != nil {
+		return response{}, err
+	}
+	result, err := readHistory(r, r.backend.Handler, &protocol.Screen{Saved: body.Saved, Params: body.Params}, &body)
+	if err != nil {
+		return response{}, err
+	}
+	return result.response(body.Limit), nil
+}
+
+// serveEndUserHistory is serveHistory for an end user.
+func serveEndUserHistory(r *request) (response, error) {
+	body, err := r.decoder.History(r.body())
+	if err != nil {
+		return response{}, err
+	}
+	user := r.backend.endUser
+	named, err := user.History(body.Saved, body.Params)
+	if err != nil {
+		return response{}, err
+	}
+	result, err := readHistory(r, endUserBackend(r), named, &body)
+	if err != nil {
+		return response{}, user.Redact(err)
+	}
+	user.CountRows(len(result.Dates))
+	return result.response(body.Limit), nil
+}
+
+func readHistory(r *request, backend operation.Handler, named *protocol.Screen, body *decode.History) (*historyResult, error) {
+	ctx, cancel := r.readContext()
+	defer cancel()
+	r.asked = named
+	screen := protocol.Backtest{Screen: *named}
+	if err := backend.ResolveSaved(ctx, &screen); err != nil {
+		return nil, err
+	}
+	if len(screen.Dates) > 0 {
+		return nil, decode.FieldError("saved", "a screen at many dates has no history")
+	}
+	// The period queries count for the memory limit, and decide whether the response is delayed.
+	accounted := func(ctx context.Context, c operation.Call) (uint64, error) {
+		if c.Op != protocol.OpPeriod {
+			return backend(ctx, c)
+		}
+		res, err := r.read(ctx, backend, c.Op, c.Request, c.Response)
+		return res.applied.Value, err
+	}
+	rows, err := history.Read(ctx, accounted, screen.Screen,
+		history.Request{Subject: body.Subject, Select: body.Select, Range: body.Range, Limit: body.Limit, Adjusted: body.Adjusted})
+	return &historyResult{rows, body.Subject}, err
+}
+
+// historyResult is the content of the response.
+type historyResult struct {
+	*history.Result
+	subject string
+}
+
+func (h *historyResult) response(limit int) response {
+	res := response{content: h, applied: protocol.Some(h.Applied)}
+	if h.More && limit < 1 { // the client did not choose where the rows end
+		res.truncated = len(h.Dates)
+	}
+	return res
+}
+
+func (h *historyResult) appendJSON(dst []byte) []byte {
+	return render.AppendHistory(dst, h.subject, h.Applied, h.Dates, h.Columns)
+}
+
+func (h *historyResult) frame() *dataframe.Frame {
+	f := &dataframe.Frame{Rows: len(h.Dates), Columns: []dataframe.Column{{Name: protocol.ReportDateField, Type: dataframe.Time, Integers: h.Dates}}}
+	f.Computed(h.Columns)
+	return f
+}
