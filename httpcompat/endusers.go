@@ -55,6 +55,9 @@ func serveEndUserSavedScreen(r *request) (response, error) {
 	if saved.Limit == 0 {
 		q.Limit = protocol.All // as for other users of this route
 	}
+	if err := takeFilters(query, saved, &q.Screen); err != nil {
+		return response{}, err
+	}
 	if q.Params, err = endUserParams(r, *q, saved.Params, query); err != nil {
 		return response{}, err
 	}

@@ -57,15 +57,57 @@ func savedRequest(r *request) (*protocol.Screen, error) {
 	if err != nil {
 		return nil, err
 	}
+	named := *q
 	if err := r.resolveSaved(q); err != nil {
 		return nil, err
 	}
 	if len(q.Dates) > 0 {
 		return nil, decode.FieldError("at", "found %d dates, expected one", len(q.Dates))
 	}
+	if err := takeFilters(query, &q.Screen, &named.Screen); err != nil {
+		return nil, err
+	}
+	if q.Params, err = queryParams(q.Params, query); err != nil {
+		return nil, err
+	}
+	if q.Filters = named.Filters; len(named.Select) > 0 { // resolving drops the other columns
+		named.Params, q = q.Params, &named
+		err = r.resolveSaved(q)
+	}
 	q.Limit = cmp.Or(q.Limit, protocol.All) // a spreadsheet cannot tell that it has only a first page
-	q.Params, err = queryParams(q.Params, query)
 	return &q.Screen, err
+}
+
+// takeFilters moves filters and select from a query string into a request. If the saved screen has
+// a parameter of either name, the name means that parameter, as it did before these options existed.
+func takeFilters(query url.Values, saved, q *protocol.Screen) error {
+	defaults, err := paramValues(saved.Params)
+	if err != nil {
+		return err
+	}
+	take := func(key string) []string {
+		if _, isParam := defaults[key]; isParam {
+			return nil
+		}
+		defer query.Del(key)
+		return query[key]
+	}
+	for _, text := range take("select") {
+		if slices.ContainsFunc(saved.Columns, func(c protocol.ScreenColumn) bool { return cmp.Or(c.As, c.Of) == text }) {
+			q.Select = append(q.Select, text) // a name may have commas
+		} else if text != "" {
+			q.Select = append(q.Select, strings.Split(text, ",")...)
+		}
+	}
+	switch texts := take("filters"); {
+	case len(q.Select) > protocol.MaxIndicators:
+		return decode.FieldError("select", "more than %d columns", protocol.MaxIndicators)
+	case len(texts) > 1:
+		return decode.FieldError("filters", "it appears twice")
+	case len(texts) == 1 && texts[0] != "":
+		q.Filters, err = decode.Filters(texts[0])
+	}
+	return err
 }
 
 // decodeSavedURL returns the request without its parameters, and the query string. The options are

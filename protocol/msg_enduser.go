@@ -95,7 +95,8 @@ func checkEndUserParams(given Params, saved *Screen) error {
 		columns[c.As] = c.Of
 	}
 	expressions := Expressions(saved)
-	used, fixed := lex.UsesOf(expressions...).Params, lex.ParamsReaching([]string{syntax.OfName, "tag"}, expressions, columns)
+	used, _ := lex.ParamsOf(expressions)
+	fixed := lex.ParamsReaching([]string{syntax.OfName, "tag"}, expressions, columns)
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if !slices.Contains(used, name) || fixed[name] {
 			return endUserError(CodeForbidden, "params: %.80q is not a parameter that an end user may set in this screen", name)

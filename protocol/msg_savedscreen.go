@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 )
 
@@ -60,6 +61,8 @@ func (s *SavedScreen) Check() error {
 		return Errorf(CodeBadRequest, "table, saved and notices cannot be part of a saved screen")
 	case len(q.Only) > 0 || q.EndUserRows != 0:
 		return Errorf(CodeBadRequest, "only and end_user_rows cannot be part of a saved screen")
+	case len(q.Filters)+len(q.Select) > 0:
+		return Errorf(CodeBadRequest, "filters and select cannot be part of a saved screen; send them with each request, or save where and columns")
 	case q.Params != "" && !json.Valid([]byte(q.Params)):
 		return Errorf(CodeBadRequest, "params: expected a JSON object")
 	case s.Known > KnownLatest || s.Lag < -MaxLag || s.Lag > MaxLag || s.Lag != 0 && s.Known != KnownAtDate,
@@ -91,7 +94,8 @@ func FindSaved(tables []*Table, name string) (*Table, *SavedScreen, error) {
 
 // ResolveSaved replaces a request that names a saved screen by that screen, with the dates and the
 // page that the request gives. The result is a single screen if it has no Dates, and shares memory
-// with the tables. A request without Saved stays as it is.
+// with the tables. It keeps Filters and Select, and with Select only the columns that it needs.
+// A request without Saved stays as it is.
 func (b *Backtest) ResolveSaved(tables []*Table) error {
 	if b.Saved == "" {
 		return nil
@@ -135,11 +139,15 @@ func (b *Backtest) ResolveSaved(tables []*Table) error {
 	return b.SetKnowledge(b.Known, b.Lag)
 }
 
-// override gives a saved screen the sort, the universe and the parameters of a request.
+// override gives a saved screen the sort, the universe, the parameters, the filters and the
+// selection of a request.
 func (s *Screen) override(by *Screen) error {
-	allowed := Screen{Table: by.Table, Saved: by.Saved, At: by.At, KnownAt: by.KnownAt, Offset: by.Offset, Limit: by.Limit, Notices: by.Notices,
-		Sort: by.Sort, Topic: by.Topic, Subjects: by.Subjects, Selection: by.Selection, Params: by.Params, Permitted: by.Permitted, Only: by.Only}
-	if !bytes.Equal(allowed.AppendTo(nil), by.AppendTo(nil)) {
+	rest := *by // without the fields that a request may set
+	rest.Table, rest.Saved, rest.Params, rest.Permitted, rest.Notices = "", "", "", nil, false
+	rest.At, rest.KnownAt, rest.Offset, rest.Limit = Instant{}, Instant{}, 0, 0
+	rest.Topic, rest.Subjects, rest.Selection = "", nil, Selection{}
+	rest.Sort, rest.Only, rest.Filters, rest.Select = nil, nil, nil, nil
+	if !bytes.Equal(rest.AppendTo(nil), new(Screen).AppendTo(nil)) {
 		return Errorf(CodeBadRequest, "saved screen %q: only at, known_at, offset, limit, sort, universe and params can be overridden", by.Saved)
 	}
 	if len(by.Sort) > 0 {
@@ -148,8 +156,13 @@ func (s *Screen) override(by *Screen) error {
 	if by.Topic != "" || len(by.Subjects) > 0 || by.Selection != (Selection{}) {
 		s.Topic, s.Subjects, s.Selection = by.Topic, by.Subjects, by.Selection
 	}
-	s.Only = by.Only
-	s.withDefaults(by.Params)
+	s.Only, s.Filters, s.Select = by.Only, by.Filters, by.Select
+	given := by.Params
+	if len(s.Select) > 0 {
+		s.Columns = s.neededColumns()
+		given = Params(lex.WithoutUnused(string(given), string(s.Params), Expressions(s)))
+	}
+	s.withDefaults(given)
 	return nil
 }
 

@@ -38,7 +38,7 @@ type Screen struct {
 	Notices bool `wire:"notices,feature=notices"`
 	// Saved names a SavedScreen to run. The request may then override At, KnownAt, Sort, the
 	// universe, some of Params, Offset and Limit (0 = as saved; the offset All is the first row),
-	// and set Notices.
+	// and set Notices, Filters and Select.
 	Saved string `wire:"saved,feature=formulas"`
 	// Params has a value for each parameter of the expressions, and no other. In a SavedScreen they
 	// are the defaults.
@@ -53,10 +53,11 @@ type Screen struct {
 	// the maximum length of its page. Its Params and Sort are then restricted
 	// (docs/reference/end-users.md).
 	EndUserRows int `wire:"end_user_rows,feature=end_users"`
-	// Filters are further conditions on the columns of the screen of Saved, all of which must hold.
-	// They apply where Only does.
+	// Filters are further conditions on the screen's columns, all of which must hold. They apply
+	// where Only does. A request may add them to a saved screen (docs/reference/filters.md).
 	Filters []ScreenFilter `wire:"filters,max=MaxFilters,feature=filters"`
-	// Select names the columns of the screen of Saved to return, in this order; none = all.
+	// Select names the columns to return, in this order; none = all. Resolving a saved screen drops
+	// the other columns, unless an expression or a filter uses them.
 	Select []string `wire:"select,max=MaxIndicators,feature=filters"`
 }
 

@@ -159,6 +159,9 @@ func costOfScreen(e Engine, q *protocol.Screen, limit int) int {
 	for i := range q.Columns {
 		length += len(q.Columns[i].Of)
 	}
+	for i := range q.Filters {
+		length += len("x between 1 and 2") + len(q.Filters[i].In)
+	}
 	for i := range q.Sort {
 		length += len(q.Sort[i].Of)
 	}

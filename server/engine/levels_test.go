@@ -35,6 +35,8 @@ func TestTheGateIsAskedForTheLevelThatADefinitionNeeds(t *testing.T) {
 		"a named column":           {save("s", protocol.Screen{Where: "sum(r, 2d) > 0", Columns: []protocol.ScreenColumn{{As: "r", Of: "rank(x)"}}}), 9},
 		"a computed key":           {defining("px", "f1 = of(category, close)"), 14},
 		"an unnamed expression":    {save("s", protocol.Screen{Columns: []protocol.ScreenColumn{{Of: "x * 2"}}}), 14},
+		"the date of a tag":        {defining("px", "f1 = days(report_date, date(topic))"), 18},
+		"a screen's date of a tag": {save("s", protocol.Screen{Where: "date(topic) > at"}), 18},
 		"a screen's computed key":  {save("s", protocol.Screen{Where: "of(category, x) > 0"}), 14},
 		"an old formula":           {defining("px", "f1 = `4`.f0 + rank(smooth)"), 0},
 		"a deletion":               {defining("other", "twice"), 0},

@@ -26,6 +26,9 @@ func resolveSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, e
 // fillSaved returns a request, or a copy in which the saved screen that it names is filled in.
 // The screen and the data are thus of one root.
 func fillSaved(rt *derived.Root, q protocol.Screening) (protocol.Screening, error) {
+	if err := screen.CheckFilters(q); err != nil {
+		return nil, err
+	}
 	if q.Question().Saved == "" {
 		return q, nil
 	}

@@ -193,5 +193,10 @@ func (p *PreparedScreen) Screen() *protocol.Screen { return &p.screen.Query }
 // program counts whole, though screens of one shape share it.
 func (p *PreparedScreen) Size() int {
 	q := p.Screen()
-	return preparedBytes + 2*nameBytes*(len(q.Subjects)+len(q.Only)+len(q.Columns)+len(q.Sort)+len(q.ReportTypes)) + p.screen.ProgramBytes()
+	names := len(q.Subjects) + len(q.Only) + len(q.Columns) + len(q.Sort) + len(q.ReportTypes) + len(q.Select)
+	for i := range q.Filters {
+		const namesPerFilter = 4
+		names += namesPerFilter + len(q.Filters[i].In)
+	}
+	return preparedBytes + 2*nameBytes*names + p.screen.ProgramBytes()
 }

@@ -24,6 +24,7 @@ func explainCommand(l link) *cobra.Command {
 		dates := momentFlags(f, &q.Screen)
 		topPerFlags(f, &q.Screen)
 		savedFlag(f, &q.Screen)
+		filterFlag(f, &q.Screen)
 		return func(ctx context.Context, args []string) error {
 			if len(args) == 0 {
 				return usageError("a subject key is required")

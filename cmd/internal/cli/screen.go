@@ -28,6 +28,8 @@ func screenCommand(l link) *cobra.Command {
 		q := protocol.Backtest{Screen: protocol.Screen{Notices: true}}
 		dates := screenFlags(f, &q.Screen)
 		savedFlag(f, &q.Screen)
+		filterFlag(f, &q.Screen)
+		selectFlag(f, &q.Screen)
 		return func(ctx context.Context, args []string) error {
 			if len(args) > 0 {
 				q.Where = args[0]

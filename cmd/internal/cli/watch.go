@@ -49,10 +49,12 @@ func watchCommand(s Streams) *cobra.Command {
 		w.numbersFlag(f)
 		screenFlags(f, &w.query)
 		savedFlag(f, &w.query)
+		filterFlag(f, &w.query)
+		selectFlag(f, &w.query)
 		for _, name := range dateFlagNames {
 			f.Lookup(name).Hidden = true
 		}
-		f.Lookup("saved").Usage = "follow the saved screen of this `name`; flags may override only its page"
+		f.Lookup("saved").Usage = "follow the saved screen of this `name`; flags may override its page, sort, universe and parameters"
 		f.Lookup("limit").Usage = "rows; -1 = the maximum of 10,000"
 		f.StringVar(&w.output, "o", "", "output `format`: table or ndjson (default: table on a terminal, else ndjson)")
 		choices(f, "o", "table", formatNDJSON)

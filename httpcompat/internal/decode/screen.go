@@ -118,12 +118,15 @@ type bodyOfScreen struct {
 // The fields of the endpoints: those of a screen, and their own.
 var (
 	backtestFields = withScreen(map[string]func(*bodyOfScreen, *reader){
-		"at":     (*bodyOfScreen).readDates,
-		"every":  (*bodyOfScreen).readEvery,
-		"cursor": (*bodyOfScreen).readCursor,
+		"at":      (*bodyOfScreen).readDates,
+		"every":   (*bodyOfScreen).readEvery,
+		"cursor":  (*bodyOfScreen).readCursor,
+		"filters": (*bodyOfScreen).readFilters,
+		"select":  func(b *bodyOfScreen, r *reader) { b.Select = readExactTexts(r) },
 	})
 	explainFields = withScreen(map[string]func(*bodyOfScreen, *reader){
 		"subject": func(b *bodyOfScreen, r *reader) { b.subject = r.Text() },
+		"filters": (*bodyOfScreen).readFilters,
 	}, "notices")
 	groupsFields = withScreen(map[string]func(*bodyOfScreen, *reader){
 		"at":     (*bodyOfScreen).readDates,

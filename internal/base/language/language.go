@@ -11,6 +11,7 @@ const (
 	V020 Level = iota
 	V030
 	V040
+	V050
 )
 
 // Release says how other programs show that they understand a level.
@@ -29,6 +30,7 @@ var releases = [...]Release{
 	V020: {Name: "0.2.0"}, // every program that knows formulas understands it
 	V030: {Name: "0.3.0", Example: "log or last", Feature: "log_last", WriteLevel: 9},
 	V040: {Name: "0.4.0", Example: "a computed key in of", Feature: "computed_keys", WriteLevel: 14},
+	V050: {Name: "0.5.0", Example: "the date of a tag", Feature: "tag_dates", WriteLevel: 18},
 }
 
 // Latest is the level of this program.

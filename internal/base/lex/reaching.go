@@ -1,13 +1,18 @@
 package lex
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // ParamsReaching returns the parameters that reach an argument of one of some functions, directly
 // or through columns, which maps their names to their expressions.
 func ParamsReaching(functions, expressions []string, columns map[string]string) map[string]bool {
 	r := reaching{functions: functions, columns: columns, params: map[string]bool{}, followed: map[string]bool{}}
 	for _, text := range expressions {
-		r.scan(text, 0)
+		if slices.ContainsFunc(functions, func(name string) bool { return strings.Contains(text, name) }) {
+			r.scan(text, 0)
+		}
 	}
 	return r.params
 }

@@ -38,3 +38,21 @@ func UsesOf(expressions ...string) (u Uses) {
 	}
 	return u
 }
+
+// EachPlainName calls f with the names in an expression that may be those of columns: all except
+// functions, tables, and names with a table or in backquotes. It stops at a syntax error.
+func EachPlainName(text string, f func(name string)) {
+	var t Token
+	name, afterDot := "", false
+	for l := New(text); l.Next(&t) == nil; afterDot = t.Is(".") {
+		if name != "" && !t.Is("(") && !t.Is(".") {
+			f(name)
+		}
+		if t.Kind == End {
+			return
+		}
+		if name = ""; t.Kind == Name && !afterDot {
+			name = t.Text
+		}
+	}
+}

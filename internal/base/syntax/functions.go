@@ -49,7 +49,7 @@ func init() {
 	register(OfValues, valueFunctions)
 	register(OfUniverse, universeFunctions)
 	register(OfPeriods, periodFunctions)
-	callNames = append(slices.Sorted(maps.Keys(functions)), "date", "tag")
+	callNames = append(slices.Sorted(maps.Keys(functions)), "tag")
 }
 
 // Functions returns all functions. The caller must not change them.

@@ -24,6 +24,7 @@ var valueFunctions = []*Function{
 	{Example: "score(condition, condition, ...)", min: 1, max: maxList},
 	{Example: "days(from, to)", min: 2},
 	{Example: "lower(text)"},
+	{Example: "date(tag)", since: language.V050, usage: `date("2023-12-31") or date(tag("next_earnings"))`},
 }
 
 var periodFunctions = []*Function{

@@ -37,6 +37,7 @@ func TestLevelsFollowFormulas(t *testing.T) {
 			"corr(pct(a), b, 10d)", "yoy(1 + (max(a)))", "ago(min(a, by = status), 1d)", "mean(twice, 5d)", "mean(px.`place`, 5d, 2)", "log(a)",
 			"sum(`4`.place, 2d)", "sum(`004`.twice, 2d)", "sum(fin.back, 2d)", "sum(`topic`, 2d)", "fin.size", "$a",
 		},
+		language.V050: {`date(tag("next_earnings"))`, `days(at, date(earnings)) < 7`},
 		language.V040: {`of(tag("currency"), a)`, `mean(of(category, log(a)), 5d)`, `of(("a"), a)`},
 	} {
 		for _, text := range texts {

@@ -90,7 +90,7 @@ func (p *parser) name() (*Node, error) {
 // call reads the arguments of a function, whose bracket is the current token.
 func (p *parser) call(name *token) (*Node, error) {
 	switch {
-	case name.Text == "date":
+	case name.Text == "date" && p.peek().Kind != lex.Name:
 		return p.date(name)
 	case name.Text == "tag":
 		n, err := p.textCall(name, `a tag kind: tag("industry")`)

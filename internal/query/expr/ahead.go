@@ -19,6 +19,12 @@ func (c *compiler) checkAhead() error {
 	}
 }
 
+// ReadsAhead reports whether an item uses ahead, directly or through other items.
+func ReadsAhead(items []Item, item int) bool {
+	c := compiler{items: items, item: item}
+	return c.findAhead(items[item].Tree.root, map[int]bool{}) != nil
+}
+
 // findAhead returns the first call of ahead below a node, or the first name of a column that has
 // one, or nil. clean has the items that are known to have none.
 func (c *compiler) findAhead(n *node, clean map[int]bool) *node {

@@ -65,6 +65,7 @@ const (
 	codeLeast // text of a set
 	codePack  // a text or set as a number; operand: the type
 	codeUnpack
+	codeDate // the earliest day of a set
 )
 
 // bank is the kind of a register.
@@ -220,7 +221,7 @@ const stepsPerSlow = 8
 // textual reports whether an instruction handles the rows one by one, unless a TextColumn has them.
 func (i *instruction) textual() bool {
 	switch i.code {
-	case codeText, codeSet, codeLower, codeLeast, codeMissingText, codeMissingSet, codeAtLeastText, codeEqualText,
+	case codeText, codeSet, codeLower, codeLeast, codeDate, codeMissingText, codeMissingSet, codeAtLeastText, codeEqualText,
 		codeContains, codeStartsWith, codeEndsWith, codeHas, codeSetContains, codeInList, codeInItems:
 		return !i.uniform
 	}

@@ -17,8 +17,8 @@ type Item struct {
 	// none.
 	// It must not be that of an indicator or an attribute.
 	As string
-	// Named says that the expression is there for its As only: it has no result. Such items stand
-	// behind all others.
+	// Named says that the expression is there only for other items to use: it has no result. Such
+	// items stand behind all others.
 	Named bool
 	// Where says that the expression must be a condition. Of which subjects it
 	// is false is not computed, unless Unknowns is set.
@@ -280,6 +280,9 @@ func (c *compiler) checkName(i int) error {
 
 // named returns the item that a name stands for, or -1.
 func (c *compiler) named(n *node) int {
+	if n.column > 0 {
+		return len(c.items) - n.column
+	}
 	if n.quoted || n.table != "" || n.home != nil {
 		return -1
 	}
@@ -321,6 +324,9 @@ func (c *compiler) measure(n *node) measured {
 	if n.op == opName {
 		if i := c.named(n); i >= 0 {
 			m = c.measureItem(i)
+		}
+		if n.column > 0 {
+			m.work = 1 // see ColumnRef
 		}
 		return m
 	}

@@ -16,6 +16,9 @@ func (c *compiler) name(n *node, at context) (value, error) {
 		c.item = i
 		v, err := c.root(i, at)
 		c.item = item
+		if err == nil && n.filter && v.typ == Condition {
+			v.typ, v.id = Number, c.oneOrZero(v.id, at)
+		}
 		return v, err
 	}
 	if c.isAt(n) {

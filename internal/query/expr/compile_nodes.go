@@ -140,9 +140,12 @@ func (c *compiler) logic(n *node, at context) (value, error) {
 	}
 	v := value{typ: Condition, varies: left.varies || right.varies}
 	left.id, right.id = c.undecided(n, 0, left.id, at), c.undecided(n, 1, right.id, at)
-	if n.op == opAnd {
+	switch {
+	case n.filter: // see Filtered
+		v.id = c.choose(at, Condition, left.id, right.id, left.id)
+	case n.op == opAnd:
 		v.id = c.emit(at, codeAnd, Condition, left.id, right.id)
-	} else {
+	default:
 		v.id = c.or(left.id, right.id, at)
 	}
 	return v, nil

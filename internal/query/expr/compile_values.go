@@ -56,20 +56,25 @@ func (c *compiler) typeOf(n *node, at context) (Type, error) {
 // score compiles the number of true conditions, which is missing if one is unknown.
 func (c *compiler) score(n *node, at context) (value, error) {
 	v := value{typ: Number, id: -1}
-	one, zero := c.immediate(1, at), c.immediate(0, at)
 	for _, arg := range n.args {
 		of, err := c.operand(arg, at, Condition)
 		if err != nil {
 			return v, err
 		}
 		v.varies = v.varies || of.varies
-		point := c.choose(at, Number, of.id, one, c.choose(at, Number, c.emit(at, codeNot, Condition, of.id), zero, -1))
+		point := c.oneOrZero(of.id, at)
 		if v.id >= 0 {
 			point = c.emit(at, codeAdd, Number, v.id, point)
 		}
 		v.id = point
 	}
 	return v, nil
+}
+
+// oneOrZero emits a condition as a number, which is missing where the condition is unknown.
+func (c *compiler) oneOrZero(condition int32, at context) int32 {
+	one, zero := c.immediate(1, at), c.immediate(0, at)
+	return c.choose(at, Number, condition, one, c.choose(at, Number, c.emit(at, codeNot, Condition, condition), zero, -1))
 }
 
 // days compiles the number of days from one date to another.
@@ -86,11 +91,17 @@ func (c *compiler) days(n *node, at context) (value, error) {
 		id: c.emit(at, codeSubtract, Number, to.id, from.id)}, nil
 }
 
-// lower compiles a text in lower case.
+// lower compiles a text in lower case. In a filter it may also be a set.
 func (c *compiler) lower(n *node, at context) (value, error) {
-	v, err := c.operand(n.args[0], at, Text)
+	want := Text
+	if n.args[0].filter {
+		if typ, err := c.typeOf(n.args[0], at); err == nil && typ == Set {
+			want = Set
+		}
+	}
+	v, err := c.operand(n.args[0], at, want)
 	if err == nil {
-		v.id = c.emit(at, codeLower, Text, v.id)
+		v.id = c.emit(at, codeLower, want, v.id)
 	}
 	return v, err
 }

@@ -25,6 +25,7 @@ func valueFunctions() []*function {
 		{example: "score(condition, condition, ...)", compile: (*compiler).score},
 		{example: "days(from, to)", compile: (*compiler).days},
 		{example: "lower(text)", compile: (*compiler).lower},
+		{example: "date(tag)", compile: (*compiler).tagDate},
 	}
 }
 

@@ -64,6 +64,18 @@ func (f *frame) lower(in *instruction, n int) {
 	f.texts[in.dst] = dst
 }
 
+// lower fills dst with the first n sets in lower case.
+func (s *Sets) lower(dst *Sets, n int) *Sets {
+	dst.Reset()
+	for i := range n {
+		for _, text := range s.Of(i) {
+			dst.texts = append(dst.texts, strings.ToLower(text))
+		}
+		dst.End()
+	}
+	return dst
+}
+
 // firsts fills dst with the first text of each set, in byte order.
 func (s *Sets) firsts(dst []string) []string {
 	clear(dst)

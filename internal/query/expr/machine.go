@@ -128,6 +128,10 @@ func (m *Machine) step(f *frame, in *instruction, number int, b *Block, n int) {
 	case in.code < codeSelect:
 		f.truths[in.dst] = Truth{}
 		f.condition(in, &f.truths[in.dst], n)
+	case in.code == codeDate:
+		f.numbers[in.dst] = f.sets[in.args[0]].earliestDays(f.own.numbers[in.dst][:n])
+	case in.code == codeLower && in.bank == bankSets:
+		f.sets[in.dst] = f.sets[in.args[0]].lower(&f.own.sets[in.dst], n)
 	case in.code == codeLower:
 		f.lower(in, n)
 	case in.code == codeLeast:

@@ -12,7 +12,8 @@ type TextKey struct {
 	Attribute Attribute // Topics stands for a set
 	Kind      string    // of tags; "" = the set is the topics
 	First     bool      // of a set: only its first text in byte order
-	Lower     bool      // in lower case; a set requires First
+	Lower     bool      // in lower case
+	Days      bool      // of a set: only its earliest day
 }
 
 // TextSource is a Source that caches texts. A Source need not be one.
@@ -27,8 +28,9 @@ type TextSource interface {
 // tests each distinct text once. It is immutable.
 type TextColumn struct {
 	key   TextKey
-	texts []string // by row, unless the key is that of a set
-	sets  *Sets    // otherwise
+	texts []string  // by row, unless the key is that of a set
+	sets  *Sets     // otherwise
+	days  []float64 // by row, if the key has Days; such a column has nothing else
 
 	distinct []string // ascending
 	rows     []Bits   // that have each of them
@@ -43,13 +45,23 @@ func NewTextColumn(key TextKey, from interface {
 }) *TextColumn {
 	t := &TextColumn{key: key}
 	switch {
+	case key.Days:
+		t.days = from.Sets(key.Kind, new(Sets)).earliestDays(make([]float64, BlockSize))
+		t.bytes = int(unsafe.Sizeof(*t) + unsafe.Sizeof([BlockSize]float64{}))
+		return t
 	case key.Attribute != Topics:
 		t.texts = from.Texts(key.Attribute, make([]string, BlockSize))
 	case key.First:
 		t.texts = from.Sets(key.Kind, new(Sets)).firsts(make([]string, BlockSize))
 	default:
 		t.sets = from.Sets(key.Kind, new(Sets))
-		t.bytes = int(unsafe.Sizeof(Sets{})) + stringBytes*cap(t.sets.texts)
+		if key.Lower {
+			t.sets = t.sets.lower(new(Sets), BlockSize)
+			for _, text := range t.sets.texts {
+				t.bytes += len(text)
+			}
+		}
+		t.bytes += int(unsafe.Sizeof(Sets{})) + stringBytes*cap(t.sets.texts)
 	}
 	if key.Lower {
 		for i, text := range t.texts {
@@ -122,13 +134,13 @@ func (f *frame) stepCached(c *code, position int, source TextSource) bool {
 		}
 	case codeSet:
 		key = TextKey{Attribute: Topics, Kind: in.text}
-	case codeLower, codeLeast:
+	case codeLower, codeLeast, codeDate:
 		from := f.columns[in.inputs[0]]
 		if from == nil {
 			return false
 		}
 		key = from.key
-		key.Lower, key.First = in.code == codeLower, key.Attribute == Topics
+		key.Lower, key.Days, key.First = in.code == codeLower, in.code == codeDate, key.First || in.code == codeLeast
 	default:
 		return f.testCached(c, in)
 	}
@@ -136,9 +148,12 @@ func (f *frame) stepCached(c *code, position int, source TextSource) bool {
 	if f.columns[position] = column; column == nil {
 		return false
 	}
-	if in.bank == bankSets {
+	switch in.bank {
+	case bankNumbers:
+		f.numbers[in.dst], f.columns[position] = column.days, nil // days have no index
+	case bankSets:
 		f.sets[in.dst] = column.sets
-	} else {
+	default:
 		f.texts[in.dst] = column.texts
 	}
 	return true

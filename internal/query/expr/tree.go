@@ -50,13 +50,16 @@ const (
 // node is a syntax.Node that is bound to its function, parameter or formula.
 type node struct {
 	op     op
-	quoted bool // an indicator for certain
+	quoted bool // an indicator for certain, unless column is set
+	filter bool // a name that a filter tests, or the "and" between a condition and its filters
 	pos    int32
 	args   []*node
 
 	name  string // of a name, a kind of tag, a text; the subject of of
 	table string // of an indicator of another table
 	value float64
+
+	column int // of a name: ColumnRef.FromEnd; 0 = the name is looked up
 
 	bound    *parameter // of a literal that is one
 	constant int        // the number of a literal among those of the tree
@@ -190,7 +193,7 @@ func (w *writer) node(n *node, prec int) {
 			w.name(n.table, false)
 			w.add(".")
 		}
-		w.name(n.name, n.quoted)
+		w.name(n.name, n.quoted && n.column == 0)
 		if n.span.N > 0 {
 			w.add(" within " + n.span.String())
 		}

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/query/impact"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -39,6 +40,9 @@ type batch struct {
 	offset, limit int
 	counted       bool // a screen has counts, and a ranking none
 	filtered      bool // the last column of the query is the condition
+	// members is set for a screen with filters, which cannot be a column. It lists the subjects
+	// that count towards the universe.
+	members *protocol.Screen
 
 	all       *page
 	positions []int32 // in all, by the id of a subject; or one of the following
@@ -68,6 +72,13 @@ func (r *runner) evaluateBatch(ctx context.Context, feeds []*followed, scope *im
 	result, err := r.query(ctx, b.widen(scope.Query, union))
 	if err != nil {
 		return err
+	}
+	if b.members != nil && result.Total < result.Universe {
+		members, err := r.members(ctx, b.members, result.Universe)
+		if err != nil {
+			return err
+		}
+		b.reject(feeds[0].plan, members)
 	}
 	if !scope.Valid() {
 		return errReplan
@@ -117,10 +128,53 @@ func (b *batch) widen(query protocol.Message, union []string) protocol.Message {
 	q := *query.(*protocol.Screen)
 	*screenList(&q) = union
 	unpage(&q.Offset, &q.Limit)
-	if b.counted, b.filtered = true, q.Where != ""; b.filtered {
+	if b.counted = true; len(q.Filters) > 0 {
+		b.members = membersOf(q)
+	} else if b.filtered = q.Where != ""; b.filtered {
+		if len(q.Select) > 0 {
+			q.Select = append(slices.Clip(q.Select), conditionColumn)
+		}
 		q.Where, q.Columns = "", append(slices.Clip(q.Columns), protocol.ScreenColumn{As: conditionColumn, Of: q.Where})
 	}
 	return &q
+}
+
+// membersOf returns a screen of all subjects in the universe of another. It keeps the columns,
+// which among may use, but computes only a constant.
+func membersOf(q protocol.Screen) *protocol.Screen {
+	q.Where, q.Filters, q.Sort = "", nil, nil
+	q.Columns, q.Select = append(slices.Clip(q.Columns), protocol.ScreenColumn{As: conditionColumn, Of: "0"}), []string{conditionColumn}
+	q.Params = protocol.Params(lex.MergeParams(string(q.Params), "", protocol.Expressions(&q)))
+	return &q
+}
+
+// members returns the subjects of a screen from membersOf. count is how many the batch has found.
+func (r *runner) members(ctx context.Context, q *protocol.Screen, count int) (keys []string, err error) {
+	if union := *screenList(q); len(union) == count {
+		return union, nil
+	}
+	result, err := r.query(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	if len(result.Rows) != count { // a write came between the two queries
+		return nil, errReplan
+	}
+	for i := range result.Rows {
+		keys = append(keys, result.Rows[i].Subject)
+	}
+	return keys, nil
+}
+
+// reject marks subjects as rejected, until locate finds them in the result.
+func (b *batch) reject(p *plan, keys []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, key := range keys {
+		if id, listed := p.ids[key]; listed && int(id) < len(b.positions) {
+			b.positions[id] = rejected
+		}
+	}
 }
 
 // locate takes the result of the union.

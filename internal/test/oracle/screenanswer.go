@@ -24,6 +24,9 @@ func (s *screened) answer(r *protocol.ScreenResult) {
 		if s.where != nil {
 			verdict = judge.Value(s.where, of)
 		}
+		if verdict == true {
+			verdict = s.filtered(func(column int) any { return judge.Value(s.shows[column], of) })
+		}
 		if verdict != true {
 			if s.q.Notices && verdict != false {
 				r.Unknown++
@@ -55,7 +58,8 @@ func (s *screened) answer(r *protocol.ScreenResult) {
 		r.Rows = append(r.Rows, protocol.ScreenRow{Subject: o.Key, Name: o.Name, Status: o.Status, ListingDate: o.ListingDate,
 			Category: o.Category, Group: groups[of]})
 	}
-	for i, column := range s.q.Columns {
+	for _, i := range s.selected() {
+		column := s.q.Columns[i]
 		c := protocol.ScreenValues{Name: cmp.Or(column.As, column.Of), Type: valueTypes[s.world.Type(s.shows[i])]}
 		for _, of := range page {
 			s.model.addValue(&c, judge.Value(s.shows[i], of))

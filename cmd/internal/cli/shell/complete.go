@@ -249,7 +249,7 @@ func (c *completion) ofExpression(ctx context.Context, table string) (from int, 
 		return len(c.typed), nil
 	}
 	functions, attributes, reserved := expr.Words()
-	for _, name := range append(functions, "tag", "date") {
+	for _, name := range append(functions, "tag") {
 		found = append(found, name+"(")
 	}
 	for _, name := range slices.Concat(attributes, reserved, c.names.indicators(ctx, table)) {

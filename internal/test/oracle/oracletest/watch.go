@@ -1,6 +1,9 @@
 package oracletest
 
 import (
+	"cmp"
+	"slices"
+
 	"pgregory.net/rapid"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle"
@@ -29,7 +32,33 @@ func (w *World) RandomWatch(t *rapid.T) protocol.Message {
 	if rapid.Bool().Draw(t, "filtered") {
 		q.Only = rapid.SliceOfN(rapid.SampledFrom(w.Keys), 1, 6).Draw(t, "only")
 	}
+	if rapid.Bool().Draw(t, "own filters") {
+		addFilters(t, q)
+	}
 	return q
+}
+
+// randomFilters are for the columns that screen gives no name.
+var randomFilters = map[string][]protocol.ScreenFilter{
+	"report_date": {{From: "2020-01-01"}, {From: "1990-01-01", To: "2023-12-31"}},
+	"name":        {{Contains: "A"}},
+	"1001":        {{Min: protocol.Some(1.0)}, {Min: protocol.Some(-5.0), Max: protocol.Some(20.0)}},
+	"year":        {{Max: protocol.Some(2023.0)}},
+}
+
+// addFilters filters and selects some columns of a screen.
+func addFilters(t *rapid.T, q *protocol.Screen) {
+	for _, c := range slices.Backward(q.Columns) {
+		name := cmp.Or(c.As, c.Of)
+		if rapid.Bool().Draw(t, "selected") {
+			q.Select = append(q.Select, name)
+		}
+		if filters := randomFilters[name]; filters != nil && rapid.Bool().Draw(t, "filtered") {
+			f := pick(t, "filter", filters)
+			f.Column = name
+			q.Filters = append(q.Filters, f)
+		}
+	}
 }
 
 // ComparePage tells how the page of a watch, or the error that ended it, differs from the model's

@@ -44,7 +44,7 @@ func (c *compiler) program(q *protocol.Screen, names screenCatalog) (*screenProg
 	e.shape.Reset()
 	e.shape.Constants = append(e.shape.Constants, kept.constants...)
 	e.sortsAt, e.columnsAt, e.sorts = kept.sortsAt, kept.columnsAt, append(e.sorts[:0], kept.sorts...)
-	e.where, e.grouped = p.Query.Where != "", false
+	e.where, e.grouped = hasCondition(&p.Query), false
 	return kept.program, nil
 }
 

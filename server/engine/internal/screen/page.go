@@ -50,9 +50,9 @@ func (s *screenPage) prepareColumns(p *expr.Program, q *protocol.Screen, r *prot
 		c := &s.candidates.list[at]
 		s.rows, s.numbers = append(s.rows, pageRow{int32(row), c.place}), append(s.numbers, c.number)
 	}
-	r.Columns = buffers.Sized(r.Columns, len(q.Columns))
+	r.Columns = buffers.Sized(r.Columns, resultWidth(q))
 	for i := range r.Columns {
-		prepareColumn(&r.Columns[i], columnName(&q.Columns[i]), p.Type(i), len(s.onPage))
+		prepareColumn(&r.Columns[i], resultName(q, i), p.Type(i), len(s.onPage))
 	}
 }
 

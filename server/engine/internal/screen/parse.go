@@ -31,7 +31,9 @@ type expressions struct {
 
 	// They are parsed where no program is kept.
 	picks []expr.Item // the condition, the sort keys, and the columns that both may name
-	shows []expr.Item // the columns
+	shows []expr.Item // the columns, after a reference to each selected one
+
+	selected []int // the positions of the columns of Select
 }
 
 func (e *expressions) end() {
@@ -59,7 +61,7 @@ func (e *expressions) shown() []expr.Constant {
 // scan finds the shape of a screen's expressions. Where it returns an error parse or compile mostly
 // has a better one.
 func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool) (err error) {
-	e.where, e.grouped, e.sorts = q.Where != "", grouped, e.sorts[:0]
+	e.where, e.grouped, e.sorts = hasCondition(q), grouped, e.sorts[:0]
 	for i := range q.Sort {
 		order := q.Sort[i].Order
 		if order != protocol.Ascending && order != protocol.Descending {
@@ -68,14 +70,11 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool
 		e.sorts = append(e.sorts, rank.DirectionOf(order))
 	}
 	s, flags := &e.shape, 0
-	if e.where {
-		flags = 1
-	}
 	if grouped {
-		flags |= 2
+		flags |= 1
 	}
 	if q.Notices { // see expr.Item.Unknowns
-		flags |= 4
+		flags |= 2
 	}
 	s.Reset()
 	if s.Params, err = e.paramsOf(q); err != nil {
@@ -83,10 +82,12 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool
 	}
 	s.AddNumber(names.own)
 	s.AddNumber(flags)
-	if e.where {
-		if err := s.Add(q.Where); err != nil {
-			return atExpression("where", err)
-		}
+	s.AddNumber(len(q.Select))
+	for _, name := range q.Select {
+		s.AddName(name)
+	}
+	if err := e.scanCondition(q); err != nil {
+		return err
 	}
 	e.sortsAt = len(s.Constants)
 	s.AddNumber(len(q.Sort))
@@ -114,15 +115,15 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool
 
 // parse parses all expressions of a screen that was scanned.
 func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
-	e.picks, e.shows = e.picks[:0], e.shows[:0]
+	e.picks, e.shows, e.selected = e.picks[:0], e.shows[:0], e.selected[:0]
 	params, err := e.paramsOf(q)
 	if err != nil {
 		return err
 	}
 	if e.where {
-		tree, err := expr.Bind(q.Where, params)
+		tree, err := parseCondition(q, params)
 		if err != nil {
-			return atExpression("where", err)
+			return err
 		}
 		e.picks = append(e.picks, expr.Item{Tree: tree, Where: true, Unknowns: q.Notices})
 	}
@@ -139,7 +140,7 @@ func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
 			return atExpression(nameOfColumn(&q.Columns[i]), err)
 		}
 		e.shows = append(e.shows, item)
-		if item.As != "" {
+		if item.As != "" || len(q.Filters) > 0 {
 			item.Named = true
 			e.picks = append(e.picks, item)
 		}
@@ -149,6 +150,8 @@ func (e *expressions) parse(q *protocol.Screen, names screenCatalog) error {
 	}
 	if e.grouped {
 		e.group()
+	} else if len(q.Select) > 0 {
+		return e.selectColumns(q)
 	}
 	return nil
 }
@@ -233,7 +236,7 @@ func (e *expressions) located(items []expr.Item, err error) error {
 		return atExpression("where", err)
 	case e.grouped && of.Item < len(e.sorts):
 		return atExpression(nameOfKey(of.Item), err)
-	case item.As != "" || len(e.shows) > 0 && &items[0] == &e.shows[0]:
+	case item.As != "" || item.Named || len(e.shows) > 0 && &items[0] == &e.shows[0]:
 		return atExpression(nameOfColumn(&protocol.ScreenColumn{As: item.As, Of: item.Tree.Text()}), err)
 	}
 	return atExpression(nameOfKey(of.Item-e.firstKey()), err)
@@ -318,17 +321,20 @@ func (k kindsAsked) HasTagKind(kind string) bool {
 }
 
 // compile compiles the expressions.
-func (e *expressions) compile(names screenCatalog) (*screenProgram, error) {
+func (e *expressions) compile(q *protocol.Screen, names screenCatalog) (*screenProgram, error) {
 	p := &screenProgram{catalog: names.root.Catalog()}
 	catalog := kindsAsked{names, &p.kinds, &p.subjects}
-	var err error
+	err := e.checkReferences(q, names)
+	if err != nil {
+		return nil, err
+	}
 	if p.picks, err = expr.Compile(catalog, e.picks); err != nil {
 		return nil, e.located(e.picks, err)
 	}
 	if p.shows, err = expr.Compile(catalog, e.shows); err != nil {
 		return nil, e.located(e.shows, err)
 	}
-	p.bytes, p.formats = p.picks.Bytes()+p.shows.Bytes(), formatsOf(e.shows, names)
+	p.bytes, p.formats = p.picks.Bytes()+p.shows.Bytes(), e.resultFormats(names)
 	for i := range e.sorts {
 		typ := p.typeOfKey(e, i)
 		if typ == expr.Condition {

@@ -66,7 +66,7 @@ func (p Plan) explain(q *protocol.Explain, e *explaining) error {
 
 // explainOption explains the condition of the option that has removed the subject.
 func (p Plan) explainOption(q protocol.Explain, condition, by string, e *explaining) error {
-	if q.Where, q.Sort, q.Among = condition, nil, ""; by == protocol.ExcludedByFresh {
+	if q.Where, q.Filters, q.Sort, q.Among = condition, nil, nil, ""; by == protocol.ExcludedByFresh {
 		q.Fresh = ""
 	}
 	if err := p.explain(&q, e); err != nil {

@@ -171,11 +171,11 @@ func (p Plan) run(q *protocol.Screen, program *screenProgram, m *screenMachines,
 
 // columns computes the columns of this node's rows of the page.
 func (p Plan) columns(q *protocol.Screen, shows *expr.Program, m *expr.Machine, r *protocol.ScreenResult) error {
-	if err := p.budget.checkSize(len(p.page.onPage), len(q.Columns)); err != nil {
+	if err := p.budget.checkSize(len(p.page.onPage), resultWidth(q)); err != nil {
 		return err
 	}
 	p.page.prepareColumns(shows, q, r)
-	if staged := p.Shards != nil && shows.AcrossUniverse(); len(p.page.onPage) == 0 && !staged || len(q.Columns) == 0 {
+	if staged := p.Shards != nil && shows.AcrossUniverse(); len(p.page.onPage) == 0 && !staged || resultWidth(q) == 0 {
 		return nil
 	}
 	p.page.dealRows(shows, &p.members)
@@ -192,10 +192,10 @@ func (p Plan) mergePage(q *protocol.Screen, shows *expr.Program, m *expr.Machine
 	if err := p.Shards.MergePage(&page); err != nil {
 		return err
 	}
-	if err := p.budget.checkSize(len(page.Rows), len(q.Columns)); err != nil {
+	if err := p.budget.checkSize(len(page.Rows), resultWidth(q)); err != nil {
 		return err
 	}
-	short := p.page.cut.Offset <= partial.MaxShortPage-p.page.cut.Limit && p.service.checkSize(partial.MaxShortPage, len(q.Columns)) == nil
+	short := p.page.cut.Offset <= partial.MaxShortPage-p.page.cut.Limit && p.service.checkSize(partial.MaxShortPage, resultWidth(q)) == nil
 	if !short || q.Notices || group != nil {
 		chosen, err := p.Shards.OnPage(&page)
 		if err != nil {

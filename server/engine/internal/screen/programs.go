@@ -56,7 +56,7 @@ func (s *screenPrograms) of(q *protocol.Screen, names screenCatalog, e *expressi
 	if err := e.parse(q, names); err != nil {
 		return nil, err
 	}
-	p, err := e.compile(names)
+	p, err := e.compile(q, names)
 	if err == nil {
 		err = unscanned
 	}

@@ -38,7 +38,7 @@ func (t *textLookup) column(key expr.TextKey) *derivedColumn {
 	}
 	rt, use := t.reader.Root, textUse{key: key}
 	if rt.ChunkCount()*viewsPerText <= t.cache.limit {
-		id := derivedID{id: key.Kind, column: int(key.Attribute)<<2 | int(flag(key.First)<<1|flag(key.Lower))}
+		id := derivedID{id: key.Kind, column: int(key.Attribute)<<3 | int(flag(key.Days)<<2|flag(key.First)<<1|flag(key.Lower))}
 		use.column = t.cache.derivedColumn(&derivedKey{epoch: rt.Epoch(), slot: textSlot, derivedID: id}, rt.ChunkCount(), true)
 	}
 	t.used = append(t.used, use)

@@ -1,0 +1,180 @@
+package screen
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
+)
+
+// The filters of a request become part of its condition, and their values become constants. Later
+// steps, such as notices and the stages of shards, therefore need not know of them.
+
+// Limits of one filter.
+const (
+	maxFilterTexts = 1_000
+	maxFilterBytes = 32 << 10
+)
+
+// publicError returns an error that an end user may read. It may quote the request and the names
+// and types of columns, but nothing else of the screen.
+func publicError(format string, args ...any) error {
+	err := protocol.Errorf(protocol.CodeBadRequest, format, args...)
+	err.Detail = protocol.ForEndUser
+	return err
+}
+
+func filterError(f *protocol.ScreenFilter, problem any) error {
+	return publicError("filters: column %.80q: %v", f.Column, problem)
+}
+
+// CheckFilters rejects filters and select in the kinds of request that do not support them.
+func CheckFilters(asked protocol.Screening) error {
+	q := asked.Question()
+	switch asked.(type) {
+	case *protocol.Screen, *protocol.Backtest:
+		return nil
+	case *protocol.Explain:
+	default:
+		if len(q.Filters) > 0 {
+			return validate.BadRequest("filters: allowed only in a screen, a watch or an explanation; write the condition in where")
+		}
+	}
+	if len(q.Select) > 0 {
+		return validate.BadRequest("select: allowed only in a screen or a watch")
+	}
+	return nil
+}
+
+func hasCondition(q *protocol.Screen) bool { return q.Where != "" || len(q.Filters) > 0 }
+
+// testOf checks the values of a filter, and returns its test.
+func testOf(f *protocol.ScreenFilter) (expr.Filter, error) {
+	numbers, dates, bytes := f.Min.Given || f.Max.Given, f.From != "" || f.To != "", len(f.Contains)
+	for _, text := range f.In {
+		bytes += len(text)
+	}
+	switch kinds := flag(numbers) + flag(dates) + flag(len(f.In) > 0) + flag(f.Contains != ""); {
+	case kinds == 0:
+		return expr.Filter{}, errors.New("expected a value in min, max, from, to, in or contains; omit a filter that is empty")
+	case kinds > 1:
+		return expr.Filter{}, errors.New("expected only one kind of test: min and max, from and to, in, or contains")
+	case !protocol.Storable(f.Min.Or(0)) || !protocol.Storable(f.Max.Or(0)):
+		return expr.Filter{}, errors.New("expected finite numbers in min and max")
+	case numbers:
+		return expr.RangeFilter(expr.Number, f.Min.Or(math.NaN()), f.Max.Or(math.NaN())), nil
+	case dates:
+		from, badFrom := boundingDay("from", f.From)
+		to, badTo := boundingDay("to", f.To)
+		return expr.RangeFilter(expr.Date, from, to), cmp.Or(badFrom, badTo)
+	case bytes > maxFilterBytes:
+		return expr.Filter{}, fmt.Errorf("found %d bytes of text, expected at most %d", bytes, maxFilterBytes)
+	case f.Contains != "":
+		return expr.SubstringFilter(f.Contains), nil
+	case len(f.In) > maxFilterTexts:
+		return expr.Filter{}, fmt.Errorf("in: found %d texts, expected at most %d", len(f.In), maxFilterTexts)
+	case slices.Contains(f.In, ""):
+		return expr.Filter{}, errors.New("in: found an empty text, but a missing value passes no filter")
+	}
+	return expr.SetFilter(f.In), nil
+}
+
+// boundingDay returns a bound as days since 1970-01-01, or NaN if it is not given.
+func boundingDay(field, text string) (float64, error) {
+	if text == "" {
+		return math.NaN(), nil
+	}
+	t, err := time.Parse(time.DateOnly, text)
+	if err != nil {
+		return 0, fmt.Errorf("%s: found %.40q, expected a day such as 2024-01-31", field, text)
+	}
+	return float64(pit.DayOf(t.Unix())), nil
+}
+
+// scanCondition adds the condition and the filters to the shape.
+func (e *expressions) scanCondition(q *protocol.Screen) error {
+	e.shape.AddNumber(len(q.Filters)<<1 | int(flag(q.Where != "")))
+	if q.Where != "" {
+		if err := e.shape.Add(q.Where); err != nil {
+			return atExpression("where", err)
+		}
+	}
+	for i := range q.Filters {
+		test, err := testOf(&q.Filters[i])
+		if err != nil {
+			return filterError(&q.Filters[i], err)
+		}
+		e.shape.AddFilter(q.Filters[i].Column, &test)
+	}
+	return nil
+}
+
+// parseCondition returns the condition of a screen together with its filters.
+func parseCondition(q *protocol.Screen, params expr.Params) (where *expr.Tree, err error) {
+	if q.Where != "" {
+		if where, err = expr.Bind(q.Where, params); err != nil {
+			return nil, atExpression("where", err)
+		}
+	}
+	filters, err := parseFilters(q)
+	if len(filters) == 0 {
+		return where, err
+	}
+	return expr.Filtered(where, filters), nil
+}
+
+func parseFilters(q *protocol.Screen) (filters []expr.ColumnFilter, err error) {
+	if len(q.Filters) > protocol.MaxFilters {
+		return nil, publicError("filters: found %d, expected at most %d", len(q.Filters), protocol.MaxFilters)
+	}
+	filters = make([]expr.ColumnFilter, len(q.Filters))
+	for i := range filters {
+		f := &q.Filters[i]
+		if filters[i].Column, err = findColumn(q, "filters", f.Column); err != nil {
+			return nil, err
+		}
+		if filters[i].Filter, err = testOf(f); err != nil {
+			return nil, filterError(f, err)
+		}
+	}
+	return filters, nil
+}
+
+// fieldsFor has the fields of a filter that suit each type of column.
+var fieldsFor = map[expr.Type]string{
+	expr.Number: "min or max", expr.Date: "from or to", expr.Text: "in or contains", expr.Set: "in or contains",
+	expr.Condition: "min 1 for true or max 0 for false",
+}
+
+// checkReferences checks the columns of a parsed screen that has filters or a selection, and that
+// each filter suits its column. The compiler's own error for a filter could quote the definition.
+func (e *expressions) checkReferences(q *protocol.Screen, names screenCatalog) error {
+	if len(q.Filters)+len(q.Select) == 0 {
+		return nil
+	}
+	columns := slices.Clone(e.shows[len(e.selected):])
+	for i := range columns {
+		columns[i].Named = false
+	}
+	p, err := expr.Compile(names, columns)
+	if err != nil {
+		return e.located(e.shows[len(e.selected):], err)
+	}
+	filters, err := parseFilters(q)
+	for i, f := range filters {
+		switch column := len(columns) - f.Column.FromEnd; {
+		case !f.Accepts(p.Type(column)):
+			return filterError(&q.Filters[i], fmt.Sprintf("it is %s, so use %s", p.Type(column), fieldsFor[p.Type(column)]))
+		case expr.ReadsAhead(columns, column):
+			return filterError(&q.Filters[i], "it reads the future, so it cannot be filtered")
+		}
+	}
+	return err
+}

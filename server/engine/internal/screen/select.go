@@ -1,0 +1,72 @@
+package screen
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// resultWidth returns the number of columns in the result of a screen.
+func resultWidth(q *protocol.Screen) int { return cmp.Or(len(q.Select), len(q.Columns)) }
+
+// resultName returns the name of a column in the result of a screen.
+func resultName(q *protocol.Screen, i int) string {
+	if len(q.Select) > 0 {
+		return q.Select[i]
+	}
+	return columnName(&q.Columns[i])
+}
+
+// findColumn returns the column that a field of the request names.
+func findColumn(q *protocol.Screen, field, name string) (expr.ColumnRef, error) {
+	for i := range q.Columns {
+		if columnName(&q.Columns[i]) == name {
+			return expr.ColumnRef{Name: name, FromEnd: len(q.Columns) - i}, nil
+		}
+	}
+	names := make([]string, len(q.Columns))
+	for i := range names {
+		names[i] = columnName(&q.Columns[i])
+	}
+	return expr.ColumnRef{}, publicError("%s: %.80q is not a column of the screen%s", field, name, suggest.Hint(name, slices.Values(names)))
+}
+
+// selectColumns makes references to the selected columns the results of the second program. The
+// columns follow without results, in their own order, which decides what their names mean.
+func (e *expressions) selectColumns(q *protocol.Screen) error {
+	var results []expr.Item
+	for _, name := range q.Select {
+		column, err := findColumn(q, "select", name)
+		if err != nil {
+			return err
+		}
+		i := len(q.Columns) - column.FromEnd
+		if slices.Contains(e.selected, i) {
+			return publicError("select: %.80q appears twice", name)
+		}
+		e.selected, results = append(e.selected, i), append(results, expr.Item{Tree: column.Tree(), Future: true})
+	}
+	for i := range e.shows {
+		e.shows[i].Named = true
+	}
+	e.shows = slices.Insert(e.shows, 0, results...)
+	return nil
+}
+
+// resultFormats is formatsOf for the columns in the result.
+func (e *expressions) resultFormats(names screenCatalog) (formats []string) {
+	all := formatsOf(e.shows[len(e.selected):], names)
+	if len(e.selected) == 0 || all == nil {
+		return all
+	}
+	for _, i := range e.selected {
+		formats = append(formats, all[i])
+	}
+	if slices.Max(formats) == "" {
+		return nil
+	}
+	return formats
+}
