@@ -18,6 +18,7 @@ export const functions: { name: string; family: string; example: string; display
   { name: "score", family: "values", example: "score(condition, condition, ...)", display: "" },
   { name: "days", family: "values", example: "days(from, to)", display: "" },
   { name: "lower", family: "values", example: "lower(text)", display: "" },
+  { name: "date", family: "values", example: "date(tag)", display: "" },
   { name: "yoy", family: "periods", example: "yoy(x)", display: "percent" },
   { name: "qoq", family: "periods", example: "qoq(x)", display: "percent" },
   { name: "cagr", family: "periods", example: "cagr(x, 3y)", display: "percent" },
