@@ -322,6 +322,12 @@ func TestLateDataReachesTheReadersOfItsTableToday(t *testing.T) {
 			t.Errorf("%s: only a query of px may name its calendar: %s", name, notices[i].Message)
 		}
 	}
+	for _, adjusted := range []bool{false, true} {
+		q := &protocol.Recent{View: protocol.View{Table: "fin", IDs: []string{"eps"}}, Subjects: list, Adjusted: adjusted}
+		if board := r.Delays().Judge(q); board.IsStale() != adjusted {
+			t.Errorf("only an adjusted history reads the late ratios: %+v has %+v", q, board)
+		}
+	}
 	if got := fmt.Sprint(r.gauge("delayed"), r.Feeds().Delays[0].Stale.Code, r.Feeds().Delays[1].Stale.IsStale()); got != "1data_latefalse" {
 		t.Errorf("the gauge and the verdicts on px and fin: %s", got)
 	}

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"github.com/kamaitachi/kamaitachi/internal/query/delays"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/versions"
@@ -17,7 +18,8 @@ func (e *Engine) AppendDependencies(dst []Dependency, q protocol.Query) (_ []Dep
 	if protocol.Condition(q) != "" || protocol.WantsNotices(q) { // these may look at other tables, and at the day
 		return dst, false
 	}
-	if rt := e.root.Load(); readsBeyondScope(rt.Catalog(), q) || rt.Share() != nil && readsSplit(&rt.Root, q) || e.betweenMidnights(rt) {
+	if rt := e.root.Load(); readsBeyondScope(rt.Catalog(), q) || rt.Share() != nil && readsSplit(&rt.Root, q) || e.betweenMidnights(rt) ||
+		delays.IsAdjusted(q) && e.splitsUntracked(&rt.Root, q) {
 		return dst, false
 	}
 	if v := q.Asked(); v != nil && len(v.Numbers) > 0 {

@@ -153,7 +153,7 @@ func (p *plan) groupRows(w *formulaWork) (all []screen.Rows) {
 // evaluationAt narrows the evaluation of a query to the moment of a row.
 func (p *plan) evaluationAt(e model.Evaluation, m rowMoment) model.Evaluation {
 	e.At, e.Filter = protocol.At(m.at), p.filterAt(e.Filter, m)
-	e.OthersKnown = p.othersKnown(m, &e.Filter)
+	e.OthersKnown, e.Shares = p.othersKnown(m, &e.Filter), p.shares
 	return e
 }
 

@@ -45,13 +45,13 @@ func (p *plan) answerBySubject(sc *scratch, r *protocol.Result) error {
 		}
 	}
 	if p.prices != nil {
-		return p.prices.visitRuns(p.Root, sc, p.columns[0])
+		return p.prices.visitRuns(p, sc)
 	}
 	p.fillRuns(sc.runs, rows, r)
 	if p.omitsInherited {
 		p.omitInherited(sc.runs, rows, r.Values)
 	}
-	return nil
+	return p.adjustRuns(sc, sc.runs, r.Values)
 }
 
 // dayRef is a candidate of a day.

@@ -34,7 +34,8 @@ type plan struct {
 	prices   *priceReader // takes the rows of a period in place of the result, or nil
 	today    int64        // see day; 0 = the clock was not read yet
 
-	omitsInherited bool // see protocol.Period.OmitInherited
+	omitsInherited bool             // see protocol.Period.OmitInherited
+	shares         model.ShareBasis // see adjusted.go
 
 	// Of a job (scatter.go).
 	dayPages map[int64]rank.Page // in place of Page, in a ranking by day

@@ -219,7 +219,7 @@ func (p *plan) resolveValues(q protocol.Query, c *protocol.Change, sc *scratch) 
 		if p.From, p.To, err = validate.Range(&q.Range); err != nil {
 			return err
 		}
-		return p.resolveSeries(&q.View, q.Subjects, sc)
+		return p.resolveSeries(q, &q.View, q.Subjects, sc)
 	case *protocol.Recent:
 		p.From, p.To, p.most = series.Earliest, series.Latest, math.MaxInt
 		if len(q.Periods) == 0 { // a limit does not count beside them (docs/reference/semantics.md, rule 18)
@@ -228,7 +228,7 @@ func (p *plan) resolveValues(q protocol.Query, c *protocol.Change, sc *scratch) 
 				return err
 			}
 		}
-		return p.resolveSeries(&q.View, q.Subjects, sc)
+		return p.resolveSeries(q, &q.View, q.Subjects, sc)
 	case *protocol.Get:
 		p.grouping = wholeRow
 		p.resolveDay(sc.engine, protocol.Instant{}, protocol.Instant{})
@@ -245,11 +245,12 @@ func unsupported(q protocol.Query) error {
 }
 
 // resolveSeries resolves what queries that are grouped by subject have in common.
-func (p *plan) resolveSeries(v *protocol.View, keys []string, sc *scratch) error {
+func (p *plan) resolveSeries(q protocol.Query, v *protocol.View, keys []string, sc *scratch) error {
 	if v.Listed(keys) == 0 {
 		return protocol.Errorf(protocol.CodeBadRequest, "subjects: at least one is required")
 	}
 	p.resolveDay(sc.engine, protocol.Instant{}, v.KnownAt)
+	p.resolveShares(q, sc.engine)
 	p.grouping, p.filter.Superseded = bySubject, v.With&protocol.WithSuperseded != 0
 	return nil
 }

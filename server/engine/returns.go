@@ -40,9 +40,8 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 		return err
 	}
 	asked := *resolved.(*protocol.Returns)
-	if err := checkPrice(rt.Catalog(), &asked); err != nil {
-		return err
-	}
+	price, priced := priceColumn(rt.Catalog(), &asked) // an unknown name is reported when prices are read
+	source.adjusted = priced && rt.Catalog().Adjusts(price.Table, price.Column)
 	if asked.Notices {
 		sc.outset.note(sc.engine)
 		source.audited = auditedPrice(rt.Catalog(), &asked)
@@ -57,7 +56,7 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 	if err != nil {
 		return err
 	}
-	if price, ok := priceColumn(rt.Catalog(), &asked); ok {
+	if priced {
 		reads.AddInputs(rt.Catalog(), expr.Inputs{Tables: []int{price.Table}, Columns: []expr.Column{price}})
 	}
 	result.Notices = s.WithDelays(result.Notices, &asked, reads.Tables)
@@ -68,6 +67,7 @@ func (r *request) returns(rt *derived.Root, sc *scratch, held bool) error {
 type backtestSource struct {
 	run      func(*request) error
 	prices   priceReader
+	adjusted bool                    // splits apply to the price
 	screened *protocol.Backtest      // the screen that has found the holdings and their weights
 	audited  []protocol.ScreenColumn // see auditedPrice
 }
@@ -114,24 +114,4 @@ func auditedPrice(c *model.Catalog, q *protocol.Returns) []protocol.ScreenColumn
 		return nil
 	}
 	return []protocol.ScreenColumn{{As: "price of holding", Of: expr.Qualified(c.Table(price.Table).Name, c.ColumnID(price.Table, price.Column))}}
-}
-
-// checkPrice rejects a price that only the table's split ratios would adjust. Prices are read as
-// stored, so a split would look like a loss. Unknown names are reported when prices are read.
-func checkPrice(c *model.Catalog, q *protocol.Returns) error {
-	price, ok := priceColumn(c, q)
-	if !ok {
-		return nil
-	}
-	inputs := []expr.Column{price}
-	if c.IsFormula(price.Table, price.Column) && c.Formula(price.Table, price.Column).Err == nil {
-		inputs = c.Formula(price.Table, price.Column).Inputs().Columns
-	}
-	for _, in := range inputs {
-		if _, _, splits := c.Splits(in.Table); splits && !c.IsFormula(in.Table, in.Column) && c.Table(in.Table).Indicators[in.Column].PerShare {
-			return protocol.Errorf(protocol.CodeBadRequest, "price: %q is stored without adjustment for splits, which would look like losses; "+
-				"use a stored adjusted price that is not per_share", c.ColumnID(in.Table, in.Column))
-		}
-	}
-	return nil
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // gappyPrices returns prices with holidays, a day on which only one subject trades, suspensions,
-// delistings and zeros, and sort keys with ties and gaps.
+// delistings, splits and zeros, and sort keys with ties and gaps.
 func gappyPrices(rnd *rand.Rand) *protocol.Put {
 	p := &protocol.Put{Table: "px"}
 	closed, length := rnd.IntN(60), []int{7, 12, 39, 45}[rnd.IntN(4)]
@@ -25,7 +25,10 @@ func gappyPrices(rnd *rand.Rand) *protocol.Put {
 			if day%7 > 4 && (i != 12 || day%5 > 0) || day >= closed && day < closed+length || rnd.IntN(10) == 0 {
 				continue
 			}
-			values := []float64{10 + 15*rnd.Float64(), []float64{1, 2, 3, 4, protocol.Missing}[rnd.IntN(5)]}
+			values := []float64{10 + 15*rnd.Float64(), []float64{1, 2, 3, 4, protocol.Missing}[rnd.IntN(5)], protocol.Missing}
+			if (day+i)%31 == 0 {
+				values[2] = []float64{2, 0.5, 1.5}[i%3]
+			}
 			if day >= halt && day < resumed || day%23 == 0 {
 				values[0] = written
 			}
@@ -88,7 +91,8 @@ func TestBacktestsTradeAsTheOracle(t *testing.T) {
 		rnd, model := rand.New(rand.NewPCG(seed, 1)), oracle.New()
 		shards := layout{shards: 4, split: func(string) bool { return true }}.open()
 		cold := bounded(engine.Options{HistoryBytes: 1, Blocks: newForgetful(3)})().(*target)
-		tables := []protocol.Table{{Name: "px", Cadence: protocol.CadenceDay, Indicators: []protocol.Indicator{{ID: "close"}, {ID: "points"}}}}
+		tables := []protocol.Table{{Name: "px", Cadence: protocol.CadenceDay, Splits: "px.split",
+			Indicators: []protocol.Indicator{{ID: "close", PerShare: seed%2 == 0}, {ID: "points"}, {ID: "split"}}}}
 		for i, w := range []*protocol.Write{{Tables: &protocol.PutTables{Tables: tables}}, {Put: gappyPrices(rnd)}} {
 			_, errShards := shards.Apply(w)
 			_, errCold := cold.Apply(w)

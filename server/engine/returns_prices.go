@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"cmp"
+
 	"github.com/kamaitachi/kamaitachi/internal/query/backtest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
@@ -17,7 +19,7 @@ type priceReader struct {
 
 func (b *backtestSource) Prices(q *protocol.Period, visit func(*backtest.Prices)) error {
 	r := &b.prices
-	r.visit = visit
+	r.visit, q.Adjusted = visit, b.adjusted
 	if err := b.run(&request{op: protocol.OpPeriod, message: q, response: &r.result, prices: r}); err != nil {
 		return err
 	}
@@ -53,18 +55,18 @@ func (p *priceReader) query(rt *derived.Root, sc *scratch, q protocol.Query) err
 	return period.answer(q, &noChange, sc, &p.result)
 }
 
-// visitRuns visits a column of sc.runs.
-func (p *priceReader) visitRuns(rt *derived.Root, sc *scratch, column int) error {
+// visitRuns visits the only column of a period in sc.runs.
+func (p *priceReader) visitRuns(period *plan, sc *scratch) error {
 	for runs := sc.runs; len(runs) > 0; {
-		subject := runs[0].Subject
-		to := p.begin(rt.Key(subject))
+		subject, all := runs[0].Subject, runs
+		to := p.begin(period.Root.Key(subject))
 		for ; len(runs) > 0 && runs[0].Subject == subject; runs = runs[1:] {
 			run, first := &runs[0], len(to.Dates)
 			to.Dates, to.Values = buffers.Grown(to.Dates, int(run.To-run.From)), buffers.Grown(to.Values, int(run.To-run.From))
 			run.Cursor.Dates(to.Dates[first:], int(run.From))
-			run.Cursor.Column(to.Values[first:], column, int(run.From))
+			run.Cursor.Column(to.Values[first:], period.columns[0], int(run.From))
 		}
-		if err := sc.Reader.Err(); err != nil {
+		if err := cmp.Or(sc.Reader.Err(), period.adjustRuns(sc, all[:len(all)-len(runs)], to.Values)); err != nil {
 			return err
 		}
 		p.visit(to)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
@@ -33,7 +34,8 @@ type scratch struct {
 	passed  []uint32 // subjects that satisfy a condition
 
 	formulas formulaWork
-	outset   outset // of a screening with notices, or of a coordinator; else zero
+	adjuster pit.Reader // of the stored values of an adjusted history
+	outset   outset     // of a screening with notices, or of a coordinator; else zero
 
 	// Of a job (scatter.go).
 	share    *screen.Share

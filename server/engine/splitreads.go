@@ -26,7 +26,7 @@ func (p *plan) checkLocal(q protocol.Query, sc *scratch) error {
 	if p.Root.Partial(p.Slot) {
 		return errSplit
 	}
-	if protocol.Condition(q) == "" && !p.Root.Catalog().HasFormulas(p.Slot) {
+	if protocol.Condition(q) == "" && !p.Root.Catalog().HasFormulas(p.Slot) && !p.shares.Given {
 		return nil
 	}
 	reads, err := p.reads(q, sc)
@@ -40,6 +40,9 @@ func (p *plan) checkLocal(q protocol.Query, sc *scratch) error {
 func (p *plan) reads(q protocol.Query, sc *scratch) (reads model.Reads, err error) {
 	reads = p.formulaReads(sc)
 	reads.AddTables(p.Slot)
+	if ratios, _, ok := p.Root.Catalog().Splits(p.Slot); ok && p.shares.Given {
+		reads.AddTables(ratios)
+	}
 	if where := protocol.Condition(q); where != "" {
 		s := sc.beginScreen(p.Root)
 		defer s.End()

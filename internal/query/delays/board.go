@@ -51,7 +51,11 @@ func (b *Board) Judge(request protocol.Message) protocol.Staleness {
 	w := walk{board: b, horizon: Horizon(request), today: zone.Day(b.now), verdict: b.subjects}
 	w.table(own)
 	for _, name := range namedColumns(request) {
-		w.column(own, name)
+		if IsAdjusted(request) {
+			w.operand(own, name)
+		} else {
+			w.column(own, name)
+		}
 	}
 	for _, text := range protocol.Expressions(request) {
 		w.expression(own, text)
@@ -153,7 +157,7 @@ func (w *walk) column(t *protocol.Table, name string) {
 	}
 }
 
-// operand visits a name in an expression, whose values are adjusted for splits.
+// operand visits a name whose values are adjusted for splits, as in an expression.
 func (w *walk) operand(t *protocol.Table, name string) {
 	if w.column(t, name); t == nil || t.Splits == "" {
 		return

@@ -70,6 +70,18 @@ func Horizon(request protocol.Message) protocol.Instant {
 	return protocol.Instant{}
 }
 
+// IsAdjusted reports whether a request has the option adjusted, with which stored values depend on
+// the splits up to its Horizon.
+func IsAdjusted(request protocol.Message) bool {
+	switch q := request.(type) {
+	case *protocol.Period:
+		return q.Adjusted
+	case *protocol.Recent:
+		return q.Adjusted
+	}
+	return false
+}
+
 // IsPast reports whether a query is unaffected by the late data of a table: its horizon precedes
 // today, the start of the present day in the zone of the query's own table, and the present day of
 // each calendar of the late table.

@@ -20,6 +20,8 @@ type Model struct {
 	// OfRows makes a screen with at compute the formulas of rows (docs/reference/semantics.md, rule
 	// 33).
 	OfRows bool
+	// Shares makes those rows adjusted; it may be nil.
+	Shares *Shares
 
 	applied        uint64
 	catalogVersion uint64

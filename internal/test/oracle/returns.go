@@ -129,7 +129,7 @@ func (m *Model) exchangeOf(q *protocol.Returns) (*exchange, error) {
 	x, open := &exchange{q: q, prices: map[string]map[int]float64{}}, map[int]bool{}
 	for key := range m.subjects {
 		var r protocol.Result
-		if err := m.Period(&protocol.Period{View: protocol.View{Table: table, IDs: []string{id}}, Subjects: []string{key}}, &r); err != nil {
+		if err := m.Period(&protocol.Period{View: protocol.View{Table: table, IDs: []string{id}}, Subjects: []string{key}, Adjusted: true}, &r); err != nil {
 			return nil, err
 		}
 		x.prices[key] = map[int]float64{}

@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/screen"
@@ -97,6 +96,9 @@ func (s *screened) history(key string, id historyKey) *history {
 	t := s.tableOf(id.table)
 	h := &history{screened: s, key: key, of: t, stored: s.model.reportsOf(t, key), splits: s.splits(t, key, math.MinInt, s.world.Day),
 		views: map[[2]int][]*screen.Report{}}
+	if shares := s.model.Shares; shares != nil {
+		h.splits, h.laterSplits = s.splits(t, key, math.MinInt, shares.day), s.splits(t, key, shares.day+1, math.MaxInt)
+	}
 	if id.hindsight {
 		unlimited, q := *s, *s.q
 		q.At, q.KnownAt = protocol.Instant{}, protocol.Instant{}
@@ -148,13 +150,15 @@ func (s *screened) visible(t *protocol.Table, key string, knownAt protocol.Insta
 // splits returns the split ratios that apply to a subject's values in a table, by day, from
 // the first day to the last.
 func (s *screened) splits(t *protocol.Table, key string, first, last int) map[int]float64 {
-	dot := strings.Index(t.Splits, ".")
-	if dot < 0 {
+	source, column := s.model.ratiosOf(t)
+	if source == nil {
 		return nil
 	}
-	source := s.model.tableNamed(t.Splits[:dot])
-	ratios, column := map[int]float64{}, columnNamed(source, t.Splits[dot+1:])
-	reports := visible(s.model.reportsOf(source, key), nil, s.knownIn(source))
+	ratios, knownAt := map[int]float64{}, s.knownIn(source)
+	if s.model.Shares != nil {
+		knownAt = s.model.Shares.known
+	}
+	reports := visible(s.model.reportsOf(source, key), nil, knownAt)
 	newestFirst(reports)
 	for _, r := range slices.Backward(reports) {
 		if day, ratio := dayNumber(r.ReportDate), value(r, column); day >= first && day <= last && ratio > 0 {
@@ -173,7 +177,7 @@ type history struct {
 	splits map[int]float64
 	views  map[[2]int][]*screen.Report // by the numbers of stored reports that each limit of a cut admits
 
-	laterSplits map[int]float64 // after the query's date; only in hindsight
+	laterSplits map[int]float64 // after the query's date; only in hindsight and in adjusted rows
 }
 
 // under returns the reports that are visible within a cut, newest first.

@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -18,6 +19,7 @@ func (m *Model) Period(q *protocol.Period, r *protocol.Result) error {
 		return err
 	}
 	v.all, v.own = q.With&protocol.WithSuperseded != 0, q.OmitInherited
+	v.shares = m.SharesOf(q)
 	m.bySubject(r, &v, q.Subjects, func(reports []*protocol.Report) []*protocol.Report {
 		return within(reports, q.Range)
 	})
@@ -39,7 +41,7 @@ func (m *Model) Recent(q *protocol.Recent, r *protocol.Result) error {
 	if err := c.err(); err != nil {
 		return err
 	}
-	v.all = q.With&protocol.WithSuperseded != 0
+	v.all, v.shares = q.With&protocol.WithSuperseded != 0, m.SharesOf(q)
 	m.bySubject(r, &v, q.Subjects, func(reports []*protocol.Report) []*protocol.Report {
 		if len(q.Periods) == 0 {
 			return pageOf(reports, 0, q.Limit, protocol.DefaultRecentLimit, protocol.MaxRecentLimit)
@@ -69,6 +71,9 @@ func (m *Model) bySubject(r *protocol.Result, v *view, subjects []string, cut fu
 		for _, report := range cut(reports) {
 			if v.own {
 				report = m.withoutInherited(v.table, key, report)
+			}
+			if v.shares != nil {
+				report = m.inShares(v.shares, v.table, key, report)
 			}
 			group = append(group, row{m.subject(key, m.moment(v.known, m.today(v.table))), report})
 		}
@@ -124,8 +129,8 @@ func (m *Model) newestOfDays(v *view, key string, span protocol.Range) map[strin
 }
 
 // descendingKeys returns the keys of a map, greatest first.
-func descendingKeys[V any](m map[string]V) []string {
-	var keys []string
+func descendingKeys[K cmp.Ordered, V any](m map[K]V) []K {
+	var keys []K
 	for key := range m {
 		keys = append(keys, key)
 	}

@@ -34,6 +34,7 @@ type view struct {
 	own     bool // a period query omits inherited values (protocol.Period.OmitInherited)
 	more    bool // a ranking says whether rows follow its page (protocol.WithMore)
 	first   *field
+	shares  *Shares // nil = values are as stored
 }
 
 // view resolves what a query says about reports and values. The table may come back nil, with a

@@ -240,7 +240,8 @@ func (t *Target) period(q *protocol.Period, r *protocol.Result) error {
 	if !zeroMeansAbsent(q.KnownAt) || odd(q.With) || q.OmitInherited {
 		return t.Direct.Query(q, r)
 	}
-	o := object{"subjects": strings.Join(q.Subjects, " ,, "), "superseded": q.With&protocol.WithSuperseded != 0}
+	o := object{"subjects": strings.Join(q.Subjects, " ,, "), "superseded": q.With&protocol.WithSuperseded != 0,
+		"adjusted": q.Adjusted}
 	return t.series("/kamaitachi/api/data/v1/period", o.view(&q.View).span(q.Range), false, q, r)
 }
 
@@ -253,7 +254,8 @@ func (t *Target) recent(q *protocol.Recent, r *protocol.Result) error {
 	for _, p := range q.Periods {
 		periods = append(periods, time.Unix(p, 0).UTC().Format(time.DateOnly))
 	}
-	o := object{"subject_keys": q.Subjects, "periods": periods, "limit": q.Limit, "superseded": q.With&protocol.WithSuperseded != 0}
+	o := object{"subject_keys": q.Subjects, "periods": periods, "limit": q.Limit, "superseded": q.With&protocol.WithSuperseded != 0,
+		"adjusted": q.Adjusted}
 	return t.series("/api/v1/snapshot/recent", o.view(&q.View), true, q, r)
 }
 

@@ -38,6 +38,9 @@ var marketFormulas = []marketFormula{
 	{table: "finance", id: "filed", text: "count() + sum(rank(balance.assets), 3q, 1)", fresh: "2m"},
 	{table: "px", id: "inflow", text: "sum(funds.net, last 9d)"},
 	{table: "px", id: "trend", text: "close / mean(close, 5d)"},
+	{table: "px", id: "above", text: "mean(close, 4d) - ttm(finance.eps)"},
+	{table: "px", id: "spread", text: "sum(demean(close), 2d, 1)"},
+	{table: "finance", id: "earned", text: "ttm(eps) + px.close"},
 	{table: "px", id: "relative", text: `close - of("us:A", close)`},
 	{table: "px", id: "converted", text: `close * of(tag("peer"), funds.net)`},
 	{table: "px", id: "excess", text: `sum(close - of(if(volume > 2.5, tag("peer"), missing), close), 3d, 1)`},
@@ -77,10 +80,12 @@ func RunFormulas(seed uint64, target Target) string {
 			Formulas: []protocol.Formula{{ID: f.id, Expression: f.text, Topic: f.topic, Fresh: f.fresh}}}}}})
 	}
 	queries := []formulaQuery{s.ranking(), s.ranking(), s.ranking(), s.ranking()}
+	chart := s.adjusted()
 	for range 6 {
-		for _, q := range slices.Concat(queries, queries, []formulaQuery{s.ranking(), s.reports()}) {
+		for _, q := range slices.Concat(queries, queries, []formulaQuery{s.ranking(), s.reports(), chart, s.adjusted()}) {
 			s.check(q)
 		}
+		s.askAdjusted()
 		if s.write(m.change()); m.oneIn(4) {
 			s.write(joining(among(m, m.keys[1:]...), m.oneIn(2)))
 		}
@@ -146,6 +151,27 @@ func (s *sessionWithFormulas) reports() formulaQuery {
 	return formulaQuery{f, &protocol.Period{View: v, Subjects: s.keys[:2], Range: span}}
 }
 
+// adjusted returns an adjusted history. Its rows may lie well before its last day.
+func (s *sessionWithFormulas) adjusted() formulaQuery {
+	f, v := s.view()
+	v.IDs = append(v.IDs, "same")
+	end, days := s.market.last-s.rnd.Int64N(20)*oneDay, int64(6)
+	if f.table == "finance" {
+		days = 250
+	} else if s.oneIn(2) {
+		return formulaQuery{f, &protocol.Recent{View: v, Subjects: s.keys[1:3], Periods: []int64{end - 9*oneDay, end, s.market.last}, Adjusted: true}}
+	}
+	span := protocol.Range{From: protocol.At(end - days*oneDay), To: protocol.At(end)}
+	return formulaQuery{f, &protocol.Period{View: v, Subjects: s.keys[:2], Range: span, Adjusted: true}}
+}
+
+// askAdjusted compares whole adjusted histories of stored values with the model.
+func (s *sessionWithFormulas) askAdjusted() {
+	f, v := s.view()
+	v.IDs[0], v.With = map[string]string{"finance": "eps", "px": "close"}[f.table], among(s.market, 0, protocol.WithSuperseded)
+	s.ask(&protocol.Period{View: v, Subjects: s.keys, Range: protocol.Range{To: among(s.market, protocol.Instant{}, s.someTime())}, Adjusted: true})
+}
+
 // check compares one query with the model, unless the session has failed.
 func (s *sessionWithFormulas) check(q formulaQuery) {
 	if s.failure != "" {
@@ -172,7 +198,7 @@ func (s *sessionWithFormulas) checkRanking(f marketFormula, q *protocol.Snapshot
 	if len(got.Subjects) != len(members.Subjects) {
 		return fmt.Errorf("%d rows, want %d", len(got.Subjects), len(members.Subjects))
 	}
-	equals := s.expected(f, &q.View, q.Timestamp, false)
+	equals := s.expected(f, q, q.Timestamp)
 	var screened protocol.ScreenResult
 	screen := &protocol.Screen{Table: f.table, Topic: q.Topic, Subjects: q.Subjects, At: q.Timestamp, KnownAt: q.KnownAt, ReportTypes: q.ReportTypes,
 		Sort: []protocol.ScreenKey{{Of: f.id, Order: q.Order}}, Columns: []protocol.ScreenColumn{{Of: f.id}}, Limit: q.Limit}
@@ -240,7 +266,7 @@ func (s *sessionWithFormulas) checkRows(q formulaQuery, got *protocol.Result) er
 			return err
 		}
 		if len(current.Heads) == 1 && current.Heads[0] == h {
-			if err := s.expected(q.marketFormula, v, at, true)(key, got.Column(0)[i]); err != nil {
+			if err := s.expected(q.marketFormula, q.query, at)(key, got.Column(0)[i]); err != nil {
 				return fmt.Errorf("at %+v: %w", h, err)
 			}
 		}
@@ -258,11 +284,11 @@ func (s *sessionWithFormulas) checkRows(q formulaQuery, got *protocol.Result) er
 }
 
 // expected returns a function that compares a subject's value with the model's screen of a formula.
-func (s *sessionWithFormulas) expected(f marketFormula, v *protocol.View, at protocol.Instant, ofRow bool) func(key string, got float64) error {
+func (s *sessionWithFormulas) expected(f marketFormula, q protocol.Query, at protocol.Instant) func(key string, got float64) error {
 	var rounding oracle.Rounding
 	var want protocol.ScreenResult
-	model := s.model.Recording(&rounding)
-	model.OfRows = ofRow
+	model, v := s.model.Recording(&rounding), q.Asked()
+	model.OfRows, model.Shares = q.Op() != protocol.OpSnapshot, model.SharesOf(q)
 	err := model.Screen(&protocol.Screen{Table: f.table, Topic: cmp.Or(f.topic, "all"), Fresh: f.fresh, At: at, KnownAt: v.KnownAt,
 		ReportTypes: v.ReportTypes, Columns: []protocol.ScreenColumn{{As: "value", Of: cmp.Or(f.spelled, f.text)}}}, &want)
 	return func(key string, got float64) error {

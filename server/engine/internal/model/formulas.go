@@ -256,8 +256,9 @@ type Evaluation struct {
 	Filter  series.Filter // the report types of the table, and known_at
 	// OthersKnown replaces known_at in all other tables, if it is given.
 	OthersKnown protocol.Instant
-	Today       int64  // a time; it counts only for dated formulas or zoned attributes, without At and known_at
-	Period      Period // of the cross-section that reads the formulas
+	Today       int64      // a time; it counts only for dated formulas or zoned attributes, without At and known_at
+	Period      Period     // of the cross-section that reads the formulas
+	Shares      ShareBasis // of an adjusted history
 }
 
 // Traits reports whether one of some formulas is Shared, and whether one is Dated.

@@ -6,6 +6,12 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
 
+// AdjustRun adjusts the stored values of a run of the query's own table, if splits apply to their
+// column. They are at the start of values.
+func (r *Reader) AdjustRun(run *series.Run, column int, values []float64) {
+	r.splits.adjustRange(r.Own, column, run.Cursor, run.Subject, int(run.From), values[:run.To-run.From])
+}
+
 // adjustedDaily fills dst with an adjusted column of current daily reports that are not shown. It
 // reads them as one batch, and opens a series again only if a split may follow its report.
 func (b *Block) adjustedDaily(p *Reports, from *Adjustment, column int, dst []float64) {
@@ -17,7 +23,7 @@ func (b *Block) adjustedDaily(p *Reports, from *Adjustment, column int, dst []fl
 		if from.merges {
 			filed = r.splits.filed(from, b.Number(i), p.heads[i])
 		}
-		if filed < today && (!endsSplits || filed < p.heads[i].Date) {
+		if r.Shares.Given || filed < today && (!endsSplits || filed < p.heads[i].Date) {
 			dst[i] = r.splits.adjusted(from, b.Number(i), filed, dst[i])
 		}
 	}

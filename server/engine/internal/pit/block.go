@@ -216,7 +216,7 @@ func (b *Block) AdjustedCurrent(d *Table, column int, dst []float64) []float64 {
 		}
 		dst[i] = c.Value(row, column)
 		filed := b.reader.splits.filed(&from, n, c.Summary(row).Newest)
-		if last := ratios.Summary(n); last.Reports == 0 || last.Newest.Date > filed {
+		if last := ratios.Summary(n); last.Reports == 0 || last.Newest.Date > filed || b.reader.Shares.Given {
 			dst[i] = b.reader.splits.adjusted(&from, n, filed, dst[i])
 		}
 	}

@@ -2,6 +2,7 @@ package pit
 
 import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
 )
@@ -17,7 +18,7 @@ func (r *Reader) valueAt(d *Table, of series.Cursor, number uint32, row, column 
 			filed := r.splits.filed(&from, number, of.Report(row))
 			x := r.splits.adjusted(&from, number, filed, of.Value(row, column))
 			if d.hindsight {
-				return r.splits.beforeLaterSplits(&from, number, filed, x)
+				return r.splits.beforeLaterSplits(&from, number, filed, protocol.Instant{}, x)
 			}
 			return x
 		}

@@ -87,6 +87,9 @@ func (b *Block) Recall(call *timeindex.Recall, f timeindex.Function, in *expr.In
 		if !adjusted {
 			continue
 		}
+		if r.Shares.Given { // the results in the index undo no splits
+			return false
+		}
 		f.Adjusted, f.Splits = true, timeindex.Splits{Slot: from.Slot, Column: from.Column, To: EndOfDay(r.Day), Known: series.Latest}
 		if known := r.KnownIn(from.Slot); known.Given {
 			f.Splits.Known = known.Seconds

@@ -25,6 +25,10 @@ type Point struct {
 	Types    []string         // the report types of that table; empty = its default types
 
 	Period model.Period // of a cross-section; it may replace At in some tables
+
+	// Shares replaces Day and Known for splits, if it is given. It also undoes the splits between
+	// its day and a later filing.
+	Shares model.ShareBasis
 }
 
 // Views supplies tables that hold the current reports, which saves a search in each series.
@@ -143,6 +147,15 @@ func (p *Point) KnownIn(slot int) protocol.Instant {
 		return p.OwnKnown
 	}
 	return p.Known
+}
+
+// sharesIn returns the day whose shares values count, and the time by which the splits in a table
+// must have been declared.
+func (p *Point) sharesIn(slot int) (day int64, known protocol.Instant) {
+	if p.Shares.Given {
+		return p.Shares.Day, p.Shares.Known
+	}
+	return p.Day, p.KnownIn(slot)
 }
 
 // Table returns the table in a slot as it is seen at the reader's point.

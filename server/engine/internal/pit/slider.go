@@ -18,7 +18,7 @@ type Slider struct {
 // none.
 func (s *Slider) Start(from *Reader, own int) {
 	s.reader.Start(from.ctx, from.Root, from.history, nil)
-	s.reader.MoveTo(Point{Own: own})
+	s.reader.MoveTo(Point{Own: own, Shares: from.Shares})
 	s.reader.Sections, s.reader.Ends = from.Sections, from.Ends
 }
 

@@ -2,6 +2,7 @@ package pit
 
 import (
 	"math"
+	"slices"
 
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -75,8 +76,9 @@ func (s *splitCache) end() { s.resolved, s.of = false, splitKey{} }
 // splitsAfter returns a subject's splits up to the day of the query, newest first: all that are
 // dated after a day, and perhaps earlier ones. It reads no further back than it must.
 func (s *splitCache) splitsAfter(from SplitSource, number uint32, day int64) []split {
-	if key := (splitKey{true, from, number, s.reader.Day, s.reader.KnownIn(from.Slot)}); key != s.of {
-		s.of, s.since, s.list = key, s.reader.Day, s.list[:0]
+	last, known := s.reader.sharesIn(from.Slot)
+	if key := (splitKey{true, from, number, last, known}); key != s.of {
+		s.of, s.since, s.list = key, last, s.list[:0]
 	}
 	if day >= s.since || s.reader.err != nil {
 		return s.list
@@ -96,6 +98,9 @@ func (s *splitCache) splitsAfter(from SplitSource, number uint32, day int64) []s
 func (s *splitCache) scan(of series.Cursor, first, end int) {
 	filter := series.Filter{HasKnown: s.of.known.Given, Known: s.of.known.Seconds}
 	for ; first < end; first = of.SkipVersions(first+len(s.ratios), &filter) {
+		if first = of.SkipUnsplit(s.of.source.Column, first, end); first == end {
+			return
+		}
 		ratios := s.ratios[:min(len(s.ratios), end-first)]
 		of.Column(ratios, s.of.source.Column, first)
 		for i, ratio := range ratios {
@@ -155,7 +160,9 @@ func (s *splitCache) adjusted(from *Adjustment, number uint32, filed int64, x fl
 	}
 	if filed == model.FirstCopyDate {
 		filed = s.copiedAt(from, number)
-		x = s.beforeLaterSplits(from, number, filed, x)
+		x = s.beforeLaterSplits(from, number, filed, protocol.Instant{}, x)
+	} else if shares := &s.reader.Shares; shares.Given {
+		x = s.beforeLaterSplits(from, number, filed, shares.Known, x)
 	}
 	day, factor := DayOf(filed), 1.0
 	for _, later := range s.splitsAfter(from.SplitSource, number, day) {
@@ -184,32 +191,62 @@ func scaled(x, factor float64, multiply bool) float64 {
 // adjustRange adjusts the values of a column at the positions from first on, if splits apply.
 func (s *splitCache) adjustRange(slot, column int, of series.Cursor, number uint32, first int, values []float64) {
 	from, ok := s.reader.SplitsOf(slot, column)
-	if end := first + len(values); ok && len(values) > 1 && of.Regular(first, end) { // the oldest was declared first
-		// Only the oldest can inherit, since the others have no earlier declaration.
-		day := DayOf(of.Date(end - 1))
-		if from.merges {
-			day = DayOf(s.filed(&from, number, of.Report(end-1)))
-		}
-		splits := s.splitsAfter(from.SplitSource, number, day)
-		ok = len(splits) > 0 && splits[0].day > day || day == DayOf(model.FirstCopyDate)
+	if !ok {
+		return
+	}
+	if len(values) > 1 && s.filedInOrder(of, first, first+len(values)) {
+		s.adjustRegular(&from, of, number, first, values)
+		return
 	}
 	// From the oldest on, so that one scan finds the splits for all.
-	for i := len(values) - 1; ok && i >= 0; i-- {
+	for i := len(values) - 1; i >= 0; i-- {
 		values[i] = s.adjusted(&from, number, s.filed(&from, number, of.Report(first+i)), values[i])
 	}
 }
 
-// beforeLaterSplits returns an adjusted value that was filed after the query's day in the shares
-// of that day, so that it compares with the values of the query.
-func (s *splitCache) beforeLaterSplits(from *Adjustment, number uint32, filed int64, x float64) float64 {
+// filedInOrder reports whether the reports at the positions [first, end) were each filed on their
+// own day, and no split is to be undone for them.
+func (s *splitCache) filedInOrder(of series.Cursor, first, end int) bool {
+	shares := &s.reader.Shares
+	return of.Regular(first, end) && (!shares.Given || DayOf(of.Date(first)) <= shares.Day)
+}
+
+// adjustRegular is adjustRange for reports that were filed in order. All values between two splits
+// have one factor.
+func (s *splitCache) adjustRegular(from *Adjustment, of series.Cursor, number uint32, first int, values []float64) {
+	end := len(values)
+	oldest := of.Date(first + end - 1)
+	// Only the oldest can be a first copy, or inherit: the others have no earlier declaration.
+	if from.merges || oldest == model.FirstCopyDate {
+		end--
+		values[end] = s.adjusted(from, number, s.filed(from, number, of.Report(first+end)), values[end])
+	}
+	for _, next := range slices.Backward(s.splitsAfter(from.SplitSource, number, DayOf(oldest))) {
+		if next.day <= DayOf(oldest) || end == 0 {
+			continue
+		}
+		start := min(max(of.Search(EndOfDay(next.day-1))-first, 0), end)
+		for i, x := range values[start:end] {
+			if x == x {
+				values[start+i] = scaled(x, next.factor, from.shares)
+			}
+		}
+		end = start
+	}
+}
+
+// beforeLaterSplits returns a value that was filed after the query's day in the shares of that day,
+// so that it compares with the values of the query. known limits the declare dates of the splits.
+func (s *splitCache) beforeLaterSplits(from *Adjustment, number uint32, filed int64, known protocol.Instant, x float64) float64 {
 	declared := DayOf(filed)
-	if declared <= s.reader.Day || x != x {
+	last, _ := s.reader.sharesIn(from.Slot)
+	if declared <= last || x != x {
 		return x
 	}
-	later := splitCache{of: splitKey{source: from.SplitSource}}
+	later := splitCache{of: splitKey{source: from.SplitSource, known: known}}
 	s.reader.Table(from.Slot).WithSeries(number, func(of series.Cursor) {
 		if of.Shape().Index(from.Column) >= 0 {
-			later.scan(of, of.Search(EndOfDay(declared)), of.Search(EndOfDay(s.reader.Day)))
+			later.scan(of, of.Search(EndOfDay(declared)), of.Search(EndOfDay(last)))
 		}
 	})
 	if n := len(later.list); n > 0 {

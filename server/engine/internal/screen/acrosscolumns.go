@@ -57,10 +57,33 @@ func (a *acrossColumns) column(f *model.Formula) *acrossColumn {
 	key := derivedKey{epoch: rt.Epoch(), slot: f.Slot, catalog: rt.Catalog().Version(), slid: a.dates.manyDates,
 		shared:    string(appendTypes(nil, a.reader.Table(f.Slot))),
 		derivedID: derivedID{id: fmt.Sprint("formula ", id, a.reader.KnownIn(f.Slot)), column: f.Column}}
-	a.list = append(a.list, acrossColumn{formula: f, moment: now, key: key, split: rt.AnyPartial(f.Reads),
-		version: universeVersion(a.reader, f.Reads, f.Err != nil || rt.Catalog().ReadsOf(f).Later),
+	split, later := rt.AnyPartial(f.Reads), f.Err != nil || rt.Catalog().ReadsOf(f).Later
+	if a.reader.Shares.Given && rt.Catalog().Adjusts(f.Slot, f.Column) {
+		// Later splits count too. A tick changes no split, but a shard cannot tell the ticks of
+		// other shards from their other writes.
+		key.id, later = key.id+fmt.Sprint(a.reader.Shares, historyOf(rt, f.Reads)), later || split
+	}
+	a.list = append(a.list, acrossColumn{formula: f, moment: now, key: key, split: split,
+		version: universeVersion(a.reader, f.Reads, later),
 		cached:  a.cache.derivedColumn(&key, rt.ChunkCount(), a.dates.caches())})
 	return &a.list[len(a.list)-1]
+}
+
+// historyState changes with each write to some tables, except a tick.
+type historyState struct {
+	version uint64
+	chunks  int // a removed chunk leaves no version behind
+}
+
+func historyOf(rt *model.Root, slots []int) (h historyState) {
+	for _, slot := range slots {
+		for i := range rt.ChunkCount() {
+			if c := rt.Table(slot).Chunk(i); c != nil {
+				h = historyState{max(h.version, c.HistoryVersion()), h.chunks + 1}
+			}
+		}
+	}
+	return h
 }
 
 // cachedChunk returns the values of a chunk if the cache has them.

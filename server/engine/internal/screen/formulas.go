@@ -109,7 +109,7 @@ func (u *universe) openAt(e *model.Evaluation) bool {
 	}
 	u.resolveDay(&c.Subjects, slot, at, c.Known)
 	point := pointAt(slot, at, c.Known, u.Host)
-	point.Period = e.Period
+	point.Period, point.Shares = e.Period, e.Shares
 	if e.OthersKnown.Given {
 		point.Known = e.OthersKnown
 	}
@@ -213,7 +213,7 @@ func (u *universe) openFormula(f *model.Formula, share *Share) *universe {
 func (u *universe) universeOf(f *model.Formula, share *Share) *universe {
 	known := u.reader.KnownIn(f.Slot)
 	e := model.Evaluation{Slot: f.Slot, At: u.reader.At, Filter: u.reader.Table(f.Slot).Filter, Today: u.reader.Day * protocol.SecondsPerDay,
-		Period: u.reader.Period}
+		Period: u.reader.Period, Shares: u.reader.Shares}
 	if e.Filter.HasKnown, e.Filter.Known = known.Given, known.Seconds; u.reader.Known != known {
 		e.OthersKnown = u.reader.Known
 	}

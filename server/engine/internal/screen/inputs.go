@@ -53,7 +53,7 @@ func (cl *columnLookup) resolveInputs(c *derivedUse, d *pit.Table, in *expr.Inpu
 			c.subjects, c.live = cl.reader.Root, c.live && !cl.reader.PastAttributes()
 		}
 		if in.Dated || adjusted { // splits apply up to the day of the query
-			text = binary.AppendVarint(text, cl.reader.Day)
+			text = appendShares(binary.AppendVarint(text, cl.reader.Day), cl.reader.Shares)
 		}
 	}
 	cl.inputs, c.tables = text, cl.inputTables[first:]
@@ -126,6 +126,14 @@ func appendTypes(text []byte, d *pit.Table) []byte {
 		text = binary.AppendUvarint(text, uint64(typ))
 	}
 	return text
+}
+
+// appendShares appends the shares of an adjusted history; nothing for other queries.
+func appendShares(text []byte, shares model.ShareBasis) []byte {
+	if !shares.Given {
+		return text
+	}
+	return binary.AppendVarint(binary.AppendVarint(text, shares.Day), limitOf(shares.Known))
 }
 
 func flag(b bool) int64 {

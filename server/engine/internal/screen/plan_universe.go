@@ -136,7 +136,7 @@ func (p Plan) Formulas(e *model.Evaluation, reads *model.Reads) error {
 
 // FormulasOfRows is Formulas for the moments of a table's reports, which differ between shards. Of
 // each moment it keeps only what this shard's rows need.
-func (p Plan) FormulasOfRows(slot int, own []Rows, reads *model.Reads) error {
+func (p Plan) FormulasOfRows(slot int, shares model.ShareBasis, own []Rows, reads *model.Reads) error {
 	lacking, subjects := map[string]int{}, map[string][]uint32{}
 	for i := range own {
 		key := encodeMoment(p.Root, &own[i].Evaluation)
@@ -153,6 +153,7 @@ func (p Plan) FormulasOfRows(slot int, own []Rows, reads *model.Reads) error {
 		if err != nil {
 			return err
 		}
+		e.Shares = shares
 		moments = append(moments, Rows{e, subjects[key]})
 	}
 	slices.SortStableFunc(moments, func(a, b Rows) int { return cmp.Compare(a.At.Seconds, b.At.Seconds) })

@@ -256,7 +256,7 @@ func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session
 		view.Share = new(Share)
 	}
 	s.Start(u.ctx, view)
-	s.reader.MoveTo(pit.Point{Own: u.reader.Own})
+	s.reader.MoveTo(pit.Point{Own: u.reader.Own, Shares: u.reader.Shares})
 	if !kind.formulas {
 		s.scope, s.narrowing.age = u.scope, u.scope.age
 		s.narrowing.fresh.adopt(u.scope.fresh)
@@ -289,7 +289,7 @@ func (u *universe) openScope(date sectionDate, types series.Filter) error {
 	if types.HasKnown, types.Known = date.known != series.Latest, 0; types.HasKnown {
 		types.Known = date.known
 	}
-	u.openAt(&model.Evaluation{Slot: u.reader.Own, At: protocol.At(date.at), Filter: types, Period: date.period})
+	u.openAt(&model.Evaluation{Slot: u.reader.Own, At: protocol.At(date.at), Filter: types, Period: date.period, Shares: u.reader.Shares})
 	if u.reader.Err() != nil {
 		return u.reader.Err()
 	}

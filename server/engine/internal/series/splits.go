@@ -34,6 +34,15 @@ func (c Cursor) SplitReports(column, first int) iter.Seq[int] {
 	}
 }
 
+// SkipUnsplit returns the first position of [from, end) that is not in a block with one ratio
+// throughout that is no split, or else end. It decodes no block.
+func (c Cursor) SkipUnsplit(column, from, end int) int {
+	for from < end && c.constantInBlock(from, column) && !isSplit(c.Value(from, column)) {
+		from = c.pieceEnd(from, end)
+	}
+	return from
+}
+
 func isSplit(ratio float64) bool { return ratio > 0 && ratio != 1 }
 
 // constantInBlock reports whether a position is in a block that has one value in a column.

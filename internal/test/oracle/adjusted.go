@@ -1,0 +1,70 @@
+package oracle
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// Shares says which splits an adjusted history counts (rule 45).
+type Shares struct {
+	day   int
+	known protocol.Instant
+}
+
+// SharesOf returns the shares of a valid query, or nil if it is not adjusted.
+func (m *Model) SharesOf(query protocol.Query) *Shares {
+	var adjusted bool
+	var end protocol.Instant
+	switch q := query.(type) {
+	case *protocol.Period:
+		adjusted, end = q.Adjusted, q.Range.To
+	case *protocol.Recent:
+		if adjusted = q.Adjusted; len(q.Periods) > 0 {
+			end = protocol.At(slices.Max(q.Periods))
+		}
+	}
+	if !adjusted {
+		return nil
+	}
+	v := query.Asked()
+	today := m.today(m.tableNamed(v.Table))
+	return &Shares{dayNumber(min(m.moment(today), m.moment(end, today), m.moment(v.KnownAt, today))), v.KnownAt}
+}
+
+// ratiosOf returns the table and the column of a table's split ratios. The table may be nil.
+func (m *Model) ratiosOf(t *protocol.Table) (source *protocol.Table, column int) {
+	table, indicator, ok := strings.Cut(t.Splits, ".")
+	if !ok {
+		return nil, 0
+	}
+	source = m.tableNamed(table)
+	return source, columnNamed(source, indicator)
+}
+
+// inShares returns a copy of a report with adjusted values.
+func (m *Model) inShares(shares *Shares, t *protocol.Table, key string, r *protocol.Report) *protocol.Report {
+	source, ratios := m.ratiosOf(t)
+	s, out := screened{model: m, table: t, q: &protocol.Screen{KnownAt: shares.known}}, *r
+	out.Values = slices.Clone(r.Values)
+	for column, x := range r.Values {
+		in := t.Indicators[column]
+		if x != x || !in.PerShare && !in.Shares || source == nil || source.Number == t.Number && column == ratios {
+			continue
+		}
+		filed := dayNumber(m.moment(m.filedIn(t, key, r, column).DeclareDate, protocol.At(r.ReportDate)))
+		between, factor := s.splits(t, key, min(filed, shares.day)+1, max(filed, shares.day)), 1.0
+		for _, day := range descendingKeys(between) {
+			factor *= between[day]
+		}
+		if out.Values[column] = x / factor; in.Shares == (filed <= shares.day) {
+			out.Values[column] = x * factor
+		}
+		if factor == 0 || math.IsInf(factor, 0) || math.IsInf(out.Values[column], 0) {
+			out.Values[column] = protocol.Missing
+		}
+	}
+	return &out
+}

@@ -1,0 +1,85 @@
+package engine
+
+import (
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/delays"
+	"github.com/kamaitachi/kamaitachi/protocol"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/series"
+)
+
+// An adjusted period or recent query gives a model.ShareBasis to each pit.Reader that it uses: to
+// those of its formulas, and to the reader that adjusts its stored values.
+
+// resolveShares finds the last day of an adjusted query, unless splits change none of its columns.
+func (p *plan) resolveShares(q protocol.Query, e *Engine) {
+	c := p.Root.Catalog()
+	if !delays.IsAdjusted(q) || !slices.ContainsFunc(p.columns, func(column int) bool { return c.Adjusts(p.Slot, column) }) {
+		return
+	}
+	last := p.day(e)
+	if horizon := delays.Horizon(q); horizon.Given {
+		last = min(last, horizon.Seconds)
+	}
+	p.shares = model.ShareBasis{Given: true, Day: pit.DayOf(last), Known: q.Asked().KnownAt}
+}
+
+// adjustRuns adjusts the stored values of some runs, which lie column after column.
+func (p *plan) adjustRuns(sc *scratch, runs []series.Run, values []float64) error {
+	if !p.shares.Given {
+		return nil
+	}
+	r, rows, row := &sc.adjuster, rowsOf(runs), 0
+	r.Start(sc.ctx, &p.Root.Root, &sc.Reader, nil)
+	defer r.End()
+	r.MoveTo(pit.Point{Own: p.Slot, Shares: p.shares})
+	for i := range runs {
+		for c, column := range p.columns {
+			if !p.Root.Catalog().IsFormula(p.Slot, column) {
+				r.AdjustRun(&runs[i], column, values[c*rows+row:])
+			}
+		}
+		row += int(runs[i].To - runs[i].From)
+		if err := sc.query.Check(); err != nil {
+			return err
+		}
+	}
+	return r.Failure()
+}
+
+// midnightMargin is the seconds after midnight in which a new response may be of the previous day.
+const midnightMargin = 3600
+
+// splitsUntracked reports whether the splits of an adjusted query can change while the versions of
+// its subjects do not: if other shards have the ratios, or if an announced split may take effect.
+func (e *Engine) splitsUntracked(rt *model.Root, q protocol.Query) bool {
+	c, v := rt.Catalog(), q.Asked()
+	slot, ok := c.Find(v.Table)
+	if !ok {
+		return true
+	}
+	ratios, _, ok := c.Splits(slot)
+	if !ok || rt.Partial(ratios) {
+		return ok
+	}
+	tomorrow := c.Today(slot, e.now()-midnightMargin, nil) + protocol.SecondsPerDay
+	if horizon := delays.Horizon(q); horizon.Given && horizon.Seconds < tomorrow {
+		return false
+	}
+	announces := func(number uint32, exists bool) bool {
+		if !exists {
+			return false
+		}
+		sum := rt.Table(ratios).Summary(number)
+		return sum.Reports > 0 && sum.Newest.Date >= tomorrow
+	}
+	for i := range v.Numbers.Len() {
+		if announces(rt.FindNumber(v.Numbers.At(i))) {
+			return true
+		}
+	}
+	_, keys := q.Scope()
+	return slices.ContainsFunc(keys, func(key string) bool { return announces(rt.Find(key)) })
+}
