@@ -7,7 +7,7 @@ const (
 
 	queryGroups = `
 		subjects: topic subjects subject among fresh universe-now
-		dates and reports: at dates from to every periods known-at report-types report-type superseded
+		dates and reports: at dates from to every periods known-at report-types report-type superseded adjusted
 		order and page: sort field order top-per by limit offset after
 		output: o format numbers show events` + connectionGroup
 

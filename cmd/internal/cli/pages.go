@@ -145,7 +145,7 @@ func fetchRanking(ctx context.Context, c *client.Client, q protocol.Query, ranki
 // query without a range has the same rows in the same order.
 func uncapped(q *protocol.Recent) protocol.Query {
 	if q.Limit == protocol.All && len(q.Periods) == 0 {
-		return &protocol.Period{View: q.View, Subjects: q.Subjects}
+		return &protocol.Period{View: q.View, Subjects: q.Subjects, Adjusted: q.Adjusted}
 	}
 	return q
 }

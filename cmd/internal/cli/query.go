@@ -167,6 +167,11 @@ func (a *asked) supersededFlag(f *pflag.FlagSet) {
 		})
 }
 
+// adjustedFlag defines the flag that adjusts a history. end names the flag that ends its range.
+func adjustedFlag(f *pflag.FlagSet, end string) *bool {
+	return f.Bool("adjusted", false, "adjust values and formulas for the splits up to today, "+end+" or -known-at, whichever is earliest")
+}
+
 func (a *asked) rankingFlags(f *pflag.FlagSet) {
 	f.StringVar(&a.ranking.Field, "field", "", "sort by this `indicator`, or by report_date")
 	f.Func("order", "`order`: desc (default) or asc", func(v string) error {
@@ -229,9 +234,10 @@ func askPeriod(f *pflag.FlagSet, a *asked) asker {
 	a.subjectFlag(f)
 	a.spanFlags(f)
 	a.supersededFlag(f)
+	adjusted := adjustedFlag(f, "-to")
 	return func(ctx context.Context, c *client.Client) (*grid, error) {
 		var r protocol.Result
-		err := c.Period(ctx, &protocol.Period{View: a.view, Subjects: a.subjects, Range: a.span}, &r)
+		err := c.Period(ctx, &protocol.Period{View: a.view, Subjects: a.subjects, Range: a.span, Adjusted: *adjusted}, &r)
 		return resultGrid(&r), err
 	}
 }
@@ -240,11 +246,12 @@ func askRecent(f *pflag.FlagSet, a *asked) asker {
 	a.viewFlags(f)
 	a.subjectFlag(f)
 	a.supersededFlag(f)
+	adjusted := adjustedFlag(f, "the last of -periods")
 	limit := f.Int("limit", protocol.DefaultRecentLimit, "maximum `number` of reports of each subject, -1 = all; with -superseded every declaration counts")
 	var periods []string
 	listVar(f, &periods, "periods", "period `ends` (20231231, 2023Q4, 2023), comma separated")
 	return func(ctx context.Context, c *client.Client) (*grid, error) {
-		q := protocol.Recent{View: a.view, Subjects: a.subjects, Limit: *limit}
+		q := protocol.Recent{View: a.view, Subjects: a.subjects, Limit: *limit, Adjusted: *adjusted}
 		var bounds []dates.Bound
 		for _, p := range periods {
 			day, err := times.Date(p)

@@ -100,7 +100,8 @@ func atWeight(err error, q *protocol.Returns) error {
 func returnsFlags(f *pflag.FlagSet, q *protocol.Returns) {
 	f.Lookup("limit").Usage = "holdings at each date; -1 = up to 10,000"
 	f.Lookup("at").Usage = "the `dates` at which to rebalance: a range such as 2016-03..2017-02, or a comma separated list (required)"
-	f.StringVar(&q.Price, "price", "", "the `indicator` with prices, adjusted for splits and dividends, such as px.adj_close (required)")
+	f.StringVar(&q.Price, "price", "", "the `indicator` or formula with prices, such as px.close (required); "+
+		"the splits of its table adjust it, but dividends count only if it includes them")
 	f.StringVar(&q.Benchmark, "benchmark", "", "compare with this `subject`, whose prices are in the same indicator")
 	f.StringVar(&q.Weight, "weight", "", "hold each subject in proportion to this `expression` (default: equal weights)")
 	f.IntVar(&q.Quantiles, "quantiles", 0, "divide the matches into this `number` of quantiles by the first sort key (default 5)")
@@ -193,6 +194,9 @@ func printPerformance(w io.Writer, p *protocol.Performance) error {
 			fmt.Fprintln(w)
 			err = figuresGrid(part, true).printTable(w)
 		}
+	}
+	if err == nil {
+		fmt.Fprint(w, "\nDividends count only if the price includes them.\n")
 	}
 	if err == nil && p.Holdings.Rows() > 0 {
 		fmt.Fprint(w, "\nHoldings that lacked a price:\n")

@@ -43,7 +43,7 @@ snapshto
 \watch
 \explain 33:300001
 \spark 33:300001
-\spark none profit
+\spark -adjusted none profit
 \timing perhaps
 \quit now
 \

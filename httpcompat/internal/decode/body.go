@@ -28,6 +28,7 @@ type body struct {
 	where                      string    // a condition
 	notices                    bool      // they are requested
 	superseded                 bool      // every declaration is shown
+	adjusted                   bool      // for splits
 	usual                      bool      // the query names no indicators, and asks for the usual ones
 }
 

@@ -59,11 +59,13 @@ var (
 	})
 	periodFields = union(viewFields, subjectFields, spanFields, fieldSet{
 		"superseded": func(b *body, r *reader) { b.superseded = r.OptionalBool() },
+		"adjusted":   func(b *body, r *reader) { b.adjusted = r.OptionalBool() },
 	})
 	recentFields = union(viewFields, subjectFields, fieldSet{
 		"periods":    func(b *body, r *reader) { b.periods = r.List(b.periods) },
 		"limit":      rankingFields["limit"],
 		"superseded": periodFields["superseded"],
+		"adjusted":   periodFields["adjusted"],
 	})
 	selectSnapshotFields = union(viewFields, selectionField, rankingFields, timeFields, spanFields, analysisFields)
 	selectPeriodFields   = union(viewFields, selectionField, rankingFields, spanFields, analysisFields)
@@ -113,7 +115,7 @@ func (b *body) fillUsual(v *protocol.View) {
 }
 
 func (b *body) period(q *protocol.Period) (err error) {
-	*q = protocol.Period{Range: protocol.Range{From: b.from, To: b.to}}
+	*q = protocol.Period{Range: protocol.Range{From: b.from, To: b.to}, Adjusted: b.adjusted}
 	if err = b.fillView(&q.View, withReport); err != nil {
 		return err
 	}
@@ -127,7 +129,7 @@ func (b *body) period(q *protocol.Period) (err error) {
 
 // recent fills a recent query. Its period ends go into q.Periods[:0].
 func (b *body) recent(q *protocol.Recent) (err error) {
-	*q = protocol.Recent{Limit: int(b.limit), Periods: q.Periods[:0]}
+	*q = protocol.Recent{Limit: int(b.limit), Periods: q.Periods[:0], Adjusted: b.adjusted}
 	if err = b.fillView(&q.View, withReport); err != nil {
 		return err
 	}

@@ -36,7 +36,7 @@ func (r *run) addTradeNotices() {
 		key := slices.Min(slices.Collect(maps.Keys(r.jumps)))
 		jump := r.jumps[key]
 		r.setNotice(protocol.NoticeUnadjustedPrice, len(r.jumps), "the price of %s moves as at a split, such as that of %q from %.6g to %.6g on %s; "+
-			"unless the move is real, set price to an indicator that is adjusted for splits",
+			"unless the move is real, set price to an indicator that is adjusted for splits, or store the ratios (docs/guides/markets.md#splits)",
 			subjectsText(len(r.jumps)), key, jump[0].price, jump[1].price, dayText(jump[1].day))
 	}
 	if len(r.zeros) > 0 {

@@ -149,7 +149,7 @@ func trades(q *protocol.Returns) string {
 	if q.ZeroIsLoss {
 		text += "; a last price of 0 is a total loss"
 	}
-	return text
+	return text + "; dividends count only if the price includes them"
 }
 
 // headline shows the statistics of the portfolio, which is the first row of the summary.

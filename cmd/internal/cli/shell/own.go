@@ -41,7 +41,7 @@ func (oc *ownCommand) usage() string { return strings.TrimSpace(`\` + oc.name + 
 func ownCommands() []ownCommand {
 	return []ownCommand{
 		{"explain", "SUBJECT", "show why the last screen does or does not include the subject", 1, (*shell).explain},
-		{"spark", "SUBJECT INDICATOR [TABLE]", "draw the series of an indicator", 3, (*shell).spark},
+		{"spark", "SUBJECT INDICATOR [TABLE]", "draw the series of an indicator; -adjusted allows for splits", 3, (*shell).spark},
 		{"watch", "[SECONDS [TIMES]]", "repeat the last query until Ctrl-C, every 2 seconds", 2, (*shell).watch},
 		{"format", "[FORMAT]", "print results as " + strings.Join(Formats, ", "), 1, (*shell).setFormat},
 		{"numbers", "[STYLE]", "show the numbers of tables as " + strings.Join(NumberStyles, ", "), 1, (*shell).setNumbers},
@@ -228,10 +228,12 @@ func (s *shell) explain(ctx context.Context, args []string) error {
 // spark draws the series of an indicator of a subject: of the reports that have the type of the
 // newest, so that years and quarters are not mixed.
 func (s *shell) spark(ctx context.Context, args []string) error {
-	if len(args) < 2 {
+	const flag = "-adjusted"
+	adjusted := slices.Contains(args, flag)
+	if args = slices.DeleteFunc(args, func(arg string) bool { return arg == flag }); len(args) < 2 {
 		return command.UsageError(`a subject and an indicator are required: \spark SUBJECT INDICATOR`)
 	}
-	q := protocol.Period{Subjects: args[:1], View: protocol.View{IDs: args[1:2], With: protocol.WithSubjects | protocol.WithReports}}
+	q := protocol.Period{Subjects: args[:1], View: protocol.View{IDs: args[1:2], With: protocol.WithSubjects | protocol.WithReports}, Adjusted: adjusted}
 	if len(args) > 2 {
 		q.Table = args[2]
 	}
