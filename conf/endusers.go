@@ -1,5 +1,7 @@
 package conf
 
+import "time"
+
 // EndUsers is [endusers]: the limits of each end user in one process.
 type EndUsers struct {
 	RequestsPerSecond int
@@ -7,12 +9,19 @@ type EndUsers struct {
 	MaxRows           int
 	MaxWatches        int
 	MaxCursors        int
+
+	MaxConcurrentRequests int           // 0 = the default
+	MaxWait               time.Duration // likewise
 }
 
 func (e *EndUsers) keys() []Key {
 	return []Key{
 		{Name: "requests_per_second", Default: "20", Doc: "Requests per second, with bursts of five times as many. More get 429.",
 			setting: countSetting{&e.RequestsPerSecond, 1, 1_000_000}},
+		{Name: "max_concurrent_requests", Default: "2", Doc: "Requests that run at a time. Up to five times `requests_per_second` further " +
+			"requests wait, and more get 429. `0` means the default.", setting: countSetting{&e.MaxConcurrentRequests, 0, 1_000}},
+		{Name: "max_wait", Default: "10s", Doc: "A request that has waited this long for its turn gets 429. Keep it below the timeout of " +
+			"your proxy. `0` means the default.", setting: timeSetting{&e.MaxWait, "s", 0, time.Hour}},
 		{Name: "rows_per_minute", Default: "30000", Doc: "Rows of responses and of the first pages of watches. After more, requests get 429.",
 			setting: countSetting{&e.RowsPerMinute, 1, 1_000_000_000}},
 		{Name: "max_rows", Default: "1000", Doc: "Maximum number of rows of a page, and of subjects in a list.",

@@ -11,6 +11,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/internal/cluster/breaker"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -32,12 +33,15 @@ type exchange struct {
 
 // exchangeState is the progress of the current request.
 type exchangeState struct {
-	admitted bool
-	missed   bool      // the reply cache has no response to the request
-	screen   *response // written after screens had no response; it is cached once it is compressed
-	unjudged bool      // the breaker of the endpoint waits for the outcome
-	epoch    uint32    // of that breaker
-	excused  bool      // the error is overload, a deadline or a missing shard
+	authorized bool
+	ticket     *enduser.Ticket // in the queue of an end user; nil = none
+	admitted   bool
+	hit        screenHit // that findScreen has found
+	missed     bool      // the reply cache has no response to the request
+	screen     *response // written after screens had no response; it is cached once it is compressed
+	unjudged   bool      // the breaker of the endpoint waits for the outcome
+	epoch      uint32    // of that breaker
+	excused    bool      // the error is overload, a deadline or a missing shard
 }
 
 // progress is the result of an attempt to respond.
@@ -63,7 +67,7 @@ func (e *exchange) init(h *Handler) {
 // begin starts a request. It sets the headers that every response has, errors included.
 func (e *exchange) begin(from peer) {
 	r, header := &e.request, &from.http.Request.Header
-	r.peer, r.start = from, time.Now()
+	r.peer = from
 	r.id = e.h.ids.append(r.id[:0], header.PeekCanonical(headerRequestID))
 	r.trace = traceOf(header)
 	r.mark = e.h.options.Observe.Begin(r.trace)
@@ -71,7 +75,13 @@ func (e *exchange) begin(from peer) {
 	if origin := e.h.options.Browsers.allowedOrigin(header); origin != nil {
 		allowOrigin(e.writer.header(), origin)
 	}
-	if s := e.h.staleness(r.start); s.IsStale() {
+	e.startClock()
+}
+
+// startClock sets the time of the request, and reports in the response if the node is behind then.
+func (e *exchange) startClock() {
+	e.request.start = time.Now()
+	if s := e.h.staleness(e.request.start); s.IsStale() {
 		e.writer.header().SetCanonical(headerStale, strconv.AppendInt(nil, s.Since, 10))
 		e.writer.markDelayed(delayText(s))
 	}
@@ -122,20 +132,34 @@ func (e *exchange) findEndpoint() *endpoint {
 	return found
 }
 
-// admit applies the access check, the rate limit and the circuit breaker, once for each request. If
-// it returns false, the response is written. It waits only if access.isSlow.
-func (e *exchange) admit() bool {
-	if e.admitted {
+// authorize applies the access check and the limits of an end user, once for each request. If it
+// returns false, the response is written. It waits only if access.isSlow.
+func (e *exchange) authorize() bool {
+	if e.authorized {
 		return true
 	}
-	point := e.endpoint
-	if err := e.access.authorize(e.h.base, point.route); err != nil {
+	err := e.access.authorize(e.h.base, e.endpoint.route)
+	if err == nil {
+		err = e.joinQueue()
+	}
+	if err != nil {
 		if e.access.userName() == "" {
 			e.writer.header().Set(fasthttp.HeaderWWWAuthenticate, e.access.challenge())
 		}
 		e.fail(err)
 		return false
 	}
+	e.authorized = true
+	return true
+}
+
+// admit applies the rate limit and the circuit breaker to an authorized request, once. If it
+// returns false, the response is written.
+func (e *exchange) admit() bool {
+	if e.admitted {
+		return true
+	}
+	point := e.endpoint
 	if retryAfter, ok := point.limiter.allow(); !ok {
 		e.writer.header().Set(fasthttp.HeaderRetryAfter, retryAfter)
 		e.writer.writeError(point.envelope.ofLimits(), fasthttp.StatusTooManyRequests, "Too Many Requests - Rate limit exceeded")
@@ -157,15 +181,22 @@ func (e *exchange) admit() bool {
 // the Querier of a place, and when a node decodes it for a gateway.
 func (e *exchange) unchecked() bool { return e.access.permitsAll(e.endpoint.op) }
 
-// repeatScreen looks for an admitted screen in the cache, once for each request. If it returns
-// true, the response is written. It does not wait.
+// findScreen reports whether the cache has an authorized screen. It looks only once.
+func (e *exchange) findScreen() bool {
+	if !e.hit.found && !e.missed && e.screens.covers(&e.request) {
+		e.hit = e.screens.find(e.endpoint.kind, &e.request)
+		e.missed = !e.hit.found
+	}
+	return e.hit.found
+}
+
+// repeatScreen serves an admitted screen from the cache. If it returns true, the response is
+// written. It does not wait.
 func (e *exchange) repeatScreen() bool {
-	if e.missed || !e.screens.covers(&e.request) {
+	if !e.findScreen() {
 		return false
 	}
-	if e.missed = !e.screens.respond(e.endpoint.kind, &e.request, &e.writer); e.missed {
-		return false
-	}
+	e.hit.respond(&e.request, &e.writer)
 	e.tellBreaker(e.judge())
 	return true
 }
@@ -308,6 +339,9 @@ func (e *exchange) judge() breaker.Outcome {
 	case metric.ServerError:
 		return breaker.Failure
 	case metric.Unavailable:
+		if e.access.endUser != nil && e.endpoint.op == protocol.OpWatch { // a gateway may have waited for the user's own slow watches
+			return breaker.Nothing
+		}
 		if slices.ContainsFunc(e.h.backend.Ready(e.h.base), func(c Check) bool { return c.Err != nil && !c.Minor }) {
 			return breaker.Nothing
 		}
@@ -318,6 +352,7 @@ func (e *exchange) judge() breaker.Outcome {
 
 // complete hands the response to the server, counts and logs it, and clears the exchange.
 func (e *exchange) complete() {
+	e.ticket.Release()
 	e.writer.flush()
 	timings := &e.h.nowhere
 	if e.endpoint != nil {

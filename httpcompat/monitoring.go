@@ -3,18 +3,33 @@ package httpcompat
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/internal/telemetry/metric"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// serveMetrics is GET /metrics: requests, figures of the backend, and the process.
-func serveMetrics(r *request) (response, error) {
+// processStats returns the figures of the backend, and those of the end users of this process.
+func processStats(r *request) (Stats, error) {
 	ctx, cancel := r.readContext()
 	defer cancel()
 	s, err := r.backend.Stats(ctx)
+	if users := r.env.options.EndUsers; err == nil && users != nil {
+		prefix := ""
+		if r.backend.Health().Gateway {
+			prefix = metric.OfGateway
+		}
+		s.Figures = slices.Concat(s.Figures, enduser.Stats(users, prefix))
+	}
+	return s, err
+}
+
+// serveMetrics is GET /metrics: requests, figures of the backend, and the process.
+func serveMetrics(r *request) (response, error) {
+	s, err := processStats(r)
 	if err != nil {
 		return response{}, err
 	}
@@ -33,9 +48,7 @@ func serveMetrics(r *request) (response, error) {
 
 // serveStats is GET /stats.
 func serveStats(r *request) (response, error) {
-	ctx, cancel := r.readContext()
-	defer cancel()
-	s, err := r.backend.Stats(ctx)
+	s, err := processStats(r)
 	if err != nil {
 		return response{}, err
 	}

@@ -47,7 +47,10 @@ func (l *looping) schedule(t *task) progress {
 	if !t.x.identify() {
 		return responded
 	}
-	if !t.x.access.isSlow() {
+	if !t.x.access.isSlow() && !t.x.authorize() {
+		return responded
+	}
+	if t.x.authorized && !t.x.ticket.MustWait() {
 		if !t.x.admit() || t.x.repeatScreen() {
 			return responded
 		}

@@ -93,7 +93,7 @@ func (r *request) timeLeft() time.Duration {
 
 // origin says who waits for a read. A stream outlives the request, so its client is its connection.
 func (r *request) origin(worker *admission.Pool, client interface{ Gone() bool }) running.Origin {
-	return running.Origin{User: r.backend.userName(), Client: r.http.RemoteAddr(), Worker: worker, Peer: client}
+	return running.Origin{User: r.backend.userName(), EndUser: r.backend.endUser != nil, Client: r.http.RemoteAddr(), Worker: worker, Peer: client}
 }
 
 // fetch executes a read, by page if the body has a cursor. It returns a response with the applied

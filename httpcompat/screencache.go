@@ -41,29 +41,37 @@ func (s *screenCache) covers(r *request) bool {
 	return s.replies != nil && r.route.op == protocol.OpScreen && len(r.body()) <= maxLoopBody
 }
 
-// respond writes the cached response to an admitted request, if there is one.
-func (s *screenCache) respond(kind byte, r *request, w *responseWriter) bool {
+// screenHit is the result of a lookup, which is valid until the next lookup.
+type screenHit struct {
+	entry   []byte
+	applied uint64
+	found   bool
+}
+
+// find looks for the response to an authorized request.
+func (s *screenCache) find(kind byte, r *request) (hit screenHit) {
 	h := &r.http.Request.Header
 	s.key = r.backend.appendPermissions(s.key[:0])
 	s.key = appendCounted(s.key, h.RequestURI(), h.PeekCanonical(headerAcceptEncoding), h.PeekCanonical(headerIfNoneMatch), r.body())
 	s.key = appendCounted(s.key, h.PeekAll(fasthttp.HeaderAccept)...)
-	entry, applied, ok := s.replies.FindScreen(kind, s.key)
-	if !ok {
-		return false
-	}
-	c := decodeCachedScreen(entry)
+	hit.entry, hit.applied, hit.found = s.replies.FindScreen(kind, s.key)
+	return hit
+}
+
+// respond writes the response that was found.
+func (s *screenHit) respond(r *request, w *responseWriter) {
+	c := decodeCachedScreen(s.entry)
 	w.varyByAccept()
-	w.writeHeaders(&response{status: c.status, truncated: c.truncated, etag: c.etag, applied: protocol.Some(applied)}, formJSON)
+	w.writeHeaders(&response{status: c.status, truncated: c.truncated, etag: c.etag, applied: protocol.Some(s.applied)}, formJSON)
 	w.writeEncoding(c.encoding)
 	w.markDelayed(c.delay)
 	w.out = append(w.out[:0], c.body...)
 	if user := r.backend.endUser; user != nil {
 		user.CountRows(c.rows)
 	}
-	return true
 }
 
-// keep caches a written response that respond has not found.
+// keep caches a written response that the cache lacked.
 func (s *screenCache) keep(kind byte, res *response, w *responseWriter) {
 	if strings.HasPrefix(w.delay, protocol.NoticeNodeBehind) {
 		return // the node has recovered since the request began

@@ -6,6 +6,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -53,6 +54,7 @@ func (j *job) origin() running.Origin {
 			from.User = string(j.h.User)
 		}
 	}
+	from.EndUser = enduser.IsName(from.User)
 	return from
 }
 

@@ -38,7 +38,8 @@ func OpenEndUsers(r *Running) (*enduser.Authority, error) {
 	if file == "" {
 		return nil, nil
 	}
-	limits := enduser.Limits{RequestsPerSecond: c.RequestsPerSecond, RowsPerMinute: c.RowsPerMinute, Rows: c.MaxRows, Watches: c.MaxWatches, Cursors: c.MaxCursors}
+	limits := enduser.Limits{RequestsPerSecond: c.RequestsPerSecond, RowsPerMinute: c.RowsPerMinute, Rows: c.MaxRows, Watches: c.MaxWatches, Cursors: c.MaxCursors,
+		ConcurrentRequests: c.MaxConcurrentRequests, Wait: c.MaxWait}
 	a, err := enduser.Open(file, limits, r.Logger)
 	if err != nil {
 		return nil, err

@@ -24,11 +24,13 @@ import (
 type Origin struct {
 	User   string
 	Client net.Addr
+	// EndUser limits the queries of User to a share of the processors (shares.go).
+	EndUser bool
 	// Worker is the pool on whose goroutine the query runs; nil = it has one of its own.
 	Worker *admission.Pool
 	// Peer is polled from another goroutine, until End returns.
 	Peer interface{ Gone() bool }
-	// OnLong is called when the query becomes long.
+	// OnLong is called when the query becomes long, and before a short query waits for its share.
 	OnLong func()
 }
 
@@ -53,6 +55,8 @@ type Query struct {
 	costly    bool
 	idle      bool       // within Idle
 	long      *longQuery // nil while it is short
+	share     *share     // of its end user; nil until it needs one
+	hasShare  bool       // it has a processor of that share
 
 	uses     [useCount]int64 // bytes
 	reserved atomic.Int64    // of the scheduler's memory

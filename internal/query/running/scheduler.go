@@ -36,6 +36,7 @@ type Scheduler struct {
 	canceled  atomic.Uint64 // long queries
 	vacated   atomic.Int64  // queries that have left their workers
 	rejected  atomic.Uint64
+	shares    shares
 
 	mu        sync.Mutex
 	long      []*Query     // oldest first
@@ -44,7 +45,9 @@ type Scheduler struct {
 }
 
 // NewScheduler returns a scheduler without queries.
-func NewScheduler(o Options) *Scheduler { return &Scheduler{o: o, born: time.Now()} }
+func NewScheduler(o Options) *Scheduler {
+	return &Scheduler{o: o, born: time.Now(), shares: shares{processors: max(o.Processors/2, 1), byUser: map[string]*share{}}}
+}
 
 // admit makes a query long, unless there are too many.
 func (s *Scheduler) admit(q *Query) bool {
@@ -101,6 +104,7 @@ func (q *Query) describe() protocol.LongQuery {
 }
 
 func (s *Scheduler) release(q *Query) {
+	q.leaveShare()
 	if bytes := q.reserved.Swap(0); bytes > 0 {
 		s.reserved.Add(-bytes)
 	}

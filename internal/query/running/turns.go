@@ -72,7 +72,8 @@ func (q *Query) check() error {
 	}
 	s, ran := q.scheduler, q.ran()
 	switch l := q.long; {
-	case l != nil && ran < l.until:
+	case l == nil && ran >= shareAfter && q.awaitShare() != nil:
+	case l != nil && ran < l.until && q.tryShare():
 		if ran-l.yielded >= yieldEvery && !maxprocs.Raised() {
 			l.yielded = ran
 			runtime.Gosched()
@@ -94,6 +95,12 @@ func (q *Query) awaitTurn() error {
 	maxprocs.Need()
 	s.mu.Lock()
 	s.endTurn(l)
+	s.mu.Unlock()
+	q.yieldShare()
+	if err := q.awaitShare(); err != nil {
+		return err
+	}
+	s.mu.Lock()
 	s.queue = append(s.queue, l)
 	s.startTurns()
 	s.mu.Unlock()
@@ -135,6 +142,7 @@ func (q *Query) Idle(wait func()) {
 		wait()
 		return
 	}
+	q.yieldShare()
 	q.idle = true
 	defer func() { q.idle = false }()
 	s, l, began := q.scheduler, q.long, time.Now()

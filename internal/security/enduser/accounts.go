@@ -1,24 +1,40 @@
 package enduser
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/golang-lru/simplelru"
 	"golang.org/x/time/rate"
 )
 
-// Limits apply to each end user in one process. All must be positive.
+// Limits apply to each end user in one process. Those without a default must be positive.
 type Limits struct {
 	RequestsPerSecond int
 	RowsPerMinute     int // of responses, and of the first pages of watches
 	Rows              int // of a page, and subjects of a list
 	Watches           int
 	Cursors           int
+	// ConcurrentRequests run at a time, and a burst of further requests may wait; 0 = 2.
+	ConcurrentRequests int
+	// Wait is how long a request may wait for earlier requests; 0 = 10 s.
+	Wait time.Duration
 }
 
+func (l Limits) burst() int { return burstSeconds * l.RequestsPerSecond }
+
+// IsName reports whether a name, such as the user for whom a gateway asks, is that of an end user.
+func IsName(name string) bool { return strings.HasPrefix(name, namePrefix) }
+
 const (
+	defaultConcurrentRequests = 2
+	// defaultWait is below the timeouts of proxies, which would take the server out of service for
+	// all users.
+	defaultWait = 10 * time.Second
 	// burstSeconds is how many seconds' worth of requests may arrive at once.
 	burstSeconds = 5
 	// maxAccounts bounds the memory of the rates. The least recently active user starts afresh.
@@ -38,21 +54,26 @@ func (l *LimitError) Error() string {
 
 // accounts tracks what each user has used.
 type accounts struct {
-	limits Limits
+	limits   Limits
+	rejected [limitKinds]atomic.Uint64
+	waited   atomic.Int64 // in queues, in nanoseconds
 
 	mu      sync.Mutex
 	rates   *simplelru.LRU       // *rates by name
 	streams map[string][]*Stream // only users with open streams, each of which holds a connection
+	queues  map[string]queue     // only users with requests in progress, likewise
 }
 
 type rates struct{ requests, rows *rate.Limiter }
 
 func newAccounts(limits Limits) (*accounts, error) {
-	if min(limits.RequestsPerSecond, limits.RowsPerMinute, limits.Rows, limits.Watches, limits.Cursors) < 1 {
+	limits.ConcurrentRequests = cmp.Or(limits.ConcurrentRequests, defaultConcurrentRequests)
+	limits.Wait = cmp.Or(limits.Wait, defaultWait)
+	if limits.Wait < 0 || min(limits.RequestsPerSecond, limits.RowsPerMinute, limits.Rows, limits.Watches, limits.Cursors, limits.ConcurrentRequests) < 1 {
 		return nil, fmt.Errorf("the limits of end users must be positive: %+v", limits)
 	}
 	recent, err := simplelru.NewLRU(maxAccounts, nil)
-	return &accounts{limits: limits, rates: recent, streams: map[string][]*Stream{}}, err
+	return &accounts{limits: limits, rates: recent, streams: map[string][]*Stream{}, queues: map[string]queue{}}, err
 }
 
 func (a *accounts) ratesOf(name string) *rates {
@@ -62,7 +83,7 @@ func (a *accounts) ratesOf(name string) *rates {
 		return known.(*rates)
 	}
 	r := &rates{
-		requests: rate.NewLimiter(rate.Limit(a.limits.RequestsPerSecond), burstSeconds*a.limits.RequestsPerSecond),
+		requests: rate.NewLimiter(rate.Limit(a.limits.RequestsPerSecond), a.limits.burst()),
 		rows:     rate.NewLimiter(rate.Limit(float64(a.limits.RowsPerMinute)/time.Minute.Seconds()), a.limits.RowsPerMinute),
 	}
 	a.rates.Add(name, r)
@@ -71,12 +92,21 @@ func (a *accounts) ratesOf(name string) *rates {
 
 // Admit counts a request, or returns a *LimitError.
 func (u *User) Admit() error {
-	r := u.authority.accounts.ratesOf(u.name)
-	if lacking := 1 - r.rows.Tokens(); lacking > 0 {
-		return &LimitError{u.Limits().RowsPerMinute, "rows per minute", time.Duration(lacking / float64(r.rows.Limit()) * float64(time.Second))}
+	a := u.authority.accounts
+	r := a.ratesOf(u.name)
+	if err := a.checkRows(r); err != nil {
+		return err
 	}
 	if !r.requests.Allow() {
-		return &LimitError{u.Limits().RequestsPerSecond, "requests per second", time.Second}
+		return a.reject(requestLimit, a.limits.RequestsPerSecond, time.Second)
+	}
+	return nil
+}
+
+// checkRows returns a *LimitError if a user has no rows left.
+func (a *accounts) checkRows(r *rates) error {
+	if lacking := 1 - r.rows.Tokens(); lacking > 0 {
+		return a.reject(rowLimit, a.limits.RowsPerMinute, time.Duration(lacking/float64(r.rows.Limit())*float64(time.Second)))
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func (u *User) OpenStream(watches int, hungUp func() bool, ended func()) (*Strea
 		}
 	}
 	if watchesOf(open)+watches > a.limits.Watches {
-		return nil, &LimitError{a.limits.Watches, "watches", time.Second}
+		return nil, a.reject(watchLimit, a.limits.Watches, time.Second)
 	}
 	s := &Stream{user: u, watches: watches, hungUp: hungUp}
 	s.ctx, s.end = context.WithCancelCause(u.secret.listed)

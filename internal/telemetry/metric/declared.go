@@ -158,6 +158,14 @@ var declared = []Metric{
 	{Stat: "watch_coalesced", Name: "watch_coalesced_total", Kind: Counter, Sum: true, Help: "Events that combined several changes " +
 		"for a slow watcher."},
 
+	// end users
+	{Stat: "end_user_requests_running", Help: "Requests of end users that run. Only a process that accepts their tokens has the metrics of end users."},
+	{Stat: "end_user_requests_waiting", Help: "Requests of end users that wait for earlier requests of the same user."},
+	{Stat: "end_user_wait_seconds", Name: "end_user_wait_seconds_total", Kind: Counter, Help: "Time that requests of end users have " +
+		"waited for earlier requests of the same user. Request durations exclude it."},
+	{Stat: "end_user_rejections_*", Name: "end_user_rejections_total", Label: "limit", Kind: Counter, Help: "Requests of end users that " +
+		"got 429, by limit: requests, rows, watches, queue or wait."},
+
 	// caches
 	{Stat: "cache_hit_rate", Hidden: true, Help: "Percentage of queries that read nothing from disk."},
 	{Stat: "cache_hits", Name: "queries_total", Label: "read", Value: "memory", Kind: Counter, Sum: true,
