@@ -53,6 +53,7 @@ type relay struct {
 	// Guarded by upstream.mu.
 	stream          *transport.Stream // nil = it is being opened
 	close           func()            // ends the stream, or the wait for it
+	endUser         string            // for whom the node evaluates the stream
 	queued, stopped bool
 }
 
@@ -68,30 +69,53 @@ func (u *upstream) Follow(f *watch.Feed) {
 // reopen starts a watch on the nodes at the index that the feed needs; r.mu is held.
 func (r *relay) reopen() {
 	ctx, cancel := context.WithCancel(context.Background())
-	r.stream, r.close = nil, cancel
+	endUser := r.feed.EndUser()
+	r.stream, r.close, r.endUser = nil, cancel, endUser
 	r.feed.Go(func() error {
 		defer cancel()
 		nodes, err := r.link.get()
 		if err != nil {
 			return watchError(err)
 		}
-		how := transport.CallOptions{MinIndex: r.feed.MinIndex()}
+		how := transport.CallOptions{MinIndex: r.feed.MinIndex(), User: endUser}
 		if how.MinIndex > 0 {
 			how.Flags = protocol.FlagAtLeast
 		}
 		s, err := nodes.Watch(ctx, protocol.NewWatch(r.feed.Query()), how)
-		if err != nil {
+		switch {
+		case err == nil:
+			r.attach(ctx, s)
+		case ctx.Err() == nil: // otherwise the relay has stopped, or opens another stream
 			return watchError(err)
 		}
-		r.mu.Lock()
-		if r.stream, r.close = s, s.Close; r.stopped {
-			s.Close()
-		}
-		r.mu.Unlock()
-		s.Notify(r.enqueue)
-		r.enqueue()
 		return nil
 	})
+}
+
+// attach follows a new stream, unless the wait for it was canceled.
+func (r *relay) attach(wait context.Context, s *transport.Stream) {
+	r.mu.Lock()
+	if wait.Err() != nil {
+		r.mu.Unlock()
+		s.Close()
+		return
+	}
+	r.stream, r.close = s, s.Close
+	r.mu.Unlock()
+	s.Notify(r.enqueue)
+	r.enqueue()
+}
+
+// Share implements watch.Follower. The watch restarts without its end user, so that the other
+// watchers do not wait in that user's queue on the node. Only publish may close an open stream.
+func (r *relay) Share() {
+	r.mu.Lock()
+	if r.stream == nil {
+		r.close()
+		r.reopen()
+	}
+	r.mu.Unlock()
+	r.enqueue()
 }
 
 func watchError(err error) error {
@@ -173,7 +197,7 @@ func (r *relay) publish(round *watch.Round) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !r.stopped && r.feed.Behind() {
+	if !r.stopped && (r.feed.Behind() || r.endUser != r.feed.EndUser()) {
 		s.Close()
 		r.reopen()
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
 	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
@@ -82,7 +83,7 @@ func (e *eventStream) response(r *request) response {
 
 // resume opens the watches, which come from access.newWatch. lastID is the id of the last event
 // that the client has, or "". resume returns the index in that id.
-func (e *eventStream) resume(b Backend, minIndex uint64, lastID string) (resumed uint64, err error) {
+func (e *eventStream) resume(r *request, minIndex uint64, lastID string) (resumed uint64, err error) {
 	defer func() {
 		if err != nil {
 			_ = e.Close() // returns nil
@@ -95,7 +96,13 @@ func (e *eventStream) resume(b Backend, minIndex uint64, lastID string) (resumed
 	limit := cmp.Or(e.env.options.QueryTimeout, watchOpenTimeout)
 	ctx, cancel := context.WithTimeout(e.env.streams, limit)
 	defer cancel()
-	switch err = e.open(ctx, b, minIndex, resumed); {
+	var from running.Origin
+	if e.endUser != nil { // a client that has gone must not keep the user's next requests waiting
+		from.Peer = &r.peer
+	}
+	opening := running.Begin(ctx, from)
+	defer opening.End()
+	switch err = opening.Cause(e.open(opening.Context, r.backend.privileged(), minIndex, resumed)); {
 	case err == nil:
 		return resumed, nil
 	case errors.Is(err, context.DeadlineExceeded):
@@ -129,6 +136,9 @@ func (e *eventStream) open(ctx context.Context, b Backend, minIndex, resumed uin
 	hub := backend.Watches()
 	var opening sync.WaitGroup
 	for _, w := range e.watches {
+		if e.endUser != nil {
+			w.request.EndUser = e.endUser.Name()
+		}
 		if w.request.Flags, w.request.MinIndex, w.request.Notify = flags, minIndex, e.signal; w.err == nil {
 			opening.Go(func() { w.watcher, w.first, w.err = hub.Open(ctx, w.request) })
 		}

@@ -79,7 +79,7 @@ func serveWatches(r *request) (response, error) {
 			return response{}, err
 		}
 	}
-	if _, err := events.resume(r.backend.privileged(), body.MinIndex, r.header(fasthttp.HeaderLastEventID)); err != nil {
+	if _, err := events.resume(r, body.MinIndex, r.header(fasthttp.HeaderLastEventID)); err != nil {
 		return response{}, err
 	}
 	events.collect()
@@ -104,7 +104,7 @@ func openWatch(r *request, events *eventStream) (applied uint64, err error) {
 		return 0, err
 	}
 	lastID := r.header(fasthttp.HeaderLastEventID)
-	resumed, err := events.resume(r.backend.privileged(), minIndex, lastID)
+	resumed, err := events.resume(r, minIndex, lastID)
 	if err != nil {
 		return 0, explainDefaultIDs(&r.decoder, err)
 	}

@@ -32,6 +32,7 @@ func (m modelSource) Await(_ context.Context, _ protocol.Flags, minIndex uint64)
 type follower context.CancelFunc
 
 func (follower) CatchUp(*watch.Round) {}
+func (follower) Share()               {}
 func (f follower) Stop()              { f() }
 
 func (m modelSource) Follow(f *watch.Feed) {

@@ -11,6 +11,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/net/netloop"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/internal/security/auth"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -127,7 +128,7 @@ func (l *Listener) open(ctx context.Context, s *sender, st *stream, o *opening) 
 		}
 	}()
 	w, first, err := l.o.Watches.Open(ctx, watch.Request{Watch: &o.watch, Flags: o.h.Flags, MinIndex: o.h.MinIndex,
-		Mark: func() { s.mark(st) }, Notify: s.wake})
+		EndUser: endUserOf(s.c, &o.h), Mark: func() { s.mark(st) }, Notify: s.wake})
 	if cause := s.endOf(st); cause != nil {
 		err = cause
 	}
@@ -145,6 +146,15 @@ func (l *Listener) open(ctx context.Context, s *sender, st *stream, o *opening) 
 	if err == nil {
 		s.start(st, w, first.Index)
 	}
+}
+
+// endUserOf returns the end user for whom a gateway watches, or "". Where there are users, only a
+// peer can speak for another user.
+func endUserOf(c *Conn, h *protocol.RequestHeader) string {
+	if u, ok := c.Identity().(*auth.User); ok && u.Roles&protocol.RolePeer == 0 || !enduser.IsName(string(h.User)) {
+		return ""
+	}
+	return string(h.User)
 }
 
 // leaveInOrder queues frames after all that it has queued before. Conn.Leave would let a large

@@ -37,11 +37,12 @@ func (c *conn) abortAbandoned(now time.Time) {
 
 // mayTakeLong reports whether the time of an operation depends on the request more than on the
 // node. Such a read is hedged, but not started again after Timeouts.Try, and being late does not
-// count against the node: slow screens would open the breaker for small ones.
+// count against the node: slow screens would open the breaker for small ones. A watch has no hedge,
+// so subscribe does start it again.
 func mayTakeLong(op protocol.Op) bool {
 	switch op {
 	case protocol.OpPrepare, protocol.OpScreen, protocol.OpExecuteScreen, protocol.OpExplain, protocol.OpGroups, protocol.OpBacktest, protocol.OpReturns,
-		protocol.OpPage, protocol.OpPanel:
+		protocol.OpPage, protocol.OpPanel, protocol.OpWatch:
 		return true
 	}
 	return false

@@ -204,7 +204,7 @@ func outcomeOf(call *call, fault *Error, waited time.Duration) outcome {
 		}
 		return outcomeOfCode(refused.Code, plain)
 	case fault.Stage <= StagePool, errors.Is(fault.Err, ErrClosed), errors.Is(fault.Err, protocol.ErrTooLarge),
-		errors.Is(fault.Err, errSilent):
+		errors.Is(fault.Err, errSilent), errors.Is(fault.Err, errSlowTry) && mayTakeLong(call.op):
 		return nothing
 	case errors.Is(fault.Err, ErrConnLost):
 		return nothing // the keeper of the connection counts it once

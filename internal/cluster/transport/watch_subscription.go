@@ -67,7 +67,8 @@ func (s *subscription) start(ctx context.Context, call *call, past *history) *Er
 	if h.Deadline, _ = call.remaining(time.Now()); index > 0 {
 		h.Flags |= protocol.FlagAtLeast
 	}
-	if call.user != "" && s.conn.audits && len(call.user) <= protocol.MaxUser {
+	// A node schedules watches by end user even if only the gateway has users.
+	if call.user != "" && (s.conn.audits || s.conn.features&protocol.FeatureSetOf(protocol.FeatureEndUsers) != 0) && len(call.user) <= protocol.MaxUser {
 		h.Flags, h.User = h.Flags|protocol.FlagUser, []byte(call.user)
 	}
 	if s.stream.needs&^s.conn.features != 0 {

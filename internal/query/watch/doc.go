@@ -19,5 +19,8 @@
 // The hub does not check permissions. A result does not depend on the user, so each front checks a
 // request before it calls Open, and ends the watch when its user is revoked.
 //
+// A feed that only one end user has watched belongs to that user, and is evaluated in turn with the
+// user's other feeds (queue.go). A gateway names the user to its node.
+//
 // Locks are taken in this order: hub, source, plan, feed.
 package watch

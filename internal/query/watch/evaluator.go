@@ -46,8 +46,7 @@ type Evaluator struct {
 	plans   map[*plan]*planState
 	index   uint64      // up to which changes have been taken
 	due     []*followed // dirty, and in no job
-	queues  [2][]*job   // of first pages, and of later ones; they take turns
-	turn    int
+	queue   fairQueue
 	runners int
 	looping bool
 }
@@ -63,6 +62,8 @@ type followed struct {
 	*Feed
 	e     *Evaluator
 	state *planState
+	owner *owner // nil = it belongs to no end user
+	brief bool   // its last job took less than workerSlice
 	dirty bool
 	valid bool      // its own query has succeeded
 	job   *job      // that has it; nil = none
@@ -78,7 +79,8 @@ type followed struct {
 
 // NewEvaluator returns the source that runs queries on d, for one hub.
 func NewEvaluator(d Data, o EvaluatorOptions) *Evaluator {
-	return &Evaluator{data: d, o: o, epoch: time.Now(), woken: make(chan struct{}, 1), plans: map[*plan]*planState{}}
+	return &Evaluator{data: d, o: o, epoch: time.Now(), woken: make(chan struct{}, 1), plans: map[*plan]*planState{},
+		queue: fairQueue{owners: map[string]*owner{}}}
 }
 
 // Await implements Source. The first page is at least as new as a plain read would be.
@@ -111,6 +113,7 @@ func (e *Evaluator) Follow(f *Feed) {
 	w := &followed{Feed: f, e: e, state: e.plans[f.plan], dirty: true}
 	f.Followed(w)
 	w.state.feeds++
+	e.queue.adopt(w)
 	e.enqueue(firstPages, []*followed{w})
 	if !e.looping {
 		e.looping = true
@@ -133,6 +136,16 @@ func (f *followed) CatchUp(r *Round) {
 	}
 }
 
+func (f *followed) live() bool { return !f.ended.Load() }
+
+// Share implements Follower.
+func (f *followed) Share() {
+	f.e.mu.Lock()
+	defer f.e.mu.Unlock()
+	f.e.queue.disown(f)
+	f.e.addRunner(f.hub)
+}
+
 // Stop implements Follower.
 func (f *followed) Stop() {
 	e := f.e
@@ -141,6 +154,7 @@ func (f *followed) Stop() {
 	if f.job != nil {
 		f.job.abandon()
 	}
+	e.queue.disown(f)
 	if f.state.feeds--; f.state.feeds == 0 {
 		delete(e.plans, f.plan)
 		e.wake()
@@ -222,7 +236,12 @@ func (e *Evaluator) schedule() bool {
 	case <-e.woken: // this call serves it
 	default:
 	}
-	due, now, open := e.due, time.Now(), map[batchKey]*job{}
+	type group struct {
+		batchKey
+		class int
+	}
+	var jobs []*job
+	due, now, open := e.due, time.Now(), map[group]*job{}
 	e.due = nil
 	for _, f := range due {
 		if f.ended.Load() {
@@ -234,11 +253,17 @@ func (e *Evaluator) schedule() bool {
 			continue
 		}
 		key, ok := f.batchKey()
-		if j := open[key]; ok && j != nil && len(j.feeds) < maxBatch {
-			j.feeds, f.job = append(j.feeds, f), j
-		} else {
-			open[key] = e.enqueue(laterPages, []*followed{f})
+		g := group{key, f.owner.class()}
+		j := open[g]
+		if !ok || j == nil || len(j.feeds) >= maxBatch {
+			j = &job{kind: laterPages}
+			open[g], jobs = j, append(jobs, j)
 		}
+		j.feeds, f.job = append(j.feeds, f), j
+	}
+	for _, j := range jobs { // only a complete job shows whose it is
+		e.queue.push(j)
+		e.addRunner(j.feeds[0].hub)
 	}
 	return true
 }

@@ -31,10 +31,21 @@ type Feed struct {
 	err      error  // why the feed has ended; nil = it runs
 
 	stale *protocol.Staleness // of its pages; nil = they are current
+
+	endUser string      // who began it; immutable
+	shared  atomic.Bool // somebody else has joined
 }
 
 // Query returns the decoded query, which must not be changed.
 func (f *Feed) Query() protocol.Message { return f.query }
+
+// EndUser returns the end user to whom the feed belongs, or "" once anybody else has watched it.
+func (f *Feed) EndUser() string {
+	if f.shared.Load() {
+		return ""
+	}
+	return f.endUser
+}
 
 // Followed gives the feed its follower. Source.Follow calls it.
 func (f *Feed) Followed(by Follower) { f.follower = by }

@@ -29,6 +29,8 @@ type Follower interface {
 	// CatchUp is called before a heartbeat, and when the feed is behind. The follower confirms the
 	// newest index that it knows, and makes sure that the feed reaches its MinIndex.
 	CatchUp(r *Round)
+	// Share is called when the feed no longer belongs to an end user.
+	Share()
 	// Stop is called once, when the feed has ended.
 	Stop()
 }
@@ -47,6 +49,7 @@ type Request struct {
 	Watch    *protocol.Watch // not kept
 	Flags    protocol.Flags  // FlagAtLeast and FlagLinearizable apply to the first page
 	MinIndex uint64          // with FlagAtLeast
+	EndUser  string          // who watches; "" = the client is no end user
 	// Notify, if set, is called whenever Watcher.Ready is signalled. It must neither block nor call
 	// the watcher.
 	Notify func()
@@ -122,7 +125,7 @@ func (h *Hub) Open(ctx context.Context, r Request) (_ *Watcher, _ Update, err er
 	}
 	for retried := false; ; retried = true {
 		w := &Watcher{minIndex: index, notify: r.Notify, mark: r.Mark, ready: make(chan struct{}, 1)}
-		shared, err := h.join(w, query)
+		shared, err := h.join(w, query, r.EndUser)
 		if err != nil {
 			return nil, Update{}, err
 		}
@@ -144,7 +147,7 @@ func (h *Hub) Open(ctx context.Context, r Request) (_ *Watcher, _ Update, err er
 }
 
 // join adds a watcher to the feed of its query, and reports whether that feed was already running.
-func (h *Hub) join(w *Watcher, query protocol.Message) (shared bool, err error) {
+func (h *Hub) join(w *Watcher, query protocol.Message, endUser string) (shared bool, err error) {
 	key, common := keyOf(query), planKey(query)
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -152,10 +155,13 @@ func (h *Hub) join(w *Watcher, query protocol.Message) (shared bool, err error) 
 		return false, ErrClosed
 	}
 	if f := h.feeds[key]; f != nil {
-		f.add(w)
+		if f.add(w); endUser != f.endUser && f.EndUser() != "" {
+			f.shared.Store(true)
+			f.follower.Share()
+		}
 		return true, nil
 	}
-	f := &Feed{hub: h, key: key, query: query}
+	f := &Feed{hub: h, key: key, query: query, endUser: endUser}
 	if err := h.room(f.bytes()); err != nil {
 		return false, err
 	}

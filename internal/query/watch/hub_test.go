@@ -28,6 +28,7 @@ type obliging struct {
 	cancel context.CancelFunc
 }
 
+func (obliging) Share()             {}
 func (o obliging) CatchUp(r *Round) { o.Confirm(r, o.MinIndex()) }
 func (o obliging) Stop()            { o.cancel() }
 

@@ -17,13 +17,10 @@ type job struct {
 	feeds     []*followed
 	abandoned int // feeds that have ended
 	cancel    context.CancelFunc
+	kind      int
+	owner     *owner // nil = it serves several end users, or other clients
+	long      bool   // it counts in owner.long
 }
-
-// The queues of jobs.
-const (
-	firstPages = iota
-	laterPages
-)
 
 // workerSlice is for how long jobs follow each other on a worker, before requests get their turn.
 const workerSlice = 2 * time.Millisecond
@@ -31,24 +28,23 @@ const workerSlice = 2 * time.Millisecond
 // abandon cancels the query with the last of its feeds.
 func (j *job) abandon() {
 	if j.abandoned++; j.cancel != nil && j.abandoned >= len(j.feeds) &&
-		!slices.ContainsFunc(j.feeds, func(f *followed) bool { return !f.ended.Load() }) {
+		!slices.ContainsFunc(j.feeds, (*followed).live) {
 		j.cancel()
 	}
 }
 
 // enqueue queues a job; e.mu is held.
-func (e *Evaluator) enqueue(queue int, feeds []*followed) *job {
-	j := &job{feeds: feeds}
+func (e *Evaluator) enqueue(kind int, feeds []*followed) {
+	j := &job{feeds: feeds, kind: kind}
 	for _, f := range feeds {
 		f.job = j
 	}
-	e.queues[queue] = append(e.queues[queue], j)
+	e.queue.push(j)
 	e.addRunner(feeds[0].hub)
-	return j
 }
 
 func (e *Evaluator) addRunner(h *Hub) {
-	if e.runners < e.o.Parallel {
+	if e.runners < e.o.Parallel && !e.queue.ready.empty() {
 		e.runners++
 		h.spawn((&runner{Evaluator: e, hub: h}).run)
 	}
@@ -84,12 +80,13 @@ func (r *runner) run() {
 }
 
 // stepAside lets another runner go on, because the query of this one has become long.
-func (r *runner) stepAside() {
+func (r *runner) stepAside(j *job) {
 	r.round.Flush()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.retired {
 		r.runners, r.retired = r.runners-1, true
+		r.queue.markLong(j)
 		r.addRunner(r.hub)
 	}
 }
@@ -98,15 +95,9 @@ func (r *runner) stepAside() {
 func (r *runner) take(cancel context.CancelFunc) (*job, *impact.Scope) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for len(r.queues[firstPages])+len(r.queues[laterPages]) > 0 {
-		r.turn = (r.turn + 1) % len(r.queues)
-		queue := r.queues[r.turn]
-		if len(queue) == 0 {
-			continue
-		}
-		j := queue[0]
-		queue[0], r.queues[r.turn] = nil, queue[1:]
+	for j := r.queue.ready.pop(); j != nil; j = r.queue.ready.pop() {
 		if j.feeds = slices.DeleteFunc(j.feeds, func(f *followed) bool { return f.ended.Load() }); len(j.feeds) == 0 {
+			r.queue.done(j)
 			continue
 		}
 		if len(j.feeds) > 1 || j.feeds[0].state.scope == nil {
@@ -133,8 +124,14 @@ func (r *runner) runNext() {
 	if j == nil {
 		return
 	}
+	from := running.Origin{Worker: r.o.Workers, OnLong: func() { r.stepAside(j) }}
+	if j.owner != nil {
+		if from.User, from.EndUser = j.owner.name, true; !j.feeds[0].brief {
+			r.round.Flush() // the finished pages of others must not wait for this job
+		}
+	}
 	began := time.Now()
-	q := running.Begin(ctx, running.Origin{Worker: r.o.Workers, OnLong: r.stepAside})
+	q := running.Begin(ctx, from)
 	err := r.hub.guarded(func() error { return r.evaluate(q, j, scope) })
 	r.vacated = q.Vacated()
 	q.End()
@@ -146,8 +143,7 @@ func (r *runner) runNext() {
 	for i := 0; err != nil && !again && i < len(j.feeds); i++ {
 		j.feeds[i].End(err)
 	}
-	// A query rests for as long as it ran, so that it cannot occupy a worker.
-	r.finish(j, again, time.Now().Add(time.Since(began)))
+	r.finish(j, again, time.Since(began))
 }
 
 // evaluate runs the query of a job, and publishes its pages.
@@ -228,18 +224,29 @@ func (r *runner) split(j *job, err error) bool {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.release(j)
 	for part := range slices.Chunk(j.feeds, size) {
 		r.enqueue(laterPages, part)
 	}
 	return true
 }
 
-// finish releases the feeds of a job.
-func (r *runner) finish(j *job, again bool, rests time.Time) {
+// release lets the next job of the same end user run; r.mu is held.
+func (r *runner) release(j *job) {
+	if r.queue.done(j); r.retired {
+		r.addRunner(r.hub)
+	}
+}
+
+// finish releases the feeds of a job. A query rests for as long as it ran, so that it cannot occupy
+// a worker.
+func (r *runner) finish(j *job, again bool, took time.Duration) {
+	rests := time.Now().Add(took)
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.release(j)
 	for _, f := range j.feeds {
-		if !again {
+		if f.brief = took < workerSlice; !again {
 			f.delay.finish()
 		}
 		if f.dirty = f.dirty || again; f.dirty {
