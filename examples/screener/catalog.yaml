@@ -1,42 +1,138 @@
-# What a database does not say about its columns, and the screens that customers may run.
+# What a database does not say about its columns, the formulas, and the screens that customers may run.
 # Apply it as an admin, once the feeder has created the tables: kamaitachi catalog apply catalog.yaml
 tables:
   financial_statement:
     splits: stock_split.ratio
     indicators:
-      revenue: {kind: flow} # ttm adds up flows
-      net_income: {kind: flow}
-      shares: {kind: stock, shares: true}
+      revenue: ytd
+      net_income: ytd
+      eps: ytd, per_share
+      shares: stock, shares
+      equity: stock
+      assets: stock
+    screens:
+      statements: # for history
+        columns: [revenue_q, net_income_q, eps_q, equity, assets]
+    formulas:
+      revenue_q: sq(revenue)
+      net_income_q: sq(net_income)
+      eps_q: sq(eps)
+      # The rest is from: kamaitachi catalog library margins growth
+      earnings_ttm:
+        expression: ttm(net_income)
+        title: net income, trailing year
+        format: '#,##0M'
+      revenue_ttm:
+        expression: ttm(revenue)
+        title: revenue, trailing year
+        format: '#,##0M'
+      eps_ttm:
+        expression: ttm(eps)
+        title: EPS, trailing year
+        format: "0.00"
+      net_margin:
+        expression: if(revenue_ttm > 0, earnings_ttm / revenue_ttm, missing)
+        title: net margin
+        format: 0.0%
+      return_on_equity:
+        expression: if(equity > 0, earnings_ttm / equity, missing)
+        title: return on equity
+        format: 0.0%
+      revenue_growth:
+        expression: yoy(revenue_ttm)
+        title: revenue growth, trailing year
+        format: 0.0%
 
   daily_bar:
     splits: stock_split.ratio
     indicators:
       close: {per_share: true}
       volume: {shares: true}
+      dividend: {per_share: true}
+    screens:
+      screener: # also a stock's peers
+        among: status != "delisted"
+        sort: [market_cap_usd desc]
+        columns: &columns # a request pays only for those that it selects, filters or sorts by
+          - name
+          - exchange = tag("exchange")
+          - sector = tag("sector")
+          - currency = tag("currency")
+          - next_earnings = date(tag("next_earnings"))
+          - report_date
+          - close
+          - previous_close = ago(close, 1d)
+          - volume
+          - price_usd
+          - market_cap_usd
+          - pe
+          - pb
+          - dividend_yield
+          - return_1d
+          - return_1m
+          - return_1y
+          - from_high_52w
+          - rsi
+          - eps_ttm = financial_statement.eps_ttm
+          - net_margin = financial_statement.net_margin
+          - return_on_equity = financial_statement.return_on_equity
+          - revenue_growth = financial_statement.revenue_growth
+      movers: # the library's screen, but each exchange has its own latest trading day
+        among: status = "listed" and close > 0 and volume > 0
+        where: days(report_date, at) = min(days(report_date, at), by = tag("exchange"))
+        sort: [return_1d desc]
+        columns: *columns
+      stock: # for a watchlist and a stock's page, which also show delisted stocks
+        sort: [name asc]
+        columns: *columns
+      chart: # for history
+        columns: [close]
     formulas:
+      # Amounts are compared only in dollars.
+      price_usd:
+        expression: close * of(tag("currency"), fx_rate.usd)
+        format: "0.00"
+      market_cap_usd:
+        expression: market_cap * of(tag("currency"), fx_rate.usd)
+        format: '#,##0M'
+      # The rest is from: kamaitachi catalog library valuation returns range rsi
       market_cap:
-        expression: close * financial_statement.shares
+        expression: last(close, 5d) * financial_statement.shares
         title: market cap
+        format: '#,##0M'
       pe:
-        expression: if(ttm(financial_statement.net_income) > 0, market_cap / ttm(financial_statement.net_income), missing)
+        expression: if(ttm(financial_statement.eps) is missing, if(financial_statement.earnings_ttm > 0, market_cap / financial_statement.earnings_ttm, missing), if(ttm(financial_statement.eps) > 0, last(close, 5d) / ttm(financial_statement.eps), missing))
         title: P/E
         format: "0.0"
-      change:
-        expression: close / ago(close, 1d) - 1
+      pb:
+        expression: if(financial_statement.equity > 0, market_cap / financial_statement.equity, missing)
+        title: P/B
+        format: "0.00"
+      dividend_yield:
+        expression: sum(coalesce(dividend, 0), 1y, 1) / last(close, 5d)
+        title: dividend yield, trailing year
         format: 0.00%
-      growth:
-        expression: yoy(ttm(financial_statement.revenue))
-        title: revenue growth
+      return_1d:
+        expression: last(close, 5d) / coalesce(ago(close, 1d), ago(close, 2d)) - 1
+        title: return, 1 day
+        format: 0.00%
+      return_1m:
+        expression: last(close, 5d) / ago(last(close, 5d), 1m) - 1
+        title: return, 1 month
         format: 0.0%
-    screens: # both show report_date, since a suspended listing keeps its last price
-      screener:
-        where: >-
-          ($name is missing or lower(name) contains lower($name) or lower(subject) contains lower($name))
-          and ($sector is missing or tag("sector") = $sector)
-          and ($max_pe is missing or pe <= $max_pe)
-        params: {name: "", sector: "", max_pe: null}
-        columns: [sector = tag("sector"), close, change, pe, market_cap, growth, report_date]
-        sort: [pe asc]
-      watchlist:
-        columns: [sector = tag("sector"), close, change, pe, market_cap, growth, report_date]
-        sort: [change desc]
+      return_1y:
+        expression: last(close, 5d) / ago(last(close, 5d), 1y) - 1
+        title: return, 1 year
+        format: 0.0%
+      high_52w:
+        expression: max(close, 52w, 1)
+        title: 52-week high
+        format: '#,##0.00'
+      from_high_52w:
+        expression: last(close, 5d) / high_52w - 1
+        title: distance from the 52-week high
+        format: 0.0%
+      rsi:
+        expression: 100 * rma(max(close - coalesce(ago(close, 1d), ago(close, 2d)), 0), 14d) / rma(abs(close - coalesce(ago(close, 1d), ago(close, 2d))), 14d)
+        title: RSI (14)
+        format: "0.0"

@@ -15,20 +15,9 @@ func TestScreensOfTheRealisticMarketRaiseNoFalseNotice(t *testing.T) {
 		t.Fatal(err)
 	}
 	target, _ := loadRealistic(t, dir)
-	example, err := os.ReadFile("../../../examples/screener/catalog.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, definitions, _ := strings.Cut(string(example), "    formulas:")
-	definitions = strings.NewReplacer("financial_statement", "finance", "net_income", "profit").Replace(definitions)
-	adapted := filepath.Join(dir, "example.yaml")
-	if err := os.WriteFile(adapted, []byte("tables:\n  px:\n    formulas:"+definitions), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for _, catalog := range []string{"../../../bench/compare/application.yaml", adapted} {
-		target.output("", 0, "", "catalog", "apply", catalog)
-		for _, screen := range []string{"-saved screener", `-saved screener -params {"max_pe":20}`, `-saved screener -params {"sector":"Technology"}`,
-			"-saved watchlist -subjects us:S00001", "rsi<50 -sort macd_signal", "volatility>0", "beta_1y>0", "growth>0 -among cap_usd>0 -sort pct(pe) -topic listed", "split>1"} {
+	check := func(screens ...string) {
+		for _, screen := range append(screens, "-saved screener", "rsi<50 -sort macd_signal", "volatility>0", "beta_1y>0",
+			"growth>0 -among cap_usd>0 -sort pct(pe) -topic listed", "split>1") {
 			for _, date := range []string{"", " -at 2025-03-14 -known-at at"} {
 				command := "screen -table px " + screen + date
 				status, _, said := run(t, nil, append(strings.Fields(command), target.flags...)...)
@@ -38,4 +27,17 @@ func TestScreensOfTheRealisticMarketRaiseNoFalseNotice(t *testing.T) {
 			}
 		}
 	}
+	target.output("", 0, "", "catalog", "apply", "../../../bench/compare/application.yaml")
+	check(`-saved screener -params {"max_pe":20}`, `-saved screener -params {"sector":"Technology"}`, "-saved watchlist -subjects us:S00001")
+
+	example, err := os.ReadFile("../../../examples/screener/catalog.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The example's database has other names than the generator's files, and further attributes.
+	adapted := strings.NewReplacer("financial_statement", "finance", "net_income", "profit", "daily_bar", "px", "fx_rate", "fx",
+		"stock_split.ratio", "px.split", `status = "listed"`, `topic has "listed"`, `status != "delisted"`, `topic has "listed"`).Replace(string(example))
+	target.output("subject,tag.next_earnings\nus:S00001,2025-07-24\n", 0, "", "import", "-members", "-")
+	target.output(adapted, 0, "", "catalog", "apply", "-")
+	check("-saved movers", "-saved stock -subjects us:S00001", "pe<20")
 }

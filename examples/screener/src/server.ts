@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net"
 import { SignJWT } from "jose"
 
 const { JWT_SECRET_FILE, TOKEN_SECONDS = "300", PORT = "3000" } = process.env
-const screens = ["screener", "watchlist"] // all that a customer may run
+const grants = { screens: ["movers", "screener", "stock"], history: ["chart", "statements"] } // all that a customer may read
 
 /** Signs with the first secret of the file, which is read each time so that a rotation needs no restart. */
 async function sign(customer: string): Promise<string> {
@@ -15,7 +15,7 @@ async function sign(customer: string): Promise<string> {
   const lines = (await readFile(JWT_SECRET_FILE, "utf8")).split("\n").map(line => line.trim())
   const secret = Buffer.from(lines.find(line => line && !line.startsWith("#")) ?? "")
   if (secret.length < 32) throw new Error(`the first secret in ${JWT_SECRET_FILE} has fewer than 32 bytes`)
-  return new SignJWT({ screens }).setProtectedHeader({ alg: "HS256" })
+  return new SignJWT(grants).setProtectedHeader({ alg: "HS256" })
     .setSubject(customer).setAudience("kamaitachi").setExpirationTime(`${TOKEN_SECONDS}s`).sign(secret)
 }
 

@@ -44,12 +44,18 @@ process.on("exit", status => {
   if (status) for (const child of started) console.error(`--- ${child.spawnargs[2]}\n${child.log}`)
 })
 
+const guide = readFileSync(new URL("../../../docs/start/production.md", import.meta.url), "utf8")
+const fromGuide = command => guide.split("\n").find(line => line.startsWith(`kamaitachi ${command} `))
+
 export async function deploy() {
   symlinkSync(PROGRAM, `${WORK}/kamaitachi`)
   sql(`CREATE ROLE app LOGIN PASSWORD '${PGPASSWORD}'; CREATE DATABASE market OWNER app`, "-U admin postgres")
-  sql(sh('cat "$EXAMPLE/schema.sql"'))
-  sh("kamaitachi feed init postgres://app@$PGHOST:$PGPORT/market > feeds.ini")
-  sql(sh("sed -n 's/^;   //p' feeds.ini"), "-U admin market")
+  sh(fromGuide("generate"))
+  sql(sh('cat "$EXAMPLE/schema.sql" "$EXAMPLE/load.sql"'))
+  sh("kamaitachi feed init postgres://app@$PGHOST:$PGPORT/market > proposed.ini")
+  sql(sh("sed -n 's/^;   //p' proposed.ini"), "-U admin market")
+  sh('sed "s/@db/@$PGHOST:$PGPORT/" "$EXAMPLE/feeds.ini" > feeds.ini')
+  sql(sh('cat "$EXAMPLE/test/expected.sql"'))
 
   const hosts = ["127.0.0.1", "127.0.0.2", "127.0.0.3"]
   sh(`kamaitachi cluster init -hosts ${hosts} -feeds feeds.ini $PORT_FLAGS -proxy $PROXY -app 127.0.0.1:$PORT`)
@@ -59,8 +65,7 @@ export async function deploy() {
   const feeds = Number(sh("grep -c '^\\[feed ' feeds.ini"))
   await eventually(() => assert.equal(sh(". cluster/admin.env; kamaitachi feed status").match(/ ok /g)?.length, feeds))
   sh('. cluster/admin.env; kamaitachi catalog apply "$EXAMPLE/catalog.yaml"')
-  const [screen] = /^kamaitachi screen .*/m.exec(readFileSync(new URL("../../../docs/start/production.md", import.meta.url), "utf8"))
-  await eventually(() => assert.match(sh(`. cluster/admin.env; ${screen}`), /close +change +pe\n\w/))
+  await eventually(() => assert.match(sh(`. cluster/admin.env; ${fromGuide("screen")}`), /price_usd +return_1d +pe\n\w/))
 
   await start('exec "$NGINX" -p "$PWD/cluster/nginx.d" -c nginx.conf -e stderr', /^/, "SIGTERM") // SIGKILL would leave its workers
   await serve()

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict"
 import { after, test } from "node:test"
 import { chromium } from "playwright-core"
+import { denotes, matches, rows } from "./compare.mjs"
 import { deploy, eventually, serve, sh, sql, stopAll, stopService, trustFlag, url } from "./deployment.mjs"
 
 const { nodes, feeders, master } = await deploy()
@@ -13,52 +14,67 @@ after(async () => {
 
 let page
 
-async function open(t) {
+async function open(t, view = "screener") {
   const own = await browser.newPage()
   page = own
   page.setDefaultTimeout(90_000)
   page.on("pageerror", assert.ifError)
   t.after(() => own.close())
-  await page.goto(url)
+  await page.goto(`${url}#${view}`)
 }
 
-const listings = `(
-  SELECT listing.id, issuer_id, mic || ':' || ticker AS key, issuer.name, sector.name AS sector
-  FROM listing JOIN exchange ON exchange.id = exchange_id JOIN issuer ON issuer.id = issuer_id JOIN sector ON sector.id = sector_id
-  WHERE deleted_at IS NULL) AS l`
+const listed = "id, key, name, status, currency, report_date, close, return_1d, market_cap_usd, pe, revenue_growth, net_margin, sector, next_earnings"
+const stocks = (where, order = "name") => rows(`SELECT ${listed} FROM stock WHERE ${where} ORDER BY ${order}, key`)
+const ranking = (where = "true", order = "market_cap_usd DESC") => stocks(`status != 'delisted' AND ${where}`, `${order} NULLS LAST`)
 
-/** Returns a column of the listings that satisfy a condition, by P/E as PostgreSQL computes it. */
-const ranking = (where = "true", column = "key") => sql(`
-  SELECT ${column} FROM ${listings} JOIN latest_quote ON listing_id = id LEFT JOIN stock_split USING (listing_id),
-    LATERAL (SELECT close FROM daily_bar WHERE listing_id = id ORDER BY trade_date DESC LIMIT 1) AS previous,
-    LATERAL (SELECT CASE WHEN sum(net_income) > 0 THEN last * coalesce(ratio, 1) * max(shares) / sum(net_income) END AS pe
-             FROM (SELECT * FROM financial_statement WHERE issuer_id = l.issuer_id ORDER BY period_end DESC LIMIT 4) AS year) AS valuation
-  WHERE ${where} ORDER BY pe, key`).split("\n")
+// It keeps quoted_at, so that the trading day does not change.
+const multiplyPrice = ({ id }, factor) => sql(`UPDATE latest_quote SET last = last * ${factor} WHERE listing_id = ${id}`)
 
-// It keeps quoted_at, so that the trading day does not change during the tests.
-const setPrice = (key, last) => sql(`UPDATE latest_quote SET last = ${last} FROM ${listings} WHERE id = listing_id AND key = '${key}'`)
-
-const cell = { ticker: 2, name: 3, price: 5, change: 6, pe: 7, date: 10 }
-const shows = (section, texts, column = cell.ticker) =>
-  eventually(async () => assert.deepEqual(await page.locator(`#${section} td:nth-child(${column})`).allTextContents(), texts))
-const showsRanking = where => shows("results", ranking(where).slice(0, 10))
-const says = pattern => eventually(async () => assert.match(await page.locator("#results .problem").textContent(), pattern))
-const hasStatus = pattern => eventually(async () => assert.match(await page.locator("#status").textContent(), pattern))
+const shows = (section, expected) => matches(page.locator(`#${section} tbody tr`), expected)
+const hasText = (selector, pattern) => eventually(async () => assert.match(await page.locator(selector).textContent(), pattern))
+const says = pattern => hasText("#results .problem", pattern)
+const hasStatus = pattern => hasText("#status", pattern)
 const delayed = /^Delayed since .*\d\d:\d\d$/
 const screenshot = suffix => process.env.SCREENSHOT && page.screenshot({ path: process.env.SCREENSHOT.replace(/\.png$/, `${suffix}.png`), fullPage: true })
-const click = name => page.getByRole("button", { name }).first().click()
+const click = name => page.getByRole("button", { name, exact: true }).first().click()
+const fill = (label, text) => page.getByLabel(label, { exact: true }).fill(text)
+const addFilter = label => page.getByLabel("Add a filter").selectOption({ label })
+const go = view => page.goto(`${url}#${view}`)
+const views = ["movers", "screener", "watchlist", "stock?subject=XSHG:S00003"]
 
-async function search(fields) {
-  for (const name of ["name", "max_pe"]) await page.locator(`[name=${name}]`).fill(fields[name] ?? "")
-  await page.locator("[name=sector]").selectOption(fields.sector ?? "")
-  await click("Search")
+async function showsRanking(where, order) {
+  const all = ranking(where, order)
+  assert.ok(all.length > 0, where)
+  await shows("results", all.slice(0, 25))
+  await hasText("#results h2", new RegExp(` of ${all.length}$`))
+}
+
+async function showsMovers(where = "true") {
+  const traded = `${where} AND status = 'listed' AND volume > 0 AND (mic, report_date) IN (SELECT mic, max(report_date) FROM stock GROUP BY mic)`
+  await shows("gainers", stocks(`${traded} AND return_1d >= 0.00005`, "return_1d DESC").slice(0, 10))
+  await shows("losers", stocks(`${traded} AND return_1d <= -0.00005`, "return_1d").slice(0, 10))
+}
+
+async function showsStock(id) {
+  const [stock] = rows(`SELECT * FROM stock WHERE id = ${id}`)
+  await matches(page.locator("#quote, #figures"), [stock, stock])
+  await shows("statements", rows(`SELECT *, '${stock.currency}' AS currency FROM quarter WHERE listing_id = ${id} AND age <= 8 ORDER BY age`))
+  await shows("peers", ranking(`sector = '${stock.sector}' AND id != ${id}`).slice(0, 6))
+  await click("2Y")
+  const closes = rows(`SELECT close FROM price WHERE listing_id = ${id} ORDER BY day`).map(row => row.close)
+  const high = Math.max(...closes), low = Math.min(...closes)
+  await eventually(async () => {
+    const axis = await page.locator(".axis small").allTextContents(), points = (await page.locator("polyline").getAttribute("points")).split(" ")
+    assert.ok(denotes(axis[0], "close", { ...stock, close: high }) && denotes(axis[2], "close", { ...stock, close: low }), `${axis}: ${low} to ${high}`)
+    assert.equal(points.length, closes.length)
+    points.forEach((point, i) => assert.ok(Math.abs(high - point.split(",")[1] / 100 * (high - low) - closes[i]) < 1e-6, `point ${i}`))
+  })
 }
 
 /** Moves a company from the second page to the top, and waits until the page shows that. */
 async function reorder() {
-  const ticker = ranking()[15]
-  setPrice(ticker, `last * 0.8 * ${ranking("true", "pe")[0]} / ${ranking("true", "pe")[15]}`)
-  assert.equal(ranking()[0], ticker)
+  const all = ranking()
+  multiplyPrice(all[30], 1.1 * all[0].market_cap_usd / all[30].market_cap_usd)
   await showsRanking()
 }
 
@@ -68,103 +84,216 @@ function watchers() {
   return [...stats.matchAll(/"watchers": *(\d+)/g)].map(match => Number(match[1]))
 }
 
-test("feeds.ini is what feed init prints", () => {
-  const undated = text => text.replace(/\d{4}-\d\d-\d\d/g, "DAY") // the rows of schema.sql end today
-  assert.equal(undated(sh('sed "s/$PGHOST:$PGPORT/db/" feeds.ini')), undated(sh('cat "$EXAMPLE/feeds.ini"')))
+test("feeds.ini is what feed init proposes, with its two changes", () => {
+  const settings = text => text.split("\n").filter(line => line && !line.startsWith(";"))
+  const proposed = sh("sed '/^; .feed fx_rate/,/^$/s/^; //' proposed.ini")
+  assert.deepEqual(settings(sh("cat feeds.ini").replace(/, (i\.)?next_earnings/g, "")), settings(proposed))
 })
 
-test("a split changes neither P/E nor the return", async t => {
+test("the formulas are those of the library", () => {
+  const difference = sh(". cluster/admin.env; kamaitachi catalog library valuation returns range rsi margins growth -replace | kamaitachi catalog apply -dry-run - 2>&1")
+  assert.match(difference, /^\+ formula daily_bar.ps$/m)
+  assert.doesNotMatch(difference, /^~/m)
+})
+
+test("every view shows price and change without scrolling, also at 390 pixels", async t => {
   await open(t)
-  await search({ name: ranking("ratio = 2")[0] })
-  await shows("results", ranking("ratio = 2", "round(pe, 1)"), cell.pe)
-  await shows("results", ranking("ratio = 2", "to_char(100 * (2 * last / close - 1), 'FMS990.00%')"), cell.change)
+  for (const { key } of ranking().slice(0, 5)) await click(`Watch ${key}`)
+  for (const width of [1280, 390]) {
+    await page.setViewportSize({ width, height: 844 })
+    for (const view of views) {
+      await go(view)
+      await eventually(async () => {
+        assert.ok(await page.locator("[aria-busy=false]").count() > 0 && await page.locator("[aria-busy=true]").count() === 0)
+        const margins = await page.locator("[data-column=close], [data-column=return_1d]").evaluateAll(cells =>
+          cells.map(cell => cell.closest("section, main").getBoundingClientRect().right - cell.getBoundingClientRect().right))
+        assert.ok(margins.length >= 10 && margins.every(margin => margin >= 0), `${view}: ${margins}`)
+        assert.equal(await page.locator("html").evaluate(html => html.scrollWidth), width, view)
+      })
+      await screenshot(`-${view.split("?")[0]}-${width}`)
+    }
+  }
 })
 
-test("an UPDATE reorders the page and the watchlist", async t => {
+test("movers follow quotes, halts, and the trading day of each exchange", async t => {
+  await open(t, "movers")
+  await showsMovers()
+  multiplyPrice({ id: 7 }, 1.3)
+  await hasText("#gainers tbody tr:first-child", /XNYS:S00007/)
+  sql("UPDATE listing SET status = 'halted' WHERE id = 7")
+  await showsMovers()
+  sql("UPDATE listing SET status = 'listed' WHERE id = 7")
+
+  // Shanghai opens after the holiday, and one stock has traded so far.
+  sql(`BEGIN; INSERT INTO daily_bar SELECT listing_id, '2023-12-29', last, volume FROM latest_quote WHERE listing_id = 6;
+    UPDATE latest_quote SET last = last * 1.09, quoted_at = '2024-01-02 09:30+08' WHERE listing_id = 6; COMMIT`)
+  await click("Shanghai")
+  await shows("gainers", stocks("id = 6"))
+  await shows("losers", [])
+  await click("Frankfurt")
+  await showsMovers("mic = 'XETR'")
+})
+
+test("halted and delisted stocks say so, with the date of their price", async t => {
+  const expected = stocks("id IN (10, 14)")
+  assert.deepEqual(expected.map(stock => stock.status).sort(), ["delisted", "halted"])
+  await open(t)
+  for (const { id, key } of expected) {
+    await go(`stock?subject=${key}`)
+    await showsStock(id)
+    await click(`Watch ${key}`)
+  }
+  await go("watchlist")
+  await shows("watchlist", expected)
+})
+
+test("the customer adds filters of each kind, and chooses columns and the order", async t => {
   await open(t)
   await showsRanking()
-  await shows("results", ranking("true", "round(pe, 1)").slice(0, 10), cell.pe)
-  await reorder()
-  const [fallen, other] = ranking()
-  for (const ticker of [fallen, other]) await click(`Watch ${ticker}`)
+  await fill("P/E from", "5")
+  await fill("P/E to", "4")
+  await hasText(".filter .problem", /^Not applied/)
+  await fill("P/E to", "40")
+  let where = "pe BETWEEN 5 AND 40"
+  await showsRanking(where)
+  for (const title of ["Market cap (USD)", "Net margin", "Sector", "Next earnings"]) await addFilter(title)
+  await page.getByLabel("Market cap (USD) from").pressSequentially("1.5")
+  await fill("Net margin from", "5")
+  await showsRanking(where += " AND market_cap_usd >= 1.5e9 AND net_margin >= 0.05")
+  await page.getByLabel("Next earnings from").pressSequentially("01152024")
+  await fill("Next earnings to", "2024-02-14")
+  await showsRanking(where += " AND next_earnings BETWEEN '2024-01-15' AND '2024-02-14'")
+  for (const sector of ["Energy", "Health care", "Utilities"]) await click(sector)
+  await showsRanking(where += " AND sector IN ('Energy', 'Health care', 'Utilities')")
+  await fill("Company contains", "OR")
+  await showsRanking(`${where} AND name ILIKE '%or%'`)
+  await click("Remove Company")
+
+  await page.getByText("Columns").click()
+  for (const title of ["P/E", "Revenue growth", "Next earnings"]) await click(title)
+  await page.locator("thead").getByText("Next earnings").click()
+  await showsRanking(where, "next_earnings")
+  await screenshot("-filters")
   await page.reload()
-  await shows("watchlist", [other, fallen])
-  await screenshot("")
-  setPrice(fallen, 500)
-  await shows("watchlist", [fallen, other])
-  await showsRanking()
-  await click(`Watch ${other}`)
-  await shows("watchlist", ["500.00"], cell.price)
+  await showsRanking(where, "next_earnings")
+  assert.deepEqual(await page.locator("th").allTextContents(), ["", "Company", "Price", "Change", "Market cap (USD)", "Sector", "Next earnings"])
+  await fill("Market cap (USD) from", "1000000")
+  await hasText("#results", /No stock passes/)
 })
 
-test("a suspended listing shows the date of its last price", async t => {
-  const key = "XNYS:HALT", day = sql("SELECT current_date - 30")
-  sql(`WITH added AS (INSERT INTO listing (issuer_id, exchange_id, ticker) VALUES (1, 1, 'HALT') RETURNING id)
-    INSERT INTO daily_bar SELECT id, '${day}', 12, 100 FROM added`)
-  await open(t)
-  await search({ name: key })
-  await click(`Watch ${key}`)
-  for (const section of ["results", "watchlist"]) await shows(section, [day], cell.date)
-  await screenshot("-suspended")
-  sql("UPDATE listing SET deleted_at = now() WHERE ticker = 'HALT'")
-  for (const section of ["results", "watchlist"]) await shows(section, [])
-})
-
-test("a watchlist follows quick clicks", async t => {
+test("quotes and exchange rates reorder the screener", async t => {
   await open(t)
   await showsRanking()
+  await reorder()
+  sql("UPDATE fx_rate SET usd = usd * 1.5 WHERE currency = 'CNY' AND rate_date = '2023-12-29'")
+  await showsRanking()
+})
+
+test("a stock's page follows a quote, a split and a restatement", async t => {
+  assert.equal(sql("SELECT ratio FROM stock_split WHERE listing_id = 23"), "1.5")
+  await open(t, "stock?subject=XSHG:S00003") // it split between the end of a quarter and its filing
+  await showsStock(3)
+  await fill("Find a stock", "S00023")
+  await page.locator("search").getByText("XETR:S00023").click()
+  await showsStock(23)
+  multiplyPrice({ id: 23 }, 1.05)
+  await showsStock(23)
+  sql("BEGIN; INSERT INTO stock_split VALUES (23, '2023-12-29', 4); UPDATE latest_quote SET last = last / 4 WHERE listing_id = 23; COMMIT")
+  await showsStock(23)
+  sql(`INSERT INTO financial_statement SELECT issuer_id, period_end, '2023-12-28', revenue * 0.9, net_income * 0.8, eps * 0.8, shares, equity, assets
+    FROM financial_statement WHERE issuer_id = 23 ORDER BY period_end DESC, filed_at DESC LIMIT 1`)
+  await showsStock(23)
+})
+
+test("a watchlist follows quick clicks and quotes", async t => {
   const top = ranking().slice(0, 10)
-  for (const key of [...top, ...top.slice(1)]) await click(`Watch ${key}`)
-  await shows("watchlist", [top[0]])
+  await open(t)
+  for (const { key } of top) await click(`Watch ${key}`)
+  await go("watchlist")
+  await page.reload()
+  for (const { key } of top.slice(1)) await click(`Watch ${key}`)
+  multiplyPrice(top[0], 1.1)
+  await shows("watchlist", stocks(`id = ${top[0].id}`))
   await hasStatus(/^Live$/)
 })
 
-test("filters select, and names are suggested", async t => {
+test("a watchlist keeps renamed and deleted keys, a new listing has a page, and text stays text", async t => {
+  const name = '<img src=x onerror=alert(1)>") or (name != "$x', [renamed, deleted, other] = ranking()
   await open(t)
-  await search({ sector: "Energy", max_pe: "20" })
-  await showsRanking("sector = 'Energy' AND pe <= 20")
-  await search({ name: "BANK" })
-  await showsRanking("name LIKE '%Bank'")
-  await search({ name: "Tarvel" })
-  await eventually(async () => assert.deepEqual((await page.locator("#listings option").allTextContents()).sort(), ranking("name LIKE 'Tarvel%'", "name").sort()))
-})
-
-test("changes of the security master arrive, and text stays text", async t => {
-  const name = '<img src=x onerror=alert(1)>") or (name != "$x', [renamed, other] = ranking()
-  await open(t)
-  for (const key of [renamed, other]) await click(`Watch ${key}`)
-  await page.locator("#watchlist").getByText("2 of 2").waitFor()
-  sql(`BEGIN; UPDATE issuer SET name = '${name}', fiscal_year_end = 6 WHERE id = 2;
-    UPDATE listing SET ticker = 'NEW1' WHERE ticker = '${renamed.split(":")[1]}'; COMMIT`)
-  await search({ name })
-  await shows("results", [name], cell.name)
+  for (const { key } of [renamed, deleted, other]) await click(`Watch ${key}`)
+  await go("watchlist")
+  sql(`BEGIN; UPDATE issuer SET name = '${name}' WHERE id = ${other.id}; UPDATE issuer SET fiscal_year_end = 11 WHERE id = 60;
+    UPDATE listing SET ticker = 'RENAMED' WHERE id = ${renamed.id}; UPDATE listing SET deleted_at = now() WHERE id = ${deleted.id};
+    INSERT INTO issuer (name, sector_id) VALUES ('Newcomer', 1);
+    INSERT INTO listing (issuer_id, exchange_id, ticker, currency) SELECT currval('issuer_id_seq'), id, 'NEW', 'USD' FROM exchange WHERE mic = 'XNYS';
+    INSERT INTO latest_quote VALUES (lastval(), 12, 100, '2023-12-29 11:00-05'); COMMIT`)
+  await shows("watchlist", [{ ...other, name }, { key: renamed.key }, { key: deleted.key }])
+  await screenshot("-absent")
+  await click(`Watch ${renamed.key}`)
+  await shows("watchlist", [{ ...other, name }, { key: deleted.key }])
+  await go(`stock?subject=${deleted.key}`)
+  await hasText("main", /no data for this ticker/)
+  await go("stock?subject=XNYS:NEW")
+  await hasText("main", /Newcomer.*\$12\.00.*No earlier prices.*No statements yet/)
+  await hasStatus(/^Live$/)
+  await go("screener")
+  await fill("Company contains", name)
+  await shows("results", [{ ...other, name }])
   assert.equal(await page.locator("img").count(), 0)
-  await shows("watchlist", [other]) // the stored list now has an unknown key
-  const subjects = '. cluster/app.env; curl -sSf --cacert cluster/ca.pem --oauth2-bearer "$KAMAITACHI_TOKEN" "${KAMAITACHI_URLS%%,*}/api/v2/subjects"'
-  await eventually(() => assert.match(sh(subjects), /"fiscal_year_end": *6/))
-  sql("UPDATE issuer SET name = 'Ambrel Pharma' WHERE id = 2")
+  const subjects = '. cluster/app.env; curl -sSf --cacert cluster/ca.pem --oauth2-bearer "$KAMAITACHI_TOKEN" "${KAMAITACHI_URLS%%,*}/api/v2/subjects?q=S00060"'
+  await eventually(() => assert.match(sh(subjects), /"fiscal_year_end": *11/))
 })
 
 test("pages neither repeat nor lose rows while prices move", async t => {
-  const all = ranking()
+  const all = ranking("mic = 'XNYS'")
   await open(t)
-  await showsRanking()
-  await click(`Watch ${all[0]}`)
-  for (let pages = 2; pages <= 5; pages++) {
+  await addFilter("Exchange")
+  await click("New York")
+  await showsRanking("mic = 'XNYS'")
+  for (let pages = 2; pages <= Math.ceil(all.length / 25); pages++) {
     await click("Show more")
-    await shows("results", all.slice(0, 10 * pages))
-    for (const ticker of [all[pages], all[0]]) setPrice(ticker, 900 + pages) // with offsets, they would appear again
-    await shows("watchlist", [`${900 + pages}.00`], cell.price)
+    await shows("results", all.slice(0, 25 * pages))
+    multiplyPrice(all[pages], 0.01) // with offsets, it would appear again
+    const changed = `kamaitachi screen -table daily_bar 'close < ${all[pages].close / 2}' -subjects ${all[pages].key} -o csv`
+    await eventually(() => assert.match(sh(`. cluster/admin.env; ${changed}`), /XNYS/))
   }
-  assert.ok(await page.locator("#more").isHidden())
+  assert.ok(await page.getByText("Show more").isHidden())
+  await hasStatus(/^Paused$/)
   await click("Resume")
-  await showsRanking()
+  await showsRanking("mic = 'XNYS'")
+})
+
+test("every view says that it is delayed while a calendar expects data", async t => {
+  const setCalendars = calendars => sh(". cluster/admin.env; kamaitachi catalog apply -", `tables: {daily_bar: {calendars: ${calendars}}}`)
+  await open(t)
+  t.after(() => setCalendars("none"))
+  for (const [calendars, status] of [['{all: {zone: UTC, due: "18:00"}}', delayed], ["none", /^Live$/]]) {
+    setCalendars(calendars)
+    await hasStatus(status)
+    for (const view of views) {
+      await go(view)
+      await page.reload()
+      await hasStatus(status)
+    }
+  }
+})
+
+test("a stock's page is delayed if only its history is", async t => {
+  await open(t, "movers")
+  const late = { json: { data: [] }, headers: { "Kamaitachi-Delayed": "node_behind; since=1700000000" } } // as from another node than the watch's
+  for (const [key, response] of [["XNYS:S00001", late], ["XETR:S00002", { status: 404 }]]) { // as from an nginx without the route
+    await page.route("**/api/v2/history", route => route.fulfill(response))
+    await go(`stock?subject=${key}`)
+    await hasStatus(delayed)
+    await page.unrouteAll()
+    await hasStatus(/^Live$/)
+  }
 })
 
 test("an expired cursor is explained", async t => {
   await open(t)
   await click("Show more")
-  await page.getByText("20 of 48").waitFor()
+  await page.getByText("50 of ").waitFor()
   await page.route("**/api/v2/screen", route => route.fulfill({ status: 410 })) // a real expiry takes five minutes
   await click("Show more")
   await says(/expired/)
@@ -172,9 +301,12 @@ test("an expired cursor is explained", async t => {
   await showsRanking()
 })
 
-test("a closed page leaves no watch", async t => {
-  await open(t)
+test("a closed page or view leaves no watch", async t => {
+  await open(t, "movers")
   await eventually(() => assert.equal(watchers().reduce((a, b) => a + b), 2))
+  await go("screener")
+  await showsRanking()
+  await eventually(() => assert.equal(watchers().reduce((a, b) => a + b), 1))
   await page.close()
   await eventually(() => assert.deepEqual(watchers(), [0, 0, 0]))
 })
@@ -184,6 +316,9 @@ test("nginx serves only customers, and only their screens", () => {
   const status = (token, request) => Number(sh(`${curl} -o /dev/null -w '%{http_code}' --oauth2-bearer ${token} ${url}${request}`))
   assert.equal(status(customer, "api/v2/screens/screener"), 200)
   assert.equal(status(customer, `api/v2/screen -H 'Content-Type: application/json' -d '{"table":"daily_bar"}'`), 403)
+  for (const [saved, expected] of [["chart", 200], ["screener", 403]]) {
+    assert.equal(status(customer, `api/v2/history -H 'Content-Type: application/json' -d '{"saved":"${saved}","subject":"XNYS:S00001"}'`), expected)
+  }
   assert.equal(status(admin, "api/v2/screens/screener"), 401)
   for (const path of ["api/v2/tables", "api/v2/export", "metrics", "stats", "console/"]) assert.equal(status(admin, path), 404, path)
 })
@@ -207,17 +342,18 @@ test("watches and cursors outlast their token, and are delayed only without a ne
   await hasStatus(/^Live$/)
   const shown = await page.locator("#status").evaluateHandle(status => {
     const texts = []
-    new globalThis.MutationObserver(() => texts.push(status.textContent)).observe(status, { childList: true })
+    new globalThis.MutationObserver(() => texts.push(status.textContent)).observe(status, { childList: true, characterData: true, subtree: true })
     return texts
   })
   await page.waitForResponse(`${url}token`)
   await reorder()
   await click("Show more")
-  await shows("results", ranking().slice(0, 20))
+  await shows("results", ranking().slice(0, 50))
   await page.waitForResponse(`${url}token`)
   await click("Show more")
-  await shows("results", ranking().slice(0, 30))
-  assert.deepEqual(await shown.jsonValue(), [])
+  await shows("results", ranking().slice(0, 75))
+  assert.deepEqual(await shown.jsonValue(), ["Paused"])
+  await click("Resume")
 
   await stopService()
   await hasStatus(delayed)
@@ -230,9 +366,9 @@ test("nginx passes over a node that hangs", async t => {
   slave.kill("SIGSTOP")
   t.after(() => slave.kill("SIGCONT"))
   await open(t)
-  for (const sector of ["Energy", "Consumer", "Financials"]) { // the nodes take turns
-    await search({ sector })
-    await showsRanking(`sector = '${sector}'`)
+  for (const max of ["10", "20", "30"]) { // the nodes take turns
+    await fill("P/E to", max)
+    await showsRanking(`pe <= ${max}`)
   }
 })
 
@@ -252,7 +388,6 @@ test("the page outlasts its node and a feeder, and is delayed without both feede
   await eventually(() => assert.deepEqual(watchers(), [0, 0, 0]))
   await eventually(async () => { // nginx chooses the nodes, so open pages until one watches the master
     await open(t)
-    await page.locator("#watchlist").getByText("0 of 0").waitFor()
     await showsRanking()
     assert.ok(watchers()[leader] > 0)
   })
