@@ -150,7 +150,7 @@ class Call(Generic[T]):
         """Rejects a node that cannot decode the request: it would close the connection, which other calls share.
         It also passes over a node that is behind."""
         self._require_current()
-        needs = _params.FEATURE if _params.are_in(self.request.fields) else self.request.needs
+        needs = _params.feature_of(self.request.fields) or self.request.needs
         if needs and needs not in features:
             raise UnsupportedError(f"the node or gateway runs a version without the feature {needs}: upgrade it")
         self._notices = "notices" in features

@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Any, Dict, Generator, Iterable, List, Mapping, Optional, Sequence, Tuple, TypeVar, Union
 
 from . import _answers as answers
+from . import _filters
 from ._asked import Expressions, Names, expressions, names, sort_key
 from ._calls import Request
 from ._columns import texts
@@ -133,12 +134,16 @@ def run_saved(
     sort: Expressions = (),
     topic: str = "",
     subjects: Optional[Names] = None,
+    filters: _filters.Filters = (),
+    select: Names = (),
 ) -> Generator[Request[Any], Any, Table]:
     """Runs a saved screen. The arguments that are given override its own; ``limit=-1`` is all rows.
 
     With ``dates``, given or saved, the result is that of backtest, and otherwise that of screen.
+    ``filters`` are further conditions on its columns, such as ``[{"column": "pe", "max": 20}]`` (docs/reference/filters.md).
+    ``select`` names the columns to return.
     """
-    fields, many = yield from _resolve(name, at, _dates(dates, every), known_at, overrides(params, sort, topic, subjects))
+    fields, many = yield from _resolve(name, at, _dates(dates, every), known_at, overrides(params, sort, topic, subjects, filters, select))
     grouped = bool(fields["top_per"]["by"])
 
     def page(skip: int, size: int) -> Request[Table]:
@@ -157,10 +162,16 @@ def run_saved(
 
 
 def explain_saved(
-    name: str, subject: str, *, at: Optional[Time] = None, known_at: Optional[Time] = None, params: Params = None
+    name: str,
+    subject: str,
+    *,
+    at: Optional[Time] = None,
+    known_at: Optional[Time] = None,
+    params: Params = None,
+    filters: _filters.Filters = (),
 ) -> Generator[Request[Any], Any, Table]:
     """Asks why a subject satisfies the condition of a saved screen, or not, as explain does."""
-    fields, many = yield from _resolve(name, at, [], known_at, overrides(params))
+    fields, many = yield from _resolve(name, at, [], known_at, overrides(params, filters=filters))
     if many:
         raise ValueError(f"the saved screen {name!r} has {len(many['dates'])} dates: give one in at")
     result: Table = yield Request("EXPLAIN", {"screen": fields, "subject": subject}, answers.explanation, needs=FEATURE)
@@ -202,10 +213,18 @@ def saved_returns(
     return result
 
 
-def overrides(params: Params = None, sort: Expressions = (), topic: str = "", subjects: Optional[Names] = None) -> Fields:
+def overrides(
+    params: Params = None,
+    sort: Expressions = (),
+    topic: str = "",
+    subjects: Optional[Names] = None,
+    filters: _filters.Filters = (),
+    select: Names = (),
+) -> Fields:
     """Returns the fields that replace those of a saved screen. An empty list of subjects selects none."""
     keys = [] if subjects is None else names(subjects) or [""]
-    return {"params": encoded(params), "sort": [sort_key(key) for key in expressions(sort)], "topic": topic, "subjects": keys}
+    narrowed = {"filters": _filters.encoded(filters), "select": names(select) if isinstance(select, str) else list(map(str, select))}
+    return {"params": encoded(params), "sort": [sort_key(key) for key in expressions(sort)], "topic": topic, "subjects": keys, **narrowed}
 
 
 def _resolve(

@@ -214,8 +214,8 @@ SNAPSHOT = Message(
     "Snapshot",
     "view View, ranking Ranking, subjects [str], topic str, timestamp instant, range Range, where str, notices u8",
 )
-PERIOD = Message("Period", "view View, subjects [str], range Range")
-RECENT = Message("Recent", "view View, subjects [str], periods [i64], limit i64")
+PERIOD = Message("Period", "view View, subjects [str], range Range, omit_inherited u8, adjusted u8")
+RECENT = Message("Recent", "view View, subjects [str], periods [i64], limit i64, adjusted u8")
 SELECT_SNAPSHOT = Message(
     "SelectSnapshot",
     "selection Selection, view View, ranking Ranking, timestamp instant, range Range, where str, notices u8",
@@ -229,12 +229,13 @@ LIST_SUBJECTS = Message(
 LIST_VALUES = Message("ListValues", "of str, topic str, after str, limit i64, at instant")
 SCREEN_COLUMN = Message("ScreenColumn", "as str, of str")
 SCREEN_KEY = Message("ScreenKey", "of str, order i8")
+SCREEN_FILTER = Message("ScreenFilter", "column str, min num, max num, from str, to str, in [str], contains str")
 TOP_PER = Message("TopPer", "by str, limit i64")
 SCREEN = Message(
     "Screen",
     "table str, where str, columns [ScreenColumn], sort [ScreenKey], topic str, subjects [str], selection Selection, at instant,"
     " known_at instant, top_per TopPer, offset i64, limit i64, universe_at u8, among str, fresh str, report_types [str], notices u8,"
-    " saved str, params str, permitted [str]",
+    " saved str, params str, permitted [str], only [str], end_user_rows i64, filters [ScreenFilter], select [str]",
 )
 BACKTEST = Message("Backtest", "screen Screen, dates [i64], known u8, lag i64")
 RESOLVE = Message("Resolve", "backtest Backtest")

@@ -8,6 +8,8 @@ import numbers
 from decimal import Decimal
 from typing import Any, Iterable, Mapping, Optional
 
+from . import _filters
+
 Params = Optional[Mapping[str, Any]]
 
 FEATURE = "params"
@@ -33,9 +35,11 @@ def _plain(value: object) -> object:
     raise TypeError(f"a parameter is {value!r}: want a number, a string, a bool, a date, None or a list")
 
 
-def are_in(fields: object) -> bool:
-    """Reports whether a request has a screen with parameters, and so needs the feature."""
+def feature_of(fields: object) -> str:
+    """Returns the feature that the filters or parameters of a request's screens need, or "". The newer implies the older."""
     if not isinstance(fields, dict):  # absent, or packed already
-        return False
+        return ""
+    if fields.get("filters") or fields.get("select"):
+        return _filters.FEATURE
     inner = [fields.get("screen"), fields.get("backtest"), *(fields.get("tables") or ()), *(fields.get("screens") or ())]
-    return bool(fields.get("params")) or any(map(are_in, inner))
+    return FEATURE if fields.get("params") else next(filter(None, map(feature_of, inner)), "")

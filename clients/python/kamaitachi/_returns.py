@@ -71,6 +71,7 @@ def returns(
 
     ``price`` is an indicator such as ``"px.adj_close"``, and ``benchmark`` a subject that has it. Trades happen on the
     ``delay``-th trading day after each date, or with 0 on the last one up to it, and each costs the fraction ``cost`` of its value.
+    The splits of its table adjust the price. Dividends count only if the price includes them.
     With ``zero_is_loss``, a holding whose prices end with 0 is a total loss; otherwise it is sold at its last positive price.
     Weights are equal, or proportional to the expression ``weight``. ``every="trading-day"`` rebalances on each one of a range.
     ``quantiles`` (default 5) divides all matches by the first sort key. With ``all_holdings=False``, the result lists

@@ -24,6 +24,7 @@ from ._events import Fields, Page, Staleness, WatchEvent, applied, difference
 from ._formulas import overrides
 from ._messages import OPERATIONS, WATCH_EVENT
 from ._msgpack import pack
+from ._params import feature_of
 from ._pages import MAX_PAGE
 from ._session import Demands, Reply, Session, milliseconds
 from ._socket import SILENCE, Late
@@ -144,7 +145,7 @@ class Follower(Subscriber):
     def __init__(self, query: Request[Table], shared: Shared, patience: Patience, demands: Demands) -> None:
         number, message, _ = OPERATIONS[query.operation]
         fields = {"operation": number, "query": pack(message.write({**(query.fields or {}), "notices": 0}))}
-        needs = "params" if (query.fields or {}).get("params") else "watch"
+        needs = feature_of(query.fields) or "watch"
         super().__init__(Request("WATCH", fields, lambda event, index: (event, index), needs=needs), shared)
         self._read, self._patience, self._demands = query.read, patience, demands
         self._page: Optional[Page] = None
@@ -282,7 +283,7 @@ class Watching(Generic[T]):
 
     def watch_saved(self, name: str, *, offset: Optional[int] = None, limit: Optional[int] = None, **replaced: Any) -> T:
         """Follows a saved screen as watch does, also when it is saved again. The arguments that are given override its own:
-        also ``params``, ``sort``, ``topic`` and ``subjects``."""
+        also ``params``, ``sort``, ``topic`` and ``subjects``. It takes ``filters`` and ``select`` as run_saved does."""
 
         def read(page: Fields, index: int) -> Table:
             return answers.screen(any(row["group"] for row in page["rows"]), offset or 0)(page, index)

@@ -114,18 +114,21 @@ def period(
     superseded: bool = False,
     report_types: Names = (),
     table: Union[str, int] = "",
+    adjusted: bool = False,
 ) -> Request[Table]:
     """Asks for all reports of subjects between two dates, newest first.
 
     ``superseded`` shows also what a later declaration of the same report has replaced.
+    ``adjusted`` gives stored values and formulas in the shares of the query's last day, so that a split is no jump.
     """
     asked, keys = names(ids), names(subjects)
     fields = {
         "view": view(asked, table, report_types, known_at, SUPERSEDED * superseded),
         "subjects": keys,
         "range": bounds(start, end),
+        "adjusted": int(adjusted),
     }
-    return Request("PERIOD", fields, answers.result(asked), first(keys))
+    return Request("PERIOD", fields, answers.result(asked), first(keys), needs="adjusted" if adjusted else "")
 
 
 def recent(
@@ -138,8 +141,9 @@ def recent(
     superseded: bool = False,
     report_types: Names = (),
     table: Union[str, int] = "",
+    adjusted: bool = False,
 ) -> Request[Table]:
-    """Asks for the newest reports of each subject, or for those of certain dates (periods)."""
+    """Asks for the newest reports of each subject, or for those of certain dates (periods). ``adjusted`` is as in period."""
     asked, keys = names(ids), names(subjects)
     ends = [periods] if isinstance(periods, str) else list(periods)
     fields: Dict[str, Any] = {
@@ -147,10 +151,12 @@ def recent(
         "subjects": keys,
         "periods": dates(ends),
         "limit": limited(limit),
+        "adjusted": int(adjusted),
     }
     if fields["limit"] == -1 and not fields["periods"]:  # RECENT stops at 1,000 reports; PERIOD has all, in the same order
-        return period(asked, keys, known_at=known_at, superseded=superseded, report_types=fields["view"]["report_types"], table=table)
-    return with_local_periods(Request("RECENT", fields, answers.result(asked), first(keys)), ends)
+        types = fields["view"]["report_types"]
+        return period(asked, keys, known_at=known_at, superseded=superseded, report_types=types, table=table, adjusted=adjusted)
+    return with_local_periods(Request("RECENT", fields, answers.result(asked), first(keys), needs="adjusted" if adjusted else ""), ends)
 
 
 @in_market
