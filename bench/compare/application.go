@@ -15,6 +15,8 @@ const (
 	noQuotesLabel    = "no quotes"
 	byPELabel        = "by P/E"
 	smallMarketLabel = "5,000 stocks"
+	writtenLabel     = "written as a screen"
+	unadjustedLabel  = "unadjusted"
 	nginxLabel       = "nginx"
 )
 
@@ -77,6 +79,18 @@ var applicationSuite = []*benchmark{
 	},
 	proxiedBenchmark("watchlist", "a saved watchlist of 30", screenRoute, (*appMarket).watchlist),
 	proxiedBenchmark("chart", "a chart of 250 closes", periodRoute, func(a *appMarket, rnd *rand.Rand) string { return a.chart(rnd, "close") }),
+	{
+		name: "app-filters", what: "5 filters and 8 columns of a saved screen that has 60", alone: true,
+		cached: "columns",
+		sides:  []side{sideFunc{subject, openFilteredScreen}, sideFunc{writtenLabel, writtenScreen.open}},
+		ratios: []ratio{{key: "written", of: serverCPU, peers: []string{writtenLabel}, floor: 1.3, aim: 1}},
+	},
+	{
+		name: "app-adjusted", what: "an adjusted chart of 250 stored bars, of a stock with a split", alone: true,
+		cached: nothingCached,
+		sides:  []side{splitCharts(subject, true), splitCharts(unadjustedLabel, false)},
+		ratios: []ratio{{key: "unadjusted", of: serverCPU, peers: []string{unadjustedLabel}, floor: 1.5, aim: 1.1}},
+	},
 	{
 		name: "app-import", what: "an import of a million daily bars, with the check of the catalog's claims",
 		rounds: 9, // the compactions of a round vary
@@ -178,11 +192,14 @@ func (a *appMarket) watchlist(rnd *rand.Rand) string {
 	return `{"saved":"watchlist","limit":30,"universe":{"subjects":` + jsonList(a.someKeys(rnd, 30)) + "}}"
 }
 
-// chart returns a request for the second half of a stock's days. It ends at a random time in the
-// future, so that no response comes from the reply cache.
 func (a *appMarket) chart(rnd *rand.Rand, id string) string {
-	return fmt.Sprintf(`{"table":"px","ids":[%q],"subjects":%s,"from":%d,"to":%d}`,
-		id, jsonList(a.someKeys(rnd, 1)), a.Days[appDays/2], a.LastDay()+1e8+rnd.Int64N(1e8))
+	return a.chartOf(rnd, a.someKeys(rnd, 1)[0], fmt.Sprintf(`"ids":[%q]`, id))
+}
+
+// chartOf returns a request for the second half of a stock's days. It ends at a random time in the
+// future, so that no response comes from the reply cache.
+func (a *appMarket) chartOf(rnd *rand.Rand, key, fields string) string {
+	return fmt.Sprintf(`{"table":"px",%s,"subjects":[%q],"from":%d,"to":%d}`, fields, key, a.Days[appDays/2], a.LastDay()+1e8+rnd.Int64N(1e8))
 }
 
 // jsonList returns texts that need no escapes as JSON.

@@ -1,4 +1,4 @@
-# What the application adds to the catalog of the realistic market. The screens follow examples/screener.
+# What the application adds to the catalog of the realistic market.
 tables:
   px:
     formulas:
