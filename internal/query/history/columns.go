@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"slices"
+	"strconv"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -10,17 +11,17 @@ import (
 
 // column is a column of a screen that has a history: the plain name of an indicator or a formula.
 type column struct {
-	name       string // in responses
-	otherTable string // "" = the screen's table
-	id         string
-	isFormula  bool
+	name      string // in responses
+	table     string
+	id        string
+	isFormula bool
 }
 
 // columnsOf returns the columns of a screen that have a history.
 func columnsOf(screen *protocol.Screen, tables []*protocol.Table) (columns []column) {
 	for i, c := range screen.Columns {
 		table, id := "", c.Of // an unnamed column may be an ID such as P/E, which is not parsed
-		if isID, _ := lookUp(tables, screen.Table, id); !isID || c.As != "" {
+		if c.As != "" || tableWith(tables, screen.Table, id) == nil {
 			tree, err := expr.Parse(c.Of)
 			if err != nil { // it has a parameter, and so is no plain name
 				continue
@@ -31,32 +32,29 @@ func columnsOf(screen *protocol.Screen, tables []*protocol.Table) (columns []col
 		if id == "" || table == "" && slices.ContainsFunc(screen.Columns[:i], func(earlier protocol.ScreenColumn) bool { return earlier.As == id }) {
 			continue
 		}
-		if table == screen.Table {
-			table = ""
-		}
-		if found, isFormula := lookUp(tables, cmp.Or(table, screen.Table), id); found {
-			columns = append(columns, column{name: cmp.Or(c.As, c.Of), otherTable: table, id: id, isFormula: isFormula})
+		if t := tableWith(tables, cmp.Or(table, screen.Table), id); t != nil {
+			columns = append(columns, column{name: cmp.Or(c.As, c.Of), table: t.Name, id: id, isFormula: t.Formula(id) != nil})
 		}
 	}
 	return columns
 }
 
-func lookUp(tables []*protocol.Table, table, id string) (found, isFormula bool) {
-	at := slices.IndexFunc(tables, func(t *protocol.Table) bool { return t.Name == table })
-	if at < 0 {
-		return false, false
+// tableWith returns the table of a name or number if it has an indicator or formula, or else nil.
+func tableWith(tables []*protocol.Table, table, id string) *protocol.Table {
+	matches := func(in protocol.Indicator) bool { return !in.Retired && (in.ID == id || in.Code == id) }
+	for _, t := range tables {
+		if (t.Name == table || strconv.FormatUint(uint64(t.Number), 10) == table) && (t.Formula(id) != nil || slices.ContainsFunc(t.Indicators, matches)) {
+			return t
+		}
 	}
-	if tables[at].Formula(id) != nil {
-		return true, true
-	}
-	return slices.ContainsFunc(tables[at].Indicators, func(in protocol.Indicator) bool { return !in.Retired && (in.ID == id || in.Code == id) }), false
+	return nil
 }
 
 // choose returns the named columns, or those of the screen's table. There is at least one, and all
 // have the same table, since the rows are its reports.
-func choose(all []column, names []string) (chosen []column, err error) {
+func choose(all []column, names []string, screenTable string) (chosen []column, err error) {
 	if len(names) == 0 {
-		if chosen = slices.DeleteFunc(all, func(c column) bool { return c.otherTable != "" }); len(chosen) == 0 {
+		if chosen = slices.DeleteFunc(all, func(c column) bool { return c.table != screenTable }); len(chosen) == 0 {
 			return nil, publicError(protocol.CodeBadRequest, "select: no column of the screen is the plain name of an indicator or formula of its table")
 		}
 		return chosen, nil
@@ -66,7 +64,7 @@ func choose(all []column, names []string) (chosen []column, err error) {
 		case at < 0:
 			return nil, publicError(protocol.CodeBadRequest,
 				"select: %.80q has no history; expected a column of the screen that is the plain name of an indicator or formula", name)
-		case len(chosen) > 0 && all[at].otherTable != chosen[0].otherTable:
+		case len(chosen) > 0 && all[at].table != chosen[0].table:
 			return nil, publicError(protocol.CodeBadRequest, "select: %.80q and %.80q are from different tables; request them separately", chosen[0].name, name)
 		case !slices.Contains(chosen, all[at]):
 			chosen = append(chosen, all[at])

@@ -4,7 +4,6 @@
 package history
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -69,7 +68,7 @@ func Read(ctx context.Context, backend operation.Handler, screen protocol.Screen
 	if err := backend.Catalog(ctx, &catalog); err != nil {
 		return nil, err
 	}
-	columns, err := choose(columnsOf(&screen, catalog.Tables), r.Select)
+	columns, err := choose(columnsOf(&screen, catalog.Tables), r.Select, screen.Table)
 	if err != nil {
 		return nil, err
 	}
@@ -86,8 +85,8 @@ func Read(ctx context.Context, backend operation.Handler, screen protocol.Screen
 // periodOf returns the query for some columns, which sees no report that the screen cannot see.
 func periodOf(screen *protocol.Screen, r *Request, columns []column) *protocol.Period {
 	q := &protocol.Period{Subjects: []string{r.Subject}, Range: r.Range, Adjusted: r.Adjusted}
-	q.Table, q.KnownAt, q.With = cmp.Or(columns[0].otherTable, screen.Table), screen.KnownAt, protocol.WithReports
-	if columns[0].otherTable == "" {
+	q.Table, q.KnownAt, q.With = columns[0].table, screen.KnownAt, protocol.WithReports
+	if q.Table == screen.Table {
 		q.ReportTypes = screen.ReportTypes
 	}
 	if screen.At.Given && (!q.Range.To.Given || q.Range.To.Seconds > screen.At.Seconds) {

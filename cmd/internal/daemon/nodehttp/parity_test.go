@@ -68,6 +68,7 @@ var routeCases = []routeCase{
 	{routes: "POST /api/*/explain", requests: []string{`{"subject":"s1","where":"a > 1"}`}},
 	{routes: "POST /api/*/backtest", requests: []string{`{"at":["2023-01","2023-02"],"known_at":"at","price":"a"}`}},
 	{routes: "POST /api/v2/panel", requests: []string{`{"columns":["a"],"dates":"2023"}`}},
+	{routes: "POST /api/v2/history", requests: []string{`{"saved":"all","subject":"s1"}`, `{"saved":"all","subject":"none"}`}},
 	{routes: "POST /api/v2/watch", requests: []string{`{"watches":[{"id":"w","screen":{"columns":["a"]}}]}`}},
 	{routes: "GET /api/v1/watch", requests: []string{"?saved=all", "?saved=none"}},
 	{routes: "GET /api/*/values", requests: []string{"?of=topic"}},

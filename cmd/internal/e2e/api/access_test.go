@@ -59,7 +59,7 @@ func testAccess(t *testing.T, prepare func(*clustertest.Cluster)) {
 {"name":"a","formulas":[{"id":"f","expression":"2 * secret.v"}],"screens":[{"name":"hidden3","where":"secret.v > 0"}]}]`)
 
 	for _, front := range [][2]string{{c.Nodes[0].HTTP, c.Nodes[0].Native}, {g.HTTP, g.Native}} {
-		write(`POST tables [{"name":"a","screens":[{"name":"mine","where":"px.v > 0"}]}]`)
+		write(`POST tables [{"name":"a","screens":[{"name":"mine","where":"px.v > 0","columns":["f"]}]}]`)
 		ann, sdk := web{t, front[0], tokens["ann"]}, connect(t, front[1], tokens["ann"])
 		var r protocol.ScreenResult
 		c.Within("the front knows the numbers", func() bool {
@@ -77,6 +77,8 @@ func testAccess(t *testing.T, prepare func(*clustertest.Cluster)) {
 		ann.want(403, `POST groups {"table":"a","by":"secret.v"}`)
 		ann.want(403, `POST backtest {"saved":"mine","price":"secret.v","at":["2023","2024"],"known_at":"at"}`)
 		ann.want(403, "GET screens/hidden3")
+		ann.want(403, `POST history {"saved":"hidden3","subject":"x"}`)
+		ann.want(200, `POST history {"saved":"mine","subject":"x"}`, `"f":2`)
 		checkPanelAccess(ann, sdk)
 		web{T: t, address: front[0]}.want(401, "GET screens/mine")
 		var catalog protocol.Catalog
