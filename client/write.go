@@ -39,6 +39,13 @@ func (c *Client) PutSubjects(ctx context.Context, w *protocol.PutSubjects, opts 
 
 // PutTables creates tables and appends indicators, all or none.
 func (c *Client) PutTables(ctx context.Context, w *protocol.PutTables, opts ...CallOption) (index uint64, err error) {
+	for i := 0; w != nil && i < len(w.Tables); i++ {
+		for _, s := range w.Tables[i].Screens {
+			if len(s.Screen.Filters) > 0 { // they nest too deeply for a node to decode and reject them
+				return 0, failed(s.Check())
+			}
+		}
+	}
 	return write(ctx, c, w, nil, opts)
 }
 

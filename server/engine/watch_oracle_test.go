@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +36,7 @@ func (watchedEngine) Barrier(context.Context) error { return nil }
 // pages must equal their results, whether or not the write woke them.
 type watching struct {
 	*sharded
+	screens  int
 	workers  *admission.Pool
 	hub      *watch.Hub
 	queries  []protocol.Message
@@ -96,6 +98,13 @@ func (w *watching) add(q protocol.Message, listed func([]string) protocol.Messag
 func (w *watching) Screen(asked *protocol.Screen, r *protocol.ScreenResult) error {
 	q := *asked
 	q.At, q.KnownAt, q.Notices = protocol.Instant{}, protocol.Instant{}, false
+	if w.screens++; w.screens%2 == 0 && len(q.Columns) > 0 {
+		q.Select = []string{cmp.Or(q.Columns[0].As, q.Columns[0].Of)}
+	}
+	if w.screens%3 == 0 {
+		q.Columns = append(slices.Clip(q.Columns), protocol.ScreenColumn{As: "filtered", Of: "subject"})
+		q.Filters = []protocol.ScreenFilter{{Column: "filtered", Contains: "1"}}
+	}
 	w.add(new(q), func(list []string) protocol.Message {
 		q.Subjects, q.Topic, q.Selection = list, "", protocol.Selection{}
 		return new(q)

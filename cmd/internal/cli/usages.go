@@ -202,6 +202,7 @@ var screenText = command.Text{
   kamaitachi screen 'net_margin > 20%' -sort revenue_ttm -at 2016-07..2016-12 -known-at at -fresh 200d  # each month's end, as known then
   kamaitachi screen 'pct(net_margin) > 0.9' -among 'revenue_ttm > 1e9' -fresh 200d -at 2016-11..2016-12 -every week -known-at at-1d
   kamaitachi screen -saved fast_growth -limit 5
+  kamaitachi screen -saved fast_growth -filter revenue_ttm=1e9.. -select revenue_ttm
 `}
 
 var explainText = command.Text{

@@ -15,6 +15,7 @@ func TestOlderNodesAreSparedNewFunctions(t *testing.T) {
 			ahead of streak sum mean count argmin argmax median quantile pct ema rma stdev corr cov beta slope drawdown rank ntile zscore
 			winsorize residual`),
 		language.V030: strings.Fields(`log clip change cross eom cumsum product since last midpct wma smooth stdevp avedev trend rsquare demean mad`),
+		language.V040: nil,
 	}
 	for _, f := range Functions() {
 		want := slices.IndexFunc(released, func(names []string) bool { return slices.Contains(names, f.Name) })

@@ -122,6 +122,7 @@ func testEndUsers(t *testing.T, prepare func(*clustertest.Cluster)) {
 			r.checkRepeatedScreens()
 			r.checkDenials()
 			r.checkCursors()
+			r.checkFilters()
 			r.checkWatches()
 			r.checkLimits()
 			r.checkStaleness()
