@@ -79,7 +79,7 @@ func savedRequest(r *request) (*protocol.Screen, error) {
 }
 
 // takeFilters moves filters and select from a query string into a request. If the saved screen has
-// a parameter of either name, the name means that parameter, as it did before these options existed.
+// a parameter of either name, the name means that parameter, so that existing URLs keep working.
 func takeFilters(query url.Values, saved, q *protocol.Screen) error {
 	defaults, err := paramValues(saved.Params)
 	if err != nil {

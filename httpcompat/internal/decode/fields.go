@@ -21,7 +21,7 @@ func Fields(schema string) []string {
 		"SaveRequest": slices.Values(saveFields), "SubjectUpdate": slices.Values(updateFields),
 		"TableUpdate": maps.Keys(tableFields), "IndicatorUpdate": maps.Keys(indicatorFields),
 		"Selection": slices.Values(criterionFields), "ScreenQuery": maps.Keys(backtestFields),
-		"Universe": maps.Keys(universeFields), "ScreenColumn": maps.Keys(columnFields),
+		"Universe": maps.Keys(universeFields), "ScreenColumn": maps.Keys(columnFields), "ScreenFilter": maps.Keys(screenFilterFields),
 		"ExplainQuery": maps.Keys(explainFields), "GroupsQuery": maps.Keys(groupsFields), "ReturnsQuery": maps.Keys(returnsFields),
 		"HistoryQuery": maps.Keys(historyFields), "RowsRequest": maps.Keys(rowsFields), "WatchRequest": maps.Keys(watchesFields), "Watch": maps.Keys(watchFields),
 		"SortKey": maps.Keys(sortKeyFields), "TopPer": maps.Keys(topPerFields), "PanelQuery": maps.Keys(panelFields),

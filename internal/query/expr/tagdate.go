@@ -1,6 +1,10 @@
 package expr
 
-import "time"
+import (
+	"time"
+
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
+)
 
 // tagDate compiles date(tag("kind")).
 func (c *compiler) tagDate(n *node, at context) (value, error) {
@@ -24,19 +28,19 @@ func (s *Sets) earliestDays(dst []float64) []float64 {
 	return dst
 }
 
-// dayOfTag reads 20240131 or 2024-01-31, and ignores a time after the latter. Any other text is
-// missing.
+// dayOfTag is ParseDay, but ignores the time in a text such as 2024-01-31T16:30:00-05:00.
 func dayOfTag(text string) float64 {
-	const compact = "20060102"
-	layout := time.DateOnly
-	if n := len(layout); len(text) > n && (text[n] == 'T' || text[n] == ' ') {
+	if n := len(time.DateOnly); len(text) > n && (text[n] == 'T' || text[n] == ' ') {
 		text = text[:n]
-	} else if len(text) == len(compact) {
-		layout = compact
 	}
-	t, err := time.Parse(layout, text)
-	if err != nil || t.Year() < 1 {
+	return ParseDay(text)
+}
+
+// ParseDay returns a date as days since 1970-01-01, or NaN unless the text denotes a single day.
+func ParseDay(text string) float64 {
+	span, err := times.Parse(text)
+	if err != nil || span.Upper()-span.Lower() != secondsPerDay-1 {
 		return missing
 	}
-	return float64(floorDay(t.Unix()))
+	return float64(floorDay(span.Lower()))
 }

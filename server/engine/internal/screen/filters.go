@@ -6,11 +6,9 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/validate"
 )
 
@@ -91,11 +89,11 @@ func boundingDay(field, text string) (float64, error) {
 	if text == "" {
 		return math.NaN(), nil
 	}
-	t, err := time.Parse(time.DateOnly, text)
-	if err != nil {
+	day := expr.ParseDay(text)
+	if math.IsNaN(day) {
 		return 0, fmt.Errorf("%s: found %.40q, expected a day such as 2024-01-31", field, text)
 	}
-	return float64(pit.DayOf(t.Unix())), nil
+	return day, nil
 }
 
 // scanCondition adds the condition and the filters to the shape.
