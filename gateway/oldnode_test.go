@@ -55,6 +55,13 @@ func TestOldNodesGetNoRequestsForNoticesAndNoOptions(t *testing.T) {
 				t.Errorf("with notices: %v; the requests still have them: %t, %t", err, screen.Notices, ranking.Notices)
 			}
 
+			for _, q := range []protocol.Query{&protocol.Period{View: ranking.View, Subjects: ranking.Subjects, Adjusted: true},
+				&protocol.Recent{View: ranking.View, Subjects: ranking.Subjects, Adjusted: true}} {
+				if err := c.Query(ctx, q, &protocol.Result{}); !errors.Is(err, protocol.ErrUnsupported) {
+					t.Errorf("an adjusted %s: %v", q.Op(), err)
+				}
+			}
+
 			_, errPrepare := c.PrepareScreen(ctx, &protocol.Screen{Fresh: "1d"})
 			for i, err := range []error{errPrepare,
 				c.Screen(ctx, &protocol.Screen{Among: "a > 0", Notices: true}, r),
