@@ -49,7 +49,7 @@ func TestBrokerage(t *testing.T) {
 		name string
 		run  func(*page)
 	}{
-		{"opens on prices and hides empty tables", b.testOpening},
+		{"opens on all prices and hides empty tables", b.testOpening},
 		{"shows price and change on a phone", b.testPhone},
 		{"adjusts the charts of a subject", b.testAdjusted},
 		{"adjusts up to a past date", b.testPastDates},
@@ -74,6 +74,16 @@ func (b brokerage) testOpening(p *page) {
 	p.visit("#/explorer")
 	p.has(shownKeys, "x:A|x:B")
 	p.has(`[...[...document.querySelectorAll("select")].find(e => e.value === "px")].map(e => e.value).join("|")`, used)
+	b.run(p.t, "subject,topics\nx:B,small\n", "import", "-members", "-")
+	p.visit(blank)
+	p.visit("#/explorer")
+	p.says("[data-figure=total]", "2")
+	p.visit(screener("table=funds&columns=close"))
+	p.has(all(choice, "value"), "funds")
+	p.do(chromedp.SetValue(choice, "px"))
+	p.has(all("select[aria-label=Topic] option", "textContent"), "all subjects|small (1)")
+	p.says("[data-figure=total]", "2")
+
 	p.visit("#/catalog")
 	p.has(all(".catalog .tabs button", "textContent"), used)
 	p.says(".indicators code", "open")
@@ -134,7 +144,7 @@ func (b brokerage) testAdjusted(p *page) {
 	b.split(p.t, "2024-01-01", 1)
 
 	b.run(p.t, "", "catalog", "set", "-table", "px", "open=per_share", "high=per_share", "low=per_share", "volume=shares")
-	b.run(p.t, "", "catalog", "define", "-table", "px", "price = close")
+	b.run(p.t, "", "catalog", "define", "-table", "px", "price = close", "average = mean(close, 5d, 1)")
 	// The last bar differs from all others, so that a legend that ignores the pointer fails.
 	b.trade(p, "x:A", "2023-12-31", 44)
 	p.visit("#/subject?key=x:A&table=px")
@@ -143,6 +153,8 @@ func (b brokerage) testAdjusted(p *page) {
 	p.has(all(".prices .canvas", "ariaLabel"), "Prices from 2022-01-01 to 2023-12-31")
 	p.startsWith(".prices", "39.00|42.00|38.00|40.00|400")
 	p.startsWith("[data-chart=price]", "40")
+	p.startsWith("[data-chart=average]", "40")
+	p.says("[data-chart=average] .note", "Adjusted for splits")
 	p.accessible("adjusted charts")
 }
 

@@ -74,6 +74,7 @@ export function Backtest({ q, change, catalog, test, setTest, theme, hash }: Pro
     {busy && <p class="dim" role="status">{t("Computing…")}</p>}
     {value && !busy && <Notices notices={value.notices} q={q} change={change} ownDates />}
     {value && !busy && <Performance returns={value} theme={theme} />}
+    {value && !busy && <p class="dim">{t("Dividends count only if the price includes them.")}</p>}
     {value && !busy && request && <div class="bar"><Export request={request} name="backtest" hash={hash} /></div>}
   </section>
 }

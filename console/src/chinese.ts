@@ -72,8 +72,8 @@ export const screenerWords = {
   "Retained log": "保留的日志", "Last success": "最近成功", "never": "从未",
 
   "Adjusted for splits": "已按拆股前复权", "Adjusted for splits up to {0}": "已按截至 {0} 的拆股前复权", "Adjusted for splits, except the volume": "已按拆股前复权（成交量除外）",
-  "Not adjusted for splits": "未复权", "split-adjusted": "拆股前复权", "adjusted": "复权值", "as first declared, not adjusted": "首次披露值（未复权）",
-  "As of each date, without later splits": "各日期当时的值，不计此后的拆股", "As reported, without later splits.": "均为披露值，不计此后的拆股。",
+  "Not adjusted for splits": "未复权", "split-adjusted": "拆股前复权", "adjusted": "复权值",
+  "Dividends count only if the price includes them.": "仅当价格已包含分红时，收益才计入分红。", "As reported, without later splits.": "均为披露值，不计此后的拆股。",
   "Show all tables": "显示所有表",
 
   "There is no data yet": "还没有数据", "load the sample or import a file": "加载示例数据或导入文件",

@@ -20,7 +20,7 @@ import { fill, t } from "./words.js"
 function start(q, { catalog, topics, tags }) {
   const ids = (tableOf(q.table, catalog)?.indicators || []).filter(i => !i.retired).map(i => i.id)
   if (q.ids || q.columns || q.where || q.by || ids.length === 0) return q
-  const topic = q.topic || q.subjects ? q.topic : [...topics].sort((a, b) => b.subjects - a.subjects)[0]?.value || ""
+  const topic = q.topic || q.subjects || q.kind === "screen" ? q.topic : [...topics].sort((a, b) => b.subjects - a.subjects)[0]?.value || ""
   return {
     ...q, topic, ids: [...ids.slice(0, 3), "report_date"].join(","), field: ids[0], columns: `report_date, ${ids.slice(0, 3).join(", ")}`, sort: `${ids[0]} desc`,
     tag: tags[0] || "", by: tags[0] ? `tag("${tags[0]}")` : "category", figures: `n = count(), typical = median(${ids[0]}), total = sum(${ids[0]})`, ranked: "total desc",
@@ -46,7 +46,10 @@ async function someSubjects(table) {
 // opening returns the query of a visit without a link. A link without a table means the default table instead.
 async function opening(known) {
   const [first] = pricesFirst(known.catalog), table = !first || first === known.catalog[0] ? "" : first.name
-  return { ...empty, table, subjects: (await topicsOf(table, known)).length ? "" : await someSubjects(table) }
+  const topics = await topicsOf(table, known)
+  if (topics.length === 0) return { ...empty, table, subjects: await someSubjects(table) }
+  // A ranking needs a topic. If each would hide half of the table, a screen shows all subjects.
+  return { ...empty, table, ...topics.every(topic => 2 * topic.subjects <= first?.subjects) && { kind: "screen" } }
 }
 
 export function Explorer({ hash, theme, user }) {

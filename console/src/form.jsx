@@ -58,6 +58,7 @@ function Fields({ q, change, open, fault, catalog, topics, tags }) {
     {day("Known at", "known")}
     {q.kind !== "period" && input(q.kind === "recent" ? "Reports of each" : "Rows", "limit", { type: "number", min: 1, max: q.kind === "recent" ? 1000 : 10000 })}
     {(q.kind === "period" || q.kind === "recent") && check("Every declaration", "superseded")}
+    {(q.kind === "period" || q.kind === "recent") && check("Adjusted for splits", "adjusted")}
     <datalist id="indicators">{indicators.map(i => <option key={i.id} value={i.id}>{i.title}</option>)}</datalist>
     <datalist id="tags">{tags.map(kind => <option key={kind} value={kind} />)}</datalist>
   </div>

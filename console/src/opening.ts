@@ -61,11 +61,10 @@ function withQuote(columns: Candidate[], market: Market): Candidate[] {
   return [...new Set([...leading, named(price) ?? { name: close, of: close }, named(change) ?? returnColumn(market), ...columns])]
 }
 
-// openingOf returns the first screen of a table, or null if it has no values. Without a topic it takes the largest.
-export async function openingOf(ref: string, known: Known, topic?: string): Promise<Query | null> {
+// openingOf returns the first screen of a table, or null if it has no values. Without a topic it has all subjects.
+export async function openingOf(ref: string, known: Known, topic = ""): Promise<Query | null> {
   const table = tableOf(ref, known.catalog), columns: Candidate[] = []
   if (indicatorsOf(table).length === 0) return null
-  topic ??= [...await topicsOf(ref, known)].sort((a, b) => b.subjects - a.subjects)[0]?.value ?? ""
   const bare = { ...empty, kind: "screen", table: ref, topic }
   for (const group of candidates(table)) {
     if (columns.length < 3) columns.push(...(await populated(bare, group)).filter(c => !columns.some(have => have.of.includes(c.of))))

@@ -1,9 +1,9 @@
 // Tables of prices, which are recognised by their cadence and the IDs of their indicators.
 import { get } from "./api.js"
 import { indicatorsOf, readable, returnField, returnName, tableOf, type Field, type Scope } from "./fields.ts"
-import { reportsOf, type Report } from "./history.ts"
+import { periodOf, reportsOf, type Report } from "./history.ts"
 import { columnsOf, empty, nameOf, valuesOf } from "./query.js"
-import { adjust, followsSplits, indicatorNamed } from "./splits.ts"
+import { followsSplits, indicatorNamed } from "./splits.ts"
 import { entryOf } from "./styles.ts"
 import type { Indicator, Query, Style, Table, Value } from "./types.ts"
 import { t } from "./words.js"
@@ -91,20 +91,24 @@ export function barOf(market: Market, day: Value, row: Record<string, Value>): B
   return close ? { day: String(day), close, open: value(market.open), high: value(market.high), low: value(market.low), volume: value(market.volume) } : undefined
 }
 
-// adjustPrices adjusts the reports of a subject for splits. Often only the close has the flag per_share.
+// pricesOf fetches the reports of a subject in today's shares. Often only the close has the flag per_share.
 // The other prices then take the server's factor for the close of their day, so that each candle stays whole.
-async function adjustPrices(market: Market, subject: string, stored: Report[], signal: AbortSignal): Promise<Report[]> {
+async function pricesOf(market: Market, subject: string, signal: AbortSignal): Promise<Report[]> {
   const { table, close, open, high, low } = market, unflagged = [open, high, low].flatMap(i => i && !followsSplits(table, i.id) ? [i.id] : [])
-  return (await adjust(table, idsOf(market), subject, stored, {}, signal)).map((row, n) => {
-    const factor = Number(row[close.id]) / Number(stored[n][close.id])
+  const read = async (ids: string[], more?: object): Promise<Report[]> =>
+    (await get("api/v2/period", { body: { table: table.name, subjects: [subject], ids: [...ids, "report_type"], ...more }, signal })).data[0]?.data ?? []
+  if (!followsSplits(table, close.id)) return read(idsOf(market))
+  const [rows, stored] = await Promise.all([read(idsOf(market), { adjusted: true }), unflagged.length ? read([close.id]) : []])
+  const traded = new Map(stored.reverse().map(row => [periodOf(row), Number(row[close.id])]))
+  return rows.map(row => {
+    const factor = Number(row[close.id]) / (traded.get(periodOf(row)) ?? NaN)
     return { ...row, ...Object.fromEntries(unflagged.map(id => [id, Number(row[id]) * factor])) } as Report
   })
 }
 
 // barsOf fetches all prices of a subject, oldest first and one per day, adjusted for the splits up to today.
 export async function barsOf(market: Market, subject: string, signal: AbortSignal): Promise<Bar[]> {
-  const stored: Report[] = (await get("api/v2/period", { body: { table: market.table.name, subjects: [subject], ids: [...idsOf(market), "report_type"] }, signal })).data[0]?.data ?? []
-  const rows = followsSplits(market.table, market.close.id) ? await adjustPrices(market, subject, stored, signal) : stored
+  const rows = await pricesOf(market, subject, signal)
   return [...new Map(rows.reverse().flatMap(row => barOf(market, row.end_date, row) ?? []).map(bar => [bar.day, bar])).values()]
 }
 

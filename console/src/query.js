@@ -4,7 +4,7 @@ import { paramsOf, withUsedParams } from "./params.ts"
 // Every field is a text; "" = not given. Groups have columns and sort keys of their own: functions of a group.
 export const empty = {
   kind: "ranking", table: "", topic: "", subjects: "", tag: "", keyword: "", match: "", dated: "", ids: "", field: "", order: "desc", type: "", at: "", known: "",
-  from: "", to: "", superseded: "", where: "", columns: "", sort: "", by: "", figures: "", ranked: "", among: "", fresh: "", params: "", top: "", per: "", limit: "100",
+  from: "", to: "", superseded: "", adjusted: "", where: "", columns: "", sort: "", by: "", figures: "", ranked: "", among: "", fresh: "", params: "", top: "", per: "", limit: "100",
 }
 
 export function fromHash(hash) {
@@ -82,11 +82,11 @@ export function requestOf(q) {
   const limit = Number(q.limit) || undefined
   const view = { ids: q.ids, report_type: q.type, known_at: q.known, table: q.table }
   const ranking = { ...view, field: q.field, order: q.order, limit }
-  const superseded = q.superseded ? true : undefined
+  const superseded = q.superseded ? true : undefined, adjusted = q.adjusted ? true : undefined
   const bodies = {
     ranking: () => ({ ...ranking, ...(q.topic ? { topic: q.topic } : { subjects: q.subjects }), timestamp: q.at, from: q.from }),
-    period: () => ({ ...view, subjects: q.subjects, from: q.from, to: q.to, superseded }),
-    recent: () => ({ ...view, subjects: q.subjects, limit, superseded }),
+    period: () => ({ ...view, subjects: q.subjects, from: q.from, to: q.to, superseded, adjusted }),
+    recent: () => ({ ...view, subjects: q.subjects, limit, superseded, adjusted }),
     selection: () => ({ selection: criterionOf(q), ...ranking, from: q.from, ...(q.dated ? { to: q.to } : { timestamp: q.at }) }),
     screen: () => screenOf(q),
     groups: () => withUsedParams({ ...screenOf(q), by: q.by, params: paramsOf(q.params) ?? "" }),

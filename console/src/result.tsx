@@ -77,8 +77,8 @@ function subjectColumns({ answer: { q }, move, unranked }: Props, narrow: boolea
   ]
 }
 
-function trendColumn(table: Table, id: string, lines: Map<string, number[]>): Column {
-  return { title: t("Trend"), detail: followsSplits(table, id) ? t("split-adjusted") : "", of: () => "", width: 12.5, cell: row => <Line values={lines.get(row.subject)} /> }
+function trendColumn(adjusted: boolean, lines: Map<string, number[]>): Column {
+  return { title: t("Trend"), detail: adjusted ? t("split-adjusted") : "", of: () => "", width: 12.5, cell: row => <Line values={lines.get(row.subject)} /> }
 }
 
 function columnsFor(props: Props, narrow: boolean, choose: (row: Row) => void, trend: Column[]): Column[] {
@@ -103,7 +103,8 @@ export function Result(props: Props) {
   const { answer, move, theme, catalog } = props, { q, rows, before } = answer
   const [chosen, choose] = useState<Row | null>(null)
   const narrow = useNarrow(), table = tableOf(q.table, catalog), line = hasRanks(q) && !narrow && lineOf(q, table)
-  const [lines, see] = useLines(q, line, table) as [Map<string, number[]>, (rows: Row[]) => void]
+  const adjusted = !!line && followsSplits(table, line, catalog)
+  const [lines, see] = useLines(q, line, table, adjusted) as [Map<string, number[]>, (rows: Row[]) => void]
   useLayoutEffect(() => choose(null), [timeless(q)]) // a deferred effect would undo a quick click
   const row = chosen && (rows.find(r => r.subject === chosen.subject) ?? chosen)
   return <>
@@ -112,6 +113,6 @@ export function Result(props: Props) {
     <Notices notices={answer.notices} q={q} change={move} />
     {before && <Left answer={answer} choose={choose} />}
     {row && <Why answer={answer} row={row} theme={theme} catalog={catalog} indicators={table.indicators.map(i => i.id)} close={() => choose(null)} />}
-    <Grid about={timeless(q)} name={t("Results")} columns={columnsFor(props, narrow, choose, line ? [trendColumn(table, line, lines)] : [])} rows={rows} chosen={row} see={see} narrow={narrow} />
+    <Grid about={timeless(q)} name={t("Results")} columns={columnsFor(props, narrow, choose, line ? [trendColumn(adjusted, lines)] : [])} rows={rows} chosen={row} see={see} narrow={narrow} />
   </>
 }

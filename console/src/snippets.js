@@ -21,7 +21,7 @@ const cli = q => `kamaitachi ${toText(q)}`
 function python(q) {
   const names = { "known-at": "known_at", "report-type": "report_types", "report-types": "report_types", from: "start", to: "end", kind: "tag" }
   const method = { ranking: "snapshot", period: "period", recent: "recent", selection: q.dated ? "select_period" : "snapshot", screen: "screen", groups: "groups" }[q.kind]
-  const written = { limit: Number, params: v => v.replace(/"(?:[^"\\]|\\.)*"|true|false|null/g, word => ({ true: "True", false: "False", null: "None" })[word] ?? word), superseded: () => "True", match: v => v === "exact" ? "True" : "False" }
+  const written = { limit: Number, params: v => v.replace(/"(?:[^"\\]|\\.)*"|true|false|null/g, word => ({ true: "True", false: "False", null: "None" })[word] ?? word), superseded: () => "True", adjusted: () => "True", match: v => v === "exact" ? "True" : "False" }
   const given = flagsOf(q).filter(([, , field]) => !["ids", "dated", "top", "per"].includes(field))
     .map(([flag, v, field]) => `${field === "match" ? "exact" : names[flag] || flag}=${(written[field] || quote)(v)}`)
   if (q.kind === "screen" && q.top) given.push(`top_per=(${quote(q.per)}, ${Number(q.top)})`)
@@ -61,8 +61,8 @@ function fieldsOf(q) {
     ["Params", q.params && quote(q.params)], ["Among", q.among && quote(q.among)], ["Fresh", q.fresh && quote(q.fresh)], ["ReportTypes", q.type && texts(list(q.type))]]
   return {
     ranking: [...view, ...ranking, ...universe, at, ...range],
-    period: [...view, ["Subjects", texts(list(q.subjects))], ...range],
-    recent: [...view, ["Subjects", texts(list(q.subjects))], ["Limit", q.limit]],
+    period: [...view, ["Subjects", texts(list(q.subjects))], ...range, ["Adjusted", q.adjusted && "true"]],
+    recent: [...view, ["Subjects", texts(list(q.subjects))], ["Limit", q.limit], ["Adjusted", q.adjusted && "true"]],
     selection: [...selection, ...view, ...ranking, ...(q.dated ? [] : [at]), ...range],
     screen: [...screen, ...group("TopPer", [["By", q.top && quote(q.per)], ["Limit", Number(q.top)]])],
     groups: [...group("Screen", screen), ["By", quote(q.by)]],

@@ -4,7 +4,6 @@ import { useRef, useState } from "preact/hooks"
 import { get } from "./api.js"
 import { dayOf, timeOf } from "./plot.ts"
 import { columnsOf, keysOf, valuesOf } from "./query.js"
-import { adjustAll } from "./splits.ts"
 
 const points = 12 // reports of a sparkline
 const pastDays = 200 // calendar days before a past date in which its daily reports are sought
@@ -33,27 +32,28 @@ function overYears(id, table, depth = 0) {
     (!table.formulas.some(f => f.id === name) || overYears(name, table, depth + 1)))
 }
 
-// storedOf fetches the latest reports of some subjects, which may include reports after the date of the query.
-async function storedOf(q, id, table, subjects) {
+// latestOf fetches the latest reports of some subjects. Unless they are adjusted, they may include reports after the date of the query.
+async function latestOf(q, id, table, subjects, adjusted) {
   const body = { ids: id, subjects: subjects.join(","), table: table.name, ...(q.known && { known_at: q.known }), ...(q.type && { report_type: q.type }) }
   const inPast = table.cadence === "day" && !isNaN(timeOf(q.at)) // the recent reports would not reach that far back
-  const range = inPast ? { ids: [id, "report_type"], from: dayOf(timeOf(q.at) - pastDays * 86400), to: q.at } : { limit: q.at ? 200 : 2 * points }
-  return (await get(inPast ? "api/v2/period" : "api/v2/recent", { body: { ...body, ...range } })).data
+  const bounded = inPast || adjusted && q.at // the end of the range decides which splits count
+  const range = bounded ? { ids: [id, "report_type"], ...inPast && { from: dayOf(timeOf(q.at) - pastDays * 86400) }, to: q.at } : { limit: q.at ? 200 : 2 * points }
+  return (await get(bounded ? "api/v2/period" : "api/v2/recent", { body: { ...body, ...range, ...adjusted && { adjusted } } })).data
 }
 
 // linesOf fetches pairs of a subject and its line, adjusted for the splits up to the date of the query.
-async function linesOf(q, id, table, subjects) {
+async function linesOf(q, id, table, subjects, adjusted) {
   const histories = new Map()
-  for (const entry of await storedOf(q, id, table, subjects)) {
+  for (const entry of await latestOf(q, id, table, subjects, adjusted)) {
     const all = entry.data.filter(r => !q.at || r.end_date <= q.at)
     const reports = overYears(id, table) ? all.filter((r, i) => r[id] !== undefined && r.end_date !== all[i - 1]?.end_date) : ofOneType(all).reports
     histories.set(entry.subject.subject, reports.slice(0, points))
   }
-  return [...await adjustAll(table, [id], histories, q)].map(([subject, reports]) => [subject, reports.map(r => r[id]).reverse()])
+  return [...histories].map(([subject, reports]) => [subject, reports.map(r => r[id]).reverse()])
 }
 
 // useLines returns the lines by subject, and the function that asks for those of rows that came in sight.
-export function useLines(q, id, table) {
+export function useLines(q, id, table, adjusted) {
   const about = JSON.stringify([id, q.table, q.type, q.at, q.known])
   const lines = useRef({ about: "", of: new Map() })
   const [, redraw] = useState(0)
@@ -65,7 +65,7 @@ export function useLines(q, id, table) {
     if (subjects.length === 0) return
     for (const s of subjects) of.set(s, [])
     try {
-      for (const [subject, line] of await linesOf(q, id, table, subjects)) of.set(subject, line)
+      for (const [subject, line] of await linesOf(q, id, table, subjects, adjusted)) of.set(subject, line)
     } catch {
       for (const s of subjects) of.delete(s) // the next scroll asks again
     }

@@ -13,7 +13,7 @@ import { marketsOf } from "./prices.ts"
 import { empty, nameOf } from "./query.js"
 import { Quote } from "./quote.tsx"
 import { Sheet } from "./sheet.tsx"
-import { adjust, followsSplits } from "./splits.ts"
+import { followsSplits } from "./splits.ts"
 import { ListChoice, Star } from "./star.tsx"
 import { lookUp } from "./subjects.jsx"
 import type { Formula, Indicator, PageProps, Subject, Table, User } from "./types.ts"
@@ -46,11 +46,11 @@ export function SubjectPage({ user, theme, hash }: PageProps) {
     </div>
     {market && <Quote subject={key} market={market} tables={tables} theme={theme} revised={() => setRevision(n => n + 1)} />}
     {tables.length > 1 && <div><Tabs label={t("Table")} value={table.name} change={choose} options={tables.map(({ name }) => [name, name])} /></div>}
-    {table ? <Reports key={table.name} subject={key} table={table} revision={revision} theme={theme} /> : <p class="dim">{t("It has no reports.")}</p>}
+    {table ? <Reports key={table.name} subject={key} table={table} tables={tables} revision={revision} theme={theme} /> : <p class="dim">{t("It has no reports.")}</p>}
   </div>
 }
 
-function Reports({ subject, table, revision, theme }: { subject: string; table: Table; revision: number; theme: string }) {
+function Reports({ subject, table, tables, revision, theme }: { subject: string; table: Table; tables: Table[]; revision: number; theme: string }) {
   const { value: history, error } = useLoaded(signal => historyOf(subject, table, signal), [revision])
   const [chosenType, setType] = useState<string | null>(null)
   const [chosenCharts, setCharts] = useState<string[] | null>(null)
@@ -65,7 +65,7 @@ function Reports({ subject, table, revision, theme }: { subject: string; table: 
     <Latest subject={subject} table={table} history={history} />
     {types.length > 1 && <div><Tabs label={t("Report type")} value={type} change={setType} options={types.map(x => [x, typeName(x)])} /></div>}
     <section class="charts" aria-label={t("Charts")}>
-      {fields.filter(f => charts.includes(f.id)).map(f => <Series key={f.id + type} subject={subject} table={table} field={f} reports={reports} history={history} theme={theme} />)}
+      {fields.filter(f => charts.includes(f.id)).map(f => <Series key={f.id + type} subject={subject} table={table} field={f} adjusted={followsSplits(table, f.id, tables)} reports={reports} history={history} theme={theme} />)}
     </section>
     <Statement hasSplits={!!table.splits} fields={fields} reports={reports} history={history} charts={charts} toggle={toggle} />
     <Restatements all={history.restatements} />
@@ -98,19 +98,22 @@ interface SeriesProps {
   subject: string
   table: Table
   field: Indicator | Formula
+  adjusted: boolean
   reports: Report[] // of one type
   history: History
   theme: string
 }
 
-function Series({ subject, table, field, reports, history, theme }: SeriesProps) {
-  const adjusted = followsSplits(table, field.id), daily = table.cadence === "day"
-  const { value, error } = useLoaded(signal => adjust(table, [field.id], subject, reports, {}, signal), [history])
-  const oldest = [...adjusted ? value ?? [] : reports].reverse(), show = (v: number) => display(v, field)
-  const first = oldest.map(r => restatementOf(history, r, field.id)?.was[field.id] as number ?? null)
-  const lines: Line[] = [{ name: adjusted ? t("adjusted") : t("reported"), values: oldest.map(r => r[field.id] as number ?? null), show, bars: !daily }]
-  if (first.some(v => v !== null)) lines.push({ name: adjusted ? t("as first declared, not adjusted") : t("as first declared"), values: first, show, points: true, tone: 3 })
-  const note = adjusted ? t("Adjusted for splits") : table.splits && "expression" in field ? t("As of each date, without later splits") : ""
+function Series({ subject, table, field, adjusted, reports, history, theme }: SeriesProps) {
+  const options = { adjusted, superseded: !("expression" in field) }, daily = table.cadence === "day"
+  const { value, error } = useLoaded(async signal => adjusted ? reportsOf(subject, table.name, [field.id], options, signal) : [], [history])
+  const declarationOf = (r: Report) => `${periodOf(r)} ${r.declare_date}`, inShares = new Map([...value ?? []].reverse().map(r => [declarationOf(r), r]))
+  const valueOf = (r?: Report) => (r && adjusted ? inShares.get(declarationOf(r)) : r)?.[field.id] as number ?? null
+  const oldest = adjusted && !value ? [] : [...reports].reverse(), show = (v: number) => display(v, field)
+  const first = oldest.map(r => valueOf(restatementOf(history, r, field.id)?.was))
+  const lines: Line[] = [{ name: adjusted ? t("adjusted") : t("reported"), values: oldest.map(valueOf), show, bars: !daily }]
+  if (first.some(v => v !== null)) lines.push({ name: t("as first declared"), values: first, show, points: true, tone: 3 })
+  const note = adjusted ? t("Adjusted for splits") : ""
   return <div class="card" data-chart={field.id}>
     <Chart title={titleOf(field)} note={note} times={oldest.map(r => timeOf(r.end_date))} lines={lines} days fitted={daily} theme={theme} axis={(v: number) => brief(v, field)} />
     <Trouble error={error} />

@@ -10,8 +10,8 @@ const universe = [["topic", "topic"], ["subjects", "subjects"]]
 const options = [["among", "among"], ["fresh", "fresh"], ["params", "params"], ["report-types", "type"]]
 const kinds = {
   ranking: { command: "query snapshot", flags: [...universe, ...view, ...ranking, ["at", "at"], ["from", "from"]] },
-  period: { command: "query period", flags: [["subjects", "subjects"], ...view, ["from", "from"], ["to", "to"], ["superseded", "superseded"]] },
-  recent: { command: "query recent", flags: [["subjects", "subjects"], ...view, ["limit", "limit"], ["superseded", "superseded"]] },
+  period: { command: "query period", flags: [["subjects", "subjects"], ...view, ["from", "from"], ["to", "to"], ["superseded", "superseded"], ["adjusted", "adjusted"]] },
+  recent: { command: "query recent", flags: [["subjects", "subjects"], ...view, ["limit", "limit"], ["superseded", "superseded"], ["adjusted", "adjusted"]] },
   selection: {
     command: "query select",
     flags: [["topic", "topic"], ["kind", "tag"], ["keyword", "keyword"], ["match", "match"], ...view, ...ranking, ["period", "dated"], ["at", "at"], ["from", "from"], ["to", "to"]],
@@ -19,7 +19,7 @@ const kinds = {
   screen: { command: "screen", first: "where", flags: [...universe, ...options, ["columns", "columns"], ["sort", "sort"], ["top-per", "top"], ["by", "per"], ["at", "at"], ...moment, ["limit", "limit"]] },
   groups: { command: "groups", first: "where", flags: [["by", "by"], ["columns", "figures"], ["sort", "ranked"], ...universe, ...options, ["at", "at"], ...moment, ["limit", "limit"]] },
 }
-const switches = ["superseded", "dated"] // fields whose flags have no value
+const switches = ["superseded", "adjusted", "dated"] // fields whose flags have no value
 
 // flagsOf returns the parts of a query that are there, [flag, value, field], without the one that has no flag.
 export const flagsOf = q => kinds[q.kind].flags.map(([flag, field]) => [flag, q[field], field]).filter(([, value, field]) =>

@@ -11,7 +11,7 @@ import { useNarrow } from "./hooks.ts"
 import { Trouble } from "./parts.jsx"
 import { hasRanks, plain, requestOf, screenOf, subjectLink, valuesOf } from "./query.js"
 import { ofOneType } from "./spark.jsx"
-import { adjust, followsSplits } from "./splits.ts"
+import { followsSplits } from "./splits.ts"
 import { fill, t } from "./words.js"
 
 // TimeSlider moves a query through time. A phone folds the sliders under a line with their dates.
@@ -162,17 +162,16 @@ export function Why({ answer, row, catalog, indicators, theme, close }) {
 // seriesOf returns the reports of a subject as a chart: what counts as a line, what was restated as points.
 // A line that is adjusted for splits counts the shares of the query's date, as the table does, and ends there.
 async function seriesOf(q, catalog, subject, id, type) {
-  const table = tableOf(q.table, catalog), adjusted = followsSplits(table, id), day = q.at || q.known
+  const table = tableOf(q.table, catalog), adjusted = followsSplits(table, id, catalog), [day] = [q.at, q.known].filter(Boolean).sort()
   const body = { ids: id, subjects: subject, ...(type ? { report_type: type } : {}), superseded: true, ...(q.table ? { table: q.table } : {}), ...(q.known ? { known_at: q.known } : {}) }
   const [path, range] = adjusted && q.at ? ["api/v2/period", { ids: [id, "report_type"], to: q.at }] : ["api/v2/recent", { limit: maxReports }]
-  const all = (await get(path, { body: { ...body, ...range } })).data.flatMap(entry => entry.data).slice(0, maxReports)
+  const all = (await get(path, { body: { ...body, ...range, ...adjusted && { adjusted } } })).data.flatMap(entry => entry.data).slice(0, maxReports)
   const found = ofOneType(all), reports = found.reports.reverse() // oldest first, the newest declaration last
   const times = [...new Set(reports.map(r => r.end_date))].sort()
   const counts = times.map(end => reports.findLast(r => r.end_date === end))
   const restated = times.map(end => reports.find(r => r.end_date === end && !counts.includes(r))?.[id] ?? null)
-  const shown = await adjust(table, [id], subject, counts, q)
-  const lines = [{ name: id, values: shown.map(r => r[id] ?? null), show: v => display(v, describe(id, { q, catalog })) }]
-  if (restated.some(v => v !== null)) lines.push({ name: adjusted ? t("as first declared, not adjusted") : t("restated"), points: true, values: restated })
+  const lines = [{ name: id, values: counts.map(r => r[id] ?? null), show: v => display(v, describe(id, { q, catalog })) }]
+  if (restated.some(v => v !== null)) lines.push({ name: t("restated"), points: true, values: restated })
   const note = !adjusted ? "" : day ? fill(t("Adjusted for splits up to {0}"), day) : t("Adjusted for splits")
   return { title: `${id} (${found.type})`, note, times: times.map(end => Date.parse(end) / 1000), lines }
 }
