@@ -1,7 +1,8 @@
 //go:build linux
 
 // Package fresh_test checks that a client sees current data, or is told within 30 seconds that it
-// does not. It injects faults into the layout of docs/start/production.md; make freshness runs it.
+// does not. On the layout of docs/start/production.md, make freshness injects faults, and make
+// replay runs two weeks in the life of examples/screener.
 package fresh_test
 
 import (
@@ -86,7 +87,7 @@ type trial struct {
 }
 
 func startTrial(t *testing.T, random *rand.Rand) *trial {
-	r := &trial{layout: deploy(t), random: random}
+	r := &trial{layout: deployWithRelays(t), random: random}
 	r.watchers = startWatchers(r.layout)
 	var trading context.Context
 	trading, r.stopTrading = context.WithCancel(t.Context())

@@ -7,8 +7,10 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -32,15 +34,16 @@ var (
 	feeders  = []string{"feeder-a", "feeder-b"}
 )
 
-// process is a node, a gateway or a feeder.
+const nginx = "nginx"
+
+// process is a node, a gateway, a feeder or nginx.
 type process struct {
 	line        string // of the shell that starts it
-	native, url string // of its relays
+	native, url string // as others know it
 	cmd         *exec.Cmd
 }
 
-// layout is the deployment of docs/start/production.md, with two gateways. Only addresses are
-// configured.
+// layout is the deployment of docs/start/production.md. Only addresses are configured.
 type layout struct {
 	t         *testing.T
 	dir       string
@@ -59,6 +62,13 @@ func must(t *testing.T, err error) {
 	}
 }
 
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	must(t, err)
+	return string(text)
+}
+
 // eventually waits until check returns nil.
 func eventually(t *testing.T, within time.Duration, what string, check func() error) {
 	t.Helper()
@@ -71,51 +81,65 @@ func eventually(t *testing.T, within time.Duration, what string, check func() er
 	}
 }
 
-func deploy(t *testing.T) *layout {
+// newLayout starts PostgreSQL, and runs a file of SQL in its database.
+func newLayout(t *testing.T, schema string) *layout {
 	l := &layout{t: t, dir: t.ArtifactDir(), server: dbtest.StartPostgres(t), network: newNetwork(), processes: map[string]*process{}}
 	must(t, os.Symlink(clustertest.Program(t), filepath.Join(l.dir, "kamaitachi")))
-	schema, err := os.ReadFile("testdata/schema.sql")
-	must(t, err)
 	l.db = l.server.PostgresDatabase(t)
-	l.db.Exec(string(schema))
-	l.configure()
-	defer l.showLogsOnFailure(t)
+	l.db.Exec(readFile(t, schema))
+	return l
+}
+
+func hostOf(i int) string { return fmt.Sprint("127.0.81.", i+1) }
+
+// initCluster writes the files of the guide for feeds.ini, and returns the ports of the nodes.
+func (l *layout) initCluster(flags ...string) (web, native, replication string) {
+	web, native, replication = testport.Port(l.t), testport.Port(l.t), testport.Port(l.t)
+	l.run(fmt.Sprintf("kamaitachi cluster init -hosts %s,%s,%s -feeds feeds.ini -port %s -native-port %s -replication-port %s %s",
+		hostOf(0), hostOf(1), hostOf(2), web, native, replication, strings.Join(flags, " ")))
+	for i, name := range nodes {
+		host := hostOf(i)
+		l.processes[name] = &process{line: "kamaitachi node -config cluster/" + host + "/node.ini", native: host + ":" + native, url: "https://" + host + ":" + web}
+	}
+	for i, name := range feeders {
+		l.processes[name] = &process{line: fmt.Sprintf("set -a; . cluster/%s/feeder.env; kamaitachi feed -config cluster/%[1]s/feeds.ini", hostOf(i))}
+	}
 	l.tokens = map[string]string{}
 	for _, user := range []string{"admin", "app"} {
 		l.tokens[user] = l.run(". cluster/" + user + `.env; printf %s "$KAMAITACHI_TOKEN"`)
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(l.run("cat cluster/ca.pem")))
-	l.web = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
-	for _, name := range slices.Concat(nodes, gateways, feeders) {
-		l.start(name)
-		t.Cleanup(func() { l.kill(name) })
-	}
-	l.awaitRoles(t)
-	l.run(". cluster/admin.env; kamaitachi catalog define -table filings 'price = prices.close'")
-	return l
+	l.web = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, ForceAttemptHTTP2: true}}
+	return web, native, replication
 }
 
-// configure writes the files of the guide. Each server binds an address of its own, and is known to
-// all others by that of its relay.
-func (l *layout) configure() {
+// startAll starts processes until the test ends, and waits for their roles.
+func (l *layout) startAll(names []string) {
+	for _, name := range names {
+		l.start(name)
+		l.t.Cleanup(func() { l.kill(name) })
+	}
+	l.awaitRoles(l.t)
+}
+
+// deployWithRelays starts a layout with two gateways, whose links can fail. Each server binds an
+// address of its own, and is known to all others by that of its relay.
+func deployWithRelays(t *testing.T) *layout {
+	l := newLayout(t, "testdata/schema.sql")
+	defer l.showLogsOnFailure(t)
 	direct := "127.0.0.1:" + l.server.Port
-	source := strings.Replace(l.db.Address, direct, l.network.expose(l.t, postgres, "127.0.0.1:0", direct), 1)
+	source := strings.Replace(l.db.Address, direct, l.network.expose(t, postgres, "127.0.0.1:0", direct), 1)
 	l.run("kamaitachi feed init " + source + " > feeds.ini")
-	web, native, replication := testport.Port(l.t), testport.Port(l.t), testport.Port(l.t)
-	l.run(fmt.Sprintf("kamaitachi cluster init -hosts 127.0.81.1,127.0.81.2,127.0.81.3 -feeds feeds.ini -port %s -native-port %s -replication-port %s",
-		web, native, replication))
+	web, native, replication := l.initCluster()
 	var addresses []string
 	for i, name := range slices.Concat(nodes, gateways) {
-		host, bind := fmt.Sprint("127.0.81.", i+1), fmt.Sprint("127.0.82.", i+1)
-		expose := func(port string) string { return l.network.expose(l.t, name, host+":"+port, bind+":"+port) }
-		if i < len(feeders) {
-			l.processes[feeders[i]] = &process{line: fmt.Sprintf("set -a; . cluster/%s/feeder.env; kamaitachi feed -config cluster/%[1]s/feeds.ini", host)}
-		}
+		host, bind := hostOf(i), fmt.Sprint("127.0.82.", i+1)
+		expose := func(port string) string { return l.network.expose(t, name, host+":"+port, bind+":"+port) }
 		p := &process{native: expose(native), url: "https://" + expose(web)}
 		if i < len(nodes) {
 			expose(replication)
-			p.line = "kamaitachi node -config cluster/" + host + "/node.ini -set server.bind=" + bind
+			p.line = l.processes[name].line + " -set server.bind=" + bind
 			addresses = append(addresses, p.native)
 		} else {
 			l.run("kamaitachi cert -dir cluster -hosts " + host + " " + name)
@@ -125,6 +149,9 @@ func (l *layout) configure() {
 		}
 		l.processes[name] = p
 	}
+	l.startAll(slices.Concat(nodes, gateways, feeders))
+	l.run(". cluster/admin.env; kamaitachi catalog define -table filings 'price = prices.close'")
+	return l
 }
 
 // launch starts a line of the shell. The program replaces the shell, so that it has its process ID.
@@ -133,6 +160,9 @@ func (l *layout) launch(name, line string, output io.Writer) *exec.Cmd {
 	cmd.Dir, cmd.Stdout, cmd.Stderr = l.dir, output, output
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + l.dir, "PGPASSWORD=" + dbtest.Password, raceflag.Env()}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	if name == nginx {
+		cmd.SysProcAttr.Pdeathsig = syscall.SIGTERM // its workers would outlive SIGKILL
+	}
 	input, err := cmd.StdinPipe()
 	must(l.t, err)
 	must(l.t, cmd.Start())
@@ -165,6 +195,15 @@ func (l *layout) kill(name string) {
 	}
 }
 
+// stop ends a process as systemd does.
+func (l *layout) stop(name string) {
+	cmd := l.processes[name].cmd
+	defer time.AfterFunc(recoverWithin, func() { cmd.Process.Kill() }).Stop()
+	if err := errors.Join(cmd.Process.Signal(syscall.SIGTERM), cmd.Wait()); err != nil {
+		l.t.Errorf("stop %s: %v", name, err)
+	}
+}
+
 func (l *layout) log(name string) string {
 	text, _ := os.ReadFile(filepath.Join(l.dir, name+".log"))
 	return string(text)
@@ -174,7 +213,7 @@ func (l *layout) showLogsOnFailure(t *testing.T) {
 	if !t.Failed() {
 		return
 	}
-	for _, name := range slices.Concat(nodes, gateways, feeders) {
+	for _, name := range slices.Sorted(maps.Keys(l.processes)) {
 		log := l.log(name)
 		t.Logf("the end of %s.log (-artifacts keeps it):\n%s", name, log[max(0, len(log)-1500):])
 	}
@@ -192,14 +231,19 @@ func (l *layout) connect(servers ...string) *client.Client {
 	return c
 }
 
-// request returns the body of a successful response.
-func (l *layout) request(ctx context.Context, user, method, url, body string) (io.ReadCloser, error) {
+// send returns the response to a request, whatever its status.
+func (l *layout) send(ctx context.Context, token, method, url, body string) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
-	r.Header = http.Header{"Authorization": {"Bearer " + l.tokens[user]}, "Content-Type": {"application/json"}}
-	response, err := l.web.Do(r)
+	r.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {"application/json"}}
+	return l.web.Do(r)
+}
+
+// request returns the body of a successful response.
+func (l *layout) request(ctx context.Context, token, method, url, body string) (io.ReadCloser, error) {
+	response, err := l.send(ctx, token, method, url, body)
 	if err != nil {
 		return nil, err
 	}
@@ -224,7 +268,7 @@ func (l *layout) roleOf(name string) string {
 	}
 	ctx, cancel := context.WithTimeout(l.t.Context(), 5*time.Second)
 	defer cancel()
-	body, err := l.request(ctx, "admin", http.MethodGet, l.processes[name].url+"/stats", "")
+	body, err := l.request(ctx, l.tokens["admin"], http.MethodGet, l.processes[name].url+"/stats", "")
 	if err != nil {
 		return err.Error()
 	}

@@ -24,6 +24,9 @@ import (
 // silenceLimit is when a client of SSE gives up a connection: 5 s after a missed heartbeat.
 const silenceLimit = 10 * time.Second
 
+// errWatchEnded is an error of one watch, which the SDKs do not resume.
+var errWatchEnded = errors.New("the server has ended a watch")
+
 // watcher follows the lowest price, which is the oldest tick among all companies.
 type watcher struct {
 	front         string
@@ -105,12 +108,17 @@ func (w *watcher) followNative(ctx context.Context, c *client.Client) error {
 }
 
 func (w *watcher) followSSE(ctx context.Context, l *layout) error {
+	watches := fmt.Sprintf(`{"watches":[{"id":"w","screen":{"table":%q,"columns":[%q],"sort":[{"of":"-%[2]s"}],"limit":1}}]}`, w.table, w.column)
+	return l.stream(ctx, l.tokens["app"], w.servers[0], watches, w.showJSON)
+}
+
+// stream opens watches at a server, and passes on each page and change until the connection fails.
+func (l *layout) stream(ctx context.Context, token, server, watches string, show func(data string) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	silence := time.AfterFunc(silenceLimit, func() { cancel(errors.New("the connection is silent")) })
 	defer silence.Stop()
-	body, err := l.request(ctx, "app", http.MethodPost, l.processes[w.servers[0]].url+"/api/v2/watch",
-		fmt.Sprintf(`{"watches":[{"id":"w","screen":{"table":%q,"columns":[%q],"sort":[{"of":"-%[2]s"}],"limit":1}}]}`, w.table, w.column))
+	body, err := l.request(ctx, token, http.MethodPost, l.processes[server].url+"/api/v2/watch", watches)
 	if err != nil {
 		return err
 	}
@@ -123,9 +131,11 @@ func (w *watcher) followSSE(ctx context.Context, l *layout) error {
 			kind = value
 		case field != "data", kind == "heartbeat":
 		case kind == "page", kind == "change":
-			if err := w.showJSON(value); err != nil {
+			if err := show(value); err != nil {
 				return err
 			}
+		case kind == "error":
+			return fmt.Errorf("%w: %s", errWatchEnded, value)
 		default:
 			return fmt.Errorf("%s: %s", kind, value)
 		}
