@@ -37,11 +37,11 @@ var (
 type audit struct {
 	source *source
 
-	mutex    sync.Mutex
-	tabs     map[tab]sight
-	failures map[tab]error // the first of each tab
-	excused  []string      // the delays that the current fault may cause
-	tally    tally
+	mutex   sync.Mutex
+	tabs    map[tab]sight
+	failure error    // the first
+	excused []string // the delays that the current fault may cause
+	tally   tally
 }
 
 // tally describes the pages that customers have got.
@@ -51,7 +51,7 @@ type tally struct {
 }
 
 func newAudit(s *source) *audit {
-	return &audit{source: s, tabs: map[tab]sight{}, failures: map[tab]error{}, tally: tally{told: map[string]int{}}}
+	return &audit{source: s, tabs: map[tab]sight{}, tally: tally{told: map[string]int{}}}
 }
 
 func (a *audit) fail(t tab, err error) {
@@ -61,8 +61,8 @@ func (a *audit) fail(t tab, err error) {
 }
 
 func (a *audit) note(t tab, err error) {
-	if err != nil && a.failures[t] == nil {
-		a.failures[t] = fmt.Errorf("%s: %s: %w", time.Now().Format(time.TimeOnly), t, err)
+	if err != nil && a.failure == nil {
+		a.failure = fmt.Errorf("%s: %s: %w", time.Now().Format(time.TimeOnly), t, err)
 	}
 }
 
@@ -101,11 +101,11 @@ func (a *audit) excuse(delays ...string) tally {
 	return last
 }
 
-// look returns what all tabs show, and the failures so far.
+// look returns what all tabs show, and the first failure.
 func (a *audit) look() (map[tab]sight, error) {
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
-	return maps.Clone(a.tabs), errors.Join(slices.Collect(maps.Values(a.failures))...)
+	return maps.Clone(a.tabs), a.failure
 }
 
 func TestAuditRejectsWrongOutdatedAndFalselyDelayedPages(t *testing.T) {

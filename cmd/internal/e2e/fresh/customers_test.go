@@ -49,9 +49,19 @@ func (j *jsonRow) cells() map[string]any {
 	if j.ReportDate == "" {
 		cells = map[string]any{"subject": j.Subject.Subject, "name": j.Subject.Name, "status": j.Subject.Status}
 	}
-	maps.Copy(cells, j.Data)
+	for name, value := range j.Data {
+		cells[name] = cell(value)
+	}
 	maps.Copy(cells, j.Values)
 	return cells
+}
+
+// cell returns a value as SQL has it. A tag is a list, which has one text in the example.
+func cell(value any) any {
+	if tags, ok := value.([]any); ok && len(tags) == 1 {
+		return tags[0]
+	}
+	return value
 }
 
 // message is a response, or an event of a watch.
@@ -92,7 +102,7 @@ func (m *message) applyTo(old content, columns []string) content {
 			if c.Columns != nil {
 				i = c.Columns[i]
 			}
-			row[columns[i]] = value
+			row[columns[i]] = cell(value)
 		}
 		if c.To != nil {
 			placed[*c.To] = row

@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -255,10 +256,14 @@ func (l *layout) request(ctx context.Context, token, method, url, body string) (
 	return response.Body, nil
 }
 
+// linesOfFeeds matches what a feeder logs about single feeds. Its role is that for the replicated
+// source, since a polled feed may run in the other feeder.
+var linesOfFeeds = regexp.MustCompile(`(?m)^.*" feed=.*$`)
+
 // roleOf returns master, slave, feeder or standby; anything else is why the process has no role.
 func (l *layout) roleOf(name string) string {
 	if slices.Contains(feeders, name) {
-		log, role, last := l.log(name), "", -1
+		log, role, last := linesOfFeeds.ReplaceAllString(l.log(name), ""), "", -1
 		for text, meaning := range map[string]string{"msg=streaming": "feeder", "standing by": "standby", "launched": "starting", "interrupted": "failing"} {
 			if at := strings.LastIndex(log, text); at > last {
 				role, last = meaning, at

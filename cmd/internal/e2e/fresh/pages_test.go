@@ -83,9 +83,9 @@ var pages = slices.Concat(stockPages("", featured), stockPages("old-", oldKey), 
 		`"saved":"movers","filters":[{"column":"return_1d","max":-0.00005}],"sort":[{"of":"return_1d","order":"asc"}]`,
 		"trades AND return_1d <= -0.00005 ORDER BY return_1d"),
 	listPage("screener", 25, "market_cap_usd pe revenue_growth sector",
-		`"saved":"screener","sort":[{"of":"market_cap_usd","order":"desc"}],"filters":[{"column":"pe","min":5,"max":40},
+		`"saved":"screener","sort":[{"of":"market_cap_usd","order":"desc"}],"filters":[{"column":"pe","min":5,"max":70},
 		{"column":"exchange","in":["XNYS","XETR"]},{"column":"name","contains":"E"},{"column":"next_earnings","from":"2023-11-27","to":"2024-01-05"}]`,
-		`status <> 'delisted' AND pe BETWEEN 5 AND 40 AND exchange IN ('XNYS', 'XETR') AND name ILIKE '%E%'
+		`status <> 'delisted' AND pe BETWEEN 5 AND 70 AND exchange IN ('XNYS', 'XETR') AND name ILIKE '%E%'
 		AND next_earnings BETWEEN '2023-11-27' AND '2024-01-05' ORDER BY market_cap_usd DESC NULLS LAST`),
 	listPage("watchlist", 100, "market_cap_usd pe next_earnings",
 		`"saved":"stock","universe":{"subjects":["`+strings.Join(watchlist, `","`)+`"]}`,

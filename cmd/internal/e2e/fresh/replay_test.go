@@ -51,7 +51,7 @@ func TestTwoWeeksOfTheExample(t *testing.T) {
 			happen()
 		}
 	}
-	a.event("the end", worldPages+" "+pricePages, change{sql: a.trade()})
+	a.event("the end", worldPages+" stock", change{sql: a.trade()})
 	a.report("without faults")
 }
 
@@ -121,7 +121,7 @@ func (a *application) halt() {
 
 func (a *application) resume() {
 	a.event("the halt ends", "stock screener watchlist peers", change{sql: resumeSQL, undo: haltSQL})
-	a.event("the stock trades again", pricePages, change{sql: a.trade()})
+	a.event("the stock trades again", "stock", change{sql: a.trade()})
 }
 
 func (a *application) moveRates() {
@@ -248,6 +248,6 @@ func (a *application) loseLoader() {
 			return (s.told == protocol.NoticeDataLate) != strings.HasSuffix(page, "statements")
 		})
 		a.source.setLoader(a.trade())
-		a.commit(change{sql: a.trade()}, pricePages)
+		a.commit(change{sql: a.trade()}, "stock")
 	})
 }

@@ -17,7 +17,7 @@ CREATE PROCEDURE trade(today date, exchanges text[] DEFAULT '{XSHG, XETR, XNYS}'
     WITH clock AS (SELECT nextval('tick') AS tick)
     UPDATE latest_quote stored
     SET quoted_at = traded_at,
-        last = CASE WHEN is_open(mic, today) THEN bar.close / coalesce(ratio, 1) * (1 + sin(q.listing_id * (7 + tick / 50.0) + tick) / 25) ELSE q.last END,
+        last = CASE WHEN is_open(mic, today) THEN bar.close / coalesce(ratio, 1) * (1 + sin(q.listing_id ^ 2 + tick) / 25) ELSE q.last END,
         volume = CASE WHEN is_open(mic, today) THEN 1000 * tick + q.listing_id ELSE q.volume END
     FROM clock, quote q LEFT JOIN stock_split s ON s.listing_id = q.listing_id AND ex_date = today,
          LATERAL (SELECT (today + time '11:00' + tick * interval '1 second') AT TIME ZONE timezone AS traded_at) AS local,
