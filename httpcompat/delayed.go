@@ -2,6 +2,7 @@ package httpcompat
 
 import (
 	"cmp"
+	"errors"
 	"strconv"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/delays"
@@ -50,8 +51,12 @@ func (e *exchange) judgeQuery() {
 	e.writer.markDelayed(delayText(board.Judge(r.asked)))
 }
 
-// judgeRead marks the response of any other endpoint that has read data.
-func (e *exchange) judgeRead() {
+// judgeRead marks the response of any other endpoint that has read data. That includes the error
+// "not found", since a delayed feed may not have delivered the subject yet.
+func (e *exchange) judgeRead(err error) {
+	if err != nil && !errors.Is(err, protocol.ErrNotFound) {
+		return
+	}
 	if to := e.endpoint; to.query != nil || !to.showsData() && !to.download && to.op != protocol.OpWatch {
 		return
 	}

@@ -230,10 +230,10 @@ func (e *exchange) respond() error {
 		handle = e.endpoint.endUsers
 	}
 	res, err := handle(r)
+	e.judgeRead(err)
 	if err != nil {
 		return err
 	}
-	e.judgeRead()
 	data, err := e.write(&res)
 	switch {
 	case err != nil || !e.missed || !e.replies.Wanted():

@@ -69,4 +69,23 @@ func TestEveryReadNamesTheCauseOfADelay(t *testing.T) {
 	expectAll(protocol.NoticeFeedStopped)
 }
 
+// A subject may be unknown only because its feed has stopped.
+func TestAnUnknownSubjectNamesTheCauseOfADelay(t *testing.T) {
+	s := openScreener(t)
+	h := s.handler(&Backend{Node: s.Node}, unlimited, unlimited)
+	s.tick(1)
+	for _, stopped := range []bool{false, true} {
+		for _, path := range []string{"/api/v2/history", "/api/v2/explain"} {
+			r := screenRequest{path: path, body: `{"saved":"top","subject":"new"}`}
+			if got := s.send(h, "prices", r); !strings.HasPrefix(got, "404") || strings.Contains(got, "Kamaitachi-Delayed: feed_stopped") != stopped {
+				t.Errorf("%s, with stopped = %t: %s", path, stopped, got)
+			}
+			if got := s.send(h, "filings", r); strings.Contains(got, "Kamaitachi-Delayed") {
+				t.Errorf("%s tells a user about a table that it may not read: %s", path, got)
+			}
+		}
+		s.ahead.Add(4 * protocol.DefaultFeedInterval)
+	}
+}
+
 type calendarJudge interface{ JudgeCalendars(context.Context) error }
