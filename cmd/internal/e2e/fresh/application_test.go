@@ -18,6 +18,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/test/need"
 	"github.com/kamaitachi/kamaitachi/internal/test/testport"
@@ -46,6 +47,10 @@ func deployExample(t *testing.T, day string) *layout {
 	l.awaitFeeds(strings.Count(feeds, "\n[feed "))
 	l.run(". cluster/admin.env; kamaitachi catalog apply example/catalog.yaml")
 	l.applyCalendars(0)
+	for _, name := range nodes { // waits until the node has the catalog
+		l.awaitReady(name, "/readyz")
+		must(t, l.connect(name).Feeds(t.Context(), new(protocol.FeedList), client.Linearizable()))
+	}
 	l.processes[nginx] = &process{line: fmt.Sprintf(`exec %q -p "$PWD/cluster/nginx.d" -c nginx.conf -e stderr`, proxy), url: "https://" + site}
 	l.start(nginx)
 	t.Cleanup(func() { l.stop(nginx) })
@@ -59,7 +64,7 @@ func deployExample(t *testing.T, day string) *layout {
 	return l
 }
 
-// awaitFeeds waits until each feed is ok, as the guide says to.
+// awaitFeeds waits until each feed is ok, and has completed its first copy.
 func (l *layout) awaitFeeds(count int) {
 	c := l.connect(nodes...)
 	eventually(l.t, startWithin, "all feeds are ok", func() error {
@@ -67,7 +72,10 @@ func (l *layout) awaitFeeds(count int) {
 		if err := c.Feeds(l.t.Context(), &list); err != nil {
 			return err
 		}
-		if len(list.Feeds) != count || slices.ContainsFunc(list.Feeds, func(f protocol.Feed) bool { return f.State(list.Now) != protocol.FeedOK }) {
+		incomplete := func(f protocol.Feed) bool {
+			return f.State(list.Now) != protocol.FeedOK || !strings.Contains(f.Cursor, `"compared"`)
+		}
+		if len(list.Feeds) != count || slices.ContainsFunc(list.Feeds, incomplete) {
 			return fmt.Errorf("the feeds are %+v", list.Feeds)
 		}
 		return nil

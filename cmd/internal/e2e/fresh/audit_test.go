@@ -78,7 +78,7 @@ func (a *audit) show(t tab, s sight) {
 		a.note(t, fmt.Errorf("%w: %s", errFalseAlarm, s.told))
 	}
 	a.tabs[t] = s
-	a.tally.told[s.told]++
+	a.tally.told[cmp.Or(s.told, "none")]++
 }
 
 func (a *audit) judge(t tab, s sight) error {

@@ -21,7 +21,7 @@ import (
 
 const disconnected = "disconnected"
 
-// customer is a browser. It has only an end user's token and the address of nginx.
+// customer is a browser. It has only an end user's token.
 type customer struct {
 	name, token string
 	layout      *layout
@@ -119,19 +119,23 @@ func (m *message) applyTo(old content, columns []string) content {
 // always has a working node.
 func (c *customer) reload(ctx context.Context, p page) {
 	for pause.For(ctx, time.Second) == nil {
-		if s, err := c.load(ctx, p); err == nil {
-			c.audit.show(tab{c.name, p.name}, s)
-		} else if ctx.Err() == nil {
-			c.audit.fail(tab{c.name, p.name}, err)
-		}
+		c.visit(ctx, nginx, p)
 	}
 }
 
-func (c *customer) load(ctx context.Context, p page) (sight, error) {
+func (c *customer) visit(ctx context.Context, server string, p page) {
+	if s, err := c.load(ctx, server, p); err == nil {
+		c.audit.show(tab{c.name, p.name}, s)
+	} else if ctx.Err() == nil {
+		c.audit.fail(tab{c.name, p.name}, err)
+	}
+}
+
+func (c *customer) load(ctx context.Context, server string, p page) (sight, error) {
 	ctx, cancel := context.WithTimeout(ctx, promise)
 	defer cancel()
 	s := sight{requested: time.Now()}
-	response, err := c.layout.send(ctx, c.token, http.MethodPost, c.layout.processes[nginx].url+"/api/v2/"+p.route, p.body)
+	response, err := c.layout.send(ctx, c.token, http.MethodPost, c.layout.processes[server].url+"/api/v2/"+p.route, p.body)
 	if err != nil {
 		return s, err
 	}

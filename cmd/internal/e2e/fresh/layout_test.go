@@ -256,6 +256,16 @@ func (l *layout) request(ctx context.Context, token, method, url, body string) (
 	return response.Body, nil
 }
 
+func (l *layout) awaitReady(node, path string) {
+	eventually(l.t, startWithin, node+" is ready", func() error {
+		body, err := l.request(l.t.Context(), l.tokens["admin"], http.MethodGet, l.processes[node].url+path, "")
+		if err != nil {
+			return err
+		}
+		return body.Close()
+	})
+}
+
 // linesOfFeeds matches what a feeder logs about single feeds. Its role is that for the replicated
 // source, since a polled feed may run in the other feeder.
 var linesOfFeeds = regexp.MustCompile(`(?m)^.*" feed=.*$`)

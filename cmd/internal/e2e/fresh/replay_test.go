@@ -4,9 +4,9 @@ package fresh_test
 
 import (
 	"flag"
-	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -152,34 +152,23 @@ func (a *application) restate() {
 // report logs what customers have seen since the last report, and sets the excused delays.
 func (a *application) report(what string, excused ...string) tally {
 	t := a.audit.excuse(excused...)
-	a.t.Logf("%s: live pages were at most %.1f s behind; pages by delay: %#v", what, t.worst.Seconds(), t.told)
+	a.t.Logf("%s: live pages were at most %.1f s behind; pages by delay: %v", what, t.worst.Seconds(), t.told)
 	return t
 }
 
 // endure runs a fault, and waits for the recovery. Pages may report only the given delays, and some
 // page must report the first, or else the fault has missed the customers.
-func (a *application) endure(what string, delays []string, fault func()) {
+func (a *application) endure(what string, delays []string, inject func()) {
 	a.report("without faults", delays...)
-	fault()
+	inject()
 	a.layout.awaitRoles(a.t)
 	for _, name := range nodes {
-		a.awaitReady(name, "/readyz?current")
+		a.layout.awaitReady(name, "/readyz?current")
 	}
 	a.awaitCurrent("the recovery from "+what, recoverWithin)
 	if a.report(what).told[delays[0]] == 0 {
 		a.t.Fatalf("no page has reported %s during %s", delays[0], what)
 	}
-}
-
-func (a *application) awaitReady(node, path string) {
-	l := a.layout
-	eventually(a.t, startWithin, node+" is ready", func() error {
-		body, err := l.request(a.t.Context(), l.tokens["admin"], http.MethodGet, l.processes[node].url+path, "")
-		if err != nil {
-			return err
-		}
-		return body.Close()
-	})
 }
 
 // hostWith returns the node of the host that has a process, and the host's feeder if it has one.
@@ -192,20 +181,32 @@ func hostWith(name string) []string {
 }
 
 // freezeHosts freezes the host of the active feeder, and then that of the master if it is another.
-// Each wakes up with pages that would break the promise.
 func (a *application) freezeHosts() {
 	roles := a.layout.awaitRoles(a.t)
 	for _, host := range slices.CompactFunc([][]string{hostWith(roles["feeder"][0]), hostWith(roles["master"][0])}, slices.Equal) {
 		what := "the freeze of " + strings.Join(host, " and ")
 		a.endure(what, []string{disconnected, protocol.NoticeFeedStopped, protocol.NoticeNodeBehind}, func() {
 			outdated := time.After(longFault)
-			thaw := fault{kind: "freeze", of: "host"}.inject(a.layout, map[string][]string{"host": host})
+			thaw := sync.OnceFunc(fault{kind: "freeze", of: "host"}.inject(a.layout, map[string][]string{"host": host}))
 			defer thaw()
 			a.commit(change{sql: a.trade()}, worldPages)
 			a.awaitCurrent(what, failoverLimit)
 			<-outdated
+			a.askOnWaking(host[0], thaw)
 		})
 	}
+}
+
+// askOnWaking requests all pages from a node as it wakes up with data that is older than the
+// promise. nginx sends it such a request only by chance.
+func (a *application) askOnWaking(node string, thaw func()) {
+	c := newCustomer(a.layout, a.audit, "visitor-of-"+node)
+	var asking sync.WaitGroup
+	for _, p := range pages {
+		asking.Go(func() { c.visit(a.t.Context(), node, p) })
+	}
+	thaw()
+	asking.Wait()
 }
 
 // restartHosts restarts the services of one host after the other, as soon as the last is ready.
@@ -220,7 +221,7 @@ func (a *application) restartHosts() {
 			for _, name := range hostWith(node) {
 				a.layout.start(name)
 			}
-			a.awaitReady(node, "/readyz")
+			a.layout.awaitReady(node, "/readyz")
 		}
 	})
 }
@@ -230,9 +231,11 @@ func (a *application) loseFeeders() {
 	a.endure("the loss of both feeders", []string{protocol.NoticeFeedStopped}, func() {
 		restart := fault{kind: "kill", of: "feeders"}.inject(a.layout, map[string][]string{"feeders": feeders})
 		defer restart()
+		outdated := time.After(longFault) // so that a warning which ends too early breaks the promise
 		a.loadBars()
 		a.commit(change{sql: "INSERT INTO stock_split VALUES (1, '2023-11-24', 0.2)"}, "new-stock new-chart new-statements")
 		a.await("every page reports the dead feeders", promise, func(_ string, s sight) bool { return s.told == protocol.NoticeFeedStopped })
+		<-outdated
 	})
 }
 

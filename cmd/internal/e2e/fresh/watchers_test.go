@@ -140,7 +140,7 @@ func (l *layout) stream(ctx context.Context, token, server, watches string, show
 			return fmt.Errorf("%s: %s", kind, value)
 		}
 	}
-	return cmp.Or(lines.Err(), io.EOF)
+	return cmp.Or(context.Cause(ctx), lines.Err(), io.EOF)
 }
 
 // showJSON applies an event to the page, which has one row and one column.
