@@ -131,7 +131,7 @@ func startApplication(t *testing.T, day string) *application {
 			}
 		}
 	})
-	// nginx takes the nodes in turn, so each gets one stream if no other request comes between them.
+	// nginx takes the nodes in turn, so each gets one stream if no request comes between them.
 	watched := slices.DeleteFunc(slices.Clone(pages), func(p page) bool { return p.route != "screen" })
 	for n := range nodes {
 		c := newCustomer(l, a.audit, fmt.Sprint("watcher-", n))

@@ -92,7 +92,7 @@ func (a *audit) judge(t tab, s sight) error {
 	return nil
 }
 
-// excuse sets the delays that pages may report from now on. It returns the tally since its last call.
+// excuse sets the delays that pages may report, and returns the tally since its last call.
 func (a *audit) excuse(delays ...string) tally {
 	a.mutex.Lock()
 	defer a.mutex.Unlock()

@@ -240,7 +240,7 @@ func (a *application) loseFeeders() {
 }
 
 // loseLoader stops the quotes of New York. The feeds are healthy and the pages equal SQL, so only a
-// calendar can tell. The replayed nights would trip its every too, so it has none before the last day.
+// calendar can tell. The replayed nights would trip every too, so only the last day has it.
 func (a *application) loseLoader() {
 	const every = 10 * time.Second
 	a.layout.applyCalendars(every)
