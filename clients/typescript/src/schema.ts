@@ -1312,7 +1312,7 @@ export interface components {
             offset?: number;
             /** @description The values of the parameters ($name) in the expressions, as a JSON object */
             params?: components["schemas"]["Params"];
-            /** @description TABLE.INDICATOR, or an indicator of the table; adjusted for splits and dividends */
+            /** @description TABLE.INDICATOR, or an indicator of the table. The table's splits adjust it; dividends count only if it includes them */
             price: string;
             /**
              * Format: int64
