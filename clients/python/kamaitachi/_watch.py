@@ -24,8 +24,8 @@ from ._events import Fields, Page, Staleness, WatchEvent, applied, difference
 from ._formulas import overrides
 from ._messages import OPERATIONS, WATCH_EVENT
 from ._msgpack import pack
-from ._params import feature_of
 from ._pages import MAX_PAGE
+from ._params import feature_of
 from ._session import Demands, Reply, Session, milliseconds
 from ._socket import SILENCE, Late
 from .errors import (

@@ -34,7 +34,7 @@ class StockPage(unittest.TestCase):
         ):
             table = self.client.run_saved("quotes", filters=[each], select="close")
             self.assertEqual(([row["close"] for row in table], table.names[2:]), ([26], ["close"]))
-            self.assertFalse(self.client.explain_saved("quotes", "us:AAPL", filters=[each]).passes)
+            self.assertTrue(any(part["failed"] for part in self.client.explain_saved("quotes", "us:AAPL", filters=[each])))
             events = self.client.watch_saved("quotes", filters=[each], select=["close"])
             self.addCleanup(events.close)
             self.assertEqual([row["close"] for row in next(events).table], [26])
