@@ -8,6 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/query/history"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
+	"github.com/kamaitachi/kamaitachi/internal/security/enduser"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -55,7 +56,7 @@ func readHistory(r *request, backend operation.Handler, named *protocol.Screen, 
 		return nil, err
 	}
 	if len(screen.Dates) > 0 {
-		return nil, decode.FieldError("saved", "a screen at many dates has no history")
+		return nil, enduser.Public(decode.FieldError("saved", "a screen at many dates has no history"))
 	}
 	// The period queries count for the memory limit, and decide whether the response is delayed.
 	accounted := func(ctx context.Context, c operation.Call) (uint64, error) {

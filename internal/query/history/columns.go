@@ -55,7 +55,8 @@ func tableWith(tables []*protocol.Table, table, id string) *protocol.Table {
 func choose(all []column, names []string, screenTable string) (chosen []column, err error) {
 	if len(names) == 0 {
 		if chosen = slices.DeleteFunc(all, func(c column) bool { return c.table != screenTable }); len(chosen) == 0 {
-			return nil, publicError(protocol.CodeBadRequest, "select: no column of the screen is the plain name of an indicator or formula of its table")
+			return nil, publicError(protocol.CodeBadRequest,
+				"select: no column is the plain name of an indicator or formula of the screen's table; columns of other tables must be selected")
 		}
 		return chosen, nil
 	}
@@ -63,7 +64,7 @@ func choose(all []column, names []string, screenTable string) (chosen []column, 
 		switch at := slices.IndexFunc(all, func(c column) bool { return c.name == name }); {
 		case at < 0:
 			return nil, publicError(protocol.CodeBadRequest,
-				"select: %.80q has no history; expected a column of the screen that is the plain name of an indicator or formula", name)
+				"select: %.80q is not a column of the screen, or is not the plain name of an indicator or formula", name)
 		case len(chosen) > 0 && all[at].table != chosen[0].table:
 			return nil, publicError(protocol.CodeBadRequest, "select: %.80q and %.80q are from different tables; request them separately", chosen[0].name, name)
 		case !slices.Contains(chosen, all[at]):

@@ -78,6 +78,8 @@ func testAccess(t *testing.T, prepare func(*clustertest.Cluster)) {
 		ann.want(403, `POST backtest {"saved":"mine","price":"secret.v","at":["2023","2024"],"known_at":"at"}`)
 		ann.want(403, "GET screens/hidden3")
 		ann.want(403, `POST history {"saved":"hidden3","subject":"x"}`)
+		ann.want(200, `POST screen {"saved":"mine","filters":[{"column":"f","min":3}],"select":["f"]}`, `"total":1,`, `"f":4`)
+		ann.want(400, `POST screen {"saved":"mine","filters":[{"column":"secret.v","min":3}]}`, "not a column")
 		ann.want(200, `POST history {"saved":"mine","subject":"x"}`, `"f":2`)
 		checkPanelAccess(ann, sdk)
 		web{T: t, address: front[0]}.want(401, "GET screens/mine")

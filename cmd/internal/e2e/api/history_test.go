@@ -37,7 +37,8 @@ func (r retail) loadHistories() {
 {"name":"stock","universe":{"topic":"private_listed"},"where":"close > $min","params":{"min":5,"index":"s02"},"offset":3,
  "columns":["name","close",{"as":"double","of":"twice"},"dear","P/E",{"as":"sales","of":"private_reports.revenue"},
   {"as":"score","of":"round(close)"},{"as":"copy","of":"score"},{"as":"base","of":"of($index, close)"}]},
-{"name":"yesterday","at":"2024-01-03","columns":["close"]},{"name":"names","columns":["name"]}]},
+{"name":"yesterday","at":"2024-01-03","columns":["close"]},
+{"name":"monthly","at":["2024-01","2024-02"],"known_at":"at","columns":["close"]},{"name":"names","columns":["name"]}]},
 {"name":"private_reports","screens":[{"name":"finals","report_types":["final"],"columns":["revenue"]},
 {"name":"filed","known_at":"2023-08-01","columns":["revenue"]}]}]`)
 }
@@ -49,7 +50,7 @@ func (r retail) withHistory(sub string, claim any) web {
 	return web{r.T, r.address, token}
 }
 
-var historyScreens = []string{"stock", "yesterday", "names", "finals", "filed", "rivate_gone"}
+var historyScreens = []string{"stock", "yesterday", "monthly", "names", "finals", "filed", "rivate_gone"}
 
 func (r retail) checkHistory() {
 	ann := r.withHistory("history", historyScreens)
@@ -99,6 +100,7 @@ func (r retail) checkHistoryDenials() {
 		ann.discreet(status, fmt.Sprintf(request, "stock", "s01", ","+field), name)
 	}
 	ann.discreet(400, fmt.Sprintf(request, "names", "s01", ""), "plain name")
+	ann.discreet(400, fmt.Sprintf(request, "monthly", "s01", ""), "many dates")
 	ann.discreet(404, fmt.Sprintf(request, "rivate_gone", "s01", ""))
 	ann.discreet(403, `POST screen {"saved":"stock"}`)
 	// An application may have had a claim of this name for its own purposes.
