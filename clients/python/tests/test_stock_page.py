@@ -37,7 +37,7 @@ class StockPage(unittest.TestCase):
             self.assertTrue(any(part["failed"] for part in self.client.explain_saved("quotes", "us:AAPL", filters=[each])))
             events = self.client.watch_saved("quotes", filters=[each], select=["close"])
             self.addCleanup(events.close)
-            self.assertEqual([row["close"] for row in next(events).table], [26])
+            self.assertEqual([row["close"] for row in next(events).page], [26])
 
     def test_bad_filters_are_named(self):
         for filters, error, text in (

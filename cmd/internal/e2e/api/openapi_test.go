@@ -104,7 +104,7 @@ func testResponses(t *testing.T, prepare func(*clustertest.Cluster)) {
 	)
 	for _, w := range []web{node, {T: t, address: withGateway(c).HTTP}} {
 		for _, request := range []string{
-			`POST tables [{"name":"finance","formulas":[{"id":"f","expression":"1B"}],"screens":[{"name":"s","where":"f in $f","params":{"f":[1e9]}}]}]`,
+			`POST tables [{"name":"finance","formulas":[{"id":"f","expression":"1B"}],"screens":[{"name":"s","columns":["f"],"where":"f in $f","params":{"f":[1e9]}}]}]`,
 			`POST screen {"columns":["topic","report_date",{"as":"c","of":"f > 1"}],"at":"2023","top_per":{"by":"status","limit":20},"cursor":true}`,
 			"POST screen/dates {" + dates + "}", "POST groups {" + grouped + `,"cursor":true}`, "POST groups/dates {" + grouped + "," + dates + "}",
 			`POST explain {"subject":"33:00000001","where":"yoy(net_profit) > 9"}`, `POST backtest {"price":"px.adj_close",` + dates + "}",
@@ -114,6 +114,7 @@ func testResponses(t *testing.T, prepare func(*clustertest.Cluster)) {
 			`POST rows {"table":"px","rows":[{"subject":"x","report_date":"2024-01-02","close":1}]}`, "GET subjects?history=true",
 			`POST subjects/rename {"from":"x","to":"y"}`, `POST delete {"what":"subjects","subjects":"y"}`, "GET screens/s", "GET tables",
 			"GET values?of=topic", "GET export", "GET feeds", "GET whoami", "GET cluster", "GET requests", `POST panel {"dates":"2023"}`,
+			`POST history {"saved":"s","subject":"33:00000001"}`,
 		} {
 			if text := try(w, request); strings.HasPrefix(text, `{"data":[]`) {
 				t.Errorf("%s has no rows to validate", request)
