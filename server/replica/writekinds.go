@@ -38,7 +38,7 @@ var writeKinds = withLanguageKinds([]writeKind{
 	{"hiding a subject", hides},
 	{"the setting fresh of a formula", setsFresh},
 	// From here on each release has one level, so that an upgrade is one decision.
-	{"a calendar, or another kind of write that release 0.5.0 adds", addedBy050},
+	{"a calendar or the date of a tag", addedBy050},
 })
 
 // addedBy050 reports whether a write uses anything that release 0.4.0 lacks.
