@@ -114,8 +114,8 @@ export class Client {
   }
 
   /** The past values of a saved screen's columns for one of its subjects, newest first. A result that may be out of date has `stale`. */
-  async history(request: Schemas["HistoryQuery"], { signal }: CallOptions = {}): Promise<History> {
-    const response = await this.request("/api/v2/history", { body: request, signal })
+  async history(request: Bindable<Schemas["HistoryQuery"]>, { signal }: CallOptions = {}): Promise<History> {
+    const response = await this.request("/api/v2/history", { body: bind(request), signal })
     const result: History = await connected(response.json(), signal)
     const delay = /^(\w+); since=(\d+)/.exec(response.headers.get("Kamaitachi-Delayed") ?? "")
     if (delay) result.stale = { code: delay[1], since: Number(delay[2]), message: "the data may be delayed" }
