@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
@@ -167,9 +168,9 @@ func (a *ageCheck) describe(query *Audit, stale int) string {
 		what = "the formula " + id
 		if a.empties {
 			return fmt.Sprintf("%s has no value on %s, since all its reports are older than its fresh of %s; use a day with reports, "+
-				"or widen it (kamaitachi catalog set -table %s -fresh SPAN %s)", what, pit.DayText(a.day), a.age, shellWord(table), shellWord(id))
+				"or widen it (kamaitachi catalog set -table %s -fresh SPAN %s)", what, pit.DayText(a.day), a.age, shellword.Quote(table), shellword.Quote(id))
 		}
-		remedy = fmt.Sprintf("give it a fresh of its own (kamaitachi catalog set -table %s -fresh %s %s)", shellWord(table), a.age, shellWord(id))
+		remedy = fmt.Sprintf("give it a fresh of its own (kamaitachi catalog set -table %s -fresh %s %s)", shellword.Quote(table), a.age, shellword.Quote(id))
 	}
 	switch {
 	case !a.own, query.Ranking && a.formula == nil && a.Name != "":
@@ -181,12 +182,4 @@ func (a *ageCheck) describe(query *Audit, stale int) string {
 		remedy = "the table ends on " + pit.DayText(a.day) + ", so " + goBackRemedy(query) + ", and " + remedy
 	}
 	return fmt.Sprintf("%s counts %s whose reports%s are older than %s on %s; %s", what, subjects(stale), query.inTable(a.Table), a.age, pit.DayText(a.day), remedy)
-}
-
-// shellWord quotes a name for a command line, if it needs that.
-func shellWord(name string) string {
-	if !strings.ContainsAny(name, " !\"#$&'()*;<>?[\\]^`{|}~") {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
 }
