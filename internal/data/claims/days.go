@@ -39,8 +39,8 @@ func surplusOf(h *history, visit func(rule string, r *report)) {
 	}
 	covered := make([]bool, h.columns())
 	for _, day := range days {
-		// Prefer later reports. A report at midnight is the daily bar and comes before them, unless
-		// the subject has intraday bars: then it is only the earliest bar of its day.
+		// Order the day's reports by preference, which is newest first. A report at midnight is the
+		// daily bar and stays first, unless at least half of the subject's days have intraday bars.
 		if day[0].date%protocol.SecondsPerDay == 0 && 2*crowded < len(days) {
 			slices.Reverse(day[1:])
 		} else {

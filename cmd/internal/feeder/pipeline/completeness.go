@@ -19,7 +19,7 @@ import (
 // A feed that follows every change can still lack reports: a retention has dropped them and was
 // then lengthened, or the source or the table has lost its rows by mistake.
 
-// rowCheckSubjects is the greatest page of a search for a table's rows.
+// rowCheckSubjects is the maximum page size of a search for a table's rows.
 const rowCheckSubjects = 1000
 
 // completeness notices such losses within about a heartbeat.

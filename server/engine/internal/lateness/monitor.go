@@ -161,7 +161,7 @@ func (m *Monitor) inspect(rt *model.Root, t *table, x *expectation, now int64) (
 // follow returns the newest root, and makes tables describe its catalog.
 func (m *Monitor) follow(now int64) *model.Root {
 	rt := m.source.Root()
-	if m.epoch != rt.Epoch() { // the times of changes begin anew, as at a start
+	if m.epoch != rt.Epoch() { // the times of changes are reset, as at a start
 		m.epoch, m.catalog, m.tables = rt.Epoch(), nil, nil
 	}
 	if m.catalog == rt.Catalog() {

@@ -17,7 +17,7 @@ type scope struct {
 }
 
 // ChangeTimes has the time at which a write last changed a value: for each table, and for the tag
-// of each calendar with the setting every. It is not stored, and begins anew when a store is
+// of each calendar with the setting every. It is not stored, and is reset when a store is
 // loaded. It is safe for concurrent use.
 //
 // A removal is no change, nor is a report that repeats the stored one, nor a new report without any

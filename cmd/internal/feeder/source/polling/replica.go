@@ -37,7 +37,7 @@ type replicaLag struct {
 	readAt  time.Time       // of last
 	lag     time.Duration   // at that reading
 	awaited []awaited       // oldest first
-	counted time.Duration   // the greatest lag since the start of the last poll
+	counted time.Duration   // the largest lag since the start of the last poll
 }
 
 // measure updates lag, at most about once per heartbeat.
