@@ -89,12 +89,14 @@ tables:
         columns: [close]
     formulas:
       # Amounts are compared only in dollars.
-      price_usd:
-        expression: close * of(tag("currency"), fx_rate.usd)
-        format: "0.00"
       market_cap_usd:
         expression: market_cap * of(tag("currency"), fx_rate.usd)
+        title: market cap in USD
         format: '#,##0M'
+      price_usd:
+        expression: close * of(tag("currency"), fx_rate.usd)
+        title: price in USD
+        format: "0.00"
       # The rest is from: kamaitachi catalog library valuation returns range rsi
       market_cap:
         expression: last(close, 5d) * financial_statement.shares

@@ -67,18 +67,20 @@ export function useWatch(screen: Screen) {
 
 /** Reads a watched stock's newest reports in today's shares. History cannot be watched, so it is read at intervals, and when `version` changes. */
 export function useHistory(saved: string, watched: LivePage, limit: number, version: unknown) {
-  const { subject } = watched.data[0].subject
-  const [state, setState] = useState<{ reports?: History["data"]; since?: number; problem?: string }>({})
-  useLoop(JSON.stringify([saved, subject, limit, version]), async stop => {
+  const { subject } = watched.data[0].subject, key = JSON.stringify([saved, subject, limit, version])
+  const [state, setState] = useState<{ reports?: History["data"]; key?: string; since?: number; problem?: string }>({})
+  // After an error, the reports stay unless they are of another version: they could be in other shares than the price.
+  const failed = (problem: string) => setState(old => ({ ...old.key === key && old, problem, since: old.since ?? now() }))
+  useLoop(key, async stop => {
     const signal = AbortSignal.any([stop, AbortSignal.timeout(historyTimeout)])
     const { data, stale, applied_index } = await client.history({ saved, subject, limit, adjusted: true }, { signal }).catch(error => {
       if (statusOf(error) !== 404 || error.field !== "subject") throw error
       return { data: [], stale: undefined, applied_index: watched.applied_index } // such as a new listing without statements
     })
-    setState({ reports: data, since: stale?.since })
+    setState({ reports: data, key, since: stale?.since })
     const behind = applied_index < watched.applied_index // another node may not have the split yet
     await sleep(stale || behind ? retryAfter : historyInterval)
-  }, problem => setState(old => ({ problem, since: old.since ?? now() })))
+  }, failed)
   useStatus({ hasData: !!state.reports, since: state.since })
   return state
 }

@@ -14,7 +14,8 @@ export interface Column {
 
 const missing = "–"
 const number = (digits: number, options?: Intl.NumberFormatOptions): Format => (value, currency = "USD") =>
-  typeof value === "number" ? value.toLocaleString("en", { minimumFractionDigits: digits, maximumFractionDigits: digits, currency, ...options }) : missing
+  typeof value !== "number" ? missing
+    : value.toLocaleString("en", { minimumFractionDigits: digits, maximumFractionDigits: digits, signDisplay: "negative", currency, ...options })
 
 export const price = number(2, { style: "currency" })
 export const amount = number(1, { style: "currency", notation: "compact" })

@@ -18,7 +18,8 @@ export function filtersOf(draft: Draft): NonNullable<Screen["filters"]> {
   if (kind === "set") return chosen?.length ? [{ column, in: chosen }] : []
   if (!low && !high || isReversed(draft)) return []
   if (kind === "date") return [{ column, from: low || undefined, to: high || undefined }]
-  const bound = (typed?: string) => typed ? Number(typed) * 10 ** (unit?.[1] ?? 0) : undefined
+  // Without the rounding, 256.1 thousands would be slightly more than 256,100.
+  const bound = (typed?: string) => typed ? Number((Number(typed) * 10 ** (unit?.[1] ?? 0)).toPrecision(15)) : undefined
   return [{ column, min: bound(low), max: bound(high) }]
 }
 

@@ -20,7 +20,7 @@ function show() {
   render(<>
     <header>
       <nav>{views.map(view => <a href={view.path} aria-current={!subject && view === current && "page"}>{view.title}</a>)}</nav>
-      <Search />
+      <Search key={location.hash} />
       <Status />
     </header>
     <main>{subject ? <Stock key={subject} subject={subject} /> : <current.View />}</main>

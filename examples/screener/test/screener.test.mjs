@@ -181,6 +181,29 @@ test("the customer adds filters of each kind, and chooses columns and the order"
   await hasText("#results", /No stock passes/)
 })
 
+test("a filter includes a value on its bound, and zero has no sign", async t => {
+  await open(t)
+  await addFilter("Volume")
+  sql("UPDATE latest_quote SET volume = 256100 WHERE listing_id = 7")
+  for (const bound of ["from", "to"]) await fill(`Volume ${bound}`, "256.1")
+  await showsRanking("volume = 256100")
+  const [{ key }] = stocks("revenue_growth BETWEEN -0.0005 AND 0")
+  await go(`stock?subject=${key}`)
+  await hasText("#figures [data-column=revenue_growth]", /^0\.0%$/)
+})
+
+test("Enter opens the first match of a search, and another view ends the search", async t => {
+  await open(t)
+  await fill("Find a stock", "S00023")
+  await hasText("search", /XETR:S00023/)
+  await page.keyboard.press("Enter")
+  await hasText("#quote", /XETR:S00023/)
+  await fill("Find a stock", "S0002")
+  await hasText("search", /S0002/)
+  await page.getByRole("link", { name: "Movers" }).click()
+  await hasText("search", /^$/)
+})
+
 test("quotes and exchange rates reorder the screener", async t => {
   await open(t)
   await showsRanking()
@@ -288,6 +311,15 @@ test("a stock's page is delayed if only its history is", async t => {
     await page.unrouteAll()
     await hasStatus(/^Live$/)
   }
+})
+
+test("a stock's page keeps its chart and statements while history fails", async t => {
+  await open(t, "stock?subject=XSHG:S00003")
+  await showsStock(3)
+  await page.route("**/api/v2/history", route => route.fulfill({ status: 404 }))
+  for (const section of ["chart", "statements"]) await hasText(`#${section} .problem`, /unavailable/)
+  await hasStatus(delayed)
+  await showsStock(3)
 })
 
 test("an expired cursor is explained", async t => {
