@@ -53,6 +53,7 @@ func TestBrokerage(t *testing.T) {
 		{"shows price and change on a phone", b.testPhone},
 		{"adjusts the charts of a subject", b.testAdjusted},
 		{"adjusts up to a past date", b.testPastDates},
+		{"does not open a subject on its split ratios", b.testFirstTable},
 		{"follows a split for a restricted user", b.testLiveSplit},
 	} {
 		if !t.Run(step.name, func(t *testing.T) { step.run(p.lend(t)) }) {
@@ -129,6 +130,15 @@ func (p *page) startsWith(chart, want string) {
 		p.do(input.DispatchMouseEvent(input.MouseMoved, corner[0]+10, corner[1]+40+float64(i%2)))
 		got = value[string](p, all(chart+" .legend li:not(.filing) b", "textContent"))
 	}
+}
+
+func (b brokerage) testFirstTable(p *page) {
+	b.run(p.t, "subject,report_date,ratio\nx:C,2023-06-26,2\n", "import", "-table", "actions", "-")
+	b.run(p.t, "subject,report_date,payout\nx:C,2023-06-30,7\n", "import", "-create", "-table", "payouts", "-")
+	b.run(p.t, "", "catalog", "set", "-table", "payouts", "-splits", "actions.ratio")
+	p.visit(blank)
+	p.visit("#/subject?key=x:C")
+	p.says("[data-figure=payout]", "7")
 }
 
 func (b brokerage) testAdjusted(p *page) {

@@ -8,6 +8,9 @@ export function indicatorNamed(table: Table, name: string): Indicator | undefine
   return formula ? indicatorNamed(table, unquoted(formula.expression.trim())) : table.indicators.find(i => i.id === name || i.code === name)
 }
 
+// withoutRatios returns the tables that have no split ratios for another table.
+export const withoutRatios = (tables: Table[]) => tables.filter(table => !tables.some(other => other !== table && other.splits?.startsWith(`${table.name}.`)))
+
 // followsSplits reports whether the server adjusts an indicator, or any input of a formula.
 // A table that the catalog lacks is assumed to have splits if the formula's own table does.
 export function followsSplits(table: Table, id: string, catalog: Table[] = [table], visited = new Set<Formula>()): boolean {

@@ -13,7 +13,7 @@ import { marketsOf } from "./prices.ts"
 import { empty, nameOf } from "./query.js"
 import { Quote } from "./quote.tsx"
 import { Sheet } from "./sheet.tsx"
-import { followsSplits } from "./splits.ts"
+import { followsSplits, withoutRatios } from "./splits.ts"
 import { ListChoice, Star } from "./star.tsx"
 import { lookUp } from "./subjects.jsx"
 import type { Formula, Indicator, PageProps, Subject, Table, User } from "./types.ts"
@@ -34,7 +34,7 @@ export function SubjectPage({ user, theme, hash }: PageProps) {
   const [revision, setRevision] = useState(0)
   const { value, error } = useLoaded(async signal => key ? locate(key, user, signal) : { subject: undefined, tables: [] }, [key])
   if (!value) return <Trouble error={error} />
-  const { subject, tables } = value, table = tableOf(chosen, tables), [market] = marketsOf(tables)
+  const { subject, tables } = value, table = tableOf(chosen, [...withoutRatios(tables), ...tables]), [market] = marketsOf(tables)
   if (!subject) return <p class="notice" role="alert">{t("There is no subject")} “{key}”</p>
   const labels = [subject.category, subject.listing_date && `${t("Listed")} ${subject.listing_date}`, ...subject.topics ?? [],
     ...Object.entries(subject.tags ?? {}).map(([kind, texts]) => `${kind}: ${texts.join(", ")}`)].filter(Boolean)
