@@ -57,7 +57,7 @@ func (f *File) Apply(ctx context.Context, to *destination.Remote, o Options, out
 	if err != nil {
 		return err
 	}
-	for _, risk := range risks {
+	for _, risk := range slices.Concat(risks, SplitWarnings(before, after)) {
 		fmt.Fprintln(out, "!", risk)
 	}
 	switch {

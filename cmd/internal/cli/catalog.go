@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/cmd/internal/catalogfile"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
@@ -92,6 +93,9 @@ func (c *catalogChange) run(ctx context.Context, args []string) (err error) {
 	t, err := c.preview(ctx, r, w)
 	if err != nil {
 		return err
+	}
+	for _, text := range catalogfile.SplitWarnings(c.before, c.after) {
+		fmt.Fprintf(c.link.Err, "kamaitachi catalog: warning: %s\n", text)
 	}
 	would, err := c.confirmKeep(ctx, r, t)
 	if err != nil {
