@@ -126,6 +126,9 @@ func (t *Tree) Indicator() (table, name string) {
 	return t.root.table, t.root.name
 }
 
+// IsWithin reports whether the expression is a name with within, which leaves out older values.
+func (t *Tree) IsWithin() bool { return t.root.op == opName && t.root.span.N > 0 }
+
 // String returns the tree in its canonical spelling, which parses to the same tree.
 func (t *Tree) String() string {
 	var w writer

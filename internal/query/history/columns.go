@@ -23,7 +23,7 @@ func columnsOf(screen *protocol.Screen, tables []*protocol.Table) (columns []col
 		table, id := "", c.Of // an unnamed column may be an ID such as P/E, which is not parsed
 		if c.As != "" || tableWith(tables, screen.Table, id) == nil {
 			tree, err := expr.Parse(c.Of)
-			if err != nil { // it has a parameter, and so is no plain name
+			if err != nil || tree.IsWithin() { // it does not parse if it has a parameter
 				continue
 			}
 			table, id = tree.Indicator()

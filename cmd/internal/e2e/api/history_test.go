@@ -36,7 +36,8 @@ func (r retail) loadHistories() {
 	r.write(`POST tables [{"name":"private_bars","screens":[
 {"name":"stock","universe":{"topic":"private_listed"},"where":"close > $min","params":{"min":5,"index":"s02"},"offset":3,
  "columns":["name","close",{"as":"double","of":"twice"},"dear","P/E",{"as":"sales","of":"private_reports.revenue"},
-  {"as":"score","of":"round(close)"},{"as":"copy","of":"score"},{"as":"base","of":"of($index, close)"}]},
+  {"as":"score","of":"round(close)"},{"as":"copy","of":"score"},{"as":"base","of":"of($index, close)"},
+  {"as":"recent","of":"private_reports.revenue within 10d"}]},
 {"name":"yesterday","at":"2024-01-03","columns":["close"]},
 {"name":"monthly","at":["2024-01","2024-02"],"known_at":"at","columns":["close"]},{"name":"names","columns":["name"]}]},
 {"name":"private_reports","screens":[{"name":"finals","report_types":["final"],"columns":["revenue"]},
@@ -95,6 +96,7 @@ func (r retail) checkHistoryDenials() {
 		`"known_at":"2023"`: 400, `"report_types":["x"]`: 400, `"superseded":true`: 400, `"table":"x"`: 400, `"limit":5001`: 400,
 		`"select":["twice"]`: 400, `"select":["score"]`: 400, `"select":["copy"]`: 400, `"select":["base"]`: 400, `"select":["close","sales"]`: 400,
 		`"from":"2024","to":"2023"`: 400, `"from":"2024-01-03T00:00:00+08:00"`: 400, `"params":{"index":"s30"}`: 403,
+		`"select":["recent"]`: 400,
 	} {
 		name, _, _ := strings.Cut(field[1:], `"`)
 		ann.discreet(status, fmt.Sprintf(request, "stock", "s01", ","+field), name)
