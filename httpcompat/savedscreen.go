@@ -95,8 +95,12 @@ func takeFilters(query url.Values, saved, q *protocol.Screen) error {
 	for _, text := range take("select") {
 		if slices.ContainsFunc(saved.Columns, func(c protocol.ScreenColumn) bool { return cmp.Or(c.As, c.Of) == text }) {
 			q.Select = append(q.Select, text) // a name may have commas
-		} else if text != "" {
-			q.Select = append(q.Select, strings.Split(text, ",")...)
+			continue
+		}
+		for name := range strings.SplitSeq(text, ",") {
+			if name = strings.TrimSpace(name); name != "" {
+				q.Select = append(q.Select, name)
+			}
 		}
 	}
 	switch texts := take("filters"); {

@@ -135,7 +135,7 @@ def run_saved(
     topic: str = "",
     subjects: Optional[Names] = None,
     filters: _filters.Filters = (),
-    select: Names = (),
+    select: Expressions = (),
 ) -> Generator[Request[Any], Any, Table]:
     """Runs a saved screen. The arguments that are given override its own; ``limit=-1`` is all rows.
 
@@ -219,11 +219,11 @@ def overrides(
     topic: str = "",
     subjects: Optional[Names] = None,
     filters: _filters.Filters = (),
-    select: Names = (),
+    select: Expressions = (),
 ) -> Fields:
     """Returns the fields that replace those of a saved screen. An empty list of subjects selects none."""
     keys = [] if subjects is None else names(subjects) or [""]
-    narrowed = {"filters": _filters.encoded(filters), "select": names(select) if isinstance(select, str) else list(map(str, select))}
+    narrowed = {"filters": _filters.encoded(filters), "select": list(map(str, expressions(select)))}
     return {"params": encoded(params), "sort": [sort_key(key) for key in expressions(sort)], "topic": topic, "subjects": keys, **narrowed}
 
 

@@ -39,6 +39,10 @@ class StockPage(unittest.TestCase):
             self.addCleanup(events.close)
             self.assertEqual([row["close"] for row in next(events).page], [26])
 
+    def test_a_selected_name_may_have_commas(self):
+        self.client.save_screen("means", "", table="bars", columns="close, report_date, mean(close, 2d)")
+        self.assertEqual(self.client.run_saved("means", select="mean(close, 2d), close").names[2:], ["mean(close, 2d)", "close"])
+
     def test_bad_filters_are_named(self):
         for filters, error, text in (
             ({"column": "close"}, TypeError, "list of dicts"),

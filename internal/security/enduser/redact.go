@@ -23,7 +23,8 @@ func publicError(code protocol.Code, format string, args ...any) error {
 // Public marks an error that reveals nothing, so that Redact leaves it as it is.
 func Public(err error) error { return publicError(protocol.AsError(err).Code, "%v", err) }
 
-const cannotRun = "the screen cannot run with this request; check the types of its parameters, its sort and its cursor"
+const cannotRun = "the screen cannot run with this request; check the types of its parameters, its sort and its cursor, " +
+	"which requires the filters and columns of its first page"
 
 var errorMessages = map[protocol.Code]string{
 	protocol.CodeBadRequest:       cannotRun,

@@ -34,6 +34,7 @@ func (r retail) checkFilters() {
 		user.want(200, fmt.Sprintf(request, 12, `,"cursor":`+strconv.Quote(next)), `{"place":19,"close":11}`)
 		user.want(400, fmt.Sprintf(request, 13, `,"cursor":`+strconv.Quote(next)))
 		user.want(200, "GET screens/plain?limit=1&times=7&select=more&select=close&format=csv", "more,close", "7,29")
+		user.want(200, "GET screens/plain?limit=1&times=7&select=more,+close,&format=csv", "more,close", "7,29")
 		user.want(400, "GET screens/plain?filters=pe", "filters")
 	}
 	r.checkFilterErrors()
