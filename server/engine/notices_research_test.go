@@ -199,6 +199,29 @@ func TestRemediesOfLateRanksWork(t *testing.T) {
 	r.expect(q, "px", "mean(pct(x), 3d)", "[0 1]", protocol.NoticeLateRanks, "")
 }
 
+func TestARankingByDayCountsOnlyTheLateRanksOfItsRows(t *testing.T) {
+	r := openResearch(t)
+	r.write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{
+		{Name: "px", Formulas: []protocol.Formula{{ID: "standing", Expression: "mean(pct(late.x), 2d)"}}}}}})
+	// Each subject's report of 2 January is late. Only A has a row whose window reaches it.
+	for subject, days := range map[string][]int{"A": {4, 5}, "B": {3, 5}, "C": {3, 5}, "D": nil, "E": nil, "F": nil} {
+		r.put("late", subject, "2024-01-02", 1, 1)
+		for _, d := range days {
+			r.put("late", subject, fmt.Sprint("2024-01-0", d), 0, 1)
+			r.put("px", subject, fmt.Sprint("2024-01-0", d), 0, 1)
+		}
+		member := protocol.Subject{Key: subject, Topics: []string{"all"}, Tags: []protocol.Tag{{Kind: "g", Text: "x"}}}
+		r.write(&protocol.Write{Subjects: &protocol.PutSubjects{Subjects: []protocol.SubjectUpdate{{Subject: member, Set: protocol.FieldTopics | protocol.FieldTags}}}})
+	}
+	var result protocol.Result
+	err := r.Query(&protocol.SelectPeriod{View: protocol.View{Table: "px", IDs: []string{"standing"}}, Selection: protocol.Selection{Topic: "all", Kind: "g"},
+		Range: protocol.Range{From: protocol.At(protocol.DayStart(day("2024-01-04")))}, Notices: true}, &result)
+	at := slices.IndexFunc(result.Notices, func(n protocol.Notice) bool { return n.Code == protocol.NoticeLateRanks })
+	if err != nil || at < 0 || result.Notices[at].Count != 1 {
+		t.Errorf("%v, %v; want late_ranks of one subject", result.Notices, err)
+	}
+}
+
 func TestRemedyOfTheSameDayWorks(t *testing.T) {
 	r := openResearch(t)
 	r.put("ny", "A", "2024-01-03", -1, 3)

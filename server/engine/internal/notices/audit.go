@@ -51,6 +51,9 @@ type Query struct {
 	Reaches []expr.Reach               // its functions over time; nil if no rule needs them
 	Reached *[BeforeAmong + 1][]uint32 // of a panel: the Subjects of all dates from Since on
 	Since   protocol.Instant           // of a panel or a ranking by day: its first date
+	// FirstDates has the date of each subject's oldest row in a ranking by day. Unlike Since, it
+	// does not depend on which other subjects share the shard.
+	FirstDates map[uint32]int64
 
 	Sweep    Sweep    // may be nil
 	Formulas Formulas // required if a usage has the universe of a formula
@@ -221,6 +224,14 @@ func (a *Audit) reached(scope expr.Scope) []uint32 {
 		return a.Reached[scope]
 	}
 	return a.list(scope)
+}
+
+// since returns the first date for which a query at many dates has evaluated a subject.
+func (a *Audit) since(number uint32) protocol.Instant {
+	if date, ok := a.FirstDates[number]; ok {
+		return protocol.At(date)
+	}
+	return a.Since
 }
 
 func (a *Audit) daily(slot int) bool {

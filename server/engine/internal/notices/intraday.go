@@ -66,7 +66,11 @@ func intradayDay(a *Audit, reach *expr.Reach, number uint32) (day int64, found b
 		if !of.Intraday() {
 			return
 		}
-		d := a.reader.Reached(number, reach.Walks, a.Since)
+		since := a.since(number)
+		if reach.Foreign { // the rows of all subjects read it
+			since = a.Since
+		}
+		d := a.reader.Reached(number, reach.Walks, since)
 		newer := series.Report{Date: series.NoDate}
 		d.Visible(of, func(r series.Report) bool {
 			if newer.Date == series.NoDate {

@@ -24,7 +24,7 @@ func countLate(a *Audit, f *findings) {
 			if f.late.has(number) || !mayDeclareLate(a, a.reader.Table(reach.Table()), number) {
 				continue
 			}
-			d := a.reader.Reached(number, reach.Walks, a.Since)
+			d := a.reader.Reached(number, reach.Walks, a.since(number))
 			if r, found := lateReport(&d, number); found {
 				f.late.add(number, fmt.Sprintf("%.200s has no rank for %.80q on %s, because its report%s was declared on %s", reach.Written,
 					a.reader.Root.Key(number), pit.DayText(pit.DayOf(r.Date)), a.inTable(d.Slot), pit.DayText(pit.DayOf(r.Declare))))

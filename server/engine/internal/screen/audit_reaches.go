@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
@@ -54,8 +55,14 @@ func (a *audit) addReachesOfRanking(r *Ranking, items []expr.Item, rt *model.Roo
 	if len(r.Days) == 0 {
 		return
 	}
-	a.Since = protocol.At(r.Days[len(r.Days)-1][0].Date)
+	a.Since, a.FirstDates = protocol.At(r.Days[len(r.Days)-1][0].Date), map[uint32]int64{}
+	for _, day := range r.Days { // newest first
+		for _, row := range day {
+			a.FirstDates[row.Number] = row.Date
+		}
+	}
+	ranked := slices.Sorted(maps.Keys(a.FirstDates))
 	for scope := range a.Subjects {
-		a.Subjects[scope] = append(a.Subjects[scope], r.Matches...)
+		a.Subjects[scope] = append(a.Subjects[scope], ranked...)
 	}
 }
