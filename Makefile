@@ -10,6 +10,8 @@ export GOFLAGS += -buildvcs=false -trimpath -ldflags=-w
 COMMIT      := $(shell git describe --always --dirty --exclude '*' 2>/dev/null)
 STAMP        = -X github.com/kamaitachi/kamaitachi/internal/base/version.commit=$(COMMIT)
 BUILD        = go build -ldflags '$(STAMP)' -o bin/
+# As in .goreleaser.yaml. scripts/licenses.sh covers the modules that a program with these tags links.
+RELEASE_TAGS := grpcnotrace,arrow_json_stdlib
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.11.0
 GOLANGCI    := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 # Prints a line for each package as it is done, and the whole output of what failed; SUM_ARGS go to it.
@@ -209,8 +211,8 @@ windows-test: ## test the Windows programs under Wine, which it installs on Debi
 
 # With the tags of make release, so that both use the same compiled packages.
 vet-others: ## go vet of everything for Windows and for macOS
-	GOOS=windows GOARCH=amd64 go vet -tags grpcnotrace,arrow_json_stdlib ./...
-	GOOS=darwin GOARCH=arm64 go vet -tags grpcnotrace,arrow_json_stdlib ./...
+	GOOS=windows GOARCH=amd64 go vet -tags $(RELEASE_TAGS) ./...
+	GOOS=darwin GOARCH=arm64 go vet -tags $(RELEASE_TAGS) ./...
 
 deploy: ## check manifests, units and images; install and start the package
 	cd deploy/lint && go vet ./... && $(VERBOSE) -timeout $(TIMEOUT) ./...
@@ -224,7 +226,7 @@ release: ## archives, packages and wheels of all systems, with checksums and bil
 .PHONY: wheels wheels-test
 wheels: ## Python wheels of the client, and of the program for this platform, in bin/wheels
 	rm -rf bin/wheels
-	go build -ldflags '-s -w $(STAMP)' -o bin/stripped/kamaitachi ./cmd/kamaitachi
+	go build -tags $(RELEASE_TAGS) -ldflags '-s -w $(STAMP)' -o bin/stripped/kamaitachi ./cmd/kamaitachi
 	PYTHON='$(PYTHON)' scripts/wheels.sh bin/wheels bin/stripped/kamaitachi
 
 wheels-test: wheels ## install the wheels into a new environment, and run the first example of docs/guides/research.md
