@@ -144,8 +144,8 @@ type Engine struct {
 	maxValues    int
 	historyBytes int64
 	heapBytes    int64
-	clock        func() time.Time                       // nil = that of the machine
-	staleness    func(now time.Time) protocol.Staleness // nil = the node is always current
+	clock        func() time.Time                                       // nil = that of the machine
+	staleness    atomic.Pointer[func(now time.Time) protocol.Staleness] // nil = the node is always current
 
 	applying sync.Mutex // guards writer, store, and the publication of roots
 	writer   *write.Writer

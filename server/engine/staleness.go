@@ -14,14 +14,15 @@ import (
 )
 
 // SetStaleness tells the engine how to learn that its node is behind, for notices and watches. It
-// is for the node, and must precede all queries.
-func (e *Engine) SetStaleness(of func(now time.Time) protocol.Staleness) { e.staleness = of }
+// is for the node, and must precede all queries. The log may already be applying writes.
+func (e *Engine) SetStaleness(of func(now time.Time) protocol.Staleness) { e.staleness.Store(&of) }
 
 func (e *Engine) nodeStaleness() protocol.Staleness {
-	if e.staleness == nil {
+	of := e.staleness.Load()
+	if of == nil || *of == nil {
 		return protocol.Staleness{}
 	}
-	return e.staleness(time.Now())
+	return (*of)(time.Now())
 }
 
 // stalenessOf judges the newest data of the named tables, and returns the first cause of a delay. A

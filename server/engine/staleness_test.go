@@ -158,3 +158,16 @@ func TestARetryOnTheSameRootKeepsItsDelays(t *testing.T) {
 		}
 	}
 }
+
+// A shard's log applies writes before its node is complete. The race detector judges this test too.
+func TestStalenessMayBeSetDuringWrites(t *testing.T) {
+	r, set := openResearch(t), make(chan struct{})
+	go func() {
+		defer close(set)
+		r.twin.SetStaleness(func(time.Time) protocol.Staleness { return protocol.Staleness{} })
+		r.twin.SetStaleness(nil)
+	}()
+	r.write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: "during"}}}})
+	<-set
+	r.write(&protocol.Write{Tables: &protocol.PutTables{Tables: []protocol.Table{{Name: "after"}}}})
+}
