@@ -10,7 +10,7 @@ export GOFLAGS += -buildvcs=false -trimpath -ldflags=-w
 COMMIT      := $(shell git describe --always --dirty --exclude '*' 2>/dev/null)
 STAMP        = -X github.com/kamaitachi/kamaitachi/internal/base/version.commit=$(COMMIT)
 BUILD        = go build -ldflags '$(STAMP)' -o bin/
-# As in .goreleaser.yaml. scripts/licenses.sh covers the modules that a program with these tags links.
+# scripts/licenses.sh covers the modules that a program with these tags links. archtest keeps all copies of the list equal.
 RELEASE_TAGS := grpcnotrace,arrow_json_stdlib
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.11.0
 GOLANGCI    := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
