@@ -67,7 +67,7 @@ func intradayDay(a *Audit, reach *expr.Reach, number uint32) (day int64, found b
 			return
 		}
 		since := a.since(number)
-		if reach.Foreign { // the rows of all subjects read it
+		if reach.Foreign { // any row may read this subject through "of", including the oldest
 			since = a.Since
 		}
 		d := a.reader.Reached(number, reach.Walks, since)
