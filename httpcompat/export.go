@@ -12,6 +12,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
 	"github.com/kamaitachi/kamaitachi/internal/base/pause"
 	"github.com/kamaitachi/kamaitachi/internal/data/export"
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -35,7 +36,7 @@ func serveExport(r *request) (response, error) {
 	if err := r.backend.Catalog(ctx, &c); err != nil {
 		return response{}, err
 	}
-	table := findTable(&c, o.As)
+	table := tableref.Find(c.Tables, o.As)
 	if table == nil {
 		return response{}, protocol.Errorf(protocol.CodeNotFound, "unknown table %.80q", o.As)
 	}

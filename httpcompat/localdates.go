@@ -5,6 +5,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
 	"github.com/kamaitachi/kamaitachi/internal/data/dates"
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -33,7 +34,7 @@ func datesOf(ctx context.Context, r *request, op protocol.Op, m protocol.Message
 	if err := r.backend.privileged().Catalog(ctx, &c); err != nil {
 		return nil, err
 	}
-	table := findTable(&c, dates.TableName(c.Tables, m))
+	table := tableref.Find(c.Tables, dates.TableName(c.Tables, m))
 	if table == nil {
 		return nil, nil
 	}

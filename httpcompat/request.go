@@ -9,6 +9,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
@@ -179,7 +180,7 @@ func (r *request) askedTable() *protocol.Table {
 	if r.catalog == nil || r.asked == nil {
 		return nil
 	}
-	return findTable(r.catalog, cmp.Or(protocol.TableNamed(r.asked), "1"))
+	return tableref.Find(r.catalog.Tables, cmp.Or(protocol.TableNamed(r.asked), "1"))
 }
 
 // forget drops all that was decoded from the body or computed for it.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strconv"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -42,7 +43,7 @@ func save(ctx context.Context, a *access, w *protocol.Put) (applied uint64, err 
 	if err := a.privileged().Catalog(ctx, &c); err != nil {
 		return 0, err
 	}
-	more := missingColumns(findTable(&c, w.Table), w.Reports)
+	more := missingColumns(tableref.Find(c.Tables, w.Table), w.Reports)
 	if more == nil {
 		return 0, err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/httpcompat/internal/render"
@@ -59,16 +58,6 @@ func adoptTables(ctx context.Context, b Queries, tables []protocol.Table) ([]pro
 		return nil, err
 	}
 	return byname.Adopt(tables, c.Tables), nil
-}
-
-// findTable returns the table with a name or number, or nil.
-func findTable(c *protocol.Catalog, name string) *protocol.Table {
-	for _, t := range c.Tables {
-		if t.Name == name || strconv.FormatUint(uint64(t.Number), 10) == name {
-			return t
-		}
-	}
-	return nil
 }
 
 // keptTexts returns a warning if a write gave an existing indicator another title or unit without

@@ -17,7 +17,7 @@ export async function catalogOf({ tables }: User, signal?: AbortSignal): Promise
 
 export const readable = (catalog: Table[]) => catalog.filter(table => !table.forbidden)
 
-const isCalled = (table: Table, ref: string) => table.name === ref || String(table.number) === ref
+export const isCalled = (table: Table, ref: string) => table.name === ref || String(table.number) === ref
 
 // markUnused finds the tables without reports, as the built-in one often is. A table that fails
 // to answer counts as used, and a query that reads it shows the error.

@@ -1,4 +1,5 @@
 // Which values the option adjusted of a period or recent query changes.
+import { isCalled } from "./fields.ts"
 import { namesIn, unquoted } from "./syntax.ts"
 import type { Formula, Indicator, Table } from "./types.ts"
 
@@ -9,7 +10,7 @@ export function indicatorNamed(table: Table, name: string): Indicator | undefine
 }
 
 // withoutRatios returns the tables that have no split ratios for another table.
-export const withoutRatios = (tables: Table[]) => tables.filter(table => !tables.some(other => other !== table && other.splits?.startsWith(`${table.name}.`)))
+export const withoutRatios = (tables: Table[]) => tables.filter(table => !tables.some(other => other !== table && isCalled(table, other.splits?.split(".")[0] ?? "")))
 
 // followsSplits reports whether the server adjusts an indicator, or any input of a formula.
 // A table that the catalog lacks is assumed to have splits if the formula's own table does.

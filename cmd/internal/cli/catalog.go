@@ -18,6 +18,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -94,9 +95,7 @@ func (c *catalogChange) run(ctx context.Context, args []string) (err error) {
 	if err != nil {
 		return err
 	}
-	for _, text := range catalogfile.SplitWarnings(c.before, c.after) {
-		fmt.Fprintf(c.link.Err, "kamaitachi catalog: warning: %s\n", text)
-	}
+	warnOfCatalog(c.link.Err, catalogfile.SplitWarnings(c.before, c.after))
 	would, err := c.confirmKeep(ctx, r, t)
 	if err != nil {
 		return err
@@ -127,6 +126,7 @@ func (c *catalogChange) preview(ctx context.Context, r *destination.Remote, w *p
 	}
 	change := &w.Tables[0]
 	change.Name = tables[at].Name
+	change.Splits = byname.Adopt(w.Tables, tables)[0].Splits // its table's name may have a dot
 	c.display.addTo(change, tables[at])
 	if err := c.fresh.addTo(change, tables[at], c.link.Err); err != nil {
 		return nil, err

@@ -38,7 +38,11 @@ func (c *checker) checkClaims(ctx context.Context, conn *client.Client) (listed 
 
 // warnOfClaims warns of the changed claims of a catalog that the stored data contradicts.
 func warnOfClaims(ctx context.Context, w io.Writer, r *destination.Remote, before, after []*protocol.Table) {
-	for _, text := range claims.AfterChange(ctx, r.Source(), before, after) {
+	warnOfCatalog(w, claims.AfterChange(ctx, r.Source(), before, after))
+}
+
+func warnOfCatalog(w io.Writer, warnings []string) {
+	for _, text := range warnings {
 		fmt.Fprintf(w, "kamaitachi catalog: warning: %s\n", text)
 	}
 }

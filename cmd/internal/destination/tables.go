@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/suggest"
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
@@ -38,7 +39,7 @@ func TableOf(ctx context.Context, d Catalog, ref string, create bool) (protocol.
 func FindTable(tables []*protocol.Table, ref string) (int, error) {
 	known := make([]string, 0, len(tables))
 	for at, t := range tables {
-		if t.Name == ref || fmt.Sprint(t.Number) == ref {
+		if tableref.Is(ref, t) {
 			return at, nil
 		}
 		known = append(known, t.Name)

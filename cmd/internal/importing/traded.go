@@ -12,6 +12,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -51,7 +52,10 @@ func (f *file) restoreAsTraded(ctx context.Context, o *dataset.SourceOptions, pa
 		return err
 	}
 	if t.Number == 0 && a.listed && t.Splits == "" {
-		t.Splits = t.Name + "." + a.ratios
+		t.Splits = a.ratios
+		if !strings.Contains(t.Name, ".") { // a node ends the table's name at the first dot
+			t.Splits = t.Name + "." + a.ratios
+		}
 	}
 	if t.Splits != "" {
 		a.chooseFlags(adjusted, t)
@@ -141,15 +145,12 @@ func (f *file) addStoredSplits(ctx context.Context, a *adjustedFile, setting str
 	if err != nil {
 		return err
 	}
-	q := protocol.Period{View: protocol.View{With: protocol.WithReports}, Range: protocol.Range{To: protocol.At(protocol.MaxTime)}}
-	for _, t := range tables { // both names may contain dots
-		if id, ok := strings.CutPrefix(setting, t.Name+"."); ok && slices.Contains(t.IDs(), id) {
-			q.Table, q.IDs = t.Name, []string{id}
-		}
-	}
-	if q.Table == "" {
+	holder, id := tableref.Ratios(tables, setting)
+	if holder == nil {
 		return fmt.Errorf("%s: the file is adjusted for splits, and the table's ratios in %s cannot be read", f.path, setting)
 	}
+	q := protocol.Period{View: protocol.View{Table: holder.Name, IDs: []string{id}, With: protocol.WithReports},
+		Range: protocol.Range{To: protocol.At(protocol.MaxTime)}}
 	for q.Subjects = range slices.Chunk(slices.Sorted(maps.Keys(a.subjects)), subjectsPerQuery) {
 		q.Range.From = q.Range.To
 		for _, subject := range q.Subjects {

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -59,7 +60,7 @@ func New(t *protocol.Table, o Options) (*Checker, error) {
 		o.Years = defaultYearLimits
 	}
 	c := &Checker{o: o, indicators: t.Indicators, series: series, recent: map[string][]Report{}, last: map[track][]observation{}}
-	c.splits = slices.IndexFunc(t.Indicators, func(in protocol.Indicator) bool { return t.Name+"."+in.ID == t.Splits })
+	c.splits = tableref.RatiosColumn(t, t.Splits)
 	if c.flows, err = flowColumns(t, series, o.NonNegative); err != nil {
 		return nil, err
 	}

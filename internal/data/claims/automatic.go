@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -67,8 +68,8 @@ func AfterWrite(ctx context.Context, source Source, table string, written *Writt
 		if t.Name == table {
 			i.Rules, i.IDs = []string{RuleKind, RuleAdjusted, RuleEmpty, RuleSameDay}, slices.Collect(maps.Keys(l.columns))
 		}
-		holder, id := i.ratios()
-		if _, wrote := l.columns[id]; wrote && holder == table {
+		holder, id := tableref.Ratios(i.catalog, i.table.Splits)
+		if _, wrote := l.columns[id]; wrote && holder != nil && holder.Name == table {
 			i.Rules, i.IDs = append(i.Rules, RuleAdjusted, RuleFactor), nil
 		}
 		w.confirm(ctx, i, w.run(ctx, &i))

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -46,9 +47,10 @@ type prices struct {
 
 func newPrices(i *inquiry) *prices {
 	p := &prices{inquiry: i}
+	_, ratios := tableref.Ratios([]*protocol.Table{i.table}, i.table.Splits)
 	p.indicators, p.ids = i.indicators(func(in *protocol.Indicator) bool {
 		other := in.Shares || in.Kind == protocol.MeasureRatio || factorID.MatchString(in.ID)
-		return i.table.Cadence.Monthly() && i.table.Name+"."+in.ID != i.table.Splits && (in.PerShare || priceID.MatchString(in.ID) || !other)
+		return i.table.Cadence.Monthly() && in.ID != ratios && (in.PerShare || priceID.MatchString(in.ID) || !other)
 	})
 	p.tallies, p.closing = make([]tally, len(p.ids)), slices.IndexFunc(p.ids, closeID.MatchString)
 	return p

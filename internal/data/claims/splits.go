@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -28,22 +29,11 @@ type split struct {
 // rounded to two decimals.
 func isLarge(ratio float64) bool { return ratio >= 1.5 || ratio > 0 && ratio <= 0.67 }
 
-// ratios returns the table and the indicator that hold the split ratios; "" if there are none.
-func (i *inquiry) ratios() (table, id string) {
-	for _, t := range i.catalog { // both names may contain dots
-		id, ok := strings.CutPrefix(i.table.Splits, t.Name+".")
-		if ok && slices.ContainsFunc(t.Indicators, func(in protocol.Indicator) bool { return in.ID == id && !in.Retired }) {
-			return t.Name, id
-		}
-	}
-	return "", ""
-}
-
 // splits applies RuleFactor and RuleAdjusted. It reads the ratios first, and then the prices of
 // only the subjects that have a large split.
 func (i *inquiry) splits(ctx context.Context) ([]Finding, error) {
-	holder, id := i.ratios()
-	if holder == "" {
+	holder, id := tableref.Ratios(i.catalog, i.table.Splits)
+	if holder == nil {
 		return nil, nil
 	}
 	if !i.table.Cadence.Monthly() && i.applies(RuleFactor) {
@@ -53,7 +43,7 @@ func (i *inquiry) splits(ctx context.Context) ([]Finding, error) {
 	if !i.applies(RuleFactor) && (!i.applies(RuleAdjusted) || len(prices.ids) == 0) {
 		return nil, nil
 	}
-	q := protocol.Period{View: protocol.View{Table: holder, IDs: []string{id}, With: protocol.WithSubjects}, Range: i.Range}
+	q := protocol.Period{View: protocol.View{Table: holder.Name, IDs: []string{id}, With: protocol.WithSubjects}, Range: i.Range}
 	var p pick
 	if i.sample != nil {
 		leads, written := i.sample.columns[id]
@@ -127,7 +117,7 @@ func (i *inquiry) factorFinding(t *tally, p *prices) Finding {
 			commands = append(commands, command("catalog set", user, "-splits none"))
 		}
 	}
-	holder, id := i.ratios()
+	holder, id := tableref.Ratios(i.catalog, i.table.Splits)
 	price, operator, factor := "close", "*", spelled(id)
 	if p.closing >= 0 {
 		price = spelled(p.ids[p.closing])
@@ -135,8 +125,8 @@ func (i *inquiry) factorFinding(t *tally, p *prices) Finding {
 	if p.divisors > p.multipliers {
 		operator = "/"
 	}
-	if holder != i.table.Name {
-		factor = spelled(holder) + "." + factor
+	if holder.Name != i.table.Name {
+		factor = spelled(holder.Name) + "." + factor
 	}
 	return Finding{Example: t.example, Rule: RuleFactor, Indicator: id, Command: strings.Join(commands, " && "),
 		Reason: fmt.Sprintf("%s looks like a cumulative factor, but each of its days counts as a split: %s repeat the previous day's "+

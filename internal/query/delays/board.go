@@ -2,11 +2,11 @@ package delays
 
 import (
 	"cmp"
-	"strconv"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/query/feedstate"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -43,7 +43,7 @@ func NewBoard(tables []*protocol.Table, l *protocol.FeedList) *Board {
 func (b *Board) Judge(request protocol.Message) protocol.Staleness {
 	request = b.resolved(request)
 	ref, ok := tableOf(request)
-	own := b.find(cmp.Or(ref, "1"))
+	own := tableref.Find(b.tables, cmp.Or(ref, "1"))
 	if !ok || own == nil {
 		return b.subjects
 	}
@@ -62,7 +62,7 @@ func (b *Board) Judge(request protocol.Message) protocol.Staleness {
 	}
 	if q, ok := request.(*protocol.Returns); ok {
 		if table, name, qualified := strings.Cut(q.Price, "."); qualified {
-			w.operand(b.find(table), name)
+			w.operand(tableref.Find(b.tables, table), name)
 		} else {
 			w.operand(own, q.Price)
 		}
@@ -83,17 +83,6 @@ func (b *Board) resolved(request protocol.Message) protocol.Message {
 		return request
 	}
 	return &q
-}
-
-// find returns the table of a name or a number, or nil.
-func (b *Board) find(ref string) *protocol.Table {
-	number, _ := strconv.ParseUint(ref, 10, 32) // 0 for a name, and no table has that number
-	for _, t := range b.tables {
-		if t.Name == ref || number != 0 && uint64(t.Number) == number {
-			return t
-		}
-	}
-	return nil
 }
 
 func tableOf(request protocol.Message) (ref string, ok bool) {
@@ -164,8 +153,7 @@ func (w *walk) operand(t *protocol.Table, name string) {
 	}
 	for i := range t.Indicators {
 		if in := &t.Indicators[i]; (in.PerShare || in.Shares) && (in.ID == name || in.Code == name) {
-			ref, ratios, _ := strings.Cut(t.Splits, ".")
-			w.column(w.board.find(ref), ratios)
+			w.column(tableref.Ratios(w.board.tables, t.Splits))
 		}
 	}
 }
@@ -178,7 +166,7 @@ func (w *walk) expression(own *protocol.Table, text string) {
 		switch {
 		case name == "":
 		case token.Is("."):
-			table = w.board.find(name)
+			table = tableref.Find(w.board.tables, name)
 		case token.Is("("): // a function
 			table = own
 		default:

@@ -2,9 +2,9 @@ package display
 
 import (
 	"cmp"
-	"strconv"
 	"strings"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -33,7 +33,7 @@ func (s *Scope) Column(name string) expr.Display {
 		return d
 	}
 	if table, id, qualified := strings.Cut(name, "."); qualified {
-		if d, ok := s.tableName(s.table(table), id); ok {
+		if d, ok := s.tableName(tableref.Find(s.Tables, table), id); ok {
 			return d
 		}
 	}
@@ -53,7 +53,7 @@ func (s *Scope) parsed(text string, unqualified func(name string) (expr.Display,
 		if table == "" {
 			d, _ = unqualified(name)
 		} else {
-			d, _ = s.tableName(s.table(table), name)
+			d, _ = s.tableName(tableref.Find(s.Tables, table), name)
 		}
 		return d
 	})
@@ -61,7 +61,7 @@ func (s *Scope) parsed(text string, unqualified func(name string) (expr.Display,
 
 // queryName resolves a name of the query's table, or else of one of its columns.
 func (s *Scope) queryName(name string) (expr.Display, bool) {
-	if d, ok := s.tableName(s.table(cmp.Or(s.Table, "1")), name); ok {
+	if d, ok := s.tableName(tableref.Find(s.Tables, cmp.Or(s.Table, "1")), name); ok {
 		return d, true
 	}
 	for _, c := range s.Columns {
@@ -108,13 +108,4 @@ func (s *Scope) once(key definition, resolve func() expr.Display) expr.Display {
 		s.resolved[key] = d
 	}
 	return d
-}
-
-func (s *Scope) table(name string) *protocol.Table {
-	for _, t := range s.Tables {
-		if t.Name == name || strconv.FormatUint(uint64(t.Number), 10) == name {
-			return t
-		}
-	}
-	return nil
 }

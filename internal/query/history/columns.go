@@ -3,8 +3,8 @@ package history
 import (
 	"cmp"
 	"slices"
-	"strconv"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -23,7 +23,9 @@ func columnsOf(screen *protocol.Screen, tables []*protocol.Table) (columns []col
 		table, id := "", c.Of // an unnamed column may be an ID such as P/E, which is not parsed
 		if c.As != "" || tableWith(tables, screen.Table, id) == nil {
 			tree, err := expr.Parse(c.Of)
-			if err != nil || tree.IsWithin() { // it does not parse if it has a parameter
+			// A column with a parameter does not parse. within hides old values of its indicator,
+			// which the history would reveal.
+			if err != nil || tree.IsWithin() {
 				continue
 			}
 			table, id = tree.Indicator()
@@ -42,10 +44,8 @@ func columnsOf(screen *protocol.Screen, tables []*protocol.Table) (columns []col
 // tableWith returns the table of a name or number if it has an indicator or formula, or else nil.
 func tableWith(tables []*protocol.Table, table, id string) *protocol.Table {
 	matches := func(in protocol.Indicator) bool { return !in.Retired && (in.ID == id || in.Code == id) }
-	for _, t := range tables {
-		if (t.Name == table || strconv.FormatUint(uint64(t.Number), 10) == table) && (t.Formula(id) != nil || slices.ContainsFunc(t.Indicators, matches)) {
-			return t
-		}
+	if t := tableref.Find(tables, table); t != nil && (t.Formula(id) != nil || slices.ContainsFunc(t.Indicators, matches)) {
+		return t
 	}
 	return nil
 }

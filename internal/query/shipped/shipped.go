@@ -6,11 +6,11 @@
 package shipped
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"unicode"
 
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -92,7 +92,7 @@ func InTheWayOf(tables []*protocol.Table, w *protocol.PutTables, check func(*pro
 func Reading(tables []*protocol.Table, r *protocol.Remove) (gone Definitions) {
 	var table, indicator string
 	for _, t := range tables {
-		for i := 0; i < len(t.Indicators) && (t.Name == r.Table || fmt.Sprint(t.Number) == r.Table); i++ {
+		for i := 0; i < len(t.Indicators) && tableref.Is(r.Table, t); i++ {
 			if in := &t.Indicators[i]; r.Indicator != "" && (in.ID == r.Indicator || in.Code == r.Indicator) {
 				table, indicator = t.Name, in.ID
 			}

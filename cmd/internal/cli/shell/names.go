@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strconv"
 	"time"
 	"unicode/utf8"
 
 	"github.com/kamaitachi/kamaitachi/client"
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -143,7 +143,7 @@ func (n *names) screens(ctx context.Context) (found []string) {
 // or number; "" = the first.
 func (n *names) indicators(ctx context.Context, table string) (found []string) {
 	for _, t := range n.tables(ctx) {
-		if number := strconv.FormatUint(uint64(t.Number), 10); cmp.Or(table, "1") != number && table != t.Name {
+		if !tableref.Is(cmp.Or(table, "1"), t) {
 			continue
 		}
 		for _, in := range t.Indicators {

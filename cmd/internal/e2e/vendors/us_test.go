@@ -115,6 +115,26 @@ func TestYahooSplitsApplyOnce(t *testing.T) {
 	d.ok(bars+"traded", adjusted)
 }
 
+// The catalog refers to such a table by its number.
+func TestSplitsInATableWithADotInItsName(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	d.write("history/ALDR.csv", historyFile)
+	d.write("website/ALDR.csv", websiteFile)
+	const load = "import -map yahoo -create -table market.px "
+	d.ok(load+"history", "!warning", "!note")
+	d.ok(bars+"market.px", asTraded)
+	d.ok(load+"website", "(0 new, 0 changed", "!warning") // it lists no splits, so the stored ones apply
+
+	d.pipe("subject,report_date,declare_date,eps\nALDR,2023-12-31,2024-02-01,8\n", 0, "import - -create -table fin")
+	d.ok("catalog set -table fin -splits market.px.splits eps=per_share", "!warning")
+	d.ok("query period -o csv -table fin -subjects ALDR -ids eps -adjusted", ",2\n")
+	d.ok("catalog set -table market.px -keep 1y", "has the split ratios of table fin")
+
+	d.pipe("subject,report_date,close,split\nA,2024-06-06,50,\nA,2024-06-07,51,2\n", 0, "import - -create -table market.adjusted -cadence day")
+	d.ok("catalog set -table market.adjusted -splits split close=per_share", "warning", "close=not_per_share")
+}
+
 func TestYahooDownloadsOfDifferentDays(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/syntax"
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -30,7 +30,7 @@ func readerOf(catalog *protocol.Catalog, table *protocol.Table, column string) s
 		d.table = nil
 	}
 	for _, t := range catalog.Tables {
-		if t.Splits == table.Name+"."+column {
+		if at := tableref.RatiosColumn(table, t.Splits); at >= 0 && table.Indicators[at].ID == column {
 			return "the setting splits of the table " + t.Name
 		}
 		for _, f := range t.Formulas {
@@ -85,8 +85,7 @@ func (d dependency) isBelow(owner *protocol.Table, n *syntax.Node) bool {
 	case n.Op == syntax.OpTag:
 		return slices.Contains(d.names, protocol.TagPrefix+n.Name)
 	case n.Op == syntax.OpName && slices.Contains(d.names, n.Name):
-		table := cmp.Or(n.Table, owner.Name)
-		return d.table == nil || table == d.table.Name || strings.TrimLeft(table, "0") == fmt.Sprint(d.table.Number)
+		return d.table == nil || tableref.Is(cmp.Or(n.Table, owner.Name), d.table)
 	}
 	return d.isBelow(owner, n.By) || slices.ContainsFunc(n.Args, func(arg *syntax.Node) bool { return d.isBelow(owner, arg) })
 }
