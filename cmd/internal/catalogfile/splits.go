@@ -3,9 +3,9 @@ package catalogfile
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
+	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -16,21 +16,25 @@ func SplitWarnings(before, after []*protocol.Table) []string {
 	return slices.DeleteFunc(expiringSplits(after), func(text string) bool { return slices.Contains(known, text) })
 }
 
+// filingLagDays is how much older than the newest split ratio the newest filing may be. Each
+// retention counts from its own table's newest report, so equal spans do not suffice for filings.
+const filingLagDays = 360
+
 func expiringSplits(catalog []*protocol.Table) (warnings []string) {
 	for _, t := range catalog {
-		for _, holder := range catalog {
-			if holdsRatios(holder, t) && shorter(holder.Keep, t.Keep) {
-				warnings = append(warnings, fmt.Sprintf("table %s keeps only %s, but has the split ratios of table %s, which keeps more. "+
-					"Values from before a split are wrong once its ratio is dropped. Move the ratios to a table of their own, "+
-					"or keep them with: kamaitachi catalog set -table %s -keep none", holder.Name, holder.Keep, t.Name, shellword.Quote(holder.Name)))
-			}
+		holder, _ := tableref.Ratios(catalog, t.Splits)
+		if holder == nil || holder == t {
+			continue
+		}
+		lagDays := int64(filingLagDays)
+		if t.Cadence.Monthly() {
+			lagDays = 0
+		}
+		if shorter(holder.Keep, t.Keep, lagDays) {
+			warnings = append(warnings, fmt.Sprintf("table %s keeps only %s, but has the split ratios of table %s, whose reports can be older. "+
+				"Values from before a split are wrong once its ratio is dropped, until it is imported again. Move the ratios to a table "+
+				"of their own, or keep them with: kamaitachi catalog set -table %s -keep none", holder.Name, holder.Keep, t.Name, shellword.Quote(holder.Name)))
 		}
 	}
 	return warnings
-}
-
-// holdsRatios reports whether a table has the split ratios of another.
-func holdsRatios(holder, of *protocol.Table) bool {
-	id, ok := strings.CutPrefix(of.Splits, holder.Name+".") // both names may contain dots
-	return ok && slices.ContainsFunc(holder.Indicators, func(in protocol.Indicator) bool { return in.ID == id })
 }

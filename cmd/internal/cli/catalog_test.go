@@ -153,7 +153,8 @@ func TestRetentionWarnsOfTheSplitsOfAnotherTable(t *testing.T) {
 	s.ok(remedy, "!warning")
 	s.pipe("", 2, "catalog set -table px -keep 1d", warning, "confirm with -yes")
 	s.pipe("tables: {px: {keep: 1d}}", 0, "catalog apply -dry-run -", warning, remedy)
-	s.pipe("tables: {px: {keep: 2y}, fin: {keep: 8q}}", 0, "catalog apply -yes -", "!"+warning)
+	s.pipe("tables: {px: {keep: 2y}, fin: {keep: 8q}}", 0, "catalog apply -dry-run -", warning) // the filings end earlier
+	s.pipe("tables: {px: {keep: 3y}, fin: {keep: 8q}}", 0, "catalog apply -yes -", "!"+warning)
 	s.ok("query period -o csv -table fin -subjects a -ids eps -adjusted", ",2\n")
 }
 
