@@ -146,7 +146,7 @@ func TestANewFeedShowsItsErrorAndADroppedFeedEndsAlone(t *testing.T) {
 	w.quotesFlow()
 	w.db.Exec("CREATE TABLE reports (subject text PRIMARY KEY, name text); INSERT INTO reports VALUES ('a', 'Alpha')")
 	w.shows("fin", "ok")
-	w.run(0, words("query subjects"), "Alpha")
+	w.prints("query subjects", "Alpha")
 	w.run(0, words("feed drop fin"))
 	f.says("fin was dropped")
 	w.slotMoves()
@@ -302,7 +302,7 @@ func TestARowBeyondTheLimitIsABadRow(t *testing.T) {
 			w.shows("fin", "ok")
 			newest := func(want string) {
 				t.Helper()
-				w.cluster.Within(want, func() bool { return strings.Contains(w.run(0, words("screen -table fin -columns v -o csv")), want) })
+				w.prints("screen -table fin -columns v -o csv", want)
 			}
 			w.db.Exec("INSERT INTO reports VALUES ('z', '2024-01-01', 5, 2), ('z', '2024-01-02', 6, 3), ('y', '2024-01-01', 4, 3)")
 			w.shows("fin", "degraded", "2024-01-02", "at most 100000 reports")

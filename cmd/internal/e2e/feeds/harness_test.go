@@ -110,6 +110,18 @@ func (w *world) run(status int, args []string, texts ...string) string {
 	return string(out)
 }
 
+// prints waits until a command prints a text. The state ok does not prove that a change has
+// arrived: it allows for a lag, and for a copy in progress.
+func (w *world) prints(command, text string) {
+	w.Helper()
+	w.eventually(func() error {
+		if out := w.run(0, words(command)); !strings.Contains(out, text) {
+			return fmt.Errorf("%s does not print %q:\n%s", command, text, out)
+		}
+		return nil
+	})
+}
+
 // confirmed returns the arguments of feed verify or feed drop, with the digest of the source.
 func (w *world) confirmed(command string) []string {
 	w.Helper()

@@ -38,7 +38,7 @@ func checkVanishedColumns(w *world, keys string) {
 	standby.stop()
 	f = w.both(keys)
 	w.shows("fin", "ok")
-	w.run(0, words("screen -table fin -columns cap -o csv"), "a,a,45")
+	w.prints("screen -table fin -columns cap -o csv", "a,a,45")
 	w.run(0, w.confirmed("verify fin"))
 
 	f.stop()
@@ -80,7 +80,7 @@ func TestVanishedAttributes(t *testing.T) {
 	f.stop()
 	w.both(keys)
 	w.shows("fin", "ok")
-	w.run(0, words("query subjects"), "bank")
+	w.prints("query subjects", "bank")
 }
 
 func TestASingleFeedAcceptsTheLossOfAColumnInUse(t *testing.T) {
