@@ -16,6 +16,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/client"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
+	"github.com/kamaitachi/kamaitachi/internal/test/raceflag"
 	"github.com/kamaitachi/kamaitachi/internal/test/testport"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server"
@@ -105,9 +106,10 @@ func (c *clustered) open(t testport.T) (err error) {
 		return err
 	}
 	c.client, err = client.Connect(context.Background(), client.Options{Addresses: addresses,
-		Pool:    client.Pool{Backoff: 50 * time.Millisecond, MaxBackoff: 50 * time.Millisecond},
-		Breaker: client.Breaker{Pause: 50 * time.Millisecond},
-		Retry:   client.Retry{Max: 10, Share: -1, MaxBackoff: 50 * time.Millisecond}})
+		Timeouts: client.Timeouts{Request: raceflag.Stretch(10 * time.Second)}, // a write may wait for several elections
+		Pool:     client.Pool{Backoff: 50 * time.Millisecond, MaxBackoff: 50 * time.Millisecond},
+		Breaker:  client.Breaker{Pause: 50 * time.Millisecond},
+		Retry:    client.Retry{Max: 10, Share: -1, MaxBackoff: 50 * time.Millisecond}})
 	return err
 }
 
