@@ -25,7 +25,9 @@ var wealthChanges = []string{
 	"UPDATE ref.instruments SET ric = 'R{n}.N', shares_out = {n} WHERE instrument_id = md5('i{a}')::uuid",
 	"UPDATE ref.instruments SET is_deleted = instrument_id = md5('i' || 5 + {a} % 4)::uuid",
 	"UPDATE ref.companies SET is_deleted = company_id = md5('c' || 3 + {a} % 3)::uuid",
-	"UPDATE ref.companies SET display_name = 'Firm {n}', sector_code = (ARRAY['20', '40'])[{v} % 3] WHERE company_id = md5('c{a}')::uuid",
+	// The first company keeps a sector, because a screen rejects a tag kind that no subject has.
+	`UPDATE ref.companies SET display_name = 'Firm {n}', sector_code = (ARRAY['20', '40'])[greatest({v} % 3, ({a} = 1)::int)]
+		WHERE company_id = md5('c{a}')::uuid`,
 	"UPDATE md.income_statements SET eps = {v} WHERE filing_id % 8 = {a} - 1",
 	"UPDATE md.dividends SET is_deleted = NOT is_deleted, gross_amount = {v} / 8.0 WHERE dividend_id % 8 = {a} - 1",
 	"UPDATE md.fx_fixings SET mid = {v} / 50.0 WHERE base_ccy = 'EUR'",
@@ -62,7 +64,9 @@ var portalChanges = []string{
 	`UPDATE tblEarnings SET symbol = 'S{n}' WHERE symbol = (SELECT symbol FROM tblStock WHERE stockID = {a});
 		UPDATE tblStock SET symbol = 'S{n}' WHERE stockID = {a}`,
 	"UPDATE tblStock SET delFlag = IF(stockID = {a}, 'Y', 'N') WHERE stockID > 1",
-	"UPDATE tblStock SET companyName = 'Firm {n}', sectorID = {v} % 4, currencyCode = ELT(1 + {v} % 3, 'USD', 'CAD', 'MXN') WHERE stockID = {a}",
+	// The first stock keeps a sector, as in wealthChanges.
+	`UPDATE tblStock SET companyName = 'Firm {n}', sectorID = GREATEST({v} % 4, {a} = 1),
+		currencyCode = ELT(1 + {v} % 3, 'USD', 'CAD', 'MXN') WHERE stockID = {a}`,
 	"UPDATE tblEarnings SET EPS = {v} / 8, sharesOut = {n}, reportDate = qtrEndDate + INTERVAL 20 + {b} DAY WHERE id % 7 = {a}",
 	"INSERT INTO tblDividend (stockID, exDate, divType, amount) VALUES ({a}, UTC_DATE() - INTERVAL 30 DAY, 'special', {v} / 8)",
 	"DELETE FROM tblDividend WHERE stockID = {a} AND id % 2 = {v} % 2",
