@@ -59,7 +59,11 @@ func (r *round) hangUp() {
 	for _, n := range r.Nodes {
 		if !n.Running() {
 			r.t.Errorf("SIGHUP has ended %s", n.Name)
+			continue
 		}
+		// Under nohup, a node without a handler also survives. One line suffices, because the log
+		// omits repeated lines.
+		r.Within(n.Name+" reloads", func() bool { return n.Said("reloaded the configuration") > 0 })
 	}
 }
 
