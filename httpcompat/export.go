@@ -14,6 +14,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/export"
 	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -36,7 +37,7 @@ func serveExport(r *request) (response, error) {
 	if err := r.backend.Catalog(ctx, &c); err != nil {
 		return response{}, err
 	}
-	table := tableref.Find(c.Tables, o.As)
+	table := tableref.Find(byname.Portable(c.Tables), o.As)
 	if table == nil {
 		return response{}, protocol.Errorf(protocol.CodeNotFound, "unknown table %.80q", o.As)
 	}

@@ -126,7 +126,7 @@ func (c *catalogChange) preview(ctx context.Context, r *destination.Remote, w *p
 	}
 	change := &w.Tables[0]
 	change.Name = tables[at].Name
-	change.Splits = byname.Adopt(w.Tables, tables)[0].Splits // its table's name may have a dot
+	change.Splits = byname.StoredSplits(tables, change.Splits)
 	c.display.addTo(change, tables[at])
 	if err := c.fresh.addTo(change, tables[at], c.link.Err); err != nil {
 		return nil, err

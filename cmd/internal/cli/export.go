@@ -17,6 +17,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/data/export"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
+	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -96,10 +97,16 @@ func (e *exporter) runStopped(ctx context.Context, path string, s Streams) error
 }
 
 // export looks the table up in catalog and writes its rows from r.
-func (e *exporter) export(ctx context.Context, catalog destination.Catalog, r export.Reader, s Streams) (err error) {
-	if e.o.Table, err = destination.TableOf(ctx, catalog, e.table, false); err != nil {
+func (e *exporter) export(ctx context.Context, catalog destination.Catalog, r export.Reader, s Streams) error {
+	tables, err := catalog.Tables(ctx)
+	if err != nil {
 		return err
 	}
+	at, err := destination.FindTable(tables, e.table)
+	if err != nil {
+		return err
+	}
+	e.o.Table = *byname.Portable(tables)[at]
 	if err := convertScope(ctx, r, &e.o, e.set); err != nil {
 		return err
 	}

@@ -105,7 +105,11 @@ func (l *Local) applyStep(w *protocol.Write) error {
 	return errors.Join(err, outcomes[0])
 }
 
-func (l *Local) PutTables(_ context.Context, w *protocol.PutTables) error {
+func (l *Local) PutTables(ctx context.Context, w *protocol.PutTables) error {
+	w, err := withStoredSplits(ctx, l, w)
+	if err != nil {
+		return err
+	}
 	l.mu.Lock()
 	// If the write is invalid for another reason, applying it reports that.
 	w, _ = shipped.MakeWay(l.engine.Catalog().Tables, w, func(w *protocol.PutTables) error { return l.engine.Check(&protocol.Write{Tables: w}) })

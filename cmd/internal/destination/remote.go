@@ -44,6 +44,10 @@ func Patiently(ctx context.Context, ask func() error) error {
 }
 
 func (r *Remote) PutTables(ctx context.Context, w *protocol.PutTables) error {
+	w, err := withStoredSplits(ctx, r, w)
+	if err != nil {
+		return err
+	}
 	return Patiently(ctx, func() error {
 		_, err := r.Client.PutTables(ctx, w)
 		return err

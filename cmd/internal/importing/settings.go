@@ -9,6 +9,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
+	"github.com/kamaitachi/kamaitachi/internal/query/byname"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -73,7 +74,9 @@ func (f *fileDefinitions) settle(ctx context.Context, report Messages, d Definer
 	}
 	warnOfKeptTexts(report, path, f.described, tables[at])
 	name, have := tables[at].Name, settingsOf(tables[at])
-	for _, want := range settingsOf(f.described) {
+	described := *f.described
+	described.Splits = byname.StoredSplits(tables, described.Splits)
+	for _, want := range settingsOf(&described) {
 		i := slices.IndexFunc(have, func(h setting) bool { return h.name == want.name })
 		if i < 0 || have[i].value == want.value {
 			continue

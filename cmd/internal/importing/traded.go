@@ -52,10 +52,7 @@ func (f *file) restoreAsTraded(ctx context.Context, o *dataset.SourceOptions, pa
 		return err
 	}
 	if t.Number == 0 && a.listed && t.Splits == "" {
-		t.Splits = a.ratios
-		if !strings.Contains(t.Name, ".") { // a node ends the table's name at the first dot
-			t.Splits = t.Name + "." + a.ratios
-		}
+		t.Splits = t.Name + "." + a.ratios
 	}
 	if t.Splits != "" {
 		a.chooseFlags(adjusted, t)

@@ -26,7 +26,9 @@ type Reader interface {
 // Options say what is exported. The zero value works once Table is set: every declaration of every
 // report.
 type Options struct {
-	Table protocol.Table // of the catalog
+	// Table is that of the catalog. Files describe it to other clusters, so it should refer to
+	// tables by name.
+	Table protocol.Table
 	// As is how queries name the table. Default its name.
 	As string
 	// IDs are indicators by id or code, and formulas. Default all indicators.

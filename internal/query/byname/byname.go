@@ -56,6 +56,12 @@ func Adopt(list []protocol.Table, catalog []*protocol.Table) []protocol.Table {
 	return list
 }
 
+// StoredSplits returns a setting splits as a node stores it: a table of the catalog whose name has
+// a dot is replaced by its number.
+func StoredSplits(catalog []*protocol.Table, setting string) string {
+	return Adopt([]protocol.Table{{Splits: setting}}, catalog)[0].Splits
+}
+
 // Find returns the table with a name, or nil.
 func Find(catalog []*protocol.Table, name string) *protocol.Table {
 	if at := slices.IndexFunc(catalog, func(t *protocol.Table) bool { return t.Name == name }); at >= 0 {

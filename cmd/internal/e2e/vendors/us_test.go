@@ -4,6 +4,9 @@ package vendors_test
 import (
 	"bytes"
 	"compress/gzip"
+	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,15 +20,15 @@ func TestMain(m *testing.M) { os.Exit(clustertest.Main(m)) }
 
 // desk runs commands against one node, in a directory of its own.
 type desk struct {
-	t         *testing.T
-	addr, dir string
+	t               *testing.T
+	addr, http, dir string
 }
 
 func newDesk(t *testing.T) desk {
 	c := clustertest.New(t, clustertest.Options{Nodes: 1, Alone: true})
 	c.StartAll()
 	c.AwaitReady()
-	return desk{t, c.Nodes[0].Native, t.TempDir()}
+	return desk{t, c.Nodes[0].Native, c.Nodes[0].HTTP, t.TempDir()}
 }
 
 func (d desk) write(name, text string) {
@@ -133,6 +136,37 @@ func TestSplitsInATableWithADotInItsName(t *testing.T) {
 
 	d.pipe("subject,report_date,close,split\nA,2024-06-06,50,\nA,2024-06-07,51,2\n", 0, "import - -create -table market.adjusted -cadence day")
 	d.ok("catalog set -table market.adjusted -splits split close=per_share", "warning", "close=not_per_share")
+}
+
+// The number of the ratios' table belongs to another table in the second cluster.
+func TestExportsReferToTablesByName(t *testing.T) {
+	t.Parallel()
+	from, to := newDesk(t), newDesk(t)
+	to.dir = from.dir
+	const prices = "subject,report_date,close,split\nA,2024-06-06,100,\nA,2024-06-07,%d,%d\n"
+	from.pipe(fmt.Sprintf(prices, 50, 2), 0, "import - -create -table market.px -cadence day")
+	from.pipe("subject,report_date,declare_date,eps\nA,2023-12-31,2024-02-01,8\n", 0, "import - -create -table fin")
+	from.ok("catalog set -table market.px -splits split close=per_share", "splits 4.split")
+	from.ok("catalog set -table fin -splits market.px.split eps=per_share")
+	from.ok("catalog define -table fin pe=`4`.close/eps")
+	from.ok("export -table market.px px.parquet")
+	from.ok("export -table fin fin.csv -catalog fin.json")
+
+	to.pipe(fmt.Sprintf(prices, 10, 10), 0, "import - -create -table other -cadence day")
+	to.ok("import fin.csv -catalog fin.json -create -table early", "warning", "market.px.split") // before its ratios
+	to.ok("import px.parquet -create -table market.px", "!warning")
+	to.ok("import fin.csv -catalog fin.json -create -table fin", "!warning")
+	to.ok("query period -o csv -table market.px -subjects A -ids close -adjusted", "!,100\n", "!,10\n")
+	to.ok("screen -o csv -table fin -columns eps,pe", "A,A,4,12.5\n")
+
+	res, err := http.Get("http://" + from.http + "/api/v1/export?table=fin&format=arrow")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	if stream, err := io.ReadAll(res.Body); err != nil || !bytes.Contains(stream, []byte(`"splits":"market.px.split"`)) {
+		t.Errorf("the export over HTTP does not name the table of the ratios: %v, %q", err, stream)
+	}
 }
 
 func TestYahooDownloadsOfDifferentDays(t *testing.T) {
