@@ -148,9 +148,9 @@ func TestAFormulaIsComputedOncePerSubjectAndTick(t *testing.T) {
 }
 
 func TestIndicatorsReuseTheirEarlierDaysAfterATick(t *testing.T) {
-	const n, stepsEach = 100, 4
-	for _, text := range []string{"rma(max(change(close, 1d), 0), 5d)", "ema(ema(close, 3d) - ema(close, 6d), 4d)", "stdev(change, 40d)",
-		fmt.Sprintf("beta(change, of(%q, change), 40d)", marketKey(1))} {
+	const n = 100
+	for text, stepsEach := range map[string]int{"rma(max(change(close, 1d), 0), 5d)": 0, "ema(ema(close, 3d) - ema(close, 6d), 4d)": 0,
+		"stdev(change, 40d)": 0, fmt.Sprintf("beta(change, of(%q, change), 40d)", marketKey(1)): 4} {
 		d := openTradingDay(t, n, 50, []string{liveFormulas[0], "x = " + text}, engine.Options{}, engine.Options{ColumnBytes: -1, OrderBytes: -1})
 		cached, plain := d.engines[0].Reader, d.engines[1].Reader
 		d.work(cached, d.tick, n)

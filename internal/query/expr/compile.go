@@ -82,6 +82,7 @@ type compiler struct {
 	program  *Program
 	item     int        // that is compiled
 	deriving bool       // into the list of a derived column
+	ticking  bool       // into resumption.current, which runs after every tick
 	solitary bool       // for a diagnosis of one subject; see standIn
 	typical  bool       // the diagnosed subject stands for the whole universe; see standIn
 	outside  []Column   // see Diagnosis.Outside

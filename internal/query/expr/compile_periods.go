@@ -196,7 +196,7 @@ func (c *compiler) change(n *node, w *window, at, inner context) (now value, err
 	if err != nil {
 		return now, err
 	}
-	before, err := c.pick(w, at, inner, x)
+	before, err := c.derivePart(n, at, func() (value, error) { return c.pick(w, at, inner, x) })
 	if err != nil {
 		return before, err
 	}

@@ -65,9 +65,17 @@ type DerivedSource interface {
 
 // derive compiles a function over time, as a derived column if it can be one. Screens that differ
 // only in constants outside the function then share its values.
-func (c *compiler) derive(n *node, at context) (v value, err error) {
-	if c.deriving || at.steps.active {
+func (c *compiler) derive(n *node, at context) (value, error) {
+	if c.ticking && n.fn.id == fnChange { // it derives only its earlier value, which outlives ticks
 		return c.overPeriods(n, at)
+	}
+	return c.derivePart(n, at, func() (value, error) { return c.overPeriods(n, at) })
+}
+
+// derivePart is derive for the part of a function that compile emits.
+func (c *compiler) derivePart(n *node, at context, compile func() (value, error)) (v value, err error) {
+	if c.deriving || at.steps.active {
+		return compile()
 	}
 	d := derived{code: new(code), inputs: Inputs{Tables: []int{c.clockOf(n).Slot}}}
 	if n.fn.id == fnOf {
@@ -75,13 +83,13 @@ func (c *compiler) derive(n *node, at context) (v value, err error) {
 	}
 	c.deriving = true
 	defer func() { c.deriving = false }()
-	if c.into(d.code, at.pass, func() { v, err = c.overPeriods(n, at) }); err != nil {
+	if c.into(d.code, at.pass, func() { v, err = compile() }); err != nil {
 		return v, err
 	}
 	d.addInputs(d.code)
 	d.inputs.Formula = n.key() != nil && !slices.ContainsFunc(d.inputs.Keys, func(k KeySource) bool { return k.Origin == FromConstant })
 	if v.typ != Number && v.typ != Date || d.inputs.Attributes && !d.inputs.Formula {
-		return c.overPeriods(n, at)
+		return compile()
 	}
 	if d.inputs.Slides = d.slides(); d.inputs.Slides && !d.rereads() {
 		c.program.slidingGain, c.gains[n] = c.program.slidingGain+c.gains[n], 0

@@ -76,7 +76,8 @@ func (c *compiler) planTicks(d *derived, n *node) (err error) {
 // constants of the whole program.
 func (c *compiler) currentArguments(n *node) (*Program, error) {
 	own := *c
-	own.program, own.deriving, own.gains = &Program{passes: []*code{new(code)}}, false, map[*node]float64{}
+	own.program, own.gains = &Program{passes: []*code{new(code)}}, map[*node]float64{}
+	own.deriving, own.ticking = false, true
 	for _, arg := range n.args {
 		v, err := own.node(arg, context{})
 		if err != nil {
