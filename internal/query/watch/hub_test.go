@@ -207,3 +207,21 @@ func TestLimitsNameTheirKey(t *testing.T) {
 		t.Errorf("a page that has outgrown the limit: %v", err)
 	}
 }
+
+func TestFeedsWithOtherParametersShareEqualRows(t *testing.T) {
+	h, m := startHub(t, 2, 1<<20, time.Hour)
+	var feeds []*Feed
+	for _, params := range []protocol.Params{"n = 1", "n = 2"} {
+		open(t, h, Request{Watch: protocol.NewWatch(&protocol.Screen{Where: "x > $n", Params: params})})
+		feeds = append(feeds, <-m.feeds)
+	}
+	publish(t, feeds[0], "abc", 2)
+	publish(t, feeds[1], "abd", 2)
+	one, two := feeds[0].page.rows, feeds[1].page.rows
+	if one[1] != two[1] {
+		t.Error("each feed has its own copy of an equal row")
+	}
+	if got := one[2].subject.Subject + two[2].subject.Subject; got != "cd" {
+		t.Errorf("the last rows are %q", got)
+	}
+}

@@ -20,6 +20,9 @@ type plan struct {
 	ids     map[string]int32 // the subjects of all lists
 	members []member         // by id
 	unused  []int32
+	// latest has the rows of the last page, if there are no lists. Feeds that differ in a
+	// parameter often begin with the same rows.
+	latest []*Row
 }
 
 // member is a subject that some lists of a plan have.
@@ -100,6 +103,7 @@ func (p *plan) remove(f *Feed) (last bool) {
 	end := len(p.feeds) - 1
 	p.feeds[end].place, p.feeds[f.place] = f.place, p.feeds[end]
 	p.feeds[end], p.feeds = nil, p.feeds[:end]
+	p.latest = nil // it may be the page of this feed, whose memory no longer counts
 	for _, id := range f.subjects {
 		m := &p.members[id]
 		if m.lists--; m.lists == 0 {
@@ -114,7 +118,8 @@ func (p *plan) remove(f *Feed) (last bool) {
 }
 
 // pageOf returns a result as a page. It shares equal rows with the other lists of the plan, or else
-// with the rows of the previous page. If ids is not nil, it receives the id of each row, or -1.
+// with the feed's previous page or the plan's latest one. If ids is not nil, it receives the id of
+// each row, or -1.
 func (p *plan) pageOf(r *protocol.ScreenResult, previous []*Row, ids []int32) *page {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -124,20 +129,27 @@ func (p *plan) pageOf(r *protocol.ScreenResult, previous []*Row, ids []int32) *p
 	rows := make([]*Row, len(r.Rows))
 	for i := range rows {
 		id, listed := p.ids[r.Rows[i].Subject]
-		switch {
-		case listed:
+		if listed {
 			rows[i] = p.layout.rowOf(r, i, p.members[id].row)
 			p.members[id].row = rows[i]
-		case i < len(previous):
-			id, rows[i] = -1, p.layout.rowOf(r, i, previous[i])
-		default:
-			id, rows[i] = -1, p.layout.rowOf(r, i, nil)
+		} else {
+			id, rows[i] = -1, p.layout.rowOf(r, i, rowAt(previous, i), rowAt(p.latest, i))
 		}
 		if ids != nil {
 			ids[i] = id
 		}
 	}
+	if len(p.ids) == 0 {
+		p.latest = rows
+	}
 	return &page{Counts: Counts{r.Total, r.Kept, r.Universe}, layout: p.layout, rows: rows}
+}
+
+func rowAt(rows []*Row, i int) *Row {
+	if i < len(rows) {
+		return rows[i]
+	}
+	return nil
 }
 
 // touched calls wake, perhaps repeatedly, for the feeds whose pages some changes may have changed.

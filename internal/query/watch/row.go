@@ -72,17 +72,22 @@ type Row struct {
 
 var keySeed = maphash.MakeSeed()
 
-// rowOf returns row i of a result with this layout. That is known, which may be nil, if they are
-// equal.
-func (l *layout) rowOf(r *protocol.ScreenResult, i int, known *Row) *Row {
-	alike := known != nil && *known.subject == r.Rows[i]
-	if alike && known.layout.equal(l) && known.hasValues(r, i) {
-		return known
+// rowOf returns row i of a result with this layout. That is one of the candidates, which may be
+// nil, if they are equal.
+func (l *layout) rowOf(r *protocol.ScreenResult, i int, candidates ...*Row) *Row {
+	var alike *Row
+	for _, known := range candidates {
+		if known == nil || *known.subject != r.Rows[i] {
+			continue
+		}
+		if alike = known; known.layout.equal(l) && known.hasValues(r, i) {
+			return known
+		}
 	}
 	row := &Row{layout: l, numbers: make([]float64, len(l.columns)), native: encodeRow(r, i)}
 	row.checksum = maphash.String(keySeed, row.native.encoded)
-	if s := &r.Rows[i]; alike {
-		row.subject, row.hash = known.subject, known.hash
+	if s := &r.Rows[i]; alike != nil {
+		row.subject, row.hash = alike.subject, alike.hash
 	} else {
 		t := cloned([]string{s.Subject, s.Name, s.Status, s.ListingDate, s.Category, s.Group})
 		row.subject = &protocol.ScreenRow{Subject: t[0], Name: t[1], Status: t[2], ListingDate: t[3], Category: t[4], Group: t[5]}
