@@ -87,7 +87,7 @@ func (o otherBuild) open(ctx context.Context, t *trial) (meter, error) {
 	}
 	options := *t.o
 	options.Program = options.Against
-	t.other.o, t.other.core = &options, t.core
+	t.other.o, t.other.core, t.other.sampleFile = &options, t.core, t.sampleFile
 	t.ends = append(t.ends, t.other.endTrial)
 	return o.side.open(ctx, &trial{lab: t.other, half: t.half, screened: t.screened}) // open loops share one rate
 }

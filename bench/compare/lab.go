@@ -18,25 +18,26 @@ import (
 
 // lab starts the servers of one build and its peers, and keeps those that benchmarks share.
 type lab struct {
-	o         *Options
-	other     *lab   // of Options.Against, or nil
-	release   string // the version of the build; set only in the lab of Options.Against
-	dir       string
-	made      int                   // directories so far, for the name of the next
-	markets   map[marketSize]string // CSV files
-	imported  map[marketSize]string // data directories, of which each node gets a copy
-	nodes     map[nodeSpec]*node
-	daily     dailyData
-	app       appData
-	prices    string // the data directory of the real prices
-	trading   *tradingNode
-	guarded   *guardedNode
-	stores    map[*store]*storeServer
-	databases map[*database]*shell
-	programs  []Program      // the peers that were started
-	core      *int           // the only core that new servers may use; nil = any
-	closers   []func() error // called at the end of the run, in reverse order
-	ends      []func() error // called at the end of the benchmark, in reverse order
+	o          *Options
+	other      *lab   // of Options.Against, or nil
+	release    string // the version of the build; set only in the lab of Options.Against
+	dir        string
+	made       int                   // directories so far, for the name of the next
+	markets    map[marketSize]string // CSV files
+	imported   map[marketSize]string // data directories, of which each node gets a copy
+	nodes      map[nodeSpec]*node
+	daily      dailyData
+	app        appData
+	prices     string // the data directory of the real prices
+	sampleFile string // an export of the bundled filings; "" = there is none yet
+	trading    *tradingNode
+	guarded    *guardedNode
+	stores     map[*store]*storeServer
+	databases  map[*database]*shell
+	programs   []Program      // the peers that were started
+	core       *int           // the only core that new servers may use; nil = any
+	closers    []func() error // called at the end of the run, in reverse order
+	ends       []func() error // called at the end of the benchmark, in reverse order
 
 	manyOnOne, manyOnShards *cluster // of manySubjects
 }

@@ -28,6 +28,9 @@ func openSampleScreens(ctx context.Context, t *trial) (meter, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := t.shareSample(ctx, n); err != nil {
+		return nil, err
+	}
 	if err := n.awaitIdle(ctx); err != nil {
 		return nil, err
 	}
@@ -43,6 +46,18 @@ func openSampleScreens(ctx context.Context, t *trial) (meter, error) {
 			return web.copy(ctx, io.Discard, "/api/v2/screen", sampleScreen(rnd, at))
 		})
 	})
+}
+
+// shareSample gives the other build the reports of this one, whose node starts first. Releases
+// differ in the implausible values that their samples omit.
+func (l *lab) shareSample(ctx context.Context, n *node) (err error) {
+	if l.sampleFile == "" {
+		l.sampleFile = l.newDir("reports") + ".csv"
+		_, err = l.command(ctx, nil, "export", "-addr", n.Addrs["native"], l.sampleFile)
+	} else {
+		_, err = l.command(ctx, nil, "import", "-addr", n.Addrs["native"], "-mirror", l.sampleFile)
+	}
+	return err
 }
 
 // checkSampleScreen checks that a response has a list of notices, and the rows of the other build.
