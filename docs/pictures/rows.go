@@ -32,7 +32,8 @@ var pageTables = map[string][]rows{
 		{plainHTTP, "period-http recent-http ranking-http as-of-http"},
 	},
 	"application": {
-		{plainHTTP, "app-screener app-sectors app-repeated app-past app-chart app-tick-rsi app-tick-macd app-tick-volatility app-tick-beta"},
+		{plainHTTP, "app-screener app-sectors app-filters app-repeated app-past app-adjusted app-chart"},
+		{plainHTTP, "app-tick-rsi app-tick-macd app-tick-volatility app-tick-beta"},
 		{httpPush, "app-watch"},
 	},
 	"screens": {{sharedSDK, "screen-newest screen-periods screen-groups screen-past windows-newest"}},
