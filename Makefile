@@ -35,7 +35,7 @@ ROUNDS   ?= 100
 MINUTES  ?= 1
 SEED     ?= 0
 # The commits of the releases, oldest first.
-FROM     ?= c4584d39 42ef8975 e88370de 28e4e196
+FROM     ?= c4584d39 42ef8975 e88370de 28e4e196 cca70887
 CHECKS   ?= 1000
 SUM_ARGS ?=
 # SKIP is a pattern of test names to leave out.

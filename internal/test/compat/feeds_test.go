@@ -92,7 +92,7 @@ const quoteTime = "1704760200"
 const builtInTables = 3
 
 // notKeys are the flags of kamaitachi feed that a configuration file cannot have.
-var notKeys = strings.Fields("addr config dry-run metrics name help format encoding delimiter sheet merged path columns " +
+var notKeys = strings.Fields("header addr config dry-run metrics name help format encoding delimiter sheet merged path columns " +
 	"user password-file token-file ca cert key tls insecure-skip-verify")
 
 // checkKeysCovered fails a recording whose feeds.ini leaves out a flag of kamaitachi feed.
