@@ -25,7 +25,8 @@ var features = withLanguageFeatures(FeatureRepeats, FeatureCredentials, FeatureN
 	FeatureOptions, FeatureNotices, FeatureSettings, FeatureFormulas, FeatureUndo, FeatureWatch, FeatureSearch,
 	FeatureShards, FeatureShareCounts, FeatureZeroIsLoss, FeatureLogLast, FeatureCancel, FeatureTableImports, FeatureParams, FeatureCursors,
 	FeaturePanel, FeatureWeights, FeatureBackupTime, FeatureFence, FeatureStaleness, FeatureMarketZone, FeatureExpectedSubjects,
-	FeatureOmitInherited, FeatureFreshFormulas, FeatureEndUsers, FeatureScreenDetails, FeatureCalendars, FeatureAdjusted, FeatureFilters)
+	FeatureOmitInherited, FeatureFreshFormulas, FeatureEndUsers, FeatureScreenDetails, FeatureCalendars, FeatureAdjusted, FeatureFilters,
+	FeatureLocalMidnights, FeatureRowsTable)
 
 // FeatureSet is a set of the features that this version knows. Its value is not part of the
 // protocol.

@@ -110,6 +110,18 @@ type Table struct {
 	// Calendars say when data is expected. A PutTables that lists any replaces all of them; see
 	// also ClearsCalendars.
 	Calendars []Calendar `wire:"calendars,max=MaxCalendars,feature=calendars"`
+
+	// LocalMidnights says that a report date stands for the start of its day in MarketZone, as in a
+	// database of the legacy server. The table then stores days, whatever its cadence. A PutTables
+	// sets the flag by LocalMidnights and clears it by NoLocalMidnights, which responses never
+	// have.
+	LocalMidnights   bool `wire:"local_midnights,feature=local_midnights"`
+	NoLocalMidnights bool `wire:"+,feature=local_midnights"`
+
+	// RowsTable is a setting of table 1. It names the table that the routes of /data/v1 use where a
+	// request gives the number 1, or no table. A PutTables that leaves it empty does not change it,
+	// and NoSetting clears it.
+	RowsTable string `wire:"rows_table,feature=rows_table"`
 }
 
 // IDs returns the ids of the indicators that were not deleted, in table order.

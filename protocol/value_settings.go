@@ -17,8 +17,14 @@ const FeatureShareCounts = "share_counts"
 // FeatureMarketZone is the feature of HELLO for Table.MarketZone.
 const FeatureMarketZone = "market_zone"
 
-// NoSetting clears Table.Keep, Splits or MarketZone in a PutTables, and Table.ReportTypes as its
-// only element.
+// FeatureLocalMidnights is the feature of HELLO for Table.LocalMidnights and NoLocalMidnights.
+const FeatureLocalMidnights = "local_midnights"
+
+// FeatureRowsTable is the feature of HELLO for Table.RowsTable.
+const FeatureRowsTable = "rows_table"
+
+// NoSetting clears Table.Keep, Splits, MarketZone or RowsTable in a PutTables, and
+// Table.ReportTypes as its only element.
 const NoSetting = "none"
 
 // MaxReportTypes is the maximum number of default report types of a table.

@@ -9,7 +9,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/server/replica"
 )
 
-const previousRelease = "0.4.0"
+const previousRelease = "0.5.0"
 
 func TestAReleaseAddsOneLevel(t *testing.T) {
 	if newest := replica.MaxWriteLevel(); upgradehold.Release(previousRelease).Limit(newest) != newest-1 {

@@ -8,7 +8,7 @@ const (
 	sizeWrite   = 128
 	sizeReport  = 128
 	sizeSubject = 160
-	sizeTable   = 80
+	sizeTable   = 88
 	sizeString  = 16
 	sizeValue   = 8
 )
@@ -84,6 +84,7 @@ func subjectSize(s *protocol.Subject) int {
 
 func tableSize(t *protocol.Table) int {
 	n := sizeTable + len(t.Name) + len(t.DefaultReportType) + len(t.Series) + len(t.Keep) + len(t.Splits) + len(t.MarketZone) + texts(t.ReportTypes)
+	n += len(t.RowsTable)
 	for i := range t.Indicators {
 		ind := &t.Indicators[i]
 		n += 4*sizeString + len(ind.ID) + len(ind.Code) + len(ind.Title) + len(ind.Unit) + len(ind.Format)

@@ -39,7 +39,15 @@ var writeKinds = withLanguageKinds([]writeKind{
 	{"the setting fresh of a formula", setsFresh},
 	// From here on each release has one level, so that an upgrade is one decision.
 	{"a calendar or the date of a tag", addedBy050},
+	{"the table setting local_midnights or rows_table", addedBy060},
 })
+
+// addedBy060 reports whether a write uses anything that release 0.5.0 lacks.
+func addedBy060(w *protocol.Write) bool {
+	return w.Tables != nil && slices.ContainsFunc(w.Tables.Tables, func(t protocol.Table) bool {
+		return t.LocalMidnights || t.NoLocalMidnights || t.RowsTable != ""
+	})
+}
 
 // addedBy050 reports whether a write uses anything that release 0.4.0 lacks.
 func addedBy050(w *protocol.Write) bool {

@@ -34,6 +34,8 @@ var tableParts = []tablePart{
 	{11, func(t *protocol.Table) []byte { return optionalText(t.MarketZone) }, func(r *reader, t *protocol.Table) { t.MarketZone = r.text() }},
 	{12, encodeFresh, decodeFresh},
 	{13, encodeCalendars, decodeCalendars},
+	{14, encodeLocalMidnights, decodeLocalMidnights},
+	{15, func(t *protocol.Table) []byte { return optionalText(t.RowsTable) }, func(r *reader, t *protocol.Table) { t.RowsTable = r.text() }},
 }
 
 // errUnknownPart means that a newer program wrote the record.
@@ -125,6 +127,17 @@ func encodePlacement(t *protocol.Table) []byte {
 
 func decodePlacement(r *reader, t *protocol.Table) {
 	t.Placement = protocol.Placement(r.small("placement", uint64(protocol.PlacementSplit)))
+}
+
+func encodeLocalMidnights(t *protocol.Table) []byte {
+	if !t.LocalMidnights {
+		return nil
+	}
+	return []byte{1}
+}
+
+func decodeLocalMidnights(r *reader, t *protocol.Table) {
+	t.LocalMidnights = r.small("local midnights", 1) == 1
 }
 
 // encodePerShare lists the positions of the indicators whose flag differs from what their unit

@@ -39,7 +39,7 @@ func TestARestoreRequiresOnlyTheLevelOfItsData(t *testing.T) {
 		b.PutTable(&protocol.Table{Number: 1, Name: "px", Screens: screens, Indicators: []protocol.Indicator{{ID: "volume", Shares: want == 8}},
 			Formulas:   []protocol.Formula{{ID: "size", Expression: formula, Fresh: map[uint64]string{17: "5d"}[want]}},
 			Calendars:  map[uint64][]protocol.Calendar{18: {{Name: "tse", Zone: "Asia/Tokyo"}}}[want],
-			MarketZone: map[uint64]string{13: "Asia/Tokyo"}[want]})
+			MarketZone: map[uint64]string{13: "Asia/Tokyo", 19: "Asia/Shanghai"}[want], LocalMidnights: want == 19})
 		if want == replica.WriteLevel(logstep.Sample()) {
 			b.RequireSteps()
 		}

@@ -24,7 +24,7 @@ class Market(NamedTuple):
     """How a table stores dates. The default is a table that does not exist."""
 
     zone: Optional[dt.tzinfo] = None
-    #: The table has a zone and is daily, so all its report dates are days.
+    #: The table has a zone, and is daily or has local midnights, so all its report dates are days.
     daily: bool = False
     default_type: str = ""
     exists: bool = False
@@ -66,7 +66,8 @@ def market_of(table: str) -> Request[Market]:
             zone = zoneinfo.ZoneInfo(name) if name else None
         except zoneinfo.ZoneInfoNotFoundError:
             raise UnsupportedError(f"this machine does not know the market zone {name!r}: pip install --upgrade tzdata") from None
-        return Market(zone, bool(name) and found["cadence"] == CADENCES.index("day"), found["default_report_type"], True)
+        stores_days = found["cadence"] == CADENCES.index("day") or bool(found["local_midnights"])
+        return Market(zone, bool(name) and stores_days, found["default_report_type"], True)
 
     return Request("TABLES", None, read)
 

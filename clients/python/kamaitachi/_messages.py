@@ -280,7 +280,7 @@ TABLE = Message(
     "Table",
     "number u32, name str, default_report_type str, indicators [Indicator], series str, cadence u8, keep str, report_types [str],"
     " amendments u8, splits str, formulas [Formula], screens [SavedScreen], placement u8, market_zone str,"
-    " calendars [Calendar]",
+    " calendars [Calendar], local_midnights u8, rows_table str",
 )
 FENCE = Message("Fence", "feed str, cursor str")
 PUT_TABLES = Message("PutTables", "tables [Table], client bin, sequence u64, fence Fence")

@@ -89,6 +89,7 @@ class Session:
         features = ["repeats", "numbers", "join", "settings", "options", "notices", "formulas", "watch", "undo", "search"]
         features += ["shards", "share_counts", "zero_is_loss", "log_last", "table_imports", "params", "cursors", "panel", "weights"]
         features += ["staleness", "market_zone", "computed_keys", "fresh_formulas", "screen_details", "adjusted", "filters", "tag_dates"]
+        features += ["local_midnights", "rows_table"]
         features += ["credentials"] if who.token else []
         hello = {
             "min_version": VERSION,

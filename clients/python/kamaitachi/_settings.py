@@ -17,6 +17,8 @@ AMENDMENTS = ("", "replace", "merge")
 SHARDS = "shards"  # the feature of the placement
 SHARE_COUNTS = "share_counts"  # the feature of the flag shares
 MARKET_ZONE = "market_zone"  # the feature of that setting
+LOCAL_MIDNIGHTS = "local_midnights"  # the feature of that setting
+ROWS_TABLE = "rows_table"  # the feature of that setting
 PLACEMENTS = ("", "everywhere", "split")
 
 _EXPIRED = 6  # the kind of a Remove
@@ -47,7 +49,7 @@ def expired(table: Union[str, int], keep: str) -> Request[Expired]:
 
 def settings() -> Request[Table]:
     """Asks for the tables with their settings, one row each. Lists are joined by commas. The column market_zone is there if
-    some table has a zone."""
+    some table has a zone, and local_midnights and rows_table are there if some table has either."""
     return Request("TABLES", None, _listing)
 
 
@@ -68,6 +70,9 @@ def _listing(answer: Dict[str, Any], applied: int) -> Table:
     }
     if any(t["market_zone"] for t in tables):
         columns["market_zone"] = texts([t["market_zone"] for t in tables])
+    if any(t["local_midnights"] or t["rows_table"] for t in tables):
+        columns["local_midnights"] = texts(["true" if t["local_midnights"] else "false" for t in tables])
+        columns["rows_table"] = texts([t["rows_table"] for t in tables])
     listing = Table(columns, len(tables))
     listing.applied = applied
     return listing

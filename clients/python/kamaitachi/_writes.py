@@ -163,7 +163,8 @@ def put_tables(tables: Iterable[Mapping[str, Any]]) -> Writing:
     ``report_types`` (for queries that name none, the preferred one first), ``amendments`` (merge or replace) and ``splits``
     (``"px.split"``); ``"none"`` clears one. An indicator may have ``per_share`` or ``shares``. What is absent stays as it is.
     ``placement`` (everywhere or split) says whether each shard holds only its own subjects' reports; with several shards, split is final.
-    ``market_zone`` (``"America/New_York"``) is the zone whose calendar days the table has.
+    ``market_zone`` (``"America/New_York"``) is the zone whose calendar days the table has. With ``local_midnights`` (True or False),
+    it stores report dates as those days whatever its cadence. ``rows_table`` of table 1 is the table that ``/data/v1`` uses in its place.
 
     An indicator may have a display ``format``. One that exists keeps its title and unit unless it has ``"update": True``.
     ``formulas`` are mappings with ``id``, ``expression`` and the texts of ``define``; those of one write may refer to each other.
@@ -180,6 +181,7 @@ def put_tables(tables: Iterable[Mapping[str, Any]]) -> Writing:
         fields = {**table, "indicators": indicators, "cadence": cadence, "report_types": settings.report_types(table)}
         fields["amendments"] = _word("amendments", table.get("amendments"), settings.AMENDMENTS)
         fields["placement"] = _word("placement", table.get("placement"), settings.PLACEMENTS)
+        fields["local_midnights"] = settings.flag(table, "local_midnights")
         needs = settings.FEATURE if settings.are_set(fields) else needs
         written.append(fields)
     needs = formulas.FEATURE if any(map(formulas.are_defined, written)) else needs
@@ -187,6 +189,8 @@ def put_tables(tables: Iterable[Mapping[str, Any]]) -> Writing:
     needs = settings.SHARE_COUNTS if any(i["shares"] for fields in written for i in fields["indicators"]) else needs
     needs = settings.MARKET_ZONE if any(fields.get("market_zone") for fields in written) else needs
     needs = formulas.FRESH if any(map(formulas.have_fresh, written)) else needs
+    needs = settings.LOCAL_MIDNIGHTS if any(fields["local_midnights"] for fields in written) else needs
+    needs = settings.ROWS_TABLE if any(fields.get("rows_table") for fields in written) else needs
     applied: int = yield Request("PUT_TABLES", {"tables": [_packed(TABLE, fields) for fields in written]}, answers.index, needs=needs)
     yield from formulas.warn_of_kept_texts(written, applied)
     return applied

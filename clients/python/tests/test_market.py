@@ -13,7 +13,7 @@ from .node import filings
 
 
 class Market(unittest.TestCase):
-    def create(self, **settings: str) -> None:
+    def create(self, **settings: Any) -> None:
         self.client = Client(filings().native)
         self.addCleanup(self.client.close)
         self.client.put_tables([{"name": "market", "cadence": "day", "indicators": ["v"], **settings}])
@@ -27,6 +27,18 @@ class Market(unittest.TestCase):
 
     def stored(self) -> List[Tuple[int, float]]:
         return [(row["report_date"].day, row["v"]) for row in self.client.get("us:IBM", table="market")]
+
+    def test_a_quarterly_table_with_local_midnights_has_one_report_for_a_day(self) -> None:
+        self.create(cadence="quarter", market_zone="Asia/Shanghai", local_midnights=True)
+        self.assertIn("true", self.client.settings()["local_midnights"])
+        instant = pd.to_datetime(["2023-12-30 16:00"], utc=True)
+        self.put(["2023-12-31"], [1])
+        self.put(instant, [2])
+        self.assertEqual(self.stored(), [(31, 2)])
+        found = self.client.period("v", subjects="us:IBM", start=instant[0], end=instant[0], table="market")
+        self.assertEqual(list(found["v"]), [2])
+        self.client.put_tables([{"name": "market", "local_midnights": False}])
+        self.assertNotIn("local_midnights", self.client.settings().columns)
 
     def test_the_latest_time_of_a_local_day_wins(self) -> None:
         self.create(market_zone="America/New_York")

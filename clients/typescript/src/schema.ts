@@ -1852,6 +1852,8 @@ export interface components {
             indicators: components["schemas"]["Indicator"][];
             /** @description The retention, such as 10y; absent = all reports are kept */
             keep?: string;
+            /** @description Present if each report date stands for the start of its day in the market zone, as on the legacy server */
+            local_midnights?: boolean;
             /** @description The IANA time zone whose calendar days are the days of the table */
             market_zone?: string;
             name: string;
@@ -1864,6 +1866,8 @@ export interface components {
             placement?: "split";
             /** @description The report types of queries that name none, the preferred one first; absent = all */
             report_types?: string[];
+            /** @description In table 1: the table that /data/v1 uses for the number 1 */
+            rows_table?: string;
             /** @description Absent = none */
             screens?: components["schemas"]["SavedScreen"][];
             /** @description The report types that form one series, with the months that their flows span: quarter:3m, annual:12m; absent = none */
@@ -1887,6 +1891,8 @@ export interface components {
             indicators?: components["schemas"]["IndicatorUpdate"][];
             /** @description Drops reports that are older than this before the newest one, now and later: 90d, 18m, 8q, 10y; none keeps all. POST /api/v2/delete with what = expired counts them first */
             keep?: string;
+            /** @description Store report dates as days of the market zone, and compare the Unix times of the older routes with the start of those days. It requires a market zone, and is rejected while a report date has a time of day */
+            local_midnights?: boolean;
             /** @description An IANA time zone such as America/New_York, or none. It is rejected while the table has dates that it would move */
             market_zone?: string;
             name: string;
@@ -1902,6 +1908,8 @@ export interface components {
             placement?: "everywhere" | "split";
             /** @description The report types of queries that name none, the preferred one first; an empty list or none removes them */
             report_types?: string | string[];
+            /** @description In table 1: another table that /data/v1 uses for the number 1, or none */
+            rows_table?: string;
             /** @description Each is created, replaced whole or deleted; the others are kept */
             screens?: components["schemas"]["SavedScreen"][];
             /** @description For example quarter:3m, annual:12m; none removes it */

@@ -58,6 +58,8 @@ func tableFields(t *protocol.Table) []field {
 		{"cadence", &t.Cadence},
 		{"series", setting{&t.Series, checkWith(protocol.ParseSeries)}},
 		{"market_zone", setting{&t.MarketZone, checkWith(marketzone.Load)}},
+		{"local_midnights", flag{&t.LocalMidnights, &t.NoLocalMidnights}},
+		{"rows_table", setting{&t.RowsTable, checkWith(anyText)}},
 		{"keep", setting{&t.Keep, checkWith(protocol.ParseRetention)}},
 		{"report_types", &t.ReportTypes},
 		{"amendments", &t.Amendments},

@@ -43,6 +43,8 @@ func (f *File) fitSettings(t, stored *protocol.Table) error {
 	fit(&t.Cadence, stored.Cadence, protocol.CadenceQuarter, f.exact)
 	fit(&t.Series, stored.Series, protocol.NoSeries, f.exact)
 	fit(&t.MarketZone, stored.MarketZone, protocol.NoSetting, f.exact)
+	fit(&t.NoLocalMidnights, stored.LocalMidnights, true, f.exact && !t.LocalMidnights)
+	fit(&t.RowsTable, stored.RowsTable, protocol.NoSetting, f.exact)
 	fit(&t.Keep, stored.Keep, protocol.NoSetting, f.exact)
 	fit(&t.Amendments, stored.Amendments, protocol.AmendmentsReplace, f.exact)
 	fit(&t.Splits, stored.Splits, protocol.NoSetting, f.exact)

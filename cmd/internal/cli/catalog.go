@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -51,7 +52,7 @@ type catalogChange struct {
 	fresh                                 freshFlag
 	table, series, cadence, placement     string
 	keep, reportTypes, amendments, splits string
-	marketZone                            string
+	marketZone, localMidnights, rowsTable string
 
 	before, after []*protocol.Table // the catalog, as preview found and predicted it
 }
@@ -72,6 +73,10 @@ func (c *catalogChange) flags(f *pflag.FlagSet) {
 	f.StringVar(&c.placement, "placement", "", "`where` the reports are: everywhere, or split over the shards, which with several shards is final")
 	choices(f, "placement", "everywhere", "split")
 	f.StringVar(&c.marketZone, "market-zone", "", "IANA time `zone` whose calendar days are the table's days, such as America/New_York; or none")
+	f.StringVar(&c.localMidnights, "local-midnights", "", "`true` if each report date stands for the start of its day in the market zone, as on "+
+		"the legacy server; or false")
+	choices(f, "local-midnights", "true", "false")
+	f.StringVar(&c.rowsTable, "rows-table", "", "for table 1: another `table` that the routes of /data/v1 use for the number 1; or none")
 	c.display.define(f, "named indicators and formulas")
 	c.fresh.define(f)
 	f.BoolVar(&c.ask.dry, "dry-run", false, "show the result and count what -keep would drop; change nothing")
@@ -200,11 +205,12 @@ func (c *catalogChange) change(args []string) (t protocol.Table, err error) {
 	if len(args) == 0 && c.fresh.given {
 		return t, usageError("name the formulas that get -fresh")
 	}
-	if len(args) == 0 && cmp.Or(c.series, c.cadence, c.keep, c.reportTypes, c.amendments, c.splits, c.placement, c.marketZone) == "" {
+	settings := cmp.Or(c.series, c.cadence, c.keep, c.reportTypes, c.amendments, c.splits, c.placement, c.marketZone, c.localMidnights, c.rowsTable)
+	if len(args) == 0 && settings == "" {
 		return t, usageError("specify what to set: INDICATOR=KIND, -title, -unit, -format, -series, -cadence, -keep, -report-types, " +
-			"-amendments, -splits, -placement or -market-zone")
+			"-amendments, -splits, -placement, -market-zone, -local-midnights or -rows-table")
 	}
-	t.Series, t.Keep, t.Splits, t.MarketZone = c.series, c.keep, c.splits, c.marketZone
+	t.Series, t.Keep, t.Splits, t.MarketZone, t.RowsTable = c.series, c.keep, c.splits, c.marketZone, c.rowsTable
 	if _, err := marketzone.Load(c.marketZone); err != nil && c.marketZone != protocol.NoSetting {
 		return t, usageError("-market-zone: %v", err)
 	}
@@ -218,6 +224,7 @@ func (c *catalogChange) change(args []string) (t protocol.Table, err error) {
 		{"report-types", c.reportTypes, func(v string) (err error) { t.ReportTypes, err = protocol.ParseReportTypes(v); return err }},
 		{"amendments", c.amendments, func(v string) error { return t.Amendments.UnmarshalText([]byte(v)) }},
 		{"placement", c.placement, func(v string) error { return t.Placement.UnmarshalText([]byte(v)) }},
+		{"local-midnights", c.localMidnights, func(v string) error { return setLocalMidnights(&t, v) }},
 	} {
 		if flag.value == "" {
 			continue
@@ -242,6 +249,15 @@ func (c *catalogChange) change(args []string) (t protocol.Table, err error) {
 		t.Indicators = append(t.Indicators, in)
 	}
 	return t, nil
+}
+
+// setLocalMidnights gives a write the value of -local-midnights.
+func setLocalMidnights(t *protocol.Table, value string) error {
+	t.LocalMidnights, t.NoLocalMidnights = value == "true", value == "false"
+	if !t.LocalMidnights && !t.NoLocalMidnights {
+		return errors.New("expected true or false")
+	}
+	return nil
 }
 
 // identify replaces the name of an indicator, its id or code, by its id.
@@ -295,10 +311,14 @@ func printDescription(w io.Writer, t, change *protocol.Table) {
 func settingsText(t *protocol.Table) string {
 	text := "cadence " + cmp.Or(t.Cadence, protocol.CadenceQuarter).String()
 	for _, setting := range [][2]string{{"keep", t.Keep}, {"report types", strings.Join(t.ReportTypes, ",")},
-		{"amendments", t.Amendments.String()}, {"splits", t.Splits}, {"placement", t.Placement.String()}, {"market zone", t.MarketZone}} {
+		{"amendments", t.Amendments.String()}, {"splits", t.Splits}, {"placement", t.Placement.String()}, {"market zone", t.MarketZone},
+		{"rows table", t.RowsTable}} {
 		if setting[1] != "" {
 			text += ", " + setting[0] + " " + setting[1]
 		}
+	}
+	if t.LocalMidnights {
+		text += ", local midnights"
 	}
 	return text
 }
@@ -312,6 +332,10 @@ func askSettings(*pflag.FlagSet, *asked) asker {
 		zoned := slices.ContainsFunc(catalog.Tables, func(t *protocol.Table) bool { return t.MarketZone != "" })
 		if zoned {
 			g.columns = append(g.columns, "market_zone")
+		}
+		migrated := slices.ContainsFunc(catalog.Tables, func(t *protocol.Table) bool { return t.LocalMidnights || t.RowsTable != "" })
+		if migrated {
+			g.columns = append(g.columns, "local_midnights", "rows_table")
 		}
 		for _, t := range catalog.Tables {
 			var perShare, shares []string
@@ -330,6 +354,9 @@ func askSettings(*pflag.FlagSet, *asked) asker {
 			}
 			if zoned {
 				row = append(row, textCell(t.MarketZone))
+			}
+			if migrated {
+				row = append(row, textCell(strconv.FormatBool(t.LocalMidnights)), textCell(t.RowsTable))
 			}
 			g.rows = append(g.rows, row)
 		}

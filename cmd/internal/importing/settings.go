@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
@@ -53,6 +54,8 @@ func settingsOf(t *protocol.Table) (all []setting) {
 	add("-splits", t.Splits, "none", protocol.Table{Splits: t.Splits})
 	add("-placement", t.Placement.String(), "everywhere", protocol.Table{Placement: t.Placement})
 	add("-market-zone", t.MarketZone, "none", protocol.Table{MarketZone: t.MarketZone})
+	all = append(all, setting{name: "-local-midnights", value: strconv.FormatBool(t.LocalMidnights), unset: !t.LocalMidnights,
+		write: protocol.Table{LocalMidnights: t.LocalMidnights}})
 	for in := range destination.Indicators(t) {
 		kind := in.Kind.String()
 		if in.PerShare {

@@ -21,6 +21,8 @@ var tableFields = map[string]func(*protocol.Table, *reader){
 	"splits":              func(t *protocol.Table, r *reader) { t.Splits = r.OptionalText() },
 	"placement":           func(t *protocol.Table, r *reader) { readWord(r, &t.Placement, protocol.ParsePlacement) },
 	"market_zone":         func(t *protocol.Table, r *reader) { t.MarketZone = r.OptionalText() },
+	"local_midnights":     readLocalMidnights,
+	"rows_table":          func(t *protocol.Table, r *reader) { t.RowsTable = r.name() },
 	"formulas":            readFormulas,
 	"screens":             readSavedScreens,
 }
@@ -91,6 +93,13 @@ func readSeries(t *protocol.Table, r *reader) {
 	if _, err := protocol.ParseSeries(t.Series); err != nil {
 		r.Fail("%.80q: %v", t.Series, err)
 	}
+}
+
+// readLocalMidnights reads a boolean that sets or clears the flag; null leaves it unchanged.
+func readLocalMidnights(t *protocol.Table, r *reader) {
+	given := !r.Null()
+	t.LocalMidnights = given && r.OptionalBool()
+	t.NoLocalMidnights = given && !t.LocalMidnights
 }
 
 func readKeep(r *reader) string {

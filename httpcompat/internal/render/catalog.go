@@ -75,6 +75,12 @@ func appendSettings(dst []byte, t *protocol.Table) []byte {
 	if t.MarketZone != "" {
 		dst = AppendField(dst, `,"market_zone":`, t.MarketZone)
 	}
+	if t.LocalMidnights {
+		dst = append(dst, `,"local_midnights":true`...)
+	}
+	if t.RowsTable != "" {
+		dst = AppendField(dst, `,"rows_table":`, t.RowsTable)
+	}
 	return dst
 }
 

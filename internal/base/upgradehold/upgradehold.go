@@ -13,7 +13,7 @@ import (
 type Release string
 
 // levels has the highest write level of each release that a node can be held at.
-var levels = map[Release]uint64{"0.3.0": 11, "0.4.0": 17}
+var levels = map[Release]uint64{"0.3.0": 11, "0.4.0": 17, "0.5.0": 18}
 
 // Names of the statistics by which a node reports its setting.
 const (

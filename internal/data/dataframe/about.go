@@ -20,19 +20,20 @@ func aboutTable(t *protocol.Table) [][2]string {
 	return [][2]string{{TableKey, string(Described(t))}}
 }
 
-// described is a table as GET /api/v1/tables shows it, without its number.
+// described is a table as GET /api/v1/tables shows it, without its number and its rows table.
 type described struct {
-	Name        string               `json:"name"`
-	ReportType  string               `json:"default_report_type,omitempty"`
-	Series      string               `json:"series,omitempty"`
-	Cadence     string               `json:"cadence,omitempty"`
-	Keep        string               `json:"keep,omitempty"`
-	ReportTypes []string             `json:"report_types,omitempty"`
-	Amendments  protocol.Amendments  `json:"amendments,omitempty"`
-	Splits      string               `json:"splits,omitempty"`
-	Placement   protocol.Placement   `json:"placement,omitempty"`
-	MarketZone  string               `json:"market_zone,omitempty"`
-	Indicators  []describedIndicator `json:"indicators"`
+	Name           string               `json:"name"`
+	ReportType     string               `json:"default_report_type,omitempty"`
+	Series         string               `json:"series,omitempty"`
+	Cadence        string               `json:"cadence,omitempty"`
+	Keep           string               `json:"keep,omitempty"`
+	ReportTypes    []string             `json:"report_types,omitempty"`
+	Amendments     protocol.Amendments  `json:"amendments,omitempty"`
+	Splits         string               `json:"splits,omitempty"`
+	Placement      protocol.Placement   `json:"placement,omitempty"`
+	MarketZone     string               `json:"market_zone,omitempty"`
+	LocalMidnights bool                 `json:"local_midnights,omitempty"`
+	Indicators     []describedIndicator `json:"indicators"`
 	definitions
 }
 
@@ -52,7 +53,7 @@ type describedIndicator struct {
 func Described(t *protocol.Table) []byte {
 	d := described{Name: t.Name, ReportType: t.DefaultReportType, Series: t.Series, Cadence: t.Cadence.String(), Indicators: []describedIndicator{}}
 	d.Keep, d.ReportTypes, d.Amendments, d.Splits, d.Placement = t.Keep, t.ReportTypes, t.Amendments, t.Splits, t.Placement
-	d.MarketZone = t.MarketZone
+	d.MarketZone, d.LocalMidnights = t.MarketZone, t.LocalMidnights
 	for _, in := range t.Indicators {
 		own := describedIndicator{ID: in.ID, Code: in.Code, Title: in.Title, Unit: in.Unit, Format: in.Format, Kind: in.Kind.String(), Shares: in.Shares}
 		if in.PerShare != in.UnitIsPerShare() {
@@ -75,7 +76,7 @@ func ReadDescribed(text []byte) (*protocol.Table, error) {
 	if err := r.Decode(&d); err != nil {
 		return nil, fmt.Errorf("table description: %w", err)
 	}
-	t := &protocol.Table{Name: d.Name, DefaultReportType: d.ReportType, Series: d.Series,
+	t := &protocol.Table{Name: d.Name, DefaultReportType: d.ReportType, Series: d.Series, LocalMidnights: d.LocalMidnights,
 		Keep: d.Keep, ReportTypes: d.ReportTypes, Amendments: d.Amendments, Splits: d.Splits, Placement: d.Placement, MarketZone: d.MarketZone}
 	if d.Cadence != "" {
 		if err := t.Cadence.UnmarshalText([]byte(d.Cadence)); err != nil {

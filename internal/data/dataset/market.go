@@ -24,6 +24,7 @@ func MarketOf(t *protocol.Table) (times.Market, error) {
 func (s *SourceOptions) Expect(about *protocol.Table) {
 	if t := &s.Table; t.Number == 0 && about != nil {
 		t.MarketZone, t.Cadence = cmp.Or(t.MarketZone, about.MarketZone), cmp.Or(t.Cadence, about.Cadence)
+		t.LocalMidnights = t.LocalMidnights || about.LocalMidnights
 	}
 }
 

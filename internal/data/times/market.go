@@ -13,7 +13,12 @@ import (
 // for a table without a market zone, and changes nothing.
 type Market struct {
 	Zone  marketzone.Zone
-	Daily bool // the table has a zone and is daily, so all its report dates are days
+	Daily bool // the table has a zone, and is daily or has local midnights, so all its report dates are days
+}
+
+// StoresDays reports whether a market zone turns all report dates of a table into days.
+func StoresDays(t *protocol.Table) bool {
+	return t.Cadence == protocol.CadenceDay || t.LocalMidnights
 }
 
 // MarketOf returns the conversions of a table. It fails if this machine does not know its zone.
@@ -23,7 +28,7 @@ func MarketOf(t *protocol.Table) (Market, error) {
 		return Market{}, protocol.Errorf(protocol.CodeUnsupported, "table %q has the market zone %q, which this machine does not know; "+
 			"update its time zone data and restart, or set another zone", t.Name, t.MarketZone)
 	}
-	return Market{zone, zone.Given() && t.Cadence == protocol.CadenceDay}, nil
+	return Market{zone, zone.Given() && StoresDays(t)}, nil
 }
 
 // ReportDate returns the stored form of a report date.

@@ -29,7 +29,9 @@ func (c *check) settings(t, by *protocol.Table) bool {
 		t.Amendments = by.Amendments
 	}
 	c.zone(t, by)
-	return t.MarketZone != before.MarketZone || t.Amendments != before.Amendments || !slices.Equal(t.ReportTypes, before.ReportTypes)
+	c.midnights(t, by)
+	return t.MarketZone != before.MarketZone || t.LocalMidnights != before.LocalMidnights ||
+		t.Amendments != before.Amendments || !slices.Equal(t.ReportTypes, before.ReportTypes)
 }
 
 // flagged returns an indicator with the flags for splits that it has after a write.

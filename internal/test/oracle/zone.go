@@ -26,10 +26,22 @@ func (c *check) zone(t, by *protocol.Table) {
 	}
 }
 
-// unmoved checks that a new zone or daily cadence moves no stored date (rule 38).
+// midnights sets or clears the local midnights of a table that has its new zone.
+func (c *check) midnights(t, by *protocol.Table) {
+	c.badIf(by.LocalMidnights && by.NoLocalMidnights, "local midnights are set and cleared")
+	if by.LocalMidnights || by.NoLocalMidnights {
+		t.LocalMidnights = by.LocalMidnights
+	}
+	c.badIf(t.LocalMidnights && t.MarketZone == "", "local midnights without a zone")
+}
+
+// hasDays reports whether a zone converts the report dates of a table.
+func hasDays(t *protocol.Table) bool { return t.Cadence == protocol.CadenceDay || t.LocalMidnights }
+
+// unmoved checks that a new zone, a daily cadence or local midnights move no stored date (rule 38).
 func (c *check) unmoved(m *Model, t *protocol.Table) {
 	old := m.tableNamed(t.Name)
-	if old == nil || old.MarketZone == t.MarketZone && (old.Cadence == protocol.CadenceDay || t.Cadence != protocol.CadenceDay) {
+	if old == nil || old.MarketZone == t.MarketZone && (hasDays(old) || !hasDays(t)) {
 		return
 	}
 	for key := range m.subjects {
@@ -58,7 +70,7 @@ func (m *Model) today(t *protocol.Table) protocol.Instant {
 func isDay(seconds int64) bool { return seconds%protocol.SecondsPerDay == 0 }
 
 func storedDate(t *protocol.Table, seconds int64) int64 {
-	if t.MarketZone == "" || t.Cadence != protocol.CadenceDay || isDay(seconds) {
+	if t.MarketZone == "" || !hasDays(t) || isDay(seconds) {
 		return seconds
 	}
 	return localDay(t, seconds)

@@ -53,6 +53,7 @@ func (i *importer) createIndicators() error {
 		t.Series, t.Cadence = i.table.Series, cmp.Or(i.table.Cadence, i.sum.Cadence)
 		t.Placement = i.table.Placement // before any row, which may not fit on every node
 		t.MarketZone, i.configured.MarketZone = i.table.MarketZone, i.table.MarketZone
+		t.LocalMidnights = i.table.LocalMidnights
 		i.exists, i.configured.Cadence, i.configured.Placement = true, t.Cadence, t.Placement
 	}
 	i.describe(&t)

@@ -150,7 +150,7 @@ func (i *importer) outdated(rec *dataset.Record) bool {
 // confirmDaily makes a new table without a cadence daily if its report times were read as days. In
 // any other table, the next import of the same rows would store them under other dates.
 func (i *importer) confirmDaily() error {
-	if i.sum.MarketDays.Timed == 0 || i.table.Cadence != protocol.CadenceUnknown {
+	if i.sum.MarketDays.Timed == 0 || i.table.Cadence != protocol.CadenceUnknown || i.table.LocalMidnights {
 		return nil
 	}
 	if cmp.Or(i.sum.Cadence, protocol.CadenceDay) != protocol.CadenceDay {

@@ -20,6 +20,7 @@ func Planned(t protocol.Table, about *protocol.Table) protocol.Table {
 	t.Series, t.Cadence = cmp.Or(t.Series, about.Series), cmp.Or(t.Cadence, about.Cadence)
 	t.Keep, t.Amendments, t.Splits = cmp.Or(t.Keep, about.Keep), cmp.Or(t.Amendments, about.Amendments), cmp.Or(t.Splits, about.Splits)
 	t.Placement, t.MarketZone = cmp.Or(t.Placement, about.Placement), cmp.Or(t.MarketZone, about.MarketZone)
+	t.LocalMidnights = t.LocalMidnights || about.LocalMidnights
 	if len(t.ReportTypes) == 0 {
 		t.ReportTypes = about.ReportTypes
 	}

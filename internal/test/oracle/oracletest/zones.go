@@ -66,7 +66,9 @@ func (z *zoneHistory) set(t *rapid.T) {
 	zones := []string{"America/New_York", "Australia/Sydney", "Asia/Shanghai", "Europe/London", "", "none", "Local", "Mars/Tharsis"}
 	var tables []protocol.Table
 	for range pick(t, "changes", []int{1, 1, 2}) {
+		midnights := pick(t, "local midnights", []string{"", "", "set", "clear"})
 		tables = append(tables, protocol.Table{Name: pick(t, "of", []string{"finance", "finance", "macro"}), MarketZone: pick(t, "zone", zones),
+			LocalMidnights: midnights == "set", NoLocalMidnights: midnights == "clear",
 			Cadence: pick(t, "cadence", []protocol.Cadence{protocol.CadenceDay, 0, protocol.CadenceQuarter})})
 	}
 	z.write(&protocol.Write{Tables: &protocol.PutTables{Tables: tables}})

@@ -27,6 +27,9 @@ func GrowCatalog(c *model.Catalog, p *protocol.PutTables, version uint64) (*mode
 	if err := setSplits(grown, p); err != nil {
 		return nil, err
 	}
+	if err := setRowsTables(grown, p); err != nil {
+		return nil, err
+	}
 	err := grown.CheckFormulas()
 	if err != nil && onlyDeletesFormulas(p) {
 		err = fmt.Errorf("another formula needs the deleted one; change or delete it first: %w", err)

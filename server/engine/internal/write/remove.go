@@ -55,7 +55,7 @@ func checkRemove(rt *model.Root, r *protocol.Remove) (p removal, err error) {
 			err = cmp.Or(checkUnused(rt, p.slot, p.column), checkUnread(rt.Catalog(), r, p.slot, p.column))
 		}
 	case protocol.RemoveTable:
-		err = cmp.Or(checkUnused(rt, p.slot, -1), rt.Catalog().CheckDeletion(p.slot, -1))
+		err = cmp.Or(checkUnused(rt, p.slot, -1), checkNotRowsTable(rt.Catalog(), p.slot), rt.Catalog().CheckDeletion(p.slot, -1))
 		if t := rt.Catalog().Table(p.slot); t.Number == 1 {
 			err = validate.BadRequest("table %q is number 1, the default for requests that name no table; it cannot be deleted", t.Name)
 		}

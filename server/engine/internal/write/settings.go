@@ -134,7 +134,8 @@ func setFlags(in, by *protocol.Indicator) {
 
 func sameSettings(a, b *protocol.Table) bool {
 	return a.Keep == b.Keep && a.Amendments == b.Amendments && a.Splits == b.Splits && a.Placement == b.Placement &&
-		a.MarketZone == b.MarketZone && slices.Equal(a.ReportTypes, b.ReportTypes)
+		a.MarketZone == b.MarketZone && a.LocalMidnights == b.LocalMidnights && a.RowsTable == b.RowsTable &&
+		slices.Equal(a.ReportTypes, b.ReportTypes)
 }
 
 // putTables applies a PutTables, and what follows from the settings that it changes. now is the

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/calendar"
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -44,10 +45,11 @@ func checkZonesKnown(p *protocol.PutTables) error {
 	return nil
 }
 
-// zoneChange is an existing table that gets another zone, or has a zone and becomes daily.
+// zoneChange is an existing table that gets another zone, or has a zone and begins to store days.
 type zoneChange struct {
-	slot int
-	to   ZoneNote
+	slot      int
+	to        ZoneNote
+	midnights bool // the table has local midnights after the change
 }
 
 // rezoned returns the changes of a write that stored dates may rule out.
@@ -55,26 +57,33 @@ func rezoned(c *model.Catalog, w *protocol.Write) (changes []zoneChange) {
 	if w.Tables == nil {
 		return nil
 	}
+	var slots []int
+	after := map[int]protocol.Table{}
 	for i := range w.Tables.Tables {
 		by := &w.Tables.Tables[i]
 		slot, ok := c.Find(by.Name)
 		if !ok {
 			continue
 		}
-		at := slices.IndexFunc(changes, func(z zoneChange) bool { return z.slot == slot })
-		if at < 0 {
-			at, changes = len(changes), append(changes, zoneChange{slot, noteOf(c.Table(slot))})
+		t, seen := after[slot]
+		if !seen {
+			t = *c.Table(slot)
+			slots = append(slots, slot)
 		}
-		to := &changes[at].to
-		to.Zone = cmp.Or(by.MarketZone, to.Zone)
-		if by.Cadence != protocol.CadenceUnknown {
-			to.Daily = by.Cadence == protocol.CadenceDay
+		t.MarketZone = cmp.Or(by.MarketZone, t.MarketZone)
+		t.Cadence = cmp.Or(by.Cadence, t.Cadence)
+		t.LocalMidnights = localMidnightsAfter(&t, by)
+		after[slot] = t
+	}
+	for _, slot := range slots {
+		t := after[slot]
+		from, to := noteOf(c.Table(slot)), noteOf(&t)
+		zoned := to.Zone != "" && to.Zone != protocol.NoSetting
+		if zoned && (to.Zone != from.Zone || to.Daily && !from.Daily) {
+			changes = append(changes, zoneChange{slot: slot, to: to, midnights: t.LocalMidnights})
 		}
 	}
-	return slices.DeleteFunc(changes, func(z zoneChange) bool {
-		from := noteOf(c.Table(z.slot))
-		return z.to.Zone == "" || z.to.Zone == protocol.NoSetting || z.to.Zone == from.Zone && (from.Daily || !z.to.Daily)
-	})
+	return changes
 }
 
 // rezonesSplit reports whether the reports of other shards may rule out a write's market zone.
@@ -154,6 +163,11 @@ func (d *draft) checkUnmoved(change zoneChange, hasLeads bool) (err error) {
 }
 
 func (z zoneChange) rejection(table, subject, field string, date int64) error {
+	if z.midnights {
+		return validate.BadRequest("table %q has dates that local midnights in %s would move, such as the %s %s of %q; nothing was changed. "+
+			"Take a backup, and then move them: kamaitachi repair-dates -table %s -market-zone %[2]s",
+			table, z.to.Zone, field, times.Format(date), subject, shellword.Quote(table))
+	}
 	return validate.BadRequest("table %[1]q has dates that the market zone %[2]s would move, such as the %[3]s %[4]s of %[5]q; nothing was "+
 		"changed. Import them again: save a copy (kamaitachi export -table %[1]q copy.csv), delete the reports (kamaitachi delete -table "+
 		"%[1]q -all), repeat this change, and import the original files. Without them, import the copy (kamaitachi import -table %[1]q "+

@@ -56,7 +56,7 @@ func needsConversion(t *protocol.Table, w *protocol.Write) bool {
 	if t.MarketZone == "" {
 		return false
 	}
-	daily := t.Cadence == protocol.CadenceDay
+	daily := times.StoresDays(t)
 	if w.Remove != nil {
 		from, to := times.TimedBounds(w.Remove.Range)
 		declaredFrom, declaredTo := times.TimedBounds(w.Remove.Declared)

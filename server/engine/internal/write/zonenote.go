@@ -2,6 +2,7 @@ package write
 
 import (
 	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
+	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
 )
@@ -18,7 +19,7 @@ type ZoneNote struct {
 }
 
 func noteOf(t *protocol.Table) ZoneNote {
-	return ZoneNote{Zone: t.MarketZone, Daily: t.Cadence == protocol.CadenceDay}
+	return ZoneNote{Zone: t.MarketZone, Daily: times.StoresDays(t)}
 }
 
 func (z ZoneNote) sameSettings(other ZoneNote) bool {
