@@ -86,14 +86,14 @@ func (a *Answers) ask() (applied uint64, ok bool) {
 	if err != nil || hasIgnored(&a.decoder) || a.decoder.Cursor().Given || protocol.WantsNotices(q) { // notices are no part of the data
 		return 0, false
 	}
-	if needsTable(a.decoder.Bounds(), a.endpoint.mode, q, a.querier) {
+	a.result.expect(q, a.endpoint.query.renderer(a.endpoint.mode))
+	if !a.h.adaptAtOnce(&a.result, a.decoder.Bounds(), a.endpoint.mode) {
 		return 0, false
 	}
-	a.result.expect(q, a.endpoint.query.renderer(a.endpoint.mode))
 	if a.querier.Query(a.h.base, q, &a.result.Result) != nil || truncatedResult(q, &a.result.Result) != 0 || a.result.Rows() > maxPassedRows {
 		return 0, false
 	}
-	return a.result.Applied, true
+	return a.result.Applied, a.h.confirmAtOnce(&a.result)
 }
 
 // AppendTo implements server.JSONAnswers.

@@ -150,7 +150,9 @@ func TestDocumentedFieldsAreUsed(t *testing.T) {
 			}
 		}
 		parameters := slices.ContainsFunc(names, func(n string) bool { return strings.HasPrefix(n, "?") })
-		if r := sent("?mood"); (parameters || strings.HasPrefix(path, "/kamaitachi/")) && !strings.Contains(r.body, "unknown query parameter") {
+		legacyRead := strings.HasPrefix(path, "/kamaitachi/") || strings.HasPrefix(path, "/data/v1/get/") || path == "/data/v1/search"
+		if r := sent("?mood"); legacyRead && r.header.Get("Kamaitachi-Ignored") != "mood" ||
+			!legacyRead && parameters && !strings.Contains(r.body, "unknown query parameter") {
 			t.Errorf("%s: a parameter that is not documented is answered %s", request, r.body)
 		}
 		strict := strings.HasSuffix(path, "/delete") || strings.HasSuffix(path, "/tables") || strings.HasSuffix(path, "/rename") ||

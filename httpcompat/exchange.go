@@ -1,6 +1,7 @@
 package httpcompat
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -230,6 +231,10 @@ func (e *exchange) respond() error {
 		handle = e.endpoint.endUsers
 	}
 	res, err := handle(r)
+	if errors.Is(err, errSettingsChanged) {
+		r.forget()
+		res, err = handle(r)
+	}
 	e.judgeRead(err)
 	if err != nil {
 		return err
@@ -256,9 +261,10 @@ func (e *exchange) prepare() (cached bool, err error) {
 			return false, err
 		}
 	}
-	if err := e.endpoint.checkParameters(r.http.URI()); err != nil {
+	if r.ignored, err = e.endpoint.checkParameters(r.http.URI()); err != nil {
 		return false, err
 	}
+	e.writer.writeIgnored(r.ignored) // A response that a node has rendered does not pass settle.
 	if e.endpoint.query != nil {
 		e.judgeQuery()
 	}
@@ -297,7 +303,7 @@ func (e *exchange) settle(err error) progress {
 		r.forget()
 		return postponed
 	}
-	w.writeIgnored(r.decoder.Ignored())
+	w.writeIgnored(r.ignored.with(r.decoder.Ignored()))
 	switch {
 	case err != nil:
 		e.fail(err)

@@ -89,10 +89,11 @@ func exportOptions(args *fasthttp.Args, mode decode.Mode, bounds *decode.Bounds)
 		into  *protocol.Instant
 		of    func(times.Span) int64
 		bound *decode.Bound
+		unix  *bool
 	}{
-		{"from", &o.Range.From, times.Span.Lower, &bounds.From},
-		{"to", &o.Range.To, times.Span.Upper, &bounds.To},
-		{"known_at", &o.KnownAt, times.Span.Upper, &known},
+		{"from", &o.Range.From, times.Span.Lower, &bounds.From, &bounds.Unix.From},
+		{"to", &o.Range.To, times.Span.Upper, &bounds.To, &bounds.Unix.To},
+		{"known_at", &o.KnownAt, times.Span.Upper, &known, new(bool)},
 	} {
 		if text := string(args.Peek(at.name)); text != "" {
 			span, err := times.Parse(text)
@@ -100,6 +101,7 @@ func exportOptions(args *fasthttp.Args, mode decode.Mode, bounds *decode.Bounds)
 				return o, decode.FieldError(at.name, "%.40q: %v", text, err)
 			}
 			*at.into, *at.bound = protocol.At(at.of(span)), mode.BoundOf(text, span.Date())
+			*at.unix = mode.IsUnix(text)
 		}
 	}
 	o.KnownAt = mode.Reaching(o.KnownAt, known.Value.Offset)

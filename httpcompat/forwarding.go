@@ -2,6 +2,7 @@ package httpcompat
 
 import (
 	"bytes"
+	"errors"
 
 	"github.com/kamaitachi/kamaitachi/internal/cluster/breaker"
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
@@ -21,7 +22,7 @@ type forwarding struct {
 
 	waiter   chan struct{} // is closed in place of finish or resume, if a goroutine waits; otherwise nil
 	admitted bool          // the request has waited for a worker
-	declined bool          // the query has a cursor or times to convert, so the endpoint must run
+	declined bool          // the query has a cursor, or must wait for the settings of its table, so the endpoint must run
 }
 
 func (f *forwarding) clear() { f.waiter, f.admitted, f.declined = nil, false, false }
@@ -54,7 +55,7 @@ func (f *forwarding) ask(via Forwarder) progress {
 	x, r := f.x, &f.x.request
 	defer x.rescue()
 	err := r.decodeQuery()
-	if err == nil && (r.hasCursor() || r.decoder.Bounds().Given()) {
+	if err == nil && (r.hasCursor() || !r.env.adaptAtOnce(&r.result, r.decoder.Bounds(), r.route.mode)) {
 		f.declined, err = true, errPostponed
 	}
 	if err == nil && !x.unchecked() {
@@ -125,8 +126,43 @@ func (f *forwarding) Unread() Waker {
 
 // Answered implements Receiver.
 func (f *forwarding) Answered(err error) Waker {
+	if r := &f.x.request; err == nil && !r.env.confirmAtOnce(&r.result) {
+		go f.confirm()
+		return nil
+	}
+	return f.writeResult(err)
+}
+
+// confirm waits for the catalog at the applied index of the result. If the query was adapted to
+// outdated settings, its endpoint runs. Otherwise the result is written.
+func (f *forwarding) confirm() {
+	r := &f.x.request
+	r.at = place{}
+	ctx, cancel := r.readContext()
+	err := r.confirmRead(ctx, r.result.Applied, nil)
+	cancel()
+	if errors.Is(err, errSettingsChanged) {
+		r.forget()
+		f.declined = true
+		if f.waiter == nil {
+			f.resume()
+		} else {
+			f.deliver()
+		}
+		return
+	}
+	if waker := f.writeResult(err); waker != nil {
+		waker.Wake()
+	}
+}
+
+// writeResult writes and delivers the result of the query, or its error.
+func (f *forwarding) writeResult(err error) Waker {
 	r := &f.x.request
 	size := leastText(&r.result.Result)
+	if err == nil {
+		err = r.checkLargeLimit()
+	}
 	if err == nil && size >= bufpool.Least {
 		err = r.env.memory.roomFor(&r.result.Result, r.form)
 	}

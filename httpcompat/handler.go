@@ -45,6 +45,10 @@ type environment struct {
 	pages         console.Files
 	loadingSample atomic.Bool
 
+	// For the settings of tables.
+	ownTables tableFinder  // the backend if it is a node; otherwise nil
+	catalog   *catalogCopy // for other backends
+
 	// For streams.
 	workers      admission.Workers // compute their pieces; zero if the backend has no workers
 	exports      chan struct{}     // has an item for each export in progress
@@ -73,6 +77,8 @@ func NewHandler(b Backend, o Options) (*Handler, error) {
 		workers: h.scheduler.workers, exports: make(chan struct{}, maxExports), breakers: operationBreakers{o: o.Breaker, born: time.Now()},
 	}
 	h.staleness, h.delays = stalenessOf(b), delaysOf(b)
+	h.ownTables, _ = b.(tableFinder)
+	h.catalog = newCatalogCopy(b)
 	h.streams, h.endStreams = context.WithCancel(context.Background())
 	if o.Guard != nil {
 		o.Guard.OnChange(h.usersChanged.Notify)

@@ -20,9 +20,24 @@ func hasIgnored(d *decode.Decoder) bool {
 	return len(ignored) > 0
 }
 
-// writeIgnored sets a header with the unknown fields of the body, and another one with suggestions
-// as FIELD=NAME (docs/reference/semantics.md, rule 10).
-func (rw *responseWriter) writeIgnored(ignored, suggestions []string) {
+// ignoredNames are fields and query parameters that have no effect.
+type ignoredNames struct {
+	names       []string
+	suggestions []string // for each name, the most similar known name, or ""
+}
+
+// with returns the names followed by more names.
+func (i ignoredNames) with(names, suggestions []string) ignoredNames {
+	if len(i.names) == 0 {
+		return ignoredNames{names, suggestions}
+	}
+	return ignoredNames{slices.Concat(i.names, names), slices.Concat(i.suggestions, suggestions)}
+}
+
+// writeIgnored sets a header with the ignored names, and another one with suggestions as FIELD=NAME
+// (docs/reference/semantics.md, rule 10).
+func (rw *responseWriter) writeIgnored(all ignoredNames) {
+	ignored, suggestions := all.names, all.suggestions
 	if len(ignored) == 0 {
 		return
 	}

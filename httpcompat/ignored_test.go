@@ -27,6 +27,11 @@ func TestIgnoredFieldsSuggestNames(t *testing.T) {
 	}
 	for _, path := range []string{"/kamaitachi/api/data/v1/snapshot", "/kamaitachi/api/data/v1/period", "/kamaitachi/api/selection/v1/period",
 		"/kamaitachi/api/data/v1/cache/reset"} {
+		if r := send(t, "POST", url+path+"?limit=1", `{}`); r.header.Get("Kamaitachi-Ignored") != "limit" || strings.Contains(r.body, "parameter") {
+			t.Errorf("%s?limit=1: ignored %q: %s", path, r.header.Get("Kamaitachi-Ignored"), r.body)
+		}
+	}
+	for _, path := range []string{"/api/v2/snapshot", "/api/v2/period", "/api/v1/snapshot/recent"} {
 		if r := send(t, "POST", url+path+"?limit=1", `{}`); !strings.Contains(r.body, `unknown query parameter \"limit\"; this path accepts none`) {
 			t.Errorf("%s?limit=1: %s", path, r.body)
 		}

@@ -10,20 +10,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// zoneQuerier is the Querier of an InlineBackend that tells the market zone of a table without
-// waiting. Queries of other tables then stay on their event loop.
-type zoneQuerier interface{ MarketZone(table string) string }
-
-// needsTable reports whether the times of a decoded query may have to be converted. inline may be
-// nil.
-func needsTable(b *decode.Bounds, mode decode.Mode, q protocol.Query, inline Querier) bool {
-	if !b.Given() {
-		return false
-	}
-	zones, ok := inline.(zoneQuerier)
-	return !ok || mode.V2 && b.HasMidnight() || q.Asked() == nil || zones.MarketZone(q.Asked().Table) != ""
-}
-
 // datesOf returns the converter for the table of a request, or nil if there is no such table. It
 // reads on the server's behalf, since a user who may write need not be allowed to read.
 func datesOf(ctx context.Context, r *request, op protocol.Op, m protocol.Message) (*dates.Table, error) {
@@ -45,10 +31,11 @@ func datesOf(ctx context.Context, r *request, op protocol.Op, m protocol.Message
 	return &dates.Table{Info: table, Market: market, Backend: r.backend.privileged(), Midnights: r.route.mode.V2}, nil
 }
 
-// convertBounds converts the times that a read or a delete compares with stored dates. It clears
+// convertBounds converts the times that a read or a delete compares with stored dates, by the
+// current catalog. It is for requests that cannot be repeated; the others use adaptRead. It clears
 // the bounds, since an endpoint may run again on another worker.
 func convertBounds(ctx context.Context, r *request, op protocol.Op, m protocol.Message, b *decode.Bounds) error {
-	if !b.Given() {
+	if !b.Given() && !b.Unix.Any() {
 		return nil
 	}
 	table, err := datesOf(ctx, r, op, m)

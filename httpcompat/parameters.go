@@ -36,18 +36,28 @@ func (r *route) strict() bool {
 	return slices.ContainsFunc(strictPrefixes, func(p string) bool { return strings.HasPrefix(r.path, p) })
 }
 
-// checkParameters refuses unknown query parameters.
-func (r *route) checkParameters(uri *fasthttp.URI) error {
+// maxIgnoredParameters is the maximum number of unknown query parameters that a response lists.
+const maxIgnoredParameters = 32
+
+// checkParameters rejects unknown query parameters. A route of the legacy server ignores and
+// returns them instead, unless it writes: there a misspelt option could destroy data.
+func (r *route) checkParameters(uri *fasthttp.URI) (ignored ignoredNames, err error) {
 	if len(uri.QueryString()) == 0 || !r.strict() || strings.HasSuffix(r.path, nameParameter) {
-		return nil
+		return ignored, nil
 	}
 	known := r.parameters
-	for name := range uri.QueryArgs().All() {
-		if !slices.ContainsFunc(known, func(k string) bool { return isParameter(k, string(name)) }) {
-			return unknownParameter(string(name), known)
+	for key := range uri.QueryArgs().All() {
+		name := string(key)
+		switch {
+		case slices.ContainsFunc(known, func(k string) bool { return isParameter(k, name) }):
+		case !r.mode.Legacy || r.op == protocol.OpPut || r.op == protocol.OpDelete:
+			return ignoredNames{}, unknownParameter(name, known)
+		case len(ignored.names) < maxIgnoredParameters:
+			ignored.names = append(ignored.names, name)
+			ignored.suggestions = append(ignored.suggestions, suggest.Like(name, slices.Values(known)))
 		}
 	}
-	return nil
+	return ignored, nil
 }
 
 // isParameter reports whether name is the known parameter, or begins with it where that is a

@@ -29,7 +29,7 @@ var queryEndpoints = []queryEndpoint{
 	{protocol.OpRecent, "recent", groupRecent, dataA, appendRecent, nil},
 	{protocol.OpSelectSnapshot, "select_snapshot", groupSelection, selectionA, render.AppendSnapshot, nil},
 	{protocol.OpSelectPeriod, "select_period", groupSelection, selectionA, render.AppendDays, render.AppendDayList},
-	{protocol.OpSearch, "search", groupRows, dataB, appendSearch, nil},
+	{protocol.OpSearch, "search", groupRows, dataB, render.AppendRows, nil},
 }
 
 func (q *queryEndpoint) renderer(m decode.Mode) resultRenderer {
@@ -47,10 +47,6 @@ func appendRecent(dst []byte, r *protocol.Result, l *render.Labels) []byte {
 	return render.AppendSeries(dst, r, l, true)
 }
 
-func appendSearch(dst []byte, r *protocol.Result, _ *render.Labels) []byte {
-	return render.AppendRows(dst, r)
-}
-
 // serveQuery is the endpoint of all of queryEndpoints.
 func serveQuery(r *request) (response, error) {
 	if err := r.decodeQuery(); err != nil {
@@ -65,16 +61,15 @@ func serveQuery(r *request) (response, error) {
 	}
 	ctx, cancel := r.readContext()
 	defer cancel()
-	if bounds := r.decoder.Bounds(); needsTable(bounds, r.route.mode, r.result.query, r.at.inline) {
-		if r.at.onLoop {
-			return response{}, errPostponed
-		}
-		if err := convertBounds(ctx, r, r.route.op, r.result.query, bounds); err != nil {
-			return response{}, err
-		}
+	if err := r.adaptRead(ctx, r.route.op, r.result.query); err != nil {
+		return response{}, err
 	}
-	if err := querier.Query(ctx, r.result.query, &r.result.Result); err != nil {
+	err := querier.Query(ctx, r.result.query, &r.result.Result)
+	if err = r.confirmRead(ctx, r.result.Applied, err); err != nil {
 		return response{}, r.at.postpone(explainDefaultIDs(&r.decoder, err))
+	}
+	if err := r.checkLargeLimit(); err != nil {
+		return response{}, err
 	}
 	return r.result.response(), r.env.memory.expect(r.running, &r.result.Result, r.form)
 }
@@ -108,6 +103,8 @@ type queryResult struct {
 	query  protocol.Query // nil = there is none yet
 	render resultRenderer
 	labels render.Labels
+
+	adapted adaptation
 }
 
 // expect prepares for the result of a query.
@@ -123,7 +120,12 @@ func (q *queryResult) response() response {
 		notices: q.Notices, withNotices: protocol.WantsNotices(q.query)}
 }
 
-func (q *queryResult) appendJSON(dst []byte) []byte { return q.render(dst, &q.Result, &q.labels) }
+func (q *queryResult) appendJSON(dst []byte) []byte {
+	if q.adapted.rows {
+		q.labels.KeyZone = q.adapted.keyZone()
+	}
+	return q.render(dst, &q.Result, &q.labels)
+}
 
 // frame has every field of a report if the JSON has, and otherwise the fields that the query names.
 func (q *queryResult) frame() *dataframe.Frame {
@@ -136,6 +138,7 @@ const maxKeptValues = 64 << 10
 
 // clear forgets the query and its result, which would keep an old root alive.
 func (q *queryResult) clear() {
+	q.adapted = adaptation{}
 	if q.query == nil {
 		return
 	}

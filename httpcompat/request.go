@@ -43,6 +43,7 @@ type requestState struct {
 	catalog   *protocol.Catalog // for a form that describes indicators; nil for the others
 	at        place
 	running   *running.Query // while a read runs away from its event loop
+	ignored   ignoredNames   // query parameters without effect
 
 	// For logs and traces.
 	trace   []byte // trace context that the request brought; nil = none
@@ -102,10 +103,11 @@ func (r *request) origin(worker *admission.Pool, client interface{ Gone() bool }
 func (r *request) fetch(op protocol.Op, query, result protocol.Message) (res response, err error) {
 	ctx, cancel := r.readContext()
 	defer cancel()
-	if err := convertBounds(ctx, r, op, query, r.decoder.Bounds()); err != nil {
+	if err := r.adaptRead(ctx, op, query); err != nil {
 		return response{}, err
 	}
-	return r.read(ctx, r.backend.Handler, op, query, result)
+	res, err = r.read(ctx, r.backend.Handler, op, query, result)
+	return res, r.confirmRead(ctx, res.applied.Value, err)
 }
 
 // read is fetch from a given backend, for a query without times to convert.

@@ -99,6 +99,7 @@ func withPaths(routes []route) []route {
 		}
 		o := r.op.Operation()
 		r.method, r.path, _ = strings.Cut(o.HTTP[served[r.op]], " ")
+		r.mode.Legacy = strings.HasPrefix(r.path, "/kamaitachi/") || strings.HasPrefix(r.path, "/data/v1/")
 		served[r.op]++
 	}
 	return routes

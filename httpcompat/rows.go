@@ -42,8 +42,8 @@ func serveGet(r *request) (response, error) {
 	}
 	q := &protocol.Get{Table: table, Subject: key}
 	r.asked = q
-	r.result.expect(q, func(dst []byte, result *protocol.Result, _ *render.Labels) []byte {
-		return render.AppendRow(dst, result, 0)
+	r.result.expect(q, func(dst []byte, result *protocol.Result, l *render.Labels) []byte {
+		return render.AppendRow(dst, result, l, 0)
 	})
 	res, err := r.fetch(protocol.OpGet, q, &r.result.Result)
 	res.content = &r.result
@@ -67,6 +67,9 @@ func serveDelete(r *request) (response, error) {
 	r.asked = w
 	ctx, cancel := r.writeContext()
 	defer cancel()
+	if w.Table, err = r.writtenRowsTable(ctx, table); err != nil {
+		return response{}, err
+	}
 	applied, err := r.backend.Delete(ctx, w)
 	return acknowledged(applied, jsonTrue), err
 }

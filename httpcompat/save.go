@@ -25,6 +25,9 @@ func serveSave(r *request) (response, error) {
 	r.asked = w
 	ctx, cancel := r.writeContext()
 	defer cancel()
+	if w.Table, err = r.writtenRowsTable(ctx, table); err != nil {
+		return response{}, err
+	}
 	if _, err := convertRows(ctx, r, w); err != nil { // the response has no place for a warning
 		return response{}, err
 	}

@@ -3,6 +3,7 @@ package httpcompat
 import (
 	"context"
 
+	"github.com/kamaitachi/kamaitachi/httpcompat/internal/decode"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -28,6 +29,15 @@ func truncatedResult(q protocol.Query, r *protocol.Result) int {
 		}
 	}
 	return 0
+}
+
+// checkLargeLimit rejects a query whose limit is above the maximum, if its result would exceed the
+// maximum too. A client of the legacy server would not notice the header of a truncated result.
+func (r *request) checkLargeLimit() error {
+	if !r.decoder.LimitBeyondMaximum() || truncatedResult(r.result.query, &r.result.Result) == 0 {
+		return nil
+	}
+	return decode.FieldError("limit", "the result would have more than the maximum of %d rows; request it in pages, with offset", protocol.MaxLimit)
 }
 
 // exceedsPage reports whether a request for all of total rows gets only some of them.

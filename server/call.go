@@ -25,6 +25,7 @@ type nodeEngine interface {
 	Tracker() impact.Tracker
 	Backlog() (table string, left bool)
 	MarketZone(table string) string
+	TableSettings(table string) *protocol.Table
 	AppendClockState(dst []byte) (_ []byte, applied uint64, ok bool)
 	Localize(w *protocol.Write) (*protocol.Write, error)
 

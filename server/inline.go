@@ -77,6 +77,9 @@ func (w Warm) Query(ctx context.Context, q protocol.Query, r *protocol.Result) e
 	return err
 }
 
-// MarketZone returns the market zone of a table, or "". It is for the HTTP endpoints, and does not
-// wait.
+// MarketZone returns the market zone of a table, or "". It does not wait.
 func (n *Node) MarketZone(table string) string { return n.engine.MarketZone(table) }
+
+// TableSettings returns a table of the catalog by its name or number, or nil. It is for the HTTP
+// endpoints, and does not wait. The caller must not change the table.
+func (n *Node) TableSettings(table string) *protocol.Table { return n.engine.TableSettings(table) }

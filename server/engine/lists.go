@@ -136,6 +136,16 @@ func (e *Engine) Catalog() *protocol.Catalog {
 	return c
 }
 
+// TableSettings returns a table of the catalog by its name or number, or nil. The caller must not
+// change the table.
+func (e *Engine) TableSettings(table string) *protocol.Table {
+	c := e.root.Load().Catalog()
+	if slot, ok := c.Find(table); ok {
+		return c.Table(slot)
+	}
+	return nil
+}
+
 // TopicSize returns how many subjects a topic has; 0 for one that does not exist.
 func (e *Engine) TopicSize(topic string) int { return len(e.root.Load().TopicMembers(topic)) }
 

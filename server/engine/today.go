@@ -42,9 +42,8 @@ func (e *Engine) betweenMidnights(rt *derived.Root) bool {
 
 // MarketZone returns the market zone of a table; "" if it has none or does not exist.
 func (e *Engine) MarketZone(table string) string {
-	c := e.root.Load().Catalog()
-	if slot, ok := c.Find(table); ok {
-		return c.Table(slot).MarketZone
+	if t := e.TableSettings(table); t != nil {
+		return t.MarketZone
 	}
 	return ""
 }

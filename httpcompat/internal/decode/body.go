@@ -30,6 +30,7 @@ type body struct {
 	superseded                 bool      // every declaration is shown
 	adjusted                   bool      // for splits
 	usual                      bool      // the query names no indicators, and asks for the usual ones
+	beyondMaximum              bool      // the limit was above the maximum, and is now protocol.All
 }
 
 // reset empties the body and keeps its memory, unless a list has grown large.
@@ -102,15 +103,15 @@ var rankingFields = fieldSet{
 
 // timeFields are the fields that restrict a snapshot to a time.
 var timeFields = fieldSet{
-	"timestamp":  func(b *body, r *reader) { b.timestamp = r.asAt(r.timeOrZero(times.Span.Upper)) },
+	"timestamp":  func(b *body, r *reader) { b.timestamp = r.asTimestamp(r.timestamp()) },
 	"start_date": func(b *body, r *reader) { b.startDate = r.asFrom(r.time(times.Span.Lower)) },
 	"end_date":   func(b *body, r *reader) { b.endDate = r.asTo(r.time(times.Span.Upper)) },
 }
 
 // spanFields are the ends of a range of report dates.
 var spanFields = fieldSet{
-	"from": func(b *body, r *reader) { b.from = r.asFrom(r.time(times.Span.Lower)) },
-	"to":   func(b *body, r *reader) { b.to = r.asTo(r.time(times.Span.Upper)) },
+	"from": func(b *body, r *reader) { b.from = r.asFrom(r.rangeEnd(times.Span.Lower)) },
+	"to":   func(b *body, r *reader) { b.to = r.asTo(r.rangeEnd(times.Span.Upper)) },
 }
 
 // analysisFields are the fields that rankings share with screens.
@@ -153,7 +154,12 @@ func (b *body) read(r *reader, fields fieldSet) error {
 // readMethod reads the form of subject keys, of which there is one.
 func (b *body) readMethod(r *reader) {
 	const only = "market:code"
-	if b.method = r.OptionalText(); b.method != "" && b.method != only {
+	b.method = r.OptionalText()
+	switch {
+	case b.method == "" || b.method == only:
+	case r.Legacy:
+		r.noteIgnored("method", "")
+	default:
 		r.Fail("%.40q is not known; the only value is %q", b.method, only)
 	}
 }

@@ -37,6 +37,9 @@ func (m Mode) BoundOf(text string, date int64) Bound {
 	return protocol.Some(read)
 }
 
+// IsUnix reports whether a time of an older route is a Unix time. Its text is "" for a number.
+func (m Mode) IsUnix(text string) bool { return !m.V2 && (text == "" || times.IsUnix(text)) }
+
 // Reaching returns an upper bound of declare dates or effective days. In /api/v2 a local midnight
 // reaches the start of its calendar day, where a write of the same text is stored.
 func (m Mode) Reaching(at protocol.Instant, offset int64) protocol.Instant {
@@ -64,9 +67,27 @@ func (r *reader) bound(b *Bound, at protocol.Instant) protocol.Instant {
 	return at
 }
 
-func (r *reader) asFrom(at protocol.Instant) protocol.Instant { return r.bound(&r.bounds.From, at) }
+// noteUnix records whether a time is a Unix time.
+func (r *reader) noteUnix(unix *bool, at protocol.Instant) {
+	if at.Given && at.Seconds != 0 {
+		*unix = r.IsUnix(r.lastText)
+	}
+}
 
-func (r *reader) asTo(at protocol.Instant) protocol.Instant { return r.bound(&r.bounds.To, at) }
+func (r *reader) asFrom(at protocol.Instant) protocol.Instant {
+	r.noteUnix(&r.bounds.Unix.From, at)
+	return r.bound(&r.bounds.From, at)
+}
+
+func (r *reader) asTo(at protocol.Instant) protocol.Instant {
+	r.noteUnix(&r.bounds.Unix.To, at)
+	return r.bound(&r.bounds.To, at)
+}
+
+func (r *reader) asTimestamp(at protocol.Instant) protocol.Instant {
+	r.noteUnix(&r.bounds.Unix.Timestamp, at)
+	return r.asAt(at)
+}
 
 func (r *reader) asAt(at protocol.Instant) protocol.Instant {
 	r.bounds.At = Bound{}
@@ -83,6 +104,9 @@ func (r *reader) asKnownAt(at protocol.Instant) protocol.Instant {
 // notePeriods records the periods of a recent query.
 func (r *reader) notePeriods(texts []string, dates []int64) {
 	for i, text := range texts {
+		if r.IsUnix(text) {
+			r.bounds.Unix.Periods = true
+		}
 		if b := r.BoundOf(text, dates[i]); b.Given {
 			if r.bounds.Periods == nil {
 				r.bounds.Periods = make([]Bound, len(texts))

@@ -1,6 +1,9 @@
 package decode
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/kamaitachi/kamaitachi/internal/data/times"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -23,15 +26,25 @@ func (d *Decoder) Query(op protocol.Op, data []byte) (protocol.Query, error) {
 	if err := d.body.read(&d.reader, k.fields); err != nil {
 		return nil, err
 	}
+	if d.reader.Legacy {
+		d.body.acceptLegacyPage()
+	}
 	q, err := k.fill(&d.body, &d.queries)
+	if err == nil && d.reader.Legacy {
+		acceptLegacyScope(q)
+	}
 	if err == nil && op == protocol.OpRecent {
 		d.reader.notePeriods(d.body.periods, d.queries.recent.Periods)
 	}
 	return q, err
 }
 
-// DefaultIDs reports whether the last query named no indicators and was given the default ones.
-func (d *Decoder) DefaultIDs() bool { return d.body.usual }
+// DefaultIDs reports whether the last query was given the default indicators, and names no other
+// indicator in its field or its condition.
+func (d *Decoder) DefaultIDs() bool {
+	field := cmp.Or(d.body.field, d.body.orderBy)
+	return d.body.usual && d.body.where == "" && (field == "" || slices.Contains(usualIDs, field))
+}
 
 // Ignored returns the unknown fields of the last body, and for each the most similar known one or
 // "".

@@ -11,6 +11,7 @@ type Mode struct {
 	V2      bool // unknown fields are errors, and an empty list of subjects selects none
 	Notices bool // the default of that field in a screen
 	Paged   bool // a ranking may have a cursor
+	Legacy  bool // the legacy server has the route, and what works there must work here (legacy.go)
 }
 
 // SetMode sets the rules for the following bodies.

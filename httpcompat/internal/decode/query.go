@@ -74,8 +74,8 @@ var (
 		"table":      (*body).nameTable,
 		"id":         (*body).nameTable,
 		"subjectIds": func(b *body, r *reader) { b.subjects = r.List(b.subjects) },
-		"startTime":  func(b *body, r *reader) { b.startTime = r.asFrom(r.timeOrZero(times.Span.Lower)) },
-		"endTime":    func(b *body, r *reader) { b.endTime = r.asTo(r.timeOrZero(times.Span.Upper)) },
+		"startTime":  func(b *body, r *reader) { b.startTime = r.asFrom(r.rangeEndOrZero(times.Span.Lower)) },
+		"endTime":    func(b *body, r *reader) { b.endTime = r.asTo(r.rangeEndOrZero(times.Span.Upper)) },
 		"offset":     rankingFields["offset"],
 		"limit":      rankingFields["limit"],
 	})

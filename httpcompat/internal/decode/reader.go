@@ -66,9 +66,16 @@ func (r *reader) ignore(within, field string, fields iter.Seq[string]) {
 		if meant != "" {
 			meant = within + meant
 		}
-		r.ignored, r.meant = append(r.ignored, within+field), append(r.meant, meant)
+		r.noteIgnored(within+field, meant)
 	}
 	r.Skip()
+}
+
+// noteIgnored records a field that has no effect, and the known field that is most like it.
+func (r *reader) noteIgnored(field, meant string) {
+	if len(r.ignored) < maxIgnored {
+		r.ignored, r.meant = append(r.ignored, field), append(r.meant, meant)
+	}
 }
 
 // known returns the name that equals a field with its case ignored, as encoding/json does; "" =

@@ -10,7 +10,7 @@ import (
 // given.
 func (r *reader) time(meaning func(times.Span) int64) protocol.Instant {
 	if r.AtNumber() {
-		return r.seconds()
+		return r.secondsOf(r.Int())
 	}
 	return r.timeOf(r.OptionalText(), meaning)
 }
@@ -40,9 +40,8 @@ func (r *reader) timeOrZero(meaning func(times.Span) int64) protocol.Instant {
 	return at
 }
 
-// seconds reads a number of UTC seconds.
-func (r *reader) seconds() protocol.Instant {
-	n := r.Int()
+// secondsOf is time for a number of UTC seconds that was just read.
+func (r *reader) secondsOf(n int64) protocol.Instant {
 	if r.Failed() {
 		return protocol.Instant{}
 	}

@@ -1,10 +1,16 @@
 package render
 
-import "github.com/kamaitachi/kamaitachi/protocol"
+import (
+	"github.com/kamaitachi/kamaitachi/internal/base/marketzone"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
 
 // Labels holds the name of each column of a result as JSON, so that it is escaped once per
 // response. It is reused between responses, and is not safe for concurrent use.
 type Labels struct {
+	// KeyZone is given if the rows of /data/v1 have the midnights of that zone as their keys.
+	KeyZone marketzone.Zone
+
 	text   []byte // a comma and a label for each column
 	ends   []int
 	shorts []shortLabel   // the labels once more, for rankings with a memo

@@ -119,7 +119,7 @@ func appendDays(dst []byte, r *protocol.Result, l *Labels, before, between, afte
 // AppendRow appends the reports of group g, with values in the order of the table and null for
 // missing ones. It omits missing values at the end of a report, so that a saved report is returned
 // as it was sent.
-func AppendRow(dst []byte, r *protocol.Result, g int) []byte {
+func AppendRow(dst []byte, r *protocol.Result, l *Labels, g int) []byte {
 	from, to := r.Group(g)
 	dst = AppendField(dst, `{"id":`, r.Subjects[from].Key)
 	dst = append(dst, `,"data":{`...)
@@ -127,7 +127,11 @@ func AppendRow(dst []byte, r *protocol.Result, g int) []byte {
 		if row > from {
 			dst = append(dst, ',')
 		}
-		dst = strconv.AppendInt(append(dst, '"'), r.Heads[row].ReportDate, 10)
+		key := r.Heads[row].ReportDate
+		if l.KeyZone.Given() {
+			key = l.KeyZone.Midnight(key)
+		}
+		dst = strconv.AppendInt(append(dst, '"'), key, 10)
 		dst = append(dst, `":[`...)
 		dst = append(appendRowValues(dst, r, row), ']')
 	}
@@ -155,13 +159,13 @@ func appendRowValues(dst []byte, r *protocol.Result, row int) []byte {
 }
 
 // AppendRows appends the answer of a search.
-func AppendRows(dst []byte, r *protocol.Result) []byte {
+func AppendRows(dst []byte, r *protocol.Result, l *Labels) []byte {
 	dst = append(dst, `{"rows":[`...)
 	for g := range r.Groups {
 		if g > 0 {
 			dst = append(dst, ',')
 		}
-		dst = AppendRow(dst, r, g)
+		dst = AppendRow(dst, r, l, g)
 	}
 	dst = AppendInteger(dst, `],"count":`, int64(r.Total))
 	return append(dst, '}')

@@ -83,6 +83,16 @@ func (z Zone) Day(instant int64) int64 {
 	return dayStart(instant)
 }
 
+// Midnight returns the instant at which a calendar day begins in a given zone.
+func (z Zone) Midnight(day int64) int64 {
+	year, month, date := time.Unix(day, 0).UTC().Date()
+	start := time.Date(year, month, date, 0, 0, 0, 0, z.location)
+	if z.Day(start.Unix()) < day { // The clocks skip midnight, and the day begins when they change.
+		_, start = start.ZoneBounds()
+	}
+	return start.Unix()
+}
+
 func dayStart(seconds int64) int64 {
 	return seconds - (seconds%secondsPerDay+secondsPerDay)%secondsPerDay
 }

@@ -9,6 +9,10 @@ import (
 
 // Convert converts the bounds of a read or a delete in place.
 func (t *Table) Convert(ctx context.Context, request protocol.Message, b *Bounds) error {
+	t.RoundUnixTimes(request, b.Unix)
+	if !b.Given() {
+		return nil
+	}
 	var subjects []string
 	if q, ok := request.(protocol.Query); ok {
 		_, subjects = q.Scope()
@@ -44,6 +48,11 @@ func (t *Table) Convert(ctx context.Context, request protocol.Message, b *Bounds
 		}
 	}
 	return reports.err
+}
+
+// ReadsStored reports whether converting the bounds of a read may call the Backend.
+func (t *Table) ReadsStored(b *Bounds) bool {
+	return t.Midnights && !t.Market.Daily && b.HasMidnight()
 }
 
 // reportDates returns the probe for the report dates of some subjects; none = all.

@@ -18,9 +18,10 @@ type Bounds struct {
 	At                       Bound   // empty unless it is a local midnight
 	Periods                  []Bound // nil, or one for each period
 	KnownFollows             bool    // known_at is relative to at
+	Unix                     UnixTimes
 }
 
-// Given reports whether the request has a time to convert.
+// Given reports whether the request has a text to convert. It ignores Unix.
 func (b *Bounds) Given() bool {
 	return b.From.Given || b.To.Given || b.At.Given || b.DeclaredFrom.Given || b.DeclaredTo.Given || b.Periods != nil
 }

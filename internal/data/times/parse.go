@@ -37,6 +37,15 @@ func Date(text string) (int64, error) {
 	return span.Date(), err
 }
 
+// IsUnix reports whether a text that Parse accepts is a Unix time, and not a year or a day.
+func IsUnix(text string) bool {
+	if !allDigits(text) {
+		return false
+	}
+	span, err := parseDigits(text)
+	return err == nil && span.first == span.last
+}
+
 // parseDate reads the forms that have a separator and no time of day.
 func parseDate(text string) (_ Span, ok bool) {
 	switch len(text) {

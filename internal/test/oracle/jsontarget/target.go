@@ -201,6 +201,9 @@ func odd(w protocol.With) bool { return w&^protocol.AskWith != 0 }
 
 // Query asks a query in JSON.
 func (t *Target) Query(q protocol.Query, r *protocol.Result) error {
+	if reinterpreted(q) {
+		return t.Direct.Query(q, r)
+	}
 	switch q := q.(type) {
 	case *protocol.Snapshot:
 		return t.snapshot(q, r)
