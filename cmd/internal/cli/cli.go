@@ -62,6 +62,7 @@ func Root(s Streams, more ...*cobra.Command) *cobra.Command {
 	command.AddSection(root, "operate a cluster", statusCommand(s), topCommand(s), doctorCommand(s), cancelCommand(s), memberCommand(s),
 		userCommand(s), certCommand(s), benchCommand(s))
 	command.AddSection(root, "back up and restore", backupCommand(s), restoreCommand(s), verifyCommand(s))
+	command.AddSection(root, "migrate from the legacy server", parityCommand(s), repairDatesCommand(s))
 	root.AddCommand(versionCommand(s))
 	root.AddCommand(more...)
 	root.AddCommand(command.CompletionCommand("kamaitachi"))

@@ -29,7 +29,7 @@ const (
 		bad and empty rows: skip-empty max-errors errors check partial` + connectionGroup
 
 	importGroups = `
-		source database: from query` + mappingGroups
+		source database: from query rows-table` + mappingGroups
 
 	feedGroups = `
 		source database: from query heartbeat compare wait-for-rows
@@ -41,7 +41,7 @@ const (
 		indicators, subjects, tables and imports: indicator whole-subject whole-table import list-imports` + connectionGroup
 
 	catalogSetGroups = `
-		settings of the table: cadence series report-types amendments splits market-zone keep placement
+		settings of the table: cadence series report-types amendments splits market-zone local-midnights keep placement rows-table
 		settings of indicators and formulas: title unit format fresh` + connectionGroup
 
 	backupGroups = `

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/cmd/internal/importing"
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
 )
 
@@ -52,6 +53,9 @@ func (i *importFlags) define(f *pflag.FlagSet, s Streams) {
 	f.StringVar(&i.options.Catalog, "catalog", "", "with -create: the description of the indicators, formulas and saved screens, from a `file` that "+
 		"export -catalog wrote")
 	layoutFlags(f, &i.options.Layout)
+	f.Lookup("market-zone").Usage += "; for a legacy database: the zone of its midnights"
+	f.StringVar(&i.options.RowsTable, "rows-table", "", "for a legacy database: let /data/v1 use this `table` for the number 1, so that its "+
+		"saves and deletes leave the imported reports alone; the table is created if it is unknown")
 	f.BoolVar(&i.options.DryRun, "dry-run", false, "check every row and report what would change; write nothing")
 	f.BoolVar(&i.options.Replace, "replace", false, "replace stored reports entirely; by default values of columns that the file lacks are kept")
 	f.BoolVar(&i.options.Mirror, "mirror", false, "make the table equal to the file: replace reports entirely, and remove those that it lacks")
@@ -84,6 +88,10 @@ func (i *importFlags) run(ctx context.Context, args []string, s Streams) error {
 		return i.runUndo(ctx, args, s)
 	}
 	i.options.Words = i.words.given()
+	i.options.Destination = "-addr " + shellword.Quote(shownAddress(i.addr))
+	if i.db != "" {
+		i.options.Destination = "-db " + shellword.Quote(i.db)
+	}
 	args, err := i.files(args)
 	if err != nil {
 		return err
@@ -104,7 +112,7 @@ func (i *importFlags) run(ctx context.Context, args []string, s Streams) error {
 	if err != nil {
 		return err
 	}
-	d, err := i.open(ctx)
+	d, err := openTarget(ctx, i.addr, i.db, i.options.DryRun)
 	if err != nil {
 		return errors.Join(err, bad.close())
 	}
@@ -137,9 +145,10 @@ func (i *importFlags) files(args []string) (paths []string, err error) {
 	return paths, nil
 }
 
-func (i *importFlags) open(ctx context.Context) (destination.Target, error) {
-	if i.db != "" {
-		return destination.OpenLocal(i.db, i.options.DryRun)
+// openTarget opens the data directory of -db, or else the nodes of -addr.
+func openTarget(ctx context.Context, addr, db string, dryRun bool) (destination.Target, error) {
+	if db != "" {
+		return destination.OpenLocal(db, dryRun)
 	}
-	return destination.OpenRemote(ctx, i.addr)
+	return destination.OpenRemote(ctx, addr)
 }

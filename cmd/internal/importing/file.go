@@ -24,6 +24,7 @@ type file struct {
 	stdin       io.Reader
 	definitions fileDefinitions
 	legacy      legacyKinds
+	migrated    bool // the file is a database of the legacy server, and its table is prepared
 }
 
 // load finds the table and the mapping of the file, and imports it.
@@ -42,7 +43,7 @@ func (f *file) load(ctx context.Context) (err error) {
 	if o.Edit, err = f.rekeying(ctx, o.Mapping); err != nil {
 		return err
 	}
-	if (f.o.Check || o.Mapping.Adjusted() != nil) && !readableTwice(f.path) { // both read the file twice
+	if f.readsTwice(o.Mapping) && !readableTwice(f.path) {
 		var spool *files.Spool
 		if spool, err = files.NewSpool(ctx, f.path, f.stdin); err != nil {
 			return err
@@ -50,6 +51,21 @@ func (f *file) load(ctx context.Context) (err error) {
 		f.stdin = spool
 		defer func() { err = errors.Join(err, spool.Close()) }()
 	}
+	layout := f.o.Layout.With(o.Mapping)
+	if err := f.migrate(ctx, o.Mapping, &table, &layout); err != nil {
+		return err
+	}
+	return f.loadInto(ctx, table, layout, o)
+}
+
+// readsTwice reports whether the import needs a copy of a stream.
+func (f *file) readsTwice(m *dataset.Mapping) bool {
+	form := m.Form()
+	return f.o.Check || m.Adjusted() != nil || form.Format == dataset.FormatSQLite && form.Query == ""
+}
+
+// loadInto imports the file into a table, which may be new.
+func (f *file) loadInto(ctx context.Context, table protocol.Table, layout Layout, o dataset.SourceOptions) (err error) {
 	pass := importer.Options{MaxErrors: f.o.MaxErrors, Replace: f.o.Replace, InFlight: InFlight,
 		Stored: f.target.Stored, Instants: f.target.Stored, OnReject: f.report.Reject}
 	if o.Mapping != nil {
@@ -58,7 +74,7 @@ func (f *file) load(ctx context.Context) (err error) {
 		pass.Kinds, pass.PerShare, pass.Shares = o.Mapping.Kinds(), o.Mapping.PerShare(), o.Mapping.Shares()
 		pass.Units, pass.Flags = o.Mapping.Units(), map[string]dataset.Flag{}
 	}
-	if err := f.o.Layout.With(o.Mapping).Apply(&table); err != nil {
+	if err := layout.Apply(&table); err != nil {
 		return err
 	}
 	if err := f.shareSplits(ctx, o.Mapping, &table); err != nil {
@@ -196,6 +212,9 @@ func (f *file) pass(ctx context.Context, to destination.Target, what string, o d
 	pass.OnProgress = func(p importer.Progress) { meter.Show(p.Rows, p.Done, p.Total, p.Rejected) }
 	if err := f.definitions.describe(ctx, f.target, &pass); err != nil {
 		return sum, nil, err
+	}
+	if _, legacy := src.Source.(legacySource); legacy && !f.migrated {
+		f.warnOnce("piped database", "the dates of a legacy database in a pipe are examined only with -format sqlite; import it again with that flag")
 	}
 	if err := f.legacy.examine(ctx, f.target, src.Source, &pass.Table); err != nil {
 		return sum, nil, err

@@ -11,7 +11,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
 	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
-	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -93,26 +92,16 @@ func (l *legacyKinds) settle(ctx context.Context, report Messages, d destination
 
 // hasValues reports whether any report of a table has a value of the indicators.
 func hasValues(ctx context.Context, d destination.Target, table string, ids []string) (bool, error) {
-	var limits importer.Limits
-	if err := d.Limit(ctx, &limits); err != nil || len(ids) == 0 {
-		return false, err
+	if len(ids) == 0 {
+		return false, nil
 	}
-	page := protocol.ListSubjects{Table: table, MinReports: 1}
-	for {
-		var list protocol.SubjectList
-		if err := limits.Subjects(ctx, &page, &list); err != nil || len(list.Subjects) == 0 {
+	for page, err := range destination.Reports(ctx, d, table, ids) {
+		if err != nil {
 			return false, err
 		}
-		q := protocol.Period{View: protocol.View{Table: table, IDs: ids, With: protocol.WithSuperseded}}
-		for _, s := range list.Subjects {
-			q.Subjects, page.After = append(q.Subjects, s.Key), s.Key
-		}
-		var r protocol.Result
-		if err := d.Stored(ctx, &q, &r); err != nil {
-			return false, err
-		}
-		if slices.ContainsFunc(r.Values, func(v float64) bool { return !math.IsNaN(v) }) {
+		if slices.ContainsFunc(page.Values, func(v float64) bool { return !math.IsNaN(v) }) {
 			return true, nil
 		}
 	}
+	return false, nil
 }
