@@ -12,11 +12,15 @@ type Client struct{ t *transport.Client }
 
 // Open returns a client at once, also while no node is up: the first call waits for one, within its
 // deadline. It fails with ErrOptions alone.
-func Open(o Options) (*Client, error) {
+func Open(o Options) (*Client, error) { return openOn(o, nil) }
+
+// openOn is Open with event loops that carry the connections. Without loops, goroutines carry them.
+func openOn(o Options, loops transport.Loops) (*Client, error) {
 	options, err := o.transport()
 	if err != nil {
 		return nil, err
 	}
+	options.Loops = loops
 	t, err := transport.Open(options)
 	if err != nil {
 		return nil, err

@@ -54,3 +54,22 @@ func TestTheSDKLinksNeitherArrowNorTheCompiler(t *testing.T) {
 		}
 	}
 }
+
+// go mod tidy records in an application's go.sum the modules that are needed by the tests of each
+// package that the application links.
+func TestTheTestsOfTheSDKImportNoServer(t *testing.T) {
+	list := func(args ...string) []string {
+		t.Helper()
+		out, err := exec.Command("go", append([]string{"list", "-deps"}, args...)...).Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.Fields(string(out))
+	}
+	linked := slices.DeleteFunc(list(Module+"/client", Module+"/client/oteltrace"), func(p string) bool { return !matches(Module+"/...", p) })
+	for _, imported := range list(slices.Concat([]string{"-test", Module + "/client/etcdv3"}, linked)...) {
+		if matchesAny([]string{Module + "/server/...", Module + "/internal/net/netloop", Module + "/internal/cluster/devetcd"}, imported) {
+			t.Errorf("a test of a package that the SDK links imports %s; move the test below client/internal", imported)
+		}
+	}
+}
