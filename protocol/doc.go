@@ -1,7 +1,32 @@
-// Package protocol defines Kamaitachi's queries, writes, results and errors, and their encoding as
-// length-prefixed msgpack frames (SPEC.md). Of this module, it imports only internal/base.
+// Package protocol defines Kamaitachi's queries, writes, results and errors. An application fills
+// in these types and passes them to package client, the Go SDK:
+//
+//	q := &protocol.Recent{View: protocol.View{Table: "finance"}, Subjects: []string{"33:000001"}, Limit: 4}
+//	var r protocol.Result
+//	err := c.Recent(ctx, q, &r)
+//
+// # Types for applications
+//
+//   - [Snapshot] ranks subjects at a date, [Period] reads their reports over a [Range], and
+//     [Recent] reads their newest reports. Each has a [View], which selects the table and the
+//     indicators, and fills a [Result].
+//   - [Screen] filters and sorts subjects by expressions, and fills a [ScreenResult].
+//   - [PutTables] creates a [Table], [Put] writes each [Report], and [PutSubjects] changes the
+//     attributes of a [Subject].
+//   - An [Error] is a node's rejection of a request. Match it with errors.Is against [ErrNotFound]
+//     and the other sentinels.
+//
+// Dates are Unix seconds, and a day is its midnight in UTC; client.Day, client.OnDay and
+// client.EndOfDay convert a time.Time. A missing value is [Missing], a NaN; test for it with
+// [IsMissing]. Optional fields have usable zero values, and a limit of [All] asks for as many rows
+// as a node allows.
+//
+// The rest of this comment is for those who work on the protocol itself.
 //
 // # Encoding
+//
+// Messages travel in length-prefixed msgpack frames (SPEC.md). Of this module, the package imports
+// only internal/base.
 //
 // A message is an array of its fields, of which trailing defaults are omitted. The wire tags of its
 // struct define the fields (cold_layout.go). Equal messages have equal bytes, because caches use
