@@ -56,7 +56,7 @@ func (t told) Watch(ctx context.Context, deliver func([]transport.Member)) error
 	}
 }
 
-func TestHealthFollowsDiscoveryAlsoWhileNoNodeAnswers(t *testing.T) {
+func TestHealthOmitsDiscoveredNodesThatDoNotAnswer(t *testing.T) {
 	d := make(told)
 	g := open(t, d)
 	if h := g.Health(); !h.Gateway || len(h.Nodes) != 0 {
@@ -66,7 +66,14 @@ func TestHealthFollowsDiscoveryAlsoWhileNoNodeAnswers(t *testing.T) {
 		t.Error("a gateway that knows no node is ready")
 	}
 	d <- []transport.Member{{Addr: "kama://127.0.0.1:1", HTTP: "localhost:8080"}, {Addr: "127.0.0.1:2"}}
-	wait.Until(t, "both nodes are shown", func() bool { return fmt.Sprint(g.Health().Nodes) == "[localhost:8080 127.0.0.1:2]" })
+	wait.Until(t, "both nodes are known", func() bool { return len(g.members.all()) == 2 })
+	if h := g.Health(); len(h.Nodes) != 0 {
+		t.Errorf("no node answers, but the health check lists %q", h.Nodes)
+	}
+	stats, err := g.Cluster(t.Context())
+	if err != nil || len(stats.Nodes) != 2 || stats.Nodes[0].Node != "localhost:8080" || stats.Nodes[1].Node != "127.0.0.1:2" {
+		t.Errorf("the statistics must still list both nodes: %+v, %v", stats.Nodes, err)
+	}
 }
 
 func TestAnEmptyListIsNotBelieved(t *testing.T) {

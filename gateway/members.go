@@ -34,11 +34,12 @@ func discoveryOf(o *transport.Options) transport.Discovery {
 	return transport.Static(list...)
 }
 
-// Watch passes each list on and notes it.
+// Watch passes each list on, and then notes it. Noting starts a probe, which would fail for a node
+// that the link does not know yet.
 func (m *members) Watch(ctx context.Context, deliver func([]transport.Member)) error {
 	return m.inner.Watch(ctx, func(list []transport.Member) {
-		m.note(list)
 		deliver(list)
+		m.note(list)
 	})
 }
 

@@ -12,11 +12,13 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Health names the nodes, whether they answer or not.
+// Health names the nodes that answered the latest probe.
 func (g *Gateway) Health() httpcompat.Health {
 	h := httpcompat.Health{Gateway: true, Nodes: []string{}}
 	for _, p := range g.members.all() {
-		h.Nodes = append(h.Nodes, p.name)
+		if p.err() == nil {
+			h.Nodes = append(h.Nodes, p.name)
+		}
 	}
 	return h
 }

@@ -154,7 +154,7 @@ type ReplyCache interface {
 // Health is the content of /health.
 type Health struct {
 	Gateway bool     // the answer lists the nodes
-	Nodes   []string // host:port of each node that a gateway knows
+	Nodes   []string // host:port of each node that answers a gateway
 }
 
 // Check is a condition of readiness.

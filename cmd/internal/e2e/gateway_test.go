@@ -165,8 +165,8 @@ func TestGatewayReportsItsNodes(t *testing.T) {
 	addr := node.addrs["native"]
 	g := startGateway(t, []string{addr, "127.0.0.1:1"})
 	for request, want := range map[string]string{
-		"GET /health":         `{"status":"ok","nodes":["` + addr + `","127.0.0.1:1"],"count":2}`,
-		"GET /data/health/":   `{"status":"ok","nodes":["` + addr + `","127.0.0.1:1"],"count":2}`,
+		"GET /health":         `{"status":"ok","nodes":["` + addr + `"],"count":1}`,
+		"GET /data/health/":   `{"status":"ok","nodes":["` + addr + `"],"count":1}`,
 		"GET /readyz?verbose": "[+]nodes ok\nready",
 	} {
 		if status, got := ask(t, g.addrs["http"], request, ""); got != want || status != "" {

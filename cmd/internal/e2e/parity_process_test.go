@@ -161,6 +161,10 @@ func TestParityOfACluster(t *testing.T) {
 	}
 	g := startGateway(t, nodes, "-set", "ratelimit.default=0")
 	f := &parityFront{url: "http://" + g.addrs["http"], gateway: true}
+	c.Within("all nodes have answered the gateway", func() bool {
+		_, health := get(t, f.url+"/health")
+		return strings.Contains(health, `"count":3`)
+	})
 	f.gives(t, "GET /health", "", 200, `{"status":"ok","nodes":["`+strings.Join(nodes, `","`)+`"],"count":3}`)
 	f.gives(t, "POST /data/v1/save?id=1", `{"id":"33:300033","data":{"1672502400":[1.5]}}`, 200, savedRow)
 	f.gives(t, "POST /kamaitachi/api/data/v1/cache/reset", "", 200, `{"status_code":0,"status_msg":"success"}`)
