@@ -73,6 +73,15 @@ func (l Load) withDefaults() Load {
 	return l
 }
 
+// concurrency describes the connections that the load really opens, and their requests in flight.
+func (l Load) concurrency() string {
+	l = l.withDefaults()
+	if l.Rate == 0 {
+		return fmt.Sprintf("Connections: %d, pipeline depth: %d", l.Conns, l.Pipeline)
+	}
+	return fmt.Sprintf("Connections: %d, pipeline depth: as needed for %g requests per second", l.Conns, l.Rate)
+}
+
 // Validate refuses a load that cannot be run.
 func (l Load) Validate() error {
 	switch {

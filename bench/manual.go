@@ -91,10 +91,34 @@ func (m *manualFlags) run(ctx context.Context, out, errs io.Writer) error {
 		title = "Scenario " + s.String()
 	}
 	fmt.Fprintf(out, "%s, %d connections to %s\n", title, m.concurrent, joined(addresses))
-	if err := WriteManual(out, o, s.ReferenceTarget()); err != nil {
+	if err := WriteManual(out, o, m.target()); err != nil {
 		return err
 	}
 	return FailedRequests(o)
+}
+
+// expectedRates are the requests per second that the legacy manual expects of bin/benchmark, by
+// ascending number of connections. Each is the lower end of the manual's range.
+var expectedRates = []struct {
+	connections int
+	rate        float64
+}{{10, 800}, {50, 2_000}, {150, 3_000}, {200, 2_800}}
+
+// target returns the requests per second that the run must reach. A scenario has one target. The
+// tool without scenarios takes the expected rate for the most connections that the run has reached,
+// and below the first entry a proportional part of that entry.
+func (m *manualFlags) target() float64 {
+	if s := Scenario(m.scenario); s != OneSubject {
+		return s.ReferenceTarget()
+	}
+	first := expectedRates[0]
+	target := first.rate * float64(m.concurrent) / float64(first.connections)
+	for _, expected := range expectedRates {
+		if m.concurrent >= expected.connections {
+			target = expected.rate
+		}
+	}
+	return target
 }
 
 // joined returns addresses separated by commas.

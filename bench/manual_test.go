@@ -51,3 +51,31 @@ func TestManualAddresses(t *testing.T) {
 		}
 	}
 }
+
+func TestManualTargetFollowsTheConcurrencyOnlyWithoutAScenario(t *testing.T) {
+	for _, c := range []struct {
+		scenario    Scenario
+		connections int
+		want        float64
+	}{
+		{OneSubject, 1, 80}, {OneSubject, 10, 800}, {OneSubject, 49, 800}, {OneSubject, 50, 2_000}, {OneSubject, 150, 3_000},
+		{OneSubject, 200, 2_800}, {OneSubject, 1_000, 2_800}, {PeriodOfSome, 150, 300}, {RankingOfMany, 10, 10_000},
+	} {
+		m := manualFlags{scenario: int(c.scenario), concurrent: c.connections}
+		if got := m.target(); got != c.want {
+			t.Errorf("scenario %s with %d connections: the target is %v, want %v", c.scenario, c.connections, got, c.want)
+		}
+	}
+}
+
+func TestConcurrencyIsThatOfTheRun(t *testing.T) {
+	for want, load := range map[string]Load{
+		"Connections: 8, pipeline depth: 16":                                  {},
+		"Connections: 150, pipeline depth: 1":                                 {Conns: 150, Pipeline: 1},
+		"Connections: 4, pipeline depth: as needed for 2 requests per second": {Conns: 150, Rate: 2},
+	} {
+		if got := load.concurrency(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

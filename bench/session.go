@@ -58,7 +58,8 @@ func AddressOf(p *child.Process, transport string) Address {
 	return a
 }
 
-// Run measures all scenarios and returns their outcomes, each followed by that of the peer.
+// Run measures all scenarios and returns their outcomes, each followed by that of the peer. It
+// first prints the connections and the pipeline depth, on which the outcomes depend.
 func (s *Session) Run(ctx context.Context) (all []*Outcome, err error) {
 	defer func() { err = errors.Join(err, s.end()) }()
 	if len(s.Load.Addresses) == 0 {
@@ -68,6 +69,9 @@ func (s *Session) Run(ctx context.Context) (all []*Outcome, err error) {
 	}
 	if s.Load.Market, err = AskMarket(ctx, s.Load.Addresses[0]); err != nil {
 		return nil, err
+	}
+	if s.Out != nil {
+		fmt.Fprintln(s.Out, s.Load.concurrency())
 	}
 	for _, scenario := range s.Scenarios {
 		s.Load.Scenario = scenario

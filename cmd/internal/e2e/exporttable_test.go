@@ -62,5 +62,8 @@ func TestBenchIgnoresDeletedIndicators(t *testing.T) {
 		if status != 0 || strings.Contains(out+errs, "failed") && !strings.Contains(out, " 0 failed") {
 			t.Errorf("%s: status %d\n%s%s", addr, status, out, errs)
 		}
+		if !strings.HasPrefix(out, "Connections: 2, pipeline depth: 16\n") {
+			t.Errorf("%s: bench does not begin with its connections and pipeline depth:\n%s", addr, out)
+		}
 	}
 }
