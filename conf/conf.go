@@ -131,6 +131,7 @@ func merge(data []byte, path, source string, o LoadOptions) (*Config, error) {
 	}
 	c.derive()
 	c.warnOfAccess()
+	c.warnOfServiceAddr()
 	return c, nil
 }
 
