@@ -59,6 +59,16 @@ func (c *Config) ColumnsGiven() bool {
 	return ok
 }
 
+// BootstrapsWithData reports whether the node may create a cluster from imported, restored or
+// standalone data although [server] bootstrap is not true. That holds for a master whose
+// configuration neither sets the key nor names a cluster to join, like those of the legacy server.
+func (c *Config) BootstrapsWithData() bool {
+	_, set := c.origins[bootstrapKey]
+	return !set && c.Server.Mode == Master && c.Cluster.ID == ""
+}
+
+const bootstrapKey = "server.bootstrap"
+
 // derivePort sets a port that was not given: it inherits 0 and off from the HTTP port, and is
 // derived if that is great enough.
 func (c *Config) derivePort(key string, p *Port, derived Port, from origin) {

@@ -149,3 +149,24 @@ func TestNeverRejectingRemovesOnlyTheDefaultLimitOfLongQueries(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAMasterWithoutTheKeyBootstrapsWithData(t *testing.T) {
+	for _, c := range []struct {
+		file string
+		o    LoadOptions
+		want bool
+	}{
+		{file: "mode = master", want: true},
+		{file: "mode = slave"},
+		{file: "mode = master\nbootstrap = false"},
+		{file: "mode = master\n[cluster]\nid = " + strings.Repeat("ab", 16)},
+		{file: "mode = master", o: LoadOptions{Set: []string{"server.bootstrap=false"}}},
+		{file: "mode = master", o: LoadOptions{Env: []string{"KAMAITACHI_SERVER_BOOTSTRAP=false"}}},
+	} {
+		loaded := mustLoad(t, "[server]\n"+c.file, c.o)
+		again := mustLoad(t, printed(t, loaded), LoadOptions{})
+		if loaded.BootstrapsWithData() != c.want || again.BootstrapsWithData() != c.want {
+			t.Errorf("%+v: %t, and %t after printing", c, loaded.BootstrapsWithData(), again.BootstrapsWithData())
+		}
+	}
+}

@@ -7,7 +7,8 @@ import (
 )
 
 // Print writes the configuration in the form of a file that Load can read, with the source of each
-// value in a comment. Secrets are masked, and their lines are comments.
+// value in a comment. Secrets are masked, and their lines are comments. A master's unset bootstrap
+// is a comment too, because an explicit false has another meaning.
 func (c *Config) Print(w io.Writer) error {
 	b := bufio.NewWriter(w)
 	name := ""
@@ -26,7 +27,7 @@ func (c *Config) Print(w io.Writer) error {
 		line := k.Name + " ="
 		if value := k.text(); value != "" {
 			line += " " + quoteValue(k.shown(value))
-			if k.Secret || k.shown(value) != value {
+			if k.Secret || k.shown(value) != value || k.id() == bootstrapKey && c.BootstrapsWithData() {
 				line = "; " + line
 			}
 		}

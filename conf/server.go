@@ -72,7 +72,8 @@ func (s *Server) keys() []Key {
 			setting: boolSetting{&s.Voter}},
 		{Name: "bootstrap", Default: "false", Doc: "Create a cluster if the node has no cluster data and etcd has no cluster with the " +
 			"name in `[cluster]`. If several nodes try, an etcd transaction lets one create the cluster, and the others join it. It is " +
-			"safe to leave true.",
+			"safe to leave true. If the key is not set at all, a master creates the cluster only if its directory has imported, restored or " +
+			"standalone data, and `cluster.id` is empty. An explicit `false` forbids that too.",
 			setting: boolSetting{&s.Bootstrap}},
 		{Name: "data_dir", Default: "./data/standalone", Doc: "Directory of the node's data; `-db` overrides it. A gateway has none. If " +
 			"it is not set but `service_name` or `port` is, it is `./data/SERVICE_NAME-PORT`, with a warning.",

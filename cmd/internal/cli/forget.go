@@ -93,13 +93,15 @@ const (
 	raftRecovery = `To start a new cluster, start the nodes with new or imported directories. To recover the old cluster:
 1. Save the data of every node that has any: kamaitachi backup -db DIR FILE
 2. Move the data directory of every node of that cluster away.
-3. Restore the newest backup on the node with bootstrap = true: kamaitachi restore -db DIR FILE
+3. Restore the newest backup on a master whose bootstrap is true or not set: kamaitachi restore -db DIR FILE
 4. Then start the nodes again: that node founds a new cluster.
+In both cases, restart the gateways: a running gateway accepts only nodes of the old cluster.
 `
 	streamRecovery = `1. Save the data of all shards, if you have not yet: kamaitachi backup -db DIR -db DIR ... FILE
 2. Move the data directory of every node of that cluster away.
 3. Start the nodes again. If the old stream still exists, first set jetstream.stream to a new name.
 4. Restore the backup: kamaitachi restore -addr HOST:PORT FILE
+5. Restart the gateways: a running gateway accepts only nodes of the old cluster.
 `
 )
 

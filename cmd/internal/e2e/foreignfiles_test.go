@@ -46,7 +46,7 @@ func TestNodeRefusesTheDatabaseOfTheReferenceAsDataDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	fresh := filepath.Join(dir, "master")
-	doImport := "kamaitachi import -db " + fresh + " -format sqlite " + file
+	doImport := "kamaitachi import -db '" + fresh + "' -format sqlite '" + file + "'"
 	node := []string{"node", "-set", "server.port=0", "-set", "server.native_port=0"}
 	for _, c := range []struct {
 		args []string
@@ -54,7 +54,7 @@ func TestNodeRefusesTheDatabaseOfTheReferenceAsDataDirectory(t *testing.T) {
 	}{
 		{append(node, "-db", file), doImport}, {append(node, "-set", "server.data_dir="+file), doImport},
 		{[]string{"verify", "-db", file}, doImport}, {[]string{"import", "-db", file, dump}, doImport},
-		{append(node, "-db", dump), "it is an SQL dump; load it into a database (sqlite3 finance.db < " + dump + ")"},
+		{append(node, "-db", dump), "it is an SQL dump; load it into a database (sqlite3 finance.db < '" + dump + "')"},
 		{[]string{"import", "-db", fresh, dump}, "it is SQL, not CSV; load the dump into a database"},
 		{[]string{"import", "-db", fresh, "-format", "sqlite", dump}, "it is SQL; load the dump into a database"},
 		{[]string{"import", "-db", fresh, "-format", "csv", file}, "it is a SQLite database, not CSV"},
@@ -72,7 +72,7 @@ func TestNodeRefusesTheDatabaseOfTheReferenceAsDataDirectory(t *testing.T) {
 	if err := os.RemoveAll(fresh); err != nil { // which the refused imports may have made
 		t.Fatal(err)
 	}
-	must(t, strings.Fields(doImport)[1:]...)
+	must(t, strings.Fields(strings.ReplaceAll(doImport, "'", ""))[1:]...)
 	native := start(t, fresh).addrs["native"]
 	if row := must(t, "query", "period", "-addr", native, "-subjects", "33:1", "-ids", "1001,1002", "-o", "csv"); !strings.Contains(row, ",12.5,3") {
 		t.Errorf("what the node has is %s", row)

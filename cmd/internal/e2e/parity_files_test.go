@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -72,13 +73,14 @@ func startWithFile(t *testing.T, mode string, away int, more string, warns ...st
 	return native
 }
 
-// portWithNeighbour returns a free port whose neighbour so far away is free too, below those that
+// portWithNeighbour returns a free port whose neighbours so far away are free too, below those that
 // systems give away.
-func portWithNeighbour(t *testing.T, away int) int {
+func portWithNeighbour(t *testing.T, away ...int) int {
 	t.Helper()
 	for range 1_000 {
 		port := 21_000 + rand.IntN(5_900) // attack scripts use those from 27,000 on
-		if clustertest.PortIsFree(fmt.Sprint(port)) && clustertest.PortIsFree(fmt.Sprint(port+away)) {
+		taken := func(offset int) bool { return !clustertest.PortIsFree(fmt.Sprint(port + offset)) }
+		if !taken(0) && !slices.ContainsFunc(away, taken) {
 			return port
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/shellword"
 )
 
 // HeadBytes is the number of bytes at the beginning of a file that identify it.
@@ -113,18 +115,33 @@ func Head(path string) []byte {
 // where the reference keeps its data, or an SQL dump. The error names the command that imports it.
 // Other faults are left to the function that opens the directory.
 func CheckDataDir(path string) error {
-	head, fresh := Head(path), strings.TrimSuffix(path, filepath.Ext(path))
-	if _, err := os.Lstat(fresh); err == nil {
-		fresh = path + ".data"
-	}
+	head, file, fresh := Head(path), shellword.Quote(path), shellword.Quote(dirBeside(path))
 	switch {
 	case IsSQLite(head):
 		return fmt.Errorf("%s: %w, it is a SQLite database, as used by the legacy server; import it into a new directory and use that "+
-			"as the node's -db: kamaitachi import -db %s -format sqlite %s", path, ErrNotDataDir, fresh, path)
+			"as the node's -db: kamaitachi import -db %s -format sqlite %s", path, ErrNotDataDir, fresh, file)
 	case IsSQL(head):
 		return fmt.Errorf("%s: %w, it is an SQL dump; load it into a database (sqlite3 finance.db < %s), import that into a new "+
 			"directory and use that as the node's -db: kamaitachi import -db %s -format "+
-			"sqlite finance.db", path, ErrNotDataDir, path, fresh)
+			"sqlite finance.db", path, ErrNotDataDir, file, fresh)
 	}
 	return nil
+}
+
+// CheckSlaveDir is CheckDataDir for a slave, which could not join its cluster with imported data.
+func CheckSlaveDir(path string) error {
+	if head := Head(path); !IsSQLite(head) && !IsSQL(head) {
+		return nil
+	}
+	return fmt.Errorf("%s: %w, it is a database file; a slave starts empty and copies the data of the master, so import the file "+
+		"only on the master, and start this node with a new directory: -db %s", path, ErrNotDataDir, shellword.Quote(dirBeside(path)))
+}
+
+// dirBeside proposes a data directory in place of the file at path.
+func dirBeside(path string) string {
+	dir := strings.TrimSuffix(path, filepath.Ext(path))
+	if _, err := os.Lstat(dir); err == nil {
+		return path + ".data"
+	}
+	return dir
 }

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kamaitachi/kamaitachi/cmd/internal/daemon/noded"
 	"github.com/kamaitachi/kamaitachi/conf"
-	"github.com/kamaitachi/kamaitachi/internal/data/filekind"
 	"github.com/kamaitachi/kamaitachi/server"
 	"github.com/kamaitachi/kamaitachi/server/disk"
 	"github.com/kamaitachi/kamaitachi/server/store"
@@ -23,7 +23,7 @@ const maxRead = 1 << 30
 // does, unless it is large.
 func (p *program) data() {
 	dir := p.conf.Server.DataDir
-	if err := filekind.CheckDataDir(dir); err != nil {
+	if err := noded.CheckDataDir(p.conf); err != nil {
 		p.fault("data", err, "")
 		return
 	}

@@ -42,58 +42,6 @@ func openEtcd(c *conf.Config, a *admission, log *slog.Logger) (e *etcdDirectory,
 	return e, err
 }
 
-func (e *etcdDirectory) configure(ctx context.Context, o *server.Cluster) {
-	o.Admit = func(cluster, node string) (string, bool, error) {
-		return e.admission.admit(ctx, awaitsEtcd, func() (string, bool, error) { return e.ask(ctx, cluster, node) })
-	}
-}
-
-// awaitsEtcd reports whether an error of ask may pass.
-func awaitsEtcd(err error) bool {
-	return errors.Is(err, registry.ErrUnavailable) || errors.Is(err, registry.ErrNotFounded)
-}
-
-// ask makes one attempt to find out the cluster.
-func (e *etcdDirectory) ask(ctx context.Context, cluster, node string) (id string, bootstrap bool, err error) {
-	if !e.c.Server.Bootstrap {
-		if e.c.Cluster.ID != "" {
-			return e.c.Cluster.ID, false, nil
-		}
-		founding, err := e.registry.Founded(ctx)
-		if err != nil {
-			return "", false, fmt.Errorf("cluster %q has no known master: %w", e.c.Cluster.Name, err)
-		}
-		return founding.ClusterID, false, nil
-	}
-	if e.c.Cluster.ID != "" {
-		cluster = e.c.Cluster.ID
-	}
-	if id, err := e.listedCluster(ctx); id != "" || err != nil {
-		return id, false, err
-	}
-	founding, own, err := e.registry.Claim(ctx, cluster, node)
-	if err == nil && !own {
-		e.log.Info("the cluster already exists; joining it", "name", e.c.Cluster.Name, "cluster", founding.ClusterID,
-			"by", founding.Node, "key", e.registry.FoundingKey())
-	}
-	return founding.ClusterID, own, err
-}
-
-// listedCluster returns the cluster id of a node that etcd lists; "" if there is none. An etcd that
-// was recreated may list nodes before it has a founding record.
-func (e *etcdDirectory) listedCluster(ctx context.Context) (cluster string, err error) {
-	records, err := e.registry.List(ctx)
-	if err != nil {
-		return "", err
-	}
-	for _, r := range records {
-		if r.ClusterID != "" {
-			return r.ClusterID, nil
-		}
-	}
-	return "", nil
-}
-
 func (e *etcdDirectory) enter(ctx context.Context, n *server.Node, first registry.Record) error {
 	e.node = n
 	listed, err := e.registry.Register(first)

@@ -92,9 +92,18 @@ func announce(r *daemon.Running, s command.Streams, f *daemon.Fronts) {
 	}
 }
 
+// CheckDataDir returns an error if the data directory is a database file. The error has the remedy
+// that suits the node's mode.
+func CheckDataDir(c *conf.Config) error {
+	if c.Server.Mode == conf.Slave && !c.OnJetStream() {
+		return filekind.CheckSlaveDir(c.Server.DataDir)
+	}
+	return filekind.CheckDataDir(c.Server.DataDir)
+}
+
 // prepareFiles checks the data directory and restricts the node's files to their owner.
 func prepareFiles(c *conf.Config, log *slog.Logger) error {
-	if err := filekind.CheckDataDir(c.Server.DataDir); err != nil {
+	if err := CheckDataDir(c); err != nil {
 		return err // before its mode is changed
 	}
 	if err := RaiseFileSize(log); err != nil {
@@ -212,9 +221,10 @@ func open(o server.Options, c *conf.Config, m *membership.Membership, p *ports) 
 		}
 	}
 	node, err := server.Open(o)
-	if errors.Is(err, replica.ErrHasData) && c.Server.Bootstrap && !c.FixedPeers() {
-		return nil, fmt.Errorf("%w. It cannot bootstrap, because etcd has a cluster from an earlier start: to replace that cluster, stop "+
-			"all nodes, run `kamaitachi member forget-cluster`, and start this node again, and the others with new directories", err)
+	if errors.Is(err, replica.ErrHasData) && (c.Server.Bootstrap || c.BootstrapsWithData()) && !c.FixedPeers() {
+		return nil, fmt.Errorf("%w. It cannot bootstrap, because etcd has a cluster from an earlier start or from another master: to "+
+			"replace that cluster, stop all nodes, run `kamaitachi member forget-cluster`, start this node again and the others with new "+
+			"directories, and restart the gateways", err)
 	}
 	if err != nil {
 		return nil, err
