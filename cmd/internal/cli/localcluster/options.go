@@ -18,6 +18,8 @@ var (
 	ErrPortBusy = errors.New("the port is in use")
 	// ErrNotReady: a member ended, or did not answer in time.
 	ErrNotReady = errors.New("not ready")
+	// ErrLost: etcd remembers a cluster of which no node has the data.
+	ErrLost = errors.New("etcd remembers a cluster, but no node has its data")
 	// ErrNotRunning: a member that is needed does not run.
 	ErrNotRunning = errors.New("not running")
 	// ErrStillRunning: a process could not be ended.
@@ -138,4 +140,13 @@ func (c *Cluster) say(format string, args ...any) {
 // path returns a path below the cluster's directory.
 func (c *Cluster) path(parts ...string) string {
 	return filepath.Join(append([]string{c.dir}, parts...)...)
+}
+
+// resolve returns a path of a member's configuration as this process must open it: members run in
+// the cluster's directory. An empty path stays empty.
+func (c *Cluster) resolve(path string) string {
+	if path == "" || filepath.IsAbs(path) {
+		return path
+	}
+	return c.path(path)
 }

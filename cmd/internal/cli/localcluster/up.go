@@ -18,11 +18,12 @@ import (
 
 // Up starts the members that do not run yet: an etcd unless one answers, the nodes, and the gateway
 // if it is wanted. It returns when all of them are ready and the generated market is loaded, if
-// that is wanted. If it fails or ctx ends, it ends the members that it started.
+// that is wanted. If it fails or ctx ends, it ends the members that it started, except after
+// ErrLost: the remedy for that error needs etcd.
 func (c *Cluster) Up(ctx context.Context) error {
 	err := c.up(ctx)
-	if err == nil {
-		return nil
+	if err == nil || errors.Is(err, ErrLost) {
+		return err
 	}
 	for i := len(c.started) - 1; i >= 0; i-- {
 		// Members are ended even if ctx has ended.
@@ -54,6 +55,9 @@ func (c *Cluster) up(ctx context.Context) error {
 		return err
 	}
 	if err := c.startEtcd(ctx); err != nil {
+		return err
+	}
+	if err := c.checkNotLost(ctx); err != nil {
 		return err
 	}
 	// All nodes start at once: a new cluster is ready when all voters have joined.

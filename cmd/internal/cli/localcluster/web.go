@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"path/filepath"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/security/certs"
@@ -25,9 +24,7 @@ func (m *member) tls() (f certs.Files) {
 	}
 	f = certs.Files{Cert: t.CertFile, Key: t.KeyFile, CA: t.CAFile}
 	for _, file := range []*string{&f.Cert, &f.Key, &f.CA} {
-		if *file != "" && !filepath.IsAbs(*file) {
-			*file = m.c.path(*file)
-		}
+		*file = m.c.resolve(*file)
 	}
 	return f
 }
