@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -173,6 +174,7 @@ func compareWithGaps(t *testing.T, command, want, got string) {
 var manualChecks = map[string]func(t *testing.T, c *checkout, command, out string){
 	`for i in $(seq 150); do curl -s -o /dev/null -w '%{http_code}\n' http://localhost:8080/health & done; wait  # some 429`: someAreLimited,
 	"curl http://localhost:8080/stats": mostAreHits,
+	`curl -s http://localhost:8080/stats | grep -oE '"(cache_hit_rate|reply_cache_hits)":[0-9.]+'`: repeatedRequestsHit,
 }
 
 // someAreLimited holds that some of the requests are over the rate. A busy machine may take more
@@ -212,6 +214,14 @@ func mostAreHits(t *testing.T, _ *checkout, _, out string) {
 	}
 	if !strings.HasPrefix(rate[1], "99") && rate[1] != "100" {
 		t.Errorf("cache_hit_rate is %s right after a start", rate[1])
+	}
+}
+
+// repeatedRequestsHit checks that the reply cache has answered most of 3,000 repeated requests.
+func repeatedRequestsHit(t *testing.T, _ *checkout, _, out string) {
+	_, number, _ := strings.Cut(out, `"reply_cache_hits":`)
+	if hits, err := strconv.Atoi(strings.TrimSpace(number)); err != nil || hits < 2_500 {
+		t.Errorf("after 3,000 repeated requests, the statistics are:\n%s", out)
 	}
 }
 
