@@ -31,7 +31,8 @@ func TestFoundingNodesThatWaitNameBootstrap(t *testing.T) {
 		if status, text := p.ask(http.MethodGet, "/readyz", ""); status != http.StatusServiceUnavailable || !strings.Contains(text, remedy) {
 			t.Errorf("%s: /readyz is %d %s", p.config, status, text)
 		}
-		if status, out, errs := run(t, "doctor", "-config", p.config, "-db", p.dataDir); status == 0 || !strings.Contains(out, "bootstrap") {
+		if status, out, errs := run(t, "doctor", "-config", p.config, "-db", p.dataDir); status == 0 ||
+			!containsAll(out, []string{remedy, "etcd lists no node that is ready"}) {
 			t.Errorf("%s: doctor ends with status %d:\n%s%s", p.config, status, out, errs)
 		}
 	}

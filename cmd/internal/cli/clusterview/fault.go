@@ -29,6 +29,8 @@ func (v *View) Fault() error {
 	case v.reached == 0 && v.Etcd != nil && !v.Etcd.Reachable:
 		return fmt.Errorf("%w: etcd does not respond either; tried: %s; specify a node's native address with -addr", ErrNoAnswer,
 			strings.Join(v.asked, ", "))
+	case v.reached == 0 && v.Etcd != nil && len(v.asked) == 0:
+		return fmt.Errorf("%w; etcd lists no node that is ready: start the nodes, or see what their /readyz waits for", ErrNoAnswer)
 	case v.reached == 0:
 		return fmt.Errorf("%w; tried: %s", ErrNoAnswer, strings.Join(v.asked, ", "))
 	case v.Stream != nil:
