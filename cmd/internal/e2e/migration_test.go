@@ -62,7 +62,8 @@ func TestMigrationWithTheFilesOfTheLegacyServer(t *testing.T) {
 	t.Parallel()
 	site := newLegacySite(t)
 	master, slave, gateway := site.program("master", "master"), site.program("slave", "slave"), site.program("gateway", "gateway")
-	must(t, "import", "-db", master.dataDir, "-format", "sqlite", shanghaiDatabase(t))
+	file := shanghaiDatabase(t)
+	must(t, "import", "-db", master.dataDir, "-format", "sqlite", "-rows-table", "stock_data", file)
 	programs := []*legacyProgram{gateway, slave, master}
 	for _, p := range programs {
 		p.start()
@@ -86,6 +87,15 @@ func TestMigrationWithTheFilesOfTheLegacyServer(t *testing.T) {
 	for p, prefix := range map[*legacyProgram]string{gateway: "/data/kamaitachi/api/data/v1", slave: "/kamaitachi/api/data/v1"} {
 		wantIncomes(t, p, prefix+"/snapshot", snapshot, "2400", "1400")
 		wantIncomes(t, p, prefix+"/period", period, "1400", "1300", "1200", "1100")
+	}
+
+	for _, p := range programs {
+		checkMigratedReports(t, httpFront{t, fmt.Sprint("127.0.0.1:", p.port)})
+	}
+	checkSeparateRows(t, httpFront{t, fmt.Sprint("127.0.0.1:", gateway.port)})
+	again := must(t, "import", "-addr", fmt.Sprint("127.0.0.1:", slave.port-1000), "-format", "sqlite", "-rows-table", "stock_data", file)
+	if !strings.Contains(again, "0 new, 0 changed, 8 unchanged") {
+		t.Errorf("the second import:\n%s", again)
 	}
 
 	master.kill()
