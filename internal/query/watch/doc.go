@@ -22,5 +22,8 @@
 // A feed that only one end user has watched belongs to that user, and is evaluated in turn with the
 // user's other feeds (queue.go). A gateway names the user to its node.
 //
+// A node gives its watches about half of its processors, and slows the expensive ones to stay
+// within that share (pacer.go).
+//
 // Locks are taken in this order: hub, source, plan, feed.
 package watch

@@ -27,12 +27,12 @@ type EvaluatorOptions struct {
 	Tracker  impact.Tracker
 	Interval time.Duration   // a query is evaluated at most once in each
 	Workers  *admission.Pool // runs the evaluations
-	Parallel int             // the maximum number of those workers that it occupies
+	Parallel int             // the maximum number of those workers that it occupies, one for each processor
 }
 
 // Evaluator is the Source of a node. A feed becomes dirty when a write touches what it reads. Once
-// per interval the dirty feeds are queued as jobs, in the order in which they became so; under
-// overload all of them therefore skip states alike.
+// per interval the dirty feeds are queued as jobs. Under overload a pacer postpones the expensive
+// jobs, whose feeds then skip more states.
 //
 // A feed stops being dirty before its query runs, so no write is missed. The page of one that is
 // neither dirty nor in a job is thus the result at index.
@@ -47,6 +47,7 @@ type Evaluator struct {
 	index   uint64      // up to which changes have been taken
 	due     []*followed // dirty, and in no job
 	queue   fairQueue
+	pacer   pacer
 	runners int
 	looping bool
 }
@@ -70,6 +71,7 @@ type followed struct {
 	rests time.Time // before which it joins no job
 	asked bool      // to catch up, while it was in a job
 	delay delay
+	pace  pace
 
 	// The saved screen of the query with its parameters filled in, and whether the catalog still
 	// has that screen. Only the job that has the feed uses them; nil = not resolved yet.
@@ -80,7 +82,7 @@ type followed struct {
 // NewEvaluator returns the source that runs queries on d, for one hub.
 func NewEvaluator(d Data, o EvaluatorOptions) *Evaluator {
 	return &Evaluator{data: d, o: o, epoch: time.Now(), woken: make(chan struct{}, 1), plans: map[*plan]*planState{},
-		queue: fairQueue{owners: map[string]*owner{}}}
+		queue: fairQueue{owners: map[string]*owner{}}, pacer: pacer{interval: o.Interval, processors: o.Parallel}}
 }
 
 // Await implements Source. The first page is at least as new as a plain read would be.
@@ -114,7 +116,8 @@ func (e *Evaluator) Follow(f *Feed) {
 	f.Followed(w)
 	w.state.feeds++
 	e.queue.adopt(w)
-	e.enqueue(firstPages, []*followed{w})
+	e.pacer.add(w, time.Since(e.epoch))
+	e.enqueue(&job{kind: firstPages, feeds: []*followed{w}})
 	if !e.looping {
 		e.looping = true
 		f.hub.spawn(func() { e.loop(f.hub) })
@@ -130,6 +133,7 @@ func (f *followed) CatchUp(r *Round) {
 	}
 	if f.Behind() {
 		f.e.takeChanges()
+		f.pace.awaited = f.dirty
 	}
 	if f.asked = f.job != nil; !f.asked && !f.dirty {
 		f.Confirm(r, f.e.index)
@@ -155,6 +159,7 @@ func (f *followed) Stop() {
 		f.job.abandon()
 	}
 	e.queue.disown(f)
+	e.pacer.remove(f)
 	if f.state.feeds--; f.state.feeds == 0 {
 		delete(e.plans, f.plan)
 		e.wake()
@@ -186,7 +191,7 @@ func (e *Evaluator) loop(h *Hub) {
 			}
 		case <-h.ctx.Done():
 		}
-		if !e.schedule() {
+		if !e.schedule(h) {
 			return
 		}
 		select {
@@ -211,6 +216,7 @@ func (e *Evaluator) takeChanges() {
 			// A feed that has no follower yet is about to get its first page.
 			if w, ok := f.follower.(*followed); ok && !w.dirty {
 				w.delay.touch(now)
+				w.pace.touch(now)
 				if w.dirty = true; w.job == nil {
 					e.due = append(e.due, w)
 				}
@@ -223,7 +229,7 @@ func (e *Evaluator) takeChanges() {
 }
 
 // schedule queues the feeds that are due, and reports whether there are any feeds left.
-func (e *Evaluator) schedule() bool {
+func (e *Evaluator) schedule(h *Hub) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if len(e.plans) == 0 {
@@ -236,11 +242,26 @@ func (e *Evaluator) schedule() bool {
 	case <-e.woken: // this call serves it
 	default:
 	}
+	admitted, postponed := e.pacer.choose(e.dueJobs(), time.Since(e.epoch))
+	for _, j := range postponed {
+		e.due = append(e.due, j.feeds...)
+	}
+	for _, j := range admitted {
+		e.enqueue(j)
+	}
+	e.addRunner(h) // the pacer may allow more runners than before
+	if len(e.due) > 0 {
+		e.wake()
+	}
+	return true
+}
+
+// dueJobs groups the due feeds into jobs, and leaves only those that rest in e.due; e.mu is held.
+func (e *Evaluator) dueJobs() (jobs []*job) {
 	type group struct {
 		batchKey
 		class int
 	}
-	var jobs []*job
 	due, now, open := e.due, time.Now(), map[group]*job{}
 	e.due = nil
 	for _, f := range due {
@@ -249,21 +270,16 @@ func (e *Evaluator) schedule() bool {
 		}
 		if f.rests.After(now) {
 			e.due = append(e.due, f)
-			e.wake()
 			continue
 		}
 		key, ok := f.batchKey()
 		g := group{key, f.owner.class()}
 		j := open[g]
 		if !ok || j == nil || len(j.feeds) >= maxBatch {
-			j = &job{kind: laterPages}
+			j = &job{}
 			open[g], jobs = j, append(jobs, j)
 		}
-		j.feeds, f.job = append(j.feeds, f), j
+		j.feeds = append(j.feeds, f)
 	}
-	for _, j := range jobs { // only a complete job shows whose it is
-		e.queue.push(j)
-		e.addRunner(j.feeds[0].hub)
-	}
-	return true
+	return jobs
 }

@@ -33,18 +33,20 @@ func (j *job) abandon() {
 	}
 }
 
+// hasLists reports whether the feeds of the job have lists of subjects.
+func (j *job) hasLists() bool { return len(j.feeds[0].subjects) > 0 }
+
 // enqueue queues a job; e.mu is held.
-func (e *Evaluator) enqueue(kind int, feeds []*followed) {
-	j := &job{feeds: feeds, kind: kind}
-	for _, f := range feeds {
+func (e *Evaluator) enqueue(j *job) {
+	for _, f := range j.feeds {
 		f.job = j
 	}
 	e.queue.push(j)
-	e.addRunner(feeds[0].hub)
+	e.addRunner(j.feeds[0].hub)
 }
 
 func (e *Evaluator) addRunner(h *Hub) {
-	if e.runners < e.o.Parallel && !e.queue.ready.empty() {
+	if e.runners < e.pacer.runners() && !e.queue.ready.empty() {
 		e.runners++
 		h.spawn((&runner{Evaluator: e, hub: h}).run)
 	}
@@ -91,11 +93,13 @@ func (r *runner) stepAside(j *job) {
 	}
 }
 
-// take returns the next job that has feeds, with the scope of their plan. Without one it retires.
+// take returns the next job that has feeds, with the scope of their plan. The runner retires if
+// there is no such job, or if the pacer wants fewer runners.
 func (r *runner) take(cancel context.CancelFunc) (*job, *impact.Scope) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for j := r.queue.ready.pop(); j != nil; j = r.queue.ready.pop() {
+	for r.runners <= r.pacer.runners() && !r.queue.ready.empty() {
+		j := r.queue.ready.pop()
 		if j.feeds = slices.DeleteFunc(j.feeds, func(f *followed) bool { return f.ended.Load() }); len(j.feeds) == 0 {
 			r.queue.done(j)
 			continue
@@ -226,7 +230,7 @@ func (r *runner) split(j *job, err error) bool {
 	defer r.mu.Unlock()
 	r.release(j)
 	for part := range slices.Chunk(j.feeds, size) {
-		r.enqueue(laterPages, part)
+		r.enqueue(&job{kind: j.kind, feeds: part})
 	}
 	return true
 }
@@ -245,6 +249,7 @@ func (r *runner) finish(j *job, again bool, took time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.release(j)
+	r.pacer.finish(j, took)
 	for _, f := range j.feeds {
 		if f.brief = took < workerSlice; !again {
 			f.delay.finish()

@@ -6,17 +6,22 @@ import "slices"
 const (
 	firstPages = iota
 	laterPages
+	expensivePages // later pages that the pacer may postpone
+	jobKinds
 )
 
-// jobList is a queue in which first pages and later pages take turns.
+// jobList is a queue in which the kinds of jobs take turns, so that no kind waits for all jobs of
+// another.
 type jobList struct {
-	kinds [2][]*job
+	kinds [jobKinds][]*job
 	turn  int
 }
 
 func (j *jobList) push(next *job) { j.kinds[next.kind] = append(j.kinds[next.kind], next) }
 
-func (j *jobList) empty() bool { return len(j.kinds[firstPages])+len(j.kinds[laterPages]) == 0 }
+func (j *jobList) empty() bool {
+	return len(j.kinds[firstPages])+len(j.kinds[laterPages])+len(j.kinds[expensivePages]) == 0
+}
 
 // pop returns nil if the list is empty.
 func (j *jobList) pop() (next *job) {
