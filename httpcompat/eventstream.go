@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -22,6 +23,9 @@ import (
 // retryField makes an EventSource reconnect after a second.
 const retryField = "retry: 1000\n\n"
 
+// emptyComment is ignored by every reader of Server-Sent Events.
+const emptyComment = ":\n\n"
+
 // eventBuffers has the *[]byte in which streams assemble events, so that an idle stream holds none.
 var eventBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
@@ -35,6 +39,7 @@ type eventStream struct {
 	watches   []*streamWatch  // that are open
 	turn      int
 	ready     chan struct{} // one of them may have an event
+	probing   atomic.Bool   // an emptyComment is due
 	v2        bool
 	heartbeat time.Duration
 	index     uint64  // the highest of all events
@@ -73,7 +78,7 @@ func newEventStream(r *request) *eventStream {
 // response returns a stream that begins with the events so far.
 func (e *eventStream) response(r *request) response {
 	s := newStream(r, e.text, e)
-	s.endless = true
+	s.endless, s.probe = true, e.probe
 	return response{stream: s, headers: []headerField{
 		{fasthttp.HeaderContentType, eventStreamType},
 		{fasthttp.HeaderCacheControl, "no-store"},
@@ -166,8 +171,13 @@ func (e *eventStream) signal() {
 	}
 }
 
-// next implements source: it waits for events. A client that has gone is noticed at the next write,
-// which a heartbeat guarantees.
+// probe makes the stream write, even if it has no event. Any goroutine may call it.
+func (e *eventStream) probe() {
+	e.probing.Store(true)
+	e.signal()
+}
+
+// next implements source: it waits for events.
 func (e *eventStream) next(func([]byte) error) ([]byte, error) {
 	if e.over {
 		return nil, io.EOF
@@ -185,6 +195,8 @@ func (e *eventStream) next(func([]byte) error) ([]byte, error) {
 			e.end(e.permit.Err())
 		case e.env.streams.Err() != nil:
 			e.end(watch.ErrClosed)
+		case e.probing.Swap(false):
+			e.text = append(e.text, emptyComment...)
 		case !e.collect():
 			e.releaseText()
 			select {

@@ -85,6 +85,7 @@ type conn struct {
 	piece     int    // bytes of a stream that are in memory until the client has taken them
 	peek      requestLinePeek
 	stream    io.Closer // of a response in HTTP/1.0
+	early     []byte    // input that arrived during an endless stream, for the next Read
 }
 
 // RemoteAddr returns the client's address; it is never nil.
@@ -120,7 +121,7 @@ func (c *conn) SetReadDeadline(t time.Time) error {
 
 // Read reads, and remembers the request line.
 func (c *conn) Read(b []byte) (int, error) {
-	n, err := c.Conn.Read(b)
+	n, err := c.readInput(b)
 	if _, plain := tlsconn.Plain(err); plain != nil { // only while the program starts: an event loop sees it later
 		_, _ = plain.Write(sniff.Refusal(sniff.NeedsTLS)) // the connection is closed in any case
 		return 0, io.EOF

@@ -41,6 +41,8 @@ type stream struct {
 	length     int    // of the body in HTTP/1.0
 	endless    bool   // a drain does not wait for its end, and it is never compressed
 	compressed bool
+	// probe makes the source send a piece that clients ignore. Only an endless stream has it.
+	probe func()
 
 	deadline sync.Mutex // a write must not extend the deadline that a drain has set
 	closed   sync.Once
@@ -104,6 +106,7 @@ func (s *stream) SupportsBodyWriteTo() bool { return true }
 func (s *stream) WriteTo(w io.Writer) (int64, error) {
 	if s.endless {
 		defer context.AfterFunc(s.env.streams, func() { _ = s.setDeadline() })() // the write fails too
+		defer s.conn.probeAfterHangUp(s.probe)()
 	}
 	if s.compressed {
 		return writeGzip(w, s.writePieces)
