@@ -90,5 +90,17 @@ func ParseTime(text string) (seconds int64, ok bool) {
 
 // AppendDay appends the UTC day of seconds as YYYY-MM-DD.
 func AppendDay(dst []byte, seconds int64) []byte {
-	return time.Unix(seconds, 0).UTC().AppendFormat(dst, "2006-01-02")
+	// A chart has a day in each row, and interpreting a layout costs more than the rest of the row.
+	t := time.Unix(seconds, 0).UTC()
+	year, month, day := t.Date()
+	if year < 0 || year > 9999 {
+		return t.AppendFormat(dst, time.DateOnly)
+	}
+	dst = appendTwoDigits(appendTwoDigits(dst, year/100), year%100)
+	dst = appendTwoDigits(append(dst, '-'), int(month))
+	return appendTwoDigits(append(dst, '-'), day)
+}
+
+func appendTwoDigits(dst []byte, n int) []byte {
+	return append(dst, '0'+byte(n)/10, '0'+byte(n)%10)
 }

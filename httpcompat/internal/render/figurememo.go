@@ -16,7 +16,7 @@ import (
 // cache of single numbers waits for the memory once for each number.
 //
 // The key of a decimal is the bits of its number, so writes need not invalidate anything. Like the
-// other memos it is a table of fixed size without chains, and a subject gets a place when two
+// memo of subjects it is a table of fixed size without chains, and a subject gets a place when two
 // consecutive look-ups ask for it. With 6 figures a subject takes about 400 bytes: 10 for the
 // place, 16 for keptFigures, 256 for the figures, and its attributes; with 24 figures, the maximum,
 // the figures take 1 KB.

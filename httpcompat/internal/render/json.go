@@ -1,7 +1,6 @@
 package render
 
 import (
-	"math"
 	"strconv"
 	"unicode/utf8"
 	"unsafe"
@@ -9,24 +8,6 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/jsonscan"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
-
-// AppendNumber appends a finite number exactly as encoding/json prints a float64
-// (docs/reference/semantics.md, rule 16).
-func AppendNumber(dst []byte, f float64) []byte {
-	const exact = 1 << 53 // smaller whole numbers print like integers, which is faster
-	if whole := int64(f); f > -exact && f < exact && float64(whole) == f && (whole != 0 || !math.Signbit(f)) {
-		return strconv.AppendInt(dst, whole, 10)
-	}
-	if abs := math.Abs(f); abs >= 1e-6 && abs < 1e21 || abs == 0 {
-		return strconv.AppendFloat(dst, f, 'f', -1, 64)
-	}
-	dst = strconv.AppendFloat(dst, f, 'e', -1, 64)
-	if n := len(dst); dst[n-4] == 'e' && dst[n-3] == '-' && dst[n-2] == '0' { // e-09 is written e-9
-		dst[n-2] = dst[n-1]
-		dst = dst[:n-1]
-	}
-	return dst
-}
 
 // AppendText appends s as a JSON string exactly as encoding/json does with HTML escaping off.
 func AppendText(dst []byte, s string) []byte {

@@ -3,6 +3,7 @@ package render
 import (
 	"encoding/json"
 	"math"
+	"math/rand/v2"
 	"strings"
 	"testing"
 )
@@ -21,6 +22,30 @@ func FuzzNumber(f *testing.F) {
 			t.Errorf("%s, encoding/json prints %s", got, want)
 		}
 	})
+}
+
+// Random bits are almost never a short decimal, so this test draws decimals of each length, and
+// their neighbours.
+func TestShortDecimalsPrintAsInEncodingJSON(t *testing.T) {
+	rnd := rand.New(rand.NewPCG(1, 2))
+	for digits := 1; digits <= 17; digits++ {
+		limit := int64(math.Pow10(digits))
+		for decimals := range 7 {
+			integers := []int64{limit - 1, limit, limit + 1}
+			for range 200 {
+				integers = append(integers, rnd.Int64N(limit))
+			}
+			for _, n := range integers {
+				v := float64(n) / math.Pow10(decimals)
+				for _, f := range []float64{v, -v, math.Nextafter(v, 0), math.Nextafter(v, math.Inf(1))} {
+					want, err := json.Marshal(f)
+					if got := AppendNumber([]byte("10"), f); err != nil || string(got) != "10"+string(want) {
+						t.Fatalf("got %s after 10, encoding/json prints %s, %v", got, want, err)
+					}
+				}
+			}
+		}
+	}
 }
 
 // FuzzText compares the text of strings with encoding/json.

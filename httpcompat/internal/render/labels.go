@@ -81,17 +81,14 @@ func (l *Labels) set(names []string) {
 // appendValues appends the values of a row, each under its name. comma reports whether a field
 // precedes them.
 func (l *Labels) appendValues(dst []byte, r *protocol.Result, row int, comma bool) []byte {
-	start, rows, m := 0, r.Rows(), l.memo
-	if rows > memoRows {
-		m = nil
-	}
+	start, rows := 0, r.Rows()
 	for c, end := range l.ends {
 		if v := r.Values[c*rows+row]; v == v { // the only NaN there is means "missing"
 			if !comma {
 				start++
 			}
 			comma = true
-			dst = m.appendNumber(append(dst, l.text[start:end]...), v)
+			dst = AppendNumber(append(dst, l.text[start:end]...), v)
 		}
 		start = end
 	}

@@ -36,6 +36,7 @@ func AppendSeries(dst []byte, r *protocol.Result, l *Labels, withType bool) []by
 	} else {
 		l.label(r.IDs, reportFields...)
 	}
+	reports := reportPrinter{result: r, labels: l, withType: withType}
 	dst = append(dst, '[')
 	for g := range r.Groups {
 		from, to := r.Group(g)
@@ -48,38 +49,11 @@ func AppendSeries(dst []byte, r *protocol.Result, l *Labels, withType bool) []by
 			if row > from {
 				dst = append(dst, ',')
 			}
-			dst = appendReport(dst, r, row, l, withType)
+			dst = reports.appendReport(dst, row)
 		}
 		dst = append(dst, "]}"...)
 	}
 	return append(dst, ']')
-}
-
-// appendReport appends one report: the fixed fields, then its values.
-func appendReport(dst []byte, r *protocol.Result, row int, l *Labels, withType bool) []byte {
-	h := &r.Heads[row]
-	dst = AppendDay(append(dst, `{"end_date":`...), protocol.At(h.ReportDate))
-	dst = AppendField(dst, `,"period":`, h.Period)
-	dst = AppendDay(append(dst, `,"declare_date":`...), h.DeclareDate)
-	dst = append(dst, `,"year":"`...)
-	dst = strconv.AppendInt(dst, int64(h.Year), 10)
-	dst = append(dst, `","combine":`...)
-	dst = appendCombine(dst, r.Subjects[row].Key, h)
-	if withType {
-		dst = AppendField(dst, `,"report_type":`, h.Type)
-	}
-	return append(l.appendData(dst, r, row, true), '}')
-}
-
-// appendCombine appends "subject:year_period" as a JSON string.
-func appendCombine(dst []byte, key string, h *protocol.Head) []byte {
-	dst = AppendText(dst, key)
-	dst = append(dst[:len(dst)-1], ':') // within the quotes
-	dst = strconv.AppendInt(dst, int64(h.Year), 10)
-	dst = append(dst, '_')
-	end := len(dst)
-	dst = AppendText(dst, h.Period)
-	return append(dst[:end], dst[end+1:]...) // without the quote between
 }
 
 // AppendDays appends an object from the day of each group to its entries: the subject and its
@@ -96,6 +70,7 @@ func AppendDayList(dst []byte, r *protocol.Result, l *Labels) []byte {
 // appendDays appends each day and its entries, between three texts.
 func appendDays(dst []byte, r *protocol.Result, l *Labels, before, between, after string) []byte {
 	l.label(r.IDs, reportFields...)
+	reports := reportPrinter{result: r, labels: l}
 	for g := range r.Groups {
 		from, to := r.Group(g)
 		if g > 0 {
@@ -108,7 +83,7 @@ func appendDays(dst []byte, r *protocol.Result, l *Labels, before, between, afte
 				dst = append(dst, ',')
 			}
 			dst = l.memo.appendSubject(append(dst, `{"subject":`...), r.Subjects[row])
-			dst = appendReport(append(dst, `,"data":`...), r, row, l, false)
+			dst = reports.appendReport(append(dst, `,"data":`...), row)
 			dst = append(dst, '}')
 		}
 		dst = append(dst, after...)

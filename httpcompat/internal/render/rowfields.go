@@ -59,7 +59,7 @@ func (l *Labels) appendMixed(dst []byte, r *protocol.Result, row int, comma bool
 		labelled := len(dst)
 		if p.column >= 0 {
 			if v := r.Value(row, p.column); v == v {
-				dst = l.memo.appendNumber(dst, v)
+				dst = AppendNumber(dst, v)
 			}
 		} else {
 			dst = appendRowField(dst, p.field, r, row)
