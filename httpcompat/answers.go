@@ -31,9 +31,25 @@ type Answers struct {
 // applies the rules of that route. A node that does not know it declines the body as invalid JSON.
 var v2Marker = []byte("v2 ")
 
-// maxPassedRows is how many rows an answer may have: a longer one would hold up the loop of the
-// gateway, and others on its connection.
-const maxPassedRows = 200
+// maxPassedBytes is the longest JSON that a node passes on. With its header it is within the
+// smallest max_reply of any node or gateway, and an event loop of the gateway can copy it without
+// holding up other requests.
+const maxPassedBytes = 63 << 10
+
+// likelyText estimates the length of a result's JSON from below, so that a node seldom prints a
+// response that it must then decline.
+func likelyText(r *protocol.Result) int {
+	const fixedFields, punctuationAndNumber = 88, 6
+	bytes := fixedFields * r.Rows()
+	for c, id := range r.IDs {
+		for _, v := range r.Column(c) {
+			if !protocol.IsMissing(v) {
+				bytes += len(id) + punctuationAndNumber
+			}
+		}
+	}
+	return bytes
+}
 
 // NewAnswers returns a new one, whose queries a Querier for event loops answers. c caches its
 // answers; nil = nothing does.
@@ -73,7 +89,7 @@ func (a *Answers) Find(op protocol.Op, body []byte) (applied uint64, ok bool) {
 	}
 	if c := a.replies; c != nil {
 		if a.text, applied, ok = c.Find(a.endpoint.kind, body); ok {
-			return applied, true
+			return applied, len(a.text) <= maxPassedBytes
 		}
 	}
 	return a.ask()
@@ -90,13 +106,16 @@ func (a *Answers) ask() (applied uint64, ok bool) {
 	if !a.h.adaptAtOnce(&a.result, a.decoder.Bounds(), a.endpoint.mode) {
 		return 0, false
 	}
-	if a.querier.Query(a.h.base, q, &a.result.Result) != nil || truncatedResult(q, &a.result.Result) != 0 || a.result.Rows() > maxPassedRows {
+	if a.querier.Query(a.h.base, q, &a.result.Result) != nil || truncatedResult(q, &a.result.Result) != 0 {
+		return 0, false
+	}
+	if likelyText(&a.result.Result) > maxPassedBytes {
 		return 0, false
 	}
 	return a.result.Applied, a.h.confirmAtOnce(&a.result)
 }
 
-// AppendTo implements server.JSONAnswers.
+// AppendTo implements server.JSONAnswers. It declines a response that turns out to be too long.
 func (a *Answers) AppendTo(dst []byte) (out []byte) {
 	start := len(dst)
 	defer func() {
@@ -112,6 +131,9 @@ func (a *Answers) AppendTo(dst []byte) (out []byte) {
 	out = protocol.BeginJSON(dst)
 	text := len(out)
 	out = a.result.appendJSON(out)
+	if len(out)-text > maxPassedBytes {
+		return protocol.JSON(nil).AppendTo(out[:start])
+	}
 	if c := a.replies; c != nil && c.Wanted() {
 		c.Put(a.endpoint.kind, a.body, a.result.Applied, a.result.query, out[text:])
 	}

@@ -102,11 +102,14 @@ func (a asyncBackend) Pass(op protocol.Op, body []byte, _ time.Duration, _ []byt
 	answer := func() {
 		answers := a.node.NewAnswers(a.modelBackend, nil)
 		w := Waker(nil)
-		if applied, ok := answers.Find(op, body); ok {
-			var data protocol.JSON
+		var data protocol.JSON
+		applied, ok := answers.Find(op, body)
+		if ok {
 			if err := data.Decode(answers.AppendTo(nil)); err != nil {
 				panic(err)
 			}
+		}
+		if len(data) > 0 {
 			w = to.Printed(data, applied)
 		} else {
 			w = to.Unread()
