@@ -37,7 +37,7 @@ const (
 	defaultWait = 10 * time.Second
 	// burstSeconds is how many seconds' worth of requests may arrive at once.
 	burstSeconds = 5
-	// maxAccounts bounds the memory of the rates. The least recently active user starts afresh.
+	// maxAccounts bounds the memory of the accounts. The least recently active user starts afresh.
 	maxAccounts = 50_000
 )
 
@@ -58,13 +58,24 @@ type accounts struct {
 	rejected [limitKinds]atomic.Uint64
 	waited   atomic.Int64 // in queues, in nanoseconds
 
+	// The requests in the queues of all users.
+	running, waiting atomic.Int64
+
 	mu      sync.Mutex
-	rates   *simplelru.LRU       // *rates by name
+	recent  *simplelru.LRU       // *account by name
 	streams map[string][]*Stream // only users with open streams, each of which holds a connection
-	queues  map[string]queue     // only users with requests in progress, likewise
 }
 
-type rates struct{ requests, rows *rate.Limiter }
+// account is what one user has used. A request looks it up once, and then shares no lock with other
+// users.
+type account struct {
+	requests, rows *rate.Limiter
+
+	mu sync.Mutex
+	// queue has the requests in progress, in the order of their arrival. The first
+	// Limits.ConcurrentRequests of them may run.
+	queue []*Ticket
+}
 
 func newAccounts(limits Limits) (*accounts, error) {
 	limits.ConcurrentRequests = cmp.Or(limits.ConcurrentRequests, defaultConcurrentRequests)
@@ -73,38 +84,37 @@ func newAccounts(limits Limits) (*accounts, error) {
 		return nil, fmt.Errorf("the limits of end users must be positive: %+v", limits)
 	}
 	recent, err := simplelru.NewLRU(maxAccounts, nil)
-	return &accounts{limits: limits, rates: recent, streams: map[string][]*Stream{}, queues: map[string]queue{}}, err
+	return &accounts{limits: limits, recent: recent, streams: map[string][]*Stream{}}, err
 }
 
-func (a *accounts) ratesOf(name string) *rates {
+func (a *accounts) accountOf(name string) *account {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if known, ok := a.rates.Get(name); ok {
-		return known.(*rates)
+	if known, ok := a.recent.Get(name); ok {
+		return known.(*account)
 	}
-	r := &rates{
+	r := &account{
 		requests: rate.NewLimiter(rate.Limit(a.limits.RequestsPerSecond), a.limits.burst()),
 		rows:     rate.NewLimiter(rate.Limit(float64(a.limits.RowsPerMinute)/time.Minute.Seconds()), a.limits.RowsPerMinute),
 	}
-	a.rates.Add(name, r)
+	a.recent.Add(name, r)
 	return r
 }
 
 // Admit counts a request, or returns a *LimitError.
 func (u *User) Admit() error {
 	a := u.authority.accounts
-	r := a.ratesOf(u.name)
-	if err := a.checkRows(r); err != nil {
+	if err := a.checkRows(u.account); err != nil {
 		return err
 	}
-	if !r.requests.Allow() {
+	if !u.account.requests.Allow() {
 		return a.reject(requestLimit, a.limits.RequestsPerSecond, time.Second)
 	}
 	return nil
 }
 
 // checkRows returns a *LimitError if a user has no rows left.
-func (a *accounts) checkRows(r *rates) error {
+func (a *accounts) checkRows(r *account) error {
 	if lacking := 1 - r.rows.Tokens(); lacking > 0 {
 		return a.reject(rowLimit, a.limits.RowsPerMinute, time.Duration(lacking/float64(r.rows.Limit())*float64(time.Second)))
 	}
@@ -114,7 +124,7 @@ func (a *accounts) checkRows(r *rates) error {
 // CountRows counts the rows of a response. They are known only afterwards, so a user may run into
 // debt, and then waits until it is paid.
 func (u *User) CountRows(n int) {
-	rows := u.authority.accounts.ratesOf(u.name).rows
+	rows := u.account.rows
 	for ; n > 0; n -= rows.Burst() { // a larger reservation would fail
 		rows.ReserveN(time.Now(), min(n, rows.Burst()))
 	}

@@ -146,9 +146,9 @@ func TestRatesBelongToTheSub(t *testing.T) {
 		wantLimit("rows per minute", 91*time.Second)
 
 		for i := range maxAccounts + 10 {
-			a.accounts.ratesOf(fmt.Sprint(i))
+			a.accounts.accountOf(fmt.Sprint(i))
 		}
-		if n := a.accounts.rates.Len(); n != maxAccounts {
+		if n := a.accounts.recent.Len(); n != maxAccounts {
 			t.Errorf("%d accounts", n)
 		}
 	})

@@ -10,10 +10,6 @@ import (
 // abandoned requests do not fill the queue.
 const pollEvery = 100 * time.Millisecond
 
-// queue has the requests in progress of one user, in the order of their arrival. The first
-// Limits.ConcurrentRequests of them may run.
-type queue []*Ticket
-
 // Ticket is the place of a request in the queue of its user. It is for one goroutine at a time.
 type Ticket struct {
 	user *User
@@ -24,16 +20,18 @@ type Ticket struct {
 // wait. The caller must release the ticket.
 func (u *User) Enqueue() (*Ticket, error) {
 	a, t := u.authority.accounts, &Ticket{user: u}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	q := a.queues[u.name]
-	switch waiting := len(q) - a.limits.ConcurrentRequests; {
+	u.account.mu.Lock()
+	defer u.account.mu.Unlock()
+	switch waiting := len(u.account.queue) - a.limits.ConcurrentRequests; {
 	case waiting >= a.limits.burst():
 		return nil, a.reject(queueLimit, a.limits.burst(), time.Second)
 	case waiting >= 0:
 		t.turn = make(chan struct{})
+		a.waiting.Add(1)
+	default:
+		a.running.Add(1)
 	}
-	a.queues[u.name] = append(q, t)
+	u.account.queue = append(u.account.queue, t)
 	return t, nil
 }
 
@@ -64,7 +62,7 @@ func (t *Ticket) Wait(wanted func() error) error {
 			return a.reject(waitLimit, int(a.limits.Wait.Milliseconds()), time.Second)
 		}
 	}
-	return a.checkRows(a.ratesOf(u.name))
+	return a.checkRows(u.account)
 }
 
 // checkToken returns an error if the token has become invalid since it was verified.
@@ -81,15 +79,17 @@ func (t *Ticket) Release() {
 	if t == nil {
 		return
 	}
-	a, name := t.user.authority.accounts, t.user.name
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	q, running := a.queues[name], a.limits.ConcurrentRequests
-	at := slices.Index(q, t)
-	if at < running && len(q) > running {
-		close(q[running].turn)
+	a, own := t.user.authority.accounts, t.user.account
+	own.mu.Lock()
+	defer own.mu.Unlock()
+	at, running := slices.Index(own.queue, t), a.limits.ConcurrentRequests
+	if len(own.queue) > running {
+		a.waiting.Add(-1)
+		if at < running {
+			close(own.queue[running].turn)
+		}
+	} else {
+		a.running.Add(-1)
 	}
-	if a.queues[name] = slices.Delete(q, at, at+1); len(q) == 1 {
-		delete(a.queues, name)
-	}
+	own.queue = slices.Delete(own.queue, at, at+1)
 }

@@ -52,8 +52,8 @@ func TestAQueueHoldsABurstAndKeepsItsOrder(t *testing.T) {
 				t.Fatalf("the end of request %d did not start exactly request %d", i, i+running)
 			}
 		}
-		if len(a.accounts.queues) != 0 {
-			t.Error("an empty queue is kept")
+		if running, waiting := a.accounts.running.Load(), a.accounts.waiting.Load(); running != 0 || waiting != 0 {
+			t.Errorf("%d requests still run and %d wait", running, waiting)
 		}
 	})
 }

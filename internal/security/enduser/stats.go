@@ -36,16 +36,10 @@ func (a *accounts) reject(kind limitKind, limit int, retryAfter time.Duration) e
 // Stats returns the metrics of all end users, with a prefix before each name. It is no method,
 // since package embedding publishes those of Authority.
 func Stats(of *Authority, prefix string) protocol.StatList {
-	a, running, waiting := of.accounts, 0, 0
-	a.mu.Lock()
-	for _, q := range a.queues {
-		n := min(len(q), a.limits.ConcurrentRequests)
-		running, waiting = running+n, waiting+len(q)-n
-	}
-	a.mu.Unlock()
+	a := of.accounts
 	stats := protocol.StatList{
-		{Name: prefix + "end_user_requests_running", Number: float64(running)},
-		{Name: prefix + "end_user_requests_waiting", Number: float64(waiting)},
+		{Name: prefix + "end_user_requests_running", Number: float64(a.running.Load())},
+		{Name: prefix + "end_user_requests_waiting", Number: float64(a.waiting.Load())},
 		{Name: prefix + "end_user_wait_seconds", Number: time.Duration(a.waited.Load()).Seconds()},
 	}
 	for kind, names := range limitNames {

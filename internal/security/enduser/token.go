@@ -72,6 +72,7 @@ func IsToken(bearer []byte) bool { return bytes.Count(bearer, []byte(".")) == 2 
 type User struct {
 	authority *Authority
 	name      string
+	account   *account
 	screens   []string
 	history   []any
 	expires   time.Time
@@ -94,7 +95,9 @@ func Verify(a *Authority, token string, from auth.Client) (_ *User, err error) {
 		var c claims
 		if _, err = parser.ParseWithClaims(token, &c, func(*jwt.Token) (any, error) { return s.key, nil }); err == nil {
 			history, _ := c.History.([]any)
-			return &User{authority: a, name: namePrefix + c.Subject, screens: c.Screens, history: history, expires: c.ExpiresAt.Time, secret: s}, nil
+			name := namePrefix + c.Subject
+			return &User{authority: a, name: name, account: a.accounts.accountOf(name), screens: c.Screens, history: history,
+				expires: c.ExpiresAt.Time, secret: s}, nil
 		}
 		if !errors.Is(err, jwt.ErrTokenSignatureInvalid) {
 			break
