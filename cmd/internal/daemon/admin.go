@@ -32,6 +32,7 @@ func listenAdmin(addr string, p *Ports, b *httpcompat.Browsers, log *slog.Logger
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
 	mux.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
+	mux.Handle("/debug/pprof/mutex", new(mutexProfiles))
 	mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 	a := &Admin{Addr: l.Addr().String(), http: &http.Server{Handler: guarded(mux, p.Guard, b), ReadHeaderTimeout: 5 * time.Second, ConnContext: withAddr}}
