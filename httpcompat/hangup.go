@@ -36,7 +36,7 @@ func (c *conn) probeAfterHangUp(probe func()) (stop func()) {
 	}()
 	return func() {
 		cancel()
-		_ = c.Conn.SetReadDeadline(time.Unix(1, 0)) // it fails only on a closed connection, whose read has ended
+		_ = c.Conn.SetReadDeadline(time.Now()) // it fails only on a closed connection, whose read has ended
 		<-done
 		_ = c.Conn.SetReadDeadline(time.Time{})
 	}

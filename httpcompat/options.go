@@ -38,9 +38,9 @@ type Options struct {
 	AccessLog bool
 	// Observe shows operators single requests. Default nil: none are shown.
 	Observe *reqtrace.Requests
-	// Memo is the approximate number of subjects whose JSON is cached, with the numbers that rankings
-	// show. It helps with backends that return the same *protocol.Subject repeatedly,
-	// as a node does. A subject takes about 400 bytes. Default 0 = none.
+	// Memo is the approximate number of subjects whose JSON is cached, with the numbers that
+	// rankings show. It helps with backends that return the same *protocol.Subject repeatedly, as a
+	// node does. A subject takes about 400 bytes. Default 0 = none.
 	Memo int
 	// Sample is the data that POST /api/v1/sample loads. Default nil: the endpoint fails.
 	Sample Sample

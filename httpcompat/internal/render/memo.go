@@ -13,9 +13,9 @@ import (
 // Rankings have a cache of their own, which also has their numbers (figureMemo). It is safe for
 // concurrent use.
 //
-// The table has a fixed size and no chains: each subject has one place, and a newer subject replaces
-// an older one. A text is cached when two consecutive look-ups of its place ask for it, so that
-// subjects that never repeat take no memory. Places are atomic pointers to immutable data. A
+// The table has a fixed size and no chains: each subject has one place, and a newer subject
+// replaces an older one. A text is cached when two consecutive look-ups of its place ask for it, so
+// that subjects that never repeat take no memory. Places are atomic pointers to immutable data. A
 // published Subject is immutable, so its address identifies it. A place keeps the memory of an old
 // subject alive until another replaces it.
 type Memo struct {

@@ -14,7 +14,8 @@ import (
 
 const pacedInterval = 50 * time.Millisecond
 
-// busyNode has two processors, in simulated time. The offset of a query is its cost in microseconds.
+// busyNode has two processors, in simulated time. The offset of a query is its cost in
+// microseconds.
 type busyNode struct {
 	*testing.T
 	market

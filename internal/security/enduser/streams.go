@@ -23,8 +23,9 @@ type Stream struct {
 // OpenStream counts some watches until Close, or returns a *LimitError. It calls ended once Err is
 // no longer nil.
 //
-// A server needs a round trip to be sure that a connection is closed. So that a page that reloads is
-// not locked out until then, streams whose clients have hung up end when their user needs the room.
+// A server needs a round trip to be sure that a connection is closed. So that a page that reloads
+// is not locked out until then, streams whose clients have hung up end when their user needs the
+// room.
 func (u *User) OpenStream(watches int, hungUp func() bool, ended func()) (*Stream, error) {
 	a := u.authority.accounts
 	if watches > a.limits.Watches { // a retry cannot succeed
