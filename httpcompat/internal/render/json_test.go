@@ -38,13 +38,31 @@ func TestShortDecimalsPrintAsInEncodingJSON(t *testing.T) {
 			for _, n := range integers {
 				v := float64(n) / math.Pow10(decimals)
 				for _, f := range []float64{v, -v, math.Nextafter(v, 0), math.Nextafter(v, math.Inf(1))} {
-					want, err := json.Marshal(f)
-					if got := AppendNumber([]byte("10"), f); err != nil || string(got) != "10"+string(want) {
-						t.Fatalf("got %s after 10, encoding/json prints %s, %v", got, want, err)
-					}
+					checkNumber(t, f)
 				}
 			}
 		}
+	}
+}
+
+// The exponents reach beyond both ends of appendFixedPoint. Mantissas with few bits lie exactly
+// between two decimals.
+func TestNumbersOfEachMagnitudePrintAsInEncodingJSON(t *testing.T) {
+	rnd := rand.New(rand.NewPCG(3, 4))
+	for exponent := -12; exponent <= 56; exponent++ {
+		for i := range 1_060 {
+			fraction := float64(rnd.Uint64()>>12>>(i%53)<<(i%53)) / (1 << 52)
+			f := math.Ldexp(1+fraction, exponent)
+			checkNumber(t, f)
+			checkNumber(t, -math.Nextafter(f, 0))
+		}
+	}
+}
+
+func checkNumber(t *testing.T, f float64) {
+	want, err := json.Marshal(f)
+	if got := AppendNumber([]byte("10"), f); err != nil || string(got) != "10"+string(want) {
+		t.Fatalf("got %s after 10, encoding/json prints %s, %v", got, want, err)
 	}
 }
 

@@ -5,28 +5,18 @@ import (
 	"strconv"
 )
 
-const (
-	// decimalScale turns a number with up to four decimals, such as a price, into an integer.
-	decimalScale = 10_000
-	// maxScaled bounds that integer to 15 digits.
-	maxScaled = 1e15
-)
-
 // AppendNumber appends a finite number exactly as encoding/json prints a float64
 // (docs/reference/semantics.md, rule 16).
 func AppendNumber(dst []byte, f float64) []byte {
 	const exact = 1 << 53 // smaller whole numbers print like integers, which is faster
-	if whole := int64(f); f > -exact && f < exact && float64(whole) == f && (whole != 0 || !math.Signbit(f)) {
-		return strconv.AppendInt(dst, whole, 10)
-	}
-	// Two decimals of up to 15 digits are never the same float64. If such a decimal converts back
-	// to the number, it is therefore the shortest one, and needs no search.
 	abs := math.Abs(f)
-	if scaled := abs*decimalScale + 0.5; scaled >= 1 && scaled < maxScaled && float64(int64(scaled))/decimalScale == abs {
-		if f < 0 {
-			dst = append(dst, '-')
+	if abs >= minFixedPoint && abs < exact {
+		if whole := int64(f); float64(whole) == f {
+			return strconv.AppendInt(dst, whole, 10)
 		}
-		return appendScaled(dst, uint64(int64(scaled)))
+		if out, ok := appendFixedPoint(dst, f); ok {
+			return out
+		}
 	}
 	if abs >= 1e-6 && abs < 1e21 || abs == 0 {
 		return strconv.AppendFloat(dst, f, 'f', -1, 64)
@@ -39,17 +29,36 @@ func AppendNumber(dst []byte, f float64) []byte {
 	return dst
 }
 
-// appendScaled appends scaled / decimalScale, which must not be whole, without trailing zeros.
-func appendScaled(dst []byte, scaled uint64) []byte {
-	dst = strconv.AppendUint(dst, scaled/decimalScale, 10)
-	fraction := uint32(scaled % decimalScale)
-	high, low := byte(fraction/100), byte(fraction%100)
-	dst = append(dst, '.', '0'+high/10, '0'+high%10)
-	if low != 0 {
-		dst = append(dst, '0'+low/10, '0'+low%10)
+// minFixedPoint is the smallest number for which appendFixedPoint needs at most 60 binary places,
+// so that ten times a fraction fits into 64 bits.
+const minFixedPoint = 1.0 / (1 << 7)
+
+// appendFixedPoint appends the shortest decimal of a number that is not whole, and whose magnitude
+// is at least minFixedPoint. It generates decimals until they identify the number, as in Steele and
+// White's algorithm, which takes two steps for a price. ok is false if two decimals are equally
+// close.
+func appendFixedPoint(dst []byte, f float64) (_ []byte, ok bool) {
+	const mantissaBits, bias = 52, 1023
+	if f < 0 {
+		dst = append(dst, '-')
 	}
-	if dst[len(dst)-1] == '0' {
-		return dst[:len(dst)-1]
+	// The unit of rest and margin is half the distance to the next float64. Every decimal that is
+	// less than margin away converts back to the number.
+	bits := math.Float64bits(math.Abs(f))
+	places := (bias + mantissaBits + 1 - bits>>mantissaBits) & 63
+	one := uint64(1) << places
+	rest := (bits&(1<<mantissaBits-1) | 1<<mantissaBits) << 1
+	dst = append(strconv.AppendUint(dst, rest>>places, 10), '.')
+	rest &= one - 1
+	for margin := uint64(10); ; margin *= 10 {
+		rest *= 10
+		digit := '0' + byte(rest>>places)
+		rest &= one - 1
+		if rest < margin || one-rest < margin {
+			// The first bit of the rest rounds the digit. A 9 is never rounded up, because the
+			// previous step would then have been the last.
+			return append(dst, digit+byte(2*rest>>places)), 2*rest != one
+		}
+		dst = append(dst, digit)
 	}
-	return dst
 }
