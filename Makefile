@@ -56,7 +56,7 @@ export PATH := $(SERVERS):$(PATH):$(SEAWEED)/bin
 .DEFAULT_GOAL := help
 .PHONY: help build program man test docs-test python-test python-frames console console-test console-pictures slowest race invariants \
 	histories torture freshness replay soak upgrade torture-mutants simulation simulation-mutants fuzz lint lint-python lint-console vulncheck \
-	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-trading bench-research bench-past bench-all bench-application bench-steady bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
+	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-trading bench-research bench-past bench-all bench-application bench-day bench-steady bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
 	race-concurrent lint-workflows demo-live demo-sharded nats-server seaweedfs windows-test arm-test
 
 help: ## list the targets
@@ -244,7 +244,7 @@ COMPARE    = $(if $(AGAINST),other=$$(scripts/other-build.sh '$(AGAINST)') &&) $
 bench-peers: ## install the peers of the benchmarks, from Debian and conda-forge
 	scripts/bench-peers.sh '$(PEERS)'
 
-bench-all: program nats-server ## every benchmark and floor, within 90 minutes; rewrites docs/benchmarks.md and the READMEs' tables
+bench-all: program nats-server ## every benchmark and floor, within 100 minutes; rewrites docs/benchmarks.md and the READMEs' tables
 	$(WITH_PEERS) scripts/bench-all.sh $(ARGS)
 
 bench: program ## this build against its peers, in about 12 minutes (AGAINST=42ef8975 judges the floors)
@@ -263,8 +263,9 @@ bench-trading: ONLY ?= trading
 bench-trading: program ## the trading day against release 0.2.0 and the peers (ONLY=trading-sse tries one)
 	$(COMPARE)
 
+bench-research: AGAINST ?= cca70887
 bench-research: ONLY ?= research
-bench-research: program ## panels, joins and backtests against polars, and a panel at scale (ONLY=research-join tries one)
+bench-research: program ## panels, joins and backtests against polars and release 0.5.0, and a panel at scale (ONLY=research-join tries one)
 	$(COMPARE)
 
 bench-past: AGAINST ?= e88370de
@@ -275,6 +276,11 @@ bench-past: program ## past dates, panels, push, start and disk against polars a
 bench-application: AGAINST ?= 28e4e196
 bench-application: ONLY ?= application
 bench-application: program ## an application's requests against release 0.4.0 and the peers (ONLY=app-screener tries one)
+	$(COMPARE)
+
+bench-day: AGAINST ?= cca70887
+bench-day: ONLY ?= day
+bench-day: program ## the example's trading day against release 0.5.0 and the peers, in about 8 minutes (ONLY=day-screener tries one)
 	$(COMPARE)
 
 bench-scenarios: ONLY ?= period,recent,ranking,as-of,period-http,recent-http,ranking-http,as-of-http

@@ -10,6 +10,7 @@ git diff --quiet HEAD || { echo "$0: commit your changes first; the page names t
 v2=$(scripts/other-build.sh 42ef8975)
 v3=$(scripts/other-build.sh e88370de)
 v4=$(scripts/other-build.sh 28e4e196)
+v5=$(scripts/other-build.sh cca70887)
 
 readonly flags=("$@")
 guard() { step "$1" bin/kamaitachi bench compare "${@:2}" ${flags[@]+"${flags[@]}"}; }
@@ -23,8 +24,10 @@ publish past -only screen-past-periods,screen-past-sample,screen-past-corrected,
 publish trading -only trading -time 2s # eight ticks in a round
 publish research -only research,panel-wide
 publish large -large-rows
+publish day -only day -against "$v5"
 guard floors-0.2.0 -only trading-tick,trading-sse,trading-native -against "$v2"
 guard floors-0.3.0 -floors -time 1s -only screen-newest,screen-past,trading-latency,feed-idle-poll -against "$v3"
+guard floors-0.5.0 -floors -time 1s -only windows-past,research-panel,research-ranks -against "$v5"
 guard steady -only trading-steady
 step pictures go run ./docs/pictures
 finish_steps

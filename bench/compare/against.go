@@ -19,6 +19,7 @@ const (
 	baseRelease = "0.2.0"
 	release030  = "0.3.0"
 	release040  = "0.4.0"
+	release050  = "0.5.0"
 )
 
 // openOther opens the lab of Options.Against, which closes with l, and returns that build's
@@ -38,28 +39,43 @@ func (l *lab) openOther(ctx context.Context) (version string, err error) {
 }
 
 // planned returns the benchmark as a run measures it: the subject is followed by its twin of the
-// other build, and the ratio of the two is added. With Options.Floors, nothing else remains.
+// other build, and the ratio of the two is added. With Options.Floors, only the ratios
+// of the two remain.
 func (b *benchmark) planned(l *lab) *benchmark {
 	p := *b
 	p.ratios = slices.Clone(b.ratios)
-	if !b.alone && (l.other != nil || b.hasFloor()) {
+	if b.hasTwin(l.other) {
 		twin := otherBuild{b.sides[0]}
 		builds := b.ratioTo(l.other)
 		builds.key, builds.peers = againstKey, []string{twin.label()}
-		p.sides, p.ratios = []side{b.sides[0], twin}, []ratio{builds}
-		if !l.o.Floors {
-			p.sides, p.ratios = append(p.sides, b.sides[1:]...), slices.Concat(b.ratios, p.ratios)
+		p.sides = []side{b.sides[0], twin}
+		if l.o.Floors {
+			p.ratios = slices.DeleteFunc(p.ratios, func(r ratio) bool { return !r.comparesBuilds() })
+		} else {
+			p.sides = append(p.sides, b.sides[1:]...)
 		}
+		p.ratios = append(p.ratios, builds)
 	}
 	for i := range p.ratios {
 		r := &p.ratios[i]
-		if release := cmp.Or(r.release, baseRelease); r.key == againstKey && r.floor != 0 && l.other != nil && l.other.release != release {
+		if release := cmp.Or(r.release, baseRelease); r.comparesBuilds() && r.floor != 0 && l.other != nil && l.other.release != release {
 			r.floor, r.aim = 0, 0
 			r.unjudged = "not judged: the floor is against release " + release + ", and the other build is " + l.other.release
 		}
 	}
 	return &p
 }
+
+// hasTwin reports whether the benchmark has a side for another build, which may be nil. Without a
+// build, that side shows that a floor was not judged.
+func (b *benchmark) hasTwin(other *lab) bool {
+	if b.alone {
+		return b.builds.release != "" && (other == nil || other.release == b.builds.release)
+	}
+	return other != nil || b.hasFloor() || len(b.ratios) == 0
+}
+
+func (r *ratio) comparesBuilds() bool { return strings.HasSuffix(r.peers[0], otherSuffix) }
 
 // ratioTo selects the metric and the targets of the ratio to another build, which may be nil.
 func (b *benchmark) ratioTo(other *lab) ratio {

@@ -77,8 +77,8 @@ var applicationSuite = []*benchmark{
 		sides:  []side{growthScreen.onStatements(subject, 10), growthScreen.onStatements(smallMarketLabel, 1)},
 		ratios: []ratio{{key: "small", of: serverCPU, peers: []string{smallMarketLabel}, floor: 1.5, aim: 1}},
 	},
-	proxiedBenchmark("watchlist", "a saved watchlist of 30", screenRoute, (*appMarket).watchlist),
-	proxiedBenchmark("chart", "a chart of 250 closes", periodRoute, func(a *appMarket, rnd *rand.Rand) string { return a.chart(rnd, "close") }),
+	proxiedRequest{(*lab).sharedApp, screenRoute, (*appMarket).watchlist}.benchmark("app-gateway-watchlist", "a saved watchlist of 30", 0, 1.2),
+	proxiedRequest{(*lab).sharedApp, periodRoute, closesChart}.benchmark("app-gateway-chart", "a chart of 250 closes", 0, 1.2),
 	{
 		name: "app-filters", what: "5 filters and 8 columns of a saved screen that has 60", alone: true,
 		cached: "columns",

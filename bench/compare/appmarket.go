@@ -30,23 +30,27 @@ const (
 type appSpec struct {
 	subjects       int
 	statementsOnly bool // with six indicators, and without prices
+	day            bool // that of the example's trading day
 }
 
 // appData is what a lab keeps for the application's benchmarks.
 type appData struct {
-	markets  map[appSpec]*appMarket // shared by both builds
-	imported map[appSpec]string     // data directories, of which each node gets a copy
-	shared   *appNode
-	guarded  *appNode // of the running benchmark
-	peers    map[*database]*shell
+	markets   map[appSpec]*appMarket // shared by both builds
+	imported  map[appSpec]string     // data directories, of which each node gets a copy
+	shared    *appNode
+	guarded   *appNode // of the running benchmark
+	day       *dayNode
+	publicDay *appNode
+	peers     map[*database]*shell
 }
 
 // appMarket is a realistic market whose files have been written.
 type appMarket struct {
 	*generator.Realistic
-	dir    string
-	tables []string
-	live   []liveStock
+	dir          string
+	subjectFiles []string
+	tables       []string
+	live         []liveStock
 }
 
 // liveStock is a stock that is neither delisted nor halted, with its last bar.
@@ -57,28 +61,39 @@ type liveStock struct {
 
 // appMarket returns the market of a spec, which is written on first use. It ends yesterday, because
 // fresh and notices count from a node's clock.
-func (l *lab) appMarket(spec appSpec) (*appMarket, error) {
+func (l *lab) appMarket(spec appSpec) (a *appMarket, err error) {
 	if a := l.app.markets[spec]; a != nil {
 		return a, nil
 	}
-	a := &appMarket{dir: l.newDir("realistic"), tables: []string{"finance"}}
-	o := generator.RealisticOptions{Subjects: spec.subjects, Days: appDays, Quarters: appQuarters, Seed: 1,
-		To: protocol.At(time.Now().Unix() - protocol.SecondsPerDay)}
+	o := generator.RealisticOptions{Subjects: spec.subjects, Days: appDays, Seed: 1, To: protocol.At(time.Now().Unix() - protocol.SecondsPerDay)}
+	if spec.day {
+		a, err = writeDayMarket(l.newDir("realistic"), o)
+	} else {
+		a, err = writeAppMarket(l.newDir("realistic"), o, spec.statementsOnly)
+	}
+	if err != nil {
+		return nil, err
+	}
+	l.app.markets[spec] = a
+	return a, nil
+}
+
+func writeAppMarket(dir string, o generator.RealisticOptions, statementsOnly bool) (_ *appMarket, err error) {
+	a := &appMarket{dir: dir, subjectFiles: []string{"companies.csv"}, tables: []string{"finance"}}
+	o.Quarters = appQuarters
 	files := []string{"catalog.yaml", "companies.csv", "finance.csv"}
-	if !spec.statementsOnly {
+	if !statementsOnly {
 		o.Indicators, a.tables, files = appIndicators, append(a.tables, "fx", "px"), append(files, "fx.csv", "px.csv")
 	}
-	var err error
 	if a.Realistic, err = generator.NewRealistic(o); err != nil {
 		return nil, err
 	}
 	if err := errors.Join(a.WriteFiles(a.dir, files...), os.WriteFile(a.file("application.yaml"), applicationCatalog, 0o600)); err != nil {
 		return nil, err
 	}
-	if !spec.statementsOnly {
+	if !statementsOnly {
 		a.findLive()
 	}
-	l.app.markets[spec] = a
 	return a, nil
 }
 
@@ -123,8 +138,10 @@ func (l *lab) importApp(ctx context.Context, spec appSpec, a *appMarket) (string
 	if err := l.applyCatalogs(ctx, dir, a.file("catalog.yaml"), a.file("application.yaml")); err != nil {
 		return "", err
 	}
-	if _, err := l.command(ctx, nil, "import", "-db", dir, a.file("companies.csv")); err != nil {
-		return "", err
+	for _, file := range a.subjectFiles {
+		if _, err := l.command(ctx, nil, "import", "-db", dir, a.file(file)); err != nil {
+			return "", err
+		}
 	}
 	for _, table := range a.tables {
 		if _, err := l.command(ctx, nil, "import", "-db", dir, "-create", "-table", table, a.file(table+".csv")); err != nil {
@@ -185,11 +202,19 @@ func (l *lab) startApp(ctx context.Context, ends *[]func() error, spec appSpec, 
 	return &appNode{node: n, data: a, web: web}, n.awaitIdle(ctx)
 }
 
+// renewClient gives a node that outlives a benchmark a client whose connections close with the
+// current benchmark.
+func (l *lab) renewClient(n *appNode) {
+	token := n.web.token
+	n.web = l.web(n.Addrs["http"])
+	n.web.token = token
+}
+
 // sharedApp returns the node of the requests at the newest date, which is started on first use.
 // The benchmarks that compare it with the market's true figures come before those that write.
 func (l *lab) sharedApp(ctx context.Context) (_ *appNode, err error) {
 	if n := l.app.shared; n != nil {
-		n.web = l.web(n.Addrs["http"])
+		l.renewClient(n)
 		return n, nil
 	}
 	l.app.shared, err = l.startApp(ctx, &l.closers, appSpec{subjects: l.o.Subjects}, "")

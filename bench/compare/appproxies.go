@@ -19,38 +19,46 @@ import (
 // proxyStarter starts an HTTP proxy in front of a node, which ends with the benchmark.
 type proxyStarter func(l *lab, ctx context.Context, n *node) (addr string, pid int, err error)
 
-// proxiedBenchmark counts the CPU time of the proxy and the node together, because a gateway
-// encodes some JSON in place of the node.
-func proxiedBenchmark(name, what, route string, request func(*appMarket, *rand.Rand) string) *benchmark {
-	through := func(label string, start proxyStarter) side {
-		return sideFunc{label, func(ctx context.Context, t *trial) (meter, error) {
-			n, err := t.sharedApp(ctx)
-			if err != nil {
-				return nil, err
-			}
-			addr, pid, err := start(t.lab, ctx, n.node)
-			if err != nil {
-				return nil, err
-			}
-			proxy := t.web(addr)
-			for _, web := range []webClient{n.web, proxy} {
-				rows, err := web.rows(ctx, route, request(n.data, seededRand(1)))
-				if err != nil {
-					return nil, err
-				}
-				if err := t.agree(0, rows); err != nil {
-					return nil, err
-				}
-			}
-			return t.webMeter(ctx, proxy, route, func(rnd *rand.Rand) string { return request(n.data, rnd) }, pid, n.PID())
-		}}
-	}
+// proxiedRequest is a random request that reaches a node through a proxy.
+type proxiedRequest struct {
+	node  func(*lab, context.Context) (*appNode, error)
+	route string
+	body  func(*appMarket, *rand.Rand) string
+}
+
+// benchmark counts the CPU time of the proxy and the node together, because a gateway encodes some
+// JSON in place of the node.
+func (p proxiedRequest) benchmark(name, what string, floor, aim float64) *benchmark {
 	return &benchmark{
-		name: "app-gateway-" + name, what: what + " through a proxy, with the node's CPU", alone: true,
+		name: name, what: what + " through a proxy, with the node's CPU", alone: true,
 		cached: "nothing in either proxy",
-		sides:  []side{through(subject, (*lab).startHTTPGateway), through(nginxLabel, (*lab).startNginx)},
-		ratios: []ratio{{key: "nginx", of: serverCPU, peers: []string{nginxLabel}, aim: 1.2}},
+		sides:  []side{p.through(subject, (*lab).startHTTPGateway), p.through(nginxLabel, (*lab).startNginx)},
+		ratios: []ratio{{key: "nginx", of: serverCPU, peers: []string{nginxLabel}, floor: floor, aim: aim}},
 	}
+}
+
+func (p proxiedRequest) through(label string, start proxyStarter) side {
+	return sideFunc{label, func(ctx context.Context, t *trial) (meter, error) {
+		n, err := p.node(t.lab, ctx)
+		if err != nil {
+			return nil, err
+		}
+		addr, pid, err := start(t.lab, ctx, n.node)
+		if err != nil {
+			return nil, err
+		}
+		proxy := t.web(addr)
+		for _, web := range []webClient{n.web, proxy} {
+			rows, err := web.rows(ctx, p.route, p.body(n.data, seededRand(1)))
+			if err != nil {
+				return nil, err
+			}
+			if err := t.agree(0, rows); err != nil {
+				return nil, err
+			}
+		}
+		return t.webMeter(ctx, proxy, p.route, func(rnd *rand.Rand) string { return p.body(n.data, rnd) }, pid, n.PID())
+	}}
 }
 
 // webMeter measures the CPU time of some processes for random requests to a route.

@@ -27,7 +27,8 @@ type benchmark struct {
 	once time.Duration
 	// pinned gives the load generator one core and the servers another.
 	pinned bool
-	// alone leaves out Options.Against: release 0.1.0 cannot run the benchmark, or not in time.
+	// alone leaves out Options.Against, unless that is the release of builds: release 0.1.0 cannot
+	// run the benchmark, or not in time.
 	alone bool
 	quick bool // part of a run with Options.Quick
 }

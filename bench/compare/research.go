@@ -19,8 +19,8 @@ const researchGroup = "research"
 
 // researchSuite is what `make bench-research` runs.
 var researchSuite = []*benchmark{
-	researchTask{"panel", windowFactors}.benchmark("all subjects and days, 20 window factors", 1, 0.6),
-	researchTask{"ranks", rankFactors}.benchmark("10 factors with ranks inside windows", 1.3, 0.6),
+	researchTask{"panel", windowFactors}.guardedBenchmark("all subjects and days, 20 window factors", 1),
+	researchTask{"ranks", rankFactors}.guardedBenchmark("10 factors with ranks inside windows", 1.3),
 	researchTask{"join", []string{"price = close", quarterFactor, stretchFactor, riskFactor}}.benchmark("an as-of join of 20,000 rows", 8, 1),
 	researchTask{"backtest", []string{volatility}}.benchmark("a daily backtest of a 250-day volatility", 1, 0.5),
 	panelTimeBenchmark, panelMemoryBenchmark, putBenchmark,
@@ -79,6 +79,14 @@ func (r researchTask) benchmark(what string, floor, aim float64) *benchmark {
 	return &benchmark{name: researchGroup + "-" + r.name, what: what, cached: nothingCached, alone: true,
 		sides:  []side{sideFunc{subject, r.openOurs}, sideFunc{"polars", r.openPolars}},
 		ratios: []ratio{{key: "polars", of: totalCPU, peers: []string{"polars"}, floor: floor, aim: aim}}}
+}
+
+// guardedBenchmark is for a task whose ratio to polars depends on the processor. Its floor is
+// against release 0.5.0.
+func (r researchTask) guardedBenchmark(what string, aim float64) *benchmark {
+	b := r.benchmark(what, 0, aim)
+	b.builds = ratio{release: release050, of: totalCPU, floor: 1.1}
+	return b
 }
 
 // startResearch starts a Python with the tasks and the prices. It stops with the benchmark.

@@ -35,7 +35,7 @@ var largeSuite = slices.Concat(
 )
 
 // namedOnly are the benchmarks that only Options.Only selects.
-var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite, pastSuite, applicationSuite)
+var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite, pastSuite, applicationSuite, daySuite)
 
 // IDs returns the names of all benchmarks.
 func IDs() []string { return names(slices.Concat(standardSuite, largeSuite, namedOnly)) }
@@ -102,6 +102,8 @@ func resolve(only, known []string) (wanted, notes []string, err error) {
 			wanted = append(wanted, names(researchSuite)...)
 		case name == applicationGroup:
 			wanted = append(wanted, names(applicationSuite)...)
+		case name == dayGroup:
+			wanted = append(wanted, names(daySuite)...)
 		case name == pastGroup:
 			wanted = append(wanted, pastNames...)
 		case successors[name] != nil:

@@ -83,6 +83,36 @@ func TestFloorsAreJudgedOnlyAgainstTheirRelease(t *testing.T) {
 	}
 }
 
+func TestFloorsAgainstRelease050(t *testing.T) {
+	o := Options{Only: []string{dayGroup, "windows-past", "research-panel", "research-ranks"}}
+	run, _, err := o.selected(standardSuite, largeSuite)
+	if err != nil {
+		t.Fatal(err)
+	}
+	floors := func(release string) map[string]float64 {
+		got := map[string]float64{}
+		for _, b := range run {
+			for _, r := range b.planned(&lab{o: &o, other: &lab{release: release}}).ratios {
+				if r.floor != 0 {
+					got[b.name+"/"+r.key] = r.floor
+				}
+			}
+		}
+		return got
+	}
+	want := map[string]float64{"day-latency/p99": 5, "day-gateway/nginx": 1.2}
+	if got := floors(release040); !maps.Equal(got, want) {
+		t.Errorf("against another release: got %v, want %v", got, want)
+	}
+	maps.Copy(want, map[string]float64{"day-screener/against": 0.4, "day-mix/against": 0.55, "day-live/against": 0.4, "day-live/events": 1,
+		"day-live-busy/against": 0.8, "day-period/against": 0.6, "day-period-http/against": 0.6, "day-ranking/against": 1.1,
+		"day-ranking-http/against": 1.1, "day-memory/against": 1.25, "windows-past/against": 1.1, "research-panel/against": 1.1,
+		"research-ranks/against": 1.1})
+	if got := floors(release050); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
 func TestPastGroupNamesExistingBenchmarks(t *testing.T) {
 	o := Options{Only: []string{pastGroup}}
 	if run, _, err := o.selected(standardSuite, largeSuite); err != nil || len(run) != len(pastNames) {

@@ -34,7 +34,7 @@ const (
 )
 
 var printedFigures = []string{deliveredFigure, bareFigure, perCoreFigure, heapFigure, rssFigure, heapFigure + perWatch, rssFigure + perWatch,
-	writeFigure, replicaFigure}
+	writeFigure, replicaFigure, writeRateFigure, writesShareFigure, pagesShareFigure, pageEventsFigure, pagesPerCoreFigure}
 
 var (
 	otherLabels   = []string{subject + otherSuffix}

@@ -157,6 +157,7 @@ type webClient struct {
 	host      string
 	transport *http.Transport
 	token     string // "" = none
+	gzip      bool   // responses may be compressed, and are not decompressed
 }
 
 // web returns a client whose connections close at the end of the benchmark.
@@ -178,6 +179,9 @@ func (w webClient) open(ctx context.Context, path, body string) (io.ReadCloser, 
 	}
 	if w.token != "" {
 		request.Header.Set("Authorization", "Bearer "+w.token)
+	}
+	if w.gzip {
+		request.Header.Set("Accept-Encoding", "gzip")
 	}
 	response, err := w.transport.RoundTrip(request)
 	if err != nil {

@@ -62,7 +62,8 @@ func (l *lab) guardedNode(ctx context.Context) (*guardedNode, error) {
 // and the settings with which a node accepts both.
 func (l *lab) newCredentials() (token string, secret []byte, settings []string, err error) {
 	users, secrets := l.newDir("users"), l.newDir("secret")
-	if token, err = auth.Add(users, auth.NewUser{Name: "service", Roles: protocol.RoleRead | protocol.RoleWrite | protocol.RoleAdmin}); err != nil {
+	roles := protocol.RoleRead | protocol.RoleWrite | protocol.RoleAdmin | protocol.RoleMonitor
+	if token, err = auth.Add(users, auth.NewUser{Name: "service", Roles: roles}); err != nil {
 		return "", nil, nil, err
 	}
 	secret = []byte(rand.Text() + rand.Text())

@@ -126,8 +126,8 @@ func (w watchLoad) meter(t *trial, server *child.Process, measure func(context.C
 	}, func(ctx context.Context) error { return n.awaitUnwatched(ctx, n.tick) })
 }
 
-// awaitUnwatched waits until the node has no watches. It ticks meanwhile, because a node may notice
-// a closed SSE connection only when it writes to it.
+// awaitUnwatched waits until the node has no watches. It ticks meanwhile, because a node up to
+// release 0.5.0 notices a closed SSE connection only when it writes to it.
 func (n *node) awaitUnwatched(ctx context.Context, tick caller) error {
 	ticked := time.Now()
 	return awaitState(ctx, "the node has no watches", func() (bool, error) {

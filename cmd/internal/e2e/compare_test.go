@@ -74,7 +74,7 @@ func TestBenchComparePeersAgreeWithTheNode(t *testing.T) {
 	t.Parallel()
 	requireAllSides(t, []string{"ranking-computed", "ranking-connections", "gateway-native", "gateway-http", "import-offline",
 		"screen-newest", "screen-past", "screen-periods", "screen-groups", "screen-past-new", "screen-past-periods",
-		"app-screener", "app-past", "app-gateway-chart"})
+		"app-screener", "app-past", "app-gateway-chart", "day-screener"})
 }
 
 func TestBenchCompareChecksTheListsOfTheTradingDay(t *testing.T) {
@@ -85,6 +85,11 @@ func TestBenchCompareChecksTheListsOfTheTradingDay(t *testing.T) {
 func TestBenchCompareChecksTheScreensOfTheApplication(t *testing.T) {
 	t.Parallel()
 	requireAllSides(t, []string{"app-sectors", "app-watch", "app-repeated", "app-chart", "app-tick-beta"})
+}
+
+func TestBenchCompareChecksThePagesOfTheExample(t *testing.T) {
+	t.Parallel()
+	requireAllSides(t, []string{"day-mix", "day-live-busy", "day-latency"})
 }
 
 func TestBenchCompareRunsEveryBenchmark(t *testing.T) {
