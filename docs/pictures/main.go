@@ -1,6 +1,6 @@
 // Pictures generates the cluster diagram, and everything in the documents that comes from
 // the reports in docs/benchmarks: the chart and tables of docs/benchmarks.md,
-// and the headlines of the READMEs.
+// the headlines of the READMEs, and the figures of docs/operate/sizing.md.
 //
 //	go run ./docs/pictures	(or make pictures; make bench-all does it too)
 package main
@@ -36,6 +36,11 @@ func generate(repository fs.FS) (files map[string]string, err error) {
 	if err != nil {
 		return nil, err
 	}
+	day, err := loadDay(repository)
+	if err != nil {
+		return nil, err
+	}
+	run.Contests = append(run.Contests, day.Contests...)
 	all := results(run.Contests)
 	files = map[string]string{}
 	for suffix, words := range languages {
@@ -44,8 +49,11 @@ func generate(repository fs.FS) (files map[string]string, err error) {
 	if files["docs/pictures/speed.svg"], err = speed(all); err != nil {
 		return nil, err
 	}
-	pages := map[string]sections{}
+	pages := map[string]sections{sizingPage: {}}
 	if pages[benchmarksPage], err = benchmarkSections(run); err != nil {
+		return nil, err
+	}
+	if pages[benchmarksPage]["day"], pages[sizingPage]["screeners"], err = daySections(day); err != nil {
 		return nil, err
 	}
 	for path, lang := range map[string]language{"README.md": english, "README.zh.md": chinese} {
@@ -55,7 +63,7 @@ func generate(repository fs.FS) (files map[string]string, err error) {
 		if err := errors.Join(tableErr, ratesErr, listErr); err != nil {
 			return nil, err
 		}
-		pages[path] = sections{"headlines": table + list, "scenarios": rates}
+		pages[path] = sections{"headlines": table + dayMachineNote(run, day, lang) + list, "scenarios": rates}
 	}
 	for path, generated := range pages {
 		page, err := fs.ReadFile(repository, path)

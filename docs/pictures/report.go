@@ -20,9 +20,11 @@ func valid(l *compare.LineResult) bool {
 // results are benchmarks of one or more reports.
 type results []*compare.ContestResult
 
-// find returns the ratio with an ID, and its benchmark. The ratio must be valid, and so must the
-// ratios against each of its peers, because the documents claim to show the best peer.
+// find returns the ratio with an ID or its successor, and its benchmark. The ratio must be valid,
+// and so must the ratios against each of its peers, because the documents claim to show the best
+// peer.
 func (r results) find(id string) (*compare.ContestResult, *compare.LineResult, error) {
+	id = r.current(id)
 	for _, b := range r {
 		i := slices.IndexFunc(b.Lines, func(l *compare.LineResult) bool { return l.ID == id })
 		if i < 0 {

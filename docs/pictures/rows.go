@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -55,7 +56,7 @@ var pageTables = map[string][]rows{
 // checkPeersAreShown keeps a loss from leaving the page.
 func checkPeersAreShown(r *compare.Report) error {
 	var shown []string
-	for _, table := range pageTables {
+	for _, table := range append(slices.Collect(maps.Values(pageTables)), dayTable) {
 		for _, some := range table {
 			shown = append(shown, strings.Fields(some.names)...)
 		}

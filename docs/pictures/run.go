@@ -17,10 +17,11 @@ const (
 	maxRun = 90 * time.Minute
 )
 
-// loadRun joins the reports of `make bench-all`. They must be one run of one clean commit.
+// loadRun joins the reports of `make bench-all`, except dayReport. They must be one run of one
+// clean commit.
 func loadRun(repository fs.FS) (run *compare.Report, _ error) {
 	paths, _ := fs.Glob(repository, reportPattern) // the pattern is valid
-	for _, path := range paths {
+	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return path == dayReport }) {
 		r, err := loadReport(repository, path)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
@@ -28,8 +29,7 @@ func loadRun(repository fs.FS) (run *compare.Report, _ error) {
 		if run == nil {
 			run = &compare.Report{When: r.When, Version: r.Version, Machine: r.Machine, Subjects: r.Subjects}
 		}
-		merged := slices.ContainsFunc(r.Contests, func(b *compare.ContestResult) bool { return b.Remeasured != "" })
-		if merged || r.Version != run.Version || describeMachine(&r.Machine) != describeMachine(&run.Machine) || r.When.Sub(run.When).Abs() > maxRun {
+		if isMerged(r) || r.Version != run.Version || describeMachine(&r.Machine) != describeMachine(&run.Machine) || r.When.Sub(run.When).Abs() > maxRun {
 			return nil, fmt.Errorf("%s has results of another run; make bench-all replaces all reports", path)
 		}
 		run.Contests, run.Programs = append(run.Contests, r.Contests...), append(run.Programs, r.Programs...)
@@ -38,6 +38,10 @@ func loadRun(repository fs.FS) (run *compare.Report, _ error) {
 		return nil, fmt.Errorf("no file matches %s; make bench-all writes the reports", reportPattern)
 	}
 	return run, nil
+}
+
+func isMerged(r *compare.Report) bool {
+	return slices.ContainsFunc(r.Contests, func(b *compare.ContestResult) bool { return b.Remeasured != "" })
 }
 
 // loadReport reads the output of `kamaitachi bench compare -json`.

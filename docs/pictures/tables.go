@@ -30,11 +30,14 @@ func resultTable(all results, table []rows) (string, error) {
 		benchfmt.Left("Against"), benchfmt.Right("Ratio"), benchfmt.Left("Range"))
 	for _, some := range table {
 		for name := range strings.FieldsSeq(some.names) {
-			i := slices.IndexFunc(all, func(b *compare.ContestResult) bool { return b.ID == name })
-			if i < 0 {
+			if all.current(name) != name {
+				continue
+			}
+			b := all.benchmark(name)
+			if b == nil {
 				return "", fmt.Errorf("the reports have no measurement of %s", name)
 			}
-			if err := addResults(t, all[i], some.protocol); err != nil {
+			if err := addResults(t, b, some.protocol); err != nil {
 				return "", err
 			}
 		}
@@ -70,14 +73,14 @@ func addResults(t *benchfmt.Table, b *compare.ContestResult, protocol string) er
 }
 
 // shownRatios returns the ratios against the best peers. A benchmark that is compared only with an
-// older build keeps its first ratio, which names the metric of our value.
+// older build keeps its last ratio, which names the metric of our value.
 func shownRatios(b *compare.ContestResult) []*compare.LineResult {
 	shown := slices.DeleteFunc(slices.Clone(b.Lines), func(l *compare.LineResult) bool {
 		oneOfSeveralPeers := strings.Count(l.ID, "/") > 1
 		return oneOfSeveralPeers || isOtherBuild(l.Peer)
 	})
 	if len(shown) == 0 && len(b.Lines) > 0 {
-		return b.Lines[:1]
+		return b.Lines[len(b.Lines)-1:]
 	}
 	return slices.CompactFunc(shown, func(a, b *compare.LineResult) bool { return a.Metric == b.Metric && a.Peer == b.Peer })
 }
