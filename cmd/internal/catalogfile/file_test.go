@@ -67,7 +67,7 @@ func TestTheSampleSetsEveryStoredField(t *testing.T) {
 	}
 	visit(reflect.ValueOf(must(applied(nil, full()))))
 	exempt := strings.Fields("Indicator.Retired Indicator.NotPerShare Indicator.NotShares Indicator.Set Formula.Delete SavedScreen.Delete " +
-		"Screen.Table Screen.Saved Screen.Notices Screen.Permitted Screen.Only Screen.EndUserRows Screen.Filters Screen.Select")
+		"Table.NoLocalMidnights Screen.Table Screen.Saved Screen.Notices Screen.Permitted Screen.Only Screen.EndUserRows Screen.Filters Screen.Select")
 	for name, ok := range set {
 		if !ok && !slices.Contains(exempt, name) {
 			t.Errorf("testdata/full.yaml does not set %s", name)

@@ -79,6 +79,7 @@ var addressed = []struct {
 	{"export", "", 0, "a:1"},
 	{"check", "-table finance", 0, ""},
 	{"import", "DIR/rows.csv -dry-run", 0, "rows.csv"},
+	{"repair-dates", "-market-zone Asia/Shanghai -dry-run", 0, "would move 0 reports"},
 	{"delete", "-table finance -all -dry-run", 0, "1 report"},
 	{"subject rename", "a:1 a:2 -dry-run", 0, "1 report"},
 	{"catalog set", "-table finance profit=flow", 0, ""},

@@ -16,9 +16,10 @@ import (
 
 var repairDatesText = command.Text{
 	Name: "repair-dates", Args: "-market-zone ZONE [flags]", Short: "move the report dates of a migrated table from instants to days",
-	Long: "Moves each report date with a time of day to its calendar day in the zone, and gives the table that zone and local midnights.\n" +
-		"Reports that meet on one day are merged by column. If their values differ, it lists them and changes nothing. It cannot be\n" +
-		"undone, so take a backup and stop the table's writers first. See docs/legacy/migration.md#repairing-an-earlier-migration.",
+	Long: "Moves each report date that is a midnight in the zone to its calendar day, and gives the table that zone and local midnights.\n" +
+		"Reports that meet on one day are merged by column. If their values differ, or a date has another time of day, it lists them and\n" +
+		"changes nothing. It cannot be undone, so take a backup and stop the table's writers first.\n" +
+		"See docs/legacy/migration.md#repairing-an-earlier-migration.",
 	Examples: `
   kamaitachi repair-dates -table finance -market-zone Asia/Shanghai -dry-run
   # This needs a table that was migrated with instants:

@@ -22,25 +22,25 @@ type httpFront struct {
 	addr string
 }
 
-func (f httpFront) want(method, path, body, want string) {
-	f.t.Helper()
-	if _, response := clustertest.Ask(f.addr, method, path, body); !strings.Contains(response, want) {
-		f.t.Errorf("%s %s: want %s in:\n%.2000s", path, body, want, response)
+func (h httpFront) want(method, path, body, want string) {
+	h.t.Helper()
+	if _, response := clustertest.Ask(h.addr, method, path, body); !strings.Contains(response, want) {
+		h.t.Errorf("%s %s: want %s in:\n%.2000s", path, body, want, response)
 	}
 }
 
 var dayOrIncome = regexp.MustCompile(`"(?:end_date|operating_income)":"?([0-9.-]+)`)
 
 // wantReports checks the days and the incomes that a query of the first subject returns.
-func (f httpFront) wantReports(path, fields, want string) {
-	f.t.Helper()
-	_, response := clustertest.Ask(f.addr, http.MethodPost, path, `{"ids":"operating_income","subjects":"33:000001",`+fields+`}`)
+func (h httpFront) wantReports(path, fields, want string) {
+	h.t.Helper()
+	_, response := clustertest.Ask(h.addr, http.MethodPost, path, `{"ids":"operating_income","subjects":"33:000001",`+fields+`}`)
 	var got []string
 	for _, match := range dayOrIncome.FindAllStringSubmatch(response, -1) {
 		got = append(got, match[1])
 	}
 	if strings.Join(got, " ") != want || !strings.Contains(response, `"data":[`) {
-		f.t.Errorf("%s %s: want %q:\n%s", path, fields, want, response)
+		h.t.Errorf("%s %s: want %q:\n%s", path, fields, want, response)
 	}
 }
 
@@ -80,6 +80,7 @@ func checkSeparateRows(t *testing.T, f httpFront) {
 	f.want(http.MethodPost, "/data/v1/save?id=1", `{"id":"33:000001",`+row+`}`, `"code":200`)
 	f.want(http.MethodGet, "/data/v1/get/33:000001?tableId=1", "", row)
 	f.want(http.MethodPost, "/data/v1/search", `{}`, row)
+	f.want(http.MethodPost, "/data/v1/search", `{"tableId":0}`, row)
 	f.want(http.MethodPost, "/data/v1/search", `{"tableId":1,"unknown":1}`, `"count":1`)
 	f.want(http.MethodDelete, "/data/v1/delete/33:000001?tableId=1", "", `"code":200`)
 	f.want(http.MethodGet, "/data/v1/get/33:000001", "", `"code":404`)

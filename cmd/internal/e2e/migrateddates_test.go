@@ -41,6 +41,7 @@ func TestALegacyImportDecidesByBothDates(t *testing.T) {
 		{shift + "-3600", "", "disagree in 8 rows", ""},
 		{shift + "-3600", "-market-zone Asia/Tokyo", "a midnight in Asia/Tokyo", "Asia/Tokyo"},
 		{shift + "8 * 3600 where id > 3", "", "disagree in 3 rows", ""},
+		{shift + "3 * 86400 where id = 5", "", "in all but 1 rows; row 5 has", ""},
 		{"alter table finance_data drop column end_date", "", "", ""},
 		{"alter table finance_data drop column end_date", "-market-zone Asia/Shanghai", "a midnight in Asia/Shanghai", "Asia/Shanghai"},
 	} {
@@ -56,6 +57,20 @@ func TestALegacyImportDecidesByBothDates(t *testing.T) {
 			t.Errorf("%s: want the zone %q in %.300s", c.statement, c.zone, text)
 		}
 	}
+}
+
+func TestTheRemediesOfUndecidedDatesWork(t *testing.T) {
+	t.Parallel()
+	node := start(t, t.TempDir())
+	addr, good := node.addrs["native"], shanghaiDatabase(t)
+	wantOutput(t, 1, "omit -market-zone", "import", "-addr", addr, "-market-zone", "America/New_York", good)
+	out := wantOutput(t, 0, "undo it first", "import", "-addr", addr, changedDatabase(t, "update finance_data set report_date = 1700000000 where id = 5"))
+	_, id, _ := strings.Cut(out, "import -undo ")
+	must(t, "import", "-addr", addr, "-yes", "-undo", strings.Fields(id)[0])
+	if out := wantOutput(t, 0, "8 new", "import", "-addr", addr, "-rows-table", "stock_data", good); strings.Contains(out, "warning") {
+		t.Errorf("a correct import warns:\n%s", out)
+	}
+	checkMigratedReports(t, httpFront{t, node.addrs["http"]})
 }
 
 // printedRepair returns the two commands of the repair in the output of an import. The backup goes
@@ -103,14 +118,17 @@ func checkRepair(t *testing.T, node *clustertest.Node) {
 	load("subject,report_date,operating_income,assets\n33:000001,2023-12-31,1400,55\n33:000002,2023-09-30,1,66\n")
 	must(t, backup...)
 	before := must(t, "export", "-addr", addr)
+	for _, zone := range []string{"UTC", "Asia/Tokyo", "America/New_York"} {
+		wantOutput(t, 1, "8 report dates are not midnights", "repair-dates", "-addr", addr, "-market-zone", zone)
+	}
 	wantOutput(t, 1, "33:000002: operating_income is 1 at 2023-09-30, and 2300 at 2023-09-29T16:00:00Z", repair...)
 	if after := must(t, "export", "-addr", addr); after != before {
 		t.Fatalf("a repair with a conflict has changed the table:\n%s", after)
 	}
 
-	must(t, "delete", "-addr", addr, "-table", "finance", "-subject", "33:000002", "-from", "2023-09-30", "-to", "2023-09-30", "-yes")
+	load("subject,report_date,operating_income\n33:000002,2023-09-30,2300\n")
 	wantOutput(t, 0, "would move 8 reports", append(repair, "-dry-run")...)
-	wantOutput(t, 0, "moved 8 reports to their days, and merged 1 ", repair...)
+	wantOutput(t, 0, "moved 8 reports to their days, and merged 2 ", repair...)
 	wantOutput(t, 0, "moved 0 reports", repair...)
 	checkMigratedReports(t, front)
 	front.want(http.MethodPost, legacyPeriod, `{"subjects":"33:000001","ids":"assets,parent_holder_net_profit"}`,

@@ -163,7 +163,7 @@ func (f *file) transfer(ctx context.Context, o dataset.SourceOptions, pass impor
 	}
 	err = cmp.Or(err, f.target.Sync())
 	sum.Elapsed = time.Since(began)
-	f.report.Summary(f.path, &pass.Table, &sum, err)
+	f.summarize(&pass.Table, &sum, err)
 	if err == nil {
 		err = retained.finish(f.report, f.path, sum.Days)
 	}
@@ -172,6 +172,16 @@ func (f *file) transfer(ctx context.Context, o dataset.SourceOptions, pass impor
 	}
 	sink.reportUndo(ctx, f.report, f.path, err != nil)
 	return f.suggestCheck(err, sink.wrote.Load() || sum.Prefix.Rows > 0 || len(sum.Created) > 0)
+}
+
+// summarize reports the outcome of the file. A legacy database never has declare dates, so their
+// absence gets a note in place of the warning, whose remedy is to name their column.
+func (f *file) summarize(t *protocol.Table, sum *importer.Summary, err error) {
+	if f.migrated && sum.LooksAhead() {
+		f.noteOnce("a legacy database has no declare dates, so backtests see each report from its report_date on")
+		sum.Undeclared = 0
+	}
+	f.report.Summary(f.path, t, sum, err)
 }
 
 // reading returns the mapping of a file, with the flags that say how it is read; nil = it is

@@ -49,15 +49,37 @@ func (f *file) migrate(ctx context.Context, mapping *dataset.Mapping, table *pro
 		}
 	}
 	if !f.migrated && f.o.RowsTable != "" {
-		return command.UsageError("-rows-table applies to a database of the legacy server; otherwise use kamaitachi catalog set -rows-table")
+		return command.UsageError("-rows-table applies to a database of the legacy server that is read without -query, -map, or flags for its " +
+			"columns and dates such as -time-zone; otherwise use kamaitachi catalog set -rows-table")
 	}
 	if !f.migrated {
 		return nil
+	}
+	if err := m.checkNamedZone(); err != nil {
+		return err
 	}
 	if err := m.separateRows(ctx); err != nil {
 		return err
 	}
 	return m.settleDates(ctx)
+}
+
+// checkNamedZone rejects a -market-zone that the dates contradict, unless the table has that zone
+// or is new. The general error would advise giving the table the wrong zone.
+func (m *migration) checkNamedZone() error {
+	name := m.layout.MarketZone
+	zone, err := marketzone.Load(name)
+	if err != nil {
+		return command.UsageError("-market-zone: %v", err)
+	}
+	if name == "" || m.table.Number == 0 || m.table.MarketZone != "" {
+		return nil
+	}
+	if misfits := m.dates.Misfits(zone); misfits.Count > 0 {
+		return fmt.Errorf("%s: in %d rows, report_date is not the midnight of end_date in %s: %v. Correct these rows, or omit -market-zone",
+			m.path, misfits.Count, name, misfits)
+	}
+	return nil
 }
 
 // separateRows applies -rows-table, or warns that the table lacks the setting.
@@ -142,28 +164,45 @@ func (m *migration) midnightZone() string {
 	case m.dates.HasDays():
 		candidates = usualZones
 	}
-	for _, name := range candidates {
-		if zone, err := marketzone.Load(name); err == nil && m.dates.AreLocalMidnights(zone) {
-			return name
-		}
+	if name, misfits := m.closestZone(candidates); misfits.Count == 0 && m.dates.Timed().Count > 0 {
+		return name
 	}
 	return ""
 }
 
-// warnOfDisagreement names the rows whose end_date differs from the day that responses will show.
+// closestZone returns the first of the zones that the fewest rows contradict, and those rows. The
+// name is "" if no zone is known.
+func (m *migration) closestZone(names []string) (closest string, misfits sqlitedb.Rows) {
+	for _, name := range names {
+		zone, err := marketzone.Load(name)
+		if err != nil || !zone.Given() {
+			continue
+		}
+		if rows := m.dates.Misfits(zone); closest == "" || rows.Count < misfits.Count {
+			closest, misfits = name, rows
+		}
+	}
+	return closest, misfits
+}
+
+// warnOfDisagreement warns of rows whose end_date differs from the day that responses will show. If
+// a few wrong rows hide the zone of all others, it names those few.
 func (m *migration) warnOfDisagreement(market times.Market) {
-	rows, first := m.dates.Disagreeing(market)
-	if rows == 0 {
+	shifted := m.dates.Disagreeing(market)
+	if shifted.Count == 0 {
 		return
 	}
-	remedy := "Correct these rows in the database, or name the zone in which every report_date is a midnight with -market-zone"
-	if market.Zone.Given() {
-		remedy = "Correct these rows in the database"
+	cause := fmt.Sprintf("%v. Correct these rows, or name the zone of their midnights with -market-zone", shifted)
+	switch zone, misfits := m.closestZone(append([]string{m.table.MarketZone}, usualZones...)); {
+	case zone == "" || misfits.Count >= shifted.Count:
+	case misfits.Count == 0:
+		named := cmp.Or(m.table.MarketZone, m.layout.MarketZone)
+		cause = fmt.Sprintf("every report_date is a midnight in %s, but the table has the market zone %s. Change that zone", zone, named)
+	default:
+		cause = fmt.Sprintf("report_date is a midnight in %s in all but %d rows; %v. Correct those %[2]d rows", zone, misfits.Count, misfits)
 	}
-	shown := protocol.DayStart(market.ReportDate(times.Reading{Seconds: first.Instant}))
-	m.report.Warnf(m.path, "report_date and end_date disagree in %d rows, so responses show another day than the legacy server: row %d has the "+
-		"report_date %d, which counts as %s, and the end_date %s. %s, and import again", rows, first.FirstRow, first.Instant,
-		times.Format(shown), times.Format(first.Day.Seconds), remedy)
+	m.report.Warnf(m.path, "report_date and end_date disagree in %d rows, so responses show another day than the legacy server: %s, and import "+
+		"again. If this import has written rows, undo it first", shifted.Count, cause)
 }
 
 // storeDays sets the market zone and local midnights, unless the table has instants already or the

@@ -38,7 +38,7 @@ func (f *file) mirrorFile(ctx context.Context, o dataset.SourceOptions, pass imp
 	sum, _, err := f.pass(ctx, m, "mirror", o, pass)
 	f.report.EndRejects(f.path)
 	if err = cmp.Or(err, f.target.Sync()); err == nil || m.wrote.Load() {
-		f.report.Summary(f.path, &pass.Table, &sum, err)
+		f.summarize(&pass.Table, &sum, err)
 	}
 	if err == nil {
 		f.report.Mirrored(f.path, &m.sum)

@@ -125,6 +125,9 @@ var selectionField = fieldSet{"selection": (*body).readSelection}
 // nameTable reads a field with the table, which other fields may have too.
 func (b *body) nameTable(r *reader) {
 	name := r.name()
+	if r.Legacy && name == "0" { // A typed client sends 0 for a field that it has not set.
+		name = ""
+	}
 	if b.table != "" && name != "" && name != b.table {
 		r.Fail("the table is %.40q here and %.40q in another field; specify only one", name, b.table)
 	}

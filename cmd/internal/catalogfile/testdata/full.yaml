@@ -1,6 +1,7 @@
 exact: true # omitted settings of these tables and indicators are reset to their defaults
 tables:
   corp.actions:
+    rows_table: px
     indicators:
       ratio: {}
   px:
@@ -8,6 +9,7 @@ tables:
     cadence: day
     series: quote:1m
     market_zone: America/New_York
+    local_midnights: true
     keep: 10y
     report_types: [quote]
     amendments: merge

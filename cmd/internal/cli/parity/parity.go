@@ -13,6 +13,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/sqlitedb"
@@ -29,6 +30,9 @@ type Options struct {
 // Run compares the servers. An error means that the comparison could not be completed. Requests are
 // sent one at a time, since the cache of the legacy server is not safe for concurrent use.
 func Run(ctx context.Context, o Options) (*Report, error) {
+	if o.Legacy.URL.Host == o.New.URL.Host && o.Legacy.URL.Path == o.New.URL.Path {
+		return nil, fmt.Errorf("both servers have the address %s", &o.Legacy)
+	}
 	rows, err := sqlitedb.ReadLegacyRows(ctx, o.Database)
 	if err != nil {
 		return nil, err
@@ -46,6 +50,9 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		e := exchange{request: g.next(n)}
 		if e.legacy.text, e.legacy.message, err = o.Legacy.ask(ctx, &e.request); err != nil {
 			return nil, err
+		}
+		if o.Legacy.kamaitachi {
+			return nil, fmt.Errorf("%s is Kamaitachi, not the legacy server", &o.Legacy)
 		}
 		if e.new.text, e.new.message, err = o.New.ask(ctx, &e.request); err != nil {
 			return nil, err

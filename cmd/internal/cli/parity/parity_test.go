@@ -83,6 +83,10 @@ func legacyGateway(t *testing.T, path string) string {
 	return server.Listener.Addr().String()
 }
 
+func serverAt(addr string) Server {
+	return Server{URL: &url.URL{Scheme: "http", Host: addr}, Client: http.DefaultClient}
+}
+
 // compare imports files into a new node, and compares it with a legacy server that has a database.
 func compare(t *testing.T, database, served string, imported ...string) (report *Report, output string) {
 	t.Helper()
@@ -91,10 +95,7 @@ func compare(t *testing.T, database, served string, imported ...string) (report 
 	if out, err := exec.CommandContext(t.Context(), clustertest.Program(t), args...).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	server := func(addr string) Server {
-		return Server{URL: &url.URL{Scheme: "http", Host: addr}, Client: http.DefaultClient}
-	}
-	report, err := Run(t.Context(), Options{Database: database, Legacy: server(legacyGateway(t, served)), New: server(node.HTTP), Requests: 400, Seed: 1})
+	report, err := Run(t.Context(), Options{Database: database, Legacy: serverAt(legacyGateway(t, served)), New: serverAt(node.HTTP), Requests: 400, Seed: 1})
 	check(t, err)
 	var text strings.Builder
 	report.Print(&text)
@@ -145,6 +146,19 @@ func TestOtherDifferencesAreUnexpected(t *testing.T) {
 	} {
 		if report, output := compare(t, path, c.served, c.imported...); report.Unexpected() == 0 || !strings.Contains(output, "UNEXPECTED: "+want+" (") {
 			t.Errorf("want %q:\n%s", want, output)
+		}
+	}
+}
+
+func TestWrongAddressesAreNamed(t *testing.T) {
+	t.Parallel()
+	path := legacyDatabase(t, 0, "")
+	node := clustertest.Start(t, clustertest.Options{Nodes: 1, Alone: true}).Nodes[0]
+	check(t, exec.CommandContext(t.Context(), clustertest.Program(t), "import", "-addr", node.Native, path).Run())
+	legacy := serverAt(legacyGateway(t, path))
+	for want, first := range map[string]Server{"both servers": legacy, "is Kamaitachi": serverAt(node.HTTP)} {
+		if _, err := Run(t.Context(), Options{Database: path, Legacy: first, New: legacy, Requests: 10}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %q", err, want)
 		}
 	}
 }

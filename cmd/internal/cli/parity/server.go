@@ -21,7 +21,8 @@ type Server struct {
 	Client *http.Client
 	Token  string // "" = none is sent
 
-	prefix string // precedes the path of each query
+	prefix     string // precedes the path of each query
+	kamaitachi bool   // a response has had a header of Kamaitachi
 }
 
 // Limits of one request.
@@ -95,6 +96,7 @@ func (s *Server) sendOnce(ctx context.Context, method, path string, body []byte)
 		return 0, nil, err
 	}
 	defer res.Body.Close()
+	s.kamaitachi = s.kamaitachi || res.Header.Get("X-Kamaitachi-Applied") != ""
 	text, err = io.ReadAll(io.LimitReader(res.Body, maxResponseBytes))
 	return res.StatusCode, text, err
 }

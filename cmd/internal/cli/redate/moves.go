@@ -16,6 +16,7 @@ type move struct {
 	to       protocol.Report
 	twins    int    // the number of stored reports besides the first
 	conflict string // why they cannot be merged; "" = they can
+	stray    string // a report date that is no midnight in the zone; "" = there is none
 }
 
 // size estimates the bytes of the move in a write.
@@ -59,10 +60,22 @@ func movesOf(page *protocol.Result, market times.Market) (moves []move) {
 		}
 		if len(m.from) > 0 {
 			m.to, m.conflict = merge(page, id, rows[id])
+			m.stray = strayDate(id.subject, m.from, market)
 			moves = append(moves, m)
 		}
 	}
 	return moves
+}
+
+// strayDate describes the first report date that is neither a day nor a midnight in the zone.
+func strayDate(subject string, reports []protocol.Head, market times.Market) string {
+	for i := range reports {
+		date := reports[i].ReportDate
+		if times.Timed(protocol.At(date)) && market.Zone.Midnight(market.Zone.Day(date)) != date {
+			return fmt.Sprintf("%s: %s is not a midnight in the zone", subject, times.Format(date))
+		}
+	}
+	return ""
 }
 
 // merge returns the report that has the values of all rows, or describes the first field in which

@@ -1,12 +1,13 @@
 // Package redate repairs a table whose report dates are local midnights that were stored as
 // instants. It moves each report to its calendar day, and then gives the table local midnights.
 //
-// The table is read twice. The first pass only looks for conflicts, so that a conflict changes
-// nothing. In the second pass a report is removed and written on its day in one atomic write, so
-// an interrupted repair loses nothing and can be repeated.
+// The table is read twice. The first pass only looks for conflicts and for a wrong zone, so that
+// either changes nothing. In the second pass a report is removed and written on its day in one
+// atomic write, so an interrupted repair loses nothing and can be repeated.
 package redate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,8 +17,11 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// ErrConflict means that reports of one day have different values.
-var ErrConflict = errors.New("twin reports conflict")
+// The reasons for which a repair changes nothing.
+var (
+	errConflict = errors.New("twin reports conflict")
+	errStray    = errors.New("report dates are not midnights in the zone")
+)
 
 // Options say what is repaired.
 type Options struct {
@@ -32,10 +36,11 @@ type Summary struct {
 	Moved     int      // reports whose date changes
 	Merged    int      // reports that become part of another report
 	Conflicts int      // days whose reports cannot be merged
-	Examples  []string // descriptions of the first conflicts
+	Strays    int      // report dates with a time of day that is not midnight in the zone
+	Examples  []string // descriptions of the first conflicts and strays
 }
 
-// maxExamples is the number of conflicts that a Summary describes.
+// maxExamples is the number of obstacles that a Summary describes.
 const maxExamples = 20
 
 // maxWriteBytes is the estimated size at which a write is sent. It is far below the default
@@ -64,10 +69,14 @@ func Run(ctx context.Context, target destination.Target, o Options) (Summary, er
 		return Summary{}, err
 	}
 	found, err := r.pass(ctx, false)
-	if errors.Is(err, ErrConflict) {
-		return found, fmt.Errorf("%w; nothing was changed. Delete or correct the wrong report of each pair, and run repair-dates again", err)
-	}
-	if err != nil || o.DryRun {
+	switch {
+	case errors.Is(err, errStray):
+		return found, fmt.Errorf("%w; nothing was changed. Check -market-zone %s. If it is right, delete these reports, and import them "+
+			"with their days after the repair", err, o.Zone)
+	case errors.Is(err, errConflict):
+		return found, fmt.Errorf("%w; nothing was changed. Import the right value at the time of the wrong one, and then run only "+
+			"repair-dates again", err)
+	case err != nil || o.DryRun:
 		return found, err
 	}
 	if found.Moved > 0 {
@@ -115,14 +124,17 @@ func (r *repair) pass(ctx context.Context, write bool) (Summary, error) {
 		for i := range moves {
 			sum.add(&moves[i])
 		}
-		if write && sum.Conflicts == 0 {
+		if write && sum.Conflicts+sum.Strays == 0 {
 			if err := r.write(ctx, ids, moves); err != nil {
 				return sum, err
 			}
 		}
 	}
+	if sum.Strays > 0 {
+		return sum, fmt.Errorf("%d %w", sum.Strays, errStray)
+	}
 	if sum.Conflicts > 0 {
-		return sum, fmt.Errorf("%w in %d cases", ErrConflict, sum.Conflicts)
+		return sum, fmt.Errorf("%w in %d cases", errConflict, sum.Conflicts)
 	}
 	return sum, nil
 }
@@ -130,12 +142,16 @@ func (r *repair) pass(ctx context.Context, write bool) (Summary, error) {
 func (s *Summary) add(m *move) {
 	s.Moved += len(m.from)
 	s.Merged += m.twins
-	if m.conflict == "" {
+	switch {
+	case m.stray != "":
+		s.Strays++
+	case m.conflict != "":
+		s.Conflicts++
+	default:
 		return
 	}
-	s.Conflicts++
 	if len(s.Examples) < maxExamples {
-		s.Examples = append(s.Examples, m.conflict)
+		s.Examples = append(s.Examples, cmp.Or(m.stray, m.conflict))
 	}
 }
 

@@ -83,32 +83,52 @@ func (d Dates) HasDays() bool {
 	return slices.ContainsFunc(d, func(p DatePair) bool { return p.Day.Given })
 }
 
-// AreLocalMidnights reports whether every report_date is the start of its end_date in a zone, and
-// not all of them are midnights in UTC too.
-func (d Dates) AreLocalMidnights(zone marketzone.Zone) bool {
-	local := false
-	for _, p := range d {
-		day := zone.Day(p.Instant)
-		if zone.Midnight(day) != p.Instant || p.Day.Given && p.Day.Seconds != day {
-			return false
-		}
-		local = local || day != p.Instant
-	}
-	return local
+// Rows is a number of rows, with the pair of the first one.
+type Rows struct {
+	Count int
+	First DatePair
 }
 
-// Disagreeing returns the number of rows that a market stores on another day than their end_date,
-// and the pair of the first such row.
-func (d Dates) Disagreeing(market times.Market) (rows int, first DatePair) {
+// where returns the rows whose pairs satisfy a condition.
+func (d Dates) where(condition func(DatePair) bool) (rows Rows) {
 	for _, p := range d {
-		stored := market.ReportDate(times.Reading{Seconds: p.Instant})
-		if !p.Day.Given || protocol.DayStart(stored) == p.Day.Seconds {
+		if !condition(p) {
 			continue
 		}
-		if rows == 0 {
-			first = p
+		if rows.Count == 0 {
+			rows.First = p
 		}
-		rows += p.Rows
+		rows.Count += p.Rows
 	}
-	return rows, first
+	return rows
+}
+
+// Timed returns the rows whose report_date is not a midnight in UTC.
+func (d Dates) Timed() Rows {
+	return d.where(func(p DatePair) bool { return p.Instant != protocol.DayStart(p.Instant) })
+}
+
+// Misfits returns the rows whose report_date is not the midnight of their end_date in a zone.
+func (d Dates) Misfits(zone marketzone.Zone) Rows {
+	return d.where(func(p DatePair) bool {
+		day := zone.Day(p.Instant)
+		return zone.Midnight(day) != p.Instant || p.Day.Given && p.Day.Seconds != day
+	})
+}
+
+// Disagreeing returns the rows that a market stores on another day than their end_date.
+func (d Dates) Disagreeing(market times.Market) Rows {
+	return d.where(func(p DatePair) bool {
+		stored := market.ReportDate(times.Reading{Seconds: p.Instant})
+		return p.Day.Given && protocol.DayStart(stored) != p.Day.Seconds
+	})
+}
+
+// String names the first row and its dates.
+func (r Rows) String() string {
+	text := fmt.Sprintf("row %d has the report_date %d (%s)", r.First.FirstRow, r.First.Instant, times.Format(r.First.Instant))
+	if r.First.Day.Given {
+		text += " and the end_date " + times.Format(r.First.Day.Seconds)
+	}
+	return text
 }
