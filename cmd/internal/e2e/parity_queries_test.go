@@ -94,8 +94,12 @@ func parityAll(t *testing.T, f *parityFront) {
 		}
 	}
 	for _, limit := range []string{`"limit":-2`, `"limit":10001`, `"offset":-2`} {
-		if got := f.ranks(t, `{"ids":"1001","subjects":"p:01",`+limit+`}`); !strings.Contains(got, "offset") && !strings.Contains(got, "limit") {
+		body := `{"ids":"1001","subjects":"` + keys + `",` + limit + `}`
+		if got := f.ranks(t, body); !strings.HasPrefix(got, all[:29]) || strings.Contains(limit, "limit") != (got == all) {
 			t.Errorf("%s: %s", limit, got)
+		}
+		if _, _, got := f.send(t, "POST", "/api/v2/snapshot", body); !strings.Contains(got, `"status":400`) {
+			t.Errorf("/api/v2 with %s: %s", limit, got)
 		}
 	}
 	crowd, reports := &protocol.PutSubjects{}, &protocol.Put{IDs: []string{"1001"}}
