@@ -114,7 +114,7 @@ type instruction struct {
 // key appends what tells an instruction from others.
 func (i *instruction) key(dst []byte) []byte {
 	dst = append(dst, byte(i.code), byte(i.bank), i.place.Within.Unit, byte(i.place.Flow))
-	dst = append(dst, byte(bit(i.place.Other)), byte(bit(i.place.SameSpan)))
+	dst = append(dst, byte(bit(i.place.Other)), byte(bit(i.place.SameSpan)), byte(bit(i.place.Exists)))
 	for _, n := range []int{i.place.Table, i.place.Within.N, i.place.Earlier, i.operand, len(i.text), len(i.args)} {
 		dst = binary.AppendVarint(dst, int64(n))
 	}

@@ -244,7 +244,8 @@ func (c *compiler) formula(n *node, at context) (value, error) {
 		rows = at.steps.table
 	}
 	if slot != rows || n.span.N > 0 {
-		position := c.read(instruction{code: codePosition, place: Place{Table: slot, Within: n.span, Other: true}}, Number, at)
+		place := Place{Table: slot, Within: n.span, Other: true, Exists: !at.steps.active}
+		position := c.read(instruction{code: codePosition, place: place}, Number, at)
 		v.id = c.choose(at, Number, c.emit(at, codeMissing, Condition, position), -1, v.id)
 	}
 	return v, nil

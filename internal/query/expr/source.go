@@ -23,6 +23,9 @@ type Place struct {
 	// Formula says that the column is a formula with functions of the universe. The rows are
 	// subjects.
 	Formula bool
+	// Exists says that only the presence of a position is read, so any number may stand for it. The
+	// rows are subjects.
+	Exists bool
 }
 
 // Report is what functions over periods have to know of a report. The zero value is none.

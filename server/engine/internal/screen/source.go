@@ -136,6 +136,16 @@ func (s *subjectBlock) Numbers(at expr.Place, column int, dst []float64) []float
 	return s.Block.Numbers(at, column, dst)
 }
 
+// Positions implements expr.Source. The date of a report also shows that it exists, and is known
+// without a search in its series.
+func (s *subjectBlock) Positions(at expr.Place, dst []float64) []float64 {
+	if !at.Exists {
+		return s.Block.Positions(at, dst)
+	}
+	d := s.universe.reader.Table(at.Table)
+	return s.dropOld(d, s.headsOf(d, expr.ReportDate, dst)[:len(dst)], at.Within, dst)
+}
+
 // adjustedID is the id of the derived columns that hold the adjusted values of current reports.
 const adjustedID = "per share"
 
