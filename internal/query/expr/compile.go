@@ -49,6 +49,16 @@ type Program struct {
 	slidingGain float64 // the part of work that consecutive days share
 	slow, texts int
 	bytes       int
+	nodes       int
+
+	// A run needs fixedBytes of working memory, and rowBytes for each subject.
+	fixedBytes, rowBytes int
+
+	// A linked program has units in place of passes. The first ones are its conditions: where, if
+	// it has that, and then the filters.
+	units      []Unit
+	conditions int
+	hasWhere   bool
 }
 
 // Type returns the type of an item.
@@ -71,7 +81,9 @@ func (p *Program) Texts() int { return p.texts }
 func (p *Program) Bytes() int { return p.bytes }
 
 // AcrossUniverse reports whether a value depends on other subjects than its own.
-func (p *Program) AcrossUniverse() bool { return len(p.aggregates)+len(p.sections) > 0 }
+func (p *Program) AcrossUniverse() bool {
+	return len(p.aggregates)+len(p.sections)+p.UnitsAcrossUniverse() > 0
+}
 
 // compiler resolves names, checks types and emits instructions, in one walk.
 type compiler struct {
@@ -87,6 +99,8 @@ type compiler struct {
 	typical  bool       // the diagnosed subject stands for the whole universe; see standIn
 	outside  []Column   // see Diagnosis.Outside
 	walks    []WalkKind // around the node that is compiled
+
+	countsColumns bool // A ColumnRef counts the nodes of its column, as in CompileUnit.
 
 	measures map[int]measured // of named items
 	typesOf  map[*node]Type   // see typeOf
@@ -111,7 +125,11 @@ type value struct {
 // Compile resolves the names of all items in a catalog, checks their types and compiles them. The
 // program keeps nothing of their texts. Errors are of type *Error.
 func Compile(catalog Catalog, items []Item) (*Program, error) {
-	c, shown, err := begin(catalog, items)
+	return newCompiler(catalog, items).compile()
+}
+
+func (c *compiler) compile() (*Program, error) {
+	shown, err := c.prepare()
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +140,7 @@ func Compile(catalog Catalog, items []Item) (*Program, error) {
 			return nil, err
 		}
 		of := needBoth
-		if items[i].Where && !items[i].Unknowns {
+		if shown[i].Where && !shown[i].Unknowns {
 			of = needTrue
 		}
 		c.show(v, of)
@@ -180,6 +198,7 @@ func (c *compiler) prepare() (shown []Item, err error) {
 		c.program.work += cost
 		depth = max(depth, w.universe)
 	}
+	c.program.nodes += int(work)
 	for range depth + 1 {
 		c.program.passes = append(c.program.passes, new(code))
 	}
@@ -229,6 +248,7 @@ func (c *compiler) end() *Program {
 	for i := range c.program.derived {
 		c.program.bytes += c.program.derived[i].bytes()
 	}
+	c.program.measureMemory()
 	return c.program
 }
 
@@ -326,7 +346,7 @@ func (c *compiler) measure(n *node) measured {
 		if i := c.named(n); i >= 0 {
 			m = c.measureItem(i)
 		}
-		if n.column > 0 {
+		if n.column > 0 && !c.countsColumns {
 			m.work = 1 // see ColumnRef
 		}
 		return m

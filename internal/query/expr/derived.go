@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync/atomic"
 )
 
 // derived is a derived column: the value for each subject of a function over time that depends on
@@ -19,6 +20,7 @@ type derived struct {
 	result     int32       // a register of numbers
 	uncached   bool        // it depends on the universe, or on attributes of other subjects
 	resumption *resumption // nil = a tick makes the whole list run
+	lastIDs    *atomic.Pointer[derivedIDs]
 }
 
 // Inputs is what a derived column is computed from.
@@ -144,6 +146,7 @@ func (c *compiler) addDerived(d derived, result int32, at context) int32 {
 	d.assign()
 	sum := sha256.Sum256(d.describe([]byte{byte(bit(d.inputs.Formula))}, d.code))
 	d.id, d.result = string(sum[:]), d.kept[0]
+	d.lastIDs = new(atomic.Pointer[derivedIDs])
 	i := slices.IndexFunc(c.program.derived, func(have derived) bool { return have.id == d.id && slices.Equal(have.constants, d.constants) })
 	if i < 0 {
 		i, c.program.derived = len(c.program.derived), append(c.program.derived, d)
@@ -229,11 +232,30 @@ func (d *derived) describe(text []byte, c *code) []byte {
 
 // derivedState is the working memory of a derived column.
 type derivedState struct {
-	frame    *frame
-	id       string                    // with the constants of the current run
-	fieldIDs [len(olderSteps{})]string // of its summary
-	current  *Machine                  // of resumption.current; nil until it is needed
-	run      uint64                    // for which current has begun
+	frame   *frame
+	ids     *derivedIDs
+	current *Machine // of resumption.current; nil until it is needed
+	run     uint64   // for which current has begun
+}
+
+// derivedIDs identifies a derived column and the fields of its summary, with the constants of a run.
+type derivedIDs struct {
+	column string
+	fields [len(olderSteps{})]string
+}
+
+// idsOf returns the ids that begin with a completed id. Machines share the last ones, so loading a
+// program allocates none.
+func (d *derived) idsOf(id []byte) *derivedIDs {
+	if last := d.lastIDs.Load(); last != nil && last.column == string(id) {
+		return last
+	}
+	ids := &derivedIDs{column: string(id)}
+	for i := 0; d.resumption != nil && i < d.resumption.fields; i++ {
+		ids.fields[i] = ids.column + string(rune(i))
+	}
+	d.lastIDs.Store(ids)
+	return ids
 }
 
 // completeID puts an id and the values of some constants into m.scratch.
@@ -255,11 +277,8 @@ func (m *Machine) identifyDerived() {
 	for k := range m.program.derived {
 		d := &m.program.derived[k]
 		m.completeID(d.id, d.constants)
-		if state := &m.ofDerived[k]; state.id != string(m.scratch) {
-			state.id = string(m.scratch)
-			for i := 0; d.resumption != nil && i < d.resumption.fields; i++ {
-				state.fieldIDs[i] = state.id + string(rune(i))
-			}
+		if state := &m.ofDerived[k]; state.ids == nil || state.ids.column != string(m.scratch) {
+			state.ids = d.idsOf(m.scratch)
 		}
 	}
 }
@@ -283,7 +302,7 @@ func (m *Machine) derived(k, number int, b *Block, dst []float64) []float64 {
 		copy(dst, compute(b))
 		return dst
 	}
-	return throughCache(b, state.id, &d.inputs, dst, compute)
+	return throughCache(b, state.ids.column, &d.inputs, dst, compute)
 }
 
 // evaluate runs the list of a derived column on a block.
@@ -331,6 +350,9 @@ func (p *Program) Inputs() Inputs {
 	}
 	for _, s := range p.sections {
 		all.include(&derived{inputs: s.Inputs()})
+	}
+	for _, u := range p.units {
+		all.include(&derived{inputs: u.Program.Inputs()})
 	}
 	return all.inputs
 }

@@ -141,6 +141,9 @@ func (c *compiler) expandFormulas() error {
 		}
 		item.Tree, copied = &tree, limit-e.room
 	}
+	if c.program != nil {
+		c.program.nodes += copied
+	}
 	return nil
 }
 

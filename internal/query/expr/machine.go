@@ -2,8 +2,8 @@ package expr
 
 import "math"
 
-// Machine runs a program, with working memory that it uses again for the next run. It is for one
-// goroutine at a time.
+// Machine runs the program that it has loaded, with working memory that it uses again for the next
+// run and for the next program. The zero value has no program. It is for one goroutine at a time.
 type Machine struct {
 	program   *Program
 	constants []Constant
@@ -29,6 +29,11 @@ type Machine struct {
 	groups    [][]int32
 	seconds   [][]float64   // by aggregate: the values of its second argument
 	keys      []valueGroups // by aggregate, during Collect
+
+	units        []*Machine // The first ones run the units of a linked program, in their order.
+	gathered     []Constant // A machine that runs a unit has its constants here.
+	idleFrames   []*frame
+	idleMachines []*Machine
 }
 
 // frame is the registers of a pass. A register of numbers, texts or sets is what its
@@ -53,68 +58,6 @@ type frame struct {
 	run      uint64 // whose constants the uniform registers have
 	stepping bool   // the rows are steps, whose windows are computed beforehand
 	block    Block  // of steps
-}
-
-// NewMachine returns a machine for a program.
-func NewMachine(p *Program) *Machine {
-	m := &Machine{program: p, ofDerived: make([]derivedState, len(p.derived)), results: make([][]float64, len(p.aggregates)),
-		groups: make([][]int32, len(p.aggregates)), seconds: make([][]float64, len(p.aggregates))}
-	for _, pass := range p.passes {
-		m.frames = append(m.frames, newFrame(pass))
-	}
-	for _, s := range p.sections {
-		m.sections = append(m.sections, SectionRun{Section: s, Machine: NewMachine(s.Program)})
-	}
-	return m
-}
-
-// Bytes returns the working memory of a run over so many rows, without the steps of its windows.
-func (m *Machine) Bytes(rows int) int { return m.program.workingBytes(rows) }
-
-func (p *Program) workingBytes(rows int) (bytes int) {
-	for _, pass := range p.passes {
-		bytes += pass.registerBytes()
-	}
-	for i := range p.derived {
-		bytes += p.derived[i].registerBytes()
-		if r := p.derived[i].resumption; r != nil && r.current != nil {
-			bytes += r.current.workingBytes(0)
-		}
-	}
-	for i := range p.aggregates {
-		if bytes += rows * (8 + 4); p.aggregates[i].second >= 0 {
-			bytes += rows * 8
-		}
-	}
-	return bytes
-}
-
-// registerBytes returns the memory of the frames of a list and of its windows.
-func (c *code) registerBytes() int {
-	bytes := BlockSize * int(8*c.size[bankNumbers]+16*c.size[bankTexts]+32*c.size[bankSets])
-	for _, w := range c.windows {
-		bytes += w.args.registerBytes()
-		if w.key != nil {
-			bytes += w.key.args.registerBytes()
-		}
-	}
-	return bytes
-}
-
-// newFrame returns registers for a list of instructions.
-func newFrame(c *code) *frame {
-	f := new(frame)
-	f.own.numbers = make([][BlockSize]float64, c.size[bankNumbers])
-	f.own.texts = make([][BlockSize]string, c.size[bankTexts])
-	f.own.sets = make([]Sets, c.size[bankSets])
-	f.numbers = make([][]float64, len(f.own.numbers))
-	f.texts = make([][]string, len(f.own.texts))
-	f.sets = make([]*Sets, len(f.own.sets))
-	f.windows = make([]windowState, len(c.windows))
-	f.lists, f.folded = make([]*itemSet, c.lists), make([]folded, len(c.list))
-	f.columns = make([]*TextColumn, len(c.list))
-	f.truths = make([]Truth, c.size[bankTruths])
-	return f
 }
 
 // step carries out an instruction over n subjects.
@@ -195,26 +138,47 @@ func (f *frame) fill(dst int32, number float64) {
 // Results are what a block came to. They are borrowed until each returns.
 type Results struct {
 	*Block
-	frame   *frame
-	program *Program
+	machine *Machine
+	joined  Truth // The conditions of a linked program hold together where this is true.
 }
 
-func (r *Results) register(item int) int32 {
-	return r.program.passes[len(r.program.passes)-1].kept[item]
+// register returns where the values of an item are.
+func (r *Results) register(item int) (*frame, int32) {
+	m := r.machine
+	if m.program.linked() {
+		m, item = m.units[item+max(m.program.conditions-1, 0)], 0
+	}
+	last := len(m.frames) - 1
+	return m.frames[last], m.program.passes[last].kept[item]
 }
 
 // Numbers returns the values of an item of type Number or Date, a date in days since 1970-01-01;
 // NaN = missing.
-func (r *Results) Numbers(item int) []float64 { return r.frame.numbers[r.register(item)][:r.Len] }
+func (r *Results) Numbers(item int) []float64 {
+	f, register := r.register(item)
+	return f.numbers[register][:r.Len]
+}
 
 // Texts returns the values of an item of type Text; "" = missing.
-func (r *Results) Texts(item int) []string { return r.frame.texts[r.register(item)][:r.Len] }
+func (r *Results) Texts(item int) []string {
+	f, register := r.register(item)
+	return f.texts[register][:r.Len]
+}
 
 // Sets returns the values of an item of type Set.
-func (r *Results) Sets(item int) *Sets { return r.frame.sets[r.register(item)] }
+func (r *Results) Sets(item int) *Sets {
+	f, register := r.register(item)
+	return f.sets[register]
+}
 
 // Condition returns for which subjects an item of type Condition is true and for which it is false.
-func (r *Results) Condition(item int) *Truth { return &r.frame.truths[r.register(item)] }
+func (r *Results) Condition(item int) *Truth {
+	if item == 0 && r.machine.program.conditions > 0 {
+		return &r.joined
+	}
+	f, register := r.register(item)
+	return &f.truths[register]
+}
 
 // Passed returns the subjects of the universe for which an item of type Condition is true.
 func (r *Results) Passed(item int) Bits {

@@ -124,6 +124,9 @@ func (s *surroundings) pass(t *token) error {
 	return nil
 }
 
+// ConstantCount returns how many constants the expression has.
+func (t *Tree) ConstantCount() int { return len(t.constants) }
+
 // AppendConstants appends the constants of expressions in the order in which programs have them.
 func AppendConstants(dst []Constant, items []Item) []Constant {
 	for i := range items {

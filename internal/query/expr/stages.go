@@ -7,6 +7,8 @@ import "errors"
 // subjects, its caller takes the steps, and joins the samples of all parts:
 //
 //	Begin; for each stage { Restore; if that is not enough { Collect; Compute; Store } }; Finish
+//
+// A linked program takes all steps before Finish for each of its units (Machine.Unit).
 
 // Begin starts a run, and returns the number of its stages. The constants are kept until Finish.
 func (m *Machine) Begin(constants []Constant) (stages int) {
@@ -114,25 +116,43 @@ var errUnstaged = errors.New("expr: the stages of the program have not run")
 // Finish evaluates the rest of the program after its stages, and calls each with the results of
 // every block, in order. It ends with the first error of the universe or of each.
 func (m *Machine) Finish(u Universe, each func(block int, r *Results) error) (err error) {
-	defer func() {
-		m.constants, m.block, m.shown, m.staged = nil, Block{}, Results{}, -1
-		m.packed.reset()
-	}()
-	last := len(m.program.passes) - 1
-	if m.staged != last {
-		return errUnstaged
+	defer m.endRun()
+	for k := range m.Units() {
+		unit := m.unit(k)
+		last := len(unit.frames) - 1
+		if unit.staged != last {
+			return errUnstaged
+		}
+		unit.uniform(unit.frames[last], unit.program.passes[last])
+		unit.shown = Results{Block: &m.block, machine: unit}
 	}
-	f, code := m.frames[last], m.program.passes[last]
-	m.uniform(f, code)
+	m.shown = Results{Block: &m.block, machine: m}
 	for i := range u.Blocks() {
 		if m.block, err = u.Block(i); err != nil {
 			return err
 		}
-		m.vary(f, code, i, &m.block)
-		m.shown = Results{Block: &m.block, frame: f, program: m.program}
+		for k := range m.Units() {
+			unit := m.unit(k)
+			last := len(unit.frames) - 1
+			unit.vary(unit.frames[last], unit.program.passes[last], i, &m.block)
+		}
+		if m.program.conditions > 0 {
+			m.shown.joined = m.joinConditions()
+		}
 		if err := each(i, &m.shown); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// endRun lets go of what a run has borrowed.
+func (m *Machine) endRun() {
+	for k := range m.Units() {
+		unit := m.unit(k)
+		clear(unit.gathered)
+		unit.constants, unit.staged = nil, -1
+		unit.packed.reset()
+	}
+	m.block = Block{}
 }

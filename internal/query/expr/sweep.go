@@ -21,7 +21,7 @@ type SweptColumn struct {
 }
 
 // ID returns a text that is equal for equal columns, in all programs of one catalog.
-func (s SweptColumn) ID() string { return s.machine.ofDerived[s.index].id }
+func (s SweptColumn) ID() string { return s.machine.ofDerived[s.index].ids.column }
 
 // Inputs returns what the column is computed from.
 func (s SweptColumn) Inputs() *Inputs { return &s.machine.program.derived[s.index].inputs }
@@ -93,7 +93,11 @@ func (p *Program) SweptColumns() int {
 			}
 		}
 	}
-	return len(stored) + len(p.derived)
+	columns := len(stored) + len(p.derived)
+	for _, u := range p.units {
+		columns += u.Program.SweptColumns()
+	}
+	return columns
 }
 
 // slides reports whether a function over time has a daily clock, and depends on the date of the

@@ -119,7 +119,7 @@ func (m *Machine) classify() {
 	s := m.sweeps
 	ids := make([]string, len(m.ofDerived))
 	for k := range ids {
-		ids[k] = m.ofDerived[k].id
+		ids[k] = m.ofDerived[k].ids.column
 	}
 	if slices.Equal(ids, s.classified) {
 		return

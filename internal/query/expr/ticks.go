@@ -156,7 +156,7 @@ func (m *Machine) resume(d *derived, state *derivedState, b *Block) []float64 {
 	var fields [len(olderSteps{})][]float64
 	var summarized Bits // the fields mostly lack the same rows, and then share one walk
 	for k := range d.resumption.fields {
-		fields[k] = throughCache(b, state.fieldIDs[k], &d.resumption.inputs, memory.cached[k][:b.Len], func(from *Block) []float64 {
+		fields[k] = throughCache(b, state.ids.fields[k], &d.resumption.inputs, memory.cached[k][:b.Len], func(from *Block) []float64 {
 			if from.Members != summarized {
 				summarized = from.Members
 				m.summarize(w, &f.windows[0], from)
@@ -194,7 +194,7 @@ func (m *Machine) newestArguments(d *derived, state *derivedState, b *Block) {
 	}
 	if p := d.resumption.current; p != nil {
 		if state.current == nil {
-			state.current = NewMachine(p)
+			state.current = m.takeMachine(p)
 		}
 		inner, list := state.current, p.passes[0]
 		if state.run != m.runs {

@@ -14,8 +14,7 @@ type KeyUsage struct {
 	Literal bool      // the key is not computed
 	Reads   []KeyRead // in the order of the text
 
-	machines  *sync.Pool // of *Machine, which compute the key
-	bytes     int        // of their program
+	program   *Program // It computes the key.
 	constants []Constant
 	err       error // of compiling the key
 }
@@ -32,14 +31,16 @@ func Qualified(table, name string) string {
 	return spelled(&node{op: opName, table: table, name: name})
 }
 
+var keyMachines = sync.Pool{New: func() any { return new(Machine) }}
+
 // Keys calls each with the keys of every block of a universe, and the members that have them. A
 // key may come several times. A key inside a function over time is that of the current report.
 func (k *KeyUsage) Keys(u Universe, each func(key string, rows Bits)) error {
 	if k.err != nil {
 		return k.err
 	}
-	m := k.machines.Get().(*Machine)
-	defer k.machines.Put(m)
+	m := keyMachines.Get().(*Machine).Load(k.program)
+	defer keyMachines.Put(m)
 	m.Begin(k.constants)
 	list := m.program.passes[0]
 	return m.Finish(u, func(_ int, r *Results) error {
@@ -48,7 +49,7 @@ func (k *KeyUsage) Keys(u Universe, each func(key string, rows Bits)) error {
 				each(key, rows)
 			}
 		}
-		switch column := r.frame.columns[list.results[0]]; {
+		switch column := m.frames[0].columns[list.results[0]]; {
 		case column != nil:
 			for i, key := range column.distinct {
 				report(key, column.rows[i])
@@ -184,8 +185,7 @@ func (k *keyFinder) walkOf(n *node, at keyContext) {
 	var key value
 	if key, use.err = k.keyAlong(inner.path, context{}); use.err == nil {
 		k.show(key, needBoth)
-		program := k.end()
-		use.machines, use.bytes = &sync.Pool{New: func() any { return NewMachine(program) }}, program.bytes
+		use.program = k.end()
 	}
 }
 

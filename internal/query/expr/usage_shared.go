@@ -17,7 +17,9 @@ const maxSharedBytes = 16 << 10
 func ShareUsages(usages []Usage, constants []Constant) *SharedUsages {
 	bytes := 0
 	for _, key := range usages[0].Keys {
-		bytes += key.bytes
+		if key.program != nil {
+			bytes += key.program.bytes
+		}
 	}
 	if usages[0].quotesLiterals || bytes > maxSharedBytes {
 		return nil

@@ -203,7 +203,7 @@ func (m *Machine) giveBack(nested []windowState) {
 // run.
 func (m *Machine) ready(at **frame, c *code) *frame {
 	if *at == nil {
-		*at = newFrame(c)
+		*at = m.takeFrame(c)
 	}
 	f := *at
 	if f.run != m.runs {

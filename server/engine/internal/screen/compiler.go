@@ -29,12 +29,12 @@ func (c *compiler) end() {
 // program returns the program of a screen, and leaves its constants in c.expressions.
 func (c *compiler) program(q *protocol.Screen, names screenCatalog) (*screenProgram, error) {
 	if c.executed.Prepared == nil || q.Params != "" { // the types of parameters may differ each time
-		return c.programs.of(q, names, &c.expressions, false)
+		return c.programs.of(q, names, &c.expressions, kindOf(q))
 	}
 	p, e := c.executed.Prepared, &c.expressions
 	kept := p.shape.Load()
 	if kept == nil || !kept.program.holds(names) {
-		program, err := c.programs.of(&p.Query, names, e, false)
+		program, err := c.programs.of(&p.Query, names, e, kindOf(&p.Query))
 		if err != nil {
 			return nil, err
 		}
@@ -57,17 +57,17 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 		if c.narrowing.age, err = parseAge(q.Fresh); err != nil {
 			return err
 		}
-		if err := c.compileOption(fresh, protocol.Screen{Where: freshCondition}, names, limits); err != nil {
+		if err := c.compileOption(fresh, protocol.Screen{Where: freshCondition}, ofScreen, names, limits); err != nil {
 			return err
 		}
 	}
 	var own, ofColumns []expr.Constant
 	if q.Among != "" {
-		condition := protocol.Screen{Where: q.Among, Params: q.Params, Notices: q.Notices}
+		condition, kind := protocol.Screen{Where: q.Among, Params: q.Params, Notices: q.Notices}, ofScreen
 		if !c.grouped {
-			condition.Columns = q.Columns
+			condition.Columns, kind = q.Columns, kindOf(q)
 		}
-		if err := c.compileOption(among, condition, names, limits); err != nil {
+		if err := c.compileOption(among, condition, kind, names, limits); err != nil {
 			return renamed(err, "where", "among")
 		}
 		if err := checkKeys(c.root, q, among.program.reads()); err != nil {
@@ -82,9 +82,9 @@ func (c *compiler) compileOptions(q *protocol.Screen, names screenCatalog, limit
 	return err
 }
 
-func (c *compiler) compileOption(o *option, condition protocol.Screen, names screenCatalog, limits *budget) (err error) {
+func (c *compiler) compileOption(o *option, condition protocol.Screen, kind programKind, names screenCatalog, limits *budget) (err error) {
 	o.question = condition
-	if o.program, err = c.programs.of(&o.question, names, &o.expressions, false); err != nil {
+	if o.program, err = c.programs.of(&o.question, names, &o.expressions, kind); err != nil {
 		return err
 	}
 	return limits.checkQuick(o.program)
@@ -111,8 +111,9 @@ func (c *compiler) cost(p *screenProgram) float64 {
 // universe. Formulas do, since their functions of the universe have a universe of their own.
 func (c *compiler) Independent(q *protocol.Screen) bool {
 	slot, found := c.root.Catalog().Find(q.Table)
+	kind := kindOf(q)
 	alike := func(q *protocol.Screen) bool {
-		p, err := c.programs.of(q, screenCatalog{c.root, slot}, &c.expressions, false)
+		p, err := c.programs.of(q, screenCatalog{c.root, slot}, &c.expressions, kind)
 		return err == nil && !p.picks.AcrossUniverse() && !p.shows.AcrossUniverse()
 	}
 	return found && alike(q) &&
@@ -130,20 +131,25 @@ func (c *compiler) Reads(asked protocol.Screening) (reads model.Reads, err error
 	reads.AddTables(slot)
 	names := screenCatalog{c.root, slot}
 	groups, grouped := asked.(*protocol.Groups)
-	add := func(q *protocol.Screen, grouped bool) {
+	add := func(q *protocol.Screen, kind programKind) {
 		var p *screenProgram
 		if err == nil {
-			p, err = c.programs.of(q, names, &c.expressions, grouped)
+			p, err = c.programs.of(q, names, &c.expressions, kind)
 		}
 		if err == nil {
 			reads.Add(p.reads())
 			reads.AddConstants(c.shape.Constants...)
 		}
 	}
-	if add(q, grouped); q.Among != "" && grouped {
-		add(&protocol.Screen{Where: q.Among, Params: q.Params}, false)
-	} else if q.Among != "" {
-		add(&protocol.Screen{Where: q.Among, Columns: q.Columns, Params: q.Params}, false)
+	among, kind := &protocol.Screen{Where: q.Among, Params: q.Params}, ofScreen
+	if grouped {
+		add(q, ofGroups)
+	} else {
+		among.Columns, kind = q.Columns, kindOf(q)
+		add(q, kind)
+	}
+	if q.Among != "" {
+		add(among, kind)
 	}
 	if err != nil || !grouped {
 		return reads, err
@@ -157,7 +163,7 @@ func (c *compiler) Reads(asked protocol.Screening) (reads model.Reads, err error
 
 // ConditionReads returns what the condition of a ranking reads.
 func (c *compiler) ConditionReads(slot int, where string) (*model.Reads, error) {
-	p, err := c.programs.of(&protocol.Screen{Where: where}, screenCatalog{c.root, slot}, &c.expressions, false)
+	p, err := c.programs.of(&protocol.Screen{Where: where}, screenCatalog{c.root, slot}, &c.expressions, ofScreen)
 	if err != nil {
 		return nil, err
 	}

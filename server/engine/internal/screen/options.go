@@ -22,8 +22,9 @@ type narrowing struct {
 // option is a condition that narrows a universe.
 type option struct {
 	expressions
-	question   protocol.Screen     // the condition, and the columns that it may name
-	program    *screenProgram      // nil = the option is not given
+	question   protocol.Screen // the condition, and the columns that it may name
+	program    *screenProgram  // nil = the option is not given
+	machine    expr.Machine
 	seen, kept []uint32            // the subjects with a report before and after it
 	seenRows   []notices.ChunkRows // seen again, if the blocks are chunks
 }

@@ -20,11 +20,10 @@ import (
 // all its matches.
 type panel struct {
 	*Session
-	dated    protocol.Backtest
-	single   protocol.Screen // of the current date
-	program  *screenProgram
-	machines *screenMachines
-	largest  int // universe whose cost was checked
+	dated   protocol.Backtest
+	single  protocol.Screen // of the current date
+	program *screenProgram
+	largest int // universe whose cost was checked
 
 	ordinals []uint32                // see ordinalsOf
 	frame    []protocol.ScreenValues // the columns of the current date, block after block
@@ -76,7 +75,7 @@ func checkPanel(q *protocol.Panel) error {
 	return cmp.Or(validate.Instant("from", q.From), validate.Instant("to", q.To))
 }
 
-// beginPanel checks and compiles a panel. Its machines are to be put back.
+// beginPanel checks and compiles a panel.
 func (s *Session) beginPanel(q *protocol.Panel) (*panel, error) {
 	p := &panel{Session: s, dated: protocol.Backtest{Screen: q.Screen, Known: q.Known, Lag: q.Lag}}
 	if q.Known == protocol.KnownUnsaid {
@@ -98,7 +97,7 @@ func (s *Session) beginPanel(q *protocol.Panel) (*panel, error) {
 	if err := s.compileOptions(&q.Screen, names, &s.budget); err != nil {
 		return nil, err
 	}
-	p.machines = p.program.machines.Get().(*screenMachines)
+	s.machines.load(p.program)
 	return p, nil
 }
 

@@ -60,8 +60,9 @@ func (e *expressions) shown() []expr.Constant {
 
 // scan finds the shape of a screen's expressions. Where it returns an error parse or compile mostly
 // has a better one.
-func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool) (err error) {
-	e.where, e.grouped, e.sorts = hasCondition(q), grouped, e.sorts[:0]
+func (e *expressions) scan(q *protocol.Screen, names screenCatalog, kind programKind) (err error) {
+	e.where, e.sorts = hasCondition(q), e.sorts[:0]
+	e.grouped = kind == ofGroups
 	for i := range q.Sort {
 		order := q.Sort[i].Order
 		if order != protocol.Ascending && order != protocol.Descending {
@@ -69,19 +70,14 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool
 		}
 		e.sorts = append(e.sorts, rank.DirectionOf(order))
 	}
-	s, flags := &e.shape, 0
-	if grouped {
-		flags |= 1
-	}
-	if q.Notices { // see expr.Item.Unknowns
-		flags |= 2
-	}
+	s := &e.shape
 	s.Reset()
 	if s.Params, err = e.paramsOf(q); err != nil {
 		return err
 	}
+	s.AddNumber(int(kind))
 	s.AddNumber(names.own)
-	s.AddNumber(flags)
+	s.AddNumber(int(flag(q.Notices))) // see expr.Item.Unknowns
 	s.AddNumber(len(q.Select))
 	for _, name := range q.Select {
 		s.AddName(name)
@@ -98,19 +94,23 @@ func (e *expressions) scan(q *protocol.Screen, names screenCatalog, grouped bool
 	}
 	e.columnsAt = len(s.Constants)
 	for i := range q.Columns {
-		c := &q.Columns[i]
-		s.AddName(c.As)
-		if c.As == "" {
-			s.AddName(c.Of)
-			if _, isID := names.Indicator(names.own, c.Of); isID { // such as 10k, which is no constant
-				continue
-			}
-		}
-		if err := s.Add(c.Of); err != nil {
-			return atExpression(nameOfColumn(c), err)
+		if err := scanColumn(s, &q.Columns[i], names); err != nil {
+			return atExpression(nameOfColumn(&q.Columns[i]), err)
 		}
 	}
 	return nil
+}
+
+// scanColumn adds a column to a shape.
+func scanColumn(s *expr.Shape, c *protocol.ScreenColumn, names screenCatalog) error {
+	s.AddName(c.As)
+	if c.As == "" {
+		s.AddName(c.Of)
+		if _, isID := names.Indicator(names.own, c.Of); isID { // such as 10k, which is no constant
+			return nil
+		}
+	}
+	return s.Add(c.Of)
 }
 
 // parse parses all expressions of a screen that was scanned.
@@ -307,20 +307,23 @@ type kindsAsked struct {
 }
 
 func (k kindsAsked) HasSubject(key string) bool {
-	if !slices.Contains(*k.subjects, key) {
-		*k.subjects = append(*k.subjects, strings.Clone(key))
-	}
+	addName(k.subjects, key)
 	return k.screenCatalog.HasSubject(key)
 }
 
 func (k kindsAsked) HasTagKind(kind string) bool {
-	if !slices.Contains(*k.kinds, kind) {
-		*k.kinds = append(*k.kinds, strings.Clone(kind))
-	}
+	addName(k.kinds, kind)
 	return k.screenCatalog.HasTagKind(kind)
 }
 
-// compile compiles the expressions.
+// addName adds a copy of a name to a list that lacks it.
+func addName(list *[]string, name string) {
+	if !slices.Contains(*list, name) {
+		*list = append(*list, strings.Clone(name))
+	}
+}
+
+// compile compiles the expressions together.
 func (e *expressions) compile(q *protocol.Screen, names screenCatalog) (*screenProgram, error) {
 	p := &screenProgram{catalog: names.root.Catalog()}
 	catalog := kindsAsked{names, &p.kinds, &p.subjects}
@@ -334,11 +337,16 @@ func (e *expressions) compile(q *protocol.Screen, names screenCatalog) (*screenP
 	if p.shows, err = expr.Compile(catalog, e.shows); err != nil {
 		return nil, e.located(e.shows, err)
 	}
+	return p, nil
+}
+
+// complete checks the programs of the expressions, and adds what follows from them.
+func (e *expressions) complete(p *screenProgram, names screenCatalog) error {
 	p.bytes, p.formats = p.picks.Bytes()+p.shows.Bytes(), e.resultFormats(names)
 	for i := range e.sorts {
 		typ := p.typeOfKey(e, i)
 		if typ == expr.Condition {
-			return nil, validate.BadRequest("%s: found %s, expected a number, a text or a date", nameOfKey(i), typ)
+			return validate.BadRequest("%s: found %s, expected a number, a text or a date", nameOfKey(i), typ)
 		}
 	}
 	p.reads = sync.OnceValue(func() *model.Reads {
@@ -347,8 +355,7 @@ func (e *expressions) compile(q *protocol.Screen, names screenCatalog) (*screenP
 		reads.AddInputs(p.catalog, p.shows.Inputs())
 		return reads
 	})
-	p.machines.New = func() any { return &screenMachines{expr.NewMachine(p.picks), expr.NewMachine(p.shows)} }
-	return p, nil
+	return nil
 }
 
 // nameOfItem returns where an expression stands, of the condition, the sort keys and the columns.

@@ -74,29 +74,27 @@ func (p Plan) options() error {
 
 // option restricts the universe to the subjects that satisfy an option's condition.
 func (p Plan) option(o *option) error {
-	m := o.program.machines.Get().(*screenMachines)
-	defer o.program.machines.Put(m)
+	m := o.machine.Load(o.program.picks)
 	if err := p.formulasOf(o.program); err != nil {
 		return err
 	}
-	if err := p.functions(&p.universe, m.picks, o.picked()); err != nil {
+	if err := p.functions(&p.universe, m, o.picked()); err != nil {
 		return err
 	}
-	return p.apply(o, m.picks)
+	return p.apply(o, m)
 }
 
 // Satisfy appends the subjects whose newest report that counts satisfies the condition of a
 // ranking, in their order. On a shard they are its own.
 func (p Plan) Satisfy(dst []uint32, c *Condition) ([]uint32, error) {
-	program, err := p.programs.of(&protocol.Screen{Where: c.Where}, screenCatalog{p.Root, c.Slot}, &p.expressions, false)
+	program, err := p.programs.of(&protocol.Screen{Where: c.Where}, screenCatalog{p.Root, c.Slot}, &p.expressions, ofScreen)
 	if err != nil || c.Dates.Empty && p.Shards == nil { // other shards may have reports
 		return dst, err
 	}
 	if err := p.openCondition(c, program); err != nil {
 		return dst, err
 	}
-	m := program.machines.Get().(*screenMachines)
-	defer program.machines.Put(m)
+	m := p.machines.load(program)
 	if err := p.formulasOf(program); err != nil {
 		return dst, err
 	}

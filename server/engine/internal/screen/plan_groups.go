@@ -58,7 +58,7 @@ func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (er
 	if err != nil {
 		return err
 	}
-	program, err := p.programs.of(&q.Screen, names, &p.expressions, true)
+	program, err := p.programs.of(&q.Screen, names, &p.expressions, ofGroups)
 	if err == nil {
 		err = p.compileOptions(&q.Screen, names, &p.budget)
 	}
@@ -72,8 +72,7 @@ func (p Plan) groupsAt(q *protocol.Groups, dates int, r *protocol.GroupList) (er
 	if err := p.budget.checkCost(p.cost(program)+by.program.Cost(1, 1), p.members.size(), dates, p.budget.reporting); err != nil {
 		return err
 	}
-	m := program.machines.Get().(*screenMachines)
-	defer program.machines.Put(m)
+	m := p.machines.load(program)
 	of, err := p.groupMatches(program, m.picks, by, r)
 	if err != nil {
 		return err

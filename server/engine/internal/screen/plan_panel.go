@@ -21,7 +21,6 @@ func (p Plan) Panel(q *protocol.Panel, delivered Progress, batch *protocol.Panel
 	if err != nil {
 		return delivered, err
 	}
-	defer r.program.machines.Put(r.machines)
 	delivered.notices = cmp.Or(delivered.notices, new(notices.Panel))
 	r.out = batcher{batch: batch, each: each, delivered: delivered, skip: delivered.Rows, silent: !p.Shards.Leads()}
 	if err = r.prepare(); err == nil && q.Notices {

@@ -29,8 +29,7 @@ func (p Plan) Screen(q *protocol.Screen, r *protocol.ScreenResult) (err error) {
 	if err != nil {
 		return err
 	}
-	m := program.machines.Get().(*screenMachines)
-	defer program.machines.Put(m)
+	m := p.machines.load(program)
 	return p.run(q, program, m, group, r)
 }
 
@@ -82,8 +81,7 @@ func (p Plan) Backtest(q *protocol.Backtest, done *int, r *protocol.ScreenResult
 	if err != nil {
 		return err
 	}
-	m := program.machines.Get().(*screenMachines)
-	defer program.machines.Put(m)
+	m := p.machines.load(program)
 	largest := p.members.size()
 	dates := p.beginDates(q)
 	dates.expect(program.picks, program.shows)

@@ -16,6 +16,17 @@ func (p Plan) functions(u *universe, m *expr.Machine, constants []expr.Constant)
 	if err := u.budget.holdMachine(m); err != nil {
 		return err
 	}
+	for i := range m.Units() {
+		unit, own := m.Unit(i, constants)
+		if err := p.stages(u, unit, own); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stages is functions for one unit of a program.
+func (p Plan) stages(u *universe, m *expr.Machine, constants []expr.Constant) error {
 	if len(m.Sections()) > 0 {
 		if err := p.sections(u, m, constants); err != nil {
 			return err

@@ -73,7 +73,11 @@ const constantBytes = 32
 // ProgramBytes returns the size of the compiled program and its constants.
 func (p *Prepared) ProgramBytes() int {
 	if kept := p.shape.Load(); kept != nil {
-		return constantBytes*len(kept.constants) + kept.program.bytes
+		bytes := constantBytes*len(kept.constants) + kept.program.bytes
+		for _, unit := range kept.program.units {
+			bytes += unit.bytes
+		}
+		return bytes
 	}
 	return 0
 }

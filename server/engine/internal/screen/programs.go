@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -15,12 +16,16 @@ type screenProgram struct {
 	catalog  *model.Catalog // with which they were compiled
 	picks    *expr.Program
 	shows    *expr.Program
-	formats  []string  // of the columns; see protocol.ScreenResult
-	kinds    []string  // of tags that they name
-	subjects []string  // that they name
-	machines sync.Pool // of *screenMachines
-	bytes    int       // of memory that it takes
+	formats  []string // of the columns; see protocol.ScreenResult
+	kinds    []string // of tags that they name
+	subjects []string // that they name
+	bytes    int      // of memory that it takes
 	reads    func() *model.Reads
+
+	// units are those that picks and shows link. A unit has only the field picks for its program.
+	units []*screenProgram
+	// The mutex of screenPrograms guards these. The holders are its map and the kept programs.
+	keptBytes, holders int
 
 	usages, amongUsages keptUsages // one shape may be both a screen and an option
 
@@ -28,26 +33,46 @@ type screenProgram struct {
 	suspects   [2]atomic.Pointer[expr.Suspects] // by diagnoser.item
 }
 
-// screenMachines runs a screenProgram.
-type screenMachines struct{ picks, shows *expr.Machine }
+// programKind says how the expressions of a request are compiled.
+type programKind uint8
 
-// Bounds of the programs that are kept. One takes 2 KB mostly, and megabytes where columns use each
-// other many times.
 const (
-	maxScreenPrograms = 256
-	maxProgramBytes   = 16 << 20
+	ofScreen programKind = iota // All expressions are compiled together.
+	ofGroups
+	ofUnits // The programs are linked from units.
+	oneUnit
 )
 
-// screenPrograms keeps programs by the shape of their screens.
+// kindOf returns the kind of a screen and of its option among. Filters, selections and several sort
+// keys have too many combinations to compile each.
+func kindOf(q *protocol.Screen) programKind {
+	if len(q.Columns) > 0 && (len(q.Filters) > 0 || len(q.Select) > 0 || len(q.Sort) > 1) {
+		return ofUnits
+	}
+	return ofScreen
+}
+
+const (
+	// maxProgramBytes bounds the programs that are kept. One takes 2 KB mostly, and megabytes where
+	// columns use each other many times.
+	maxProgramBytes = 16 << 20
+	// keptProgramBytes estimates the memory of a kept program besides its instructions and its shape.
+	// Most of that is its usages.
+	keptProgramBytes = 4 << 10
+)
+
+// screenPrograms keeps the programs of one catalog by the shape of their screens, and the units
+// from which some of them are linked.
 type screenPrograms struct {
 	mu      sync.Mutex
+	catalog *model.Catalog
 	byShape map[string]*screenProgram
 	bytes   int
 }
 
 // of returns the program of a screen's expressions, which are parsed and compiled if none is kept.
-func (s *screenPrograms) of(q *protocol.Screen, names screenCatalog, e *expressions, grouped bool) (*screenProgram, error) {
-	unscanned := e.scan(q, names, grouped)
+func (s *screenPrograms) of(q *protocol.Screen, names screenCatalog, e *expressions, kind programKind) (_ *screenProgram, err error) {
+	unscanned := e.scan(q, names, kind)
 	if unscanned == nil {
 		if p := s.find(names, e.shape.Key); p != nil {
 			return p, nil
@@ -56,11 +81,16 @@ func (s *screenPrograms) of(q *protocol.Screen, names screenCatalog, e *expressi
 	if err := e.parse(q, names); err != nil {
 		return nil, err
 	}
-	p, err := e.compile(q, names)
-	if err == nil {
-		err = unscanned
+	var p *screenProgram
+	if kind == ofUnits && unscanned == nil {
+		p = s.link(q, names, e)
 	}
-	if err != nil {
+	if p == nil {
+		if p, err = e.compile(q, names); err != nil {
+			return nil, err
+		}
+	}
+	if err := cmp.Or(e.complete(p, names), unscanned); err != nil {
 		return nil, err
 	}
 	s.keep(string(e.shape.Key), p)
@@ -84,27 +114,49 @@ func (s *screenProgram) holds(names screenCatalog) bool {
 		!slices.ContainsFunc(s.subjects, func(key string) bool { return !names.HasSubject(key) })
 }
 
+// keep adds a program, and evicts others at random until it fits. A unit that is in use stays,
+// because the programs that link it would keep its memory alive.
 func (s *screenPrograms) keep(shape string, p *screenProgram) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.byShape == nil {
-		s.byShape = map[string]*screenProgram{}
+	if s.byShape == nil || s.catalog != p.catalog {
+		for other := range s.byShape {
+			s.drop(other)
+		}
+		s.catalog, s.byShape = p.catalog, map[string]*screenProgram{}
 	}
 	s.drop(shape)
-	for other := range s.byShape { // any one
-		if len(s.byShape) < maxScreenPrograms && s.bytes+p.bytes <= maxProgramBytes {
-			break
-		}
-		s.drop(other)
-	}
+	p.keptBytes = p.bytes + len(shape) + keptProgramBytes
 	s.byShape[shape] = p
-	s.bytes += p.bytes
+	s.count(p, 1)
+	for range 2 { // The first round may only release the units that the second evicts.
+		for other, kept := range s.byShape {
+			if s.bytes <= maxProgramBytes {
+				return
+			}
+			if kept != p && kept.holders == 1 {
+				s.drop(other)
+			}
+		}
+	}
 }
 
 func (s *screenPrograms) drop(shape string) {
 	if p := s.byShape[shape]; p != nil {
-		s.bytes -= p.bytes
+		s.count(p, -1)
 		delete(s.byShape, shape)
+	}
+}
+
+// count adds 1 or -1 to the holders of a program. Its memory counts while it has any.
+func (s *screenPrograms) count(p *screenProgram, delta int) {
+	p.holders += delta
+	if p.holders != max(delta, 0) {
+		return
+	}
+	s.bytes += delta * p.keptBytes
+	for _, unit := range p.units {
+		s.count(unit, delta)
 	}
 }
 

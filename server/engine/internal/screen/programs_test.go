@@ -9,12 +9,38 @@ import (
 // the memory of their texts: whoever may ask could make a node hold a gigabyte of them.
 func TestKeptProgramsAreBoundedInMemory(t *testing.T) {
 	var s screenPrograms
-	p := &screenProgram{bytes: maxProgramBytes / 10}
+	const each = maxProgramBytes / 10
 	for i := range 30 {
-		s.keep(fmt.Sprint(i), p)
-		s.keep(fmt.Sprint(i), p) // as two screens do that are parsed at the same time
-		if s.bytes != len(s.byShape)*p.bytes || len(s.byShape) != min(i+1, 10) {
+		for range 2 { // as two screens do that are parsed at the same time
+			s.keep(fmt.Sprintf("%02d", i), &screenProgram{bytes: each - keptProgramBytes - 2})
+		}
+		if s.bytes != len(s.byShape)*each || len(s.byShape) != min(i+1, 10) {
 			t.Fatalf("after %d shapes %d are kept, and count as %d bytes", i+1, len(s.byShape), s.bytes)
+		}
+	}
+}
+
+func TestUnitsCountWhileKeptProgramsLinkThem(t *testing.T) {
+	var s screenPrograms
+	popular := &screenProgram{bytes: 1}
+	s.keep("popular", popular)
+	for i := range 100 {
+		unit := &screenProgram{bytes: maxProgramBytes / 10}
+		s.keep(fmt.Sprint("unit ", i), unit)
+		s.keep(fmt.Sprint("screen ", i), &screenProgram{units: []*screenProgram{popular, unit, unit}})
+		alive := map[*screenProgram]bool{}
+		for _, p := range s.byShape {
+			alive[p] = true
+			for _, unit := range p.units {
+				alive[unit] = true
+			}
+		}
+		bytes := 0
+		for p := range alive {
+			bytes += p.keptBytes
+		}
+		if s.bytes != bytes || bytes > maxProgramBytes {
+			t.Fatalf("after %d screens %d bytes are alive, and count as %d", i+1, bytes, s.bytes)
 		}
 	}
 }

@@ -15,14 +15,25 @@ import (
 type Session struct {
 	compiler
 	universe
-	page   screenPage
-	audit  audit
-	passed []expr.Bits // by chunk or block: who satisfies the condition of a ranking
+	machines screenMachines
+	page     screenPage
+	audit    audit
+	passed   []expr.Bits // by chunk or block: who satisfies the condition of a ranking
 
 	missing   missingValues
 	diagnosed [notices.Clauses]diagnosedClause
 	filter    rowFilter
 	matchKeys *matchKeys // nil unless a backtest needs them
+}
+
+// screenMachines runs the programs of a session, one after the other.
+type screenMachines struct{ picks, shows *expr.Machine }
+
+// load prepares the machines for a program, and returns s.
+func (s *screenMachines) load(p *screenProgram) *screenMachines {
+	s.picks.Load(p.picks)
+	s.shows.Load(p.shows)
+	return s
 }
 
 // NewSession returns working memory for one screen at a time.
@@ -35,6 +46,7 @@ func (s *Service) NewSession() *Session {
 // reset drops all working memory.
 func (s *Session) reset(service *Service) {
 	*s = Session{compiler: compiler{programs: &service.programs}, page: screenPage{reader: &s.reader, groups: &s.groups}}
+	s.machines = screenMachines{new(expr.Machine), new(expr.Machine)}
 	s.init(service)
 }
 
@@ -49,6 +61,11 @@ const maxScreened = 1 << 16
 
 // End lets go of what the screen has borrowed.
 func (s *Session) End() {
+	if s.Root != nil {
+		for _, m := range [...]*expr.Machine{s.machines.picks, s.machines.shows, &s.narrowing.among.machine} {
+			m.Trim(int(s.Root.SubjectLimit()))
+		}
+	}
 	s.compiler.end()
 	s.universe.end()
 	s.page.end()

@@ -1,0 +1,241 @@
+package screen
+
+import (
+	"slices"
+
+	"github.com/kamaitachi/kamaitachi/internal/base/lex"
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// A screen's condition, each of its columns, and each filter or sort key on them is compiled once,
+// as a unit. A unit's shape has only the columns that it uses, so it serves all requests, whichever
+// other columns the saved screen has kept for them. A new combination only looks up its units.
+
+// linker finds the units of a screen that has been scanned and parsed.
+type linker struct {
+	programs *screenPrograms
+	names    screenCatalog
+	screen   *protocol.Screen
+	parsed   *expressions
+
+	columns   []expr.Item
+	byName    map[string]int // It has the positions of the columns with As.
+	constants []int          // The constants of column i begin at constants[i] among those of all columns.
+
+	shape  expr.Shape // It is the shape of the current unit.
+	used   []int      // The current unit uses these columns.
+	nodes  int
+	linked *screenProgram
+	failed bool
+}
+
+// link returns the programs of a screen, or nil if its expressions have to be compiled together:
+//
+//   - They are invalid or near a limit. The compiler then has the error, which may span several units.
+//   - They have cross-sections, whose days are planned for a whole program.
+//   - Several units have functions of the universe, and there are shards. These exchange one sample
+//     for each distinct function, and one message for all functions of a depth.
+func (s *screenPrograms) link(q *protocol.Screen, names screenCatalog, e *expressions) *screenProgram {
+	l := linker{programs: s, names: names, screen: q, parsed: e, columns: e.shows[len(e.selected):],
+		byName: map[string]int{}, constants: []int{0}, linked: &screenProgram{catalog: names.root.Catalog()}}
+	for i, c := range q.Columns {
+		if c.As != "" {
+			l.byName[c.As] = i
+		}
+		l.constants = append(l.constants, l.constants[i]+l.columns[i].Tree.ConstantCount())
+	}
+	columns := make([]expr.Unit, len(l.columns))
+	for i := range columns {
+		columns[i] = l.column(i)
+	}
+	where, filters, keys := l.where(), l.filters(columns), l.sortKeys()
+	if l.failed {
+		return nil
+	}
+	shown := columns
+	if len(e.selected) > 0 {
+		shown = make([]expr.Unit, len(e.selected))
+		for i, at := range e.selected {
+			shown[i] = columns[at]
+		}
+	}
+	p := l.linked
+	p.picks, p.shows = expr.Link(where, filters, keys), expr.Link(nil, nil, shown)
+	if names.root.Share() != nil && max(p.picks.UnitsAcrossUniverse(), p.shows.UnitsAcrossUniverse()) > 1 {
+		return nil
+	}
+	return p
+}
+
+// The roles of units, with which their shapes begin.
+const (
+	columnUnit = iota
+	whereUnit
+	filterUnit
+	keyUnit
+)
+
+// column returns the unit that shows a column.
+func (l *linker) column(i int) expr.Unit {
+	l.begin(columnUnit)
+	l.use(i)
+	ref := l.reference(i)
+	return l.finish(0, 0, func() expr.Item { return expr.Item{Tree: ref.Tree(), Future: true} })
+}
+
+// where returns the unit of the condition, if the screen has one.
+func (l *linker) where() []expr.Unit {
+	if l.screen.Where == "" {
+		return nil
+	}
+	l.beginCondition(whereUnit)
+	return []expr.Unit{l.expression(l.screen.Where, 0, expr.Item{Where: true, Unknowns: l.screen.Notices})}
+}
+
+// filters returns the units of the filters, whose constants come last before those of the sort keys.
+func (l *linker) filters(columns []expr.Unit) []expr.Unit {
+	filters, _ := parseFilters(l.screen) // The screen has been parsed.
+	units, first := make([]expr.Unit, len(filters)), l.parsed.sortsAt
+	for i := len(filters) - 1; i >= 0 && !l.failed; i-- {
+		f := filters[i]
+		column := len(columns) - f.Column.FromEnd
+		l.failed = !f.Accepts(columns[column].Program.Type(0))
+		l.beginCondition(filterUnit)
+		l.use(column)
+		f.Column = l.reference(column)
+		l.shape.AddFilter("", &f.Filter)
+		first -= len(l.shape.Constants)
+		units[i] = l.finish(first, l.parsed.columnsAt, func() expr.Item {
+			return expr.Item{Tree: expr.Filtered(nil, []expr.ColumnFilter{f}), Where: true, Unknowns: l.screen.Notices}
+		})
+	}
+	return units
+}
+
+// sortKeys returns the units of the sort keys.
+func (l *linker) sortKeys() []expr.Unit {
+	units, first := make([]expr.Unit, len(l.screen.Sort)), l.parsed.sortsAt
+	for i, key := range l.screen.Sort {
+		l.begin(keyUnit)
+		units[i] = l.expression(key.Of, first, expr.Item{Key: true})
+		first += l.parsed.picks[l.parsed.firstKey()+i].Tree.ConstantCount()
+	}
+	return units
+}
+
+// expression finishes the unit of a text whose constants begin at first.
+func (l *linker) expression(text string, first int, item expr.Item) expr.Unit {
+	l.useNamed(text, len(l.columns))
+	slices.Sort(l.used)
+	_ = l.shape.Add(text) // The screen has been scanned.
+	return l.finish(first, l.parsed.columnsAt, func() expr.Item {
+		item.Tree, _ = expr.Bind(text, l.shape.Params) // The screen has been parsed.
+		return item
+	})
+}
+
+// begin starts the shape of a unit.
+func (l *linker) begin(role int) {
+	l.shape.Reset()
+	l.shape.Params, l.used = l.parsed.shape.Params, l.used[:0]
+	l.shape.AddNumber(int(oneUnit))
+	l.shape.AddNumber(l.names.own)
+	l.shape.AddNumber(role)
+}
+
+// beginCondition is begin for a condition, which computes more for notices.
+func (l *linker) beginCondition(role int) {
+	l.begin(role)
+	l.shape.AddNumber(int(flag(l.screen.Notices)))
+}
+
+// use adds a column to the unit, and the columns that it names.
+func (l *linker) use(i int) {
+	if slices.Contains(l.used, i) {
+		return
+	}
+	l.used = append(l.used, i)
+	visible := len(l.columns)
+	if l.columns[i].As != "" {
+		visible = i
+	}
+	l.useNamed(l.screen.Columns[i].Of, visible)
+}
+
+// useNamed adds the columns that a text names, of those before a position.
+func (l *linker) useNamed(text string, visible int) {
+	lex.EachPlainName(text, func(name string) {
+		if i, ok := l.byName[name]; ok && i < visible {
+			l.use(i)
+		}
+	})
+}
+
+// reference puts the unit's columns in order, and makes one of them its subject.
+func (l *linker) reference(column int) expr.ColumnRef {
+	slices.Sort(l.used)
+	ref := expr.ColumnRef{Name: columnName(&l.screen.Columns[column]), FromEnd: len(l.used) - slices.Index(l.used, column)}
+	l.shape.AddNumber(ref.FromEnd)
+	return ref
+}
+
+// finish adds the columns to the shape, and returns the unit. Among the constants of the linked
+// program, those of its item begin at first, and those of the screen's columns at columnsAt.
+func (l *linker) finish(first, columnsAt int, item func() expr.Item) (unit expr.Unit) {
+	if l.failed {
+		return unit
+	}
+	for i := range l.shape.Constants {
+		unit.Constants = append(unit.Constants, first+i)
+	}
+	for _, i := range l.used {
+		_ = scanColumn(&l.shape, &l.screen.Columns[i], l.names) // The screen has been scanned.
+		for at := l.constants[i]; at < l.constants[i+1]; at++ {
+			unit.Constants = append(unit.Constants, columnsAt+at)
+		}
+	}
+	p := l.programs.find(l.names, l.shape.Key)
+	if p == nil {
+		p = l.compile(item())
+	}
+	if p != nil {
+		l.nodes += p.picks.Nodes()
+	}
+	if p == nil || p.picks.HasSections() || l.nodes > expr.MaxLinkedNodes {
+		l.failed = true
+		return unit
+	}
+	l.linked.addUnit(p)
+	unit.Program = p.picks
+	return unit
+}
+
+// compile compiles and keeps the current unit. It returns nil if the unit is invalid.
+func (l *linker) compile(item expr.Item) *screenProgram {
+	items := []expr.Item{item}
+	for _, i := range l.used {
+		column := l.columns[i]
+		column.Named = true
+		items = append(items, column)
+	}
+	p := &screenProgram{catalog: l.linked.catalog}
+	program, err := expr.CompileUnit(kindsAsked{l.names, &p.kinds, &p.subjects}, items)
+	if err != nil {
+		return nil
+	}
+	p.picks, p.bytes = program, program.Bytes()
+	l.programs.keep(string(l.shape.Key), p)
+	return p
+}
+
+// addUnit makes a linked program depend on a unit, and on the tags and subjects that it names.
+func (s *screenProgram) addUnit(unit *screenProgram) {
+	s.units = append(s.units, unit)
+	for _, kind := range unit.kinds {
+		addName(&s.kinds, kind)
+	}
+	for _, key := range unit.subjects {
+		addName(&s.subjects, key)
+	}
+}
