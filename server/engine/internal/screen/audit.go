@@ -94,7 +94,9 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 	}
 	a.reads.AddTables(program.reads().Tables...)
 	if a.Subjects[expr.Returned] = append(a.Subjects[expr.Returned], returned...); among.program != nil {
-		a.Subjects[notices.BeforeAmong] = append(a.Subjects[notices.BeforeAmong], among.seen...)
+		if len(among.seenRows) == 0 || a.memo != nil { // Otherwise the rules list the rows if they need to.
+			a.Subjects[notices.BeforeAmong] = append(a.Subjects[notices.BeforeAmong], among.seenNumbers()...)
+		}
 		a.Rows[notices.BeforeAmong] = append(a.Rows[notices.BeforeAmong], among.seenRows...)
 		a.reads.AddTables(among.program.reads().Tables...)
 	}
@@ -105,7 +107,7 @@ func (s *Session) auditScreen(q *protocol.Screen, program *screenProgram, return
 		Late: s.lateTables(s.reader.Own, q), Formulas: formulaMembers{&s.universe}, Simulated: a.memo != nil, Memo: a.memo,
 	}
 	if fresh := &s.narrowing.fresh; fresh.program != nil {
-		query.Fresh, query.BeforeFresh, query.AfterFresh = s.narrowing.age, fresh.seen, len(fresh.kept)
+		query.Fresh, query.BeforeFresh, query.AfterFresh = s.narrowing.age, fresh.seenNumbers(), fresh.keptCount
 		query.FirstFresh = s.narrowing.firstFreshDay(&s.reader)
 	}
 	if a.chunked && s.dates.tiled() {

@@ -61,12 +61,12 @@ func (b *budget) charge(cost float64) {
 // the share of its own subjects that do.
 func (b *budget) reporting() (n int) {
 	table := b.reader.Root.Table(b.reader.Own)
-	for _, number := range b.members.list {
+	for _, number := range b.members.numbers() {
 		if table.Latest(number).Exists() {
 			n++
 		}
 	}
-	return n * b.members.size() / max(len(b.members.list), 1)
+	return n * b.members.size() / max(b.members.count(), 1)
 }
 
 // holdMachine reserves the memory of a run over the universe. It counts twice, because a screen has

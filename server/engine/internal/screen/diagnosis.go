@@ -64,7 +64,7 @@ func (d *diagnoser) run(number uint32) (notices.Example, error) {
 	if _, err := u.open(&protocol.Screen{Table: q.Table, Subjects: []string{key}, At: q.At, KnownAt: q.KnownAt, Today: q.Today, ReportTypes: q.ReportTypes}); err != nil {
 		return notices.Example{}, err
 	}
-	u.members.dealList(u.members.list)
+	u.members.dealList(u.members.numbers())
 	if !d.suspects.OverTime && !u.lacksAny(d.suspects.Indicators, number) {
 		return notices.Example{}, cmp.Or(u.reader.Failure(), errNoSuspect)
 	}
@@ -136,7 +136,7 @@ func (u *universe) formulasWithout(number uint32, reads *model.Reads) (without [
 			continue
 		}
 		own := u.universeOf(f, u.Share)
-		if !slices.Contains(own.members.list, number) {
+		if !slices.Contains(own.members.numbers(), number) {
 			without = append(without, expr.Column{Table: f.Slot, Column: f.Column})
 		}
 		u.reader.Fail(own.reader.Failure())

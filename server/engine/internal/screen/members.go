@@ -8,6 +8,8 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/pit"
 )
 
 // memberSet is this node's subjects of a universe, dealt out in blocks.
@@ -20,10 +22,12 @@ type memberSet struct {
 	owned *ownedSets // nil = the query runs on this node alone
 
 	list     []uint32
-	groups   []int32 // of each member, in a query for groups; else nil
-	foreign  int     // subjects of the opened universe that other shards own
-	chunked  bool    // blocks are chunks
-	narrowed bool    // fresh or among has removed members
+	unlisted int      // After restrictRows, only the masks have so many members, until numbers lists them.
+	listed   []uint32 // This is the memory in which numbers lists them.
+	groups   []int32  // of each member, in a query for groups; else nil
+	foreign  int      // subjects of the opened universe that other shards own
+	chunked  bool     // blocks are chunks
+	narrowed bool     // fresh or among has removed members
 	// paged says that the members were picked from chunks: each has a report that counts, and the
 	// columns that were read there are likely to be cached.
 	paged  bool
@@ -34,16 +38,38 @@ type memberSet struct {
 }
 
 func (m *memberSet) end() {
-	m.root, m.list, m.groups = nil, nil, nil
+	m.root, m.groups = nil, nil
+	m.setList(nil)
+	if cap(m.listed) > maxScreened {
+		m.listed = nil
+	}
 	m.narrowed, m.foreign = false, 0
 }
 
 // size returns how many subjects the universe has at most, on all shards.
-func (m *memberSet) size() int { return len(m.list) + m.foreign }
+func (m *memberSet) size() int { return m.count() + m.foreign }
+
+// count returns how many subjects this node has.
+func (m *memberSet) count() int { return len(m.list) + m.unlisted }
+
+// numbers returns this node's subjects.
+func (m *memberSet) numbers() []uint32 {
+	if m.unlisted > 0 {
+		m.listed = m.listed[:0]
+		for _, chunk := range m.chunks {
+			m.listed = pit.AppendRows(m.listed, int(chunk), m.masks[chunk])
+		}
+		m.setList(m.listed)
+	}
+	return m.list
+}
+
+func (m *memberSet) setList(members []uint32) { m.list, m.unlisted = members, 0 }
 
 // deal chooses the blocks for some subjects.
 func (m *memberSet) deal(members []uint32) {
-	m.list, m.masks, m.chunks, m.groups = members, m.masks[:0], m.chunks[:0], nil
+	m.setList(members)
+	m.masks, m.chunks, m.groups = m.masks[:0], m.chunks[:0], nil
 	m.paged = false
 	if m.chunked = len(members)*m.share >= model.ChunkRows; !m.chunked {
 		return
@@ -56,11 +82,15 @@ func (m *memberSet) deal(members []uint32) {
 }
 
 // dealList makes pieces of a list the blocks, in its order.
-func (m *memberSet) dealList(members []uint32) { m.list, m.chunked, m.paged = members, false, false }
+func (m *memberSet) dealList(members []uint32) {
+	m.setList(members)
+	m.chunked, m.paged = false, false
+}
 
 // dealPage is dealList for subjects that were picked from the blocks before.
 func (m *memberSet) dealPage(members []uint32) {
-	m.list, m.chunked, m.paged = members, false, m.chunked
+	m.setList(members)
+	m.chunked, m.paged = false, m.chunked
 }
 
 // placeOf returns which block has a member, and its place there.
@@ -90,9 +120,20 @@ func (m *memberSet) blocks() int {
 // restrict keeps only some members. A universe of chunks stays one however few remain, so that it
 // still reads cached columns.
 func (m *memberSet) restrict(members []uint32) {
-	m.list, m.cacheKey, m.narrowed = members, "", true
+	m.setList(members)
+	m.cacheKey, m.narrowed = "", true
 	if m.chunked {
 		m.mask(members)
+	}
+}
+
+// restrictRows is restrict for a universe of chunks. The rows ascend by chunk, and none is empty.
+func (m *memberSet) restrictRows(kept []notices.ChunkRows) {
+	m.restrict(nil)
+	for i := range kept {
+		m.masks[kept[i].Chunk] = kept[i].Rows
+		m.chunks = append(m.chunks, int32(kept[i].Chunk))
+		m.unlisted += count(&kept[i].Rows)
 	}
 }
 

@@ -22,11 +22,15 @@ type narrowing struct {
 // option is a condition that narrows a universe.
 type option struct {
 	expressions
-	question   protocol.Screen // the condition, and the columns that it may name
-	program    *screenProgram  // nil = the option is not given
-	machine    expr.Machine
-	seen, kept []uint32            // the subjects with a report before and after it
-	seenRows   []notices.ChunkRows // seen again, if the blocks are chunks
+	question protocol.Screen // the condition, and the columns that it may name
+	program  *screenProgram  // nil = the option is not given
+	machine  expr.Machine
+
+	// These are the subjects with a report before and after it: as rows if the blocks are chunks, and
+	// otherwise as lists.
+	seenRows, keptRows []notices.ChunkRows
+	seen, kept         []uint32
+	keptCount          int
 }
 
 func (n *narrowing) end() {
@@ -84,20 +88,38 @@ func (n *narrowing) firstFreshDay(r *pit.Reader) int64 { return r.Period.FirstFr
 
 // apply restricts the universe to the subjects that satisfy an option's condition.
 func (s *Session) apply(o *option, m *expr.Machine) error {
-	o.seen, o.kept, o.seenRows = o.seen[:0], o.kept[:0], o.seenRows[:0]
+	o.seen, o.kept, o.seenRows, o.keptRows = o.seen[:0], o.kept[:0], o.seenRows[:0], o.keptRows[:0]
 	err := m.Finish(&s.universe, func(_ int, results *expr.Results) error {
-		o.seen, o.kept = s.block.AppendNumbers(o.seen, results.Members), s.block.AppendNumbers(o.kept, results.Passed(0))
 		if o.question.Notices { // only among has them
 			s.missing[notices.Among].addCondition(&s.block, s.filter.keep(&s.block, results.Members), results)
 		}
-		if s.block.Chunk >= 0 {
-			o.seenRows = appendChunk(o.seenRows, s.block.Chunk, results.Members)
+		if chunk := s.block.Chunk; chunk >= 0 {
+			o.seenRows = appendChunk(o.seenRows, chunk, results.Members)
+			o.keptRows = appendChunk(o.keptRows, chunk, results.Passed(0))
+		} else {
+			o.seen = s.block.AppendNumbers(o.seen, results.Members)
+			o.kept = s.block.AppendNumbers(o.kept, results.Passed(0))
 		}
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	s.members.restrict(o.kept)
+	if s.members.chunked {
+		s.members.restrictRows(o.keptRows)
+	} else {
+		s.members.restrict(o.kept)
+	}
+	o.keptCount = s.members.count()
 	return s.reader.Failure()
+}
+
+// seenNumbers returns the subjects with a report before the option.
+func (o *option) seenNumbers() []uint32 {
+	if len(o.seen) == 0 {
+		for _, c := range o.seenRows {
+			o.seen = pit.AppendRows(o.seen, c.Chunk, c.Rows)
+		}
+	}
+	return o.seen
 }

@@ -42,7 +42,8 @@ func (m *memberSet) dealOwned(subjects []uint32, topic string) {
 	cache.mu.Lock()
 	defer cache.mu.Unlock()
 	if set := cache.byTopic[topic]; set != nil && sameList(set.of, subjects) {
-		m.list, m.chunked, m.paged, m.groups = set.members, set.chunked, false, nil
+		m.setList(set.members)
+		m.chunked, m.paged, m.groups = set.chunked, false, nil
 		m.masks, m.chunks = append(m.masks[:0], set.masks...), append(m.chunks[:0], set.chunks...)
 		return
 	}

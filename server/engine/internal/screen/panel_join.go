@@ -112,7 +112,7 @@ func (j *joining) narrow(date int) {
 			}
 		}
 	} else {
-		for _, n := range j.members.list {
+		for _, n := range j.members.numbers() {
 			if has(j.joined, j.ordinals[n]) {
 				wanted = append(wanted, n)
 			}

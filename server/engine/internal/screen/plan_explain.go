@@ -43,14 +43,14 @@ func (p Plan) explain(q *protocol.Explain, e *explaining) error {
 	if err != nil {
 		return err
 	}
-	if e.number, e.Subject, e.Member = number, p.page.rowOf(number), slices.Contains(p.members.list, number); group != nil {
+	if e.number, e.Subject, e.Member = number, p.page.rowOf(number), slices.Contains(p.members.numbers(), number); group != nil {
 		e.Subject.Group = groupName(group, p.reader.Subject(number))
 	}
 	if err := p.narrow(program); err != nil {
 		return err
 	}
-	reached := func(o *option) bool { return o.program != nil && slices.Contains(o.seen, number) }
-	kept, among, fresh := slices.Contains(p.members.list, number), reached(&p.narrowing.among), reached(&p.narrowing.fresh)
+	reached := func(o *option) bool { return o.program != nil && slices.Contains(o.seenNumbers(), number) }
+	kept, among, fresh := slices.Contains(p.members.numbers(), number), reached(&p.narrowing.among), reached(&p.narrowing.fresh)
 	switch err := p.share("standing", func(f *partial.Fold) { f.Any(&e.Member, &kept, &among, &fresh) }); {
 	case err != nil:
 		return err
@@ -90,7 +90,7 @@ func (p Plan) explainParts(q *protocol.Screen, names screenCatalog, e *explainin
 	if err := p.parse(q, names); err != nil {
 		return err
 	}
-	items, members, listed := slices.Concat(p.picks[:p.firstKey()+len(p.sorts)], p.shows), p.members.list, 0
+	items, members, listed := slices.Concat(p.picks[:p.firstKey()+len(p.sorts)], p.shows), p.members.numbers(), 0
 	for range maxExplainRuns {
 		room := listed + protocol.MaxParts
 		program, parts, err := expr.Explain(names, items, room, e.listed)

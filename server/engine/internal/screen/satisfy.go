@@ -58,7 +58,7 @@ func (s *Session) appendPassed(dst []uint32, m *expr.Machine) ([]uint32, error) 
 	if err != nil {
 		return dst, err
 	}
-	for i, n := range s.members.list {
+	for i, n := range s.members.numbers() {
 		if s.members.chunked {
 			i = int(n)
 		}

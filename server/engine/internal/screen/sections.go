@@ -266,7 +266,7 @@ func (u *universe) beginSections(dates []sectionDate, kind sectionKind) *Session
 	for i, d := range dates {
 		limits[i] = pit.Date{At: d.at, Known: d.known, OwnKnown: d.known}
 	}
-	t := s.dates.beginTimeline(limits, len(u.members.list))
+	t := s.dates.beginTimeline(limits, u.members.count())
 	t.sparse = kind.periods // a tile has one limit of report dates for all tables
 	t.memory, t.panel, t.uncached, s.budget.charged = u.dates.sweep.memory, u.dates.sweep.panel, true, u.budget.charged
 	return s
@@ -304,7 +304,7 @@ func (u *universe) openScope(date sectionDate, types series.Filter) error {
 		members = u.reader.TopicMembers(topic)
 	}
 	u.members.dealOwned(members, topic)
-	u.members.foreign, u.clock = len(members)-len(u.members.list), nil
+	u.members.foreign, u.clock = len(members)-u.members.count(), nil
 	u.keepFresh()
 	return u.reader.Err()
 }

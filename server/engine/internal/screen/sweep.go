@@ -154,7 +154,7 @@ func (s *sweep) take(r *pit.Reader, bytes int) {
 // large universe does not, because the next date has other subjects on it.
 func (u *universe) sweeping() bool {
 	const shortPage = 8
-	return u.dates.tiled() && (!u.members.paged || len(u.members.list)*shortPage >= u.Root.Table(u.reader.Own).SeriesCount())
+	return u.dates.tiled() && (!u.members.paged || u.members.count()*shortPage >= u.Root.Table(u.reader.Own).SeriesCount())
 }
 
 // seen returns the block as expressions see it.

@@ -61,7 +61,7 @@ func (s *Session) beginDates(q *protocol.Backtest) *timeline {
 		known := limitOf(q.Single(i).KnownAt)
 		dates[i] = pit.Date{At: q.Dates[i], Known: known, OwnKnown: known}
 	}
-	return s.dates.beginTimeline(dates, len(s.members.list))
+	return s.dates.beginTimeline(dates, s.members.count())
 }
 
 // expect makes the first tile short enough for the columns of some programs. A column without room

@@ -110,7 +110,7 @@ func (u *universe) open(q *protocol.Screen) (names screenCatalog, err error) {
 		return names, err
 	}
 	u.members.dealOwned(members, q.Topic)
-	u.members.foreign = len(members) - len(u.members.list)
+	u.members.foreign = len(members) - u.members.count()
 	u.derived.forget()
 	u.reader.OwnTable() // whether it gets an as-of view depends on the whole universe
 	return screenCatalog{u.Root, slot}, u.reader.Err()
@@ -121,7 +121,7 @@ func (u *universe) AsOf(t *pit.Table) (*model.Table, error) {
 	if u.members.chunked && u.service.columns.limit > 0 {
 		return nil, nil
 	}
-	return u.Host.AsOf(t.Slot, &t.Filter, &t.DateRange, len(u.members.list))
+	return u.Host.AsOf(t.Slot, &t.Filter, &t.DateRange, u.members.count())
 }
 
 // end lets go of the root.
