@@ -69,6 +69,18 @@ func (c *columnView) pendingRows() (rows expr.Bits) {
 	return rows
 }
 
+// copyTo copies the computed values, and returns the rows that are pending. It does not read those,
+// since another query may be storing them.
+func (c *columnView) copyTo(dst *[model.ChunkRows]float64) expr.Bits {
+	pending, from := c.pendingRows(), 0
+	for row := range pending.Rows {
+		copy(dst[from:row], c.values[from:row])
+		from = row + 1
+	}
+	copy(dst[from:], c.values[from:])
+	return pending
+}
+
 // set stores a row if it is pending. The caller holds the mutex of the column.
 func (c *columnView) set(row uint32, value float64) {
 	if c.isPending(row) {
@@ -190,10 +202,10 @@ func (c *columnCache) column(of *model.Chunk, place int) (values []float64, cach
 }
 
 // put puts a view where queries find it, unless another one has come there than the one before, and
-// makes room for it.
-func (c *columnCache) put(v, before *columnView) {
+// makes room for it. It reports whether it did.
+func (c *columnCache) put(v, before *columnView) bool {
 	if !v.at.CompareAndSwap(before, v) {
-		return
+		return false
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -210,6 +222,7 @@ func (c *columnCache) put(v, before *columnView) {
 		}
 	}
 	c.trim()
+	return true
 }
 
 // replace gives a place of kept to another view.

@@ -53,37 +53,45 @@ func (cl *columnLookup) view(c *derivedUse, chunk int) *columnView {
 }
 
 // advance finds the view of a chunk by the state of its inputs, or makes it. A new view replaces
-// the oldest one, but never the only view of a later root.
+// the oldest one, but never the only view of a later root. It takes no lock while it builds a view,
+// and starts again if another query has published one first.
 func (d *derivedUse) advance(cache *columnCache, chunk int) *columnView {
 	now, slots := d.state(chunk), d.slots(chunk)
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	var base *columnView
-	at, replaced := &slots[0], slots[0].Load()
-	for i := range slots {
-		v := slots[i].Load()
-		if replaced != nil && (v == nil || v.of < replaced.of) {
-			at, replaced = &slots[i], v
+	for {
+		var base *columnView
+		at, replaced := &slots[0], slots[0].Load()
+		for i := range slots {
+			v := slots[i].Load()
+			if replaced != nil && (v == nil || v.of < replaced.of) {
+				at, replaced = &slots[i], v
+			}
+			if v != nil && v.present == now.present && v.of <= now.version && (base == nil || v.of > base.of) {
+				base = v
+			}
 		}
-		if v != nil && v.present == now.present && v.of <= now.version && (base == nil || v.of > base.of) {
-			base = v
+		if base != nil && base.of == now.version {
+			return base
+		}
+		v := d.newView(base, now, chunk)
+		v.at = at
+		shared := d.live || replaced == nil || replaced == base || replaced.present != now.present
+		if !shared || cache.put(v, replaced) {
+			return v
 		}
 	}
-	if base != nil && base.of == now.version {
-		return base
-	}
-	v, reported := &columnView{at: at, of: now.version, present: now.present}, reportedRows(d.tables[0].Chunk(chunk))
+}
+
+// newView returns a view in which the rows that have changed since base are pending. base may be nil.
+func (d *derivedUse) newView(base *columnView, now inputState, chunk int) *columnView {
+	v, reported := &columnView{of: now.version, present: now.present}, reportedRows(d.tables[0].Chunk(chunk))
 	pending := *reported
 	if base != nil {
-		v.values, pending = base.values, d.addChanged(base.pendingRows(), chunk, base.of)
+		pending = d.addChanged(base.copyTo(&v.values), chunk, base.of)
 	}
 	for i := range pending {
 		v.pending[i].Store(pending[i] & reported[i])
 	}
 	missingBut(reported, v.values[:])
-	if d.live || replaced == nil || replaced == base || replaced.present != now.present {
-		cache.put(v, replaced)
-	}
 	return v
 }
 

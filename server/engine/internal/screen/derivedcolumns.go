@@ -1,9 +1,10 @@
 package screen
 
 import (
-	"container/list"
+	"cmp"
 	"math/bits"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,11 +19,11 @@ import (
 // as queries need them (derivation.go). Writes do not touch it: each view records the state of the
 // inputs from which it was computed.
 type derivedColumn struct {
-	mu     sync.Mutex                   // for making and filling views
+	mu     sync.Mutex                   // for filling views
 	views  []atomic.Pointer[columnView] // by chunk; see derivedUse.slots
 	groups *groupNumbers                // of a column of groups
 	key    derivedKey
-	recent *list.Element // in derivedColumns.recent
+	used   atomic.Uint64 // It is derivedColumns.added when a query last found the column.
 }
 
 // fetch brings the first cache line of all views into the processor's cache at once. A screen would
@@ -64,11 +65,33 @@ type derivedID struct {
 // attributeColumn stands for an attribute in a derivedID.
 func attributeColumn(a expr.Attribute) int { return -1 - int(a) }
 
-// derivedColumns has the derived columns of a columnCache. The least recently used one makes room.
+// derivedColumns has the derived columns of a columnCache. The least recently used ones make room.
+// Finding a column takes no lock, and changes hold the mutex of the cache.
 type derivedColumns struct {
-	byKey  map[derivedKey]*derivedColumn
-	recent list.List // of *derivedColumn, the most recently used one first
-	size   int       // pointers to views, with what a column takes besides them
+	byKey sync.Map      // It maps a derivedKey to its *derivedColumn.
+	added atomic.Uint64 // It counts the columns that were ever added, and is the clock of their uses.
+	size  int           // pointers to views, with what a column takes besides them
+}
+
+// find returns a column and notes its use, or returns nil.
+func (d *derivedColumns) find(key *derivedKey) *derivedColumn {
+	found, _ := d.byKey.Load(*key)
+	column, ok := found.(*derivedColumn)
+	if now := d.added.Load(); ok && column.used.Load() != now { // Mostly other processors need not see a write.
+		column.used.Store(now)
+	}
+	return column
+}
+
+// byLastUse returns all columns, the least recently used one first.
+func (d *derivedColumns) byLastUse() (columns []*derivedColumn) {
+	used := map[*derivedColumn]uint64{} // Queries change the originals during the sort.
+	for _, found := range d.byKey.Range {
+		column := found.(*derivedColumn)
+		columns, used[column] = append(columns, column), column.used.Load()
+	}
+	slices.SortFunc(columns, func(a, b *derivedColumn) int { return cmp.Compare(used[a], used[b]) })
+	return columns
 }
 
 const (
@@ -85,41 +108,54 @@ func (c *columnCache) derivedColumn(key *derivedKey, chunks int, create bool) *d
 	if c.limit == 0 {
 		return nil
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
 	all := &c.derived
-	d := all.byKey[*key]
-	if d != nil && len(d.views) >= chunks {
-		all.recent.MoveToFront(d.recent)
+	if d := all.find(key); d != nil && len(d.views) >= chunks {
 		return d
 	}
 	if !create {
 		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	d := all.find(key)
+	if d != nil && len(d.views) >= chunks {
+		return d
 	}
 	if d != nil {
 		c.drop(d)
 	}
 	d = &derivedColumn{key: *key, views: make([]atomic.Pointer[columnView], 1<<bits.Len(uint(chunks)))}
 	d.key.shared = strings.Clone(key.shared)
-	if all.byKey == nil {
-		all.byKey = map[derivedKey]*derivedColumn{}
-	}
-	for all.recent.Len() > 0 && all.size+derivedFixed+len(d.views) > c.limit*pointersPerView {
-		c.drop(all.recent.Back().Value.(*derivedColumn))
-	}
+	d.used.Store(all.added.Add(1))
+	c.makeRoom(derivedFixed + len(d.views))
 	if key.slot == groupSlot {
 		d.groups = newGroupNumbers()
 	}
-	all.byKey[d.key], d.recent = d, all.recent.PushFront(d)
+	all.byKey.Store(d.key, d)
 	all.size += derivedFixed + len(d.views)
 	return d
+}
+
+// makeRoom evicts columns if one of a size does not fit. It then frees an eighth of the limit more,
+// so that the columns are rarely sorted. The caller holds mu.
+func (c *columnCache) makeRoom(size int) {
+	limit := c.limit * pointersPerView
+	if c.derived.size+size <= limit {
+		return
+	}
+	for _, d := range c.derived.byLastUse() {
+		if c.derived.size+size <= limit-limit/8 {
+			return
+		}
+		c.drop(d)
+	}
 }
 
 // forget drops a column.
 func (c *columnCache) forget(key *derivedKey) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if d := c.derived.byKey[*key]; d != nil {
+	if d := c.derived.find(key); d != nil {
 		c.drop(d)
 	}
 }
@@ -127,8 +163,7 @@ func (c *columnCache) forget(key *derivedKey) {
 // drop forgets a column with its views: nobody finds them any more, and each would keep the list of
 // all views of the column alive, which is longer than a view where there are many subjects.
 func (c *columnCache) drop(d *derivedColumn) {
-	delete(c.derived.byKey, d.key)
-	c.derived.recent.Remove(d.recent)
+	c.derived.byKey.Delete(d.key)
 	c.derived.size -= derivedFixed + len(d.views)
 	for i := range d.views {
 		v := d.views[i].Swap(nil)

@@ -24,10 +24,23 @@ func TestDerivedColumnsInUseOutlastThoseOfEarlierDates(t *testing.T) {
 	}
 	c.derivedColumn(&popular.key, 10*chunks, true) // the table has grown
 	size := 0
-	for _, d := range c.derived.byKey {
+	for _, d := range c.derived.byLastUse() {
 		size += derivedFixed + len(d.views)
 	}
-	if all := &c.derived; all.recent.Len() != len(all.byKey) || all.size != size {
-		t.Errorf("%d columns of size %d are counted as %d of size %d", len(all.byKey), size, all.recent.Len(), all.size)
+	if c.derived.size != size || size > c.limit*pointersPerView {
+		t.Errorf("columns of size %d are counted as %d", size, c.derived.size)
+	}
+}
+
+func TestFindingADerivedColumnDoesNotAllocate(t *testing.T) {
+	c, key := columnCache{limit: 1_000}, derivedKey{shared: "inputs", derivedID: derivedID{id: "formula"}}
+	want := c.derivedColumn(&key, 20, true)
+	allocations := testing.AllocsPerRun(10, func() {
+		if c.derivedColumn(&key, 20, false) != want {
+			t.Error("the column was not found")
+		}
+	})
+	if allocations != 0 {
+		t.Errorf("%v allocations", allocations)
 	}
 }

@@ -76,7 +76,8 @@ func (s *Service) CacheCounts() (views, unowned, derived int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	owned := map[*atomic.Pointer[columnView]]bool{}
-	for _, d := range c.derived.byKey {
+	columns := c.derived.byLastUse()
+	for _, d := range columns {
 		for i := range d.views {
 			owned[&d.views[i]] = true
 		}
@@ -89,7 +90,7 @@ func (s *Service) CacheCounts() (views, unowned, derived int) {
 			unowned++
 		}
 	}
-	return views, unowned, len(c.derived.byKey)
+	return views, unowned, len(columns)
 }
 
 func (s *Service) checkSize(rows, columns int) error {
