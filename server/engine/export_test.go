@@ -15,9 +15,16 @@ func (e *Engine) IndexAll() { e.derived.BuildEagerly() }
 func (e *Engine) ScreenChunks() {
 	e.screens.AlwaysUseChunks()
 	e.screens.AlwaysAdmitResults()
+	e.screens.AlwaysUpdateLivePages()
 	rnd := rand.New(rand.NewPCG(1, 2))
 	e.screens.TimeIndex().DropOnLookup(func() bool { return rnd.IntN(100) == 0 })
 }
+
+// CompileTogether makes the engine compile all expressions of a screen together.
+func (e *Engine) CompileTogether() { e.screens.NeverLink() }
+
+// LiveUpdates returns how many results of live pages were decided by their changed subjects.
+func (e *Engine) LiveUpdates() int { return e.screens.LiveUpdates() }
 
 // DropTimeIndex frees all parts of the time index.
 func (e *Engine) DropTimeIndex() {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kamaitachi/kamaitachi/internal/query/impact"
 	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
@@ -26,6 +27,8 @@ type request struct {
 	screen       *screen.Prepared
 	screenChange *protocol.ScreenChange
 
+	memo *impact.Memo // A watch remembers its last result here.
+
 	// Of the parts of a backtest.
 	matches *protocol.PanelBatch // see screen.Plan.ListMatches
 	prices  *priceReader
@@ -35,7 +38,7 @@ type request struct {
 }
 
 // Call executes any read with its caller's context. It is for the node; other programs use the
-// methods of each operation. c.Prepared is a *Prepared.
+// methods of each operation. c.Prepared is a *Prepared, or for the screen of a watch an *impact.Memo.
 func (r Reader) Call(ctx context.Context, c operation.Call) (applied uint64, err error) {
 	switch p, _ := c.Prepared.(*Prepared); c.Op {
 	case protocol.OpPrepare:
@@ -49,7 +52,8 @@ func (r Reader) Call(ctx context.Context, c operation.Call) (applied uint64, err
 	case protocol.OpExecute:
 		err = r.run(ctx, &request{op: p.op, message: p.query, response: c.Response, prepared: p, change: c.Request.(*protocol.Execute).Change})
 	default:
-		err = r.run(ctx, &request{op: c.Op, message: c.Request, response: c.Response, each: c.Each})
+		memo, _ := c.Prepared.(*impact.Memo)
+		err = r.run(ctx, &request{op: c.Op, message: c.Request, response: c.Response, each: c.Each, memo: memo})
 	}
 	if err != nil {
 		return 0, err
@@ -197,7 +201,18 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 	if r.screen != nil {
 		return p.Execute(r.screen, r.screenChange, &r.delivered.Done, page, r.each)
 	}
+	if r.memo != nil && j == nil {
+		return p.LiveScreen(asked.Question(), livePageOf(r.memo), sc.engine.tracker.currentJournal(), page)
+	}
 	return p.Screen(asked.Question(), page)
+}
+
+// livePageOf returns what a watch remembers, which is nothing at first.
+func livePageOf(memo *impact.Memo) *screen.LivePage {
+	if memo.State == nil {
+		memo.State = new(screen.LivePage)
+	}
+	return memo.State.(*screen.LivePage)
 }
 
 // satisfy keeps the subjects of a ranking whose newest report that counts satisfies its condition,

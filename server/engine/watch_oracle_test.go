@@ -6,20 +6,44 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
 
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
+	"github.com/kamaitachi/kamaitachi/internal/query/impact"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/watch"
 	"github.com/kamaitachi/kamaitachi/internal/test/oracle/oracletest"
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine"
 )
 
-// watchedEngine implements watch.Data.
-type watchedEngine struct{ *engine.Engine }
+// watchedEngine implements watch.Data. It evaluates no screen while its gate is locked.
+type watchedEngine struct {
+	*engine.Engine
+	gate *sync.RWMutex
+}
+
+func (w watchedEngine) Call(ctx context.Context, c operation.Call) (uint64, error) {
+	w.gate.RLock()
+	defer w.gate.RUnlock()
+	return w.Engine.Call(ctx, c)
+}
+
+// gatedTracker reports no changes while its gate is locked.
+type gatedTracker struct {
+	impact.Tracker
+	gate *sync.RWMutex
+}
+
+func (g gatedTracker) Take() impact.Changes {
+	g.gate.RLock()
+	defer g.gate.RUnlock()
+	return g.Tracker.Take()
+}
 
 func (w watchedEngine) Query(_ context.Context, q protocol.Query, r *protocol.Result) error {
 	return w.Engine.Query(q, r)
@@ -36,6 +60,7 @@ func (watchedEngine) Barrier(context.Context) error { return nil }
 // pages must equal their results, whether or not the write woke them.
 type watching struct {
 	*sharded
+	gate     sync.RWMutex
 	screens  int
 	workers  *admission.Pool
 	hub      *watch.Hub
@@ -43,15 +68,18 @@ type watching struct {
 	watchers []*watch.Watcher
 }
 
-func (l layout) watching() *watching {
-	w := &watching{sharded: l.open(), workers: admission.NewPool(admission.Options{Workers: 2, Room: 8})}
+func (l layout) watching() *watching { return watchShards(l.open()) }
+
+func watchShards(s *sharded) *watching {
+	w := &watching{sharded: s, workers: admission.NewPool(admission.Options{Workers: 2, Room: 8})}
 	w.start()
 	return w
 }
 
 func (w *watching) start() {
 	e := w.shares[0].Engine
-	source := watch.NewEvaluator(watchedEngine{e}, watch.EvaluatorOptions{Tracker: e.Tracker(), Interval: time.Microsecond, Workers: w.workers, Parallel: 2})
+	source := watch.NewEvaluator(watchedEngine{e, &w.gate},
+		watch.EvaluatorOptions{Tracker: gatedTracker{e.Tracker(), &w.gate}, Interval: time.Microsecond, Workers: w.workers, Parallel: 2})
 	w.hub, w.queries, w.watchers = watch.NewHub(source, watch.Options{MaxWatchers: 100, MaxBytes: 1 << 30, Heartbeat: time.Hour}), nil, nil
 }
 
@@ -61,9 +89,13 @@ func (w *watching) Reopen() error {
 	return w.sharded.Reopen()
 }
 
-func (w *watching) Close() error {
+func (w *watching) stop() {
 	w.hub.Close()
 	w.workers.Close()
+}
+
+func (w *watching) Close() error {
+	w.stop()
 	return w.sharded.Close()
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/derived"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/screen"
 )
 
 // tracker implements impact.Tracker. It compares each root with the previous one, so it needs to
@@ -16,6 +17,7 @@ type tracker struct {
 	e        *Engine
 	changed  chan struct{}    // of capacity 1
 	applying []protocol.Entry // guarded by Engine.applying
+	journal  journal
 
 	mu        sync.Mutex // held while a root is stored, so that changes never lags behind queries
 	recording bool
@@ -67,6 +69,13 @@ func (t *tracker) store(next *derived.Root) {
 	}
 }
 
+// currentJournal returns the journal once it has the changes of every root that queries can see.
+func (t *tracker) currentJournal() screen.Journal {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return &t.journal
+}
+
 // compare records the differences between two roots with one catalog.
 func (t *tracker) compare(old, next *model.Root) {
 	c := &t.changes
@@ -78,15 +87,19 @@ func (t *tracker) compare(old, next *model.Root) {
 			c.Everything = c.Everything || !slices.Contains(tagKinds(next, n), kind)
 		}
 	}
+	var replaced []journalEntry
 	for slot := range next.Slots() {
-		var written *impact.Subjects
-		for n := range model.ReplacedSeries(old.Table(slot), next.Table(slot)) {
-			if written == nil {
-				written = c.In(slot)
-			}
+		numbers := slices.Collect(model.ReplacedSeries(old.Table(slot), next.Table(slot)))
+		if len(numbers) == 0 {
+			continue
+		}
+		written := c.In(slot)
+		for _, n := range numbers {
 			written.Add(next.Key(n))
 		}
+		replaced = append(replaced, journalEntry{next.Draft(), slot, numbers})
 	}
+	t.journal.add(old.Draft(), next.Draft(), replaced)
 	if next.HasPartial() && old.Applied() != next.Applied() {
 		for _, entry := range t.applying {
 			for _, w := range entry.Writes {

@@ -80,3 +80,18 @@ type Scope struct {
 	// Staleness says whether the node, or a feed of those tables, is behind now.
 	Staleness func() protocol.Staleness
 }
+
+// Memo is what an engine remembers of the last result of one screen, so that the next costs only
+// what has changed. A watch passes it as operation.Call.Prepared, to one call at a time. The zero
+// value remembers nothing.
+type Memo struct {
+	State interface{ Bytes() int } // It belongs to the engine.
+}
+
+// Bytes returns the memory that the memo keeps.
+func (m *Memo) Bytes() int {
+	if m.State == nil {
+		return 0
+	}
+	return m.State.Bytes()
+}

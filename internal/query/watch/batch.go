@@ -69,7 +69,7 @@ func (r *runner) evaluateBatch(ctx context.Context, feeds []*followed, scope *im
 	if len(union) > protocol.MaxLimit {
 		return protocol.ErrTooLarge
 	}
-	result, err := r.query(ctx, b.widen(scope.Query, union))
+	result, err := r.query(ctx, b.widen(scope.Query, union), nil)
 	if err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func (r *runner) members(ctx context.Context, q *protocol.Screen, count int) (ke
 	if union := *screenList(q); len(union) == count {
 		return union, nil
 	}
-	result, err := r.query(ctx, q)
+	result, err := r.query(ctx, q, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -8,13 +8,14 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
 	"github.com/kamaitachi/kamaitachi/internal/query/impact"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Data is the part of a node's ordinary interface that an Evaluator uses.
 type Data interface {
 	Query(ctx context.Context, q protocol.Query, r *protocol.Result) error
-	Screen(ctx context.Context, q *protocol.Screen, r *protocol.ScreenResult) error
+	operation.Caller // It runs the screens.
 	Catalog(ctx context.Context, c *protocol.Catalog) error
 	// WaitApplied returns when queries see an index, and Barrier when they see all acknowledged
 	// writes.
@@ -77,6 +78,7 @@ type followed struct {
 	// has that screen. Only the job that has the feed uses them; nil = not resolved yet.
 	resolved protocol.Message
 	current  func() bool
+	memo     impact.Memo // It is about that screen.
 }
 
 // NewEvaluator returns the source that runs queries on d, for one hub.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/net/admission"
 	"github.com/kamaitachi/kamaitachi/internal/query/impact"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -41,6 +42,12 @@ func (m *market) Take() impact.Changes {
 	defer m.mu.Unlock()
 	defer func() { m.taken = m.index }()
 	return impact.Changes{Index: m.index, Everything: m.index > m.taken}
+}
+
+func (m *market) Call(ctx context.Context, c operation.Call) (uint64, error) {
+	r := c.Response.(*protocol.ScreenResult)
+	err := m.Screen(ctx, c.Request.(*protocol.Screen), r)
+	return r.Applied, err
 }
 
 func (m *market) Screen(ctx context.Context, q *protocol.Screen, r *protocol.ScreenResult) error {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/impact"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/internal/query/running"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
@@ -171,7 +172,10 @@ func (r *runner) evaluate(ctx context.Context, j *job, scope *impact.Scope) (err
 	if err != nil {
 		return err
 	}
-	result, err := r.query(ctx, query)
+	result, err := r.query(ctx, query, &first.memo)
+	if !first.countMemo(first.memo.Bytes()) {
+		first.memo = impact.Memo{}
+	}
 	if err != nil {
 		return err
 	}
@@ -192,7 +196,7 @@ func (f *followed) resolve() (protocol.Message, error) {
 		if err != nil {
 			return nil, err
 		}
-		f.resolved, f.current = scope.Query, scope.Valid
+		f.resolved, f.current, f.memo = scope.Query, scope.Valid, impact.Memo{}
 	}
 	return f.resolved, nil
 }
@@ -203,10 +207,12 @@ func (r *runner) publish(f *followed, p *page, index uint64) {
 	}
 }
 
-func (r *runner) query(ctx context.Context, query protocol.Message) (*protocol.ScreenResult, error) {
-	if q, ok := query.(*protocol.Screen); ok {
+// query runs a screen or a ranking. memo is nil unless the same query will run again.
+func (r *runner) query(ctx context.Context, query protocol.Message, memo *impact.Memo) (*protocol.ScreenResult, error) {
+	if _, ok := query.(*protocol.Screen); ok {
 		page := &protocol.ScreenResult{}
-		return page, r.data.Screen(ctx, q, page)
+		_, err := r.data.Call(ctx, operation.Call{Op: protocol.OpScreen, Request: query, Response: page, Prepared: memo})
+		return page, err
 	}
 	var result protocol.Result
 	if err := r.data.Query(ctx, query.(protocol.Query), &result); err != nil {

@@ -137,6 +137,16 @@ func (m *memberSet) restrictRows(kept []notices.ChunkRows) {
 	}
 }
 
+// keepMembers removes from a set the subjects that are not members.
+func (m *memberSet) keepMembers(set subjectBits) {
+	if !m.chunked {
+		m.mask(m.list)
+	}
+	for chunk := range m.masks { // A universe of all subjects has none.
+		set[chunk] = set[chunk].And(m.masks[chunk])
+	}
+}
+
 // mask makes the blocks the chunks that have members.
 func (m *memberSet) mask(members []uint32) {
 	m.masks, m.chunks = buffers.Sized(m.masks, m.root.ChunkCount()), m.chunks[:0]

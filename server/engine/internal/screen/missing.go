@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
-	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/notices"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/partial"
@@ -17,7 +16,7 @@ type missingValues [notices.Clauses]missingRows
 // missingRows is the record of one clause.
 type missingRows struct {
 	seen, missing int         // subjects; of all shards once the counts are merged
-	rows          []expr.Bits // this node's missing subjects, by chunk; empty = none
+	rows          subjectBits // this node's missing subjects, by chunk; empty = none
 }
 
 func (m *missingValues) reset() {
@@ -49,17 +48,9 @@ func (m *missingRows) add(b *subjectBlock, rows, present expr.Bits) {
 		return
 	}
 	if m.missing += count(&rows); len(m.rows) == 0 {
-		m.rows = buffers.Sized(m.rows, b.universe.Root.ChunkCount())
-		clear(m.rows)
+		m.rows = m.rows.cleared(b.universe.Root)
 	}
-	if b.Chunk >= 0 {
-		m.rows[b.Chunk] = rows
-		return
-	}
-	for i := range rows.Rows {
-		n := b.Number(i)
-		m.rows[n>>model.ChunkBits].Set(int(n & model.ChunkMask))
-	}
+	m.rows.addRows(b, rows)
 }
 
 // noteMissing records a block of a screen: the members of its universe, and those that match.
@@ -95,7 +86,7 @@ func (m *missingRows) examples(rt *model.Root) map[string]int {
 		stride++
 	}
 	for turn, i := 0, 0; turn < len(all) && len(turns) < min(maxExamples, m.missing); turn++ {
-		if rowFilter(m.rows).has(all[i]) {
+		if m.rows.has(all[i]) {
 			turns[rt.Key(all[i])] = turn
 		}
 		if i += stride; i >= len(all) {

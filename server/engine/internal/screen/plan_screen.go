@@ -11,26 +11,31 @@ import (
 )
 
 // Screen runs a screen.
-func (p Plan) Screen(q *protocol.Screen, r *protocol.ScreenResult) (err error) {
-	r.Reset()
-	if p.page.cut.Offset, p.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
+func (p Plan) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
+	q, group, program, err := p.prepareScreen(q, r)
+	if err != nil {
 		return err
+	}
+	return p.run(q, program, p.machines.load(program), group, r)
+}
+
+// prepareScreen opens the universe of a screen, and compiles it. It returns the screen to run.
+func (s *Session) prepareScreen(q *protocol.Screen, r *protocol.ScreenResult) (_ *protocol.Screen, _ *expr.GroupKey, _ *screenProgram, err error) {
+	r.Reset()
+	if s.page.cut.Offset, s.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
+		return nil, nil, nil, err
 	}
 	if len(q.Only) > 0 {
-		if q, err = p.withoutOnly(q); err != nil {
-			return err
+		if q, err = s.withoutOnly(q); err != nil {
+			return nil, nil, nil, err
 		}
 	}
-	names, err := p.open(q)
+	names, err := s.open(q)
 	if err != nil {
-		return err
+		return nil, nil, nil, err
 	}
-	group, program, err := p.compile(q, names, nil)
-	if err != nil {
-		return err
-	}
-	m := p.machines.load(program)
-	return p.run(q, program, m, group, r)
+	group, program, err := s.compile(q, names, nil)
+	return q, group, program, err
 }
 
 // checkBacktest refuses a back-test that does not say its dates, or what is known at them.

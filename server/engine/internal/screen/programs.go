@@ -64,6 +64,8 @@ const (
 // screenPrograms keeps the programs of one catalog by the shape of their screens, and the units
 // from which some of them are linked.
 type screenPrograms struct {
+	neverLink bool
+
 	mu      sync.Mutex
 	catalog *model.Catalog
 	byShape map[string]*screenProgram
@@ -82,7 +84,7 @@ func (s *screenPrograms) of(q *protocol.Screen, names screenCatalog, e *expressi
 		return nil, err
 	}
 	var p *screenProgram
-	if kind == ofUnits && unscanned == nil {
+	if kind == ofUnits && unscanned == nil && !s.neverLink {
 		p = s.link(q, names, e)
 	}
 	if p == nil {

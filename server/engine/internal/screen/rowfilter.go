@@ -7,17 +7,15 @@ import (
 )
 
 // rowFilter is the list Only of a screen, as a set of subjects by chunk. nil keeps all rows.
-type rowFilter []expr.Bits
+type rowFilter subjectBits
 
 func newRowFilter(rt *model.Root, keys []string) rowFilter {
-	f := make(rowFilter, rt.ChunkCount())
-	for _, n := range rt.FindAll(new(model.Resolver), keys) {
-		f[n>>model.ChunkBits].Set(int(n & model.ChunkMask))
-	}
-	return f
+	listed := make(subjectBits, rt.ChunkCount())
+	listed.addAll(rt.FindAll(new(model.Resolver), keys))
+	return rowFilter(listed)
 }
 
-func (r rowFilter) has(n uint32) bool { return r[n>>model.ChunkBits].Has(int(n & model.ChunkMask)) }
+func (r rowFilter) has(n uint32) bool { return subjectBits(r).has(n) }
 
 // keep returns those of some rows of a block that are listed.
 func (r rowFilter) keep(b *subjectBlock, rows expr.Bits) (kept expr.Bits) {

@@ -25,8 +25,10 @@ type Service struct {
 	screenCost int64
 	panelCost  int64
 	maxValues  int
+	live       livePolicy
 
 	formulas, steps, flows atomic.Int64 // see Work
+	liveUpdates            atomic.Int64
 }
 
 // Work counts what queries have computed instead of finding it cached.
@@ -52,7 +54,7 @@ func (s *Service) countWork(formulas int, read pit.Work) {
 // NewService returns a service that caches columnBytes of columns, and rejects screens and panels
 // above their costs and results above maxValues.
 func NewService(columnBytes, screenCost, panelCost int64, maxValues int) *Service {
-	s := &Service{screenCost: screenCost, panelCost: panelCost, maxValues: maxValues}
+	s := &Service{screenCost: screenCost, panelCost: panelCost, maxValues: maxValues, live: defaultLivePolicy}
 	s.columns.init(columnBytes)
 	return s
 }
@@ -62,6 +64,16 @@ func (s *Service) CachedBytes() int { return s.columns.bytes() }
 
 // AlwaysUseChunks makes screens read chunks however few subjects they have. It is for tests.
 func (s *Service) AlwaysUseChunks() { s.columns.share = model.ChunkRows }
+
+// AlwaysUpdateLivePages makes live pages test their changed subjects however many these are, and
+// keep so few leaders that they often run out of them. It is for tests.
+func (s *Service) AlwaysUpdateLivePages() { s.live = livePolicy{reserve: 2} }
+
+// NeverLink makes screens compile all their expressions together. It is for tests.
+func (s *Service) NeverLink() { s.programs.neverLink = true }
+
+// LiveUpdates returns how many results of live pages were decided by their changed subjects.
+func (s *Service) LiveUpdates() int { return int(s.liveUpdates.Load()) }
 
 // TimeIndex returns the cache of time indexes.
 func (s *Service) TimeIndex() *timeindex.Cache { return s.columns.index }

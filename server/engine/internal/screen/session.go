@@ -23,6 +23,7 @@ type Session struct {
 	missing   missingValues
 	diagnosed [notices.Clauses]diagnosedClause
 	filter    rowFilter
+	live      liveWork
 	matchKeys *matchKeys // nil unless a backtest needs them
 }
 
@@ -72,7 +73,7 @@ func (s *Session) End() {
 	s.audit.end()
 	s.missing.reset()
 	clear(s.diagnosed[:])
-	s.matchKeys, s.filter = nil, nil
+	s.matchKeys, s.filter, s.live.page = nil, nil, nil
 	if cap(s.page.list) > maxScreened {
 		s.reset(s.service)
 	}
@@ -120,6 +121,9 @@ func (s *Session) pick(m *expr.Machine, group *expr.GroupKey, r *protocol.Screen
 		if s.question.Notices {
 			s.audit.add(&s.block, results.Members, passed)
 			s.noteMissing(members, passed, results)
+		}
+		if s.live.page != nil {
+			s.live.page.record(&s.block, members, passed)
 		}
 		if s.matchKeys != nil {
 			s.matchKeys.add(s.page.sorted[0], block, passed, &s.block, results)

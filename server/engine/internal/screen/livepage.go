@@ -1,0 +1,97 @@
+package screen
+
+import (
+	"slices"
+	"unsafe"
+
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+)
+
+// A watch runs one screen again and again, while writes change few of its subjects. So it remembers
+// which subjects were counted, and the first matches in their order: the leaders. An update runs the
+// screen on the changed subjects and the leaders alone.
+//
+// Any other subject is unchanged, and was behind all leaders. It is therefore still behind the last
+// unchanged leader, and the new order is exact up to that leader. If that is not the whole page,
+// the screen runs in full.
+
+// LivePage is what one watch remembers between the runs of its screen. It keeps no root alive. The
+// zero value remembers nothing. It is for one goroutine at a time, and for one screen.
+type LivePage struct {
+	valid  bool
+	draft  uint64 // The fields describe the root of this draft.
+	shared sharedInputs
+	reads  model.Reads
+
+	universe, matches subjectBits
+	leaders           []uint32
+}
+
+// Journal says what writes have changed.
+type Journal interface {
+	// Changed calls each, perhaps repeatedly, with the subjects whose series in some tables differ
+	// between the roots of two drafts. It reports false if it does not know them.
+	Changed(from, to uint64, slots []int, each func(numbers []uint32)) bool
+}
+
+// sharedInputs is what all rows of a screen depend on, apart from the subjects that of reads.
+type sharedInputs struct {
+	epoch, catalog, subjects, hidden uint64
+	day                              int64
+}
+
+func sharedInputsOf(rt *model.Root, day int64) sharedInputs {
+	return sharedInputs{rt.Epoch(), rt.Catalog().Version(), rt.UniverseVersion(nil, 0), rt.HiddenVersion(), day}
+}
+
+// Bytes returns the memory that the page keeps.
+func (l *LivePage) Bytes() int {
+	if !l.valid {
+		return 0
+	}
+	const readsBytes = 256
+	return int(unsafe.Sizeof(*l)) + readsBytes + (cap(l.universe)+cap(l.matches))*int(unsafe.Sizeof(expr.Bits{})) + 4*cap(l.leaders)
+}
+
+// record notes which subjects of a block belong to the universe, and which of them match.
+func (l *LivePage) record(b *subjectBlock, members, passed expr.Bits) {
+	l.universe.addRows(b, members)
+	l.matches.addRows(b, passed)
+}
+
+// lastUnchanged returns the last leader that is not among the changed subjects.
+func (l *LivePage) lastUnchanged(changed subjectBits) (number uint32, ok bool) {
+	for _, n := range slices.Backward(l.leaders) {
+		if !changed.has(n) {
+			return n, true
+		}
+	}
+	return 0, false
+}
+
+// livePolicy says when a page is updated instead of being computed in full.
+type livePolicy struct {
+	// reserve is how many leaders follow the page, to take the places of rows that leave it.
+	reserve int
+	// share is the cost of a subject in a list, in subjects of a chunk.
+	share int
+}
+
+var defaultLivePolicy = livePolicy{reserve: 12, share: 8}
+
+// pays reports whether evaluating a list of subjects costs less than evaluating a universe.
+func (l livePolicy) pays(listed int, universe *memberSet) bool {
+	if !universe.chunked {
+		return listed*min(l.share, 2) <= universe.count()
+	}
+	return listed*l.share <= universe.count()
+}
+
+// liveWork is the working memory of a session for live pages.
+type liveWork struct {
+	page    *LivePage // It records the blocks of the current run; nil = there is none.
+	changed subjectBits
+	retest  subjectBits // These are the changed members of the universe, and the leaders.
+	list    []uint32
+}

@@ -1,0 +1,54 @@
+package screen
+
+import (
+	"github.com/kamaitachi/kamaitachi/internal/query/expr"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/buffers"
+	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+)
+
+// subjectBits is a set of the subjects of a root, by chunk.
+type subjectBits []expr.Bits
+
+// cleared returns an empty set for the subjects of a root, in the memory of s.
+func (s subjectBits) cleared(rt *model.Root) subjectBits {
+	s = buffers.Sized(s, rt.ChunkCount())
+	clear(s)
+	return s
+}
+
+func (s subjectBits) has(n uint32) bool { return s[n>>model.ChunkBits].Has(int(n & model.ChunkMask)) }
+
+func (s subjectBits) add(n uint32) { s[n>>model.ChunkBits].Set(int(n & model.ChunkMask)) }
+
+func (s subjectBits) addAll(numbers []uint32) {
+	for _, n := range numbers {
+		s.add(n)
+	}
+}
+
+// addRows adds some subjects of a block.
+func (s subjectBits) addRows(b *subjectBlock, rows expr.Bits) {
+	if b.Chunk >= 0 {
+		s[b.Chunk] = rows.Or(s[b.Chunk])
+		return
+	}
+	for i := range rows.Rows {
+		s.add(b.Number(i))
+	}
+}
+
+// remove removes the subjects of another set of the same root.
+func (s subjectBits) remove(other subjectBits) {
+	for chunk := range other {
+		for i, word := range other[chunk] {
+			s[chunk][i] &^= word
+		}
+	}
+}
+
+func (s subjectBits) count() (n int) {
+	for chunk := range s {
+		n += count(&s[chunk])
+	}
+	return n
+}
