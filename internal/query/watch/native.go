@@ -29,15 +29,14 @@ const (
 	cellSizeBytes = 4
 )
 
-// encodeRow encodes row i of a result.
-func encodeRow(r *protocol.ScreenResult, i int) nativeRow {
+// encodeRow encodes row i of a result in the memory of dst. The row lacks the field encoded.
+func encodeRow(dst []byte, r *protocol.ScreenResult, i int) (nativeRow, []byte) {
 	s := &r.Rows[i]
 	attributes := []string{s.Name, s.Status, s.ListingDate, s.Category, s.Group}
 	for len(attributes) > 0 && attributes[len(attributes)-1] == "" {
 		attributes = attributes[:len(attributes)-1]
 	}
-	dst := make([]byte, 0, 256) // a constant capacity stays on the stack
-	dst = appendText(appendArray(dst, 1+len(attributes)), s.Subject)
+	dst = appendText(appendArray(dst[:0], 1+len(attributes)), s.Subject)
 	row := nativeRow{keyEnd: int32(len(dst))}
 	for _, text := range attributes {
 		dst = appendText(dst, text)
@@ -46,8 +45,7 @@ func encodeRow(r *protocol.ScreenResult, i int) nativeRow {
 	for k := range r.Columns {
 		dst = appendCell(dst, &r.Columns[k], i)
 	}
-	row.encoded = string(dst)
-	return row
+	return row, dst
 }
 
 func appendCell(dst []byte, c *protocol.ScreenValues, i int) []byte {

@@ -73,18 +73,21 @@ type Row struct {
 var keySeed = maphash.MakeSeed()
 
 // rowOf returns row i of a result with this layout. That is one of the candidates, which may be
-// nil, if they are equal.
+// nil, if they are equal. It compares their encodings, which lie together in memory.
 func (l *layout) rowOf(r *protocol.ScreenResult, i int, candidates ...*Row) *Row {
+	var memory [256]byte
+	native, encoded := encodeRow(memory[:], r, i)
 	var alike *Row
 	for _, known := range candidates {
-		if known == nil || *known.subject != r.Rows[i] {
+		if known == nil || known.native.encoded[:known.native.subjectEnd] != string(encoded[:native.subjectEnd]) {
 			continue
 		}
-		if alike = known; known.layout.equal(l) && known.hasValues(r, i) {
+		if alike = known; known.layout.equal(l) && known.native.encoded == string(encoded) {
 			return known
 		}
 	}
-	row := &Row{layout: l, numbers: make([]float64, len(l.columns)), native: encodeRow(r, i)}
+	native.encoded = string(encoded)
+	row := &Row{layout: l, numbers: make([]float64, len(l.columns)), native: native}
 	row.checksum = maphash.String(keySeed, row.native.encoded)
 	if s := &r.Rows[i]; alike != nil {
 		row.subject, row.hash = alike.subject, alike.hash
@@ -132,16 +135,6 @@ func textsOf(c *protocol.ScreenValues, i int) (_ []string, ok bool) {
 }
 
 func sameNumber(a, b float64) bool { return math.Float64bits(a) == math.Float64bits(b) }
-
-func (r *Row) hasValues(of *protocol.ScreenResult, i int) bool {
-	for k := range of.Columns {
-		texts, isText := textsOf(&of.Columns[k], i)
-		if isText && !slices.Equal(texts, r.texts[k]) || !isText && !sameNumber(of.Columns[k].Numbers[i], r.numbers[k]) {
-			return false
-		}
-	}
-	return true
-}
 
 // SameValue compares a value with that of a row with the same columns. Missing values are equal.
 func (r *Row) SameValue(other *Row, column int) bool {
