@@ -53,6 +53,9 @@ func (r Reader) Call(ctx context.Context, c operation.Call) (applied uint64, err
 		err = r.run(ctx, &request{op: p.op, message: p.query, response: c.Response, prepared: p, change: c.Request.(*protocol.Execute).Change})
 	default:
 		memo, _ := c.Prepared.(*impact.Memo)
+		if memo != nil {
+			memo.Reused = nil
+		}
 		err = r.run(ctx, &request{op: c.Op, message: c.Request, response: c.Response, each: c.Each, memo: memo})
 	}
 	if err != nil {
@@ -202,7 +205,8 @@ func (r *request) screening(rt *derived.Root, sc *scratch, j *job) error {
 		return p.Execute(r.screen, r.screenChange, &r.delivered.Done, page, r.each)
 	}
 	if r.memo != nil && j == nil {
-		return p.LiveScreen(asked.Question(), livePageOf(r.memo), sc.engine.tracker.currentJournal(), page)
+		r.memo.Reused, err = p.LiveScreen(asked.Question(), livePageOf(r.memo), sc.engine.tracker.currentJournal(), page)
+		return err
 	}
 	return p.Screen(asked.Question(), page)
 }

@@ -78,7 +78,7 @@ type followed struct {
 	// has that screen. Only the job that has the feed uses them; nil = not resolved yet.
 	resolved protocol.Message
 	current  func() bool
-	memo     impact.Memo // It is about that screen.
+	memo     memo // It is about that screen.
 }
 
 // NewEvaluator returns the source that runs queries on d, for one hub.

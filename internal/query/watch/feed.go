@@ -24,7 +24,6 @@ type Feed struct {
 	change   *Event // from the previous page, if several watchers share it
 	whole    *Event // the same for those without a page; nil until one needs it
 	admitted int    // bytes of the last page that was checked against the limits
-	memo     int    // The source keeps so many bytes for the feed.
 	index    uint64 // the newest index at which page is known to be the result
 	wanted   uint64 // the highest index that a watcher has required of its first page
 	beats    uint64 // heartbeats so far
@@ -32,6 +31,8 @@ type Feed struct {
 	err      error  // why the feed has ended; nil = it runs
 
 	stale *protocol.Staleness // of its pages; nil = they are current
+
+	memoBytes int // The hub counts so much for the memo of its source.
 
 	endUser string      // who began it; immutable
 	shared  atomic.Bool // somebody else has joined
@@ -263,7 +264,7 @@ func (f *Feed) fail(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.err = err
-	f.hub.count(-f.memo)
+	f.hub.count(-f.memoBytes)
 	if f.stale != nil {
 		f.hub.staleFeeds.Add(-1)
 	}
@@ -312,23 +313,6 @@ func (f *Feed) release(p *page) {
 		own, _ := p.use(-1)
 		f.hub.count(-own)
 	}
-}
-
-// countMemo sets the memory that the source keeps to speed up the feed. It reports false if there
-// is no room, and the source must then keep none.
-func (f *Feed) countMemo(bytes int) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.err != nil {
-		return false
-	}
-	fits := bytes <= f.memo || f.hub.room(bytes-f.memo) == nil
-	if !fits {
-		bytes = 0
-	}
-	f.hub.count(bytes - f.memo)
-	f.memo = bytes
-	return fits
 }
 
 // bytes returns the memory of the feed without its pages.

@@ -172,17 +172,14 @@ func (r *runner) evaluate(ctx context.Context, j *job, scope *impact.Scope) (err
 	if err != nil {
 		return err
 	}
-	result, err := r.query(ctx, query, &first.memo)
-	if !first.countMemo(first.memo.Bytes()) {
-		first.memo = impact.Memo{}
-	}
+	page, index, err := r.ownPage(ctx, first, query)
 	if err != nil {
 		return err
 	}
 	if first.resolved != nil && (!scope.Valid() || !first.current()) { // the saved screen may have changed
 		return errReplan
 	}
-	r.publish(first, first.pageOf(result), result.Applied)
+	r.publish(first, page, index)
 	return nil
 }
 
@@ -196,7 +193,7 @@ func (f *followed) resolve() (protocol.Message, error) {
 		if err != nil {
 			return nil, err
 		}
-		f.resolved, f.current, f.memo = scope.Query, scope.Valid, impact.Memo{}
+		f.resolved, f.current, f.memo = scope.Query, scope.Valid, memo{}
 	}
 	return f.resolved, nil
 }

@@ -121,23 +121,43 @@ func (p *plan) remove(f *Feed) (last bool) {
 // with the feed's previous page or the plan's latest one. If ids is not nil, it receives the id of
 // each row, or -1.
 func (p *plan) pageOf(r *protocol.ScreenResult, previous []*Row, ids []int32) *page {
+	return p.complete(make([]*Row, len(r.Rows)), r, previous, ids)
+}
+
+// pageReusing is pageOf for a result that lacks some previous rows, as impact.Memo.Reused says.
+func (p *plan) pageReusing(r *protocol.ScreenResult, previous []*Row, reused []int32) *page {
+	rows := make([]*Row, len(reused))
+	for i, from := range reused {
+		if from >= 0 {
+			rows[i] = previous[from]
+		}
+	}
+	return p.complete(rows, r, previous, nil)
+}
+
+// complete puts the rows of a result into the empty places of a page.
+func (p *plan) complete(rows []*Row, r *protocol.ScreenResult, previous []*Row, ids []int32) *page {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.layout.fits(r.Columns) {
 		p.layout = newLayout(r.Columns)
 	}
-	rows := make([]*Row, len(r.Rows))
+	next := 0
 	for i := range rows {
-		id, listed := p.ids[r.Rows[i].Subject]
+		if rows[i] != nil {
+			continue
+		}
+		id, listed := p.ids[r.Rows[next].Subject]
 		if listed {
-			rows[i] = p.layout.rowOf(r, i, p.members[id].row)
+			rows[i] = p.layout.rowOf(r, next, p.members[id].row)
 			p.members[id].row = rows[i]
 		} else {
-			id, rows[i] = -1, p.layout.rowOf(r, i, rowAt(previous, i), rowAt(p.latest, i))
+			id, rows[i] = -1, p.layout.rowOf(r, next, rowAt(previous, i), rowAt(p.latest, i))
 		}
 		if ids != nil {
 			ids[i] = id
 		}
+		next++
 	}
 	if len(p.ids) == 0 {
 		p.latest = rows

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/query/expr"
 	"github.com/kamaitachi/kamaitachi/server/engine/internal/model"
+	"github.com/kamaitachi/kamaitachi/server/engine/rank"
 )
 
 // A watch runs one screen again and again, while writes change few of its subjects. So it remembers
@@ -14,7 +15,7 @@ import (
 //
 // Any other subject is unchanged, and was behind all leaders. It is therefore still behind the last
 // unchanged leader, and the new order is exact up to that leader. If that is not the whole page,
-// the screen runs in full.
+// the screen runs in full. Either way, it computes columns only for rows that are new or have changed.
 
 // LivePage is what one watch remembers between the runs of its screen. It keeps no root alive. The
 // zero value remembers nothing. It is for one goroutine at a time, and for one screen.
@@ -26,6 +27,7 @@ type LivePage struct {
 
 	universe, matches subjectBits
 	leaders           []uint32
+	reused            []int32 // See LiveScreen.
 }
 
 // Journal says what writes have changed.
@@ -51,7 +53,8 @@ func (l *LivePage) Bytes() int {
 		return 0
 	}
 	const readsBytes = 256
-	return int(unsafe.Sizeof(*l)) + readsBytes + (cap(l.universe)+cap(l.matches))*int(unsafe.Sizeof(expr.Bits{})) + 4*cap(l.leaders)
+	return int(unsafe.Sizeof(*l)) + readsBytes + (cap(l.universe)+cap(l.matches))*int(unsafe.Sizeof(expr.Bits{})) +
+		4*(cap(l.leaders)+cap(l.reused))
 }
 
 // record notes which subjects of a block belong to the universe, and which of them match.
@@ -90,8 +93,36 @@ func (l livePolicy) pays(listed int, universe *memberSet) bool {
 
 // liveWork is the working memory of a session for live pages.
 type liveWork struct {
-	page    *LivePage // It records the blocks of the current run; nil = there is none.
-	changed subjectBits
-	retest  subjectBits // These are the changed members of the universe, and the leaders.
-	list    []uint32
+	page     *LivePage // It records the blocks of the current run; nil = there is none.
+	changed  subjectBits
+	retest   subjectBits // These are the changed members of the universe, and the leaders.
+	list     []uint32
+	reusable subjectBits // These are the unchanged subjects of the last page.
+}
+
+// takeLeaders makes the candidates in onPage the leaders. It leaves there only the rows of the page
+// that are new or have changed.
+func (l *liveWork) takeLeaders(page *screenPage) {
+	live := l.page
+	before := rank.Cut(page.cut, live.leaders)
+	l.reusable = l.reusable.cleared(page.reader.Root)
+	if len(before) > 0 {
+		l.reusable.addAll(before)
+		l.reusable.remove(l.changed)
+	}
+	l.list = l.list[:0]
+	for _, at := range page.onPage {
+		l.list = append(l.list, page.list[at].number)
+	}
+	rows, from := rank.Cut(page.cut, page.onPage), 0
+	live.reused, page.onPage = live.reused[:0], rows[:0]
+	for _, at := range rows {
+		if number := page.list[at].number; l.reusable.has(number) {
+			from += slices.Index(before[from:], number) // Unchanged rows keep their order.
+			live.reused = append(live.reused, int32(from))
+		} else {
+			live.reused, page.onPage = append(live.reused, -1), append(page.onPage, at)
+		}
+	}
+	live.leaders = append(live.leaders[:0], l.list...)
 }

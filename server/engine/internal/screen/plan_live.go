@@ -10,43 +10,56 @@ import (
 )
 
 // LiveScreen is Screen for a watch. It tests only what has changed since the last run with the same
-// LivePage, if that decides the result (livepage.go).
-func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal, r *protocol.ScreenResult) error {
+// LivePage, if that decides the result (livepage.go). If reused is not nil, the result lacks the rows
+// that the last run had too: reused has the earlier position of each row of the page, or -1.
+func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal, r *protocol.ScreenResult) (reused []int32, err error) {
 	remembered := live.valid
 	live.valid = false // It stays so if the run fails.
 	q, group, program, err := p.prepareScreen(q, r)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	m := p.machines.load(program)
 	if !p.suitsLivePage(q, program) {
 		*live = LivePage{}
-		return p.run(q, program, m, group, r)
+		return nil, p.run(q, program, m, group, r)
 	}
 	p.live.page = live
-	shared, decided := sharedInputsOf(p.Root, p.reader.Day), false
-	if remembered && shared == live.shared && p.findChanged(journal) {
-		if decided, err = p.updateLeaders(program, m, r); err == nil && !decided {
-			_, err = p.open(q)
-		}
+	shared := sharedInputsOf(p.Root, p.reader.Day)
+	known := remembered && shared == live.shared && p.findChanged(journal)
+	if err := p.rankLive(q, program, m, known, r); err != nil {
+		return nil, err
 	}
-	if err == nil && !decided {
-		err = p.findLeaders(program, m, r)
+	if !known {
+		live.leaders = live.leaders[:0] // No row is known to be unchanged.
 	}
-	if err != nil {
-		return err
+	p.live.takeLeaders(&p.page)
+	r.Kept = r.Total
+	if err := p.budget.checkSize(len(live.reused), resultWidth(q)); err != nil {
+		return nil, err
 	}
-	live.leaders = live.leaders[:0]
-	for _, at := range p.page.onPage {
-		live.leaders = append(live.leaders, p.page.list[at].number)
-	}
-	p.page.onPage, r.Kept = rank.Cut(p.page.cut, p.page.onPage), r.Total
 	p.page.fillRows(nil, r)
 	if err := p.columns(q, program.shows, m.shows, r); err != nil {
-		return err
+		return nil, err
 	}
 	live.valid, live.draft, live.shared = p.reader.Failure() == nil, p.Root.Draft(), shared
-	return nil
+	if len(r.Rows) == len(live.reused) {
+		return nil, nil
+	}
+	return live.reused, nil
+}
+
+// rankLive sets the counts, and leaves the first matches in onPage. known is the result of findChanged.
+func (p Plan) rankLive(q *protocol.Screen, program *screenProgram, m *screenMachines, known bool, r *protocol.ScreenResult) error {
+	if known && p.listRetested() {
+		if decided, err := p.updateLeaders(program, m, r); decided || err != nil {
+			return err
+		}
+		if _, err := p.open(q); err != nil {
+			return err
+		}
+	}
+	return p.findLeaders(program, m, r)
 }
 
 // suitsLivePage reports whether a screen's row of a subject depends on no other subject than those
@@ -66,17 +79,20 @@ func (p Plan) suitsLivePage(q *protocol.Screen, program *screenProgram) bool {
 // leaderCount returns how many leaders a live page keeps at most.
 func (p Plan) leaderCount() int { return p.page.cut.Offset + p.page.cut.Limit + p.service.live.reserve }
 
-// findChanged lists the subjects that an update has to test. It reports false if they are unknown or
-// too many, or if a change concerns all rows.
+// findChanged finds the subjects that have changed since the last run. It reports false if they are
+// unknown, or if of may read one of them.
 func (p Plan) findChanged(journal Journal) bool {
 	w, live := &p.live, p.live.page
 	w.changed = w.changed.cleared(p.Root)
 	if !journal.Changed(live.draft, p.Root.Draft(), live.reads.Tables, w.changed.addAll) {
 		return false
 	}
-	if live.reads.HasOthers() && live.reads.MayRead(p.Root, w.changed.has) {
-		return false
-	}
+	return !live.reads.HasOthers() || !live.reads.MayRead(p.Root, w.changed.has)
+}
+
+// listRetested lists the subjects that an update has to test, and reports whether they are few.
+func (p Plan) listRetested() bool {
+	w, live := &p.live, p.live.page
 	w.retest = append(w.retest[:0], w.changed...)
 	p.members.keepMembers(w.retest)
 	w.retest.addAll(live.leaders)
@@ -87,7 +103,7 @@ func (p Plan) findChanged(journal Journal) bool {
 	return p.service.live.pays(len(w.list), &p.members)
 }
 
-// updateLeaders runs the screen on the subjects of findChanged. It leaves the candidates that are
+// updateLeaders runs the screen on the subjects of listRetested. It leaves the candidates that are
 // certain to be the first matches in onPage, and reports whether they include the whole page.
 func (p Plan) updateLeaders(program *screenProgram, m *screenMachines, r *protocol.ScreenResult) (decided bool, err error) {
 	w, live := &p.live, p.live.page
