@@ -62,7 +62,7 @@ func (cl *columnLookup) column(d *pit.Table, id derivedID, inputs *expr.Inputs) 
 			from: d.From, to: d.To, hasKnown: d.Filter.HasKnown, known: d.Filter.Known, shared: shared, slid: cl.dates.manyDates && id.id != "", derivedID: id}
 		c.derivedColumn = cl.cache.derivedColumn(&key, rt.ChunkCount()<<flag(c.live), (cl.members.chunked || c.live) && cl.dates.caches())
 	}
-	if c.derivedColumn != nil && cl.members.chunked && len(cl.members.masks) == 0 {
+	if c.derivedColumn != nil && cl.members.chunked && 2*cl.members.blocks() >= cl.reader.Root.ChunkCount() {
 		c.fetch()
 	}
 	cl.used = append(cl.used, c)

@@ -44,11 +44,16 @@ func (s *Session) withoutOnly(q *protocol.Screen) (*protocol.Screen, error) {
 		return nil, err
 	}
 	members, err := s.resolve(&own)
-	var keys []string
+	listed := make([]uint32, 0, len(q.Only))
 	for _, n := range members {
 		if filter.has(n) {
-			keys = append(keys, s.Root.Key(n))
+			listed = append(listed, n)
 		}
+	}
+	s.Root.PrefetchSubjects(listed)
+	keys := make([]string, len(listed))
+	for i, n := range listed {
+		keys[i] = s.Root.Key(n)
 	}
 	own.Topic, own.Selection, own.Subjects = "", protocol.Selection{}, protocol.Only(keys)
 	return &own, err
