@@ -1,6 +1,9 @@
 package expr
 
-import "slices"
+import (
+	"slices"
+	"unsafe"
+)
 
 // The users of a screen combine its columns in countless ways, as filters, sort keys and results.
 // So each such use is compiled alone, as a unit, and a program for one combination only lists its
@@ -46,7 +49,7 @@ func Link(where, filters, results []Unit) *Program {
 		p.slidingGain += u.Program.slidingGain
 		p.slow += u.Program.slow
 		p.texts += u.Program.texts
-		p.fixedBytes += u.Program.fixedBytes
+		p.fixedBytes += u.Program.fixedBytes + int(unsafe.Sizeof(Machine{}))
 		p.rowBytes += u.Program.rowBytes
 		p.bytes += unitBytes + positionBytes*len(u.Constants)
 	}
@@ -74,6 +77,7 @@ func (m *Machine) loadUnits() {
 		m.units[i], m.units[i+at] = m.units[i+at], m.units[i]
 		m.units[i].Load(u.Program)
 	}
+	m.units = slices.Delete(m.units, min(len(m.units), len(m.program.units)+spareUnits), len(m.units))
 }
 
 // spareUnits is how many machines stay loaded with the units of earlier programs.

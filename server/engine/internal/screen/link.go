@@ -152,7 +152,7 @@ func (l *linker) beginCondition(role int) {
 
 // use adds a column to the unit, and the columns that it names.
 func (l *linker) use(i int) {
-	if slices.Contains(l.used, i) {
+	if l.failed || slices.Contains(l.used, i) {
 		return
 	}
 	l.used = append(l.used, i)
