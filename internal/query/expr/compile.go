@@ -59,6 +59,8 @@ type Program struct {
 	units      []Unit
 	conditions int
 	hasWhere   bool
+
+	unitInputs Inputs // A unit keeps its Inputs for the programs that link it.
 }
 
 // Type returns the type of an item.

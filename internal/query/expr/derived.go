@@ -352,7 +352,7 @@ func (p *Program) Inputs() Inputs {
 		all.include(&derived{inputs: s.Inputs()})
 	}
 	for _, u := range p.units {
-		all.include(&derived{inputs: u.Program.Inputs()})
+		all.include(&derived{inputs: u.Program.unitInputs})
 	}
 	return all.inputs
 }

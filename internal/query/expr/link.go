@@ -13,7 +13,7 @@ import (
 // within the limits of Compile.
 const MaxLinkedNodes = maxWork / 2
 
-// Unit is a program with one result, as a part of a linked program.
+// Unit is a program from CompileUnit, as a part of a linked program.
 type Unit struct {
 	Program *Program
 	// Constants has the position of each of its constants among those of the linked program.
@@ -25,7 +25,11 @@ type Unit struct {
 func CompileUnit(catalog Catalog, items []Item) (*Program, error) {
 	c := newCompiler(catalog, items)
 	c.countsColumns = true
-	return c.compile()
+	p, err := c.compile()
+	if err == nil {
+		p.unitInputs = p.Inputs()
+	}
+	return p, err
 }
 
 // Nodes returns how many nodes count towards the limits of Compile.
