@@ -8,6 +8,9 @@
 // constants of other texts. The package stores no data: a Universe supplies blocks of subjects, and
 // the Source of a block supplies their columns.
 //
+// A Machine belongs to a worker, and loads one program after the other. Link joins programs with
+// one result each into a program for any combination of them, without compiling (link.go).
+//
 // A function over time is evaluated in the same way for every cadence:
 //
 //  1. The compiler chooses its clock, the table through which it steps, and describes the steps as

@@ -5,6 +5,7 @@
 // A Plan runs one query on the View of a Session, in these steps:
 //
 //  1. Compile the expressions, or reuse the programs of their shape (compiler.go, programs.go).
+//     With filters or a selection, link them from the programs of single columns (link.go).
 //  2. Resolve the universe (universe.go), and divide it into blocks of subjects (members.go).
 //     Narrow it by fresh and among (options.go).
 //  3. Supply each block's columns, current and of other periods (source.go). Package pit
@@ -13,6 +14,7 @@
 //  5. If notices are requested, pass the subjects that were used to package notices (audit.go).
 //
 // A query at many dates takes these steps at each, and reads reports through a sweep (timeline.go).
+// A watch takes them only for the subjects that have changed, if it can (livepage.go).
 //
 // Invariants:
 //
