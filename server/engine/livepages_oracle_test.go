@@ -10,8 +10,8 @@ import (
 )
 
 // customers is a random history of a screener whose customers choose their own filters, columns and
-// sort, and keep their pages open. The twin has no caches, compiles each request as one program, and
-// evaluates it in full.
+// sort, and keep their pages open. The twin has no caches, compiles each request as one program,
+// and evaluates it in full.
 type customers struct {
 	*application
 	watches *watching
@@ -107,7 +107,8 @@ func (c *customers) drawRequest() *protocol.Screen {
 	return q
 }
 
-// trade writes the quotes of some stocks. They include rows of an open page, which then often leave.
+// trade writes the quotes of some stocks. They include rows of an open page, which then often
+// leave.
 func (c *customers) trade() {
 	var page protocol.ScreenResult
 	if err := c.twin.Screen(oneOf(c.rnd, c.watches.queries...).(*protocol.Screen), &page); err != nil {

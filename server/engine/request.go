@@ -38,7 +38,8 @@ type request struct {
 }
 
 // Call executes any read with its caller's context. It is for the node; other programs use the
-// methods of each operation. c.Prepared is a *Prepared, or for the screen of a watch an *impact.Memo.
+// methods of each operation. c.Prepared is a *Prepared, or for the screen of a watch an
+// *impact.Memo.
 func (r Reader) Call(ctx context.Context, c operation.Call) (applied uint64, err error) {
 	switch p, _ := c.Prepared.(*Prepared); c.Op {
 	case protocol.OpPrepare:

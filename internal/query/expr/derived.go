@@ -238,7 +238,8 @@ type derivedState struct {
 	run     uint64   // for which current has begun
 }
 
-// derivedIDs identifies a derived column and the fields of its summary, with the constants of a run.
+// derivedIDs identifies a derived column and the fields of its summary, with the constants of a
+// run.
 type derivedIDs struct {
 	column string
 	fields [len(olderSteps{})]string

@@ -68,7 +68,8 @@ func (p *Program) UnitsAcrossUniverse() (n int) {
 	return n
 }
 
-// loadUnits gives each unit of the program a machine. One that has the unit loaded already keeps it.
+// loadUnits gives each unit of the program a machine. One that has the unit loaded already keeps
+// it.
 func (m *Machine) loadUnits() {
 	for i, u := range m.program.units {
 		at := slices.IndexFunc(m.units[i:], func(have *Machine) bool { return have.program == u.Program })

@@ -139,7 +139,7 @@ func (f *frame) fill(dst int32, number float64) {
 type Results struct {
 	*Block
 	machine *Machine
-	joined  Truth // The conditions of a linked program hold together where this is true.
+	joined  Truth // It is the first result of a linked program that has conditions.
 }
 
 // register returns where the values of an item are.

@@ -86,9 +86,9 @@ type Scope struct {
 // value remembers nothing.
 type Memo struct {
 	State interface{ Bytes() int } // It belongs to the engine.
-	// Reused is nil, unless the last call has left out rows that the call before it had too. Then it
-	// has the earlier position of each row of the page, or -1 for a row that is in the result. It is
-	// valid until the next call.
+	// Reused is nil, unless the last call has left out rows that the call before it had too. Then
+	// it has the earlier position of each row of the page, or -1 for a row that is in the result.
+	// It is valid until the next call.
 	Reused []int32
 }
 

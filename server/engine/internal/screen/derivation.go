@@ -81,7 +81,8 @@ func (d *derivedUse) advance(cache *columnCache, chunk int) *columnView {
 	}
 }
 
-// newView returns a view in which the rows that have changed since base are pending. base may be nil.
+// newView returns a view in which the rows that have changed since base are pending. base may be
+// nil.
 func (d *derivedUse) newView(base *columnView, now inputState, chunk int) *columnView {
 	v, reported := &columnView{of: now.version, present: now.present}, reportedRows(d.tables[0].Chunk(chunk))
 	pending := *reported

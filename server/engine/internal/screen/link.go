@@ -32,7 +32,8 @@ type linker struct {
 
 // link returns the programs of a screen, or nil if its expressions have to be compiled together:
 //
-//   - They are invalid or near a limit. The compiler then has the error, which may span several units.
+//   - They are invalid or near a limit. The compiler then has the error, which may span several
+//     units.
 //   - They have cross-sections, whose days are planned for a whole program.
 //   - Several units have functions of the universe, and there are shards. These exchange one sample
 //     for each distinct function, and one message for all functions of a depth.
@@ -93,7 +94,8 @@ func (l *linker) where() []expr.Unit {
 	return []expr.Unit{l.expression(l.screen.Where, 0, expr.Item{Where: true, Unknowns: l.screen.Notices})}
 }
 
-// filters returns the units of the filters, whose constants come last before those of the sort keys.
+// filters returns the units of the filters, whose constants come last before those of the sort
+// keys.
 func (l *linker) filters(columns []expr.Unit) []expr.Unit {
 	filters, _ := parseFilters(l.screen) // The screen has been parsed.
 	units, first := make([]expr.Unit, len(filters)), l.parsed.sortsAt

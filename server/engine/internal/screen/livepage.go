@@ -10,12 +10,13 @@ import (
 )
 
 // A watch runs one screen again and again, while writes change few of its subjects. So it remembers
-// which subjects were counted, and the first matches in their order: the leaders. An update runs the
-// screen on the changed subjects and the leaders alone.
+// which subjects were counted, and the first matches in their order: the leaders. An update runs
+// the screen on the changed subjects and the leaders alone.
 //
 // Any other subject is unchanged, and was behind all leaders. It is therefore still behind the last
 // unchanged leader, and the new order is exact up to that leader. If that is not the whole page,
-// the screen runs in full. Either way, it computes columns only for rows that are new or have changed.
+// the screen runs in full. Either way, it computes columns only for rows that are new or have
+// changed.
 
 // LivePage is what one watch remembers between the runs of its screen. It keeps no root alive. The
 // zero value remembers nothing. It is for one goroutine at a time, and for one screen.
@@ -27,7 +28,7 @@ type LivePage struct {
 
 	universe, matches subjectBits
 	leaders           []uint32
-	reused            []int32 // See LiveScreen.
+	reused            []int32 // It is the memory of what LiveScreen returns.
 }
 
 // Journal says what writes have changed.
@@ -77,18 +78,18 @@ func (l *LivePage) lastUnchanged(changed subjectBits) (number uint32, ok bool) {
 type livePolicy struct {
 	// reserve is how many leaders follow the page, to take the places of rows that leave it.
 	reserve int
-	// share is the cost of a subject in a list, in subjects of a chunk.
-	share int
+	// A list pays if the universe is so many times as large. Chunks are cheaper to scan than lists.
+	chunkFactor, listFactor int
 }
 
-var defaultLivePolicy = livePolicy{reserve: 12, share: 8}
+var defaultLivePolicy = livePolicy{reserve: 12, chunkFactor: 8, listFactor: 2}
 
 // pays reports whether evaluating a list of subjects costs less than evaluating a universe.
 func (l livePolicy) pays(listed int, universe *memberSet) bool {
 	if !universe.chunked {
-		return listed*min(l.share, 2) <= universe.count()
+		return listed*l.listFactor <= universe.count()
 	}
-	return listed*l.share <= universe.count()
+	return listed*l.chunkFactor <= universe.count()
 }
 
 // liveWork is the working memory of a session for live pages.
@@ -115,13 +116,15 @@ func (l *liveWork) takeLeaders(page *screenPage) {
 		l.list = append(l.list, page.list[at].number)
 	}
 	rows, from := rank.Cut(page.cut, page.onPage), 0
-	live.reused, page.onPage = live.reused[:0], rows[:0]
+	live.reused = live.reused[:0]
+	page.onPage = rows[:0]
 	for _, at := range rows {
 		if number := page.list[at].number; l.reusable.has(number) {
 			from += slices.Index(before[from:], number) // Unchanged rows keep their order.
 			live.reused = append(live.reused, int32(from))
 		} else {
-			live.reused, page.onPage = append(live.reused, -1), append(page.onPage, at)
+			live.reused = append(live.reused, -1)
+			page.onPage = append(page.onPage, at)
 		}
 	}
 	live.leaders = append(live.leaders[:0], l.list...)

@@ -26,8 +26,8 @@ type option struct {
 	program  *screenProgram  // nil = the option is not given
 	machine  expr.Machine
 
-	// These are the subjects with a report before and after it: as rows if the blocks are chunks, and
-	// otherwise as lists.
+	// These are the subjects with a report before and after it: as rows if the blocks are chunks,
+	// and otherwise as lists.
 	seenRows, keptRows []notices.ChunkRows
 	seen, kept         []uint32
 	keptCount          int

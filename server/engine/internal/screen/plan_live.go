@@ -10,8 +10,8 @@ import (
 )
 
 // LiveScreen is Screen for a watch. It tests only what has changed since the last run with the same
-// LivePage, if that decides the result (livepage.go). If reused is not nil, the result lacks the rows
-// that the last run had too: reused has the earlier position of each row of the page, or -1.
+// LivePage, if that decides the result (livepage.go). If reused is not nil, the result lacks the
+// rows that the last run had too: reused has the earlier position of each row of the page, or -1.
 func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal, r *protocol.ScreenResult) (reused []int32, err error) {
 	remembered := live.valid
 	live.valid = false // It stays so if the run fails.
@@ -49,7 +49,8 @@ func (p Plan) LiveScreen(q *protocol.Screen, live *LivePage, journal Journal, r 
 	return live.reused, nil
 }
 
-// rankLive sets the counts, and leaves the first matches in onPage. known is the result of findChanged.
+// rankLive sets the counts, and leaves the first matches in onPage. known is the result of
+// findChanged.
 func (p Plan) rankLive(q *protocol.Screen, program *screenProgram, m *screenMachines, known bool, r *protocol.ScreenResult) error {
 	if known && p.listRetested() {
 		if decided, err := p.updateLeaders(program, m, r); decided || err != nil {

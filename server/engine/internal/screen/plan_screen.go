@@ -20,21 +20,21 @@ func (p Plan) Screen(q *protocol.Screen, r *protocol.ScreenResult) error {
 }
 
 // prepareScreen opens the universe of a screen, and compiles it. It returns the screen to run.
-func (s *Session) prepareScreen(q *protocol.Screen, r *protocol.ScreenResult) (_ *protocol.Screen, _ *expr.GroupKey, _ *screenProgram, err error) {
+func (p Plan) prepareScreen(q *protocol.Screen, r *protocol.ScreenResult) (_ *protocol.Screen, _ *expr.GroupKey, _ *screenProgram, err error) {
 	r.Reset()
-	if s.page.cut.Offset, s.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
+	if p.page.cut.Offset, p.page.cut.Limit, err = validate.Page(q.Offset, q.Limit, protocol.DefaultLimit, protocol.MaxLimit); err != nil {
 		return nil, nil, nil, err
 	}
 	if len(q.Only) > 0 {
-		if q, err = s.withoutOnly(q); err != nil {
+		if q, err = p.withoutOnly(q); err != nil {
 			return nil, nil, nil, err
 		}
 	}
-	names, err := s.open(q)
+	names, err := p.open(q)
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	group, program, err := s.compile(q, names, nil)
+	group, program, err := p.compile(q, names, nil)
 	return q, group, program, err
 }
 

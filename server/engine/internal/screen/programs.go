@@ -38,9 +38,9 @@ type programKind uint8
 
 const (
 	ofScreen programKind = iota // All expressions are compiled together.
-	ofGroups
-	ofUnits // The programs are linked from units.
-	oneUnit
+	ofGroups                    // The second program has the sort keys and the columns of groups.
+	ofUnits                     // The programs are linked from units.
+	oneUnit                     // It is the kind of the units themselves.
 )
 
 // kindOf returns the kind of a screen and of its option among. Filters, selections and several sort
@@ -56,15 +56,15 @@ const (
 	// maxProgramBytes bounds the programs that are kept. One takes 2 KB mostly, and megabytes where
 	// columns use each other many times.
 	maxProgramBytes = 16 << 20
-	// keptProgramBytes estimates the memory of a kept program besides its instructions and its shape.
-	// Most of that is its usages.
+	// keptProgramBytes estimates the memory of a kept program besides its instructions and its
+	// shape. Most of that is its usages.
 	keptProgramBytes = 4 << 10
 )
 
 // screenPrograms keeps the programs of one catalog by the shape of their screens, and the units
 // from which some of them are linked.
 type screenPrograms struct {
-	neverLink bool
+	neverLink bool // Only tests set it.
 
 	mu      sync.Mutex
 	catalog *model.Catalog
@@ -73,7 +73,7 @@ type screenPrograms struct {
 }
 
 // of returns the program of a screen's expressions, which are parsed and compiled if none is kept.
-func (s *screenPrograms) of(q *protocol.Screen, names screenCatalog, e *expressions, kind programKind) (_ *screenProgram, err error) {
+func (s *screenPrograms) of(q *protocol.Screen, names screenCatalog, e *expressions, kind programKind) (*screenProgram, error) {
 	unscanned := e.scan(q, names, kind)
 	if unscanned == nil {
 		if p := s.find(names, e.shape.Key); p != nil {
@@ -88,6 +88,7 @@ func (s *screenPrograms) of(q *protocol.Screen, names screenCatalog, e *expressi
 		p = s.link(q, names, e)
 	}
 	if p == nil {
+		var err error
 		if p, err = e.compile(q, names); err != nil {
 			return nil, err
 		}
