@@ -159,6 +159,10 @@ func (c *customers) run() {
 		}
 		once := c.drawRequest()
 		once.Notices = true
+		if step%10 == 0 { // Two functions of the universe must share their stages on shards.
+			once.Filters = append(once.Filters, protocol.ScreenFilter{Column: "order", Min: protocol.Some(3.0)})
+			once.Sort = []protocol.ScreenKey{{Of: "share"}}
+		}
 		if err := c.Screen(once, new(protocol.ScreenResult)); err != nil {
 			c.t.Fatalf("step %d: %s: %v", step, oracletest.Describe(once), err)
 		}
