@@ -145,3 +145,23 @@ func TestOtherRequestsRejectFiltersAndSelect(t *testing.T) {
 		}
 	}
 }
+
+// Shards exchange the series that of reads in the order in which their programs read them. Release
+// 0.5.0 compiles each screen as one program.
+func TestLinkedScreensBorrowSeriesInTheOrderOfOneProgram(t *testing.T) {
+	a := openApplication(t, layout{shards: 3, split: allSplit}, 1)
+	a.shares[1].CompileTogether()
+	columns := []protocol.ScreenColumn{
+		{As: "cached", Of: `of("s11", close)`},
+		{As: "uncached", Of: `of("s12", if(status = "none", 0, close))`},
+		{As: "ranked", Of: `rank(close * of("s13", if(status = "none", 0, close)))`},
+	}
+	for _, order := range [][]string{{"cached", "uncached", "ranked"}, {"uncached", "ranked", "cached"}, {"ranked", "cached"}} {
+		for range a.shards { // They coordinate in turn.
+			q := protocol.Screen{Table: "px", Columns: columns, Select: order, Notices: true}
+			if err := a.Screen(&q, new(protocol.ScreenResult)); err != nil {
+				t.Fatalf("%q: %.300s", order, err)
+			}
+		}
+	}
+}

@@ -60,7 +60,7 @@ type Program struct {
 	conditions int
 	hasWhere   bool
 
-	unitInputs Inputs // A unit keeps its Inputs for the programs that link it.
+	unitInputs *phaseInputs // A unit keeps them for the programs that link it.
 }
 
 // Type returns the type of an item.

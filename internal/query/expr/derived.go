@@ -340,24 +340,6 @@ func (p *Program) outerLists() []*code {
 	return lists
 }
 
-// Inputs returns what a program reads. Columns includes the formulas that the Source supplies.
-func (p *Program) Inputs() Inputs {
-	var all derived
-	for _, pass := range p.passes {
-		all.addInputs(pass)
-	}
-	for i := range p.derived {
-		all.addInputs(p.derived[i].code)
-	}
-	for _, s := range p.sections {
-		all.include(&derived{inputs: s.Inputs()})
-	}
-	for _, u := range p.units {
-		all.include(&derived{inputs: u.Program.unitInputs})
-	}
-	return all.inputs
-}
-
 // appendTextKey appends what tells a constant from others. A long list is hashed.
 func appendTextKey(dst []byte, text string) []byte {
 	if dst = binary.AppendUvarint(dst, uint64(len(text))); len(text) <= MaxBytes {

@@ -27,7 +27,7 @@ func CompileUnit(catalog Catalog, items []Item) (*Program, error) {
 	c.countsColumns = true
 	p, err := c.compile()
 	if err == nil {
-		p.unitInputs = p.Inputs()
+		p.unitInputs = new(p.inputsByPhase())
 	}
 	return p, err
 }
