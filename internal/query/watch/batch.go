@@ -7,6 +7,7 @@ import (
 
 	"github.com/kamaitachi/kamaitachi/internal/base/lex"
 	"github.com/kamaitachi/kamaitachi/internal/query/impact"
+	"github.com/kamaitachi/kamaitachi/internal/query/operation"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -153,8 +154,8 @@ func (r *runner) members(ctx context.Context, q *protocol.Screen, count int) (ke
 	if union := *screenList(q); len(union) == count {
 		return union, nil
 	}
-	result, err := r.query(ctx, q, nil)
-	if err != nil {
+	var result protocol.ScreenResult // The result of the batch is still in use.
+	if _, err := r.data.Call(ctx, operation.Call{Op: protocol.OpScreen, Request: q, Response: &result}); err != nil {
 		return nil, err
 	}
 	if len(result.Rows) != count { // a write came between the two queries

@@ -46,6 +46,7 @@ func (m *market) Take() impact.Changes {
 
 func (m *market) Call(ctx context.Context, c operation.Call) (uint64, error) {
 	r := c.Response.(*protocol.ScreenResult)
+	r.Reset()
 	err := m.Screen(ctx, c.Request.(*protocol.Screen), r)
 	return r.Applied, err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/query/impact"
@@ -58,11 +59,16 @@ type runner struct {
 	*Evaluator
 	hub     *Hub
 	round   Round
-	vacated bool // another worker has replaced the one that it is on
-	retired bool // it no longer counts, and takes no further job
+	result  *protocol.ScreenResult // Each job's screen fills it. Pages borrow nothing from it.
+	vacated bool                   // another worker has replaced the one that it is on
+	retired bool                   // it no longer counts, and takes no further job
 }
 
+var results = sync.Pool{New: func() any { return new(protocol.ScreenResult) }}
+
 func (r *runner) run() {
+	r.result = results.Get().(*protocol.ScreenResult)
+	defer results.Put(r.result)
 	defer r.round.Flush()
 	for flushed := time.Now(); !r.retired; {
 		r.o.Workers.Stay() // it waits for a worker instead of failing under overload
@@ -204,12 +210,12 @@ func (r *runner) publish(f *followed, p *page, index uint64) {
 	}
 }
 
-// query runs a screen or a ranking. memo is nil unless the same query will run again.
+// query runs a screen or a ranking. The result is valid until the next call. memo is nil unless the
+// same query will run again.
 func (r *runner) query(ctx context.Context, query protocol.Message, memo *impact.Memo) (*protocol.ScreenResult, error) {
 	if _, ok := query.(*protocol.Screen); ok {
-		page := &protocol.ScreenResult{}
-		_, err := r.data.Call(ctx, operation.Call{Op: protocol.OpScreen, Request: query, Response: page, Prepared: memo})
-		return page, err
+		_, err := r.data.Call(ctx, operation.Call{Op: protocol.OpScreen, Request: query, Response: r.result, Prepared: memo})
+		return r.result, err
 	}
 	var result protocol.Result
 	if err := r.data.Query(ctx, query.(protocol.Query), &result); err != nil {

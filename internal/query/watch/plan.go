@@ -142,17 +142,21 @@ func (p *plan) complete(rows []*Row, r *protocol.ScreenResult, previous []*Row, 
 	if !p.layout.fits(r.Columns) {
 		p.layout = newLayout(r.Columns)
 	}
+	var group [prefetchedRows]int32
 	next := 0
 	for i := range rows {
 		if rows[i] != nil {
 			continue
 		}
-		id, listed := p.ids[r.Rows[next].Subject]
-		if listed {
+		if next%len(group) == 0 {
+			p.findMembers(r.Rows[next:], &group)
+		}
+		id := group[next%len(group)]
+		if id >= 0 {
 			rows[i] = p.layout.rowOf(r, next, p.members[id].row)
 			p.members[id].row = rows[i]
 		} else {
-			id, rows[i] = -1, p.layout.rowOf(r, next, rowAt(previous, i), rowAt(p.latest, i))
+			rows[i] = p.layout.rowOf(r, next, rowAt(previous, i), rowAt(p.latest, i))
 		}
 		if ids != nil {
 			ids[i] = id

@@ -4,6 +4,7 @@ import (
 	"unsafe"
 
 	"github.com/kamaitachi/kamaitachi/internal/sys/prefetch"
+	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
 // Thousands of feeds and their rows do not stay in the processor's cache from one tick to the next.
@@ -54,4 +55,29 @@ func prefetchEncodings(rows []*Row) {
 		encodings[i] = unsafe.StringData(r.native.encoded)
 	}
 	prefetch.Each(encodings[:len(rows)])
+}
+
+// prefetchedRows is how many rows of a result are looked up together.
+const prefetchedRows = 32
+
+// findMembers finds the ids of the first subjects of a result, or -1 for those that no list has. It
+// prefetches their latest rows, with which the result is compared next. p.mu is held.
+func (p *plan) findMembers(subjects []protocol.ScreenRow, ids *[prefetchedRows]int32) {
+	subjects = subjects[:min(len(subjects), prefetchedRows)]
+	keys, latest := make([]*byte, 0, prefetchedRows), make([]*Row, 0, prefetchedRows)
+	for i := range subjects {
+		keys = append(keys, unsafe.StringData(subjects[i].Subject))
+	}
+	prefetch.Each(keys)
+	for i := range subjects {
+		id, listed := p.ids[subjects[i].Subject]
+		if !listed {
+			id = -1
+		} else if row := p.members[id].row; row != nil {
+			latest = append(latest, row)
+		}
+		ids[i] = id
+	}
+	prefetch.Lines(latest, 2)
+	prefetchEncodings(latest)
 }
