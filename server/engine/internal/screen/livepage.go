@@ -82,7 +82,7 @@ type livePolicy struct {
 	chunkFactor, listFactor int
 }
 
-var defaultLivePolicy = livePolicy{reserve: 12, chunkFactor: 8, listFactor: 2}
+var defaultLivePolicy = livePolicy{reserve: 12, chunkFactor: 16, listFactor: 2}
 
 // pays reports whether evaluating a list of subjects costs less than evaluating a universe.
 func (l livePolicy) pays(listed int, universe *memberSet) bool {

@@ -74,7 +74,7 @@ func (p Plan) suitsLivePage(q *protocol.Screen, program *screenProgram) bool {
 			return false
 		}
 	}
-	return p.filter == nil && p.page.cut.Offset <= protocol.MaxLimit && p.service.live.pays(p.leaderCount(), &p.members)
+	return p.filter == nil && p.page.cut.Offset <= protocol.MaxLimit && p.leaderCount()*p.service.live.listFactor <= p.members.count()
 }
 
 // leaderCount returns how many leaders a live page keeps at most.
