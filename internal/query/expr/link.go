@@ -71,9 +71,10 @@ func (p *Program) UnitsAcrossUniverse() (n int) {
 // loadUnits gives each unit of the program a machine. One that has the unit loaded already keeps
 // it.
 func (m *Machine) loadUnits() {
+	limit := max(len(m.program.units), keptUnits)
 	for i, u := range m.program.units {
 		at := slices.IndexFunc(m.units[i:], func(have *Machine) bool { return have.program == u.Program })
-		if at < 0 && len(m.units) < len(m.program.units)+spareUnits {
+		if at < 0 && len(m.units) < limit {
 			m.units = append(m.units, new(Machine))
 		}
 		if at < 0 {
@@ -82,11 +83,12 @@ func (m *Machine) loadUnits() {
 		m.units[i], m.units[i+at] = m.units[i+at], m.units[i]
 		m.units[i].Load(u.Program)
 	}
-	m.units = slices.Delete(m.units, min(len(m.units), len(m.program.units)+spareUnits), len(m.units))
+	m.units = slices.Delete(m.units, min(len(m.units), limit), len(m.units))
 }
 
-// spareUnits is how many machines stay loaded with the units of earlier programs.
-const spareUnits = 16
+// keptUnits is how many machines of units stay loaded. It does not depend on the current program,
+// or a small program would drop the machines that the next larger program allocates again.
+const keptUnits = 24
 
 // Units returns into how many runs Unit divides a run.
 func (m *Machine) Units() int {

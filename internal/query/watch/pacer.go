@@ -36,6 +36,8 @@ type pacer struct {
 	drained time.Duration // when booked was last brought up to date
 	// spreading means that the admitted jobs fit into the share, although more jobs are due.
 	spreading bool
+
+	candidates []candidate // choose reuses this memory.
 }
 
 // pace is what a pacer knows about one feed.
@@ -92,7 +94,7 @@ func (p *pacer) runners() int {
 func (p *pacer) choose(due []*job, now time.Duration) (admitted, postponed []*job) {
 	p.drain(now)
 	cheapScreen, cheapList := p.cheapCosts(due)
-	var optional []candidate
+	optional := p.candidates[:0]
 	for _, j := range due {
 		c := newCandidate(j, now)
 		if c.perFeed <= cheapScreen || j.hasLists() && c.perFeed <= cheapList || c.awaited {
@@ -114,6 +116,8 @@ func (p *pacer) choose(due []*job, now time.Duration) (admitted, postponed []*jo
 			postponed = append(postponed, c.job)
 		}
 	}
+	clear(optional)
+	p.candidates = optional
 	p.spreading = len(postponed) > 0 && p.unfinished <= 2*allowance
 	return admitted, postponed
 }

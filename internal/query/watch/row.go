@@ -96,6 +96,7 @@ func (l *layout) rowOf(r *protocol.ScreenResult, i int, candidates ...*Row) *Row
 		row.subject = &protocol.ScreenRow{Subject: t[0], Name: t[1], Status: t[2], ListingDate: t[3], Category: t[4], Group: t[5]}
 		row.hash = uint32(maphash.String(keySeed, s.Subject))
 	}
+	row.texts = l.textsOfRow(r, i, alike)
 	row.bytes = rowBytes + valueBytes*len(l.columns) + textFactor*(len(row.subject.Subject)+len(row.subject.Name))
 	for k := range r.Columns {
 		texts, isText := textsOf(&r.Columns[k], i)
@@ -103,15 +104,35 @@ func (l *layout) rowOf(r *protocol.ScreenResult, i int, candidates ...*Row) *Row
 			row.numbers[k] = r.Columns[k].Numbers[i]
 			continue
 		}
-		if row.texts == nil {
-			row.texts = make([][]string, len(l.columns))
-		}
-		row.texts[k] = cloned(slices.Clone(texts))
 		for _, t := range texts {
 			row.bytes += textFactor * (int(unsafe.Sizeof(t)) + len(t))
 		}
 	}
 	return row
+}
+
+// textsOfRow returns the texts of row i by column, or nil if it has only numbers. A quote changes
+// no text, so the texts are usually those of an earlier row of the subject, which may be nil.
+func (l *layout) textsOfRow(r *protocol.ScreenResult, i int, earlier *Row) (all [][]string) {
+	shared := earlier != nil && earlier.layout.equal(l)
+	for k := 0; shared && k < len(r.Columns); k++ {
+		texts, isText := textsOf(&r.Columns[k], i)
+		shared = !isText || slices.Equal(texts, earlier.texts[k])
+	}
+	if shared {
+		return earlier.texts
+	}
+	for k := range r.Columns {
+		texts, isText := textsOf(&r.Columns[k], i)
+		if !isText {
+			continue
+		}
+		if all == nil {
+			all = make([][]string, len(l.columns))
+		}
+		all[k] = cloned(slices.Clone(texts))
+	}
+	return all
 }
 
 // cloned replaces texts by copies that lie together.
