@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/kamaitachi/kamaitachi/internal/test/clustertest"
@@ -154,6 +155,27 @@ func TestAGatewayDoesNotFetchTheCatalogForEachQuery(t *testing.T) {
 	if n := fetches() - before; n < 1 || n > queries/10 {
 		t.Errorf("%d queries have fetched the catalog %v times", queries, n)
 	}
+}
+
+// After each write, a gateway holds results back until it has confirmed the settings of their
+// table. Meanwhile the buffers in which they arrived are used for other responses.
+func TestAGatewayKeepsResultsWhileItConfirmsTheCatalog(t *testing.T) {
+	t.Parallel()
+	node := start(t, t.TempDir())
+	must(t, "import", "-addr", node.addrs["native"], "-rows-table", "stock_data", shanghaiDatabase(t))
+	gateway, writer := startGateway(t, []string{node.addrs["native"]}).addrs["http"], httpFront{t, node.addrs["http"]}
+	var clients sync.WaitGroup
+	for quarter, ids := range []string{"operating_income", "parent_holder_net_profit", "1001,operating_income", "parent_holder_net_profit,1001"} {
+		body := fmt.Sprintf(`{"ids":%q,"subjects":"33:000001,33:000002","to":%d,"unknown":1}`, ids, fourthQuarter-quarter*90*24*60*60)
+		_, want := clustertest.Ask(writer.addr, http.MethodPost, legacyPeriod, body)
+		clients.Go(func() {
+			for i := 0; i < 40 && !t.Failed(); i++ {
+				writer.want(http.MethodPost, "/data/v1/save?id=1", fmt.Sprintf(`{"id":"a","data":{"1672502400":[%d]}}`, i), `"code":200`)
+				httpFront{t, gateway}.want(http.MethodPost, legacyPeriod, body, want)
+			}
+		})
+	}
+	clients.Wait()
 }
 
 func TestALargeLimitIsRejectedOnlyForALargeResult(t *testing.T) {
