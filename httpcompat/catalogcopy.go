@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kamaitachi/kamaitachi/internal/data/tableref"
+	"github.com/kamaitachi/kamaitachi/internal/telemetry/traceparent"
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
@@ -27,10 +28,11 @@ func (f *fetchedCatalog) TableSettings(table string) *protocol.Table {
 	return tableref.Find(f.Tables, cmp.Or(table, "1"))
 }
 
-// fetchCatalog reads the catalog of a backend.
+// fetchCatalog reads the catalog of a backend. The read is left out of the request's trace, which
+// would otherwise depend on the age of a copy that all requests share.
 func fetchCatalog(ctx context.Context, b Backend) (*fetchedCatalog, error) {
 	f := &fetchedCatalog{at: time.Now()}
-	return f, b.Catalog(ctx, &f.Catalog)
+	return f, b.Catalog(traceparent.With(ctx, ""), &f.Catalog)
 }
 
 // maxCatalogAge limits the use of a copy, because the applied indexes of a rebuilt cluster begin

@@ -66,8 +66,11 @@ func TestTheSampleSetsEveryStoredField(t *testing.T) {
 		}
 	}
 	visit(reflect.ValueOf(must(applied(nil, full()))))
+	// Only table 1 has a RowsTable, and the sample is applied to catalogs that have a table 1
+	// already.
 	exempt := strings.Fields("Indicator.Retired Indicator.NotPerShare Indicator.NotShares Indicator.Set Formula.Delete SavedScreen.Delete " +
-		"Table.NoLocalMidnights Screen.Table Screen.Saved Screen.Notices Screen.Permitted Screen.Only Screen.EndUserRows Screen.Filters Screen.Select")
+		"Table.NoLocalMidnights Table.RowsTable " +
+		"Screen.Table Screen.Saved Screen.Notices Screen.Permitted Screen.Only Screen.EndUserRows Screen.Filters Screen.Select")
 	for name, ok := range set {
 		if !ok && !slices.Contains(exempt, name) {
 			t.Errorf("testdata/full.yaml does not set %s", name)

@@ -212,6 +212,7 @@ func TestStoredSettingsOfAMigrationOpen(t *testing.T) {
 	must(t, "restore", "-addr", restored.addrs["native"], filepath.Join(migratedFixture, "backup.kama"))
 	for _, p := range []*process{killed, restored} {
 		checkMigratedFixture(t, p.addrs["http"])
+		wantOutput(t, 0, "local_midnights: true\n    rows_table: stock_data\n", "catalog", "dump", "-addr", p.addrs["native"])
 		wantOutput(t, 0, "no changes", "catalog", "apply", "-dry-run", filepath.Join(migratedFixture, "catalog.yaml"), "-addr", p.addrs["native"])
 	}
 }

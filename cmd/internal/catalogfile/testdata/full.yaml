@@ -1,7 +1,6 @@
 exact: true # omitted settings of these tables and indicators are reset to their defaults
 tables:
   corp.actions:
-    rows_table: px
     indicators:
       ratio: {}
   px:
