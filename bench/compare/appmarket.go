@@ -30,7 +30,7 @@ const (
 type appSpec struct {
 	subjects       int
 	statementsOnly bool // with six indicators, and without prices
-	day            bool // that of the example's trading day
+	day            bool // The market is the one that the example's trading day uses.
 }
 
 // appData is what a lab keeps for the application's benchmarks.
@@ -38,7 +38,7 @@ type appData struct {
 	markets   map[appSpec]*appMarket // shared by both builds
 	imported  map[appSpec]string     // data directories, of which each node gets a copy
 	shared    *appNode
-	guarded   *appNode // of the running benchmark
+	guarded   *appNode // This node belongs to the running benchmark.
 	day       *dayNode
 	publicDay *appNode
 	peers     map[*database]*shell

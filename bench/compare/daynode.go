@@ -53,7 +53,7 @@ func writeDayMarket(dir string, o generator.RealisticOptions) (_ *appMarket, err
 // dayNode is the node of the trading day, which requires tokens.
 type dayNode struct {
 	*appNode
-	tokens     []string          // of the customers
+	tokens     []string          // The customers authenticate with these tokens.
 	seeds      *rand.Rand        // gives both builds the same pages and writes
 	writeCosts map[int]writeCost // by the writes per second
 }

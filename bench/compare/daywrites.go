@@ -109,7 +109,7 @@ func (d *dayNode) medianSpan(ctx context.Context, span time.Duration, count func
 // writeCost is what some writes a second cost without any other load.
 type writeCost struct {
 	cores float64
-	fault string // of its sample
+	fault string // This is the fault of the sample that measured the cost, if any.
 }
 
 // writeCost returns the cost of a rate of writes. It is measured on first use, when nothing else

@@ -74,7 +74,7 @@ func receive[T any](t testing.TB, what string, ch <-chan T) T {
 func wantError(t testing.TB, err error, stage client.Stage, target error) *client.Error {
 	t.Helper()
 	var e *client.Error
-	if err = hooks.Failed(err); !errors.As(err, &e) { // of the transport too
+	if err = hooks.Failed(err); !errors.As(err, &e) { // Failed also converts an error of the transport.
 		t.Errorf("error is %v (%T), want a *client.Error", err, err)
 		return &client.Error{Err: err}
 	}

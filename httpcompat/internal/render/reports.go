@@ -15,7 +15,7 @@ type reportPrinter struct {
 	withType bool
 
 	printed     int      // the last row whose fields were printed
-	fields, key textSpan // of that row; empty before the first report
+	fields, key textSpan // They locate the text of that row, and are empty before the first report.
 }
 
 // textSpan is a part of the buffer.

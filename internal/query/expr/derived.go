@@ -234,7 +234,7 @@ func (d *derived) describe(text []byte, c *code) []byte {
 type derivedState struct {
 	frame   *frame
 	ids     *derivedIDs
-	current *Machine // of resumption.current; nil until it is needed
+	current *Machine // It runs resumption.current, and is nil until it is needed.
 	run     uint64   // for which current has begun
 }
 

@@ -51,7 +51,7 @@ const maxWriteBytes = 128 << 10
 type repair struct {
 	target destination.Target
 	table  protocol.Table
-	market times.Market // of the table after the repair
+	market times.Market // The table has this market after the repair.
 }
 
 // Run repairs a table. The summary is valid with an error too.

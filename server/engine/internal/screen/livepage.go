@@ -38,7 +38,8 @@ type Journal interface {
 	Changed(from, to uint64, slots []int, each func(numbers []uint32)) bool
 }
 
-// sharedInputs is what all rows of a screen depend on, apart from the subjects that of reads.
+// sharedInputs is what all rows of a screen depend on, apart from the subjects that the
+// function of() reads.
 type sharedInputs struct {
 	epoch, catalog, subjects, hidden uint64
 	day                              int64
@@ -94,7 +95,7 @@ func (l livePolicy) pays(listed int, universe *memberSet) bool {
 
 // liveWork is the working memory of a session for live pages.
 type liveWork struct {
-	page     *LivePage // It records the blocks of the current run; nil = there is none.
+	page     *LivePage // It records the blocks of the current run, and is nil if the run is not live.
 	changed  subjectBits
 	retest   subjectBits // These are the changed members of the universe, and the leaders.
 	list     []uint32

@@ -64,7 +64,7 @@ func (p Plan) rankLive(q *protocol.Screen, program *screenProgram, m *screenMach
 }
 
 // suitsLivePage reports whether a screen's row of a subject depends on no other subject than those
-// that of reads, and whether its page is a small part of its universe.
+// that the function of() reads, and whether its page is a small part of its universe.
 func (p Plan) suitsLivePage(q *protocol.Screen, program *screenProgram) bool {
 	if p.Shards != nil || p.Share != nil || q.At.Given || q.KnownAt.Given || q.Notices || q.TopPer.By != "" {
 		return false
@@ -81,7 +81,7 @@ func (p Plan) suitsLivePage(q *protocol.Screen, program *screenProgram) bool {
 func (p Plan) leaderCount() int { return p.page.cut.Offset + p.page.cut.Limit + p.service.live.reserve }
 
 // findChanged finds the subjects that have changed since the last run. It reports false if they are
-// unknown, or if of may read one of them.
+// unknown, or if the function of() may read one of them.
 func (p Plan) findChanged(journal Journal) bool {
 	w, live := &p.live, p.live.page
 	w.changed = w.changed.cleared(p.Root)
