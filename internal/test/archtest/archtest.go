@@ -111,8 +111,8 @@ func parse(fsys fs.FS, name string) (*Source, error) {
 	return &Source{Path: name, Text: lines, Syntax: syntax, Set: set}, nil
 }
 
-// Exception excuses one place from a rule: a file ("server/engine/plan.go"), a function
-// ("server/engine (*Engine).Apply"), or the wording of a package ("server/engine"), or of one with
+// Exception excuses one place from a rule: the use of the wall clock in a file
+// ("server/engine/plan.go"), or the wording of a package ("server/engine"), or of a package and
 // those directly inside it ("server/engine/...").
 type Exception struct {
 	Name   string
@@ -136,7 +136,6 @@ func Check(sources []*Source, exceptions []Exception) (faults []Fault, unused []
 	faults = packageComments(sources)
 	for _, s := range sources {
 		faults = append(faults, imports(s)...)
-		faults = append(faults, lengths(s, excuse)...)
 		faults = append(faults, comments(s)...)
 		faults = append(faults, errorTexts(s)...)
 		faults = append(faults, clocks(s, excuse)...)

@@ -2,12 +2,8 @@ package archtest
 
 import (
 	"os"
-	"slices"
 	"testing"
 )
-
-// exceptions excuse what is longer than the rules allow. Each says why it may be.
-var exceptions = []Exception{}
 
 func TestModuleKeepsTheHouseRules(t *testing.T) {
 	sources, err := Read(os.DirFS("../../.."))
@@ -17,7 +13,7 @@ func TestModuleKeepsTheHouseRules(t *testing.T) {
 	if len(sources) < 10 {
 		t.Fatalf("read %d files: this is not the module", len(sources))
 	}
-	faults, unused := Check(sources, slices.Concat(exceptions, wallClocks))
+	faults, unused := Check(sources, wallClocks)
 	for _, f := range append(faults, Unplaced(sources)...) {
 		t.Error(f)
 	}

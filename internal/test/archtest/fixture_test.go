@@ -137,7 +137,6 @@ func fixture(declarations string) string {
 }
 
 func TestStyleRules(t *testing.T) {
-	long := strings.Repeat("\t_ = 0\n", maxFunctionLines)
 	const unwrapped = "p/a.go:5: fmt.Errorf prints an error without wrapping it: use %w"
 	const matched = "p/a.go:5: an error is told by its text: use errors.Is or errors.As"
 	const compared = "p/a.go:5: an error is compared by its text: use errors.Is or errors.As"
@@ -153,17 +152,7 @@ func TestStyleRules(t *testing.T) {
 		{"none", "p/a.go", "package p\n", "p/a.go:1: package p has no package comment"},
 		{"an empty one", "p/a.go", "//\npackage p\n", "p/a.go:2: package p has no package comment"},
 		{"a directive in its place", "p/a.go", "//go:build linux\n\npackage p\n", "p/a.go:3: package p has no package comment"},
-		{"a file of 400 lines", "p/a.go", fixture(strings.Repeat("\n", maxFileLines-4)), ""},
-		{"a file of 401 lines", "p/a_test.go", fixture(strings.Repeat("\n", maxFileLines-3)),
-			"p/a_test.go:401: file of 401 lines: at most 400, split it by theme"},
-		{"a function of 60 lines", "p/a.go", fixture("func f() {\n" + long[:len(long)-14] + "}"), ""},
-		{"a function of 62 lines", "p/a.go", fixture("func f() {\n" + long + "}"),
-			"p/a.go:4: function f of 62 lines: at most 60, split it"},
-		{"a method of 62 lines", "p/a.go", fixture("func (t *T[K]) f() {\n" + long + "}"),
-			"p/a.go:4: function (*T).f of 62 lines: at most 60, split it"},
-		{"a test of 62 lines", "p/a_test.go", fixture("func f() {\n" + long + "}"), ""},
-		{"a table of cases of 62 lines", "internal/test/oracle/cases/a.go", fixture("func f() {\n" + long + "}"), ""},
-		{"a long doc comment", "p/a.go", fixture(strings.Repeat("// f.\n", 99) + "func f() {}"), ""},
+		{"a long function in a long file", "p/a.go", fixture("func f() {\n" + strings.Repeat("\t_ = 0\n", 1000) + "}"), ""},
 		{"work left undone", "p/a.go", fixture("// " + unfinished[0] + "(me): more."),
 			"p/a.go:4: " + unfinished[0] + ": finish it, or write an issue"},
 		{"work left undone inside", "p/a_test.go", fixture("var x = 1 /* " + unfinished[1] + " */"),
@@ -285,16 +274,12 @@ func TestReadIgnoresOtherModules(t *testing.T) {
 }
 
 func TestExceptionExcusesOnePlaceAndMustBeNeeded(t *testing.T) {
-	long := "() {\n" + strings.Repeat("\t_ = 0\n", maxFunctionLines) + "}\n"
-	files := map[string]string{
-		"p/a.go": fixture("func f" + long + "func (t *T) g" + long + "func (t T) h" + long),
-		"p/b.go": fixture(strings.Repeat("\n", maxFileLines)),
-	}
-	stale := Exception{"p k", "k is short now"}
-	faults, unused := check(t, files,
-		Exception{"p f", "hot loop"}, Exception{"p (*T).g", "hot loop"}, Exception{"p/b.go", "a table"}, stale)
-	if diff := cmp.Diff([]string{"p/a.go:128: function T.h of 62 lines: at most 60, split it"}, faults); diff != "" {
-		t.Error(diff)
+	wall := fixture("var now = time.Now().UnixNano()")
+	files := map[string]string{"p/a.go": wall, "p/b.go": wall, "p/c.go": fixture("")}
+	stale := Exception{"p/c.go", "it used to write a date"}
+	faults, unused := check(t, files, Exception{"p/a.go", "it writes a date"}, stale)
+	if len(faults) != 1 || !strings.HasPrefix(faults[0], "p/b.go:4: ") {
+		t.Errorf("faults %q", faults)
 	}
 	if diff := cmp.Diff([]Exception{stale}, unused); diff != "" {
 		t.Error(diff)

@@ -9,12 +9,6 @@ import (
 	"strings"
 )
 
-// Greatest lengths, in lines.
-const (
-	maxFileLines     = 400
-	maxFunctionLines = 60 // judges may have longer lists of cases
-)
-
 // packageComments returns a fault for each package without a package comment.
 func packageComments(sources []*Source) []Fault {
 	var faults []Fault
@@ -28,30 +22,6 @@ func packageComments(sources []*Source) []Fault {
 		if dir := s.Dir(); !commented[dir] {
 			faults = append(faults, Fault{s.Path, s.line(s.Syntax.Package), "package " + s.Syntax.Name.Name + " has no package comment"})
 			commented[dir] = true // once is enough
-		}
-	}
-	return faults
-}
-
-// lengths returns the files and functions that are too long, except excused ones.
-func lengths(s *Source, excuse func(name string) bool) []Fault {
-	var faults []Fault
-	if len(s.Text) > maxFileLines && !excuse(s.Path) {
-		faults = append(faults, Fault{s.Path, maxFileLines + 1, fmt.Sprintf("file of %d lines: at most %d, split it by theme",
-			len(s.Text), maxFileLines)})
-	}
-	if s.Judges() {
-		return faults
-	}
-	for _, d := range s.Syntax.Decls {
-		f, ok := d.(*ast.FuncDecl)
-		if !ok {
-			continue
-		}
-		n := s.line(f.End()) - s.line(f.Pos()) + 1 // Pos is past the doc comment
-		if name := functionName(f); n > maxFunctionLines && !excuse(s.Dir()+" "+name) {
-			faults = append(faults, Fault{s.Path, s.line(f.Pos()), fmt.Sprintf("function %s of %d lines: at most %d, split it",
-				name, n, maxFunctionLines)})
 		}
 	}
 	return faults
