@@ -102,7 +102,7 @@ func guard(t *testing.T, release, name, current string, breaks func(old, current
 	if strings.TrimSpace(old) == "" {
 		t.Fatalf("%s is empty", path)
 	}
-	accepted, err := parseAccepted(read(t, acceptedFile))
+	accepted, err := parseExplained(acceptedFile, read(t, acceptedFile))
 	check(t, err)
 	broken, unused := filterAccepted(release+" "+name+": ", breaks(old, current), accepted)
 	if len(broken) > 0 {
@@ -114,8 +114,9 @@ func guard(t *testing.T, release, name, current string, breaks func(old, current
 	}
 }
 
-// parseAccepted returns the entries of the file of accepted differences.
-func parseAccepted(text string) (entries []string, err error) {
+// parseExplained returns the entries in the text of a file. A comment with the reason must precede
+// each group of entries.
+func parseExplained(file, text string) (entries []string, err error) {
 	explained := false
 	for line := range strings.Lines(text) {
 		switch line = strings.TrimSpace(line); {
@@ -124,7 +125,7 @@ func parseAccepted(text string) (entries []string, err error) {
 		case line[0] == '#':
 			explained = true
 		case !explained:
-			return nil, fmt.Errorf("%s: no comment gives the reason for %q", acceptedFile, line)
+			return nil, fmt.Errorf("%s: no comment gives the reason for %q", file, line)
 		default:
 			entries = append(entries, line)
 		}
@@ -256,10 +257,10 @@ func TestLostFacts(t *testing.T) {
 }
 
 func TestAcceptedDifferences(t *testing.T) {
-	if _, err := parseAccepted("# a reason\n1.0.0 go: a\n\n1.0.0 go: b\n"); err == nil {
+	if _, err := parseExplained(acceptedFile, "# a reason\n1.0.0 go: a\n\n1.0.0 go: b\n"); err == nil {
 		t.Error("an entry without a reason is accepted")
 	}
-	accepted, err := parseAccepted("# a reason\n1.0.0 go: a\n1.0.0 go: stale\n1.0.0 python: b\n")
+	accepted, err := parseExplained(acceptedFile, "# a reason\n1.0.0 go: a\n1.0.0 go: stale\n1.0.0 python: b\n")
 	check(t, err)
 	broken, unused := filterAccepted("1.0.0 go: ", []string{"a", "b"}, accepted)
 	if !slices.Equal(broken, []string{"1.0.0 go: b"}) || !slices.Equal(unused, []string{"1.0.0 go: stale"}) {

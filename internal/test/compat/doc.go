@@ -20,6 +20,7 @@
 // scripts/record-release.sh records a baseline; it is never edited afterwards. A reported
 // difference that breaks no program is listed, with the reason, in testdata/accepted.txt.
 //
-// One more test checks that another module can name and construct the type of every exported field
-// and parameter.
+// Two more tests look ahead to the next release. Another module must be able to name and construct
+// the type of every exported field and parameter. The packages in server and bench may gain an
+// export only if testdata/exports.txt gives the reason.
 package compat

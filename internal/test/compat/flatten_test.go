@@ -56,11 +56,14 @@ func prefix(p *types.Package) string {
 	return notInName.ReplaceAllString(strings.TrimPrefix(p.Path(), module+"/"), "_")
 }
 
+// publicName returns the exported form of a flat name.
+func publicName(name string) string { return strings.ToUpper(name[:1]) + name[1:] }
+
 // declare adds the declaration of an object of this module, once, and returns its flat name.
 func (f *flattener) declare(o types.Object) string {
 	name := prefix(o.Pkg()) + "_" + o.Name()
 	if o.Exported() && isPublic(o.Pkg().Path()) {
-		name = strings.ToUpper(name[:1]) + name[1:]
+		name = publicName(name)
 	}
 	if _, seen := f.declarations[name]; seen {
 		return name
