@@ -63,7 +63,7 @@ func newExports(t *testing.T, imports types.Importer, baseline string, public []
 			continue
 		}
 		name = strings.NewReplacer("(*", "", ")", "").Replace(name)
-		// A restricted package may refer to the types of other public packages, which are free to grow.
+		// Restricted packages use the types of other public packages, which are free to grow.
 		ofAnotherPackage := slices.ContainsFunc(public, func(p *types.Package) bool {
 			return !isRestricted(p) && strings.HasPrefix(name, publicName(prefix(p))+"_")
 		})
