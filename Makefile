@@ -40,7 +40,8 @@ CHECKS   ?= 1000
 SUM_ARGS ?=
 # SKIP is a pattern of test names to leave out.
 SKIP     ?=
-SKIPPED   = $(shell { echo '$(SKIP)'; $(if $(LONG),,cat scripts/long-tests.txt;) } | grep '^[^\#]' | paste -sd '|' -)
+# Of the alternatives of -skip, go test obeys the first that matches. So whole tests must precede the long list, which names subtests.
+SKIPPED   = $(shell { echo '$(SKIP_FIRST)'; echo '$(SKIP)'; $(if $(LONG),,cat scripts/long-tests.txt;) } | grep '^[^\#]' | paste -sd '|' -)
 # make lint runs vet.
 TESTFLAGS = -vet=off $(SHORT) -timeout $(TIMEOUT) $(if $(SKIPPED),-skip '$(SKIPPED)')
 # Packages of which go test runs the tests at a time: some wait for processes more than they compute.
@@ -73,11 +74,42 @@ man: program ## man pages of all commands, in bin/man
 	bin/kamaitachi man bin/man
 
 # The longest packages start first, so that no core idles at the end. Torture and the commands of the docs are separate steps.
-ALL = ./cmd/internal/e2e ./server/replica ./cmd/internal/cli ./internal/test/disktest ./server/store ./server/engine ./httpcompat \
-	$$(go list ./... | grep -v -e /internal/test/torture$$ -e /cmd/internal/e2e/manual$$)
+LONGEST  = ./cmd/internal/e2e ./server/replica ./cmd/internal/cli ./internal/test/disktest ./server/store ./server/engine ./httpcompat
+# $(call packages,CONDITION) lists the packages for which a condition of go list's templates holds.
+packages = $(filter-out ./internal/test/torture ./cmd/internal/e2e/manual,$(LONGEST) \
+	$(patsubst $(shell go list -m)/%,./%,$(shell go list -e -find -buildvcs=false -f '{{if $(1)}}{{.ImportPath}}{{end}}' ./...)))
+ALL      = $(call packages,true)
 
-test: ## the tests, except torture and docs-test (PKG=./... TIMEOUT=25m; SHORT= adds long tests and all random cases)
+# scripts/slow-tests.txt divides ALL into quick and slow packages. A mixed package is a quick one with some slow tests.
+slow_list      = $(shell awk '/^\.\// && $(1)' scripts/slow-tests.txt)
+SLOW_PACKAGES  = $(call slow_list,NF == 1)
+QUICK_PACKAGES = $(filter-out $(SLOW_PACKAGES),$(call packages,or .TestGoFiles .XTestGoFiles))
+MIXED_PACKAGES = $(filter $(call slow_list,NF == 2 { print $$1 }),$(QUICK_PACKAGES))
+SLOW_TESTS     = $(call slow_list,NF == 2 { print $$2 })
+SLOW_PATTERN   = ^($(shell echo $(SLOW_TESTS) | tr ' ' '|'))$$
+SKIP_SUMMARY   = go run ./internal/test/skipsummary <bin/test-events.json
+
+.PHONY: test-all test-slow
+# With PKG, SHORT= or LONG=1, make test is make test-all.
+ifeq ($(origin PKG)$(LONG),file)
+test: SKIP_FIRST = $(SLOW_PATTERN)
+test: ## the quick tests of every part, and a cluster with a failover (PKG=./server/engine runs a package's slow tests too)
+	@$(SUM) --hide-summary skipped --jsonfile bin/test-events.json --packages "$(QUICK_PACKAGES)" -- $(TESTFLAGS) -p $(JOBS)
+	@$(SKIP_SUMMARY)
+	@echo 'make test-all adds $(words $(SLOW_PACKAGES)) slow packages and $(words $(SLOW_TESTS)) slow tests (scripts/slow-tests.txt).'
+else
+test: test-all
+endif
+
+test-all: ## the quick and the slow tests, except torture and docs-test (PKG=./... TIMEOUT=25m; SHORT= adds long tests and all random cases)
 	@$(SUM) --packages "$(if $(filter ./...,$(PKG)),$(ALL),$(PKG))" -- $(TESTFLAGS) -p $(JOBS)
+
+# One -run pattern applies to all packages, so whole packages and single tests need a run each. The second runs even if the first fails.
+test-slow: ## what make test-all runs and make test does not
+	@status=0; \
+	$(SUM) --packages "$(filter-out $(QUICK_PACKAGES),$(ALL))" -- $(TESTFLAGS) -p $(JOBS) || status=$$?; \
+	$(SUM) --packages "$(MIXED_PACKAGES)" -- $(TESTFLAGS) -p $(JOBS) -run '$(SLOW_PATTERN)' || status=$$?; \
+	exit $$status
 
 docs-test: ## run the commands of the README and the docs in a fresh copy of the source
 	$(SUM) --packages ./cmd/internal/e2e/manual -- $(TESTFLAGS)
@@ -122,8 +154,9 @@ console-test: program ## check the bundle and test the console in a browser; nee
 console-pictures: program ## take the screenshots in docs/images
 	cd console && go test -count=1 -run Pictures -program ../bin/kamaitachi -pictures ../docs/images
 
-slowest: ## the tests of the last run that took more than ten seconds
-	go run $(GOTESTSUM) tool slowest --jsonfile bin/tests.json --threshold 10s
+slowest: THRESHOLD ?= 10s
+slowest: ## the tests of the last run that took long (THRESHOLD=10s)
+	go run $(GOTESTSUM) tool slowest --jsonfile bin/tests.json --threshold $(THRESHOLD)
 
 # -count=1, because go test would cache a test that passed although its program reported a race.
 race: ## all tests, and the programs that they start, under the race detector (PKG=./... TIMEOUT=25m)

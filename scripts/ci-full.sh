@@ -13,7 +13,7 @@ readonly not_libraries='/kamaitachi/(server|cmd)(/|$)'
 
 # Each of these takes a pattern of packages, and a regular expression of those to leave out.
 packages() { go list "$1" | grep -Ev "${2:-^$}" | paste -sd ' ' -; }
-all_cases() { make test SHORT= TIMEOUT=60m PKG="$(packages "$@")"; }
+all_cases() { make test-all SHORT= TIMEOUT=60m PKG="$(packages "$@")"; }
 # The race detector slows tests tenfold, so they draw only as many cases as in make test.
 race() { make race LONG=1 TIMEOUT=60m PKG="$(packages "$@")"; }
 
