@@ -116,12 +116,8 @@ func (i *importFlags) run(ctx context.Context, args []string, s Streams) error {
 	if err != nil {
 		return errors.Join(err, bad.close())
 	}
-	job := importing.New(i.options, &i.sources, d, &importReport{Streams: s, rejects: bad, dryRun: i.options.DryRun, yes: i.options.Yes})
-	for _, path := range args {
-		if err = reportingLost(ctx, s.Err, d, func() error { return job.Load(ctx, path, s.In) }); err != nil {
-			break
-		}
-	}
+	job := importing.New(i.options, args, &i.sources, d, &importReport{Streams: s, rejects: bad, dryRun: i.options.DryRun, yes: i.options.Yes})
+	err = reportingLost(ctx, s.Err, d, func() error { return job.Load(ctx, s.In) })
 	if err == nil {
 		job.CheckClaims(ctx)
 	}

@@ -30,6 +30,7 @@ type Target interface {
 	Stored(ctx context.Context, q *protocol.Period, res *protocol.Result) error
 	Expired(ctx context.Context, dry *protocol.Remove) (protocol.Removed, error)
 	Limit(ctx context.Context, limits *importer.Limits) error // adds what is known of its limits
+	Shards(ctx context.Context) int                           // among which a split table is divided
 	Source() claims.Source                                    // for the check after an import
 	Sync() error                                              // makes all writes durable
 	Close() error

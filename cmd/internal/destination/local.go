@@ -163,6 +163,9 @@ func (l *Local) Limit(_ context.Context, limits *importer.Limits) error {
 	return nil
 }
 
+// Shards returns 1, because a data directory that is open for imports belongs to no cluster.
+func (l *Local) Shards(context.Context) int { return 1 }
+
 func (l *Local) Expired(_ context.Context, w *protocol.Remove) (protocol.Removed, error) {
 	return l.engine.Preview(&protocol.Write{Remove: w})
 }

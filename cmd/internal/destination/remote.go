@@ -129,6 +129,15 @@ func (r *Remote) Limit(ctx context.Context, limits *importer.Limits) error {
 	return nil
 }
 
+// Shards returns the number of shards, or 1 if the cluster does not tell it to this user.
+func (r *Remote) Shards(ctx context.Context) int {
+	status, err := r.Client.ClusterStatus(ctx)
+	if err != nil {
+		return 1
+	}
+	return max(status.Shards, 1)
+}
+
 func (r *Remote) Expired(ctx context.Context, w *protocol.Remove) (found protocol.Removed, err error) {
 	err = Patiently(ctx, func() (err error) {
 		found, err = r.Client.Remove(ctx, w)

@@ -17,6 +17,9 @@ type fileDefinitions struct {
 	described *protocol.Table    // of -catalog, or embedded in the file; may be nil
 	offered   []protocol.Formula // by a mapping or the generated market
 	wasEmpty  bool               // the table existed without reports
+	isNew     bool               // An earlier file of this command has created the table, so this file may still give it settings.
+	offering  bool               // This command has begun to offer formulas, some of which may need the columns of a later file.
+	continues bool               // Further files follow, so an offered formula that lacks a column is no warning yet.
 	optional  bool               // the user has not asked for them, so those that the table cannot have are no warning
 }
 
@@ -49,11 +52,13 @@ func (f *fileDefinitions) write(ctx context.Context, report Messages, d Definer,
 	if err != nil {
 		return nil //nolint:nilerr // a file without rows creates no table
 	}
+	f.wasEmpty = f.wasEmpty || f.isNew
 	if tables, err = f.settle(ctx, report, d, path, tables, at); err != nil {
 		return err
 	}
 	// Offer them once: if the table has one of these formulas, the user has deleted the others.
-	if !slices.ContainsFunc(f.offered, func(o protocol.Formula) bool { return tables[at].Formula(o.ID) != nil }) {
+	if f.offering || !slices.ContainsFunc(f.offered, func(o protocol.Formula) bool { return tables[at].Formula(o.ID) != nil }) {
+		f.offering = len(f.offered) > 0
 		wanted.Formulas = slices.Concat(wanted.Formulas, f.offered)
 	}
 	warn := func(err error) { report.Warnf(path, "not defined: %v", err) }
@@ -74,7 +79,7 @@ func (f *fileDefinitions) write(ctx context.Context, report Messages, d Definer,
 	}
 	formulas, rejected := definable(tables, at, wanted.Formulas)
 	for _, err := range rejected {
-		if !f.optional {
+		if !f.optional && (!f.continues || f.described != nil) {
 			warn(err)
 		}
 	}

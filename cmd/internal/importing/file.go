@@ -43,13 +43,10 @@ func (f *file) load(ctx context.Context) (err error) {
 	if o.Edit, err = f.rekeying(ctx, o.Mapping); err != nil {
 		return err
 	}
-	if f.readsTwice(o.Mapping) && !readableTwice(f.path) {
-		var spool *files.Spool
-		if spool, err = files.NewSpool(ctx, f.path, f.stdin); err != nil {
+	if f.readsTwice(o.Mapping) {
+		if f.stdin, err = f.rereadable(ctx, f.path, f.stdin); err != nil {
 			return err
 		}
-		f.stdin = spool
-		defer func() { err = errors.Join(err, spool.Close()) }()
 	}
 	layout := f.o.Layout.With(o.Mapping)
 	if err := f.migrate(ctx, o.Mapping, &table, &layout); err != nil {
@@ -59,9 +56,9 @@ func (f *file) load(ctx context.Context) (err error) {
 }
 
 // readsTwice reports whether the import needs a copy of a stream.
-func (f *file) readsTwice(m *dataset.Mapping) bool {
+func (j *Job) readsTwice(m *dataset.Mapping) bool {
 	form := m.Form()
-	return f.o.Check || m.Adjusted() != nil || form.Format == dataset.FormatSQLite && form.Query == ""
+	return j.o.Check || m.Adjusted() != nil || form.Format == dataset.FormatSQLite && form.Query == ""
 }
 
 // loadInto imports the file into a table, which may be new.
@@ -79,6 +76,10 @@ func (f *file) loadInto(ctx context.Context, table protocol.Table, layout Layout
 	}
 	if err := f.shareSplits(ctx, o.Mapping, &table); err != nil {
 		return err
+	}
+	f.definitions.isNew = f.created != nil && table.Number != 0
+	if f.created != nil && table.Number == 0 {
+		table, pass.Survey = f.created.settings(table), &f.created.survey
 	}
 	o.Table, pass.Table = table, table
 	if pass.About, err = f.o.About(); err != nil {
@@ -135,12 +136,12 @@ func (f *file) transfer(ctx context.Context, o dataset.SourceOptions, pass impor
 	if err != nil {
 		return err
 	}
-	pass.Subjects = limits.Subjects
+	pass.Subjects, pass.Undo = limits.Subjects, f.budgetUndo(ctx, &pass, limits.Subjects)
 	var read importer.Kept
 	began := time.Now()
 	if f.checksFirst() {
 		check := pass
-		check.OnBatch = nil
+		check.OnBatch, check.Forecast = nil, pass.Stored
 		check.DryRun, check.Stored, check.Keep, check.Limits = true, nil, &read, limits
 		checked, columns, err := f.pass(ctx, f.target, "check", o, check)
 		f.report.EndRejects(f.path)
@@ -153,7 +154,7 @@ func (f *file) transfer(ctx context.Context, o dataset.SourceOptions, pass impor
 		pass.Limits = limits
 	}
 	pass.DryRun, pass.Pace = f.o.DryRun, limits.Pace
-	sink := newImportSink(retained.before(f.target), f.path)
+	sink := f.identity.sink(retained.before(f.target))
 	var sum importer.Summary
 	if read.Whole() {
 		sum, err = f.write(ctx, sink, &read, pass)
@@ -170,7 +171,6 @@ func (f *file) transfer(ctx context.Context, o dataset.SourceOptions, pass impor
 	if err == nil && !f.o.DryRun {
 		err = f.definitions.write(ctx, f.report, f.target, f.path, pass.Table.Name)
 	}
-	sink.reportUndo(ctx, f.report, f.path, err != nil)
 	return f.suggestCheck(err, sink.wrote.Load() || sum.Prefix.Rows > 0 || len(sum.Created) > 0)
 }
 
@@ -186,11 +186,11 @@ func (f *file) summarize(t *protocol.Table, sum *importer.Summary, err error) {
 
 // reading returns the mapping of a file, with the flags that say how it is read; nil = it is
 // canonical.
-func (f *file) reading() (*dataset.Mapping, error) {
-	if f.o.Map == "" && len(f.o.Words) == 0 {
+func (j *Job) reading() (*dataset.Mapping, error) {
+	if j.o.Map == "" && len(j.o.Words) == 0 {
 		return nil, nil
 	}
-	return dataset.ReadMapping(f.o.Map, f.o.Words)
+	return dataset.ReadMapping(j.o.Map, j.o.Words)
 }
 
 // pass reads a file once. It also returns the columns of its values.

@@ -5,6 +5,7 @@ package importing
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"github.com/kamaitachi/kamaitachi/internal/data/claims"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataframe"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
 	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
 	"github.com/kamaitachi/kamaitachi/internal/query/shipped"
 	"github.com/kamaitachi/kamaitachi/internal/term/command"
@@ -85,12 +87,21 @@ type Reporter interface {
 	Mirrored(path string, sum *importer.MirrorSummary)
 }
 
-// Job imports files into one destination, one after another.
+// Job imports files into one destination, one after another. They are one import, with one ID and
+// one undo.
 type Job struct {
 	o       Options
 	sources *Sources
 	target  destination.Target
 	report  Reporter
+
+	paths     []string
+	done      int // The number of paths that are imported.
+	spools    map[string]*files.Spool
+	created   *newTable // It is nil unless the job creates a table from several files.
+	offering  bool      // See fileDefinitions.
+	identity  *importIdentity
+	undoLimit undoLimit
 
 	limits    *importer.Limits // shared by the files of a dry run
 	latest    importer.Latest
@@ -103,9 +114,11 @@ type Job struct {
 	said map[string]bool // topics of the messages that are given once for all files
 }
 
-// New returns a job. The caller closes the target.
-func New(o Options, sources *Sources, target destination.Target, report Reporter) *Job {
-	return &Job{o: o, sources: sources, target: target, report: report, said: map[string]bool{}}
+// New returns a job for some files, databases or streams. The caller closes the target.
+func New(o Options, paths []string, sources *Sources, target destination.Target, report Reporter) *Job {
+	return &Job{o: o, paths: paths, sources: sources, target: target, report: report, said: map[string]bool{},
+		spools: map[string]*files.Spool{}, identity: newImportIdentity(paths),
+		undoLimit: undoLimit{own: protocol.MaxUndoBytes, total: protocol.MaxTotalUndoBytes}}
 }
 
 // WouldLose returns the sample definitions that would give way to the files of a dry run.
@@ -127,11 +140,35 @@ func (j *Job) CheckClaims(ctx context.Context) {
 	}
 }
 
-// Load imports one file, database or stream. A source that can be read twice is checked in full
-// before its first row is written.
-func (j *Job) Load(ctx context.Context, path string, stdin io.Reader) error {
+// Load imports the files until one fails, and then reports how to undo what was written. A source
+// that can be read twice is checked in full before its first row is written.
+func (j *Job) Load(ctx context.Context, stdin io.Reader) error {
 	reserveHeap()
+	err := j.surveyFiles(ctx, stdin)
+	for err == nil && j.done < len(j.paths) {
+		path := j.paths[j.done]
+		err = errors.Join(j.loadFile(ctx, path, stdin), j.closeSpool(path))
+		if err == nil {
+			j.done++
+		}
+	}
+	for path := range j.spools {
+		err = errors.Join(err, j.closeSpool(path))
+	}
+	j.reportUndo(ctx, err != nil)
+	if err != nil && j.done > 0 && j.done < len(j.paths) && !j.o.DryRun {
+		return fmt.Errorf("%w\nthe import ended at %s, after %d of %d files; those stay imported", err, j.paths[j.done], j.done, len(j.paths))
+	}
+	return err
+}
+
+// continues reports whether further files follow the current file.
+func (j *Job) continues() bool { return j.done+1 < len(j.paths) }
+
+func (j *Job) loadFile(ctx context.Context, path string, stdin io.Reader) error {
 	f := &file{Job: j, path: path, stdin: stdin}
+	f.definitions.offering, f.definitions.continues = j.offering, j.continues()
+	defer func() { j.offering = f.definitions.offering }()
 	if j.o.Members {
 		return membersFile{f}.load(ctx)
 	}

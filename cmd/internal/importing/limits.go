@@ -36,7 +36,7 @@ func (f *file) limitsFor(ctx context.Context) (*importer.Limits, error) {
 	}
 	f.sources.subjects = limits.Subjects
 	if pace := &limits.Pace; pace.MaxRequest > 0 {
-		pace.MaxRequest -= requestOverhead + len(sourceOf(f.path))
+		pace.MaxRequest -= requestOverhead + len(f.identity.source)
 	}
 	if f.o.DryRun {
 		f.limits = limits

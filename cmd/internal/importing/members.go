@@ -47,7 +47,7 @@ func (m membersFile) load(ctx context.Context) error {
 		return err
 	}
 	target := &conditionalTarget{Target: m.target}
-	sink := newImportSink(target, m.path)
+	sink := m.identity.sink(target)
 	sum, err := members.Import(ctx, list, members.Options{Subjects: limits.Subjects, Put: sink.PutSubjects, MaxRequest: limits.Pace.MaxRequest,
 		DryRun: m.o.DryRun, Mirror: m.mirrors(), Replace: m.o.Replace, Yes: m.o.Yes})
 	if err = cmp.Or(err, m.target.Sync()); err == nil {
@@ -58,10 +58,6 @@ func (m membersFile) load(ctx context.Context) error {
 		m.report.Warnf(m.path, "if another writer changed these subjects during the import, that change may be lost, because the check "+
 			"for it was rejected: %v", target.rejected)
 	}
-	if sink.support.rejected != nil {
-		m.report.Warnf(m.path, "imported without undo, because the attempt with it was rejected: %v", sink.support.rejected)
-	}
-	sink.reportUndo(ctx, m.report, m.path, err != nil)
 	return err
 }
 

@@ -28,7 +28,7 @@ func (o *olderTarget) PutSubjects(_ context.Context, w *protocol.PutSubjects) er
 func TestMembersKeepTheirUndoWithoutConditions(t *testing.T) {
 	older := &olderTarget{}
 	target := &conditionalTarget{Target: older}
-	sink := newImportSink(target, "-")
+	sink := newImportIdentity([]string{"-"}).sink(target)
 	for range 2 {
 		if err := sink.PutSubjects(t.Context(), &protocol.PutSubjects{Expected: 1}); err != nil {
 			t.Fatal(err)

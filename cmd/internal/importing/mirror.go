@@ -34,7 +34,8 @@ func (f *file) mirrorFile(ctx context.Context, o dataset.SourceOptions, pass imp
 		return err
 	}
 	pass.DryRun, pass.Subjects = f.o.DryRun, pass.Limits.Subjects
-	m := &mirrorRun{importSink: newImportSink(f.target, f.path), options: importer.MirrorOptions{Subjects: pass.Limits.Subjects, Yes: f.o.Yes}}
+	pass.Undo = f.budgetUndo(ctx, &pass, pass.Subjects)
+	m := &mirrorRun{importSink: f.identity.sink(f.target), options: importer.MirrorOptions{Subjects: pass.Limits.Subjects, Yes: f.o.Yes}}
 	sum, _, err := f.pass(ctx, m, "mirror", o, pass)
 	f.report.EndRejects(f.path)
 	if err = cmp.Or(err, f.target.Sync()); err == nil || m.wrote.Load() {
@@ -46,6 +47,5 @@ func (f *file) mirrorFile(ctx context.Context, o dataset.SourceOptions, pass imp
 	if err == nil && !f.o.DryRun {
 		err = f.definitions.write(ctx, f.report, f.target, f.path, pass.Table.Name)
 	}
-	m.reportUndo(ctx, f.report, f.path, err != nil)
 	return err
 }

@@ -37,7 +37,7 @@ type adjustedFile struct {
 
 // restoreAsTraded makes the source yield values as traded, if the mapping says that they are
 // adjusted. A new table gets the flags and the setting that adjust them in queries, provided that
-// the file lists its splits.
+// a file of the job lists its splits.
 func (f *file) restoreAsTraded(ctx context.Context, o *dataset.SourceOptions, pass *importer.Options) error {
 	adjusted, t := o.Mapping.Adjusted(), &pass.Table
 	if adjusted == nil {
@@ -51,7 +51,7 @@ func (f *file) restoreAsTraded(ctx context.Context, o *dataset.SourceOptions, pa
 	if err := errors.Join(a.read(ctx, src), src.Close()); err != nil {
 		return err
 	}
-	if t.Number == 0 && a.listed && t.Splits == "" {
+	if t.Number == 0 && (a.listed || pass.Survey.Found()) && t.Splits == "" {
 		t.Splits = t.Name + "." + a.ratios
 	}
 	if t.Splits != "" {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -18,28 +19,54 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// importSink is a destination that marks its puts with the id of one import.
-type importSink struct {
-	destination.Target
+// importIdentity is what all writes of one import share.
+type importIdentity struct {
 	id      protocol.ImportID
 	source  string
-	wrote   atomic.Bool // a put succeeded, or may have
+	written atomic.Bool // A write of any file succeeded, or may have.
 	support undoSupport
 }
 
-func newImportSink(d destination.Target, path string) *importSink {
-	m := &importSink{Target: d, source: sourceOf(path)}
-	rand.Read(m.id[:]) // never fails: it ends the process instead
-	return m
+func newImportIdentity(paths []string) *importIdentity {
+	i := &importIdentity{source: sourceOf(paths)}
+	rand.Read(i.id[:]) // never fails: it ends the process instead
+	return i
 }
 
-// sourceOf describes the source of an import: file, user and host.
-func sourceOf(path string) string {
+// importSink is the destination of one file. It marks its writes with the ID of the import.
+type importSink struct {
+	destination.Target
+	*importIdentity
+	wrote atomic.Bool // A write of this file succeeded, or may have.
+}
+
+func (i *importIdentity) sink(d destination.Target) *importSink {
+	return &importSink{Target: d, importIdentity: i}
+}
+
+func (i *importSink) noteWritten() {
+	i.wrote.Store(true)
+	i.written.Store(true)
+}
+
+func countFiles(n int) string {
+	if n == 1 {
+		return "1 file"
+	}
+	return fmt.Sprintf("%d files", n)
+}
+
+// sourceOf describes the source of an import: its first file, the number of others, user and host.
+func sourceOf(paths []string) string {
+	path := paths[0]
 	text := path
 	if path == dataset.Stdin {
 		text = "standard input"
 	} else if whole, err := filepath.Abs(path); err == nil && !sqldb.IsURL(path) {
 		text = whole
+	}
+	if len(paths) > 1 {
+		text += " and " + countFiles(len(paths)-1) + " more"
 	}
 	if who, err := user.Current(); err == nil {
 		text += " by " + who.Username
@@ -91,7 +118,7 @@ func (i *importSink) Put(ctx context.Context, w *protocol.Put) error {
 func (i *importSink) send(write func(undoable bool) error) error {
 	err := i.support.send(write)
 	if !errors.Is(err, importer.ErrNotWritten) {
-		i.wrote.Store(true)
+		i.noteWritten()
 	}
 	return err
 }
@@ -105,26 +132,35 @@ func (i *importSink) PutSubjects(ctx context.Context, w *protocol.PutSubjects) e
 		}
 		err := i.Target.PutSubjects(ctx, &marked)
 		if undoable && err == nil {
-			i.wrote.Store(true)
+			i.noteWritten()
 		}
 		return err
 	})
 }
 
 // reportUndo gives the id of an import that wrote something, and how to undo it or why that is not
-// possible. After a failure it does not ask the destination, which may be unreachable.
-func (i *importSink) reportUndo(ctx context.Context, report Messages, path string, failed bool) {
-	if !i.wrote.Load() {
+// possible. After a failure it asks the destination, which may be unreachable, only if the undo has
+// probably exceeded its limit.
+func (j *Job) reportUndo(ctx context.Context, failed bool) {
+	i, report, path := j.identity, j.report, j.paths[0]
+	if len(j.paths) > 1 {
+		path = countFiles(len(j.paths))
+	}
+	if rejected := i.support.rejected; rejected != nil {
+		reason := rejected.Error()
+		if e, ok := errors.AsType[*protocol.Error](rejected); ok {
+			reason = e.Message
+		}
+		report.Warnf(path, "imported without undo, because the attempt with it was rejected: %s", reason)
+	}
+	if !i.written.Load() {
 		return
 	}
 	state := protocol.UndoAvailable
-	if e, ok := errors.AsType[*protocol.Error](i.support.rejected); ok {
-		report.Warnf(path, "imported without undo, because the attempt with it was rejected: %s", e.Message)
-	}
 	if i.support.rejected != nil {
 		state = protocol.UndoNotRecorded
-	} else if !failed {
-		list, err := i.Imports(ctx)
+	} else if !failed || j.undoLimit.budget.Exceeded() {
+		list, err := j.target.Imports(ctx)
 		if at := slices.IndexFunc(list, func(m protocol.Import) bool { return m.ID == i.id }); at >= 0 {
 			state = list[at].Undo
 		} else if err != nil && !errors.Is(err, protocol.ErrForbidden) { // a user of some tables can neither list nor undo

@@ -206,6 +206,17 @@ func describe(t *parquetfile.Table, o *dataset.SourceOptions) error {
 	return err
 }
 
+// MayDescribeTable reports whether a regular file has a format in which exports describe their
+// table. It reads only the beginning of the file.
+func MayDescribeTable(path string, m *dataset.Mapping) bool {
+	f, err := open(path, nil)
+	if err != nil {
+		return false
+	}
+	kind, err := f.find(new(m.Form()))
+	return errors.Join(err, f.close()) == nil && kind == dataset.FormatParquet
+}
+
 // workbook opens a sheet of a workbook.
 func (f *file) workbook(at io.ReaderAt, size int64, form *dataset.Form) (dataset.Table, error) {
 	z, err := zip.NewReader(at, size)

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -74,6 +75,7 @@ func (i *importer) judgeDates() {
 	if i.dates.judged < i.dates.size {
 		i.sum.Cadence = i.dates.cadence()
 	}
+	i.sum.Cadence = cmp.Or(i.surveyed, i.sum.Cadence)
 	i.sum.Daily = i.table.Cadence == protocol.CadenceDay || i.sum.Cadence == protocol.CadenceDay
 }
 

@@ -73,6 +73,9 @@ type comparison struct {
 	subject hashedText
 	typ     hashedText
 
+	undo     *UndoBudget // It is nil if undo records are not counted.
+	byColumn []int       // See placeOf.
+
 	inherited bool // stored may have inherited values that follow splits (eachDeclared)
 }
 
@@ -83,6 +86,9 @@ func (i *importer) compare(b *batch) error {
 	}
 	b.changes.Counted = true
 	c := comparison{im: i, query: i.o.Stored, put: &b.put, at: map[int]int{}}
+	if i.o.Undo.watchesReports() {
+		c.undo = i.o.Undo
+	}
 	c.choose()
 	if err := c.askStored(); err != nil {
 		return fmt.Errorf("compare with the stored data: %w", err)
@@ -99,6 +105,9 @@ func (i *importer) compare(b *batch) error {
 	defer i.ledger.mu.Unlock()
 	for hash, row := range c.rows {
 		c.count(hash, row, &b.changes)
+	}
+	if c.undo != nil {
+		c.undo.judge(c.undo.spent.bytes)
 	}
 	return nil
 }
@@ -123,6 +132,7 @@ func (c *comparison) countUnstored(changes *Changes) {
 		switch {
 		case !has:
 			changes.New++
+			c.noteCreated(&all[n])
 			changes.Values += valuesIn(all[n : n+1])
 		case len(rest.Reports) == n: // nothing is copied until a report is left out
 			rest.Reports = all[: n+1 : n+1]
@@ -270,8 +280,12 @@ func (c *comparison) count(hash uint64, row *candidate, changes *Changes) {
 	switch {
 	case !before.stored:
 		now.kind = kindNew
+		c.noteCreated(&c.put.Reports[row.last])
 	case now.values > 0 || before.period != after.period || before.year != after.year:
 		now.kind = kindChanged
+		if c.undo != nil && !again {
+			c.noteChanged(&c.undo.spent, &c.put.Reports[row.last], &before, &after)
+		}
 	}
 	if c.im.o.Unique {
 		now.addTo(changes, 1)

@@ -48,16 +48,20 @@ func (i *importer) createIndicators() error {
 	if i.put == len(created) && i.about == nil {
 		return nil
 	}
-	t := protocol.Table{DefaultReportType: i.table.DefaultReportType}
+	t, ids := protocol.Table{DefaultReportType: i.table.DefaultReportType}, created[i.put:]
 	if i.table.Number == 0 && !i.exists { // it is new, and described by the mapping
 		t.Series, t.Cadence = i.table.Series, cmp.Or(i.table.Cadence, i.sum.Cadence)
 		t.Placement = i.table.Placement // before any row, which may not fit on every node
 		t.MarketZone, i.configured.MarketZone = i.table.MarketZone, i.table.MarketZone
 		t.LocalMidnights = i.table.LocalMidnights
 		i.exists, i.configured.Cadence, i.configured.Placement = true, t.Cadence, t.Placement
+		if s := i.o.Survey; s.Found() && !slices.Contains(ids, s.Wanted) {
+			i.borrowed = []string{s.Wanted}
+			ids = slices.Concat(ids, i.borrowed)
+		}
 	}
 	i.describe(&t)
-	for _, id := range created[i.put:] {
+	for _, id := range ids {
 		if !named(t.Indicators, id) {
 			t.Indicators = append(t.Indicators, protocol.Indicator{ID: id, Kind: dataset.KindOf(i.o.Kinds, id), Unit: dataset.UnitOf(i.o.Units, id),
 				PerShare: dataset.MatchesAny(i.o.PerShare, id) || i.o.Flags[id] == dataset.FlagPerShare,

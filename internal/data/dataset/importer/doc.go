@@ -14,6 +14,9 @@
 // A dry run writes nothing. It can check the limits of the destination (Limits) and retain its
 // batches (Kept), so that the import after it need not read the source again.
 //
+// The files of one import share a Survey, which settles a new table before the first write, and an
+// UndoBudget, which predicts whether the import can still be undone.
+//
 // Mirror makes a table equal to a source instead: it groups the rows of a dry run in a temporary
 // file (spill.go), compares them with the table, and writes and removes what differs (mirror.go).
 //

@@ -87,6 +87,15 @@ func (h *hashSet) add(hash uint64) (known bool) {
 	return false
 }
 
+// has reports whether the set has a hash.
+func (h *hashSet) has(hash uint64) bool {
+	if h.slots == nil {
+		return false
+	}
+	known, _ := h.find(max(hash, 1))
+	return known
+}
+
 // put adds a hash with a mark. It reports whether the set had the hash, and returns its old mark.
 func (h *hashSet) put(hash uint64, mark uint32) (known bool, old uint32) {
 	if hash == 0 {

@@ -69,6 +69,13 @@ type Options struct {
 	Instants func(ctx context.Context, q *protocol.Period, r *protocol.Result) error
 	// Latest lets the latest time of a day win across several files. nil = there is only one file.
 	Latest *Latest
+	// Survey has what all files say of a new table. nil = the source alone decides its settings.
+	Survey *Survey
+	// Undo is told the sizes of the undo records, which the comparison with Stored finds. May be nil.
+	Undo *UndoBudget
+	// Forecast is like Stored, for a dry run without Stored. It is used only if the source is so
+	// large that it might exceed Undo. May be nil.
+	Forecast func(ctx context.Context, q *protocol.Period, r *protocol.Result) error
 	// Subjects lets the import warn of the topics and tags that it replaces. May be nil.
 	Subjects Lister
 	// BatchRows is the maximum number of rows of one write; default 4,096, at most
@@ -211,7 +218,11 @@ type importer struct {
 	put    int             // number of the source's created columns that the sink has
 	about  *protocol.Table // of the options, until it is written
 
+	forecast forecast
+	surveyed protocol.Cadence // The cadence of Options.Survey, which precedes that of dates.
+
 	table      protocol.Table // of the options, with the settings that it has or gets
+	borrowed   []string       // The indicators that the import has created for later files.
 	exists     bool           // the import has created the table
 	typed      bool           // it has written the default report types, or tried to
 	configured protocol.Table // the settings that it has written
@@ -242,6 +253,9 @@ type importer struct {
 func newImporter(ctx context.Context, src dataset.Source, sink Sink, o Options) *importer {
 	im := &importer{src: src, sink: sink, o: o, about: o.About, free: make(chan *batch, o.InFlight+1), ahead: map[int]place{}}
 	im.table = Planned(o.Table, o.About)
+	if o.Survey != nil {
+		im.surveyed = o.Survey.cadence(&im.table)
+	}
 	im.ctx, im.cancel = context.WithCancel(ctx)
 	im.seen = newTracker(&o, o.Limits.identities(&o.Table))
 	im.ledger.counted.limit = o.MaxIdentities
@@ -385,6 +399,6 @@ func (i *importer) summary() Summary {
 		s.Table = &i.configured
 	}
 	s.Losses = append(s.Losses, i.losses.remaining(i.src.Columns())...)
-	s.Created = slices.Clone(i.src.Created()[:i.put])
+	s.Created = slices.Concat(i.src.Created()[:i.put], i.borrowed)
 	return s
 }

@@ -44,6 +44,9 @@ func (k *Kept) add(b *batch) *batch {
 	return b.successor()
 }
 
+// takes reports whether all batches are still kept after b is added.
+func (k *Kept) takes(b *batch) bool { return k.bytes+b.memory() <= cmp.Or(k.Limit, MaxKept) }
+
 // successor returns an empty batch with room for as many rows as b, which must be finished.
 func (b *batch) successor() *batch {
 	next := &batch{values: make([]float64, 0, len(b.values)), ends: b.ends[:0], flags: make([]rowFlags, 0, len(b.flags))}

@@ -162,6 +162,7 @@ type mirror struct {
 	cutoff    int64           // older reports are not kept
 	last      protocol.Report // the identity of the source's last report, if that may be truncated
 
+	undo           undoSize
 	updates        []protocol.SubjectUpdate
 	puts, removals *spill
 	// removeFirst is set where stored reports could make a put fail. Otherwise puts go first, so
@@ -188,6 +189,7 @@ func (m *mirror) plan() error {
 	case err != nil:
 		return fmt.Errorf("compare with the stored data, nothing was written: %w", err)
 	case m.o.DryRun || m.mo.Yes || !s.NeedsYes():
+		m.o.Undo.judge(m.undo.bytes + attributeBytes(m.updates))
 		return nil
 	case s.OfAttributes:
 		return fmt.Errorf("%w: the source lacks %d of the %d subjects that have its attributes; nothing was written; if that is right, add -yes",

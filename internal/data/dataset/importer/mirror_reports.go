@@ -304,6 +304,7 @@ func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted boo
 		d.out = appendRow(d.out[:0], &id)
 		d.removals.write(s.subject, d.out)
 		d.rewriteLater(s.rows, at, &id)
+		d.countUndo(&id, res, i, nil)
 		return
 	}
 	r := &s.rows[at]
@@ -327,7 +328,32 @@ func (d *differ) match(s *sourceSeries, res *protocol.Result, i int, omitted boo
 	}
 	if r.kind = kindSame; r.values > 0 || r.Period != h.Period || cmp.Or(r.Year, times.Year(r.ReportDate)) != h.Year {
 		r.kind = kindChanged
+		d.countUndo(&id, res, i, r)
 	}
+}
+
+// countUndo counts the undo record of row i of a result, which r replaces. r is nil for a removal.
+func (d *differ) countUndo(id *protocol.Report, res *protocol.Result, i int, r *sourceRow) {
+	if d.o.Undo == nil {
+		return
+	}
+	states, values := 1, 0
+	if r != nil {
+		states, values = 2, r.values
+	}
+	for j, column := range d.columns {
+		stored := res.Value(i, j)
+		if protocol.IsMissing(stored) {
+			continue
+		}
+		if r == nil {
+			values++
+		} else if read := valueAt(r.seen, column); read != stored && !protocol.IsMissing(read) {
+			values++ // The record has both values.
+		}
+	}
+	id.Period = res.Heads[i].Period
+	d.undo.add(id.Subject, recordBytes(&d.table, id, states, len(d.ids), values))
 }
 
 func digits(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }

@@ -79,6 +79,9 @@ func (i *importer) check(b *batch) (*batch, error) {
 	if err == nil {
 		err = i.compare(b)
 	}
+	if err == nil {
+		err = i.forecastUndo(b)
+	}
 	if err == nil && i.collect != nil {
 		err = i.collect(b)
 	}

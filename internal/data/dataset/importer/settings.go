@@ -45,7 +45,7 @@ func (i *importer) configure() error {
 		have.Name = want.Name
 		changes = append(changes, protocol.Table{Keep: want.Keep, Amendments: want.Amendments}, protocol.Table{Splits: want.Splits})
 	}
-	if !i.typed && i.sum.Listed > 0 { // otherwise they would hide the whole file
+	if !i.typed && (i.sum.Listed > 0 || i.o.Survey != nil && i.o.Survey.listed) { // Otherwise they would hide every report.
 		i.typed = true
 		changes = append(changes, protocol.Table{ReportTypes: want.ReportTypes})
 	}

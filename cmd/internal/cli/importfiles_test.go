@@ -1,0 +1,116 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// directoryOf writes files that are named in the order of their texts.
+func directoryOf(t *testing.T, texts ...string) string {
+	dir := t.TempDir()
+	for n, text := range texts {
+		if err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("T%02d.csv", n)), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+// undoOnly undoes the import that an output names, which must be the only one.
+func (i importTarget) undoOnly(output string) {
+	i.t.Helper()
+	ids := regexp.MustCompile(`-undo ([0-9a-f]{32})`).FindAllStringSubmatch(output, -1)
+	if len(ids) != 1 {
+		i.t.Fatalf("%d commands to undo in: %s", len(ids), output)
+	}
+	i.output("", 0, "left 0 reports", "import", "-undo", ids[0][1], "-yes")
+}
+
+func TestTheFilesOfACommandHaveOneUndo(t *testing.T) {
+	load := func(dir string, flags ...string) []string {
+		return append([]string{"import", dir, "-create", "-table", "px", "-subject", "={file}", "-date", "date"}, flags...)
+	}
+	const good, wrong = "date,close\n2024-06-03,10\n", "date,close\n2024-06-03,1000\n2024-06-04,1000\n"
+	onlineAndOffline(t, func(t *testing.T, target importTarget) {
+		target.output("", 0, "20 files: import ", load(directoryOf(t, slices.Repeat([]string{good}, 20)...))...)
+		want := target.exported("px", "close")
+		check := func(step string) {
+			if got := target.exported("px", "close"); !slices.Equal(got, want) || len(got) != 20 {
+				t.Fatalf("%s: the prices are %v", step, got)
+			}
+		}
+		dir := directoryOf(t, slices.Repeat([]string{wrong}, 22)...)
+		if out := target.output("", 0, "T21.csv: checked", load(dir, "-dry-run")...); strings.Contains(out, "-undo") {
+			t.Errorf("a dry run names an import: %s", out)
+		}
+		out := target.output("", 0, "22 files: import ", load(dir)...)
+		target.output("", 0, "T00.csv and 21 files more", "import", "-list")
+		target.undoOnly(out)
+		check("a directory")
+
+		target.undoOnly(target.output("", 1, "T02.csv, after 2 of 4 files", load(directoryOf(t, wrong, wrong, "date,close\nnever,1\n", wrong))...))
+		check("a bad file in the middle")
+
+		target.undoOnly(target.output("", 0, "2 files: import ", "import", "-members",
+			directoryOf(t, "subject,topic\nT00,a\n", "subject,topic\nT00,b\n")))
+	})
+}
+
+func TestANewTableTakesItsSplitsFromAllFiles(t *testing.T) {
+	const header = "Date,Open,High,Low,Close,Adj Close,Volume"
+	const split = header + ",Dividends,Stock Splits\n2024-06-07,50,50,50,50,50,400,0.0,0.0\n2024-06-10,51,51,51,51,51,400,0.0,4.0\n"
+	for name, first := range map[string]string{"empty": header + "\n", "without splits": header + "\n2024-06-07,7,7,7,7,7,1\n"} {
+		t.Run(name, func(t *testing.T) {
+			onlineAndOffline(t, func(t *testing.T, target importTarget) {
+				load := []string{"import", directoryOf(t, first, split), "-map", "yahoo", "-create", "-table", "px"}
+				for _, args := range [][]string{append(load, "-dry-run"), load} {
+					if out := target.output("", 0, "T01.csv", args...); strings.Contains(out, "no split ratios") || strings.Contains(out, "not defined") {
+						t.Errorf("%v: %s", args, out)
+					}
+				}
+				if got := target.exported("px", "close"); !slices.Contains(got, "200") {
+					t.Errorf("the prices %v are not as traded", got)
+				}
+			})
+		})
+	}
+}
+
+func TestANewTableTakesItsSettingsFromAllFiles(t *testing.T) {
+	const header = "subject,report_date,x\n"
+	single := make([]string, 9)
+	for n := range single {
+		single[n] = fmt.Sprintf("%sS%d,2024-01-02,1\n", header, n)
+	}
+	const daily = header + "A,2024-01-02,1\nA,2024-01-03,1\nA,2024-01-04,1\nA,2024-01-05,1\n"
+	mapping := tempFile(t, "m.ini", "[file]\nsubject = s\ndate = d\n[report_type]\ncolumn = t\n[indicators]\n* = *\n[table]\nreport_types = annual\n"+
+		"[formulas]\nx2 = 2 * x\ny2 = 2 * y\n")
+	s := newScript(t)
+	for n, c := range []struct {
+		files []string
+		flags string
+		want  []string
+	}{
+		{[]string{header, daily}, "", []string{"cadence day", "!look ahead", "!shows no cadence"}},
+		{[]string{header + "A,2024-01-02,1\n", header + "A,2024-01-03,1\n"}, "", []string{"cadence day", "!warning"}},
+		{[]string{header + "B,2023-01-02,1\nB,2024-01-02,1\n", daily}, "", []string{"cadence day"}},
+		{append(single, daily), "", []string{"cadence day"}},
+		{[]string{header, daily}, " -cadence month", []string{"cadence month"}},
+		{[]string{header, header + "A,2024-01-02T16:00:00+09:00,1\n"}, " -market-zone Asia/Tokyo", []string{"cadence day"}},
+		{[]string{"s,d,t,x\nA,2023,other,1\n", "s,d,t,x,y\nB,2023,annual,1,2\n"}, " -map " + mapping,
+			[]string{"report types annual", "new formulas: [x2]", "new formulas: [y2]", "!not defined"}},
+	} {
+		s.ok(fmt.Sprintf("import %s -create -table t%d%s", directoryOf(t, c.files...), n, c.flags), c.want...)
+	}
+	s.pipe(daily, 0, "import "+tempFile(t, "empty.csv", header)+" - -check -create -table piped", "cadence day", "4 reports")
+
+	export := filepath.Join(t.TempDir(), "t.parquet")
+	s.ok("catalog set -table t0 -market-zone Asia/Tokyo x=flow")
+	s.ok("export -table t0 " + export)
+	s.ok("import "+tempFile(t, "b.csv", header+"B,2024-01-02,1\n")+" "+export+" -create -table copy", "market zone Asia/Tokyo", `kind of x to "flow"`, "!warning")
+}

@@ -1,0 +1,122 @@
+package importing
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"github.com/kamaitachi/kamaitachi/cmd/internal/destination"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/files"
+	"github.com/kamaitachi/kamaitachi/internal/data/dataset/importer"
+	"github.com/kamaitachi/kamaitachi/protocol"
+)
+
+// newTable is what all files of a job say of the table that the job creates.
+type newTable struct {
+	survey    importer.Survey
+	described []*protocol.Table // These are the descriptions that exports contain, in the order of the files.
+}
+
+// settings returns a table with the described settings that it has left open. n may be nil.
+func (n *newTable) settings(t protocol.Table) protocol.Table {
+	if n != nil {
+		for _, about := range n.described {
+			t = importer.Planned(t, about)
+		}
+	}
+	return t
+}
+
+// surveyFiles reads ahead in the files of a job that creates its table. A file that cannot be read
+// is skipped here, so that it fails in its turn, after the files before it are imported. So is a
+// stream that the import does not copy, because it may never end.
+func (j *Job) surveyFiles(ctx context.Context, stdin io.Reader) error {
+	if len(j.paths) < 2 || !j.o.Create {
+		return nil
+	}
+	table, err := destination.TableOf(ctx, j.target, j.o.Table, true)
+	if err != nil || table.Number != 0 {
+		return err
+	}
+	o := dataset.SourceOptions{Create: true}
+	if o.Mapping, err = j.reading(); err != nil {
+		return err
+	}
+	if o.Mapping != nil {
+		o.Mapping.Describe(&table)
+	}
+	if err := j.o.Layout.With(o.Mapping).Apply(&table); err != nil {
+		return err
+	}
+	about, err := j.o.About()
+	if err != nil {
+		return err
+	}
+	n := &newTable{}
+	if adjusted := o.Mapping.Adjusted(); adjusted != nil && table.Splits == "" {
+		n.survey.Wanted = adjusted.Splits
+	}
+	if about == nil {
+		o.OnAbout = n.describe
+	}
+	for _, path := range j.paths {
+		o.Table = n.settings(importer.Planned(table, about))
+		isStream := !readableTwice(path)
+		if isStream && !j.readsTwice(o.Mapping) {
+			continue
+		}
+		if n.survey.Complete(&o.Table) && (about != nil || !isStream && !files.MayDescribeTable(path, o.Mapping)) {
+			continue
+		}
+		input, err := j.rereadable(ctx, path, stdin)
+		if err != nil {
+			return err
+		}
+		if err := j.surveyFile(ctx, n, path, input, o); err != nil && ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+	j.created = n
+	return nil
+}
+
+func (n *newTable) describe(about *protocol.Table) {
+	if about != nil {
+		n.described = append(n.described, about)
+	}
+}
+
+func (j *Job) surveyFile(ctx context.Context, n *newTable, path string, stdin io.Reader, o dataset.SourceOptions) error {
+	src, err := j.sources.open(ctx, stdin, j.report, path, o)
+	if err != nil {
+		return err
+	}
+	return errors.Join(n.survey.Read(ctx, src, new(n.settings(o.Table))), src.Close())
+}
+
+// rereadable returns the standard input with which a path can be opened any number of times. It
+// copies a stream on the first call; closeSpool deletes the copy.
+func (j *Job) rereadable(ctx context.Context, path string, stdin io.Reader) (io.Reader, error) {
+	if readableTwice(path) {
+		return stdin, nil
+	}
+	if j.spools[path] == nil {
+		spool, err := files.NewSpool(ctx, path, stdin)
+		if err != nil {
+			return nil, err
+		}
+		j.spools[path] = spool
+	}
+	return j.spools[path], nil
+}
+
+// closeSpool deletes the copy of a stream, if there is one.
+func (j *Job) closeSpool(path string) error {
+	spool := j.spools[path]
+	if spool == nil {
+		return nil
+	}
+	delete(j.spools, path)
+	return spool.Close()
+}
