@@ -13,59 +13,80 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Client reaches the nodes of one cluster. It is safe for concurrent use.
+// Client sends requests to the nodes of one cluster. It is safe for concurrent use.
 type Client struct {
-	o        Options // with defaults
+	// opts has the defaults filled in.
+	opts     Options
 	topology atomic.Pointer[topology]
-	master   atomic.Pointer[node] // takes writes, or was said to; nil = not known
-	changes  notifier.Notifier    // of nodes, connections and the topology
-	started  time.Time            // now counts from here
-	greeted  atomic.Bool          // a node has answered since Open
-	applied  atomic.Uint64        // the highest index that any answer has shown
-	epoch    atomic.Uint64        // of the numbers of subjects, as a node said last; 0 = not known
-	numbers  subjectNumbers
-	budget   *retryBudget
-	hedger   *hedger       // nil with a single address
-	log      *throttle.Log // about lasting conditions
+	// master is the node that is believed to accept writes, or nil if that node is unknown.
+	master atomic.Pointer[node]
+	// changes signals every change of a node, a connection or the topology.
+	changes notifier.Notifier
+	// started is the time of Open, and the zero point of Client.now.
+	started time.Time
+	// greeted is set once any node has completed a handshake.
+	greeted atomic.Bool
+	// applied is the highest applied index that any response has carried.
+	applied atomic.Uint64
+	// epoch is the epoch of subject numbers that a node reported last, or 0 if none has.
+	epoch   atomic.Uint64
+	numbers subjectNumbers
+	budget  *retryBudget
+	// hedger is nil if the client has a single address.
+	hedger *hedger
+	// log throttles the warnings about lasting conditions, such as an unreachable node.
+	log *throttle.Log
 
-	currentAt atomic.Int64 // when a node last said that it is current, in UTC seconds
-	probed    atomic.Bool  // the nodes have had time to connect
+	// currentAt is the Unix time, in seconds, at which a node last reported that it is current.
+	currentAt atomic.Int64
+	// probed is set after the first round of probes, when the nodes have had time to connect.
+	probed atomic.Bool
 
-	retries, redirects, overBudget, circuitOpen atomic.Uint64 // see Counts
+	// Counts describes these counters.
+	retries, redirects, overBudget, circuitOpen atomic.Uint64
 
-	closing chan struct{}   // closed when Close begins: new calls fail
-	ctx     context.Context // ends when Close has waited enough: connections break
-	cancel  context.CancelCauseFunc
-	wg      sync.WaitGroup // keepers, readers, writers
+	// closing is closed when Close begins. New requests fail from then on.
+	closing chan struct{}
+	// ctx is canceled when Close has stopped waiting for calls in flight. That breaks all connections.
+	ctx    context.Context
+	cancel context.CancelCauseFunc
+	// wg counts the client's goroutines.
+	wg sync.WaitGroup
 
-	id       protocol.ClientID // of the origin of this client's writes
-	sequence atomic.Uint64     // of its newest write
+	// id and sequence form the protocol.Origin of each write. sequence is the number of the latest write.
+	id       protocol.ClientID
+	sequence atomic.Uint64
 
-	topologyMu sync.Mutex   // held while the topology is replaced
-	leaving    []*node      // removed, with calls in flight; under topologyMu
-	nodesMade  atomic.Int64 // since Open; each takes the next numbers for its slots
+	// topologyMu serializes replacements of the topology, and guards leaving.
+	topologyMu sync.Mutex
+	// leaving lists the nodes that were removed from the topology but still have calls in flight.
+	leaving []*node
+	// nodesMade counts the nodes created since Open. It gives each node's connection slots distinct numbers.
+	nodesMade atomic.Int64
 
-	mu      sync.Mutex
-	closed  bool
-	cluster string // id of the cluster of the first node met; unused with a single address
+	mu     sync.Mutex
+	closed bool
+	// cluster is the cluster ID of the first node that responded. It is unused with a single address.
+	cluster string
 }
 
-// Open returns a client at once. Connections are made in the background, and made again when they
-// are lost.
+// Open returns a client without waiting for a node. The client connects in the background, and reconnects whenever a
+// connection is lost.
 func Open(o Options) (*Client, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
-	c := &Client{o: o.withDefaults(), closing: make(chan struct{}), started: time.Now()}
-	c.budget, c.log = newRetryBudget(c.o.Retry.Share), throttle.New(c.o.Logger)
-	rand.Read(c.id[:]) // never fails: it ends the process instead
+	c := &Client{opts: o.withDefaults(), closing: make(chan struct{}), started: time.Now()}
+	c.budget = newRetryBudget(c.opts.Retry.Share)
+	c.log = throttle.New(c.opts.Logger)
+	rand.Read(c.id[:]) // Read never returns an error.
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
 	c.topology.Store(&topology{})
 	if !c.single() {
 		c.hedger = newHedger(c)
 	}
 	if err := c.start(); err != nil {
-		_ = c.Close() // returns nil
+		_ = c.Close() // Close always returns nil.
 		return nil, err
 	}
 	if !c.single() {
@@ -75,8 +96,8 @@ func Open(o Options) (*Client, error) {
 	return c, nil
 }
 
-// Connect returns nil once a node is connected, or an *Error with every reason once each known node
-// has failed, or when ctx ends.
+// Connect waits until a node is connected. If every known node has failed, or ctx ends first, it returns an *Error that
+// contains the latest failure of each node.
 func (c *Client) Connect(ctx context.Context) error {
 	var t *topology
 	fault := func(err error) error {
@@ -92,9 +113,9 @@ func (c *Client) Connect(ctx context.Context) error {
 		if slices.ContainsFunc(t.nodes, (*node).ready) {
 			return nil
 		}
-		all, _, latest := t.connecting()
-		if all {
-			return fault(because(ErrUnreachable, latest))
+		allFailed, _, latest := t.connecting()
+		if allFailed {
+			return fault(withLastFailure(ErrUnreachable, latest))
 		}
 		if len(t.nodes) == 0 {
 			latest = ErrNoMembers
@@ -102,20 +123,20 @@ func (c *Client) Connect(ctx context.Context) error {
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return fault(because(ended(ctx), latest))
+			return fault(withLastFailure(connectContextError(ctx), latest))
 		case <-c.closing:
 			return fault(ErrClosed)
 		}
 	}
 }
 
-// Connected reports whether a node has answered since Open.
+// Connected reports whether any node has completed a handshake since Open.
 func (c *Client) Connected() bool { return c.greeted.Load() }
 
-// now returns the time since Open, in ns.
+// now returns the monotonic time since Open, in nanoseconds.
 func (c *Client) now() int64 { return int64(time.Since(c.started)) }
 
-// spawn starts a goroutine that Close waits for. It returns false on a client that closes.
+// spawn runs f in a goroutine that Close waits for. Once Close has begun, spawn starts nothing and returns false.
 func (c *Client) spawn(f func()) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -126,8 +147,8 @@ func (c *Client) spawn(f func()) bool {
 	return true
 }
 
-// checkCluster refuses a node of another cluster than the first node's, unless the client has a
-// single address.
+// checkCluster rejects a node that belongs to a different cluster than the first node that responded. A client with a
+// single address accepts any cluster.
 func (c *Client) checkCluster(cluster string) error {
 	if c.single() {
 		return nil
@@ -143,9 +164,9 @@ func (c *Client) checkCluster(cluster string) error {
 	return nil
 }
 
-// Close refuses new calls, waits for those in flight for Timeouts.Close at most, ends the rest with
-// ErrClosed and returns when every goroutine of the client has ended. Closing again does nothing.
-// It returns nil.
+// Close rejects new requests, and waits up to Timeouts.Close for those in flight. It then fails the rest with
+// ErrClosed, and returns when all goroutines of the client have ended. Close may be called repeatedly, and always
+// returns nil.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	if !c.closed {
@@ -153,7 +174,7 @@ func (c *Client) Close() error {
 		close(c.closing)
 	}
 	c.mu.Unlock()
-	if c.o.Timeouts.Close > 0 {
+	if c.opts.Timeouts.Close > 0 {
 		c.drain()
 	}
 	c.cancel(ErrClosed)
@@ -161,20 +182,20 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// drain waits for the calls in flight, for Timeouts.Close at most.
+// drain waits up to Timeouts.Close for the calls in flight.
 func (c *Client) drain() {
-	t := time.NewTimer(c.o.Timeouts.Close)
+	t := time.NewTimer(c.opts.Timeouts.Close)
 	defer t.Stop()
-	var all []*conn
+	var conns []*conn
 	c.topologyMu.Lock()
 	nodes := slices.Concat(c.topology.Load().all(), c.leaving)
 	c.topologyMu.Unlock()
 	for _, n := range nodes {
-		all = append(all, n.drain(ErrClosed)...)
+		conns = append(conns, n.drain(ErrClosed)...)
 	}
-	for _, conn := range all {
+	for _, conn := range conns {
 		select {
-		case <-conn.empty:
+		case <-conn.drained:
 		case <-conn.lost:
 		case <-t.C:
 			return

@@ -8,37 +8,43 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// CallOptions say what one call asks for beyond an answer of any node. The zero value asks for
-// nothing.
+// CallOptions are the options of a single request. The zero value routes the request in the usual way, and demands no
+// particular consistency.
 type CallOptions struct {
-	Flags    protocol.Flags // FlagAtLeast and FlagLinearizable, of reads
-	MinIndex uint64         // with FlagAtLeast
-	Via      string         // host:port of the only node to ask; "" = as the operation is routed
-	User     string         // for whom a gateway asks, for the node's audit log; "" = for itself
-	Log      bool           // nodes are to log a line about it
+	// Flags may contain FlagAtLeast and FlagLinearizable. Writes ignore it.
+	Flags protocol.Flags
+	// MinIndex is the index that the node must have applied. It applies with FlagAtLeast.
+	MinIndex uint64
+	// Via, unless empty, is the host:port of the only node that may receive the request.
+	Via string
+	// User is the end user on whose behalf a gateway sends the request, for the node's audit log.
+	User string
+	// Log asks the nodes to log a line about the request.
+	Log bool
 
-	trace string // trace context that nodes get; "" = none
+	// trace is the trace context that is sent with the request. It may be empty.
+	trace string
 }
 
-// WithTrace returns the options with the trace context of a request that is passed on.
+// WithTrace returns a copy of the options with the trace context of a request that is being forwarded.
 func (c CallOptions) WithTrace(trace []byte) CallOptions {
 	c.trace = string(trace)
 	return c
 }
 
-// Query asks a query and fills r, which may be used again and again. After an error r is empty. The
-// query is not kept, but the strings of its IDs are, as the names of the result's columns.
-func (c *Client) Query(ctx context.Context, q protocol.Query, r *protocol.Result, how CallOptions) error {
-	ask := request{op: q.Op(), in: q, ids: columnsOf(q), how: how}
-	ask.class, ask.key = routeOf(ask.op, q)
-	ask.keys = numberable(q)
-	return c.query(ctx, &ask, r)
+// Query runs a query and stores the response in r, which can be reused for later queries. After an error, r is empty.
+// Query does not retain q, but the column names of r share the strings of q's IDs.
+func (c *Client) Query(ctx context.Context, q protocol.Query, r *protocol.Result, opts CallOptions) error {
+	req := request{op: q.Op(), in: q, ids: columnsOf(q), opts: opts}
+	req.class, req.key = routeOf(req.op, q)
+	req.keys = numberableKeys(q)
+	return c.query(ctx, &req, r)
 }
 
-// query sends a request that a Result answers.
-func (c *Client) query(ctx context.Context, q *request, r *protocol.Result) error {
-	q.out = r
-	applied, err := c.do(ctx, q)
+// query sends a request whose response is a protocol.Result.
+func (c *Client) query(ctx context.Context, req *request, r *protocol.Result) error {
+	req.out = r
+	applied, err := c.do(ctx, req)
 	if err != nil {
 		r.Reset()
 	}
@@ -46,26 +52,26 @@ func (c *Client) query(ctx context.Context, q *request, r *protocol.Result) erro
 	return err
 }
 
-// Call asks any operation that is neither a query nor a write, and fills answer. Listings have the
-// applied index in their Applied, and are empty after an error.
-func (c *Client) Call(ctx context.Context, op protocol.Op, in, answer protocol.Message, how CallOptions) (applied uint64, err error) {
-	ask := request{op: op, in: in, out: answer, how: how}
-	ask.class, ask.key = routeOf(op, in)
-	applied, err = c.do(ctx, &ask)
-	if at := operation.Applied(answer); at != nil {
+// Call runs an operation that is neither a query nor a write, and decodes the result into response. If the response has
+// an Applied field, as listings do, Call sets that field, and empties the response after an error.
+func (c *Client) Call(ctx context.Context, op protocol.Op, in, response protocol.Message, opts CallOptions) (applied uint64, err error) {
+	req := request{op: op, in: in, out: response, opts: opts}
+	req.class, req.key = routeOf(op, in)
+	applied, err = c.do(ctx, &req)
+	if appliedField := operation.Applied(response); appliedField != nil {
 		if err != nil {
-			operation.Clear(answer)
+			operation.Clear(response)
 		}
-		*at = applied
+		*appliedField = applied
 	}
 	return applied, err
 }
 
-// Do sends any call, in the way that its operation takes. Its Prepared is a message, which is
-// prepared for this one execution.
-func (c *Client) Do(ctx context.Context, o operation.Call, how CallOptions) (applied uint64, err error) {
+// Do runs an operation of any kind by dispatching it to the matching method. If o.Prepared is set, it must be a
+// protocol.Message, which Do prepares for this one execution.
+func (c *Client) Do(ctx context.Context, o operation.Call, opts CallOptions) (applied uint64, err error) {
 	if w, ok := o.Request.(protocol.WriteMessage); ok {
-		return c.write(ctx, operation.Copy(w), o.Response, how)
+		return c.write(ctx, operation.Copy(w), o.Response, opts)
 	}
 	each := func(applied uint64) error {
 		*operation.Applied(o.Response) = applied
@@ -73,75 +79,79 @@ func (c *Client) Do(ctx context.Context, o operation.Call, how CallOptions) (app
 	}
 	switch {
 	case o.Op == protocol.OpPanel:
-		err = c.panel(ctx, o, how)
+		err = c.panel(ctx, o, opts)
 	case o.Prepared != nil:
-		err = c.executeOnce(ctx, o, how, each)
+		err = c.executeOnce(ctx, o, opts, each)
 	case o.Op.Operation().Kind == protocol.KindQuery:
-		err = c.Query(ctx, o.Request.(protocol.Query), o.Response.(*protocol.Result), how)
+		err = c.Query(ctx, o.Request.(protocol.Query), o.Response.(*protocol.Result), opts)
 	case o.Each != nil:
-		err = c.CallMany(ctx, o.Op, o.Request, o.Response, how, each)
+		err = c.CallMany(ctx, o.Op, o.Request, o.Response, opts, each)
 	default:
-		return c.Call(ctx, o.Op, o.Request, o.Response, how)
+		return c.Call(ctx, o.Op, o.Request, o.Response, opts)
 	}
 	return *operation.Applied(o.Response), err
 }
 
-func (c *Client) executeOnce(ctx context.Context, o operation.Call, how CallOptions, each func(applied uint64) error) error {
-	p, err := c.Prepare(ctx, o.Prepared.(protocol.Message), how)
+// executeOnce prepares the query or screen in o.Prepared, executes it, and closes it.
+func (c *Client) executeOnce(ctx context.Context, o operation.Call, opts CallOptions, each func(applied uint64) error) error {
+	p, err := c.Prepare(ctx, o.Prepared.(protocol.Message), opts)
 	if err != nil {
 		return err
 	}
 	defer p.Close()
 	if e, ok := o.Request.(*protocol.Execute); ok {
-		return p.Execute(ctx, &e.Change, o.Response.(*protocol.Result), how)
+		return p.Execute(ctx, &e.Change, o.Response.(*protocol.Result), opts)
 	}
-	change, r := &o.Request.(*protocol.ExecuteScreen).ScreenChange, o.Response.(*protocol.ScreenResult)
+	change := &o.Request.(*protocol.ExecuteScreen).ScreenChange
+	r := o.Response.(*protocol.ScreenResult)
 	if o.Each != nil {
-		return p.ExecuteMany(ctx, change, r, how, each)
+		return p.ExecuteMany(ctx, change, r, opts, each)
 	}
-	return p.ExecuteScreen(ctx, change, r, how)
+	return p.ExecuteScreen(ctx, change, r, opts)
 }
 
-// settle empties a listing after an error, and sets its applied index, which lies in it.
-func settle[L any](l *L, at *uint64, applied uint64, err error) {
+// finishResponse empties a response after an error, and then stores the applied index in appliedField, which points
+// into that response.
+func finishResponse[R any](response *R, appliedField *uint64, applied uint64, err error) {
 	if err != nil {
-		var none L
-		*l = none
+		var zero R
+		*response = zero
 	}
-	*at = applied
+	*appliedField = applied
 }
 
-// Write sends a write to the master and returns the applied index that shows it, once it is
-// durable. answer is what the write returns beside that; nil = nothing. w is neither changed nor
-// kept.
+// Write sends a write to the master, waits until it is durable, and returns the applied index from which reads see it.
+// The write's result, if it has one, is decoded into response, which may be nil. Write neither modifies nor retains w.
 //
-// Each write carries an Origin, by which the cluster carries it out once however often it is sent:
-// a write whose answer was lost is sent again like a read. A write that has an origin keeps it.
+// Each write carries a protocol.Origin, by which the cluster applies it only once however often it is sent. A write
+// whose response was lost can therefore be retried like a read. If w already has an origin, that origin is used.
 func Write[W any, P interface {
 	*W
 	protocol.WriteMessage
-}](ctx context.Context, c *Client, w P, answer protocol.Message, how CallOptions) (index uint64, err error) {
-	own := *w
-	return c.write(ctx, P(&own), answer, how)
+}](ctx context.Context, c *Client, w P, response protocol.Message, opts CallOptions) (index uint64, err error) {
+	clone := *w
+	return c.write(ctx, P(&clone), response, opts)
 }
 
-func (c *Client) write(ctx context.Context, w protocol.WriteMessage, answer protocol.Message, how CallOptions) (index uint64, err error) {
+// write implements Write. It modifies the origin in w, so callers pass a copy of their message.
+func (c *Client) write(ctx context.Context, w protocol.WriteMessage, response protocol.Message, opts CallOptions) (index uint64, err error) {
 	origin := w.WriteOrigin()
 	if !origin.Given() {
 		*origin = protocol.Origin{Client: c.id, Sequence: c.sequence.Add(1)}
 	}
-	if answer == nil {
-		answer = &empty
+	if response == nil {
+		response = &empty
 	}
-	ask := request{op: w.Op(), class: classWrite, in: w, out: answer, origin: origin, writeOf: *origin, how: how}
-	index, err = c.do(ctx, &ask)
-	if removed, ok := answer.(*protocol.Removed); ok {
-		settle(removed, &removed.Index, index, err)
+	req := request{op: w.Op(), class: classWrite, in: w, out: response, origin: origin, originValue: *origin, opts: opts}
+	index, err = c.do(ctx, &req)
+	if removed, ok := response.(*protocol.Removed); ok {
+		finishResponse(removed, &removed.Index, index, err)
 	}
 	return index, err
 }
 
-// columnsOf returns the names of the columns of the answer to a query; none = the answer has them.
+// columnsOf returns the IDs that name the columns of a query's response. If there are none, the response carries the
+// names itself.
 func columnsOf(q protocol.Query) []string {
 	if v := q.Asked(); v != nil {
 		return v.IDs
@@ -149,8 +159,8 @@ func columnsOf(q protocol.Query) []string {
 	return nil
 }
 
-// nameColumns names the columns of a result, unless it brings their names along, and checks that
-// there are as many.
+// nameColumns sets the column names of a result from the query's IDs, if there are any. It then checks that the result
+// has a value for each row and column.
 func nameColumns(r *protocol.Result, ids []string) error {
 	if len(ids) > 0 {
 		r.IDs = appendColumns(r.IDs[:0], ids)
@@ -161,10 +171,11 @@ func nameColumns(r *protocol.Result, ids []string) error {
 	return nil
 }
 
-// appendColumns appends the names of the columns of an answer to a query with these ids: each once,
-// in the order of their first places (docs/reference/semantics.md, rule 7), without those that are
-// shown in rows instead (docs/reference/semantics.md, rule 11a).
+// appendColumns appends the column names of the response to a query with the given IDs. Each name appears once, in
+// order of first occurrence (docs/reference/semantics.md, rule 7). IDs that name a field of the row have no column
+// (docs/reference/semantics.md, rule 11a).
 func appendColumns(dst, ids []string) []string {
+	// A short list is searched linearly, which saves allocating the map.
 	var seen map[string]struct{}
 	if len(ids) > 32 {
 		seen = make(map[string]struct{}, len(ids))

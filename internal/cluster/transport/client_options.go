@@ -14,148 +14,153 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// DefaultAddress is where a node listens that was told nothing else.
+// DefaultAddress is the address of a node with the default configuration.
 const DefaultAddress = "kama://127.0.0.1:7080"
 
-// Bounds of options.
+// These constants limit the fields of Pool. MinMaxReply and MaxMaxReply are in bytes.
 const (
 	MaxConns       = 64
 	MaxMaxInFlight = 1 << 16
-	MinMaxReply    = 64 << 10 // bytes
-	MaxMaxReply    = 1 << 30  // bytes
+	MinMaxReply    = 64 << 10
+	MaxMaxReply    = 1 << 30
 )
 
-// Options say which nodes there are and how they are spoken to. The zero value works: one node at
-// DefaultAddress. client.Options explains every field that it has too; applications set them there.
+// Options configure a Client. The zero value connects to one node at DefaultAddress. Fields without a comment here are
+// documented in client.Options, where applications set them.
 type Options struct {
 	Addresses   []string
 	Discovery   Discovery
 	ClusterID   string
 	Name        string
 	Credentials Credentials
-	TLS         *certs.Store // nil: connections are not encrypted
+	// TLS is nil if connections are not encrypted.
+	TLS *certs.Store
 
 	Timeouts Timeouts
 	Retry    Retry
 	Breaker  breaker.Options
 	Pool     Pool
 	MaxLag   int
-	// MaxQueueAge is how long a call may wait for room on its connection until it fails as
-	// overloaded. Default 0: until its deadline.
+	// MaxQueueAge is how long a call may wait for room on its connection before it fails as overloaded. With 0, the
+	// call waits until its deadline.
 	MaxQueueAge time.Duration
-	// PassOverload returns the answer "overloaded" at once where no other node can be asked, for
-	// programs that pass requests on: their clients know how long they can wait. Default false: the
-	// call is made again when the node expects to have room.
+	// PassOverload returns an "overloaded" rejection immediately if no other node is available. It suits proxies, whose
+	// own clients know how long they can wait. By default, the request is retried when the node expects to have room.
 	PassOverload bool
-	// DropStalled gives up a silent connection after Timeouts.Stall even to the only node,
-	// for callers that must fail in time themselves. Default false: only if there are other nodes.
+	// DropStalled closes a connection that is silent for Timeouts.Stall even if it leads to the only node. It suits
+	// callers that must themselves fail quickly. By default, such a connection is closed only if there are other nodes.
 	DropStalled bool
 
 	Logger    *slog.Logger
 	Dial      func(ctx context.Context, network, address string) (net.Conn, error)
 	OnRequest func(ctx context.Context, s RequestStats)
-	// Trace is called when a call begins. It returns the trace context that nodes get, "" for
-	// none, and what is called when the call has ended, which may be nil. Calls of Forward have
-	// their own context. Default: none.
+	// Trace, if set, is called when a request begins. It returns the trace context to send, which may be empty, and a
+	// function to call when the request has ended, which may be nil. Forwarded requests carry their own trace context,
+	// and do not call Trace.
 	Trace  func(ctx context.Context, op protocol.Op) (trace string, ended func(RequestStats))
 	OnConn func(addr string, err error)
 
-	// Loops carry the connections to nodes, in programs that have event loops. Default: none.
+	// Loops, if set, are the program's event loops, which then serve the connections to nodes.
 	Loops Loops
 }
 
-// Credentials are what HELLO tells a node about who asks.
+// Credentials identify the client to a node in the HELLO request.
 type Credentials struct {
 	Token string
-	// Ambient says that they are shown to whoever is asked, and that nodes may check none.
+	// Ambient marks a token that is offered to every node, so a node that checks no credentials is acceptable.
+	// Otherwise such a node is rejected with ErrUnguarded.
 	Ambient bool
 }
 
-// given reports whether there are any.
+// given reports whether a token is set.
 func (c *Credentials) given() bool { return c.Token != "" }
 
-// Timeouts bound what calls and connections wait for.
+// Timeouts limit how long requests and connections wait. client.Timeouts documents the fields.
 type Timeouts struct {
 	Dial, Request, Try, Stall, Idle, Drain, Close time.Duration
 }
 
-// Retry says how reads are repeated.
+// Retry configures how failed requests are retried. client.Retry documents the fields.
 type Retry struct {
 	Max                 int
 	Share               float64
 	Backoff, MaxBackoff time.Duration
 }
 
-// Pool says which connections there are to each node.
+// Pool configures the connections to each node. client.Pool documents the fields.
 type Pool struct {
 	Conns, MaxInFlight, MaxReply int
 	Backoff, MaxBackoff          time.Duration
 }
 
-// RequestStats is what Options.OnRequest learns of one call.
+// RequestStats describes a finished request to Options.OnRequest.
 type RequestStats struct {
-	Op       protocol.Op
-	Addr     string        // of the node that was asked last; "" where none was
-	Duration time.Duration // of the whole call, with waits and repetitions
-	Attempts int           // 1 without repetitions
-	Err      error         // nil, or an *Error
+	Op protocol.Op
+	// Addr is the address of the last attempt's node. It is empty if no node was chosen.
+	Addr string
+	// Duration covers the whole request, including waits and retries.
+	Duration time.Duration
+	// Attempts is 1 for a request that was not retried.
+	Attempts int
+	// Err is nil or an *Error.
+	Err error
 }
 
-// faults collects what is wrong with options.
-type faults []error
+// optionErrors collects the errors that Validate finds.
+type optionErrors []error
 
-func (f *faults) add(format string, args ...any) {
+func (f *optionErrors) add(format string, args ...any) {
 	*f = append(*f, fmt.Errorf("%w: "+format, append([]any{ErrOptions}, args...)...))
 }
 
-// within requires 0 for the default, or a number between least and most.
-func (f *faults) within(name string, n, least, most int) {
-	if n != 0 && (n < least || n > most) {
-		f.add("%s is %d, want %d to %d, or 0 for the default", name, n, least, most)
+// checkRange requires n to be between minimum and maximum, or 0, which selects the default.
+func (f *optionErrors) checkRange(name string, n, minimum, maximum int) {
+	if n != 0 && (n < minimum || n > maximum) {
+		f.add("%s is %d, want %d to %d, or 0 for the default", name, n, minimum, maximum)
 	}
 }
 
-// positive requires 0 for the default, or more.
-func (f *faults) positive(name string, d time.Duration) {
+// checkNotNegative rejects a negative duration. Zero selects the default.
+func (f *optionErrors) checkNotNegative(name string, d time.Duration) {
 	if d < 0 {
 		f.add("%s is %v, want more than 0, or 0 for the default", name, d)
 	}
 }
 
-// pauses requires bounds of a pause that fit each other.
-func (f *faults) pauses(group string, first, most, defaultFirst, defaultMost time.Duration) {
-	f.positive(group+".Backoff", first)
-	f.positive(group+".MaxBackoff", most)
-	setDefault(&first, defaultFirst)
-	setDefault(&most, defaultMost)
-	if first > most {
-		f.add("%s.Backoff is %v, more than %s.MaxBackoff %v", group, first, group, most)
+// checkBackoff requires that a group's Backoff, with defaults applied, does not exceed its MaxBackoff.
+func (f *optionErrors) checkBackoff(group string, initial, maximum, defaultInitial, defaultMaximum time.Duration) {
+	f.checkNotNegative(group+".Backoff", initial)
+	f.checkNotNegative(group+".MaxBackoff", maximum)
+	setDefault(&initial, defaultInitial)
+	setDefault(&maximum, defaultMaximum)
+	if initial > maximum {
+		f.add("%s.Backoff is %v, more than %s.MaxBackoff %v", group, initial, group, maximum)
 	}
 }
 
-// Validate returns every option that cannot be, each named, as ErrOptions.
+// Validate returns an error that names every invalid option and matches ErrOptions, or nil.
 func (o *Options) Validate() error {
-	var f faults
+	var f optionErrors
 	o.checkAddresses(&f)
-	f.within("Pool.Conns", o.Pool.Conns, 1, MaxConns)
-	f.within("Pool.MaxInFlight", o.Pool.MaxInFlight, 1, MaxMaxInFlight)
-	f.within("Pool.MaxReply", o.Pool.MaxReply, MinMaxReply, MaxMaxReply)
-	f.pauses("Pool", o.Pool.Backoff, o.Pool.MaxBackoff, poolBackoff, maxBackoff)
-	f.positive("Timeouts.Dial", o.Timeouts.Dial)
-	f.positive("Timeouts.Drain", o.Timeouts.Drain)
-	f.positive("Timeouts.Stall", o.Timeouts.Stall)
+	f.checkRange("Pool.Conns", o.Pool.Conns, 1, MaxConns)
+	f.checkRange("Pool.MaxInFlight", o.Pool.MaxInFlight, 1, MaxMaxInFlight)
+	f.checkRange("Pool.MaxReply", o.Pool.MaxReply, MinMaxReply, MaxMaxReply)
+	f.checkBackoff("Pool", o.Pool.Backoff, o.Pool.MaxBackoff, poolBackoff, maxBackoff)
+	f.checkNotNegative("Timeouts.Dial", o.Timeouts.Dial)
+	f.checkNotNegative("Timeouts.Drain", o.Timeouts.Drain)
+	f.checkNotNegative("Timeouts.Stall", o.Timeouts.Stall)
 	if err := o.Breaker.Validate(); err != nil {
 		f.add("Breaker: %w", err)
 	}
 	if o.Retry.Share > 1 || math.IsNaN(o.Retry.Share) {
 		f.add("Retry.Share is %v, want at most 1", o.Retry.Share)
 	}
-	f.pauses("Retry", o.Retry.Backoff, o.Retry.MaxBackoff, retryBackoff, maxBackoff)
+	f.checkBackoff("Retry", o.Retry.Backoff, o.Retry.MaxBackoff, retryBackoff, maxBackoff)
 	return errors.Join(f...)
 }
 
-// checkAddresses checks what says which nodes there are.
-func (o *Options) checkAddresses(f *faults) {
+// checkAddresses validates Addresses and Discovery.
+func (o *Options) checkAddresses(f *optionErrors) {
 	if len(o.Addresses) > 0 && o.Discovery != nil {
 		f.add("Addresses and Discovery are both set, want only one")
 	}
@@ -174,7 +179,7 @@ func (o *Options) checkAddresses(f *faults) {
 	}
 }
 
-// Defaults of pauses.
+// These are the defaults of Backoff and MaxBackoff in Pool and Retry.
 const (
 	poolBackoff  = 50 * time.Millisecond
 	retryBackoff = 10 * time.Millisecond

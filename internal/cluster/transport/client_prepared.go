@@ -12,55 +12,70 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Prepared is a query or a screen that nodes keep. It is safe for concurrent use.
+// Prepared is a query or screen that nodes store, so that an execution only sends a handle and what has changed. It is
+// safe for concurrent use.
 //
-// A node keeps it for one connection. The first Execute over another connection, also one that was
-// made anew, prepares the query there first; others that come over the same connection meanwhile
-// wait for that, and calls of other queries do not.
+// A handle is valid on one connection. The first execution on any other connection, including a reconnected one,
+// prepares the query there first. Concurrent executions of the query on that connection wait for the handle. Other
+// requests are not delayed.
 type Prepared struct {
-	c     *Client
-	op    protocol.Op
-	query []byte // encoded
-	plain []byte // the same without the request for notices; nil = it has none
-	ids   []string
-	key   string // of the ring
-	size  answerSize
+	client *Client
+	op     protocol.Op
+	// query is the encoded query or screen.
+	query []byte
+	// withoutNotices is the encoding for nodes that lack protocol.FeatureNotices. It is nil if the query does not ask
+	// for notices.
+	withoutNotices []byte
+	// ids are the column names of the response.
+	ids []string
+	// key selects the node on the hash ring. It is empty if any node can serve the query.
+	key string
+	// size, limit and columns estimate the size of a response, which selects the connection class.
+	size  responseSize
 	limit int
 
-	columns int                 // of the answer
-	needs   protocol.FeatureSet // of the fields that the query sets
+	columns int
+	// needs has the features that a node must support to decode the query.
+	needs protocol.FeatureSet
 
-	bindings sync.Map // *conn -> *binding
+	// bindings maps each *conn to the query's *binding on that connection.
+	bindings sync.Map
 
-	mu     sync.Mutex // of making bindings, and of closing
+	// mu guards closed, and serializes the creation of bindings.
+	mu     sync.Mutex
 	closed bool
 }
 
-// binding is a prepared query on one connection.
+// binding is the state of a prepared query on one connection.
 type binding struct {
-	handle atomic.Uint64 // 0 = there is none yet, or never
-	ready  chan struct{} // closed when it is known
-	fault  *Error        // why there is none; set before ready is closed
+	// handle is 0 until PREPARE has succeeded.
+	handle atomic.Uint64
+	// ready is closed when PREPARE has succeeded or failed.
+	ready chan struct{}
+	// fault is the error of a failed PREPARE. It is set before ready is closed.
+	fault *Error
 
-	came, left atomic.Int32 // callers that have waited for it, and those that have given up
-	closed     atomic.Bool
+	// waiters counts the callers that have begun to wait for ready, and gaveUp counts those that timed out or were
+	// canceled.
+	waiters, gaveUp atomic.Int32
+	closed          atomic.Bool
 }
 
-// Gone implements Requester.
+// Gone implements Requester. The PREPARE is no longer needed once the query is closed or every waiter has given up.
 func (b *binding) Gone() bool {
-	left := b.left.Load()
-	return b.closed.Load() || left > 0 && left == b.came.Load()
+	gaveUp := b.gaveUp.Load()
+	return b.closed.Load() || (gaveUp > 0 && gaveUp == b.waiters.Load())
 }
 
-// Prepare prepares a query or a screen on one connection, so that an unanswerable one is refused
-// here. protocol.Operation.Prepared says which kinds can be. The query is not kept, but the strings
-// of its IDs are.
-func (c *Client) Prepare(ctx context.Context, m protocol.Message, how CallOptions) (*Prepared, error) {
-	p := &Prepared{c: c, op: protocol.PreparedOp(m)}
+// Prepare prepares a query or screen on one connection right away, so that an invalid query fails here and not at its
+// first execution. protocol.Operation.Prepared says which operations can be prepared. Prepare does not retain m, but it
+// retains the strings of m's IDs.
+func (c *Client) Prepare(ctx context.Context, m protocol.Message, opts CallOptions) (*Prepared, error) {
+	p := &Prepared{client: c, op: protocol.PreparedOp(m)}
 	o := p.op.Operation()
 	if !o.Prepared {
-		return nil, &Error{Op: protocol.OpPrepare, Stage: StageCheck, Unsent: true, Err: protocol.Errorf(protocol.CodeBadRequest,
-			"a %T cannot be prepared; rankings, series, selections and screens can", m)}
+		err := protocol.Errorf(protocol.CodeBadRequest, "a %T cannot be prepared; rankings, series, selections and screens can", m)
+		return nil, &Error{Op: protocol.OpPrepare, Stage: StageCheck, Unsent: true, Err: err}
 	}
 	switch q := m.(type) {
 	case protocol.Query:
@@ -71,64 +86,69 @@ func (c *Client) Prepare(ctx context.Context, m protocol.Message, how CallOption
 		p.ids = appendColumns(nil, columnsOf(q))
 		p.columns = len(p.ids)
 	case *protocol.Screen:
-		p.size, p.limit, p.columns = sizeOfPage, q.Limit, len(q.Columns)
+		p.size, p.limit = sizeOfPage, q.Limit
+		p.columns = len(q.Columns)
 	}
 	if err := p.encode(m); err != nil {
 		return nil, &Error{Op: protocol.OpPrepare, Stage: StageCheck, Unsent: true, Err: err}
 	}
-	ask := request{op: protocol.OpPrepare, class: p.class(&protocol.Change{}), key: p.key, prepared: p, how: how}
-	if _, err := c.do(ctx, &ask); err != nil {
-		_ = p.Close() // returns nil
+	req := request{op: protocol.OpPrepare, class: p.class(&protocol.Change{}), key: p.key, prepared: p, opts: opts}
+	if _, err := c.do(ctx, &req); err != nil {
+		_ = p.Close() // Close always returns nil.
 		return nil, err
 	}
 	return p, nil
 }
 
-// Prepared returns a copy of what was prepared.
+// Prepared returns a copy of the query or screen.
 func (p *Prepared) Prepared() protocol.Message {
 	q := protocol.NewPrepared(p.op)
-	if q.Decode(p.query) != nil { // this client has encoded it
+	if q.Decode(p.query) != nil { // This cannot fail, because Prepare encoded the query.
 		return nil
 	}
 	return q
 }
 
-// Execute asks the query with a change, nil = as it was prepared, and fills r as Query does.
-func (p *Prepared) Execute(ctx context.Context, change *protocol.Change, r *protocol.Result, how CallOptions) error {
+// Execute runs the query with the given change, and fills r as Client.Query does. A nil change runs the query as it was
+// prepared.
+func (p *Prepared) Execute(ctx context.Context, change *protocol.Change, r *protocol.Result, opts CallOptions) error {
 	if change == nil {
 		change = &noChange
 	}
-	return p.c.query(ctx, &request{op: protocol.OpExecute, class: p.class(change), key: p.key, ids: p.ids, prepared: p,
-		change: change, how: how}, r)
+	req := request{op: protocol.OpExecute, class: p.class(change), key: p.key, ids: p.ids, prepared: p, change: change, opts: opts}
+	return p.client.query(ctx, &req, r)
 }
 
 var noChange protocol.Change
 
-// Close lets the nodes forget the query, without waiting for them. Execute returns
-// ErrPreparedClosed afterwards. Closing again does nothing. It returns nil.
+// Close tells the nodes to release the query, without waiting for them. Later executions return ErrPreparedClosed.
+// Close may be called repeatedly, and always returns nil.
 func (p *Prepared) Close() error {
 	p.mu.Lock()
 	p.closed = true
-	p.mu.Unlock() // from here on nobody binds it
+	p.mu.Unlock()
+	// No binding can be added from here on, so the loop sees all of them.
 	p.bindings.Range(func(key, value any) bool {
 		c, b := key.(*conn), value.(*binding)
 		p.bindings.Delete(c)
 		b.closed.Store(true)
-		p.c.spawn(func() { p.forget(c, b) }) // a client that closes has no connection to forget it on
+		// If spawn fails, the client is closing, and the handle ends with its connection.
+		p.client.spawn(func() { p.forget(c, b) })
 		return true
 	})
 	return nil
 }
 
-// class returns the class of an execution.
+// class returns the connection class for an execution with the given change.
 func (p *Prepared) class(change *protocol.Change) connClass {
 	return classOf(p.size.rows(change.Limit.Or(p.limit)), p.columns)
 }
 
-// handleOn returns the handle of the query on a connection, for a call that is about to use it.
+// handleOn returns the query's handle on a connection. If the query is not prepared there yet, handleOn prepares it and
+// waits.
 func (p *Prepared) handleOn(ctx context.Context, call *call, c *conn) (handle uint64, fault *Error) {
 	for {
-		b, mine, err := p.bind(call, c)
+		b, created, err := p.bind(call, c)
 		if err != nil {
 			return 0, &Error{Op: call.op, Addr: c.addr, Stage: StageCheck, Err: err, Unsent: true}
 		}
@@ -138,40 +158,42 @@ func (p *Prepared) handleOn(ctx context.Context, call *call, c *conn) (handle ui
 		if fault := b.wait(ctx, call, c); fault != nil {
 			return 0, fault
 		}
-		// A node may refuse one call and accept another, which asks for a newer state. So each call
-		// takes a refusal for itself only.
-		if mine && b.fault != nil {
+		// A node may reject the PREPARE of one call and accept that of another call, which demands a newer index. So
+		// only the call that created the binding returns its error. The other calls try again.
+		if created && b.fault != nil {
 			return 0, b.fault
 		}
 	}
 }
 
-// bound returns the handle of the query on a connection, 0 where it is not known yet.
-func (p *Prepared) bound(c *conn) (handle uint64) {
+// knownHandle returns the query's handle on a connection without waiting, or 0 if there is no handle yet.
+func (p *Prepared) knownHandle(c *conn) (handle uint64) {
 	if b, ok := p.bindings.Load(c); ok {
 		return b.(*binding).handle.Load()
 	}
 	return 0
 }
 
-// bind returns the binding to a connection; mine reports that it was made for this call.
-func (p *Prepared) bind(call *call, c *conn) (b *binding, mine bool, err error) {
-	if have, ok := p.bindings.Load(c); ok {
-		return have.(*binding), false, nil
+// bind returns the query's binding on a connection, and reports whether it had to create the binding.
+func (p *Prepared) bind(call *call, c *conn) (b *binding, created bool, err error) {
+	if existing, ok := p.bindings.Load(c); ok {
+		return existing.(*binding), false, nil
 	}
-	return p.bindAnew(call, c)
+	return p.bindSlow(call, c)
 }
 
-func (p *Prepared) bindAnew(call *call, c *conn) (_ *binding, mine bool, err error) {
+// bindSlow is the slow path of bind. It creates the binding and starts the PREPARE, unless another goroutine just has.
+func (p *Prepared) bindSlow(call *call, c *conn) (_ *binding, created bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
 		return nil, false, ErrPreparedClosed
 	}
-	if have, ok := p.bindings.Load(c); ok {
-		return have.(*binding), false, nil
+	if existing, ok := p.bindings.Load(c); ok {
+		return existing.(*binding), false, nil
 	}
-	p.bindings.Range(func(key, _ any) bool { // those of lost connections
+	// Drop the bindings of lost connections, which would otherwise accumulate.
+	p.bindings.Range(func(key, _ any) bool {
 		select {
 		case <-key.(*conn).lost:
 			p.bindings.Delete(key)
@@ -181,34 +203,38 @@ func (p *Prepared) bindAnew(call *call, c *conn) (_ *binding, mine bool, err err
 	})
 	b := &binding{ready: make(chan struct{})}
 	p.bindings.Store(c, b)
-	flags, index, user := call.flags, call.index, call.user
-	if !p.c.spawn(func() { p.prepare(c, b, flags, index, user) }) {
+	flags, index, user := call.flags, call.minIndex, call.user
+	if !p.client.spawn(func() { p.prepare(c, b, flags, index, user) }) {
 		p.bindings.Delete(c)
 		return nil, false, ErrClosed
 	}
 	return b, true, nil
 }
 
-// prepare prepares the query on a connection, in a goroutine of its own and without a deadline: a
-// caller who gives up must not leave a handle at the node that nobody knows.
+// prepare sends PREPARE on a connection, and stores the outcome in b. It runs in its own goroutine and has no deadline.
+// Otherwise a caller that gives up could leave a handle on the node that the client never releases.
 func (p *Prepared) prepare(c *conn, b *binding, flags protocol.Flags, index uint64, user string) {
 	defer close(b.ready)
 	call := newCall(protocol.OpPrepare)
 	defer call.release()
-	call.flags, call.index, call.user, call.requester = flags&^protocol.FlagTrace, index, user, b
+	call.flags = flags &^ protocol.FlagTrace
+	call.minIndex = index
+	call.user = user
+	call.requester = b
 	m := protocol.Prepare{Op: p.op, Query: p.queryFor(c)}
-	call.own(m.AppendTo(call.buf[:0]))
+	call.setPayload(m.AppendTo(call.buf[:0]))
 	c.submit(call)
 	<-call.done
 	var h protocol.Handle
 	err := call.err
 	fault := &Error{Op: call.op, Addr: c.addr, Stage: call.stage, Unsent: call.unsent}
 	switch {
-	case err != nil:
+	case err != nil: // No response arrived.
 	case call.header.Code != protocol.CodeOK:
 		fault.Stage, err = StageNode, serverError(call.header.Code, call.reply)
 	default:
-		if err = h.Decode(call.reply); err == nil && h.Number == 0 {
+		err = h.Decode(call.reply)
+		if err == nil && h.Number == 0 {
 			err = errors.New("handle 0")
 		}
 		if err != nil {
@@ -225,45 +251,47 @@ func (p *Prepared) prepare(c *conn, b *binding, flags protocol.Flags, index uint
 	b.handle.Store(h.Number)
 }
 
-// wait returns nil when the outcome of a binding is known, or why the call does not wait for it.
+// wait returns nil once the PREPARE has succeeded or failed. It returns an error if the call must stop waiting first.
 func (b *binding) wait(ctx context.Context, call *call, c *conn) *Error {
-	late := &Error{Op: protocol.OpPrepare, Addr: c.addr, Stage: StageRead}
-	b.came.Add(1)
-	var deadline, cut <-chan time.Time
-	if call.swept { // no context ends it
+	fault := &Error{Op: protocol.OpPrepare, Addr: c.addr, Stage: StageRead}
+	b.waiters.Add(1)
+	var deadline, attemptDeadline <-chan time.Time
+	if call.sweptAtDeadline { // The context does not enforce this deadline.
 		t := time.NewTimer(time.Until(call.deadline))
 		defer t.Stop()
 		deadline = t.C
 	}
-	if !call.cut.IsZero() { // another node is asked; this one may go on preparing the query
-		t := time.NewTimer(min(time.Until(call.cut), hedgeUnknown))
+	// If another node can serve the call, wait only briefly. That does not count as giving up, so this node goes on
+	// preparing the query for later calls.
+	if !call.attemptDeadline.IsZero() {
+		t := time.NewTimer(min(time.Until(call.attemptDeadline), initialHedgeDelay))
 		defer t.Stop()
-		cut = t.C
+		attemptDeadline = t.C
 	}
 	select {
 	case <-b.ready:
 		return nil
 	case <-ctx.Done():
-		late.Err = c.late(ctx.Err())
+		fault.Err = c.explainTimeout(ctx.Err())
 	case <-deadline:
-		late.Err = c.late(fmt.Errorf("no response in time: %w", context.DeadlineExceeded))
-	case <-cut:
-		late.Err = errSilent
-		return late
+		fault.Err = c.explainTimeout(fmt.Errorf("no response in time: %w", context.DeadlineExceeded))
+	case <-attemptDeadline:
+		fault.Err = errSilent
+		return fault
 	}
-	b.left.Add(1)
-	return late
+	b.gaveUp.Add(1)
+	return fault
 }
 
-// unbind notes that a node does not know a handle, so that the next call prepares the query again.
+// unbind drops a handle that the node no longer knows, so that the next call prepares the query again.
 func (p *Prepared) unbind(c *conn, handle uint64) {
 	if b, ok := p.bindings.Load(c); ok && b.(*binding).handle.Load() == handle {
 		p.bindings.CompareAndDelete(c, b)
 	}
 }
 
-// forget lets the node forget the query. A failure does not matter: the handle ends with its
-// connection too.
+// forget sends FORGET to release the handle on the node. A failure is ignored, because the node also releases the
+// handle when the connection closes.
 func (p *Prepared) forget(c *conn, b *binding) {
 	<-b.ready
 	h := protocol.Handle{Number: b.handle.Load()}
@@ -272,7 +300,7 @@ func (p *Prepared) forget(c *conn, b *binding) {
 	}
 	call := newCall(protocol.OpForget)
 	defer call.release()
-	call.own(h.AppendTo(call.buf[:0]))
+	call.setPayload(h.AppendTo(call.buf[:0]))
 	c.submit(call)
 	<-call.done
 }

@@ -8,8 +8,8 @@ import (
 
 var noScreenChange protocol.ScreenChange
 
-// ofScreen returns the request that executes a prepared screen.
-func (p *Prepared) ofScreen(change *protocol.ScreenChange, how CallOptions) request {
+// screenRequest returns the request that executes a prepared screen.
+func (p *Prepared) screenRequest(change *protocol.ScreenChange, opts CallOptions) request {
 	if change == nil {
 		change = &noScreenChange
 	}
@@ -17,40 +17,46 @@ func (p *Prepared) ofScreen(change *protocol.ScreenChange, how CallOptions) requ
 	if len(change.Dates) == 0 {
 		class = classOf(p.size.rows(change.Limit.Or(p.limit)), p.columns)
 	}
-	return request{op: protocol.OpExecuteScreen, class: class, prepared: p, screen: change, replies: change.Replies(), how: how}
+	return request{
+		op: protocol.OpExecuteScreen, class: class, opts: opts,
+		prepared: p, screen: change, replies: change.Replies(),
+	}
 }
 
-// ExecuteScreen asks the screen with a change, nil = as it was prepared, and fills r. A change with
-// dates is for ExecuteMany.
-func (p *Prepared) ExecuteScreen(ctx context.Context, change *protocol.ScreenChange, r *protocol.ScreenResult, how CallOptions) error {
-	q := p.ofScreen(change, how)
-	if q.replies > 1 {
-		return &Error{Op: q.op, Stage: StageCheck, Unsent: true, Err: protocol.Errorf(protocol.CodeBadRequest, "dates: only a screen at many dates "+
-			"accepts several")}
+// ExecuteScreen runs the screen with the given change, and fills r. A nil change runs the screen as it was prepared. A
+// change with several dates needs ExecuteMany.
+func (p *Prepared) ExecuteScreen(ctx context.Context, change *protocol.ScreenChange, r *protocol.ScreenResult, opts CallOptions) error {
+	req := p.screenRequest(change, opts)
+	if req.replies > 1 {
+		err := protocol.Errorf(protocol.CodeBadRequest, "dates: only a screen at many dates accepts several")
+		return &Error{Op: req.op, Stage: StageCheck, Unsent: true, Err: err}
 	}
-	q.out = r
-	applied, err := p.c.do(ctx, &q)
-	settle(r, &r.Applied, applied, err)
+	req.out = r
+	applied, err := p.client.do(ctx, &req)
+	finishResponse(r, &r.Applied, applied, err)
 	return err
 }
 
-// ExecuteMany asks the screen at the dates of a change. It fills r with one answer after the other,
-// and calls each after every one. It ends with an error of each.
-func (p *Prepared) ExecuteMany(ctx context.Context, change *protocol.ScreenChange, r *protocol.ScreenResult, how CallOptions,
+// ExecuteMany runs the screen at each date of the change. For each date, it decodes the response into r and calls each.
+// If each returns an error, the request ends with that error.
+func (p *Prepared) ExecuteMany(ctx context.Context, change *protocol.ScreenChange, r *protocol.ScreenResult, opts CallOptions,
 	each func(applied uint64) error) error {
-	q := p.ofScreen(change, how)
-	if len(q.screen.Dates) == 0 {
-		return &Error{Op: q.op, Stage: StageCheck, Unsent: true, Err: protocol.Errorf(protocol.CodeBadRequest, "dates: at least one is required")}
+	req := p.screenRequest(change, opts)
+	if len(req.screen.Dates) == 0 {
+		err := protocol.Errorf(protocol.CodeBadRequest, "dates: at least one is required")
+		return &Error{Op: req.op, Stage: StageCheck, Unsent: true, Err: err}
 	}
-	return p.c.many(ctx, &q, r, each)
+	return p.client.doMany(ctx, &req, r, each)
 }
 
-// ForwardScreen is ForwardMany of an execution of the screen.
+// ForwardScreen runs the screen with the given change, and returns the responses undecoded, as Client.ForwardMany does.
+// It uses the header fields of raw, but not its payload.
 func (p *Prepared) ForwardScreen(ctx context.Context, raw *RawRequest, change *protocol.ScreenChange, r *RawReply,
 	each func(applied uint64, payload []byte) error) error {
 	*r = RawReply{Payload: r.Payload[:0]}
-	q := p.ofScreen(change, CallOptions{})
-	q.raw, q.reply, q.each = raw, r, each
-	_, err := p.c.do(ctx, &q)
-	return r.settle(err)
+	req := p.screenRequest(change, CallOptions{})
+	req.raw, req.reply = raw, r
+	req.each = each
+	_, err := p.client.do(ctx, &req)
+	return r.errorUnlessRejection(err)
 }

@@ -15,85 +15,122 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// maxPending is how many bytes may wait for the writer before further calls wait for room. A single
-// greater request goes alone.
+// maxPending is the number of bytes that may wait for the writer before further calls must wait for room. A larger
+// request is accepted when the write buffer is empty.
 const maxPending = 1 << 20
 
-// conn is one greeted connection with its reader and writer. It never heals: when it breaks, its
-// slot makes another.
+// conn is a connection to a node that has completed its handshake. It multiplexes many calls. A broken conn is never
+// repaired: the keeper of its slot replaces it.
 type conn struct {
-	addr        string
-	node        *node         // is told of answers; nil = nobody is
-	hedger      *hedger       // looks for overdue calls; nil = there is no other node
-	stall       time.Duration // how long it may be silent with requests in flight; 0 = as when idle
-	pooled      bool          // it belongs to a connSet
-	nc          net.Conn
-	loop        LoopConn       // set on an event loop; nil = it has goroutines
-	maxRequest  int            // bytes of a request's body
-	maxReply    int            // bytes of a reply's body
-	maxCalls    int            // in flight
-	maxAge      time.Duration  // of a call that waits for room; 0 = any
-	maxInFlight int            // what the node accepts; maxCalls leaves a place for a ping below it
-	repeats     bool           // the node carries out a write once, however often it comes
-	audits      bool           // the node checks credentials, and writes an audit log
-	numbers     bool           // the node understands queries with subjects by number
-	lacks       protocol.Flags // of requests: those that the node does not take
-	epoch       atomic.Uint64  // of the node's numbers, as it said last; 0 = it has none
+	addr string
+	// node records the health that responses reveal. It may be nil.
+	node *node
+	// hedger is nil if the client has no other node.
+	hedger *hedger
+	// stall is how long the connection may be silent while requests are in flight. With 0, the longer limit of an idle
+	// connection applies.
+	stall time.Duration
+	// pooled is set if the connection belongs to a connSet, and not to watches or a panel.
+	pooled bool
+	nc     net.Conn
+	// loop is set if an event loop serves the connection instead of a reader and a writer goroutine.
+	loop LoopConn
+	// maxRequest and maxReply limit the body of a request and of a response, in bytes.
+	maxRequest int
+	maxReply   int
+	// maxCalls limits the callers' requests in flight.
+	maxCalls int
+	// maxAge limits how long a call may wait for room. With 0, there is no limit.
+	maxAge time.Duration
+	// maxInFlight limits all requests in flight. If the node allows it, maxCalls is lower, to leave room for a PING.
+	maxInFlight int
+	// dedupesWrites is set if the node applies a write only once, however often it is sent.
+	dedupesWrites bool
+	// audits is set if the node checks credentials and keeps an audit log.
+	audits bool
+	// supportsNumbers is set if the node accepts queries that list subjects by number.
+	supportsNumbers bool
+	// unsupportedFlags has the request flags that the node does not understand.
+	unsupportedFlags protocol.Flags
+	// epoch is the epoch of subject numbers that the node reported last, or 0 if it has no numbers.
+	epoch atomic.Uint64
 
-	features protocol.FeatureSet // that the node has agreed to
+	// features has the features that the node agreed to in the handshake.
+	features protocol.FeatureSet
 
-	wake  chan struct{} // of capacity 1, for the writer
-	lost  chan struct{} // closed when the connection broke
-	empty chan struct{} // closed when it drains and no call is left
-	reads atomic.Uint64 // chunks that came, so that tick sees life
-	busy  atomic.Int32  // queries in flight and calls waiting, for choosing the less busy connection
-	down  atomic.Bool   // broken or draining
-	hangs atomic.Bool   // requests wait, and not even a PING is answered
+	// wake wakes the writer goroutine. Its capacity is 1.
+	wake chan struct{}
+	// lost is closed when the connection breaks.
+	lost chan struct{}
+	// drained is closed when the connection is draining and its last call has ended.
+	drained chan struct{}
+	// reads counts the reads that returned data, so that the keeper can tell that the node is alive.
+	reads atomic.Uint64
+	// busy is the number of queries in flight plus the waiting calls. Callers prefer the least busy connection.
+	busy atomic.Int32
+	// down is set when the connection is broken or draining.
+	down atomic.Bool
+	// hangs is set while the node does not even respond to PING.
+	hangs atomic.Bool
 
-	mu       sync.Mutex
-	pending  []byte // requests that the writer has not taken yet
-	appended uint64 // bytes that ever entered pending
-	handed   uint64 // bytes that may have left: taken by the writer, or written when its write failed
-	written  uint64 // bytes that the system has taken
-	awake    bool   // the writer knows that pending has something
-	table    callTable
-	waiting  callQueue
-	draining error // why it takes no new calls; nil while it does
-	err      error // why it broke; nil while it lives
+	// mu guards the fields of this group. Code that adds or removes calls releases it with unlockAndWake.
+	mu sync.Mutex
+	// pending is the write buffer. It holds the request frames that the writer has not taken yet.
+	pending []byte
+	// appended, handed and written are offsets in the outgoing byte stream. They tell whether a failed request can have
+	// reached the node. appended counts the bytes that ever entered pending. handed counts the bytes that the writer
+	// has taken, or after a failed write those that it sent. written counts the bytes that the operating system has
+	// accepted.
+	appended uint64
+	handed   uint64
+	written  uint64
+	// awake is set while the writer needs no wake-up to notice new data in pending.
+	awake   bool
+	table   callTable
+	waiting callQueue
+	// draining, once set, is the error with which new calls are rejected.
+	draining error
+	// err is nil until the connection breaks.
+	err error
 
-	life     life         // of the keeper
-	wakers   []Waker      // of the reader
-	together []*AsyncCall // of the reader: the argument of Replied
-	kept     bool         // of the reader: AsyncCall.KeepPayload has taken its memory
+	// liveness is used only by the keeper.
+	liveness liveness
+	// Only the reader uses the remaining fields. wakers are woken after the current batch of responses.
+	wakers []Waker
+	// repliedCalls is the reusable argument of ReplyHandler.Replied.
+	repliedCalls []*AsyncCall
+	// payloadKept is set when AsyncCall.KeepPayload has taken over the reader's buffer.
+	payloadKept bool
 }
 
-// newConn returns a connection over nc, which was greeted. The caller must call run.
+// newConn wraps a socket whose handshake returned w. The caller must call run.
 func newConn(addr string, nc net.Conn, w *protocol.Welcome, o *Options) *conn {
 	c := &conn{
 		addr: addr, nc: nc,
-		maxRequest:  limitOf(w.MaxRequest, protocol.DefaultMaxRequest),
-		maxReply:    o.Pool.MaxReply,
-		maxCalls:    o.Pool.MaxInFlight,
-		maxInFlight: o.Pool.MaxInFlight + 1,
-		maxAge:      o.MaxQueueAge,
-		repeats:     slices.Contains(w.Features, protocol.FeatureRepeats),
-		audits:      slices.Contains(w.Features, protocol.FeatureCredentials),
-		numbers:     slices.Contains(w.Features, protocol.FeatureNumbers),
-		features:    protocol.FeatureSetOf(w.Features...),
-		lacks:       lackedFlags(w.Features),
-		wake:        make(chan struct{}, 1),
-		lost:        make(chan struct{}),
-		empty:       make(chan struct{}),
+		maxRequest:       limitOrDefault(w.MaxRequest, protocol.DefaultMaxRequest),
+		maxReply:         o.Pool.MaxReply,
+		maxCalls:         o.Pool.MaxInFlight,
+		maxInFlight:      o.Pool.MaxInFlight + 1,
+		maxAge:           o.MaxQueueAge,
+		dedupesWrites:    slices.Contains(w.Features, protocol.FeatureRepeats),
+		audits:           slices.Contains(w.Features, protocol.FeatureCredentials),
+		supportsNumbers:  slices.Contains(w.Features, protocol.FeatureNumbers),
+		features:         protocol.FeatureSetOf(w.Features...),
+		unsupportedFlags: lackedFlags(w.Features),
+		wake:             make(chan struct{}, 1),
+		lost:             make(chan struct{}),
+		drained:          make(chan struct{}),
 	}
 	c.epoch.Store(w.Epoch)
-	if theirs := int(w.MaxInFlight); theirs > 0 && theirs <= c.maxCalls {
-		c.maxCalls, c.maxInFlight = max(theirs-1, 1), theirs
+	if nodeLimit := int(w.MaxInFlight); nodeLimit > 0 && nodeLimit <= c.maxCalls {
+		c.maxCalls = max(nodeLimit-1, 1)
+		c.maxInFlight = nodeLimit
 	}
 	c.table = newCallTable(c.maxInFlight)
 	return c
 }
 
-// lackedFlags returns the flags that need a feature which a node does not have.
+// lackedFlags returns the request flags that a node with the given features does not understand.
 func lackedFlags(features []string) (lacks protocol.Flags) {
 	if !slices.Contains(features, protocol.FeatureJSON) {
 		lacks |= protocol.FlagJSON
@@ -104,20 +141,21 @@ func lackedFlags(features []string) (lacks protocol.Flags) {
 	return lacks
 }
 
-// limitOf returns a limit of Welcome; 0 says that the node has the protocol's default.
-func limitOf(announced uint32, value int) int {
+// limitOrDefault returns a limit that a node announced in its Welcome, or defaultLimit if it announced 0.
+func limitOrDefault(announced uint32, defaultLimit int) int {
 	if announced == 0 {
-		return value
+		return defaultLimit
 	}
 	return int(announced)
 }
 
-// run starts the reader and the writer, on an event loop where there are loops. Both end when the
-// connection breaks. number is that of its slot.
-func (c *conn) run(wg *sync.WaitGroup, loops Loops, number int) {
+// run hands the connection to an event loop. If there are no loops, or they cannot take it, run starts a reader and a
+// writer goroutine. wg counts them until the connection breaks. slotNumber selects the loop.
+func (c *conn) run(wg *sync.WaitGroup, loops Loops, slotNumber int) {
 	if loops != nil {
 		wg.Add(1)
-		if loops.Carry(c.nc, number, &loopCodec{codec: newCodec(c), done: wg.Done}) == nil {
+		handler := &loopCodec{codec: newCodec(c), done: wg.Done}
+		if err := loops.Carry(c.nc, slotNumber, handler); err == nil {
 			return
 		}
 		wg.Done()
@@ -125,53 +163,53 @@ func (c *conn) run(wg *sync.WaitGroup, loops Loops, number int) {
 	wg.Add(2)
 	go func() {
 		defer wg.Done()
-		defer c.rescue()
+		defer c.failOnPanic()
 		c.fail(c.read())
 	}()
 	go func() {
 		defer wg.Done()
-		defer c.rescue()
+		defer c.failOnPanic()
 		c.write()
 	}()
 }
 
-// rescue breaks the connection over a panic of its reader or writer: what a node sends must not end
-// the program that asked.
-func (c *conn) rescue() {
+// failOnPanic turns a panic of the reader or writer into a broken connection, so that nothing that a node sends can
+// crash the program. It must be deferred.
+func (c *conn) failOnPanic() {
 	if p := recover(); p != nil {
 		c.fail(malformed(fmt.Errorf("panic: %v\n%s", p, debug.Stack())))
 	}
 }
 
-// submit hands the call over to the connection. Whatever becomes of it, done is signalled once,
-// unless abandon takes the call back before that.
+// submit hands the call over to the connection. Whatever the outcome, call.done is signaled exactly once, unless
+// abandon takes the call back first.
 func (c *conn) submit(call *call) {
 	now := time.Now()
 	c.mu.Lock()
 	c.accept(call, now)
-	c.unlock()
-	c.submitted()
+	c.unlockAndWake()
+	c.wakeHedger()
 }
 
-// submitAll submits calls that come together.
+// submitAll submits several calls under one acquisition of the lock.
 func (c *conn) submitAll(calls []*call) {
-	now := time.Now() // reading the clock for each took 5 % of BenchmarkPassingWithoutSockets
+	now := time.Now() // Reading the clock for each call would be a measurable cost.
 	c.mu.Lock()
 	for _, call := range calls {
 		c.accept(call, now)
 	}
-	c.unlock()
-	c.submitted()
+	c.unlockAndWake()
+	c.wakeHedger()
 }
 
-// submitted wakes who looks for overdue calls, where that sleeps.
-func (c *conn) submitted() {
+// wakeHedger wakes the hedger if it is asleep, because there is now a call that may become overdue.
+func (c *conn) wakeHedger() {
 	if h := c.hedger; h != nil && h.asleep.Load() {
-		h.rouse()
+		h.wakeUp()
 	}
 }
 
-// accept takes a call over, or ends it. The lock is held.
+// accept sends the call, queues it until there is room, or fails it. c.mu must be held.
 func (c *conn) accept(call *call, now time.Time) {
 	switch {
 	case c.err != nil:
@@ -185,8 +223,9 @@ func (c *conn) accept(call *call, now time.Time) {
 	}
 }
 
-// unlock wakes the writer if it has something new to do, and unlocks.
-func (c *conn) unlock() {
+// unlockAndWake updates busy, closes drained if a drain is complete, and releases c.mu. It then wakes the writer if
+// there is new data to write.
+func (c *conn) unlockAndWake() {
 	c.busy.Store(int32(c.table.queries() + c.waiting.length))
 	wake := !c.awake && len(c.pending) > 0
 	if wake {
@@ -194,9 +233,9 @@ func (c *conn) unlock() {
 	}
 	if c.draining != nil && c.table.live == 0 && c.waiting.empty() {
 		select {
-		case <-c.empty:
+		case <-c.drained:
 		default:
-			close(c.empty)
+			close(c.drained)
 		}
 	}
 	c.mu.Unlock()
@@ -205,26 +244,34 @@ func (c *conn) unlock() {
 	}
 }
 
-// hasRoom reports whether the call has room in flight and in the write buffer. The lock is held.
+// hasRoom reports whether the call fits both the limit of requests in flight and the write buffer. c.mu must be held.
 func (c *conn) hasRoom(call *call) bool {
 	return c.table.queries() < c.maxCalls && (len(c.pending) == 0 || len(c.pending)+len(call.payload) <= maxPending)
 }
 
-// send appends the request to pending and puts the call in flight, or ends it. The lock is held.
+// send appends the call's request to the write buffer and puts the call in flight. It fails a call that is too large or
+// has expired. c.mu must be held.
 func (c *conn) send(call *call, now time.Time) {
 	if len(call.payload) > c.maxRequest {
 		call.fail(StageCheck, tooLarge(len(call.payload), c.maxRequest), true)
 		return
 	}
-	left, passed := call.remaining(now)
-	if passed {
+	remainingMillis, expired := call.remaining(now)
+	if expired {
 		call.fail(StagePool, context.DeadlineExceeded, true)
 		return
 	}
-	var h protocol.RequestHeader // a literal would be copied, which waits until the last request is written
-	h.Op, h.Flags, h.Deadline, h.Trace, h.MinIndex = call.op, call.flags, left, call.trace, call.index
+	// The header is filled in place. A struct literal would be built and then copied, and that copy stalls until the
+	// CPU has finished storing the previous request.
+	var h protocol.RequestHeader
+	h.Op = call.op
+	h.Flags = call.flags
+	h.Deadline = remainingMillis
+	h.Trace = call.trace
+	h.MinIndex = call.minIndex
 	if call.user != "" && (c.audits || call.user == operation.ForwardedUser) && len(call.user) <= protocol.MaxUser {
-		h.Flags, h.User = h.Flags|protocol.FlagUser, []byte(call.user)
+		h.Flags |= protocol.FlagUser
+		h.User = []byte(call.user)
 	}
 	h.ID = c.table.put(call)
 	start := len(c.pending)
@@ -240,10 +287,12 @@ func (c *conn) send(call *call, now time.Time) {
 }
 
 func tooLarge(size, limit int) error {
-	return protocol.Errorf(protocol.CodeTooLarge, "request of %d bytes, the node accepts %d (MaxRequest of its Welcome); split it", size, limit)
+	return protocol.Errorf(protocol.CodeTooLarge,
+		"request of %d bytes, the node accepts %d (MaxRequest of its Welcome); split it", size, limit)
 }
 
-// sendWaiting sends the calls that have waited, as far as there is room. The lock is held.
+// sendWaiting sends waiting calls in order while there is room. It fails those that have waited longer than maxAge.
+// c.mu must be held.
 func (c *conn) sendWaiting() {
 	for call := c.waiting.first; call != nil && c.hasRoom(call); call = c.waiting.first {
 		c.waiting.remove(call)
@@ -258,7 +307,7 @@ func (c *conn) sendWaiting() {
 // errNoRoom fails calls that have waited too long for room on a connection.
 var errNoRoom = protocol.Errorf(protocol.CodeOverloaded, "too many requests are in flight to the nodes; try again later")
 
-// wait returns when the call is done or ctx ended. The call is idle then.
+// wait blocks until the call is done or ctx ends. Afterwards the call belongs to its caller again.
 func (c *conn) wait(ctx context.Context, call *call) {
 	if ctx.Done() == nil {
 		<-call.done
@@ -270,36 +319,37 @@ func (c *conn) wait(ctx context.Context, call *call) {
 		if c.abandon(call, ctx.Err()) {
 			return
 		}
-		<-call.done // its reply is being copied: take it
+		<-call.done // The reader is already delivering the response, so use it.
 	}
 }
 
-// abandon takes the call off the connection and ends it with err, in place of signalling done. It
-// returns false when somebody else has taken the call and will signal.
+// abandon takes the call back from the connection and sets its error, without signaling done. It returns false if
+// another goroutine has already taken the call and will signal done.
 func (c *conn) abandon(call *call, err error) bool {
 	c.mu.Lock()
-	defer c.unlock()
+	defer c.unlockAndWake()
 	if call.state == callIdle {
 		return false
 	}
 	call.stage, call.unsent = c.remove(call)
-	if call.err = c.late(err); call.parts != nil { // the node would go on sending
+	call.err = c.explainTimeout(err)
+	if call.parts != nil { // Without an ABORT, the node would keep sending responses.
 		c.abortAbandoned(time.Now())
 	}
 	return true
 }
 
-// late returns the error of a call that the connection did not answer in time: of a node that hangs
-// it says so.
-func (c *conn) late(err error) error {
+// explainTimeout adds errHangs to a timeout if the node is known to hang. It returns any other error unchanged.
+func (c *conn) explainTimeout(err error) error {
 	if c.hangs.Load() && errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("%w: %w", errHangs, err)
 	}
 	return err
 }
 
-// remove takes the call out of the queue or the table, where its entry stays taken. It returns the
-// stage of the call, and whether its request certainly never left whole. The lock is held.
+// remove takes the call out of the wait queue or the call table. Its table entry stays reserved until the response
+// arrives. remove returns the stage that the call had reached, and whether the request is certain not to have been sent
+// completely. c.mu must be held.
 func (c *conn) remove(call *call) (stage Stage, unsent bool) {
 	if call.state == callWaiting {
 		c.waiting.remove(call)
@@ -312,10 +362,10 @@ func (c *conn) remove(call *call) (stage Stage, unsent bool) {
 	return StageRead, false
 }
 
-// endCalls ends each call, waiting or in flight, for which why returns an error. The lock is held.
-func (c *conn) endCalls(why func(*call) error) {
+// endCalls fails each waiting or in-flight call for which errorFor returns an error. c.mu must be held.
+func (c *conn) endCalls(errorFor func(*call) error) {
 	end := func(call *call) {
-		if err := why(call); err != nil {
+		if err := errorFor(call); err != nil {
 			stage, unsent := c.remove(call)
 			call.fail(stage, err, unsent)
 		}
@@ -332,17 +382,18 @@ func (c *conn) endCalls(why func(*call) error) {
 	}
 }
 
-// drain refuses new calls with cause; empty is closed when the present ones are done.
+// drain makes the connection reject new calls with cause. c.drained is closed when the current calls have ended.
 func (c *conn) drain(cause error) {
 	c.down.Store(true)
 	c.mu.Lock()
 	if c.draining == nil {
 		c.draining = cause
 	}
-	c.unlock()
+	c.unlockAndWake()
 }
 
-// fail breaks the connection for cause and ends every call on it. Only the first cause counts.
+// fail closes the connection and fails every call on it with cause. If it is called repeatedly, the first cause is
+// kept.
 func (c *conn) fail(cause error) {
 	c.down.Store(true)
 	c.mu.Lock()
@@ -353,7 +404,7 @@ func (c *conn) fail(cause error) {
 	c.err = lostError(cause)
 	c.endCalls(func(*call) error { return c.err })
 	c.pending = nil
-	c.unlock()
+	c.unlockAndWake()
 	close(c.lost)
 	c.close()
 }

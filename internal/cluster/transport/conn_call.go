@@ -10,72 +10,98 @@ import (
 )
 
 const (
-	// keepBuffer is the greatest buffer that a connection keeps for its next use, in bytes.
+	// keepBuffer is the capacity, in bytes, of the largest buffer that a connection keeps for reuse.
 	keepBuffer = 256 << 10
-	// keepCallBuffer is that of a pooled call, which an import uses again for its next write. The
-	// pool is emptied by garbage collections.
+	// keepCallBuffer is the same limit for a pooled call. It is higher so that an import can reuse the buffer for its
+	// next write. The garbage collector empties the pool, so the memory is not held for long.
 	keepCallBuffer = 1 << 20
 )
 
-// reusable returns what a buffer leaves for its next use; nil = it is greater than most bytes.
-func reusable(buf []byte, most int) []byte {
-	if cap(buf) > most {
+// reusable returns buf emptied for reuse, or nil if its capacity exceeds maximum bytes.
+func reusable(buf []byte, maximum int) []byte {
+	if cap(buf) > maximum {
 		return nil
 	}
 	return buf[:0]
 }
 
-// callState says who may touch a call.
+// callState says where a call is, and therefore who may access it.
 type callState uint8
 
 const (
-	callIdle     callState = iota // its caller only
-	callWaiting                   // in its connection's queue, for room
-	callInFlight                  // in its connection's table
+	// callIdle means that the call belongs to its caller.
+	callIdle callState = iota
+	// callWaiting means that the call waits for room in its connection's queue.
+	callWaiting
+	// callInFlight means that the call is in its connection's call table.
+	callInFlight
 )
 
-// call is one request on its way to a node and back. It is pooled or part of an AsyncCall, and
-// used again when the request is repeated.
+// call carries a request over a connection, and its response back. It comes from a pool or is part of an AsyncCall. All
+// attempts of a request reuse the same call.
 type call struct {
-	// done has capacity 1. Whoever takes the call off its connection signals it, once per submit.
+	// done has capacity 1. The goroutine that takes the call off its connection signals it, once for each submit.
 	done chan struct{}
 
-	// The caller sets these before submit.
-	op        protocol.Op
-	flags     protocol.Flags
-	index     uint64              // with protocol.FlagAtLeast
-	trace     []byte              // with protocol.FlagTrace; its caller's
-	user      string              // for the audit log of nodes that have one; "" = none
-	deadline  time.Time           // zero = none
-	swept     bool                // no context has this deadline: the connection's tick ends the call
-	began     int64               // when the try began, as Client.now counts
-	cut       time.Time           // when the connection's tick ends the try, for another node; zero = never
-	via       string              // address of the only node to ask; "" = as it is routed
-	ping      bool                // the connection's own: nobody waits for it
-	class     connClass           // of its request
-	prepared  *Prepared           // of EXECUTE
-	others    int                 // queries of a bundle besides the first: each takes room in flight
-	numbers   bool                // its request is for nodes with protocol.FeatureNumbers alone
-	needs     protocol.FeatureSet // as in its request
-	requester Requester           // may be nil
-	async     *AsyncCall          // is told in place of done; nil = done is signalled
-	parts     *parts              // of a request that has several replies; nil = it has one
-	payload   []byte              // of the request: in buf, or that of a RawRequest, which is not copied
-	buf       []byte              // memory for the request's payload, and then for the reply's
+	// The caller sets the fields of this group before submit.
+	op    protocol.Op
+	flags protocol.Flags
+	// minIndex is the index that the node must have applied. It applies with protocol.FlagAtLeast.
+	minIndex uint64
+	// trace is the trace context that is sent with protocol.FlagTrace. Its memory belongs to the caller.
+	trace []byte
+	// user is the end user for the node's audit log. It may be empty.
+	user string
+	// deadline applies to the whole request. It is zero if there is none.
+	deadline time.Time
+	// sweptAtDeadline is set if no context enforces the deadline, so conn.sweep must end the call.
+	sweptAtDeadline bool
+	// began is the start of the current attempt, on the clock of Client.now.
+	began int64
+	// attemptDeadline is when conn.sweep ends the attempt so that another node can be tried. Zero means never.
+	attemptDeadline time.Time
+	// via, unless empty, is the address of the only node that may receive the call.
+	via string
+	// noCaller marks the connection's own PING and ABORT requests, which nobody waits for.
+	noCaller bool
+	class    connClass
+	// prepared is the prepared query that the call executes, if any.
+	prepared *Prepared
+	// extraQueries is the number of queries in a bundle beyond the first. Each counts as a request in flight.
+	extraQueries int
+	// needsNumbers and needs are copies of the request's fields, from which a hedge is built.
+	needsNumbers bool
+	needs        protocol.FeatureSet
+	// requester, if set, can cancel a read.
+	requester Requester
+	// async, if set, receives the outcome, and done is not signaled.
+	async *AsyncCall
+	// parts is set if the request has several responses.
+	parts *responseParts
+	// payload is the encoded request. It points into buf, or is the payload of a RawRequest, which is not copied.
+	payload []byte
+	// buf holds the request's payload first, and the response's payload afterwards.
+	buf []byte
 
-	// The connection's lock guards these between submit and done.
-	state      callState
-	entry      int    // its place in the table
-	end        uint64 // offset in the connection's stream behind the last byte of the request
-	next, prev *call  // in the queue
+	// The connection's lock guards the fields of this group between submit and done.
+	state callState
+	// entry is the call's index in the call table.
+	entry int
+	// end is the offset just past the request's last byte in the connection's outgoing stream.
+	end uint64
+	// next and prev link the call into the wait queue.
+	next, prev *call
 
-	// These are set before done is signalled.
+	// The fields of this group are set before done is signaled.
 	header protocol.ReplyHeader
-	reply  []byte // the reply's payload: of buf, or the own memory of a large one
-	err    error  // why there is no reply
-	stage  Stage  // of err
-	unsent bool   // with err: the node certainly never had the whole request
-	by     *conn  // on which another node has answered (retry_hedge.go); nil = it was this connection
+	// reply is the response's payload. It points into buf, unless a large response brought its own buffer.
+	reply []byte
+	// err is set if no response arrived. stage and unsent then have the meaning that they have in Error.
+	err    error
+	stage  Stage
+	unsent bool
+	// hedgeConn is the connection on which a hedge got the response first. It is nil if no hedge did.
+	hedgeConn *conn
 }
 
 var calls = sync.Pool{New: func() any { return &call{done: make(chan struct{}, 1)} }}
@@ -94,20 +120,21 @@ func (c *call) release() {
 	calls.Put(c)
 }
 
-// dropBuffer ends the use of the payloads of an idle call. It keeps their memory unless it is long.
+// dropBuffer invalidates the payloads of an idle call. It keeps the buffer for reuse, unless the buffer is too large.
 func (c *call) dropBuffer() {
-	invariants.Poison(c.buf[:cap(c.buf)]) // results own what they hold
-	c.buf, c.payload, c.reply = reusable(c.buf, keepCallBuffer), nil, nil
+	invariants.Poison(c.buf[:cap(c.buf)]) // No decoded result may point into the buffer.
+	c.buf = reusable(c.buf, keepCallBuffer)
+	c.payload, c.reply = nil, nil
 }
 
-// reset makes an idle call a new one, but for its memory.
+// reset clears an idle call, except for its channel and its buffer.
 func (c *call) reset() {
 	done, buf := c.done, c.buf
-	*c = call{} // a literal with fields is built aside and copied
+	*c = call{} // This zeroes in place, whereas a literal with fields would be built and then copied.
 	c.done, c.buf = done, buf
 }
 
-// fail ends a call that was taken off its connection.
+// fail completes a call with an error. The call must already be off its connection.
 func (c *call) fail(stage Stage, err error, unsent bool) {
 	c.err, c.stage, c.unsent = err, stage, unsent
 	if c.async != nil {
@@ -117,11 +144,11 @@ func (c *call) fail(stage Stage, err error, unsent bool) {
 	c.done <- struct{}{}
 }
 
-// finish ends a call that was taken off its connection with its reply. The payload is copied unless
-// own says that nobody else uses its memory.
-func (c *call) finish(h protocol.ReplyHeader, payload []byte, own bool) {
+// finish completes a call with its response. The call must already be off its connection. The payload is copied, unless
+// takeOwnership says that nothing else uses its memory.
+func (c *call) finish(h protocol.ReplyHeader, payload []byte, takeOwnership bool) {
 	c.header, c.err = h, nil
-	if own {
+	if takeOwnership {
 		c.reply = payload
 	} else {
 		c.buf = append(c.buf[:0], payload...)
@@ -130,9 +157,9 @@ func (c *call) finish(h protocol.ReplyHeader, payload []byte, own bool) {
 	c.done <- struct{}{}
 }
 
-// remaining returns the milliseconds from now until the deadline, rounded up, 0 without one. It
+// remaining returns the milliseconds from now until the deadline, rounded up, or 0 if there is no deadline. It also
 // reports whether the deadline has passed.
-func (c *call) remaining(now time.Time) (ms uint32, passed bool) {
+func (c *call) remaining(now time.Time) (ms uint32, expired bool) {
 	if c.deadline.IsZero() {
 		return 0, false
 	}
@@ -143,7 +170,7 @@ func (c *call) remaining(now time.Time) (ms uint32, passed bool) {
 	return uint32(min((left+time.Millisecond-1)/time.Millisecond, math.MaxUint32)), false
 }
 
-// callQueue is a list of calls that wait for room, first come, first served.
+// callQueue is a doubly linked FIFO queue of the calls that wait for room on a connection.
 type callQueue struct {
 	first, last *call
 	length      int
@@ -152,7 +179,8 @@ type callQueue struct {
 func (cq *callQueue) empty() bool { return cq.first == nil }
 
 func (cq *callQueue) push(c *call) {
-	c.state, c.prev, c.next = callWaiting, cq.last, nil
+	c.state = callWaiting
+	c.prev, c.next = cq.last, nil
 	if cq.last == nil {
 		cq.first = c
 	} else {
@@ -174,5 +202,6 @@ func (cq *callQueue) remove(c *call) {
 	} else {
 		c.next.prev = c.prev
 	}
-	c.state, c.prev, c.next = callIdle, nil, nil
+	c.state = callIdle
+	c.prev, c.next = nil, nil
 }

@@ -9,16 +9,20 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// life is what the keeper of a connection knows about its peer's being alive. Only the keeper's
-// goroutine uses it.
-type life struct {
-	reads  uint64    // of the connection, when it was last looked at
-	heard  time.Time // when reads was last seen to grow, or busy to change
-	busy   bool      // something was in flight then
-	pinged time.Time // when the peer was asked; zero = it was not
+// liveness is the evidence from which a connection's keeper decides whether the node is alive. The keeper is the
+// goroutine that runs conn.keep, and only it uses this state.
+type liveness struct {
+	// reads is the value of conn.reads at the last tick.
+	reads uint64
+	// silentSince is the last tick at which data had arrived, or at which busy had changed.
+	silentSince time.Time
+	// busy is set if the connection had calls at that tick.
+	busy bool
+	// pinged is when the keeper sent a PING. It is zero if no PING is outstanding.
+	pinged time.Time
 }
 
-// tickPeriod returns how often the keeper looks at deadlines and life.
+// tickPeriod returns how often the keeper checks deadlines and liveness: several times within the shortest timeout.
 func (c *conn) tickPeriod(o *Options) time.Duration {
 	t := &o.Timeouts
 	period := 500 * time.Millisecond
@@ -37,12 +41,12 @@ func (c *conn) tickPeriod(o *Options) time.Duration {
 	return max(period, 5*time.Millisecond)
 }
 
-// keep looks after the connection until it is lost, or until ctx ends, whose cause breaks it. It
-// returns why it broke.
+// keep enforces deadlines and checks liveness until the connection breaks, and returns why it broke. If ctx ends, keep
+// breaks the connection with the context's cause.
 func (c *conn) keep(ctx context.Context, o *Options) error {
 	t := time.NewTicker(c.tickPeriod(o))
 	defer t.Stop()
-	c.life.heard = time.Now()
+	c.liveness.silentSince = time.Now()
 	for {
 		select {
 		case <-c.lost:
@@ -52,98 +56,108 @@ func (c *conn) keep(ctx context.Context, o *Options) error {
 		case now := <-t.C:
 			c.sweep(now, o)
 			c.nudge()
-			c.checkLife(now, o)
+			c.checkLiveness(now, o)
 		}
 	}
 }
 
-// sweep ends calls whose deadline no context has, and tries that are to be made elsewhere.
+// sweep ends the calls that have passed a deadline which no context enforces, the reads that are no longer wanted, and
+// the attempts that should move to another node.
 func (c *conn) sweep(now time.Time, o *Options) {
 	c.mu.Lock()
-	defer c.unlock()
+	defer c.unlockAndWake()
 	c.endCalls(func(call *call) error {
 		switch {
-		case call.swept && now.After(call.deadline):
-			return c.late(fmt.Errorf("no response in time (Timeouts.Request is %v): %w", o.Timeouts.Request, context.DeadlineExceeded))
-		case call.op != protocol.OpPrepare && call.unwanted(): // PREPARE may still return a handle
+		case call.sweptAtDeadline && now.After(call.deadline):
+			err := fmt.Errorf("no response in time (Timeouts.Request is %v): %w", o.Timeouts.Request, context.DeadlineExceeded)
+			return c.explainTimeout(err)
+		case call.op != protocol.OpPrepare && call.unwanted(): // A PREPARE may still return a handle to release.
 			return errUnwanted
-		case !call.cut.IsZero() && now.After(call.cut) && !mayTakeLong(call.op):
+		case !call.attemptDeadline.IsZero() && now.After(call.attemptDeadline) && !mayTakeLong(call.op):
 			return fmt.Errorf("%w within Timeouts.Try of %v", errSlowTry, o.Timeouts.Try)
 		}
 		return nil
 	})
-	c.blame(o.Timeouts.Try)
+	c.countHedgedFailures(o.Timeouts.Try)
 	c.abortAbandoned(now)
 }
 
-// silence says what follows from a peer that sends nothing.
-type silence struct {
-	ping time.Duration // until it is sent a PING; 0 = never
-	hang time.Duration // from the PING until it is taken to hang
-	lost time.Duration // from the PING until the connection is given up
+// silenceLimits says how the keeper reacts to a node that sends nothing.
+type silenceLimits struct {
+	// ping is the silence after which a PING is sent. With 0, no PING is sent.
+	ping time.Duration
+	// hang is the time from that PING until the node is considered to hang.
+	hang time.Duration
+	// lost is the time from that PING until the connection is closed.
+	lost time.Duration
 }
 
-// tolerated returns how long the peer may be silent now. The only node that a client has is given
-// up late, since there is no other one; callers learn earlier that it hangs.
-func (c *conn) tolerated(o *Options) silence {
-	idle, half := max(o.Timeouts.Idle, 0), o.Timeouts.Stall/2
+// currentSilenceLimits returns the limits for the connection's current state. A busy connection without a stall limit,
+// such as one to the client's only node, is closed as late as an idle connection. It is marked as hanging earlier, so
+// that its callers' timeouts name the cause.
+func (c *conn) currentSilenceLimits(o *Options) silenceLimits {
+	idle := max(o.Timeouts.Idle, 0)
+	halfStall := o.Timeouts.Stall / 2
 	switch {
 	case c.busy.Load() == 0:
-		return silence{idle, o.Timeouts.Dial, o.Timeouts.Dial}
+		return silenceLimits{ping: idle, hang: o.Timeouts.Dial, lost: o.Timeouts.Dial}
 	case c.stall > 0:
-		return silence{half, half, half}
+		return silenceLimits{ping: halfStall, hang: halfStall, lost: halfStall}
 	case idle == 0:
-		return silence{}
+		return silenceLimits{}
 	}
-	first := min(half, idle)
-	return silence{first, half, idle - first + o.Timeouts.Dial}
+	ping := min(halfStall, idle)
+	return silenceLimits{ping: ping, hang: halfStall, lost: idle - ping + o.Timeouts.Dial}
 }
 
 var errHungNode = errors.New("the node responds on none of its connections, while other nodes do")
 
-// leadsToHungNode reports whether the connection's calls, including writes, are better repeated at
-// another node. The silence of one connection cannot show that: its PING may wait behind a large
-// write. An idle connection counts too, because it would attract the next write.
+// leadsToHungNode reports whether the node is silent on all its connections while another node is current. This
+// connection's calls, including writes, are then better retried there. The silence of one connection does not prove a
+// hang, because its PING may be queued behind a large write. The rule covers idle connections too, since they would
+// attract the next write.
 func (c *conn) leadsToHungNode() bool {
-	return c.pooled && c.repeats && c.node.freshness.quiet.Load() >= maxQuietProbes && c.node.client.hasCurrent()
+	return c.pooled && c.dedupesWrites && c.node.freshness.quiet.Load() >= maxQuietProbes && c.node.client.hasCurrent()
 }
 
-// checkLife pings a peer that has been silent for too long, and breaks the connection when it stays
-// silent.
-func (c *conn) checkLife(now time.Time, o *Options) {
-	if reads := c.reads.Load(); reads != c.life.reads {
-		c.life = life{reads: reads, heard: now, busy: c.life.busy}
+// checkLiveness pings a node that has been silent for too long, and breaks the connection if the silence continues.
+func (c *conn) checkLiveness(now time.Time, o *Options) {
+	if reads := c.reads.Load(); reads != c.liveness.reads {
+		c.liveness = liveness{reads: reads, silentSince: now, busy: c.liveness.busy}
 		c.hangs.Store(false)
 		return
 	}
-	if busy := c.busy.Load() > 0; busy != c.life.busy {
-		c.life.heard, c.life.busy = now, busy // it has been asked only now
+	if busy := c.busy.Load() > 0; busy != c.liveness.busy {
+		// Start counting anew, because the silence of an idle connection says nothing about a new request.
+		c.liveness.silentSince = now
+		c.liveness.busy = busy
 	}
-	may := c.tolerated(o)
+	limits := c.currentSilenceLimits(o)
 	switch {
-	case now.Sub(c.life.heard) >= o.Timeouts.Stall && c.leadsToHungNode():
+	case now.Sub(c.liveness.silentSince) >= o.Timeouts.Stall && c.leadsToHungNode():
 		c.fail(errHungNode)
-	case may.ping == 0:
-	case c.life.pinged.IsZero():
-		if now.Sub(c.life.heard) >= may.ping && c.sendPing() {
-			c.life.pinged = now
+	case limits.ping == 0: // PINGs are disabled.
+	case c.liveness.pinged.IsZero():
+		if now.Sub(c.liveness.silentSince) >= limits.ping && c.sendPing() {
+			c.liveness.pinged = now
 		}
-	case now.Sub(c.life.pinged) >= may.lost:
+	case now.Sub(c.liveness.pinged) >= limits.lost:
 		c.fail(fmt.Errorf("the node has sent nothing for %v, and did not respond to PING within %v",
-			now.Sub(c.life.heard).Round(time.Millisecond), may.lost))
-	case now.Sub(c.life.pinged) >= may.hang:
+			now.Sub(c.liveness.silentSince).Round(time.Millisecond), limits.lost))
+	case now.Sub(c.liveness.pinged) >= limits.hang:
 		c.hangs.Store(true)
 	}
 }
 
-// sendPing sends a PING that nobody waits for, past calls that wait for room. It returns false
-// where not even that has room: then a call is in flight on a node that takes one at a time.
+// sendPing sends a PING that nobody waits for, ahead of the calls that wait for room. It returns false if the
+// connection is broken or has no room even for a PING, as on a node that accepts only one request at a time.
 func (c *conn) sendPing() bool {
 	c.mu.Lock()
-	defer c.unlock()
+	defer c.unlockAndWake()
 	if c.table.used() >= c.maxInFlight || c.err != nil {
 		return false
 	}
-	c.send(&call{done: make(chan struct{}, 1), op: protocol.OpPing, ping: true, payload: empty.AppendTo(nil)}, time.Now())
+	ping := &call{done: make(chan struct{}, 1), op: protocol.OpPing, noCaller: true, payload: empty.AppendTo(nil)}
+	c.send(ping, time.Now())
 	return true
 }

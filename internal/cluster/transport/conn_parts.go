@@ -9,112 +9,116 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// parts hands the replies of a request that has several to its caller, one after the other: all but
-// the last, which ends the call as any reply does. The reader of the connection adds them and never
-// waits; a node bounds what all of them take together.
-type parts struct {
-	replies int // of the request
+// responseParts serves a request that has several responses. It queues all responses but the last, which completes the
+// call in the usual way. The connection's reader adds responses without ever blocking, and the caller's goroutine
+// consumes them. The queue needs no limit, because the node limits the total size of the responses.
+type responseParts struct {
+	// replies is the number of responses that the request has, including the last.
+	replies int
 	each    func(applied uint64, payload []byte) error
-	taken   bool          // the caller has some of them
-	more    chan struct{} // of capacity 1: there are new ones
+	// delivered is set once the caller has received a response. The request cannot be retried after that.
+	delivered bool
+	// arrived signals that the queue has new responses. Its capacity is 1.
+	arrived chan struct{}
 
-	mu   sync.Mutex
-	come []part
+	mu    sync.Mutex
+	queue []responsePart
 }
 
-// part is a reply that is not the last one.
-type part struct {
+// responsePart is a response other than the last response of its request.
+type responsePart struct {
 	applied uint64
 	payload []byte
 }
 
-func newParts(q *request) *parts {
-	return &parts{replies: q.replies, each: q.each, more: make(chan struct{}, 1)}
+func newParts(req *request) *responseParts {
+	return &responseParts{replies: req.replies, each: req.each, arrived: make(chan struct{}, 1)}
 }
 
-// add takes a copy of a reply.
-func (p *parts) add(applied uint64, payload []byte) {
+// add queues a copy of a response.
+func (p *responseParts) add(applied uint64, payload []byte) {
 	p.mu.Lock()
-	p.come = append(p.come, part{applied, bytes.Clone(payload)})
+	p.queue = append(p.queue, responsePart{applied, bytes.Clone(payload)})
 	p.mu.Unlock()
 	select {
-	case p.more <- struct{}{}:
+	case p.arrived <- struct{}{}:
 	default:
 	}
 }
 
-// hand passes on the replies that have come.
-func (p *parts) hand() error {
+// deliver passes the queued responses to the caller's callback.
+func (p *responseParts) deliver() error {
 	p.mu.Lock()
-	come := p.come
-	p.come = nil
+	queue := p.queue
+	p.queue = nil
 	p.mu.Unlock()
-	for i := range come {
-		p.taken = true
-		if err := p.each(come[i].applied, come[i].payload); err != nil {
+	for i := range queue {
+		p.delivered = true
+		if err := p.each(queue[i].applied, queue[i].payload); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// wait is conn.wait of a call that has parts. An error of the caller ends the call; what the node
-// still sends is dropped.
-func (p *parts) wait(ctx context.Context, c *conn, call *call) {
+// wait replaces conn.wait for a call with several responses, and delivers them as they arrive. If the callback returns
+// an error, the call ends and later responses are dropped.
+func (p *responseParts) wait(ctx context.Context, c *conn, call *call) {
 	for {
 		select {
-		case <-p.more:
-			if err := p.hand(); err != nil {
+		case <-p.arrived:
+			if err := p.deliver(); err != nil {
 				p.stop(c, call, err)
 				return
 			}
 		case <-ctx.Done():
 			if !c.abandon(call, ctx.Err()) {
-				<-call.done // its last reply is being copied
+				<-call.done // The reader is already delivering the last response.
 			}
 			return
 		case <-call.done:
-			if err := p.hand(); err != nil {
-				call.err, call.stage = stopped(err), StageRead
+			if err := p.deliver(); err != nil {
+				call.err, call.stage = stoppedError(err), StageRead
 			}
 			return
 		}
 	}
 }
 
-func (p *parts) stop(c *conn, call *call, err error) {
-	if !c.abandon(call, stopped(err)) {
+// stop ends the call with the callback's error, even if the last response has just arrived.
+func (p *responseParts) stop(c *conn, call *call, err error) {
+	if !c.abandon(call, stoppedError(err)) {
 		<-call.done
-		call.err, call.stage = stopped(err), StageRead
+		call.err, call.stage = stoppedError(err), StageRead
 	}
 }
 
-// stopped returns the error of a call whose caller wants no more replies. It says nothing against
-// the node.
-func stopped(err error) error { return fmt.Errorf("%w: %w", context.Canceled, err) }
+// stoppedError returns the error of a call whose caller wants no more responses. It wraps context.Canceled, so that it
+// does not count against the node.
+func stoppedError(err error) error { return fmt.Errorf("%w: %w", context.Canceled, err) }
 
-// CallMany is Call of an operation that has several replies: it fills answer with one after the
-// other, and calls each after every one. It ends with an error of each.
-func (c *Client) CallMany(ctx context.Context, op protocol.Op, in, answer protocol.Message, how CallOptions,
+// CallMany is like Call for an operation with several responses. It decodes them into response one at a time, and calls
+// each after every response. If each returns an error, the request ends with that error.
+func (c *Client) CallMany(ctx context.Context, op protocol.Op, in, response protocol.Message, opts CallOptions,
 	each func(applied uint64) error) error {
-	ask := request{op: op, in: in, how: how}
-	ask.class, ask.key = routeOf(op, in)
+	req := request{op: op, in: in, opts: opts}
+	req.class, req.key = routeOf(op, in)
 	if many, ok := in.(interface{ Replies() int }); ok {
-		ask.replies = many.Replies()
+		req.replies = many.Replies()
 	}
-	return c.many(ctx, &ask, answer, each)
+	return c.doMany(ctx, &req, response, each)
 }
 
-// many sends a request that may have several replies, for CallMany.
-func (c *Client) many(ctx context.Context, ask *request, answer protocol.Message, each func(applied uint64) error) error {
-	ask.out = answer
-	ask.each = func(applied uint64, payload []byte) error {
-		if err := answer.Decode(payload); err != nil {
+// doMany sends a request that may have several responses, and delivers them as CallMany describes.
+func (c *Client) doMany(ctx context.Context, req *request, response protocol.Message, each func(applied uint64) error) error {
+	req.out = response
+	req.each = func(applied uint64, payload []byte) error {
+		if err := response.Decode(payload); err != nil {
 			return malformed(err)
 		}
 		return each(applied)
 	}
-	applied, err := c.do(ctx, ask)
+	applied, err := c.do(ctx, req)
 	if err != nil {
 		return err
 	}

@@ -25,8 +25,8 @@ const (
 type arrival struct {
 	header  protocol.ReplyHeader
 	payload []byte
-	call    *call  // nil: it was abandoned
-	parts   *parts // takes the reply, which is not the last one of its request
+	call    *call          // nil: it was abandoned
+	parts   *responseParts // takes the reply, which is not the last one of its request
 }
 
 // codec cuts what a connection receives into replies and hands them over, whoever reads.
@@ -194,21 +194,21 @@ func (c *conn) deliver(batch []arrival, own bool) (given bool, err error) {
 		case batch[i].parts != nil:
 			batch[i].parts.add(batch[i].header.Applied, batch[i].payload)
 		case call == nil:
-		case call.ping && c.node != nil:
+		case call.noCaller && c.node != nil:
 			c.node.notePong(&batch[i])
 		case call.async != nil:
 			if own {
-				call.async.owner = c
+				call.async.payloadOwner = c
 			}
 			if c.loop != nil {
 				call.async.Loop = c.loop.Loop()
 			}
 			if now == 0 {
-				now = call.async.c.now()
+				now = call.async.client.now()
 			}
 			n, w := c.repliedAll(batch[i:], now)
 			i, c.wakers = i+n-1, append(c.wakers, w)
-			given, c.kept = c.kept, false
+			given, c.payloadKept = c.payloadKept, false
 		default:
 			call.finish(batch[i].header, batch[i].payload, own)
 			given = own
@@ -222,10 +222,10 @@ func (c *conn) deliver(batch []arrival, own bool) (given bool, err error) {
 // lookUp finds the calls of the replies, up to a reply that belongs to none.
 func (c *conn) lookUp(batch []arrival) (_ []arrival, err error) {
 	c.mu.Lock()
-	defer c.unlock()
+	defer c.unlockAndWake()
 	for i := range batch {
 		var more bool
-		if batch[i].parts, more = c.table.part(&batch[i].header); more {
+		if batch[i].parts, more = c.table.takePart(&batch[i].header); more {
 			continue
 		}
 		known := false
@@ -297,7 +297,7 @@ func (c *conn) refuse(size int, head []byte) error {
 	c.mu.Lock()
 	call, known := c.table.take(h.ID)
 	c.sendWaiting()
-	c.unlock()
+	c.unlockAndWake()
 	if call != nil {
 		call.fail(StageRead, limit, false)
 	}

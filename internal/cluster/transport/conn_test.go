@@ -30,7 +30,7 @@ func pipeConn(t *testing.T, room int) (c *conn, theirs net.Conn, wg *sync.WaitGr
 
 func submitPing(c *conn) *call {
 	k := newCall(protocol.OpPing)
-	k.own(empty.AppendTo(k.buf))
+	k.setPayload(empty.AppendTo(k.buf))
 	c.submit(k)
 	return k
 }
@@ -47,11 +47,11 @@ func TestABrokenConnectionTellsWhatNeverLeft(t *testing.T) {
 	c.mu.Lock() // so that the writer takes both in one write
 	for range 2 {
 		k := newCall(protocol.OpPing)
-		k.own(empty.AppendTo(k.buf))
+		k.setPayload(empty.AppendTo(k.buf))
 		c.send(k, time.Now())
 	}
 	second, third := c.table.entries[1].call, c.table.entries[2].call
-	c.unlock()
+	c.unlockAndWake()
 	part := make([]byte, len(frame)-1)
 	if _, err := io.ReadFull(theirs, part); err != nil { // the writer is inside its write from now on
 		t.Fatal(err)

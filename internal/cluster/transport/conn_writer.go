@@ -31,7 +31,7 @@ func (c *conn) handOver(spare []byte) []byte {
 	c.pending = spare
 	c.handed = c.appended
 	c.sendWaiting()
-	c.unlock()
+	c.unlockAndWake()
 	return batch
 }
 

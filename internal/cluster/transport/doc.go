@@ -1,21 +1,45 @@
-// Package transport reaches the nodes of a cluster: it keeps a few connections to each, finds the
-// node of every request, repeats what may be repeated, and knows how the nodes are. Package client
-// is its surface for applications; gateways, and nodes that pass writes on, use it as it is.
+// Package transport sends requests to the nodes of a cluster. It keeps a few connections to each node, routes each
+// request, retries what is safe to retry, and tracks the health of the nodes. Applications use it through package
+// client. Gateways, and nodes that forward writes, use it directly. client/DESIGN.md explains the policies.
 //
-// DESIGN.md beside package client says how a call finds its node and why.
+// # Terms
 //
-// # Files
+//   - A request is what a caller asks for. It takes one or more attempts, each at one node.
+//   - A call carries an attempt over a connection, and its response back. Identifiers that follow package protocol
+//     say "reply" for a response.
+//   - A rejection is an error response from a node. A fault is the *Error of any failed attempt.
+//   - The applied index is a node's position in the cluster's log of writes. Every response carries it.
+//   - A keeper is the goroutine that maintains one pooled connection. It dials and reconnects, and at regular ticks it
+//     enforces deadlines and checks that the node is alive.
+//   - A hedge is a copy of an overdue read that is sent to a second node.
 //
-//	client*   the methods and options that callers use
-//	request*  one request across its attempts
-//	route*    the known nodes, and the choice of one
-//	retry*    retries and hedged reads
-//	node*     one node: its connections, health and circuit breakers
-//	conn*     one connection and the calls on it
-//	forward*  requests that are passed on undecoded
-//	watch*    streams, their subscriptions at one node after another, and their connections
+// # Invariants
 //
-// # Who owns which buffer
+//   - A submitted call is completed exactly once, by the goroutine that takes it off its connection.
+//   - A request ID stays reserved until the node responds, so a late response never reaches another call.
+//   - A write that may have been applied is sent again only with the same origin, and only to nodes that deduplicate
+//     writes. Error.Unsent is set only if the node certainly never received the whole request.
+//   - A node never receives a request that it cannot decode, because it would close a connection that others share.
+//   - A topology is immutable. A change of members publishes a new topology.
+//   - A broken connection is replaced, never repaired, and its reader never waits for a caller.
+//
+// # Reading order
+//
+// Start with client.go and client_ask.go, and follow one request through Client.do in request.go. Then read the groups
+// of files in this order:
+//
+//	client*    the methods and options that callers use, including prepared queries
+//	request*   one request across its attempts
+//	route*     the known nodes, and the choice of a node for an attempt
+//	conn*      one connection and the calls on it
+//	errors.go  the errors, and the stages at which a request can fail
+//	retry*     retries, their budget, and hedged reads
+//	node*      one node: its connections, health and circuit breakers
+//	forward*   requests that a proxy forwards in encoded form, synchronously or in batches
+//	watch*     streams of changing results, their subscriptions, and their connections
+//	panel.go   large results that arrive in batches on a dedicated connection
+//
+// # Buffer ownership
 //
 //	caller's goroutine            connection                             node
 //	------------------            ----------                             ----
@@ -23,21 +47,20 @@
 //	                       | copied under a short lock
 //	                       v
 //	                    pending  <--- other callers append here too
-//	                       | swapped with the writer's spare
+//	                       | swapped with the writer's spare buffer
 //	                       v
 //	                    writer goroutine -------- one write ----------->
 //
 //	                    reader goroutine <------- one read -------------
-//	                       | its 64 KiB chunk, cut into frames
-//	                       | payload copied; a frame greater than the chunk has its own buffer
+//	                       | its 64 KiB buffer is split into frames
+//	                       | payload copied; a larger frame gets its own buffer
 //	                       v
 //	Result <--Decode--- call.buf
 //
-// A call belongs to its caller, except between submit and done: then it belongs to the connection,
-// under its lock. Its one buffer holds the request until that is in pending, and the reply
-// afterwards. The caller's goroutine decodes the reply, so that one reader feeds many callers. What
-// is decoded owns its memory. The payload of a RawRequest goes into pending from where it is.
+// A call belongs to its caller, except between submit and done, when it belongs to the connection and is guarded by
+// the connection's lock. The call's buffer holds the request until it has been copied to pending, and the response
+// afterwards. The caller's goroutine decodes the response, so that one reader can serve many callers. A decoded result
+// owns its memory. The payload of a RawRequest is copied straight into pending.
 //
-// With Options.Loops an event loop takes the place of reader and writer, except on connections for
-// large answers.
+// With Options.Loops, an event loop replaces the reader and the writer, except on connections for large responses.
 package transport

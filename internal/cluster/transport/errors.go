@@ -9,29 +9,27 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Sentinels for errors.Is. What a node refuses matches the sentinels of package protocol instead.
+// These errors are sentinels for errors.Is. A rejection by a node matches the sentinels of package protocol instead.
 var (
-	// ErrClosed is returned by calls on a closed client, and by those that Close gave up.
+	// ErrClosed is returned for requests on a closed client, and for those that Close stopped waiting for.
 	ErrClosed = errors.New("client is closed")
 	// ErrPreparedClosed is returned by Execute on a closed Prepared.
 	ErrPreparedClosed = errors.New("prepared query is closed")
-	// ErrUnreachable matches every way of not reaching a node; the cause is wrapped beside it.
+	// ErrUnreachable matches every failure to reach a node. The error also wraps the cause.
 	ErrUnreachable = errors.New("no connection to the node")
-	// ErrConnLost is returned when the connection broke before the reply came. It says nothing
-	// about whether the node carried out a write, unless Error.Unsent is set. It matches
-	// ErrUnreachable.
-	ErrConnLost error = unreachable("connection lost")
-	// ErrForeign is returned where a server speaks another protocol; the text says which. It
-	// matches ErrUnreachable.
-	ErrForeign error = unreachable("not a native port")
+	// ErrConnLost is returned when the connection broke before the response arrived. A write may have been applied,
+	// unless Error.Unsent is set. It matches ErrUnreachable.
+	ErrConnLost error = unreachableError("connection lost")
+	// ErrForeign is returned when a server speaks another protocol, which the message names. It matches ErrUnreachable.
+	ErrForeign error = unreachableError("not a native port")
 	// ErrNoMembers is returned while Discovery has not delivered a usable list. It matches
 	// ErrUnreachable.
-	ErrNoMembers error = unreachable("no members of the cluster are known")
+	ErrNoMembers error = unreachableError("no members of the cluster are known")
 	// ErrCircuitOpen is returned at once when the breakers of all suitable nodes are open. It
 	// matches ErrUnreachable.
-	ErrCircuitOpen error = unreachable("circuit open: too many requests to the nodes failed")
-	// ErrRetryBudget is wrapped beside the fault of a call that was not repeated because too many
-	// others were. It is a sign of a cluster in trouble.
+	ErrCircuitOpen error = unreachableError("circuit open: too many requests to the nodes failed")
+	// ErrRetryBudget is added to the error of a request that was not retried because too many other requests were. It
+	// indicates a cluster in trouble.
 	ErrRetryBudget = errors.New("not retried: the retry budget is exhausted")
 	// ErrUnguarded is returned when credentials were given and the node does not check any.
 	ErrUnguarded = errors.New("the node does not check credentials, so they protect nothing")
@@ -39,41 +37,47 @@ var (
 	ErrOptions = errors.New("invalid client options")
 )
 
-// unreachable is the text of a sentinel that matches ErrUnreachable too.
-type unreachable string
+// unreachableError is the type of the sentinels that also match ErrUnreachable.
+type unreachableError string
 
-func (u unreachable) Error() string { return string(u) }
+func (u unreachableError) Error() string { return string(u) }
 
 // Is reports whether target is ErrUnreachable.
-func (u unreachable) Is(target error) bool { return target == ErrUnreachable }
+func (u unreachableError) Is(target error) bool { return target == ErrUnreachable }
 
-// Errors of tries.
+// These errors end a single attempt.
 var (
-	// errRemoved ends what a node that left the cluster still has in flight after Timeouts.Drain.
-	// Calls that meet such a node before they are sent go to another one.
-	errRemoved error = unreachable("the node left the cluster")
-	// errLoopStopped ends the connections of an event loop that stops. It says nothing of the node.
+	// errRemoved ends the calls that are still in flight Timeouts.Drain after their node left the cluster. A call that
+	// gets this error before it is sent goes to another node.
+	errRemoved error = unreachableError("the node left the cluster")
+	// errLoopStopped ends the connections of an event loop that stops. The node is not at fault.
 	errLoopStopped = errors.New("the event loop of this program has stopped")
-	// errHangs is wrapped beside the deadline of a call to a node that does not even answer PING.
-	errHangs error = unreachable("the node is unresponsive: it does not respond to PING either")
-	// errSlowTry ends a try whose node took too long.
+	// errHangs is added to a timeout if the node does not even respond to PING.
+	errHangs error = unreachableError("the node is unresponsive: it does not respond to PING either")
+	// errSlowTry ends an attempt whose node took too long.
 	errSlowTry = errors.New("no response")
-	// errSilent ends a try early, since its node answers nothing at present. It says nothing of the
-	// node to a breaker: it may only be busy.
+	// errSilent ends an attempt early because its node currently sends no responses at all. The circuit breaker does
+	// not count it, since the node may only be busy.
 	errSilent = fmt.Errorf("%w yet", errSlowTry)
 )
 
-// Stage is the part of a call's way in which it failed.
+// Stage says how far a request had got when it failed.
 type Stage uint8
 
-// The stages, in the order in which a call passes them.
+// These are the stages, in the order in which a request passes through them.
 const (
-	StageCheck Stage = iota // before anything was done: expired, closed, larger than the node accepts
-	StageDial               // waiting for a connection to be made and greeted
-	StagePool               // waiting for room among the requests in flight on the connection
-	StageWrite              // in the write buffer, not known to be wholly sent
-	StageRead               // sent, waiting for or reading the reply
-	StageNode               // the node answered, with an error
+	// StageCheck means that a check failed before sending, for example because the request is too large.
+	StageCheck Stage = iota
+	// StageDial means that the request was waiting for a connection and its handshake.
+	StageDial
+	// StagePool means that the request was waiting for room on its connection.
+	StagePool
+	// StageWrite means that the request was in the write buffer, and may not have been sent completely.
+	StageWrite
+	// StageRead means that the request was sent, and its response was awaited or being read.
+	StageRead
+	// StageNode means that the node responded with an error.
+	StageNode
 )
 
 var stageNames = [...]string{"check", "dial", "pool", "write", "read", "node"}
@@ -86,16 +90,19 @@ func (s Stage) String() string {
 	return fmt.Sprintf("stage %d", uint8(s))
 }
 
-// Error is what every failed call returns.
+// Error is the type of the error that every failed request returns.
 type Error struct {
-	Op     protocol.Op
-	Addr   string // host:port of the node; "" where none had been chosen
-	Stage  Stage
-	Unsent bool  // the node certainly never had the whole request: a write changed nothing
-	Err    error // never nil
+	Op protocol.Op
+	// Addr is the node's host:port. It is empty if no node had been chosen.
+	Addr  string
+	Stage Stage
+	// Unsent guarantees that the node never received the whole request, so a write changed nothing.
+	Unsent bool
+	// Err is the cause. It is never nil.
+	Err error
 }
 
-// Error returns "SNAPSHOT at 127.0.0.1:7080: read: context deadline exceeded".
+// Error returns a message such as "SNAPSHOT at 127.0.0.1:7080: read: context deadline exceeded".
 func (e *Error) Error() string {
 	at := ""
 	if e.Addr != "" {
@@ -104,11 +111,11 @@ func (e *Error) Error() string {
 	return e.Op.String() + at + ": " + e.Stage.String() + ": " + e.Err.Error()
 }
 
-// Unwrap returns what failed.
+// Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
-// Is makes the node's own "deadline exceeded" match context.DeadlineExceeded: which of the two
-// clocks noticed first does not matter to a caller.
+// Is makes a node's "deadline exceeded" response match context.DeadlineExceeded. It does not matter to a caller whether
+// the client or the node noticed the deadline first.
 func (e *Error) Is(target error) bool {
 	return target == context.DeadlineExceeded && errors.Is(e.Err, protocol.ErrDeadline)
 }
@@ -116,11 +123,11 @@ func (e *Error) Is(target error) bool {
 // Timeout reports whether time ran out, at whatever stage.
 func (e *Error) Timeout() bool { return errors.Is(e, context.DeadlineExceeded) }
 
-// Uncertain reports whether it is unknown if a write was carried out: it may have been sent, and no
-// answer tells.
+// Uncertain reports whether a failed write may nevertheless have been applied: it may have been sent, and no response
+// rules out that it took effect.
 func (e *Error) Uncertain() bool { return uncertain(e) || errors.Is(e.Err, protocol.ErrInternal) }
 
-// lostError returns the error of a connection that broke for cause.
+// lostError wraps the cause of a broken connection in ErrConnLost, unless the client was closed.
 func lostError(cause error) error {
 	if errors.Is(cause, ErrClosed) {
 		return cause
@@ -128,15 +135,16 @@ func lostError(cause error) error {
 	return fmt.Errorf("%w: %w", ErrConnLost, cause)
 }
 
-// because adds the latest failure, which may be nil, to the error of a call that waited in vain.
-func because(err, latest error) error {
+// withLastFailure adds the latest connection failure, if there is one, to the error of a request that gave up waiting
+// for a connection.
+func withLastFailure(err, latest error) error {
 	if latest == nil {
 		return err
 	}
 	return fmt.Errorf("%w; the latest attempt: %w", err, latest)
 }
 
-// OneLine joins errors like errors.Join, but on one line. It returns nil for none.
+// OneLine joins errors like errors.Join, but separates them with semicolons. It returns nil for an empty list.
 func OneLine(errs []error) error {
 	if len(errs) == 0 {
 		return nil
@@ -145,5 +153,6 @@ func OneLine(errs []error) error {
 	for i, err := range errs {
 		args[i] = err
 	}
-	return fmt.Errorf(strings.TrimPrefix(strings.Repeat("; %w", len(errs)), "; "), args...)
+	format := strings.TrimPrefix(strings.Repeat("; %w", len(errs)), "; ")
+	return fmt.Errorf(format, args...)
 }

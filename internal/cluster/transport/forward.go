@@ -8,84 +8,97 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// RawRequest is a request as it came from elsewhere, which is passed on without building it anew.
+// RawRequest is an encoded request that a proxy has received, and forwards without encoding it again.
 type RawRequest struct {
-	Op        protocol.Op
-	Flags     protocol.Flags // of the request's header
-	MinIndex  uint64         // with protocol.FlagAtLeast
-	Trace     []byte         // with protocol.FlagTrace, at most protocol.MaxTrace bytes
-	User      string         // as CallOptions.User
-	Deadline  time.Time      // zero = that of the context, or Timeouts.Request. The earlier one counts
-	Requester Requester      // of a read; may be nil
-	Payload   []byte         // what follows the header. Payload and Trace are only read
+	Op    protocol.Op
+	Flags protocol.Flags
+	// MinIndex is the index that the node must have applied. It applies with protocol.FlagAtLeast.
+	MinIndex uint64
+	// Trace is the trace context for protocol.FlagTrace, of at most protocol.MaxTrace bytes. It is not modified.
+	Trace []byte
+	// User has the meaning of CallOptions.User.
+	User string
+	// Deadline applies unless the context's deadline is earlier. If neither is set, Timeouts.Request applies.
+	Deadline time.Time
+	// Requester, if set, can cancel a read.
+	Requester Requester
+	// Payload is the part of the request that follows the header. It is not modified.
+	Payload []byte
 }
 
-// RawReply is the reply to a RawRequest, as it came.
+// RawReply is the undecoded response to a RawRequest.
 type RawReply struct {
-	Code    protocol.Code // CodeOK, or what the node refused with; Payload is a protocol.Error then
-	Applied uint64        // index that the answer shows
-	Payload []byte        // the caller's, until the next Forward with this RawReply
-	Addr    string        // host:port of the node that answered
+	// Code is CodeOK, or the code of the node's rejection. Payload is then an encoded protocol.Error.
+	Code protocol.Code
+	// Applied is the applied index that the response carries.
+	Applied uint64
+	// Payload is valid until the next Forward with this RawReply, which reuses its memory.
+	Payload []byte
+	// Addr is the host:port of the node that responded.
+	Addr string
 }
 
-// Forward sends a request as it is to the node that a call of the client would go to, with the same
-// retries and redirections, and returns the reply as it is. A node's refusal is a reply too; an
-// error, always an *Error, says that no node answered. The memory of r.Payload is used again.
+// Forward sends an encoded request with the usual routing, retries and redirects, and stores the undecoded response in
+// r. A rejection by the node counts as a response. An error, which is always an *Error, means that there is no
+// response, and leaves r empty.
 //
-// The payload is checked before it is sent: a node closes the connection on which a malformed one
-// comes, and that connection carries other callers' requests. Operations that belong to one
-// connection (HELLO, PREPARE, EXECUTE, FORGET) and unknown ones are refused with
-// protocol.CodeUnsupported. A write that has an origin keeps it and may be sent again; one without
-// is sent again only when it certainly never reached a node. After an error r is empty but for its
-// memory.
+// The payload is validated first, because a node closes the connection on a malformed request, and that connection also
+// carries other callers' requests. Unknown operations, and those that are tied to one connection (HELLO, PREPARE,
+// EXECUTE, FORGET), are rejected with protocol.CodeUnsupported.
+//
+// A write with an origin keeps that origin and may be retried. A write without an origin is retried only if it
+// certainly never reached a node.
 func (c *Client) Forward(ctx context.Context, raw *RawRequest, r *RawReply) error {
 	return c.ForwardMany(ctx, raw, r, func(uint64, []byte) error { return nil })
 }
 
-// ForwardMany is Forward of a request that may have several replies. It passes the payloads of
-// those before the last to each, with the applied index that they show, and ends with its error.
+// ForwardMany is like Forward for a request that may have several responses. It passes all responses but the last to
+// each, and stores the last in r. If each returns an error, the request ends with that error.
 func (c *Client) ForwardMany(ctx context.Context, raw *RawRequest, r *RawReply, each func(applied uint64, payload []byte) error) error {
 	*r = RawReply{Payload: r.Payload[:0]}
-	i := inspectors.Get().(*inspector)
+	i := inspectors.Get().(*requestInspector)
 	defer inspectors.Put(i)
-	q := request{op: raw.Op, raw: raw, reply: r, each: each}
-	if err := i.inspect(raw, &q); err != nil {
+	req := request{op: raw.Op, raw: raw, reply: r, each: each}
+	if err := i.inspect(raw, &req); err != nil {
 		return &Error{Op: raw.Op, Stage: StageCheck, Err: err, Unsent: true}
 	}
-	_, err := c.do(ctx, &q)
-	return r.settle(err)
+	_, err := c.do(ctx, &req)
+	return r.errorUnlessRejection(err)
 }
 
-// settle returns err, unless it is a refusal of the node, which is a reply.
-func (r *RawReply) settle(err error) error {
+// errorUnlessRejection returns nil if err is the node's rejection that r holds, since a proxy passes that on as a
+// response. For any other error, it empties r and returns the error.
+func (r *RawReply) errorUnlessRejection(err error) error {
 	if err == nil {
 		return nil
 	}
 	var fault *Error
-	unknown := errors.Is(err, protocol.ErrUnknownOutcome) && r.Code != protocol.CodeUnknownOutcome // of an earlier try
-	if errors.As(err, &fault) && r.carries(fault) && !unknown {
+	// If an earlier attempt of a write may have been applied, the rejection of the last attempt would hide that.
+	earlierUncertain := errors.Is(err, protocol.ErrUnknownOutcome) && r.Code != protocol.CodeUnknownOutcome
+	if errors.As(err, &fault) && r.carries(fault) && !earlierUncertain {
 		return nil
 	}
 	*r = RawReply{Payload: r.Payload[:0]}
 	return err
 }
 
-// carries reports whether the reply is the rejection that a fault describes. A node that rejects
-// the PREPARE before an execution sends no reply to that execution.
+// carries reports whether r holds the rejection that fault describes. It does not if the node rejected the PREPARE
+// before an execution, because the execution itself then has no response.
 func (r *RawReply) carries(fault *Error) bool {
 	return fault.Stage == StageNode && r.Code != protocol.CodeOK
 }
 
-// takeReply hands the reply over to the caller of Forward. The memory of the caller's last reply
-// goes to the call in exchange.
-func (r *request) takeReply(call *call, past *history) *Error {
+// takeReply moves the call's response into the RawReply without copying it, and gives the call the RawReply's old
+// buffer in exchange. It returns an error if the response is a rejection.
+func (r *request) takeReply(call *call, past *attemptHistory) *Error {
 	var fault *Error
 	if call.header.Code != protocol.CodeOK {
 		fault = past.fault(call, StageNode, serverError(call.header.Code, call.reply), false)
 		past.node.client.noteEpoch(fault)
 	}
-	memory := r.reply.Payload
+	oldBuffer := r.reply.Payload
 	*r.reply = RawReply{Code: call.header.Code, Applied: call.header.Applied, Payload: call.reply, Addr: past.node.addr}
-	call.buf, call.reply = memory[:0], nil
+	call.buf = oldBuffer[:0]
+	call.reply = nil
 	return fault
 }

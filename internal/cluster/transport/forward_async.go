@@ -7,188 +7,228 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// ReplyHandler takes the outcome of asynchronous calls. Its values must be comparable.
+// ReplyHandler receives the outcomes of asynchronous calls. Its values must be comparable.
 type ReplyHandler interface {
-	// Replied takes the outcome of calls: Reply, or Err where no node answered. There are several
-	// only if all have this handler and protocol.CodeOK. It is called once for each call, on
-	// whatever goroutine has the outcome, and must be quick: a connection waits meanwhile. The
-	// slice and Reply.Payload are lent until it returns; the calls are their owner's again. The
-	// returned Waker, if any, is woken once all replies that came together were handed over.
+	// Replied receives finished calls. Each call has a Reply, or an Err if no node responded, and is delivered exactly
+	// once. Several calls are delivered together only if all have this handler and protocol.CodeOK.
+	//
+	// Replied may run on any goroutine, and must be quick because it blocks a connection's reader. The slice and each
+	// Reply.Payload are valid only until it returns. The calls belong to their owner again. If Replied returns a Waker,
+	// it is woken after all responses of the same batch have been delivered.
 	Replied(calls []*AsyncCall) Waker
 }
 
-// Waker is told that there is something to do.
+// Waker wakes the goroutine or event loop that processes delivered responses.
 type Waker interface{ Wake() }
 
-// AsyncCall is a request that a Forwarder sends, with its reply. It may be used again after the
-// reply.
+// AsyncCall is a request that a Forwarder sends, together with its response. It can be reused once the response has
+// been delivered.
 type AsyncCall struct {
-	RawRequest          // Payload and Trace must stay as they are until the reply
-	Reply      RawReply // without Err
-	Err        error    // an *Error: no node answered
-	Loop       any      // on which Replied is called, as LoopConn.Loop has it; nil = on none, or not known
-	To         ReplyHandler
-	Of         any             // is the caller's: it leads from the call to what it is part of
-	Change     protocol.Change // of SendPrepared
+	// The request's Payload and Trace must not change until the response is delivered.
+	RawRequest
+	// Reply is the response. It is valid if Err is nil.
+	Reply RawReply
+	// Err is an *Error if no node responded.
+	Err error
+	// Loop is the event loop (LoopConn.Loop) on which Replied runs. It is nil if there is none or it is unknown.
+	Loop any
+	// To receives the outcome.
+	To ReplyHandler
+	// Of is for the caller's own use, typically to find the larger request that this call is part of.
+	Of any
+	// Change is the change that SendPrepared sends.
+	Change protocol.Change
 
-	ids   []string // of SendQuery: names of the columns of its answer; none = the answer has them
-	owner *conn    // whose reader gives the memory of Reply.Payload away; nil = it is lent only
-	c     *Client
-	call  call
-	q     request
-	past  history
-	epoch uint32        // of the node's breaker
-	began int64         // as Client.now counts
-	alone [1]*AsyncCall // the argument of Replied if no other call ends with this one
+	// ids are the column names for Decode. They are empty if the response carries the names itself.
+	ids []string
+	// payloadOwner is set if that connection's reader can give away the memory of Reply.Payload.
+	payloadOwner *conn
+	client       *Client
+	call         call
+	req          request
+	past         attemptHistory
+	// breakerEpoch is what the node's circuit breaker returned when the first attempt entered it.
+	breakerEpoch uint32
+	// began is the start of the request, on the clock of Client.now.
+	began int64
+	// single is the argument of Replied when this call is delivered alone. It saves an allocation.
+	single [1]*AsyncCall
 }
 
-// Forwarder is Forward for a program that has many requests at a time and no goroutine for each:
-// requests that are sent one after the other leave together with Flush, and a ReplyHandler takes
-// their replies. Retries and redirections are those of Forward. A Forwarder serves one goroutine at
-// a time; a Client may have many.
+// Forwarder forwards requests like Client.Forward, for a program that has many requests in flight and no goroutine for
+// each. The Send methods queue requests, Flush submits them together, and a ReplyHandler receives the responses.
+//
+// A Forwarder is not safe for concurrent use, but a Client may have many of them.
 type Forwarder struct {
-	c       *Client
-	in      inspector
-	batches []callBatch
-	queued  int
-	began   int64 // when the first of the calls was sent, as Client.now counts
-	loop    any   // whose connections are preferred; nil = none are
-	last    lastRoute
+	client    *Client
+	inspector requestInspector
+	batches   []callBatch
+	queued    int
+	// began is when the first queued call was sent, on the clock of Client.now.
+	began int64
+	// loop is the event loop whose connections are preferred, or nil.
+	loop any
+	last lastRoute
 }
 
-// callBatch is the calls of a Forwarder for one connection.
+// callBatch holds a Forwarder's queued calls for one connection.
 type callBatch struct {
 	conn  *conn
 	calls []*call
 }
 
-// maxBatch is how many requests a Forwarder holds back until it flushes by itself.
+// maxBatch is the number of queued requests at which a Forwarder flushes by itself.
 const maxBatch = 128
 
-// NewForwarder returns a forwarder of the client.
-func (c *Client) NewForwarder() *Forwarder { return &Forwarder{c: c} }
+// NewForwarder returns a Forwarder that uses the client's connections.
+func (c *Client) NewForwarder() *Forwarder { return &Forwarder{client: c} }
 
-// Prefer lets the Forwarder prefer connections on the event loop (LoopConn.Loop) on which it is
-// used itself.
+// Prefer makes the Forwarder prefer connections on the given event loop (LoopConn.Loop), which should be the loop that
+// the Forwarder runs on.
 func (f *Forwarder) Prefer(loop any) { f.loop = loop }
 
-// Send sends the request of a, whose To is set. It does not wait. An error is that of a request
-// that cannot be sent, as Forward says; the ReplyHandler is not called then.
+// Send queues the call's request without blocking. a.To must be set. Send returns an error for a request that
+// Client.Forward would not send either, and the ReplyHandler is then not called.
 func (f *Forwarder) Send(a *AsyncCall) error {
-	a.q = request{op: a.Op, raw: &a.RawRequest, reply: &a.Reply}
-	if err := f.in.inspect(&a.RawRequest, &a.q); err != nil {
+	a.req = request{op: a.Op, raw: &a.RawRequest, reply: &a.Reply}
+	if err := f.inspector.inspect(&a.RawRequest, &a.req); err != nil {
 		return &Error{Op: a.Op, Stage: StageCheck, Err: err, Unsent: true}
 	}
 	f.send(a)
 	return nil
 }
 
-// SendQuery sends a query in place of a.Payload, whose memory it uses. The query may be used again
-// after the reply.
+// SendQuery encodes a query into a.Payload, reusing its memory, and queues it. The query can be reused once the
+// response has been delivered.
 func (f *Forwarder) SendQuery(a *AsyncCall, q protocol.Query) {
-	a.Op, a.Payload, a.ids = q.Op(), q.AppendTo(a.Payload[:0]), columnsOf(q)
-	a.q = request{op: a.Op, raw: &a.RawRequest, reply: &a.Reply}
-	a.q.class, a.q.key = routeOf(a.Op, q)
-	a.q.needs = a.Op.RequestFeatures(q)
+	a.Op = q.Op()
+	a.Payload = q.AppendTo(a.Payload[:0])
+	a.ids = columnsOf(q)
+	a.req = request{op: a.Op, raw: &a.RawRequest, reply: &a.Reply}
+	a.req.class, a.req.key = routeOf(a.Op, q)
+	a.req.needs = a.Op.RequestFeatures(q)
 	f.send(a)
 }
 
-// SendPrepared sends an execution of a prepared query with a.Change, in place of a.Payload.
+// SendPrepared queues an execution of a prepared query with a.Change. It ignores a.Payload.
 func (f *Forwarder) SendPrepared(a *AsyncCall, p *Prepared) {
 	a.Op = protocol.OpExecute
-	a.q = request{op: a.Op, class: p.class(&a.Change), key: p.key, prepared: p, change: &a.Change, raw: &a.RawRequest, reply: &a.Reply}
-	a.q.noteFeatures()
+	a.req = request{
+		op: a.Op, class: p.class(&a.Change), key: p.key,
+		prepared: p, change: &a.Change,
+		raw: &a.RawRequest, reply: &a.Reply,
+	}
+	a.req.noteFeatures()
 	f.send(a)
 }
 
-// errLacksFlag refuses to pass a query on in a form that the node would not understand.
+// errLacksFlag rejects a forwarded query whose format the node would not understand.
 var errLacksFlag = protocol.Errorf(protocol.CodeUnsupported, "the node does not support JSON queries or bundles")
 
-// SendJSON sends the body of an operation's JSON endpoint, which the node reads, in place of
-// a.Payload, whose memory it uses. key is the first subject of the query, by which the ring finds
-// its node; "" = any node does. SendJSON reports whether a node can take the query now; if not,
-// nothing is sent. The reply has a protocol.JSON, or the code or error is protocol.ErrUnsupported.
+// SendJSON queues the body of a request to an operation's JSON endpoint, for the node to parse. It encodes the body
+// into a.Payload, reusing its memory. key is the query's first subject, which selects the node on the hash ring. With
+// an empty key, any node may be chosen.
+//
+// SendJSON returns false, and queues nothing, if no node can take the query immediately. The response is a
+// protocol.JSON, unless its code or the call's error is protocol.ErrUnsupported.
 func (f *Forwarder) SendJSON(a *AsyncCall, op protocol.Op, body []byte, key string) (sent bool) {
-	a.Op, a.Flags, a.ids = op, a.Flags|protocol.FlagJSON, nil
+	a.Op = op
+	a.Flags |= protocol.FlagJSON
+	a.ids = nil
 	a.Payload = protocol.JSON(body).AppendTo(a.Payload[:0])
-	a.q = request{op: op, key: key, raw: &a.RawRequest, reply: &a.Reply}
+	a.req = request{op: op, key: key, raw: &a.RawRequest, reply: &a.Reply}
 	return f.sendNow(a)
 }
 
-// SendBundle sends a.Payload, an encoded protocol.Bundle of so many short queries of a.Op for
-// which any node will do. It reports whether a node can take the bundle now; if not, nothing is
-// sent. The reply has a protocol.Bundle, or the code or error is protocol.ErrUnsupported.
+// SendBundle queues a.Payload, which must be an encoded protocol.Bundle with the given number of queries. They must be
+// short queries of the operation a.Op that any node can serve.
+//
+// SendBundle returns false, and queues nothing, if no node can take the bundle immediately. The response is a
+// protocol.Bundle, unless its code or the call's error is protocol.ErrUnsupported.
 func (f *Forwarder) SendBundle(a *AsyncCall, queries int) (sent bool) {
 	a.Flags |= protocol.FlagBundle
-	a.q = request{op: a.Op, others: queries - 1, raw: &a.RawRequest, reply: &a.Reply}
+	a.req = request{op: a.Op, extraQueries: queries - 1, raw: &a.RawRequest, reply: &a.Reply}
 	return f.sendNow(a)
 }
 
+// send queues the request if a connection is ready for it, and otherwise leaves it to a goroutine that can wait.
 func (f *Forwarder) send(a *AsyncCall) {
 	if !f.sendNow(a) {
 		a.slowPath(nil)
 	}
 }
 
-// sendNow sends a request that need not wait for anything, and reports whether it did.
+// sendNow queues the request if a connection is ready for it, and reports whether it did.
 func (f *Forwarder) sendNow(a *AsyncCall) bool {
-	c := f.c
-	a.c, a.Err, a.Reply, a.past, a.owner, a.Loop = c, nil, RawReply{}, history{}, nil, nil
+	c := f.client
+	a.client = c
+	a.Reply, a.Err = RawReply{}, nil
+	a.past = attemptHistory{}
+	a.payloadOwner, a.Loop = nil, nil
 	call := &a.call
 	call.reset()
 	call.op = a.Op
 	if f.queued == 0 {
-		f.began = c.now() // it is that of all calls of a wake-up
+		f.began = c.now() // All calls until the next Flush share this reading of the clock.
 	}
 	call.began, a.began = f.began, f.began
-	c.setDeadline(context.Background(), call, &a.q)
-	call.demand(&a.q.how, &a.RawRequest)
-	call.class, call.prepared, call.others = a.q.class, a.q.prepared, a.q.others
-	c.budget.addRequests(1 + call.others)
+	c.setDeadline(context.Background(), call, &a.req)
+	call.applyOptions(&a.req.opts, &a.RawRequest)
+	call.class = a.req.class
+	call.prepared = a.req.prepared
+	call.extraQueries = a.req.extraQueries
+	c.budget.addRequests(1 + call.extraQueries)
 	conn := f.last.reuse(a)
 	if conn == nil {
-		if conn = a.pickConn(f.loop); conn == nil {
+		conn = a.pickConn(f.loop)
+		if conn == nil {
 			return false
 		}
-		f.last.note(a)
+		f.last.remember(a)
 	}
 	call.async = a
-	a.q.encode(call)
+	a.req.encode(call)
 	f.queue(conn, call)
 	return true
 }
 
-// pickConn returns a connection that can be used without waiting for anything, on the loop if there
-// is one; nil = there is none.
+// pickConn routes the first attempt, preferring a connection on the given loop. It returns nil unless the chosen
+// connection can take the request immediately and as it is.
 func (a *AsyncCall) pickConn(loop any) *conn {
-	c, call, past := a.c, &a.call, &a.past
+	c, call, past := a.client, &a.call, &a.past
 	select {
 	case <-c.closing:
 		return nil
 	default:
 	}
-	n, err := c.route(call, &a.q, past)
+	n, err := c.route(call, &a.req, past)
 	if n == nil || err != nil {
 		return nil
 	}
-	conn := n.sets[a.q.class].near(loop)
-	if conn == nil || a.q.numbers && !conn.numbers || a.Flags&conn.lacks != 0 || a.q.needs&^conn.features != 0 {
+	conn := n.sets[a.req.class].bestOnLoop(loop)
+	if conn == nil {
 		return nil
 	}
-	call.numbers, call.needs = a.q.numbers, a.q.needs
-	if p := a.q.prepared; p != nil {
-		if a.q.handle = p.bound(conn); a.q.handle == 0 {
+	lacksNumbers := a.req.needsNumbers && !conn.supportsNumbers
+	if lacksNumbers || a.Flags&conn.unsupportedFlags != 0 || a.req.needs&^conn.features != 0 {
+		return nil
+	}
+	call.needsNumbers, call.needs = a.req.needsNumbers, a.req.needs
+	if p := a.req.prepared; p != nil {
+		a.req.handle = p.knownHandle(conn)
+		if a.req.handle == 0 {
 			return nil
 		}
 	}
 	past.node, past.conn = n, conn
 	past.nodes[0] = n
-	past.repeatable = a.q.setOrigin(conn)
-	c.limitTry(call, past)
-	a.epoch = n.health.breakers.of(call.op).Enter()
+	past.repeatable = a.req.setOrigin(conn)
+	c.limitAttempt(call, past)
+	a.breakerEpoch = n.health.breakers.of(call.op).Enter()
 	return conn
 }
 
+// queue adds the call to the batch for its connection.
 func (f *Forwarder) queue(c *conn, call *call) {
 	i := 0
 	for i < len(f.batches) && f.batches[i].conn != c {
@@ -196,7 +236,7 @@ func (f *Forwarder) queue(c *conn, call *call) {
 	}
 	if i == len(f.batches) {
 		if i < cap(f.batches) {
-			f.batches = f.batches[:i+1]
+			f.batches = f.batches[:i+1] // This reuses the slice of calls of an earlier batch.
 		} else {
 			f.batches = append(f.batches, callBatch{})
 		}
@@ -204,12 +244,13 @@ func (f *Forwarder) queue(c *conn, call *call) {
 	}
 	b := &f.batches[i]
 	b.calls = append(b.calls, call)
-	if f.queued++; f.queued >= maxBatch {
+	f.queued++
+	if f.queued >= maxBatch {
 		f.Flush()
 	}
 }
 
-// Flush lets the requests leave that were sent.
+// Flush submits the queued requests to their connections.
 func (f *Forwarder) Flush() {
 	for i := range f.batches {
 		b := &f.batches[i]
@@ -217,12 +258,13 @@ func (f *Forwarder) Flush() {
 		clear(b.calls)
 		b.conn, b.calls = nil, b.calls[:0]
 	}
-	f.batches, f.queued, f.last = f.batches[:0], 0, lastRoute{}
+	f.batches = f.batches[:0]
+	f.queued = 0
+	f.last = lastRoute{}
 }
 
-// Decode fills a result with the answer to what SendQuery sent. It is called in Replied, since it
-// borrows from Reply. It returns Err or, as an *Error too, what the node refused with; the result
-// is empty then.
+// Decode decodes the response to SendQuery into a result. It must be called inside Replied, because it reads
+// Reply.Payload. If the call failed or the node rejected it, Decode returns an *Error and leaves the result empty.
 func (a *AsyncCall) Decode(into *protocol.Result) error {
 	into.Reset()
 	err := a.Err
@@ -236,7 +278,7 @@ func (a *AsyncCall) Decode(into *protocol.Result) error {
 	return err
 }
 
-// Refusal returns what the node refused the request with, as an *Error, or nil.
+// Refusal returns the node's rejection as an *Error, or nil if the response is not a rejection.
 func (a *AsyncCall) Refusal() error {
 	if a.Reply.Code == protocol.CodeOK {
 		return nil
@@ -244,13 +286,14 @@ func (a *AsyncCall) Refusal() error {
 	return &Error{Op: a.Op, Addr: a.Reply.Addr, Stage: StageNode, Err: serverError(a.Reply.Code, a.Reply.Payload)}
 }
 
-// KeepPayload returns the payload of the reply as memory of the caller, who may give it to
-// bufpool.Put in the end. It is called in Replied, at most once. A long payload is not copied.
+// KeepPayload returns the response's payload in memory that the caller owns, and may later pass to bufpool.Put. It must
+// be called inside Replied, at most once. A large payload is handed over without a copy.
 func (a *AsyncCall) KeepPayload() []byte {
-	if a.owner == nil {
+	if a.payloadOwner == nil {
 		return append(bufpool.Get(len(a.Reply.Payload)), a.Reply.Payload...)
 	}
-	a.owner.kept, a.owner = true, nil
+	a.payloadOwner.payloadKept = true
+	a.payloadOwner = nil
 	return a.Reply.Payload
 }
 

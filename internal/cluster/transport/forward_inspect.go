@@ -6,32 +6,36 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// inspector decodes raw requests, to check them and to find their route. It borrows from the
-// payload.
-type inspector struct {
-	requests [protocol.MaxOp + 1]protocol.Message // by operation, made when first needed
-	list     protocol.ListRanking
+// requestInspector decodes raw requests in order to validate and route them. The decoded messages point into the
+// request's payload.
+type requestInspector struct {
+	// requests has a reusable message for each operation, allocated on first use.
+	requests [protocol.MaxOp + 1]protocol.Message
+	// list checks the most frequent request, a plain ranking, without decoding it fully.
+	list protocol.ListRanking
 }
 
-var inspectors = sync.Pool{New: func() any { return new(inspector) }}
+var inspectors = sync.Pool{New: func() any { return new(requestInspector) }}
 
-// maxKeptPayload is the longest payload whose decoded form an inspector keeps for the next one, in
-// bytes: that form takes some ten times as much memory.
+// maxKeptPayload is the size, in bytes, of the largest payload whose decoded message an inspector keeps for reuse. The
+// message takes about ten times as much memory as the payload.
 const maxKeptPayload = 64 << 10
 
-// inspect checks a raw request and sets the class and key of its route, and of a write the origin
-// by which it may be sent again.
-func (i *inspector) inspect(raw *RawRequest, q *request) error {
+// inspect validates a raw request, and fills in what req needs for routing and retries: the connection class, the ring
+// key, the required features, the number of responses, and a write's origin.
+func (i *requestInspector) inspect(raw *RawRequest, req *request) error {
 	if len(raw.Trace) > protocol.MaxTrace {
 		return protocol.Errorf(protocol.CodeTooLarge, "trace context of %d bytes, at most %d", len(raw.Trace), protocol.MaxTrace)
 	}
 	o := raw.Op.Operation()
-	if !o.Spoken() || o.Kind == protocol.KindSession || o.Gateway == protocol.GatewayRefuses || raw.Op == protocol.OpPanel {
+	forwardable := o.Spoken() && o.Kind != protocol.KindSession && o.Gateway != protocol.GatewayRefuses
+	if !forwardable || raw.Op == protocol.OpPanel {
 		return protocol.Errorf(protocol.CodeUnsupported, "%s cannot be forwarded", raw.Op)
 	}
 	if raw.Op == protocol.OpSnapshot && i.list.Check(raw.Payload) {
-		q.numbers = len(i.list.Numbers) > 0
-		return nil // classQuick, for any node: it has at most protocol.MaxListed rows
+		req.needsNumbers = len(i.list.Numbers) > 0
+		// The response has at most protocol.MaxListed rows, so the zero values apply: classQuick, and any node.
+		return nil
 	}
 	m := i.requests[raw.Op]
 	if m == nil {
@@ -45,16 +49,16 @@ func (i *inspector) inspect(raw *RawRequest, q *request) error {
 		return err
 	}
 	if w, ok := m.(protocol.WriteMessage); ok {
-		q.writeOf = *w.WriteOrigin()
+		req.originValue = *w.WriteOrigin()
 	}
 	if many, ok := m.(interface{ Replies() int }); ok {
-		q.replies = many.Replies()
+		req.replies = many.Replies()
 	}
 	if query, ok := m.(protocol.Query); ok {
 		v := query.Asked()
-		q.numbers = v != nil && (len(v.Numbers) > 0 || v.With&protocol.WithNumbers != 0)
+		req.needsNumbers = v != nil && (len(v.Numbers) > 0 || v.With&protocol.WithNumbers != 0)
 	}
-	q.class, q.key = routeOf(raw.Op, m)
-	q.needs = raw.Op.RequestFeatures(m)
+	req.class, req.key = routeOf(raw.Op, m)
+	req.needs = raw.Op.RequestFeatures(m)
 	return nil
 }

@@ -22,24 +22,24 @@ func TestListsAreInspectedAsOtherRankings(t *testing.T) {
 	for _, subjects := range []int{1, 50, protocol.MaxListed, protocol.MaxListed + 1, 5_000} {
 		for _, limit := range []int{0, 20, protocol.MaxLimit, protocol.All} {
 			q, payload := ranking(subjects, limit)
-			var in inspector
+			var in requestInspector
 			var got request
 			if err := in.inspect(&RawRequest{Op: protocol.OpSnapshot, Payload: payload}, &got); err != nil {
 				t.Fatal(err)
 			}
-			if class, key := routeOf(protocol.OpSnapshot, q); got.class != class || got.key != key || got.numbers {
+			if class, key := routeOf(protocol.OpSnapshot, q); got.class != class || got.key != key || got.needsNumbers {
 				t.Errorf("%d subjects, limit %d: class %d, key %q, want %d, %q", subjects, limit, got.class, got.key, class, key)
 			}
 		}
 	}
 	var got request
 	q := &protocol.Snapshot{View: protocol.View{IDs: []string{"1001"}, Numbers: make(protocol.Numbers, 12)}}
-	if err := new(inspector).inspect(&RawRequest{Op: protocol.OpSnapshot, Payload: q.AppendTo(nil)}, &got); err != nil || !got.numbers {
-		t.Errorf("subjects by number: %v, %v", got.numbers, err)
+	if err := new(requestInspector).inspect(&RawRequest{Op: protocol.OpSnapshot, Payload: q.AppendTo(nil)}, &got); err != nil || !got.needsNumbers {
+		t.Errorf("subjects by number: %v, %v", got.needsNumbers, err)
 	}
 	_, payload := ranking(50, 20)
 	for end := range payload {
-		if err := new(inspector).inspect(&RawRequest{Op: protocol.OpSnapshot, Payload: payload[:end]}, &got); err == nil {
+		if err := new(requestInspector).inspect(&RawRequest{Op: protocol.OpSnapshot, Payload: payload[:end]}, &got); err == nil {
 			t.Errorf("%d of %d bytes pass", end, len(payload))
 		}
 	}
@@ -48,7 +48,7 @@ func TestListsAreInspectedAsOtherRankings(t *testing.T) {
 // BenchmarkInspect looks at a ranking of 50 subjects.
 func BenchmarkInspect(b *testing.B) {
 	_, payload := ranking(50, 20)
-	var in inspector
+	var in requestInspector
 	for b.Loop() {
 		var q request
 		if err := in.inspect(&RawRequest{Op: protocol.OpSnapshot, Payload: payload}, &q); err != nil {

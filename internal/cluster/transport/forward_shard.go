@@ -2,10 +2,11 @@ package transport
 
 import "github.com/kamaitachi/kamaitachi/protocol"
 
-// SendShard sends a call to another shard in place of a.Payload, whose memory it uses. It reports
-// whether a node can take the call now; if not, nothing is sent.
+// SendShard encodes a request to another shard into a.Payload, reusing its memory, and queues it. It returns false, and
+// queues nothing, if no node can take the request immediately.
 func (f *Forwarder) SendShard(a *AsyncCall, q *protocol.ShardCall) (sent bool) {
-	a.Op, a.Payload = protocol.OpShard, q.AppendTo(a.Payload[:0])
-	a.q = request{op: a.Op, needs: a.Op.RequestFeatures(q), raw: &a.RawRequest, reply: &a.Reply}
+	a.Op = protocol.OpShard
+	a.Payload = q.AppendTo(a.Payload[:0])
+	a.req = request{op: a.Op, needs: a.Op.RequestFeatures(q), raw: &a.RawRequest, reply: &a.Reply}
 	return f.sendNow(a)
 }

@@ -34,12 +34,12 @@ func newNode(c *Client, addr string) *node {
 	n.ctx, n.cancel = context.WithCancelCause(c.ctx)
 	n.member.Store(&Member{Addr: addr})
 	n.watches.dialing = make(chan struct{}, 1)
-	n.health.breakers.o, n.health.breakers.idle, n.health.breakers.now = c.o.Breaker, c.single(), c.now
+	n.health.breakers.o, n.health.breakers.idle, n.health.breakers.now = c.opts.Breaker, c.single(), c.now
 	earlier := int(c.nodesMade.Add(1) - 1)
 	for class := range n.sets {
 		conns := 1
 		if connClass(class) == classQuick {
-			conns = c.o.Pool.Conns
+			conns = c.opts.Pool.Conns
 		}
 		n.sets[class].init(n, conns, earlier*conns)
 	}
@@ -70,7 +70,7 @@ func (n *node) conns(f func(c *conn)) {
 
 // dial makes and greets one connection, within Timeouts.Dial. The caller must run it.
 func (n *node) dial(ctx context.Context) (*conn, error) {
-	o := &n.client.o
+	o := &n.client.opts
 	ctx, cancel := context.WithTimeout(ctx, o.Timeouts.Dial)
 	defer cancel()
 	nc, err := o.Dial(ctx, "tcp", n.addr)
@@ -135,12 +135,12 @@ func (c *Client) forget(n *node) {
 // retire waits for the calls in flight on a node that left, for Timeouts.Drain at most, and ends
 // it.
 func (n *node) retire() {
-	t := time.NewTimer(n.client.o.Timeouts.Drain)
+	t := time.NewTimer(n.client.opts.Timeouts.Drain)
 	defer t.Stop()
 	defer n.client.forget(n)
 	for _, c := range n.drain(errRemoved) {
 		select {
-		case <-c.empty:
+		case <-c.drained:
 		case <-c.lost:
 		case <-n.ctx.Done():
 			return
@@ -153,7 +153,7 @@ func (n *node) retire() {
 // keep makes the connection of one slot again whenever it is lost, until the client closes or the
 // node is removed.
 func (n *node) keep(s *connSlot) {
-	o := &n.client.o
+	o := &n.client.opts
 	pauses := backoff{o.Pool.Backoff, o.Pool.MaxBackoff}
 	for failures := 0; ; failures++ {
 		c, err := n.dial(n.ctx)
@@ -174,7 +174,7 @@ func (n *node) keep(s *connSlot) {
 		}
 		n.health.breakers.unreachable(!n.ready())
 		n.report(err)
-		s.set.note(err, refused)
+		s.set.recordOutcome(err, refused)
 		if !sleep(n.ctx, n.client.closing, pauses.pause(failures)) || n.gone() {
 			return
 		}
@@ -184,13 +184,13 @@ func (n *node) keep(s *connSlot) {
 // serve lets callers use the connection until it is lost, and returns why it was.
 func (n *node) serve(s *connSlot, c *conn) error {
 	n.report(nil)
-	loops := n.client.o.Loops
+	loops := n.client.opts.Loops
 	if s.set == &n.sets[classBulk] {
 		loops = nil // large answers would hold up the small ones of a loop
 	}
 	c.run(&n.client.wg, loops, s.number)
 	s.set.publish(s, c)
-	return c.keep(n.ctx, &n.client.o)
+	return c.keep(n.ctx, &n.client.opts)
 }
 
 // gone reports whether the node left the topology.
@@ -205,7 +205,7 @@ func (n *node) gone() bool {
 
 // report tells hook and log that a connection was made (err is nil), refused or lost.
 func (n *node) report(err error) {
-	o, log := &n.client.o, n.client.log
+	o, log := &n.client.opts, n.client.log
 	if o.OnConn != nil {
 		o.OnConn(n.addr, err)
 	}

@@ -6,71 +6,85 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// connClass is what a connection carries. A large answer or write holds up what comes behind it on
-// its connection, so each class has connections of its own.
+// connClass is the kind of traffic that a connection carries. A large response or write delays everything behind it on
+// its connection, so each class has its own connections.
 type connClass int
 
-// The classes.
 const (
-	classQuick connClass = iota // small reads
-	classBulk                   // reads that may answer more than bulkReply bytes
-	classWrite                  // writes
+	// classQuick carries reads with small responses.
+	classQuick connClass = iota
+	// classBulk carries reads whose response may exceed bulkReply bytes.
+	classBulk
+	// classWrite carries the requests that go to the master.
+	classWrite
+	// classes is the number of classes.
 	classes
 )
 
-// What decides whether a read may have a large answer. The sizes are guesses; they only choose the
-// class.
+// These constants estimate the size of a response. They only choose the class, so they need not be accurate.
 const (
-	bulkReply      = 64 << 10 // bytes
-	guessedReports = 16       // of a subject in a period
-	guessedSubject = 128      // bytes of a subject with its attributes
-	guessedRow     = 32       // bytes of a row besides its values
-	unbounded      = 1 << 24  // rows that certainly do not fit a small answer
+	// bulkReply is the size, in bytes, above which a response counts as large.
+	bulkReply = 64 << 10
+	// guessedReports is the assumed number of reports of one subject in a period.
+	guessedReports = 16
+	// guessedSubjectBytes is the assumed size of a subject with its attributes.
+	guessedSubjectBytes = 128
+	// guessedRowBytes is the assumed size of a row without its values.
+	guessedRowBytes = 32
+	// unboundedRows stands for "no limit". That many rows are always a large response.
+	unboundedRows = 1 << 24
 )
 
-// classOf returns the class of a read with an answer of so many rows and columns.
+// classOf returns the class of a read whose response has the given number of rows and columns.
 func classOf(rows, columns int) connClass {
-	if rows*(guessedRow+8*columns) > bulkReply {
+	if rows*(guessedRowBytes+8*columns) > bulkReply {
 		return classBulk
 	}
 	return classQuick
 }
 
-// answerSize is a guess at how many rows the answer to a query has at most.
-type answerSize struct {
-	subjects    int // each of which has rows of its own; 1 = rows are counted together
-	reports     int // of each; 0 = as many as the limit lets through
-	usual, most int // of the limit, for protocol.PageLimit
-	cap         int // of all rows
+// responseSize estimates the maximum number of rows in the response to a query.
+type responseSize struct {
+	// subjects is the number of subjects that each have their own rows. It is 1 if the limit covers all rows together.
+	subjects int
+	// reports is the number of rows for each subject. With 0, the query's limit decides.
+	reports int
+	// defaultLimit and maxLimit turn the query's limit into a number of rows (protocol.PageLimit).
+	defaultLimit, maxLimit int
+	// maxRows caps the total.
+	maxRows int
 }
 
-// rows returns the rows of an answer with a limit.
-func (a answerSize) rows(limit int) int {
-	reports := a.reports
+// rows returns the estimated number of rows for a query with the given limit.
+func (r responseSize) rows(limit int) int {
+	reports := r.reports
 	if reports == 0 {
-		reports = protocol.PageLimit(limit, a.usual, a.most)
+		reports = protocol.PageLimit(limit, r.defaultLimit, r.maxLimit)
 	}
-	return min(a.subjects*reports, a.cap)
+	return min(r.subjects*reports, r.maxRows)
 }
 
-// sizeOfPage is that of a ranking's page.
-var sizeOfPage = answerSize{subjects: 1, usual: protocol.DefaultLimit, most: protocol.MaxLimit, cap: unbounded}
+// sizeOfPage is the estimate for one page of a ranking or screen.
+var sizeOfPage = responseSize{subjects: 1, defaultLimit: protocol.DefaultLimit, maxLimit: protocol.MaxLimit, maxRows: unboundedRows}
 
-// sizeOf returns the size of a query's answer, and the query's limit.
-func sizeOf(q protocol.Query) (s answerSize, limit int) {
+// sizeOf returns the estimate for a query's response, and the query's limit.
+func sizeOf(q protocol.Query) (s responseSize, limit int) {
 	s = sizeOfPage
 	switch q := q.(type) {
 	case *protocol.Snapshot:
 		if q.Topic == "" {
-			s.cap = q.Listed(q.Subjects)
+			s.maxRows = q.Listed(q.Subjects)
 		}
 		return s, q.Limit
 	case *protocol.SelectSnapshot:
 		return s, q.Limit
 	case *protocol.Period:
-		s.subjects, s.reports = q.Listed(q.Subjects), guessedReports
+		s.subjects = q.Listed(q.Subjects)
+		s.reports = guessedReports
 	case *protocol.Recent:
-		s.subjects, s.reports, s.usual, s.most = q.Listed(q.Subjects), len(q.Periods), protocol.DefaultRecentLimit, protocol.MaxRecentLimit
+		s.subjects = q.Listed(q.Subjects)
+		s.reports = len(q.Periods)
+		s.defaultLimit, s.maxLimit = protocol.DefaultRecentLimit, protocol.MaxRecentLimit
 		return s, q.Limit
 	case *protocol.Get:
 		s.reports = guessedReports
@@ -80,22 +94,23 @@ func sizeOf(q protocol.Query) (s answerSize, limit int) {
 	return s, 0
 }
 
+// subjectsClass returns the class of a request that lists subjects.
 func subjectsClass(q *protocol.ListSubjects) connClass {
 	limit := protocol.PageLimit(q.Limit, protocol.DefaultSearchLimit, protocol.MaxLimit)
-	if limit*guessedSubject > bulkReply {
+	if limit*guessedSubjectBytes > bulkReply {
 		return classBulk
 	}
 	return classQuick
 }
 
-// Long reports whether the answer to a query may be long.
+// Long reports whether the response to a query may be large.
 func Long(q protocol.Query) bool {
 	class, _ := routeOf(q.Op(), q)
 	return class == classBulk
 }
 
-// routeOf returns the class of a request, and the key by which the ring finds its node; "" = any
-// node does.
+// routeOf returns a request's connection class, and the key that selects its node on the hash ring. The key is empty if
+// the request is not routed by the ring.
 func routeOf(op protocol.Op, m protocol.Message) (class connClass, key string) {
 	route := op.Operation().Route
 	switch m := m.(type) {
@@ -122,7 +137,7 @@ func routeOf(op protocol.Op, m protocol.Message) (class connClass, key string) {
 	return classQuick, ""
 }
 
-// firstSubject returns the subject of a query's scope by which the ring finds its node.
+// firstSubject takes the results of protocol.Query.Scope, and returns the first subject, which is the ring key.
 func firstSubject(_ string, subjects []string) string {
 	if len(subjects) == 0 {
 		return ""

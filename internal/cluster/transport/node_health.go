@@ -69,7 +69,7 @@ func (n *node) noteAnswer(applied uint64) {
 }
 
 // grade returns how well the node suits the next try of a call.
-func (n *node) grade(call *call, past *history) grade {
+func (n *node) grade(call *call, past *attemptHistory) grade {
 	if !n.ready() {
 		return away
 	}
@@ -80,7 +80,7 @@ func (n *node) grade(call *call, past *history) grade {
 		return broken
 	case call.began < h.until.Load():
 		return unready
-	case past.has(n):
+	case past.hasTried(n):
 		return tried
 	case n.isStale():
 		return n.staleGrade(call, past)
@@ -94,15 +94,15 @@ func (n *node) grade(call *call, past *history) grade {
 
 // lags reports whether the node is further behind than MaxLag, or than the call allows.
 func (n *node) lags(call *call) bool {
-	h, lag := &n.health, n.client.o.MaxLag
-	return lag >= 0 && h.lag.Load() > uint64(lag) || call.flags&protocol.FlagAtLeast != 0 && h.applied.Load() < call.index
+	h, lag := &n.health, n.client.opts.MaxLag
+	return lag >= 0 && h.lag.Load() > uint64(lag) || call.flags&protocol.FlagAtLeast != 0 && h.applied.Load() < call.minIndex
 }
 
 // staleGrade is the grade of a stale node that the call has not tried. A read must not get old data
 // just because a current node was busy. A watch may, since it says so and moves again.
-func (n *node) staleGrade(call *call, past *history) grade {
+func (n *node) staleGrade(call *call, past *attemptHistory) grade {
 	switch {
-	case past.tries > len(past.skipped) && call.op != protocol.OpWatch && n.client.hasCurrent():
+	case past.attempts > len(past.unavailable) && call.op != protocol.OpWatch && n.client.hasCurrent():
 		return reserve
 	case n.lags(call):
 		return staleLagging
@@ -179,7 +179,7 @@ func (c *Client) succeeded(now int64, call *call, h *health, epoch uint32, n int
 	}
 	h.measure(now, now-call.began, n)
 	if c.hedger != nil {
-		c.hedger.kinds[call.op][call.class].note(now, now-call.began, uint32(n))
+		c.hedger.latencies[call.op][call.class].record(now, now-call.began, uint32(n))
 	}
 }
 
@@ -188,7 +188,7 @@ func (c *Client) succeeded(now int64, call *call, h *health, epoch uint32, n int
 // breaker would shut out a restarted node long after it is ready, and all nodes where all
 // restarted.
 func outcomeOf(call *call, fault *Error, waited time.Duration) outcome {
-	if call.by != nil {
+	if call.hedgeConn != nil {
 		return nothing // another node has answered
 	}
 	if fault == nil {

@@ -9,29 +9,33 @@ import (
 )
 
 const (
-	// maxQuietProbes is the number of probes without a response after which a node no longer counts
-	// as current.
+	// maxQuietProbes is the number of consecutive probes without a response after which a node no longer counts as
+	// current.
 	maxQuietProbes = 10
-	// moveAfter is how long a node is behind before its watches move. When a cluster loses its
-	// majority, all nodes say so within this time, and nothing moves.
+	// moveAfter is how long a node must be stale before its watches move to another node. When a cluster loses its
+	// majority, all nodes report that they are stale within this time, so no watch moves needlessly.
 	moveAfter = 2 * time.Second
 )
 
-// freshness is what a node has said of itself in its last Welcome or Pong. A node of a release
-// without protocol.FeatureStaleness counts as current.
+// freshness records whether a node is current or stale (behind its cluster), as it reported in its last Welcome or
+// Pong. A node of a release without protocol.FeatureStaleness counts as current.
 type freshness struct {
-	stale   atomic.Pointer[protocol.Staleness] // nil = it is current
-	staleAt atomic.Int64                       // when it first said so, as Client.now counts
-	quiet   atomic.Int32                       // probes since its last response
+	// stale is nil while the node is current.
+	stale atomic.Pointer[protocol.Staleness]
+	// staleAt is when the node first reported that it is stale, on the clock of Client.now.
+	staleAt atomic.Int64
+	// quiet counts the probes since the node's last response.
+	quiet atomic.Int32
 }
 
-// noteStaleness records what the node has said.
+// noteStaleness records the state that the node has reported, and logs a change.
 func (n *node) noteStaleness(s protocol.Staleness) {
 	f, c := &n.freshness, n.client
 	f.quiet.Store(0)
 	if !s.IsStale() {
 		c.currentAt.Store(time.Now().Unix())
-		if f.stale.Swap(nil) != nil {
+		wasStale := f.stale.Swap(nil) != nil
+		if wasStale {
 			c.log.Ended("behind "+n.addr, "the node is current again", "addr", n.addr)
 		}
 		return
@@ -43,7 +47,8 @@ func (n *node) noteStaleness(s protocol.Staleness) {
 	f.stale.Store(new(s))
 }
 
-// notePong takes the response to a probe. An error says nothing of the node's data.
+// notePong records the state in the response to a probe. An error response is ignored, because it says nothing about
+// the node's data.
 func (n *node) notePong(a *arrival) {
 	var pong protocol.Pong
 	if a.header.Code == protocol.CodeOK && pong.Decode(a.payload) == nil {
@@ -67,7 +72,8 @@ func (n *node) superseded() bool {
 	return n.isStale() && n.client.now()-n.freshness.staleAt.Load() >= int64(moveAfter) && n.client.hasCurrent()
 }
 
-// Staleness is the state of a gateway, which is current while one of its nodes is.
+// Staleness returns the state that a gateway reports to its own clients. A gateway is current while any of its nodes is
+// current.
 func (c *Client) Staleness() protocol.Staleness {
 	if c.hasCurrent() {
 		return protocol.Staleness{}
@@ -78,6 +84,9 @@ func (c *Client) Staleness() protocol.Staleness {
 			since = min(since, s.Since)
 		}
 	}
-	return protocol.Staleness{Code: protocol.NoticeNodeBehind, Since: since,
-		Message: "the gateway reaches no node that is current; see kamaitachi status"}
+	return protocol.Staleness{
+		Code:    protocol.NoticeNodeBehind,
+		Since:   since,
+		Message: "the gateway reaches no node that is current; see kamaitachi status",
+	}
 }

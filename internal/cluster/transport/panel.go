@@ -14,30 +14,33 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// panelStream is a PANEL on a connection of its own, which the caller's goroutine reads. So TCP
-// slows the node down to the caller's pace, and closing the connection cancels the panel.
+// panelStream runs a PANEL request, whose response is a stream of batches. It has its own connection, which the
+// caller's goroutine reads. TCP flow control therefore slows the node to the caller's pace, and closing the connection
+// cancels the request.
 type panelStream struct {
-	c     *Client
-	query *protocol.Panel
-	batch *protocol.PanelBatch
+	client *Client
+	query  *protocol.Panel
+	batch  *protocol.PanelBatch
 
-	conn *conn  // only its socket and limits are used; nil = none
-	body []byte // of the last frame
+	// conn is nil while no connection is open. Only its socket and limits are used, not its reader or writer.
+	conn *conn
+	// body holds the body of the last frame that was read.
+	body []byte
 }
 
-// minPanelSilence is three heartbeats. Timeouts.Request bounds a node's silence, down to this.
+// minPanelSilence is three heartbeat intervals. A node may be silent for Timeouts.Request, but at least this long.
 const minPanelSilence = 3 * time.Second
 
-// panel is Do for a PANEL. It is routed and retried like any read until its first batch, and never
-// afterwards. An error of o.Each is returned as it is.
-func (c *Client) panel(ctx context.Context, o operation.Call, how CallOptions) error {
+// panel implements Do for a PANEL. The request is routed and retried like any read until its first batch arrives, and
+// is never retried afterwards. An error from o.Each is returned unwrapped.
+func (c *Client) panel(ctx context.Context, o operation.Call, opts CallOptions) error {
 	if o.Each == nil {
 		err := protocol.Errorf(protocol.CodeUnsupported, "a panel cannot be passed on as a single response")
 		return &Error{Op: o.Op, Stage: StageCheck, Err: err, Unsent: true}
 	}
-	p := &panelStream{c: c, query: o.Request.(*protocol.Panel), batch: o.Response.(*protocol.PanelBatch)}
+	p := &panelStream{client: c, query: o.Request.(*protocol.Panel), batch: o.Response.(*protocol.PanelBatch)}
 	defer p.close()
-	if _, err := c.do(ctx, &request{op: protocol.OpPanel, in: p.query, how: how, panel: p}); err != nil {
+	if _, err := c.do(ctx, &request{op: protocol.OpPanel, in: p.query, opts: opts, panel: p}); err != nil {
 		return err
 	}
 	for {
@@ -58,32 +61,35 @@ func (p *panelStream) close() {
 	}
 }
 
-// open is Client.exchange for a PANEL: it sends one to the node of an attempt, and reads the first
-// batch.
-func (p *panelStream) open(ctx context.Context, call *call, past *history) *Error {
+// open implements Client.exchange for a PANEL. It connects to the attempt's node, sends the request, and reads the
+// first batch.
+func (p *panelStream) open(ctx context.Context, call *call, past *attemptHistory) *Error {
 	p.close()
 	conn, err := past.node.dial(ctx)
 	if err != nil {
 		return past.fault(call, StageDial, fmt.Errorf("%w: %w", ErrUnreachable, err), true)
 	}
 	p.conn = conn
-	if !p.c.spawn(func() {
+	// Closing the connection is what interrupts a blocked read or write.
+	started := p.client.spawn(func() {
 		select {
 		case <-ctx.Done():
 			conn.fail(ctx.Err())
-		case <-p.c.closing:
+		case <-p.client.closing:
 			conn.fail(ErrClosed)
 		case <-conn.lost:
 		}
-	}) {
+	})
+	if !started {
 		return past.fault(call, StageCheck, ErrClosed, true)
 	}
-	h := protocol.RequestHeader{ID: helloID + 1, Op: protocol.OpPanel, Flags: call.flags, Trace: call.trace, MinIndex: call.index}
+	h := protocol.RequestHeader{ID: helloID + 1, Op: protocol.OpPanel, Flags: call.flags, Trace: call.trace, MinIndex: call.minIndex}
 	if _, limited := ctx.Deadline(); limited {
 		h.Deadline, _ = call.remaining(time.Now())
 	}
 	if call.user != "" && (conn.audits || call.user == operation.ForwardedUser) && len(call.user) <= protocol.MaxUser {
-		h.Flags, h.User = h.Flags|protocol.FlagUser, []byte(call.user)
+		h.Flags |= protocol.FlagUser
+		h.User = []byte(call.user)
 	}
 	fault := p.send(ctx, &h)
 	if fault == nil {
@@ -93,30 +99,40 @@ func (p *panelStream) open(ctx context.Context, call *call, past *history) *Erro
 	return fault
 }
 
-// send writes the request, with the rows of a join in as many frames as the node's limit requires.
+// send writes the request. A join lists its rows as pairs of a subject and a time, and these rows are split over as
+// many frames as the node's size limit requires.
 func (p *panelStream) send(ctx context.Context, h *protocol.RequestHeader) *Error {
-	const perRow, perFrame = 14, 16 // the most that msgpack adds to a key for its row, and to the lists
-	q, subjects, times := *p.query, p.query.RowSubjects, p.query.RowTimes
+	// These are upper bounds, in bytes, of what msgpack adds to a subject's key for each row, and to each frame for
+	// the headers of the two lists.
+	const perRow, perFrame = 14, 16
+	q := *p.query
+	subjects, times := q.RowSubjects, q.RowTimes
 	if len(subjects) != len(times) {
-		return p.fault(StageCheck, protocol.Errorf(protocol.CodeBadRequest, "rows: %d subjects, but %d times", len(subjects), len(times)))
+		err := protocol.Errorf(protocol.CodeBadRequest, "rows: %d subjects, but %d times", len(subjects), len(times))
+		return p.fault(StageCheck, err)
 	}
-	q.RowSubjects, q.RowTimes, q.TotalRows = nil, nil, len(subjects)
+	// Encode the request without rows to learn how much room a frame has for them.
+	q.RowSubjects, q.RowTimes = nil, nil
+	q.TotalRows = len(subjects)
 	frame := q.AppendTo(protocol.BeginRequest(nil, h))
-	for room := p.conn.maxRequest - len(frame) - perFrame; ; {
+	room := p.conn.maxRequest - len(frame) - perFrame
+	for {
 		rows := 0
 		for size := 0; rows < len(subjects); rows++ {
-			if size += len(subjects[rows]) + perRow; size > room && rows > 0 {
+			size += len(subjects[rows]) + perRow
+			if size > room && rows > 0 {
 				break
 			}
 		}
-		q.RowSubjects, q.RowTimes, subjects, times = subjects[:rows], times[:rows], subjects[rows:], times[rows:]
+		q.RowSubjects, q.RowTimes = subjects[:rows], times[:rows]
+		subjects, times = subjects[rows:], times[rows:]
 		frame = protocol.FinishFrame(q.AppendTo(protocol.BeginRequest(frame[:0], h)), 0)
 		if size := len(frame) - protocol.FramePrefix; size > p.conn.maxRequest {
 			return p.fault(StageCheck, tooLarge(size, p.conn.maxRequest))
 		}
-		p.extend()
+		p.extendDeadline()
 		if _, err := p.conn.nc.Write(frame); err != nil {
-			return p.broken(ctx, StageWrite, err)
+			return p.socketError(ctx, StageWrite, err)
 		}
 		if len(subjects) == 0 {
 			return nil
@@ -124,16 +140,17 @@ func (p *panelStream) send(ctx context.Context, h *protocol.RequestHeader) *Erro
 	}
 }
 
-// extend gives the node time for its next sign of life.
-func (p *panelStream) extend() {
-	if limit := p.c.o.Timeouts.Request; limit > 0 {
-		_ = p.conn.nc.SetDeadline(time.Now().Add(max(limit, minPanelSilence))) // fails like the read or write
+// extendDeadline restarts the time for which the node may be silent.
+func (p *panelStream) extendDeadline() {
+	if limit := p.client.opts.Timeouts.Request; limit > 0 {
+		// If this fails, the next read or write fails too and reports the error.
+		_ = p.conn.nc.SetDeadline(time.Now().Add(max(limit, minPanelSilence)))
 	}
 }
 
-// Read reads from the node, unless it is silent for too long.
+// Read implements io.Reader on the socket. It fails if the node is silent for too long.
 func (p *panelStream) Read(b []byte) (int, error) {
-	p.extend()
+	p.extendDeadline()
 	return p.conn.nc.Read(b)
 }
 
@@ -142,7 +159,7 @@ func (p *panelStream) next(ctx context.Context) *Error {
 	for ctx.Err() == nil {
 		var prefix [protocol.FramePrefix]byte
 		if _, err := io.ReadFull(p, prefix[:]); err != nil {
-			return p.broken(ctx, StageRead, err)
+			return p.socketError(ctx, StageRead, err)
 		}
 		size, err := protocol.FrameSize(prefix[:], math.MaxInt32)
 		if err != nil {
@@ -153,7 +170,7 @@ func (p *panelStream) next(ctx context.Context) *Error {
 		}
 		p.body = slices.Grow(p.body[:0], size)[:size]
 		if _, err := io.ReadFull(p, p.body); err != nil {
-			return p.broken(ctx, StageRead, err)
+			return p.socketError(ctx, StageRead, err)
 		}
 		h, payload, err := protocol.DecodeReply(p.body)
 		if err == nil && h.Code != protocol.CodeOK {
@@ -165,7 +182,9 @@ func (p *panelStream) next(ctx context.Context) *Error {
 		if err != nil {
 			return p.fault(StageRead, malformed(err))
 		}
-		if p.batch.Applied = h.Applied; !p.batch.More || p.batch.Total > 0 || len(p.batch.Subjects) > 0 {
+		p.batch.Applied = h.Applied
+		isHeartbeat := p.batch.More && p.batch.Total <= 0 && len(p.batch.Subjects) == 0
+		if !isHeartbeat {
 			return nil
 		}
 	}
@@ -176,16 +195,16 @@ func (p *panelStream) fault(stage Stage, err error) *Error {
 	return &Error{Op: protocol.OpPanel, Addr: p.conn.addr, Stage: stage, Err: err, Unsent: stage == StageCheck}
 }
 
-// broken explains an error of the socket.
-func (p *panelStream) broken(ctx context.Context, stage Stage, err error) *Error {
+// socketError translates an error of the socket into its cause, such as a canceled context or a missed heartbeat.
+func (p *panelStream) socketError(ctx context.Context, stage Stage, err error) *Error {
 	switch {
 	case ctx.Err() != nil:
 		err = ctx.Err()
-	case closed(p.c.closing):
+	case isClosed(p.client.closing):
 		err = ErrClosed
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		err = lostError(errNoHeartbeat)
-	case errors.Is(err, io.EOF): // a caller must not take it for the end of the rows
+	case errors.Is(err, io.EOF): // A caller must not mistake this error for the end of the rows.
 		err = lostError(errors.New("the node closed the connection before the last batch"))
 	default:
 		err = lostError(err)

@@ -8,84 +8,105 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// request is what a caller asks. It lives on the caller's stack; each of its tries is a call.
+// request describes what a caller asks for, across all attempts. It lives on the caller's stack or in an AsyncCall.
 type request struct {
-	op      protocol.Op
-	class   connClass
-	key     string // first subject of a request that is routed by the ring; "" = any node does
+	op    protocol.Op
+	class connClass
+	// key is the subject that selects the node on the hash ring. It is empty if the ring is not used.
+	key string
+	// in is the message to send, and out receives the decoded response.
 	in, out protocol.Message
-	ids     []string // names of the columns of a Result that does not bring them itself
-	how     CallOptions
-	once    bool  // it is not tried again after it may have been carried out
-	by      *node // that has answered
+	// ids are the column names for a protocol.Result that does not carry them itself.
+	ids  []string
+	opts CallOptions
+	// atMostOnce forbids a retry after an attempt that may have taken effect.
+	atMostOnce bool
+	// respondedBy is the node that responded. It is set when the request succeeds.
+	respondedBy *node
 
-	origin  *protocol.Origin // in in, of a write; else nil
-	writeOf protocol.Origin  // its value where the node knows origins
+	// origin points to the Origin field of in if the request is a write. It is nil otherwise.
+	origin *protocol.Origin
+	// originValue is the origin to send to nodes that deduplicate writes.
+	originValue protocol.Origin
 
-	keys     []string // that in lists, and that may travel as numbers; none = it travels as it is
-	named    bool     // they are to travel by name, since a node did not know their numbers
-	numbered bool     // the payload has their numbers
-	numbers  bool     // the payload is for nodes with protocol.FeatureNumbers alone
+	// keys are the query's subjects if they may be sent as numbers (request_numbers.go), and empty otherwise.
+	keys []string
+	// forceKeys is set after a node did not recognize the numbers, so that later attempts send the keys.
+	forceKeys bool
+	// sentNumbers is set if the current payload lists the subjects by number.
+	sentNumbers bool
+	// needsNumbers is set if the payload contains or asks for numbers, which requires protocol.FeatureNumbers.
+	needsNumbers bool
 
-	needs protocol.FeatureSet // of the fields that it sets
+	// needs has the features that a node must support to decode the request.
+	needs protocol.FeatureSet
 
-	prepared *Prepared        // in place of in: of EXECUTE, and of PREPARE
-	change   *protocol.Change // of EXECUTE
-	handle   uint64           // of EXECUTE and EXECUTE_SCREEN, on the connection of the try
+	// prepared replaces in for PREPARE, EXECUTE and EXECUTE_SCREEN.
+	prepared *Prepared
+	// change is the argument of EXECUTE.
+	change *protocol.Change
+	// handle identifies the prepared query on the current attempt's connection.
+	handle uint64
 
-	screen *protocol.ScreenChange // of EXECUTE_SCREEN
+	// screen is the argument of EXECUTE_SCREEN.
+	screen *protocol.ScreenChange
 
-	replies int                                              // that the request has; 0 = one
-	each    func(applied uint64, payload []byte) (err error) // takes those before the last
+	// replies is the number of responses that the request has. Both 0 and 1 mean a single response.
+	replies int
+	// each receives all responses but the last.
+	each func(applied uint64, payload []byte) (err error)
 
-	others int // queries of a bundle besides the first
+	// extraQueries is the number of queries in a bundle beyond the first.
+	extraQueries int
 
-	stream *Stream      // of a WATCH, which has connections of its own
-	panel  *panelStream // of a PANEL, likewise
+	// stream is set for a WATCH, and panel for a PANEL. Both use connections outside the pool.
+	stream *Stream
+	panel  *panelStream
 
-	raw   *RawRequest // in place of in and out; with prepared its payload is not sent
+	// raw and reply replace in and out for a forwarded request. If prepared is set too, raw.Payload is not sent.
+	raw   *RawRequest
 	reply *RawReply
 }
 
-// setOrigin writes the request's origin for a connection. It reports whether the request may be
-// sent over it again when its outcome is not known.
+// setOrigin puts a write's origin into its message if the connection's node deduplicates writes, and clears it
+// otherwise. It reports whether the request can safely be retried if its outcome on this connection is unknown.
 func (r *request) setOrigin(c *conn) (repeatable bool) {
 	switch {
 	case !r.op.Writes():
 		return true
-	case r.raw != nil: // as it came
-		return c.repeats && r.writeOf.Given()
+	case r.raw != nil: // A forwarded payload is sent unchanged.
+		return c.dedupesWrites && r.originValue.Given()
 	}
 	*r.origin = protocol.Origin{}
-	if c.repeats {
-		*r.origin = r.writeOf
+	if c.dedupesWrites {
+		*r.origin = r.originValue
 	}
-	return c.repeats
+	return c.dedupesWrites
 }
 
-// empty is the payload of requests and replies that say nothing.
+// empty is the message of requests and responses that have no content.
 var empty protocol.Empty
 
-// encode sets the payload of a call.
+// encode sets the call's payload from the request.
 func (r *request) encode(c *call) {
 	switch {
 	case r.screen != nil:
 		e := protocol.ExecuteScreen{Handle: r.handle, ScreenChange: *r.screen}
-		c.own(e.AppendTo(c.buf[:0]))
+		c.setPayload(e.AppendTo(c.buf[:0]))
 	case r.prepared != nil:
 		e := protocol.Execute{Handle: r.handle, Change: *r.change}
-		c.own(e.AppendTo(c.buf[:0]))
+		c.setPayload(e.AppendTo(c.buf[:0]))
 	case r.raw != nil:
 		c.payload = r.raw.Payload
 	default:
-		c.own(r.in.AppendTo(c.buf[:0]))
+		c.setPayload(r.in.AppendTo(c.buf[:0]))
 	}
 }
 
-// own sets a payload that was encoded in the memory of the call.
-func (c *call) own(payload []byte) { c.buf, c.payload = payload, payload }
+// setPayload sets a payload that was appended to the call's buffer, and keeps the buffer if it has grown.
+func (c *call) setPayload(payload []byte) { c.buf, c.payload = payload, payload }
 
-// decode reads the reply.
+// decode decodes a response into r.out, and checks that a query's result matches the query.
 func (r *request) decode(reply []byte) error {
 	if err := r.out.Decode(reply); err != nil {
 		return err
@@ -100,124 +121,138 @@ func (r *request) decode(reply []byte) error {
 	return nameColumns(result, r.ids)
 }
 
-// do sends one request and decodes its reply. It returns the applied index of the answer. Reads are
-// sent again as Options.Retry says.
-func (c *Client) do(ctx context.Context, q *request) (applied uint64, err error) {
-	if c.o.OnRequest == nil && c.o.Trace == nil && !q.how.Log {
-		applied, _, err = c.repeat(ctx, q)
+// do runs a request with retries, decodes its response, and returns the response's applied index. It also calls the
+// tracing and statistics hooks of Options.
+func (c *Client) do(ctx context.Context, req *request) (applied uint64, err error) {
+	if c.opts.OnRequest == nil && c.opts.Trace == nil && !req.opts.Log {
+		applied, _, err = c.runAttempts(ctx, req)
 		return applied, err
 	}
-	ended := c.trace(ctx, q)
+	ended := c.startTrace(ctx, req)
 	began := time.Now()
-	applied, past, err := c.repeat(ctx, q)
-	s := RequestStats{Op: q.op, Duration: time.Since(began), Attempts: past.tries, Err: err}
+	applied, past, err := c.runAttempts(ctx, req)
+	s := RequestStats{Op: req.op, Duration: time.Since(began), Attempts: past.attempts, Err: err}
 	if past.node != nil {
 		s.Addr = past.node.addr
 	}
 	if ended != nil {
 		ended(s)
 	}
-	if c.o.OnRequest != nil {
-		c.o.OnRequest(ctx, s)
+	if c.opts.OnRequest != nil {
+		c.opts.OnRequest(ctx, s)
 	}
 	return applied, err
 }
 
-// trace sets the trace context of a request, and returns what is to be called at its end, or nil.
-func (c *Client) trace(ctx context.Context, q *request) (ended func(RequestStats)) {
-	if q.raw != nil {
+// startTrace sets the request's trace context. It returns a function to call when the request ends, or nil.
+func (c *Client) startTrace(ctx context.Context, req *request) (ended func(RequestStats)) {
+	if req.raw != nil {
 		return nil
 	}
-	if c.o.Trace != nil {
-		q.how.trace, ended = c.o.Trace(ctx, q.op)
+	if c.opts.Trace != nil {
+		req.opts.trace, ended = c.opts.Trace(ctx, req.op)
 	}
-	if q.how.Log {
-		t, ok := traceparent.Parse([]byte(q.how.trace))
+	if req.opts.Log {
+		t, ok := traceparent.Parse([]byte(req.opts.trace))
 		if !ok {
 			t = traceparent.New()
 		}
 		t.Log = true
-		q.how.trace = string(t.Append(nil))
+		req.opts.trace = string(t.Append(nil))
 	}
 	return ended
 }
 
-// repeat tries until there is an answer or a reason to stop.
-func (c *Client) repeat(ctx context.Context, q *request) (applied uint64, past history, err error) {
+// runAttempts sets up the request's call, and makes attempts until one succeeds or there is a reason to stop.
+func (c *Client) runAttempts(ctx context.Context, req *request) (applied uint64, past attemptHistory, err error) {
 	if err := ctx.Err(); err != nil {
-		return 0, past, &Error{Op: q.op, Stage: StageCheck, Err: err, Unsent: true}
+		return 0, past, &Error{Op: req.op, Stage: StageCheck, Err: err, Unsent: true}
 	}
-	q.noteFeatures()
-	call := newCall(q.op)
+	req.noteFeatures()
+	call := newCall(req.op)
 	defer call.release()
 	call.began = c.now()
-	c.setDeadline(ctx, call, q)
-	call.demand(&q.how, q.raw)
-	call.class, call.prepared = q.class, q.prepared
-	if q.replies > 1 {
-		call.parts = newParts(q)
+	c.setDeadline(ctx, call, req)
+	call.applyOptions(&req.opts, req.raw)
+	call.class = req.class
+	call.prepared = req.prepared
+	if req.replies > 1 {
+		call.parts = newParts(req)
 	}
 	c.budget.addRequests(1)
-	if fault := c.pursue(ctx, call, q, &past, c.try(ctx, call, q, &past)); fault != nil {
+	firstFault := c.attempt(ctx, call, req, &past)
+	if fault := c.retryUntilDone(ctx, call, req, &past, firstFault); fault != nil {
 		return 0, past, fault
 	}
-	q.by = past.node
+	req.respondedBy = past.node
 	return call.header.Applied, past, nil
 }
 
-// pursue goes on after a try that ended with fault, or nil: it tries again until there is an answer
-// or a reason to stop.
-func (c *Client) pursue(ctx context.Context, call *call, q *request, past *history, fault *Error) *Error {
+// retryUntilDone takes the outcome of the first attempt in fault, which is nil for a success. It retries until an
+// attempt succeeds or there is a reason to stop, and returns the request's final error.
+func (c *Client) retryUntilDone(ctx context.Context, call *call, req *request, past *attemptHistory, fault *Error) *Error {
 	for {
-		past.tries++
+		past.attempts++
 		if fault == nil {
 			return nil
 		}
-		if q.once && uncertain(fault) || !c.again(ctx, call, fault, past) {
-			return past.summary(fault)
+		if req.atMostOnce && uncertain(fault) {
+			return past.finalError(fault)
+		}
+		retry := c.waitToRetry(ctx, call, fault, past)
+		if !retry {
+			return past.finalError(fault)
 		}
 		if call.op.Writes() && uncertain(fault) {
-			past.begun = fault
+			past.uncertainWrite = fault
 		}
 		c.retries.Add(1)
 		call.began = c.now()
-		fault = c.try(ctx, call, q, past)
+		fault = c.attempt(ctx, call, req, past)
 	}
 }
 
-// demand sets what the options of a call and a raw request demand of the answer.
-func (c *call) demand(o *CallOptions, raw *RawRequest) {
+// applyOptions copies the consistency demands, user, trace context and target node into the call. They come from the
+// options and from raw, which is nil unless the request is forwarded.
+func (c *call) applyOptions(o *CallOptions, raw *RawRequest) {
 	if raw != nil {
-		c.flags, c.index, c.trace, c.user = raw.Flags&^protocol.FlagUser, raw.MinIndex, raw.Trace, raw.User
+		c.flags = raw.Flags &^ protocol.FlagUser
+		c.minIndex = raw.MinIndex
+		c.trace = raw.Trace
+		c.user = raw.User
 		c.requester = raw.Requester
 	} else {
 		c.user = o.User
 	}
 	c.via = o.Via
 	if o.trace != "" && len(o.trace) <= protocol.MaxTrace {
-		c.flags, c.trace = c.flags|protocol.FlagTrace, []byte(o.trace)
+		c.flags |= protocol.FlagTrace
+		c.trace = []byte(o.trace)
 	}
 	if !c.op.Writes() {
 		c.flags |= o.Flags
-		c.index = max(c.index, o.MinIndex)
+		c.minIndex = max(c.minIndex, o.MinIndex)
 	}
 }
 
-// setDeadline gives the call the deadline of ctx or of a raw request, whichever is earlier, or else
-// Timeouts.Request.
-func (c *Client) setDeadline(ctx context.Context, call *call, q *request) {
+// setDeadline gives the call the earlier of the context's and the raw request's deadline. If neither has a deadline,
+// Timeouts.Request applies.
+func (c *Client) setDeadline(ctx context.Context, call *call, req *request) {
 	deadline, ok := ctx.Deadline()
-	if q.raw != nil && !q.raw.Deadline.IsZero() && (!ok || q.raw.Deadline.Before(deadline)) {
-		deadline, ok, call.swept = q.raw.Deadline, true, true
+	if req.raw != nil && !req.raw.Deadline.IsZero() && (!ok || req.raw.Deadline.Before(deadline)) {
+		deadline, ok = req.raw.Deadline, true
+		call.sweptAtDeadline = true
 	}
-	if !ok && c.o.Timeouts.Request > 0 {
-		deadline, call.swept = c.started.Add(time.Duration(call.began)+c.o.Timeouts.Request), true
+	if !ok && c.opts.Timeouts.Request > 0 {
+		deadline = c.started.Add(time.Duration(call.began) + c.opts.Timeouts.Request)
+		call.sweptAtDeadline = true
 	}
 	call.deadline = deadline
 }
 
-// try sends the call once and decodes its reply. It returns nil or what went wrong.
-func (c *Client) try(ctx context.Context, call *call, q *request, past *history) *Error {
+// attempt makes one attempt: it chooses a node and a connection, checks that the node supports the request, exchanges
+// the messages, and records the outcome in the node's health.
+func (c *Client) attempt(ctx context.Context, call *call, req *request, past *attemptHistory) *Error {
 	avoid := past.conn
 	past.conn = nil
 	select {
@@ -225,107 +260,108 @@ func (c *Client) try(ctx context.Context, call *call, q *request, past *history)
 		return past.fault(call, StageCheck, ErrClosed, true)
 	default:
 	}
-	if err := c.choose(ctx, call, q, past); err != nil {
+	if err := c.chooseNode(ctx, call, req, past); err != nil {
 		return past.fault(call, StageDial, err, true)
 	}
-	set := &past.node.sets[q.class]
+	set := &past.node.sets[req.class]
 	conn := set.best(avoid)
 	if conn == nil {
 		var err error
-		if conn, err = set.acquire(ctx, call.deadline, avoid, c.others(call, past)); err != nil {
+		conn, err = set.acquire(ctx, call.deadline, avoid, c.hasAlternative(call, past))
+		if err != nil {
 			return past.fault(call, StageDial, err, true)
 		}
 		call.began = c.now()
 	}
-	if q.raw != nil && q.numbers && !conn.numbers {
+	if req.raw != nil && req.needsNumbers && !conn.supportsNumbers {
 		return past.fault(call, StageCheck, errNoNumbers, true)
 	}
-	if q.raw != nil && q.raw.Flags&conn.lacks != 0 {
+	if req.raw != nil && req.raw.Flags&conn.unsupportedFlags != 0 {
 		return past.fault(call, StageCheck, errLacksFlag, true)
 	}
-	if q.needs&^conn.features != 0 {
-		if err := q.adapt(conn); err != nil {
+	if req.needs&^conn.features != 0 {
+		if err := req.adaptTo(conn); err != nil {
 			return past.fault(call, StageCheck, err, true)
 		}
 	}
 	past.conn = conn
-	past.repeatable = q.setOrigin(conn)
-	if past.begun != nil && !past.repeatable {
-		return past.begun // this node would not know that it is a repeat
+	past.repeatable = req.setOrigin(conn)
+	if past.uncertainWrite != nil && !past.repeatable {
+		return past.uncertainWrite // This node does not deduplicate writes, and might apply the write a second time.
 	}
-	c.limitTry(call, past)
+	c.limitAttempt(call, past)
 	h := &past.node.health
-	epoch := h.breakers.of(call.op).Enter()
-	fault := c.exchange(ctx, call, q, past)
-	c.judge(c.now(), call, fault, h, epoch)
+	breakerEpoch := h.breakers.of(call.op).Enter()
+	fault := c.exchange(ctx, call, req, past)
+	c.judge(c.now(), call, fault, h, breakerEpoch)
 	return fault
 }
 
-// limitTry bounds a try that could be made elsewhere. What waits for a log or a disk goes on at its
-// node when the client gives up, and may take minutes.
-func (c *Client) limitTry(call *call, past *history) {
-	call.cut = time.Time{}
-	if c.o.Timeouts.Try > 0 && call.parts == nil && call.op.Operation().Cost != protocol.CostWaits &&
-		past.retries < c.o.Retry.Max && c.budget.ample() && c.others(call, past) {
-		call.cut = c.started.Add(time.Duration(call.began) + c.o.Timeouts.Try)
+// limitAttempt limits the attempt to Timeouts.Try if the request could then be retried on another node. Operations that
+// wait for a log or a disk get no limit: they may take minutes, and continue on their node if the client gives up.
+func (c *Client) limitAttempt(call *call, past *attemptHistory) {
+	call.attemptDeadline = time.Time{}
+	limitable := c.opts.Timeouts.Try > 0 && call.parts == nil && call.op.Operation().Cost != protocol.CostWaits
+	if limitable && past.retries < c.opts.Retry.Max && c.budget.ample() && c.hasAlternative(call, past) {
+		call.attemptDeadline = c.started.Add(time.Duration(call.began) + c.opts.Timeouts.Try)
 	}
 }
 
-// exchange sends the call over past.conn and decodes the reply.
-func (c *Client) exchange(ctx context.Context, call *call, q *request, past *history) *Error {
-	if q.stream != nil {
-		return q.stream.subscribe(ctx, call, past)
+// exchange sends the call over past.conn, waits for the response, and decodes it.
+func (c *Client) exchange(ctx context.Context, call *call, req *request, past *attemptHistory) *Error {
+	if req.stream != nil {
+		return req.stream.subscribe(ctx, call, past)
 	}
-	if q.panel != nil {
-		return q.panel.open(ctx, call, past)
+	if req.panel != nil {
+		return req.panel.open(ctx, call, past)
 	}
 	conn := past.conn
-	if q.prepared != nil {
-		handle, fault := q.prepared.handleOn(ctx, call, conn)
-		if fault != nil && q.raw != nil {
-			q.reply.Code = protocol.CodeOK // the rejection of an earlier try is out of date
+	if req.prepared != nil {
+		handle, fault := req.prepared.handleOn(ctx, call, conn)
+		if fault != nil && req.raw != nil {
+			req.reply.Code = protocol.CodeOK // Discard the rejection of an earlier attempt, which is out of date.
 		}
-		if fault != nil || q.op == protocol.OpPrepare {
+		if fault != nil || req.op == protocol.OpPrepare {
 			return fault
 		}
-		q.handle = handle
+		req.handle = handle
 	}
-	if len(q.keys) > 0 {
-		call.own(c.encodeList(q, conn, call.buf[:0]))
+	if len(req.keys) > 0 {
+		call.setPayload(c.encodeList(req, conn, call.buf[:0]))
 	} else {
-		q.encode(call)
+		req.encode(call)
 	}
-	call.numbers, call.needs = q.numbers, q.needs
+	call.needsNumbers, call.needs = req.needsNumbers, req.needs
 	conn.submit(call)
 	if call.parts != nil {
 		call.parts.wait(ctx, conn, call)
 	} else {
 		conn.wait(ctx, call)
 	}
-	if call.by != nil {
-		conn = call.by
+	if call.hedgeConn != nil { // A hedge got the response first.
+		conn = call.hedgeConn
 		past.node, past.conn = conn.node, conn
 	}
 	if call.err != nil {
 		return past.fault(call, call.stage, call.err, call.unsent)
 	}
-	if call.header.Code == protocol.CodeUnknownHandle && q.prepared != nil {
-		q.prepared.unbind(conn, q.handle)
+	if call.header.Code == protocol.CodeUnknownHandle && req.prepared != nil {
+		req.prepared.unbind(conn, req.handle)
 	}
-	if q.raw != nil {
-		return q.takeReply(call, past)
+	if req.raw != nil {
+		return req.takeReply(call, past)
 	}
 	if call.header.Code != protocol.CodeOK {
 		fault := past.fault(call, StageNode, serverError(call.header.Code, call.reply), false)
-		past.renamed = q.numbers && c.rename(q, conn, fault)
+		past.resendWithKeys = req.needsNumbers && c.fallBackToKeys(req, conn, fault)
 		return fault
 	}
-	if err := q.decode(call.reply); err != nil {
+	if err := req.decode(call.reply); err != nil {
 		conn.fail(malformed(err))
 		return past.fault(call, StageRead, malformed(err), false)
 	}
-	if len(q.keys) > 0 {
-		c.learn(q, conn)
+	if len(req.keys) > 0 {
+		c.learnNumbers(req, conn)
 	}
 	return nil
 }

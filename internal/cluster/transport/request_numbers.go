@@ -11,56 +11,62 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// Queries that list subjects send their numbers (protocol.Numbers) once a node has told them: 4
-// bytes for each, which a node finds without looking a text up. The first query with a subject
-// names it and asks for its number. Whoever calls sees nothing of that.
+// A cluster gives each subject a number (protocol.Numbers), which takes 4 bytes and spares the node a string lookup.
+// The first query that lists a subject sends its key and asks for its number. Later queries send the number instead.
+// Numbers are valid within one epoch, and a restore starts a new epoch. All of this is invisible to callers.
 
 const (
-	// leastNumbered is how many subjects a query lists at least that sends numbers: fewer names are
-	// shorter than an epoch and numbers.
-	leastNumbered = 3
-	// maxKnownNumbers bounds the subjects whose numbers a client remembers.
+	// minNumberedSubjects is the smallest list that is sent as numbers. Fewer keys are shorter than an epoch plus their
+	// numbers.
+	minNumberedSubjects = 3
+	// maxKnownNumbers limits how many subjects' numbers a client caches.
 	maxKnownNumbers = 1 << 20
 )
 
-// errNoNumbers refuses to pass numbers on to a node that would not understand them.
-var errNoNumbers = protocol.Errorf(protocol.CodeUnknownNumber, "the node does not support subject numbers; specify the subjects by key")
+// errNoNumbers rejects a forwarded query with subject numbers if the node does not support them.
+var errNoNumbers = protocol.Errorf(protocol.CodeUnknownNumber,
+	"the node does not support subject numbers; specify the subjects by key")
 
-// numberable returns the keys of a query that may travel as numbers.
-func numberable(q protocol.Query) []string {
+// numberableKeys returns the query's subject keys if they may be sent as numbers. It returns nil for a short list, and
+// for a query whose caller deals with numbers itself.
+func numberableKeys(q protocol.Query) []string {
 	v := q.Asked()
 	if v == nil || len(v.Numbers) > 0 || v.With&protocol.WithNumbers != 0 {
 		return nil
 	}
-	if _, keys := q.Scope(); len(keys) >= leastNumbered {
+	if _, keys := q.Scope(); len(keys) >= minNumberedSubjects {
 		return keys
 	}
 	return nil
 }
 
-// subjectNumbers is what a client knows of the numbers of subjects.
+// subjectNumbers is the client's cache of subject numbers. Lookups take no lock.
 type subjectNumbers struct {
-	known    atomic.Pointer[knownNumbers] // nil = nothing
-	learning sync.Mutex
+	// known is nil until the first numbers have been learned.
+	known atomic.Pointer[knownNumbers]
+	// writeMu serializes changes to the cache.
+	writeMu sync.Mutex
 }
 
-// knownNumbers are numbers of one epoch. Readers use it while learn adds what lies behind the ends
-// of its lists.
+// knownNumbers is a snapshot of the cached numbers of one epoch. Successive snapshots share their table and arrays:
+// learn appends beyond the length that older snapshots see, so their readers can continue.
 type knownNumbers struct {
-	epoch   uint64
-	places  *keytable.Table // key -> its place in the lists
-	keys    []string
-	numbers []uint32 // read and written atomically; 0 = it is not known any more
+	epoch uint64
+	// places maps a key to its index in keys and numbers.
+	places *keytable.Table
+	keys   []string
+	// The elements of numbers are accessed atomically. A forgotten number is 0.
+	numbers []uint32
 }
 
 func (k *knownNumbers) keyOf(place uint32) string {
 	if place >= uint32(len(k.keys)) {
-		return "" // added meanwhile
+		return "" // The key was added after this snapshot.
 	}
 	return k.keys[place]
 }
 
-// numberFinder is working memory of finding numbers.
+// numberFinder is the reusable scratch memory of knownNumbers.find.
 type numberFinder struct {
 	places []uint32
 	probes keytable.Probes
@@ -86,18 +92,18 @@ func (k *knownNumbers) find(f *numberFinder, keys []string) bool {
 	return true
 }
 
-// learn adds what a node has told of keys.
-func (s *subjectNumbers) learn(keys []string, told protocol.Numbers) {
-	s.learning.Lock()
-	defer s.learning.Unlock()
-	next := knownNumbers{epoch: told.Epoch()}
+// learn caches the numbers that a node has reported for keys. A new epoch discards all earlier numbers.
+func (s *subjectNumbers) learn(keys []string, reported protocol.Numbers) {
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
+	next := knownNumbers{epoch: reported.Epoch()}
 	if k := s.known.Load(); k != nil && k.epoch == next.epoch {
 		next = *k
 	} else {
 		next.places = keytable.New(minKnownSlots)
 	}
 	for i, key := range keys {
-		number := told.At(i)
+		number := reported.At(i)
 		place, ok := next.places.Find(key, next.keyOf)
 		switch {
 		case ok:
@@ -111,13 +117,13 @@ func (s *subjectNumbers) learn(keys []string, told protocol.Numbers) {
 	s.known.Store(&next)
 }
 
-// minKnownSlots is how many slots the table of keys has at least.
+// minKnownSlots is the initial number of slots in the table of keys.
 const minKnownSlots = 256
 
-// forget forgets the numbers of keys.
+// forget invalidates the cached numbers of keys.
 func (s *subjectNumbers) forget(keys []string) {
-	s.learning.Lock()
-	defer s.learning.Unlock()
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
 	k := s.known.Load()
 	if k == nil {
 		return
@@ -129,29 +135,32 @@ func (s *subjectNumbers) forget(keys []string) {
 	}
 }
 
-// encodeList appends a query that lists subjects: by number where all of them are known in the
-// epoch of the connection, and else by name, with the question for their numbers.
+// encodeList appends the encoding of a query that lists subjects. It sends their numbers if all of them are cached for
+// the connection's epoch. Otherwise it sends the keys, and asks for the numbers if the node has any.
 func (c *Client) encodeList(r *request, conn *conn, dst []byte) []byte {
-	r.numbered, r.numbers = false, false
+	r.sentNumbers, r.needsNumbers = false, false
 	epoch := conn.epoch.Load()
 	if epoch == 0 {
 		return r.in.AppendTo(dst)
 	}
-	r.numbers = true
-	if k := c.numbers.known.Load(); !r.named && k != nil && k.epoch == epoch {
+	r.needsNumbers = true
+	if k := c.numbers.known.Load(); !r.forceKeys && k != nil && k.epoch == epoch {
 		f := numberFinders.Get().(*numberFinder)
 		defer numberFinders.Put(f)
-		if r.numbered = k.find(f, r.keys); r.numbered {
+		r.sentNumbers = k.find(f, r.keys)
+		if r.sentNumbers {
 			return appendList(dst, r.in, f.packed)
 		}
 	}
 	return appendList(dst, r.in, nil)
 }
 
-// appendList appends a query with numbers in place of its subjects; nil = it asks for them.
+// appendList appends the encoding of a query with numbers in place of its subject keys. If numbers is nil, the query
+// keeps its keys and asks for their numbers. m is not modified.
 func appendList(dst []byte, m protocol.Message, numbers protocol.Numbers) []byte {
-	change := func(v *protocol.View, keys *[]string) {
-		if v.Numbers = numbers; numbers == nil {
+	setNumbers := func(v *protocol.View, keys *[]string) {
+		v.Numbers = numbers
+		if numbers == nil {
 			v.With |= protocol.WithNumbers
 		} else {
 			*keys = nil
@@ -159,23 +168,23 @@ func appendList(dst []byte, m protocol.Message, numbers protocol.Numbers) []byte
 	}
 	switch q := m.(type) {
 	case *protocol.Snapshot:
-		own := *q
-		change(&own.View, &own.Subjects)
-		return own.AppendTo(dst)
+		clone := *q
+		setNumbers(&clone.View, &clone.Subjects)
+		return clone.AppendTo(dst)
 	case *protocol.Period:
-		own := *q
-		change(&own.View, &own.Subjects)
-		return own.AppendTo(dst)
+		clone := *q
+		setNumbers(&clone.View, &clone.Subjects)
+		return clone.AppendTo(dst)
 	case *protocol.Recent:
-		own := *q
-		change(&own.View, &own.Subjects)
-		return own.AppendTo(dst)
+		clone := *q
+		setNumbers(&clone.View, &clone.Subjects)
+		return clone.AppendTo(dst)
 	}
 	return m.AppendTo(dst)
 }
 
-// learn takes the numbers from an answer that has them.
-func (c *Client) learn(r *request, conn *conn) {
+// learnNumbers caches the subject numbers in a response, if it has any, and removes them from the caller's result.
+func (c *Client) learnNumbers(r *request, conn *conn) {
 	result, ok := r.out.(*protocol.Result)
 	if !ok || result.With&protocol.WithNumbers == 0 {
 		return
@@ -188,29 +197,31 @@ func (c *Client) learn(r *request, conn *conn) {
 	result.Numbers = result.Numbers[:0]
 }
 
-// rename makes a request name its subjects, and reports whether that helps: its node did not know
-// their numbers. Where it refuses the question for them too, the request travels as it is: it came
-// to a gateway that has older nodes as well.
-func (c *Client) rename(r *request, conn *conn, fault *Error) bool {
-	var refused *protocol.Error
-	if !errors.As(fault.Err, &refused) || refused.Code != protocol.CodeUnknownNumber {
+// fallBackToKeys reports whether the node rejected the request with "unknown number". If so, it makes the next attempt
+// send subject keys.
+func (c *Client) fallBackToKeys(r *request, conn *conn, fault *Error) bool {
+	var rejection *protocol.Error
+	if !errors.As(fault.Err, &rejection) || rejection.Code != protocol.CodeUnknownNumber {
 		return false
 	}
-	conn.epoch.Store(protocol.ParseEpoch(refused.Detail))
+	conn.epoch.Store(protocol.ParseEpoch(rejection.Detail))
 	c.numbers.forget(r.keys)
-	if r.named = true; !r.numbered {
-		r.keys, r.numbers = nil, false
+	r.forceKeys = true
+	if !r.sentNumbers {
+		// Even asking for numbers was rejected, as by a gateway that also has older nodes. Send the plain query.
+		r.keys = nil
+		r.needsNumbers = false
 	}
 	return true
 }
 
-// noteEpoch notes the epoch that a node has told a request that was passed on.
+// noteEpoch records the node's current epoch if the node rejected a forwarded request with "unknown number".
 func (c *Client) noteEpoch(fault *Error) {
-	var refused *protocol.Error
-	if errors.As(fault.Err, &refused) && refused.Code == protocol.CodeUnknownNumber {
-		c.epoch.Store(protocol.ParseEpoch(refused.Detail))
+	var rejection *protocol.Error
+	if errors.As(fault.Err, &rejection) && rejection.Code == protocol.CodeUnknownNumber {
+		c.epoch.Store(protocol.ParseEpoch(rejection.Detail))
 	}
 }
 
-// Epoch returns the epoch of the numbers of subjects, as a node said last; 0 = none has.
+// Epoch returns the epoch of subject numbers that a node reported last, or 0 if none has.
 func (c *Client) Epoch() uint64 { return c.epoch.Load() }

@@ -10,32 +10,46 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// history is what the tries of a request leave to the next one.
-type history struct {
-	tries     int
-	retries   int               // tries after the first that count against Retry.Max
-	redirects int               // answers "not master" that named one
-	elections int               // vain tries for want of a master
-	refused   *protocol.Error   // the latest "not master"; nil = none
-	shard     *protocol.Error   // the latest "shard unavailable"; nil = none
-	nodes     [maxAvoided]*node // the latest, for choosing others
-	skipped   []*node           // all that were unavailable for a read
-	node      *node             // of the last try; nil = none was chosen
-	next      *node             // named by the last try; nil = none
-	conn      *conn             // of the last try; nil = there was none
-	// begun is the fault of a write that may have been carried out, by nodes that know repeats.
-	begun   *Error
-	unbound int  // tries whose connection did not know the handle of a prepared query any more
-	renamed bool // the last try had numbers that its node did not know: the next one names the subjects
-	// repeatable says that the last try may be made again whatever became of it.
+// attemptHistory records a request's attempts so far. Routing and the decision to retry depend on it.
+type attemptHistory struct {
+	// attempts counts the finished attempts.
+	attempts int
+	// retries counts the retries that are subject to Retry.Max.
+	retries int
+	// redirects counts the "not master" responses that named a usable master.
+	redirects int
+	// elections counts the attempts that failed because there was no master.
+	elections int
+	// notMaster is the latest "not master" rejection, or nil.
+	notMaster *protocol.Error
+	// shardUnavailable is the latest "shard unavailable" rejection, or nil.
+	shardUnavailable *protocol.Error
+	// nodes holds the nodes of the latest attempts, which routing avoids.
+	nodes [maxAvoided]*node
+	// unavailable lists every node that a read has found unavailable.
+	unavailable []*node
+	// node is the last attempt's node, or nil if none was chosen.
+	node *node
+	// next is the master to which the last attempt was redirected, or nil.
+	next *node
+	// conn is the last attempt's connection, or nil if it got none.
+	conn *conn
+	// uncertainWrite is the error of an earlier attempt of a write that may have been applied. Once it is set, the
+	// write may only be sent to nodes that deduplicate writes.
+	uncertainWrite *Error
+	// lostHandles counts the attempts whose node no longer knew the prepared query's handle.
+	lostHandles int
+	// resendWithKeys is set if the last attempt's node did not recognize its subject numbers.
+	resendWithKeys bool
+	// repeatable is set if the last attempt can safely be retried whatever its outcome was.
 	repeatable bool
 }
 
-// maxAvoided is how many of the nodes that were tried are avoided while there are others.
+// maxAvoided is the number of recently tried nodes that routing avoids while other nodes are available.
 const maxAvoided = 4
 
-// fault returns the error of the last try.
-func (h *history) fault(call *call, stage Stage, err error, unsent bool) *Error {
+// fault builds an *Error for the current attempt.
+func (h *attemptHistory) fault(call *call, stage Stage, err error, unsent bool) *Error {
 	e := &Error{Op: call.op, Stage: stage, Err: err, Unsent: unsent}
 	if h.node != nil {
 		e.Addr = h.node.addr
@@ -43,10 +57,9 @@ func (h *history) fault(call *call, stage Stage, err error, unsent bool) *Error 
 	return e
 }
 
-// again reports whether the call is to be tried again after a fault, and pauses before that where
-// it makes sense.
-func (c *Client) again(ctx context.Context, call *call, fault *Error, past *history) bool {
-	pause, ok := c.retryOf(call, fault, past)
+// waitToRetry reports whether a failed call should be retried. If so, it first sleeps for the backoff.
+func (c *Client) waitToRetry(ctx context.Context, call *call, fault *Error, past *attemptHistory) bool {
+	pause, ok := c.decideRetry(call, fault, past)
 	if !ok {
 		return false
 	}
@@ -62,85 +75,93 @@ func (c *Client) again(ctx context.Context, call *call, fault *Error, past *hist
 	return true
 }
 
-// maxUnbound is how many connections may have forgotten a prepared query until a request gives up:
-// after a node forgot them all, the next try may go to another one of its connections.
-const maxUnbound = 8
+// maxLostHandles is how often a request is retried because the node no longer knows its prepared query. Once is not
+// enough: after a node has dropped all handles, the retry may use another connection with a stale handle.
+const maxLostHandles = 8
 
-// retryOf reports whether a fault is worth another try, and after which pause.
-func (c *Client) retryOf(call *call, fault *Error, past *history) (pause time.Duration, ok bool) {
-	var refused *protocol.Error
+// decideRetry is the retry policy. It reports whether a failed attempt should be retried, and after what pause.
+//
+// The first matching case decides. A case that does not return allows an ordinary retry, which counts against Retry.Max
+// and, if the request may have been sent, against the retry budget.
+func (c *Client) decideRetry(call *call, fault *Error, past *attemptHistory) (pause time.Duration, ok bool) {
+	// rejection stays nil unless the node responded with an error.
+	var rejection *protocol.Error
 	if fault.Stage == StageNode {
-		errors.As(fault.Err, &refused)
+		errors.As(fault.Err, &rejection)
 	}
-	if refused != nil && refused.Detail == protocol.ShardUnavailable {
-		past.shard = refused
+	if rejection != nil && rejection.Detail == protocol.ShardUnavailable {
+		past.shardUnavailable = rejection
 	}
-	pauses := backoff{c.o.Retry.Backoff, c.o.Retry.MaxBackoff}
-	others := c.others(call, past)
-	skipped := past.skip(call, fault, refused)
+	pauses := backoff{c.opts.Retry.Backoff, c.opts.Retry.MaxBackoff}
+	hasAlternative := c.hasAlternative(call, past)
+	newlyUnavailable := past.markUnavailable(call, fault, rejection)
+	isStream := call.op == protocol.OpWatch || call.op == protocol.OpPanel
 	switch {
-	case call.parts != nil && call.parts.taken:
-		return 0, false // the caller has a part of the answer
+	case call.parts != nil && call.parts.delivered:
+		return 0, false // The caller has already received a part of the result.
 	case errors.Is(fault.Err, ErrCircuitOpen):
-		return 0, false // the caller learns it at once
+		return 0, false // An open circuit is meant to fail fast.
 	case fault.Unsent && errors.Is(fault.Err, errRemoved) && call.via == "":
-		return 0, true // the topology has changed already
-	case refused != nil && refused.Code == protocol.CodeNotMaster:
-		return c.redirect(call, refused, past)
-	case refused != nil && refused.Code == protocol.CodeUnknownHandle && past.unbound < maxUnbound:
-		past.unbound++
-		return 0, true // it will be prepared again
-	case past.renamed:
-		past.renamed = false
+		return 0, true // The topology has already changed, so routing will choose another node.
+	case rejection != nil && rejection.Code == protocol.CodeNotMaster:
+		return c.redirect(call, rejection, past)
+	case rejection != nil && rejection.Code == protocol.CodeUnknownHandle && past.lostHandles < maxLostHandles:
+		past.lostHandles++
+		return 0, true // The next attempt prepares the query again.
+	case past.resendWithKeys:
+		past.resendWithKeys = false
 		return 0, true
-	case (call.op == protocol.OpWatch || call.op == protocol.OpPanel) && tooOld(fault) && past.tries < maxAvoided && c.elsewhere(call, past):
-		return 0, true // during a rolling upgrade
-	case waitsForMaster(call, fault, refused, others):
-		return c.awaitMaster(call, past)
-	case refused != nil && refused.Code == protocol.CodeOverloaded && !c.elsewhere(call, past):
-		return c.awaitRoom(fault, refused, pauses, past)
-	case skipped && c.o.Retry.Max > 0 && past.retries >= c.o.Retry.Max && c.untried(call, past):
-		// More nodes may restart together than Retry.Max covers.
-	case past.retries >= c.o.Retry.Max || call.op.Writes() && uncertain(fault) && !past.repeatable:
+	case isStream && lacksFeature(fault) && past.attempts < maxAvoided && c.hasUnaskedNode(call, past):
+		return 0, true // During a rolling upgrade, another node may have the feature.
+	case waitsForMaster(call, fault, rejection, hasAlternative):
+		return c.pauseForElection(call, past)
+	case rejection != nil && rejection.Code == protocol.CodeOverloaded && !c.hasUnaskedNode(call, past):
+		return c.pauseForOverload(fault, rejection, pauses, past)
+	case newlyUnavailable && c.opts.Retry.Max > 0 && past.retries >= c.opts.Retry.Max && c.routesToUntriedNode(call, past):
+	// Continue beyond Retry.Max, because more nodes than that may restart at the same time.
+	case past.retries >= c.opts.Retry.Max || (call.op.Writes() && uncertain(fault) && !past.repeatable):
 		return 0, false
-	case refused != nil && refused.Detail == protocol.ShardUnavailable && !c.budget.halfFull():
-		return 0, false // the rest is for requests that another node can serve
+	case rejection != nil && rejection.Detail == protocol.ShardUnavailable && !c.budget.halfFull():
+		return 0, false // Keep the rest of the budget for requests that another node can serve.
 	case errors.Is(fault.Err, ErrConnLost) && fault.Stage != StageDial:
-		if past.retries > 0 && !others {
+		if past.retries > 0 && !hasAlternative {
 			pause = pauses.pause(past.retries - 1)
 		}
-	case refused != nil && mayRepeat(call.op, refused.Code):
-		if past.retries > 0 || !others {
+	case rejection != nil && mayRetry(call.op, rejection.Code):
+		if past.retries > 0 || !hasAlternative {
 			pause = pauses.pause(past.retries)
 		}
 	case errors.Is(fault.Err, errSlowTry):
-	case fault.Stage == StageDial && errors.Is(fault.Err, ErrUnreachable) && others:
-		// The node is away, another is there.
+	// The node was too slow, so try another node immediately.
+	case fault.Stage == StageDial && errors.Is(fault.Err, ErrUnreachable) && hasAlternative:
+		// The node is unreachable, so try another node immediately.
 	default:
 		return 0, false
 	}
-	if !fault.Unsent && !c.afford(fault) {
+	if !fault.Unsent && !c.takeRetryToken(fault) {
 		return 0, false
 	}
 	past.retries++
 	return pause, true
 }
 
-// awaitRoom lets a call that every node is too busy for wait for as long as the last one expects to
-// be, before it is made again. Nothing was carried out, so a write may be made again too. A node
-// that does not say for how long has met a limit that time does not change.
-func (c *Client) awaitRoom(fault *Error, refused *protocol.Error, pauses backoff, past *history) (pause time.Duration, ok bool) {
-	busy, err := time.ParseDuration(refused.Detail)
-	if err != nil || c.o.PassOverload || past.retries >= c.o.Retry.Max || !c.afford(fault) {
+// pauseForOverload decides the retry of a call that was rejected as overloaded and has no other node to go to. The
+// pause includes the time for which the node expects to stay busy. If the node gives no such time, it has hit a limit
+// that waiting does not lift, and the call is not retried. An overloaded node has executed nothing, so writes can be
+// retried too.
+func (c *Client) pauseForOverload(fault *Error, rejection *protocol.Error, pauses backoff, past *attemptHistory) (pause time.Duration, ok bool) {
+	busyFor, err := time.ParseDuration(rejection.Detail)
+	if err != nil || c.opts.PassOverload || past.retries >= c.opts.Retry.Max || !c.takeRetryToken(fault) {
 		return 0, false
 	}
-	pause = pauses.pause(past.retries) + min(max(busy, 0), c.o.Retry.MaxBackoff)
+	pause = pauses.pause(past.retries) + min(max(busyFor, 0), c.opts.Retry.MaxBackoff)
 	past.retries++
 	return pause, true
 }
 
-// afford takes a repetition from the budget, or notes in the fault that it is spent.
-func (c *Client) afford(fault *Error) bool {
+// takeRetryToken takes a token from the retry budget. If none is left, it adds ErrRetryBudget to the fault and returns
+// false.
+func (c *Client) takeRetryToken(fault *Error) bool {
 	if c.budget.take(c.now()) {
 		return true
 	}
@@ -149,10 +170,11 @@ func (c *Client) afford(fault *Error) bool {
 	return false
 }
 
-// elsewhere reports whether the call can be made at a node that was not asked yet.
-func (c *Client) elsewhere(call *call, past *history) bool {
-	return call.anyNode() &&
-		slices.ContainsFunc(c.topology.Load().nodes, func(n *node) bool { return n.ready() && !slices.Contains(past.nodes[:], n) })
+// hasUnaskedNode reports whether the call could go to a connected node that none of its latest attempts used.
+func (c *Client) hasUnaskedNode(call *call, past *attemptHistory) bool {
+	return call.anyNode() && slices.ContainsFunc(c.topology.Load().nodes, func(n *node) bool {
+		return n.ready() && !slices.Contains(past.nodes[:], n)
+	})
 }
 
 // anyNode reports whether every node can serve the call.
@@ -160,113 +182,123 @@ func (c *call) anyNode() bool {
 	return c.via == "" && !c.op.NeedsMaster() && c.flags&protocol.FlagLinearizable == 0
 }
 
-// untried reports whether routing would choose a node that the call has not tried. Unlike
-// elsewhere, it excludes the nodes that other calls have just found unavailable.
-func (c *Client) untried(call *call, past *history) bool {
+// routesToUntriedNode reports whether routing would choose a node that the call has not tried. Unlike hasUnaskedNode,
+// it excludes the nodes that other calls have just found unavailable.
+func (c *Client) routesToUntriedNode(call *call, past *attemptHistory) bool {
 	return slices.ContainsFunc(c.topology.Load().nodes, func(n *node) bool { return n.grade(call, past) < tried })
 }
 
-// skip records that the node of a read's last try is unavailable, if the fault says so. It returns
-// true once for each node, which bounds the tries. A missing shard affects all nodes alike.
-func (h *history) skip(call *call, fault *Error, refused *protocol.Error) bool {
-	if !call.anyNode() || !notDone(fault, refused) || refused != nil && refused.Detail == protocol.ShardUnavailable ||
-		slices.Contains(h.skipped, h.node) {
+// markUnavailable records the last attempt's node if a read found it unavailable. It returns true only the first time
+// for each node, which bounds the number of attempts. An unavailable shard does not count, because it affects all nodes
+// alike.
+func (h *attemptHistory) markUnavailable(call *call, fault *Error, rejection *protocol.Error) bool {
+	if !call.anyNode() || !nodeWasUnavailable(fault, rejection) {
 		return false
 	}
-	h.skipped = append(h.skipped, h.node)
+	shardUnavailable := rejection != nil && rejection.Detail == protocol.ShardUnavailable
+	if shardUnavailable || slices.Contains(h.unavailable, h.node) {
+		return false
+	}
+	h.unavailable = append(h.unavailable, h.node)
 	return true
 }
 
-// waitsForMaster reports whether an election may be all that a call needs: a write that was not
-// carried out, or a linearizable read, which a node that has just lost its master refuses.
-func waitsForMaster(call *call, fault *Error, refused *protocol.Error, others bool) bool {
+// waitsForMaster reports whether the call may succeed after an election. That applies to a write that was not executed,
+// and to a linearizable read, which a node rejects when it has just lost its master.
+func waitsForMaster(call *call, fault *Error, rejection *protocol.Error, hasAlternative bool) bool {
 	linearizable := call.flags&protocol.FlagLinearizable != 0 && call.via == ""
-	if linearizable && refused != nil && refused.Code == protocol.CodeUnavailable {
+	if linearizable && rejection != nil && rejection.Code == protocol.CodeUnavailable {
 		return true
 	}
-	return (call.op.Writes() || linearizable) && others && notDone(fault, refused)
+	return (call.op.Writes() || linearizable) && hasAlternative && nodeWasUnavailable(fault, rejection)
 }
 
-// notDone reports whether a call certainly was not carried out, because its node was away or had no
-// quorum.
-func notDone(fault *Error, refused *protocol.Error) bool {
-	if refused != nil {
-		return refused.Code == protocol.CodeUnavailable
+// nodeWasUnavailable reports whether the call was certainly not executed, because its node was unreachable or responded
+// "unavailable", as it does without a quorum.
+func nodeWasUnavailable(fault *Error, rejection *protocol.Error) bool {
+	if rejection != nil {
+		return rejection.Code == protocol.CodeUnavailable
 	}
 	return fault.Unsent && errors.Is(fault.Err, ErrUnreachable)
 }
 
-// mayRepeat reports whether a request that the node refused with that code may be sent again.
-func mayRepeat(op protocol.Op, code protocol.Code) bool {
+// mayRetry reports whether a request that a node rejected with the given code may be sent again.
+func mayRetry(op protocol.Op, code protocol.Code) bool {
 	if op.Writes() {
 		return code == protocol.CodeUnknownOutcome
 	}
 	return code.Retryable()
 }
 
-// uncertain reports whether a write may have been carried out although it failed. A node that
-// answers "deadline exceeded" may have ordered it already (section 1.5 of the specification).
+// uncertain reports whether a failed write may nevertheless have been applied. A node that responds "deadline exceeded"
+// may already have put the write into the log (protocol/SPEC.md, section 1.5).
 func uncertain(fault *Error) bool {
 	return !fault.Unsent && (fault.Stage != StageNode || errors.Is(fault.Err, protocol.ErrUnknownOutcome) ||
 		errors.Is(fault.Err, protocol.ErrDeadline))
 }
 
-// summary returns the error of a request whose last try failed with fault. It says too that an
-// earlier try of a write may have been carried out, and that the request waited for a master.
-func (h *history) summary(fault *Error) *Error {
-	if h.refused != nil && !errors.Is(fault.Err, protocol.ErrNotMaster) {
-		fault.Err = fmt.Errorf("%w; before that: %w", fault.Err, h.refused)
+// finalError returns the error of a request whose last attempt failed with fault. It adds what earlier attempts
+// revealed: that there was no master, that a shard was unavailable, or that a write may have been applied.
+func (h *attemptHistory) finalError(fault *Error) *Error {
+	if h.notMaster != nil && !errors.Is(fault.Err, protocol.ErrNotMaster) {
+		fault.Err = fmt.Errorf("%w; before that: %w", fault.Err, h.notMaster)
 	}
-	if h.shard != nil && fault.Stage != StageNode { // the last try may have gone to that shard's node
-		fault.Err = fmt.Errorf("%w; before that: %w", fault.Err, h.shard)
+	// The last attempt may have gone to the unavailable shard's own node, and so got no response.
+	if h.shardUnavailable != nil && fault.Stage != StageNode {
+		fault.Err = fmt.Errorf("%w; before that: %w", fault.Err, h.shardUnavailable)
 	}
-	if h.begun == nil || h.begun == fault || uncertain(fault) {
+	if h.uncertainWrite == nil || h.uncertainWrite == fault || uncertain(fault) {
 		return fault
 	}
-	both := *h.begun
-	both.Err = fmt.Errorf("%w; retried: %w", h.begun.Err, fault.Err)
-	return &both
+	combined := *h.uncertainWrite
+	combined.Err = fmt.Errorf("%w; retried: %w", h.uncertainWrite.Err, fault.Err)
+	return &combined
 }
 
-// redirect follows a node that does not take writes to the one that it names. Where it names none,
-// or one that is away, an election is to come. Such an answer says that nothing was carried out.
-func (c *Client) redirect(call *call, refused *protocol.Error, past *history) (pause time.Duration, ok bool) {
+// redirect decides the retry after a "not master" rejection, which guarantees that nothing was executed. The next
+// attempt goes to the master that the rejection names. If it names no master, or an unreachable one, the call waits for
+// an election.
+func (c *Client) redirect(call *call, rejection *protocol.Error, past *attemptHistory) (pause time.Duration, ok bool) {
 	c.redirects.Add(1)
-	past.refused = refused
+	past.notMaster = rejection
 	if call.via != "" {
 		return 0, false
 	}
 	c.master.CompareAndSwap(past.node, nil)
-	if refused.Detail == "" {
-		return c.awaitMaster(call, past)
+	if rejection.Detail == "" {
+		return c.pauseForElection(call, past)
 	}
-	n, err := c.namedMaster(refused.Detail)
+	n, err := c.namedMaster(rejection.Detail)
 	if err != nil {
 		c.log.Warn("master "+past.node.addr, "a node reported a master with an unusable address", "addr", past.node.addr, "error", err)
 		return 0, false
 	}
-	if _, _, lost := n.sets[classWrite].outcome(); lost != nil && !n.ready() {
-		return c.awaitMaster(call, past)
+	if _, _, connErr := n.sets[classWrite].outcome(); connErr != nil && !n.ready() {
+		return c.pauseForElection(call, past)
 	}
 	c.master.Store(n)
 	past.next = n
-	if past.redirects++; past.redirects > 1 { // nodes may point at each other for a while
-		return c.awaitMaster(call, past)
+	past.redirects++
+	if past.redirects > 1 { // During an election, nodes may name each other for a while.
+		return c.pauseForElection(call, past)
 	}
 	return 0, true
 }
 
-// Waiting for a master.
 const (
-	electionPause = 250 * time.Millisecond // between tries, at most
-	maxElections  = 64                     // tries of a call without a deadline
+	// electionPause is the maximum pause between attempts while a call waits for a master.
+	electionPause = 250 * time.Millisecond
+	// maxElections limits those attempts for a call without a deadline.
+	maxElections = 64
 )
 
-// awaitMaster lets a call that wants the master wait, and try again until its deadline.
-func (c *Client) awaitMaster(call *call, past *history) (pause time.Duration, ok bool) {
+// pauseForElection decides the retry of a call that needs a master while there is none. The call is retried with
+// backoff until its deadline, regardless of Retry.Max and the retry budget.
+func (c *Client) pauseForElection(call *call, past *attemptHistory) (pause time.Duration, ok bool) {
 	past.elections++
 	if call.deadline.IsZero() && past.elections > maxElections {
 		return 0, false
 	}
-	return backoff{c.o.Retry.Backoff, max(electionPause, c.o.Retry.Backoff)}.pause(past.elections), true
+	pauses := backoff{c.opts.Retry.Backoff, max(electionPause, c.opts.Retry.Backoff)}
+	return pauses.pause(past.elections), true
 }

@@ -6,21 +6,24 @@ import (
 	"sync/atomic"
 )
 
-// What a retry budget has besides its share of the requests.
 const (
-	budgetBurst  = 1_000 // repetitions that may be made at once: what is in flight on a node that dies
-	budgetSecond = 10    // repetitions a second at least
+	// budgetBurst is the bucket's capacity in tokens. It is enough to retry everything in flight on a node that dies.
+	budgetBurst = 1_000
+	// minRetriesPerSecond is the rate at which tokens are added even without any requests.
+	minRetriesPerSecond = 10
 )
 
-// retryBudget bounds repetitions to a share of the requests, so that a cluster in trouble is not
-// asked several times as much. It is a bucket of tokens: each request adds a part of one, each
-// repetition takes one.
+// retryBudget limits retries to a share of the requests, so that retries do not multiply the load on a cluster in
+// trouble. It is a token bucket: each request adds a fraction of a token, and each retry takes a whole token.
 type retryBudget struct {
-	share  int64        // of a token that a request adds, in 1/1000; < 0 = no bound
-	tokens atomic.Int64 // in 1/1000
+	// share is what each request adds, in thousandths of a token. A negative share disables the budget.
+	share int64
+	// tokens is the bucket's content, in thousandths of a token.
+	tokens atomic.Int64
 
-	mu   sync.Mutex
-	last int64 // when tokens were last added for time, ns
+	mu sync.Mutex
+	// refilledAt is the time up to which tokens have been added for elapsed time, on the clock of Client.now.
+	refilledAt int64
 }
 
 func newRetryBudget(share float64) *retryBudget {
@@ -29,33 +32,33 @@ func newRetryBudget(share float64) *retryBudget {
 	return b
 }
 
-// addRequests counts n requests. With a full bucket it costs one load.
+// addRequests adds the share of n requests. While the bucket is full, it costs only one atomic load.
 func (r *retryBudget) addRequests(n int) {
 	if r.tokens.Load() < budgetBurst*1000 {
 		r.tokens.Add(int64(n) * max(r.share, 0))
 	}
 }
 
-// ample reports whether a token is likely to be left for a repetition that is made later.
+// ample reports whether at least a tenth of the tokens is left, so that a later retry will probably get a token.
 func (r *retryBudget) ample() bool { return r.share < 0 || r.tokens.Load() >= budgetBurst*1000/10 }
 
 // halfFull reports whether at least half of the tokens are left.
 func (r *retryBudget) halfFull() bool { return r.share < 0 || r.tokens.Load() >= budgetBurst*1000/2 }
 
-// spent reports whether there is no token, as far as that can be said without taking one.
-func (r *retryBudget) spent() bool { return r.share >= 0 && r.tokens.Load() < 1000 }
+// exhausted reports whether less than one token is left. Unlike take, it does not refill the bucket first.
+func (r *retryBudget) exhausted() bool { return r.share >= 0 && r.tokens.Load() < 1000 }
 
-// take takes a token for a repetition and reports whether there was one.
+// take refills the bucket for the elapsed time, takes one token, and reports whether there was a token to take.
 func (r *retryBudget) take(now int64) bool {
 	if r.share < 0 {
 		return true
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	const perToken = 1e9 / (budgetSecond * 1000) // ns for 1/1000 of a token
-	if grown := (now - r.last) / perToken; grown > 0 {
-		r.last += grown * perToken
-		r.tokens.Store(min(r.tokens.Load()+grown, budgetBurst*1000))
+	const nanosPerThousandth = 1e9 / (minRetriesPerSecond * 1000)
+	if refill := (now - r.refilledAt) / nanosPerThousandth; refill > 0 {
+		r.refilledAt += refill * nanosPerThousandth
+		r.tokens.Store(min(r.tokens.Load()+refill, budgetBurst*1000))
 	}
 	if r.tokens.Load() < 1000 {
 		return false

@@ -36,23 +36,23 @@ func TestTheRetryBudgetIsAShareOfTheRequests(t *testing.T) {
 }
 
 func TestAMissingShardCostsOtherRequestsNeitherRetriesNorANode(t *testing.T) {
-	c := &Client{o: Options{Retry: Retry{Max: 2, Backoff: time.Millisecond, MaxBackoff: time.Second}}, budget: newRetryBudget(0.1), started: time.Now()}
+	c := &Client{opts: Options{Retry: Retry{Max: 2, Backoff: time.Millisecond, MaxBackoff: time.Second}}, budget: newRetryBudget(0.1), started: time.Now()}
 	c.topology.Store(&topology{})
 	read := &call{op: protocol.OpSnapshot}
 	fault := func(detail string) *Error {
 		return &Error{Stage: StageNode, Err: &protocol.Error{Code: protocol.CodeUnavailable, Detail: detail}}
 	}
 	for i := range 2 * budgetBurst {
-		if _, again := c.retryOf(read, fault(protocol.ShardUnavailable), &history{}); i == 0 && !again {
+		if _, again := c.decideRetry(read, fault(protocol.ShardUnavailable), &attemptHistory{}); i == 0 && !again {
 			t.Error("the first read is not retried, although another node may reach the shard")
 		}
 	}
-	if _, again := c.retryOf(read, fault(""), &history{}); !again || !c.budget.ample() {
+	if _, again := c.decideRetry(read, fault(""), &attemptHistory{}); !again || !c.budget.ample() {
 		t.Error("other reads have no retries left")
 	}
-	var past history
-	c.retryOf(read, fault(protocol.ShardUnavailable), &past)
-	if err := past.summary(&Error{Stage: StageDial, Err: ErrUnreachable}); protocol.AsError(err).Detail != protocol.ShardUnavailable {
+	var past attemptHistory
+	c.decideRetry(read, fault(protocol.ShardUnavailable), &past)
+	if err := past.finalError(&Error{Stage: StageDial, Err: ErrUnreachable}); protocol.AsError(err).Detail != protocol.ShardUnavailable {
 		t.Errorf("a retry at the dead node hides the shard: %v", err)
 	}
 	if got := outcomeOf(read, fault(protocol.ShardUnavailable), time.Second); got != nothing {

@@ -11,88 +11,99 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// A read that its node has not answered after the 99th percentile of its kind is hedged: it goes to
-// another node too, and the first answer counts. So a node that hangs costs a read some
-// milliseconds, and not Timeouts.Stall. Each hedge takes a token of the retry budget.
+// A read is overdue when it has waited longer than the 99th percentile of its operation and class. It is then hedged:
+// a copy goes to another node, and the first response wins. A hung node therefore delays a read by milliseconds
+// instead of Timeouts.Stall. Each hedge takes a token from the retry budget.
 //
-// Calls have no timer. One goroutine looks at the calls in flight every hedgeEvery, and sleeps
-// while there are none.
+// Calls have no timers of their own. One goroutine scans the calls in flight periodically, and sleeps while there are
+// none.
 const (
-	hedgeEvery   = 5 * time.Millisecond  // between two looks
-	hedgeLeast   = 10 * time.Millisecond // a younger call is not hedged
-	hedgeUnknown = 50 * time.Millisecond // nor this, while few answers of its kind have come
-	hedgeQuiet   = 200                   // looks without a call in flight until the goroutine sleeps
-	hedgeJudge   = 50                    // looks between two estimates of what is overdue
-	hedgeAge     = 2_000                 // looks after which older answers weigh half
+	hedgeScanInterval = 5 * time.Millisecond
+	// minHedgeDelay is the age below which a call is never hedged.
+	minHedgeDelay = 10 * time.Millisecond
+	// initialHedgeDelay replaces minHedgeDelay while there are too few samples to estimate the percentile.
+	initialHedgeDelay = 50 * time.Millisecond
+	// idleScansUntilSleep is the number of consecutive scans without a call after which the goroutine sleeps.
+	idleScansUntilSleep = 200
+	// scansPerEstimate is the number of scans between two estimates of the percentiles.
+	scansPerEstimate = 50
+	// scansPerDecay is the number of scans after which the weight of earlier samples is halved.
+	scansPerDecay = 2_000
 )
 
-// hedger finds the reads of a client that are to be hedged.
+// hedger finds a client's overdue reads and hedges them.
 type hedger struct {
-	c      *Client
-	kinds  [protocol.MaxOp + 1][classes]latency // of reads
-	asleep atomic.Bool
-	wake   chan struct{} // of capacity 1
-	sent   atomic.Uint64 // hedges since Open
+	client *Client
+	// latencies has the response times of reads, by operation and class.
+	latencies [protocol.MaxOp + 1][classes]latencyHistogram
+	asleep    atomic.Bool
+	// wake ends the goroutine's sleep. Its capacity is 1.
+	wake chan struct{}
+	// sent counts the hedges since Open.
+	sent atomic.Uint64
 
-	// Only its goroutine uses these.
-	heard map[*node]heard
+	// Only the hedger's goroutine uses the remaining fields.
+	activity map[*node]nodeActivity
+	// found holds the hedges that the current scan has created and not yet started.
 	found []*hedge
 }
 
-// heard is when a node was last seen to answer.
-type heard struct {
-	answers uint64
-	at      int64
+// nodeActivity records a node's response counter, and when a scan last saw it change, on the clock of Client.now.
+type nodeActivity struct {
+	responses uint64
+	at        int64
 }
 
 func newHedger(c *Client) *hedger {
-	return &hedger{c: c, wake: make(chan struct{}, 1), heard: map[*node]heard{}}
+	return &hedger{client: c, wake: make(chan struct{}, 1), activity: map[*node]nodeActivity{}}
 }
 
-// run looks after the calls until the client closes.
+// run scans the calls in flight until the client closes.
 func (h *hedger) run() {
-	t := time.NewTicker(hedgeEvery)
+	t := time.NewTicker(hedgeScanInterval)
 	defer t.Stop()
-	for looks, quiet := 0, 0; ; looks++ {
-		if looks%hedgeJudge == 0 {
-			h.judge(looks%hedgeAge == 0)
+	for scans, idleScans := 0, 0; ; scans++ {
+		if scans%scansPerEstimate == 0 {
+			h.updateThresholds(scans%scansPerDecay == 0)
 		}
 		select {
-		case <-h.c.closing:
+		case <-h.client.closing:
 			return
 		case <-t.C:
 		}
-		if quiet++; h.look() {
-			quiet = 0
+		idleScans++
+		busy := h.scan()
+		if busy {
+			idleScans = 0
 		}
-		if quiet < hedgeQuiet {
+		if idleScans < idleScansUntilSleep {
 			continue
 		}
 		t.Stop()
 		if !h.sleep() {
 			return
 		}
-		t.Reset(hedgeEvery)
-		quiet = 0
+		t.Reset(hedgeScanInterval)
+		idleScans = 0
 	}
 }
 
-// sleep returns when a call is in flight, or false when the client closes.
+// sleep blocks until a call is submitted. It returns false if the client closes first.
 func (h *hedger) sleep() bool {
 	h.asleep.Store(true)
-	if h.busy() { // since the last look
-		h.rouse()
+	if h.busy() { // A call that was submitted before asleep was set has sent no wake-up.
+		h.wakeUp()
 	}
 	select {
 	case <-h.wake:
 		return true
-	case <-h.c.closing:
+	case <-h.client.closing:
 		return false
 	}
 }
 
-// rouse ends the sleep. It is called after a call was submitted.
-func (h *hedger) rouse() {
+// wakeUp ends the goroutine's sleep. It is called after a call has been submitted.
+func (h *hedger) wakeUp() {
 	if h.asleep.Swap(false) {
 		h.wake <- struct{}{}
 	}
@@ -100,55 +111,57 @@ func (h *hedger) rouse() {
 
 // busy reports whether a call is in flight anywhere.
 func (h *hedger) busy() bool {
-	return slices.ContainsFunc(h.c.topology.Load().nodes, func(n *node) bool { return n.busy() > 0 })
+	return slices.ContainsFunc(h.client.topology.Load().nodes, func(n *node) bool { return n.busy() > 0 })
 }
 
-// judge estimates anew when a read of each kind is overdue.
-func (h *hedger) judge(age bool) {
-	for op := range h.kinds {
-		for class := range h.kinds[op] {
-			kind := &h.kinds[op][class]
-			if kind.due = int64(kind.p99()); age {
-				kind.age()
+// updateThresholds recomputes the age at which each kind of read is overdue. With decay, it then halves the weight of
+// the samples so far.
+func (h *hedger) updateThresholds(decay bool) {
+	for op := range h.latencies {
+		for class := range h.latencies[op] {
+			histogram := &h.latencies[op][class]
+			histogram.threshold = int64(histogram.p99())
+			if decay {
+				histogram.decay()
 			}
 		}
 	}
 }
 
-// look hedges what is overdue and reports whether anything is in flight. A node that answers
-// nothing at all while a read is overdue is silent: others are asked until it answers again.
-func (h *hedger) look() (busy bool) {
-	now := h.c.now()
-	nodes := h.c.topology.Load().nodes
+// scan hedges the overdue reads, and reports whether any call is in flight. A node that has an overdue read and sends
+// no responses at all is marked as silent, so routing prefers other nodes until it responds again.
+func (h *hedger) scan() (busy bool) {
+	now := h.client.now()
+	nodes := h.client.topology.Load().nodes
 	for _, n := range nodes {
-		last := h.heard[n]
-		if answers := n.health.answers.Load(); answers != last.answers || last.at == 0 {
-			last = heard{answers, now}
-			h.heard[n] = last
+		last := h.activity[n]
+		if responses := n.health.answers.Load(); responses != last.responses || last.at == 0 {
+			last = nodeActivity{responses, now}
+			h.activity[n] = last
 		}
-		late := false
+		overdue := false
 		n.conns(func(c *conn) {
 			if c.busy.Load() > 0 {
 				busy = true
-				late = c.overdue(now, h) || late
+				overdue = c.findOverdue(now, h) || overdue
 			}
 		})
-		if late && now-last.at >= int64(hedgeLeast) {
+		if overdue && now-last.at >= int64(minHedgeDelay) {
 			n.health.silent.Store(true)
-			n.conns((*conn).moveWaiting)
+			n.conns((*conn).rerouteWaiting)
 		}
 	}
-	if len(h.heard) > len(nodes) {
-		clear(h.heard) // some have left
+	if len(h.activity) > len(nodes) {
+		clear(h.activity) // Drop the entries of nodes that have left. The next scan restores the others.
 	}
 	h.send()
 	return busy
 }
 
-// send makes the hedges that were found, as far as the retry budget allows.
+// send starts the hedges that the scan has found, as far as the retry budget allows.
 func (h *hedger) send() {
-	for _, one := range h.found {
-		if h.c.budget.take(h.c.now()) && h.c.spawn(one.run) {
+	for _, found := range h.found {
+		if h.client.budget.take(h.client.now()) && h.client.spawn(found.run) {
 			h.sent.Add(1)
 		}
 	}
@@ -156,54 +169,62 @@ func (h *hedger) send() {
 	h.found = h.found[:0]
 }
 
-// hedgeable reports whether a call may go to another node beside its own: a read for which any node
-// will do (Client.limitTry), and whose answer is not about the node.
+// hedgeable reports whether a copy of the call may go to a second node. The call must be a read of data that any node
+// can serve, and not a question about one node. Client.limitAttempt sets attemptDeadline only if another node is
+// available.
 func (c *call) hedgeable() bool {
 	kind := c.op.Operation().Kind
-	return !c.cut.IsZero() && c.flags&protocol.FlagLinearizable == 0 &&
+	return !c.attemptDeadline.IsZero() && c.flags&protocol.FlagLinearizable == 0 &&
 		(kind == protocol.KindQuery || kind == protocol.KindListing || c.op == protocol.OpExecute)
 }
 
-// overdue adds the calls that are to be hedged to h.found, each once, and reports whether any is
-// overdue.
-func (c *conn) overdue(now int64, h *hedger) (late bool) {
+// findOverdue adds a hedge to h.found for each overdue call that has none yet. It reports whether any call is overdue.
+func (c *conn) findOverdue(now int64, h *hedger) (overdue bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i := range c.table.entries {
 		e := &c.table.entries[i]
 		age := now - e.began
-		if e.call == nil || age < int64(hedgeLeast) || !e.call.hedgeable() || age < h.kinds[e.call.op][e.call.class].due {
+		if e.call == nil || age < int64(minHedgeDelay) || !e.call.hedgeable() {
 			continue
 		}
-		late = true
+		if age < h.latencies[e.call.op][e.call.class].threshold {
+			continue
+		}
+		overdue = true
 		if !e.hedged {
-			e.hedged, e.hedge = true, newHedge(c, c.table.idOf(i), e.call)
+			e.hedged = true
+			e.hedge = newHedge(c, c.table.idOf(i), e.call)
 			h.found = append(h.found, e.hedge)
 		}
 	}
-	return late
+	return overdue
 }
 
-// blame counts a failure for each read that another node has answered, and this one not within
-// Timeouts.Try: it hangs, whatever PING says. The lock is held.
-func (c *conn) blame(try time.Duration) {
-	if c.node == nil || try <= 0 {
+// countHedgedFailures reports a failure to the circuit breaker for each hedged read that has ended without this node,
+// and that the node has still not responded to after the timeout. Such a node hangs, even if it responds to PING. c.mu
+// must be held.
+func (c *conn) countHedgedFailures(timeout time.Duration) {
+	if c.node == nil || timeout <= 0 {
 		return
 	}
 	now := c.node.client.now()
 	for i := range c.table.entries {
-		if e := &c.table.entries[i]; e.taken && e.hedged && e.call == nil && now-e.began > int64(try) && !mayTakeLong(e.op) {
-			e.hedged = false
+		e := &c.table.entries[i]
+		endedElsewhere := e.taken && e.hedged && e.call == nil
+		if endedElsewhere && now-e.began > int64(timeout) && !mayTakeLong(e.op) {
+			e.hedged = false // Count each read only once.
 			b := c.node.health.breakers.of(e.op)
 			b.Leave(b.Enter(), breaker.Failure, now)
 		}
 	}
 }
 
-// moveWaiting sends the reads elsewhere that wait for room on the connection of a silent node.
-func (c *conn) moveWaiting() {
+// rerouteWaiting fails the hedgeable reads that wait for room on a silent node's connection, so that they are retried
+// on another node.
+func (c *conn) rerouteWaiting() {
 	c.mu.Lock()
-	defer c.unlock()
+	defer c.unlockAndWake()
 	for call := c.waiting.first; call != nil; {
 		next := call.next
 		if call.hedgeable() {
@@ -214,66 +235,82 @@ func (c *conn) moveWaiting() {
 	}
 }
 
-// hedge is a copy of a read, for another node.
+// hedge is a copy of an overdue read that is sent to a second node.
 type hedge struct {
-	first  *conn  // on which the read is in flight
-	id     uint64 // under which it is
-	q      request
-	raw    RawRequest
-	reply  RawReply
-	change protocol.Change // of EXECUTE
+	// originalConn and id identify the original call.
+	originalConn *conn
+	id           uint64
+	req          request
+	raw          RawRequest
+	reply        RawReply
+	// change is the argument of an EXECUTE.
+	change protocol.Change
 
-	needless atomic.Bool // the first call has ended
+	// obsolete is set when the original call has ended.
+	obsolete atomic.Bool
 }
 
 // Gone implements Requester.
-func (h *hedge) Gone() bool { return h.needless.Load() }
+func (h *hedge) Gone() bool { return h.obsolete.Load() }
 
-// newHedge copies a call in flight. The lock of its connection is held.
+// newHedge copies a call in flight. The lock of its connection must be held.
 func newHedge(c *conn, id uint64, call *call) *hedge {
-	h := &hedge{first: c, id: id, raw: RawRequest{Op: call.op, Flags: call.flags, MinIndex: call.index, Trace: bytes.Clone(call.trace),
-		User: call.user, Deadline: call.deadline, Payload: bytes.Clone(call.payload)}}
-	h.q = request{op: call.op, class: call.class, numbers: call.numbers, needs: call.needs, raw: &h.raw, reply: &h.reply,
-		prepared: call.prepared, change: &h.change}
+	h := &hedge{originalConn: c, id: id}
+	h.raw = RawRequest{
+		Op: call.op, Flags: call.flags, MinIndex: call.minIndex, User: call.user, Deadline: call.deadline,
+		Trace: bytes.Clone(call.trace), Payload: bytes.Clone(call.payload),
+	}
+	h.req = request{
+		op: call.op, class: call.class, needsNumbers: call.needsNumbers, needs: call.needs,
+		raw: &h.raw, reply: &h.reply, prepared: call.prepared, change: &h.change,
+	}
 	h.raw.Requester = h
 	return h
 }
 
-// run asks another node, if one suits, and ends the call with its answer. A failure says nothing:
-// the first node may still answer.
+// run sends the copy to another node, if a suitable node exists, and completes the original call with the response. A
+// failure is ignored, because the first node may still respond.
 func (h *hedge) run() {
-	if h.q.prepared != nil {
+	if h.req.prepared != nil {
+		// The handle in the payload is valid only on the original connection, so only the change is reused.
 		var e protocol.Execute
 		if e.Decode(h.raw.Payload) != nil {
-			return // cannot be: it was encoded here
+			return // This cannot happen, because this package encoded the payload.
 		}
 		h.change = e.Change
 	}
-	c := h.first.node.client
-	again := newCall(h.q.op)
-	defer again.release()
-	again.began, again.class = c.now(), h.q.class
-	again.demand(&h.q.how, &h.raw)
-	c.setDeadline(context.Background(), again, &h.q)
-	past := history{tries: 1, nodes: [maxAvoided]*node{h.first.node}}
-	n, err := c.route(again, &h.q, &past)
-	if err != nil || n == nil || n == h.first.node || n.isStale() && !h.first.node.isStale() {
+	c := h.originalConn.node.client
+	hedgeCall := newCall(h.req.op)
+	defer hedgeCall.release()
+	hedgeCall.began = c.now()
+	hedgeCall.class = h.req.class
+	hedgeCall.applyOptions(&h.req.opts, &h.raw)
+	c.setDeadline(context.Background(), hedgeCall, &h.req)
+	past := attemptHistory{attempts: 1, nodes: [maxAvoided]*node{h.originalConn.node}}
+	n, err := c.route(hedgeCall, &h.req, &past)
+	if err != nil || n == nil || n == h.originalConn.node {
 		return
 	}
-	again.via = n.addr
-	fault := c.try(context.Background(), again, &h.q, &past)
-	if fault != nil && !h.reply.carries(fault) || !final(h.reply.Code) {
+	if n.isStale() && !h.originalConn.node.isStale() { // A faster response is not worth outdated data.
 		return
 	}
-	if first := h.first.claim(h.id); first != nil {
-		first.answeredBy(past.conn, again.header, h.reply.Payload)
+	hedgeCall.via = n.addr
+	fault := c.attempt(context.Background(), hedgeCall, &h.req, &past)
+	noResponse := fault != nil && !h.reply.carries(fault)
+	if noResponse || !isFinal(h.reply.Code) {
+		return
+	}
+	original := h.originalConn.claim(h.id)
+	if original != nil {
+		original.finishFromHedge(past.conn, hedgeCall.header, h.reply.Payload)
 	}
 }
 
-// claim takes a call off the connection, for an answer that came elsewhere; nil = it has ended.
+// claim takes a call off the connection so that its hedge can complete it. It returns nil if the call has already
+// ended.
 func (c *conn) claim(id uint64) *call {
 	c.mu.Lock()
-	defer c.unlock()
+	defer c.unlockAndWake()
 	e := c.table.find(id)
 	if e == nil || e.call == nil {
 		return nil
@@ -283,12 +320,12 @@ func (c *conn) claim(id uint64) *call {
 	return call
 }
 
-// answeredBy ends a claimed call with the answer that came on another connection.
-func (c *call) answeredBy(other *conn, h protocol.ReplyHeader, payload []byte) {
-	c.by = other
+// finishFromHedge completes a claimed call with the response that its hedge received on another connection.
+func (c *call) finishFromHedge(other *conn, h protocol.ReplyHeader, payload []byte) {
+	c.hedgeConn = other
 	if c.async == nil {
 		c.finish(h, payload, true)
-	} else if w := c.async.replied(h, payload, c.async.c.now()); w != nil {
+	} else if w := c.async.replied(h, payload, c.async.client.now()); w != nil {
 		w.Wake()
 	}
 }

@@ -11,32 +11,32 @@ import (
 
 func TestReadIsOverdueAfterThe99thPercentileOfItsKind(t *testing.T) {
 	t.Parallel()
-	var l latency
-	if got := l.p99(); got != hedgeUnknown {
-		t.Errorf("without answers it is overdue after %v, want %v", got, hedgeUnknown)
+	var l latencyHistogram
+	if got := l.p99(); got != initialHedgeDelay {
+		t.Errorf("without answers it is overdue after %v, want %v", got, initialHedgeDelay)
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		slow := time.Duration(rapid.Int64Range(int64(hedgeLeast), int64(20*time.Second)).Draw(t, "slow"))
+		slow := time.Duration(rapid.Int64Range(int64(minHedgeDelay), int64(20*time.Second)).Draw(t, "slow"))
 		many := rapid.IntRange(2, 50).Draw(t, "slow answers in a hundred")
-		l := latency{}
+		l := latencyHistogram{}
 		for i := range 3_200 {
 			took := time.Millisecond
 			if i%100 < many {
 				took = slow
 			}
-			l.note(int64(i), int64(took), 1)
+			l.record(int64(i), int64(took), 1)
 		}
 		if got := l.p99(); got < slow || got > slow*5/4+latencyUnit {
 			t.Errorf("%d %% of the answers took %v: overdue after %v", many, slow, got)
 		}
 		for range 16 {
-			l.age()
+			l.decay()
 		}
 		for i := range 3_200 {
-			l.note(int64(i), int64(time.Millisecond), 1)
+			l.record(int64(i), int64(time.Millisecond), 1)
 		}
-		if got := l.p99(); got != hedgeLeast {
-			t.Errorf("after quick answers only it is overdue after %v, want %v", got, hedgeLeast)
+		if got := l.p99(); got != minHedgeDelay {
+			t.Errorf("after quick answers only it is overdue after %v, want %v", got, minHedgeDelay)
 		}
 	})
 }
@@ -53,10 +53,10 @@ func TestCallIsClaimedOnce(t *testing.T) {
 	if got := c.claim(id); got != first {
 		t.Fatalf("claimed %p, want %p", got, first)
 	}
-	first.answeredBy(other, protocol.ReplyHeader{Applied: 7}, nil)
+	first.finishFromHedge(other, protocol.ReplyHeader{Applied: 7}, nil)
 	<-first.done
-	if first.header.Applied != 7 || first.by != other || first.err != nil {
-		t.Errorf("the call has %+v of %p: %v", first.header, first.by, first.err)
+	if first.header.Applied != 7 || first.hedgeConn != other || first.err != nil {
+		t.Errorf("the call has %+v of %p: %v", first.header, first.hedgeConn, first.err)
 	}
 	if got := c.claim(id); got != nil {
 		t.Errorf("it was claimed again: %p", got)

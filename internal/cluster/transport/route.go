@@ -11,28 +11,29 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// choose puts the node of the next try into past.node. Where no node can be asked now, it waits for
-// one as long as connectWait says, or until ctx ends.
-func (c *Client) choose(ctx context.Context, call *call, q *request, past *history) error {
-	n, err := c.route(call, q, past)
+// chooseNode stores the next attempt's node in past.node. If no node is available, it waits for as long as connectWait
+// allows, or until ctx ends.
+func (c *Client) chooseNode(ctx context.Context, call *call, req *request, past *attemptHistory) error {
+	n, err := c.route(call, req, past)
 	if n == nil && err == nil {
-		n, err = c.awaitRoute(ctx, call, q, past)
+		n, err = c.awaitRoute(ctx, call, req, past)
 	}
 	past.node = n
 	if n != nil {
-		past.nodes[past.tries%maxAvoided] = n
+		past.nodes[past.attempts%maxAvoided] = n
 	}
 	return err
 }
 
-// awaitRoute asks for a route again whenever something changed.
-func (c *Client) awaitRoute(ctx context.Context, call *call, q *request, past *history) (*node, error) {
-	wait, late := c.connectWait(call.deadline)
+// awaitRoute calls route again after every change of a node or the topology, until there is a node or waiting is
+// futile.
+func (c *Client) awaitRoute(ctx context.Context, call *call, req *request, past *attemptHistory) (*node, error) {
+	wait, timeoutErr := c.connectWait(call.deadline)
 	t := time.NewTimer(wait)
 	defer t.Stop()
 	for {
 		changed := c.changes.Changed()
-		if n, err := c.route(call, q, past); n != nil || err != nil {
+		if n, err := c.route(call, req, past); n != nil || err != nil {
 			return n, err
 		}
 		_, hopeless, latest := c.topology.Load().connecting()
@@ -45,26 +46,32 @@ func (c *Client) awaitRoute(ctx context.Context, call *call, q *request, past *h
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return nil, because(ended(ctx), latest)
+			return nil, withLastFailure(connectContextError(ctx), latest)
 		case <-t.C:
-			return nil, because(late, latest)
+			return nil, withLastFailure(timeoutErr, latest)
 		case <-c.closing:
 			return nil, ErrClosed
 		}
 	}
 }
 
-// route returns the node of a try; nil without an error says that no node can be asked at present.
-func (c *Client) route(call *call, q *request, past *history) (n *node, err error) {
+// route returns the node for an attempt, without waiting. It returns neither a node nor an error if no node is
+// available at present.
+//
+// In order of precedence, it chooses the node that the caller named, the target of a redirect, the master if the
+// request needs it, the node for the request's key on the hash ring, or a lightly loaded node.
+func (c *Client) route(call *call, req *request, past *attemptHistory) (n *node, err error) {
 	t := c.topology.Load()
 	if call.via != "" {
 		return t.pinned(call.via)
 	}
-	if n, past.next = past.next, nil; n != nil && !n.gone() {
+	n = past.next
+	past.next = nil
+	if n != nil && !n.gone() {
 		return n, nil
 	}
-	master := call.op.NeedsMaster() || call.flags&protocol.FlagLinearizable != 0
-	if master {
+	needsMaster := call.op.NeedsMaster() || call.flags&protocol.FlagLinearizable != 0
+	if needsMaster {
 		if n := c.masterOf(t, past); n != nil {
 			return n, nil
 		}
@@ -73,14 +80,14 @@ func (c *Client) route(call *call, q *request, past *history) (n *node, err erro
 		return t.nodes[0], nil
 	}
 	var g grade
-	if q.key != "" && !master {
-		n, g = t.byKey(call, q.key, past)
+	if req.key != "" && !needsMaster {
+		n, g = t.byKey(call, req.key, past)
 	} else {
 		n, g = t.byLoad(call, past)
 	}
 	switch g {
 	case stale, staleLagging:
-		if !c.probed.Load() { // a current node may be about to connect
+		if !c.probed.Load() { // The client has just started, and a current node may be about to connect.
 			return nil, nil
 		}
 	case away:
@@ -92,8 +99,8 @@ func (c *Client) route(call *call, q *request, past *history) (n *node, err erro
 	return n, nil
 }
 
-// pinned returns the node that a call names (CallOptions.Via); nil while there are no members at
-// all.
+// pinned returns the node with the address in CallOptions.Via. It returns neither a node nor an error while the list of
+// members is still empty.
 func (t *topology) pinned(addr string) (*node, error) {
 	if n := t.find(addr); n != nil || len(t.nodes) == 0 {
 		return n, nil
@@ -108,75 +115,77 @@ func (t *topology) pinned(addr string) (*node, error) {
 	return nil, fmt.Errorf("%w: %s is not a member; the client's nodes are %s", ErrUnreachable, addr, strings.Join(known, ", "))
 }
 
-// others reports whether another node than the last one may do, so that waiting for this one is a
-// waste.
-func (c *Client) others(call *call, past *history) bool {
+// hasAlternative reports whether the topology has a node other than the last attempt's node that the call may use. It
+// ignores the health of the nodes.
+func (c *Client) hasAlternative(call *call, past *attemptHistory) bool {
 	t := c.topology.Load()
-	return call.via == "" && (len(t.nodes) > 1 || len(t.unlisted) > 0 && past.node != t.nodes[0])
+	return call.via == "" && (len(t.nodes) > 1 || (len(t.unlisted) > 0 && past.node != t.nodes[0]))
 }
 
-// masterOf returns the master where it is known and has a connection, or else a node that says it
-// is and was not tried yet; nil = any node may know better.
-func (c *Client) masterOf(t *topology, past *history) *node {
+// masterOf returns the known master if it is connected and was not the last attempt's node. Otherwise it returns an
+// untried node that claims to be the master. If it returns nil, the call goes to any node, which may redirect it.
+func (c *Client) masterOf(t *topology, past *attemptHistory) *node {
 	if n := c.master.Load(); n != nil && n.ready() && n != past.node {
 		return n
 	}
 	for _, n := range t.nodes {
-		if n.saysMaster() && n.ready() && !past.has(n) {
+		if n.saysMaster() && n.ready() && !past.hasTried(n) {
 			return n
 		}
 	}
 	return nil
 }
 
-// byKey returns the first node of the best grade on the ring, from the key's point on.
-func (t *topology) byKey(call *call, key string, past *history) (best *node, top grade) {
-	top = away + 1
-	for w := t.ring.from(key); top != fit; {
+// byKey walks the hash ring from the key's position, and returns the first node with the best grade.
+func (t *topology) byKey(call *call, key string, past *attemptHistory) (best *node, bestGrade grade) {
+	// Start with a grade that is worse than any real grade.
+	bestGrade = away + 1
+	for w := t.ring.from(key); bestGrade != fit; {
 		i, ok := w.next()
 		if !ok {
 			break
 		}
-		if g := t.nodes[i].grade(call, past); g < top {
-			best, top = t.nodes[i], g
+		if g := t.nodes[i].grade(call, past); g < bestGrade {
+			best, bestGrade = t.nodes[i], g
 		}
 	}
-	return best, min(top, away)
+	return best, min(bestGrade, away)
 }
 
-// byLoad returns the less busy of two random nodes of the best grade.
-func (t *topology) byLoad(call *call, past *history) (best *node, top grade) {
-	many := 0
-	top = away
+// byLoad picks two random nodes among those with the best grade, and returns the less loaded of the two.
+func (t *topology) byLoad(call *call, past *attemptHistory) (best *node, bestGrade grade) {
+	candidates := 0
+	bestGrade = away
 	for _, n := range t.nodes {
 		switch g := n.grade(call, past); {
-		case g < top:
-			top, many = g, 1
-		case g == top:
-			many++
+		case g < bestGrade:
+			bestGrade, candidates = g, 1
+		case g == bestGrade:
+			candidates++
 		}
 	}
-	if top >= broken || many == 0 {
-		return nil, top
+	if bestGrade >= broken || candidates == 0 {
+		return nil, bestGrade
 	}
-	i := rand.IntN(many)
-	a := t.nth(call, past, top, i)
-	if many == 1 {
-		return a, top
+	i := rand.IntN(candidates)
+	a := t.nth(call, past, bestGrade, i)
+	if candidates == 1 {
+		return a, bestGrade
 	}
-	j := rand.IntN(many - 1)
+	// Pick a second index that differs from i.
+	j := rand.IntN(candidates - 1)
 	if j >= i {
 		j++
 	}
-	if b := t.nth(call, past, top, j); b.load(call.began) < a.load(call.began) {
-		return b, top
+	if b := t.nth(call, past, bestGrade, j); b.load(call.began) < a.load(call.began) {
+		return b, bestGrade
 	}
-	return a, top
+	return a, bestGrade
 }
 
-// nth returns the i-th node of a grade. Where grades have changed since they were counted it
-// returns the last of that grade, or the first node of all.
-func (t *topology) nth(call *call, past *history, g grade, i int) *node {
+// nth returns the node with index i among the nodes of grade g. Grades may have changed since they were counted. If too
+// few nodes have the grade now, nth returns the last that does, or else the topology's first node.
+func (t *topology) nth(call *call, past *attemptHistory, g grade, i int) *node {
 	found := t.nodes[0]
 	for _, n := range t.nodes {
 		if n.grade(call, past) != g {
@@ -191,7 +200,7 @@ func (t *topology) nth(call *call, past *history, g grade, i int) *node {
 	return found
 }
 
-// has reports whether the node was tried.
-func (h *history) has(n *node) bool {
-	return h.tries > 0 && (slices.Contains(h.nodes[:], n) || slices.Contains(h.skipped, n))
+// hasTried reports whether a recent attempt used the node, or any attempt found it unavailable.
+func (h *attemptHistory) hasTried(n *node) bool {
+	return h.attempts > 0 && (slices.Contains(h.nodes[:], n) || slices.Contains(h.unavailable, n))
 }

@@ -6,32 +6,32 @@ import (
 	"slices"
 )
 
-// MaxMembers is how many nodes a cluster may have for this client.
+// MaxMembers is the maximum number of nodes that a client accepts in a cluster.
 const MaxMembers = 128
 
-// Member is a node as discovery knows it; client.Member explains the fields.
+// Member describes a node as Discovery reports it. client.Member documents the fields.
 type Member struct {
 	ID, Addr, HTTP, Role, Zone string
 }
 
-// Discovery tells a client which nodes there are; client.Discovery says what Watch must do.
+// Discovery tells a client which nodes exist. client.Discovery documents the contract of Watch.
 type Discovery interface {
 	Watch(ctx context.Context, deliver func(members []Member)) error
 }
 
-// Static returns the Discovery of members that never change.
-func Static(members ...Member) Discovery { return static(slices.Clone(members)) }
+// Static returns a Discovery with a fixed list of members.
+func Static(members ...Member) Discovery { return staticDiscovery(slices.Clone(members)) }
 
-type static []Member
+type staticDiscovery []Member
 
-// Watch delivers the members and waits for the end of ctx.
-func (s static) Watch(ctx context.Context, deliver func([]Member)) error {
+// Watch delivers the members once, and waits until ctx ends.
+func (s staticDiscovery) Watch(ctx context.Context, deliver func([]Member)) error {
 	deliver(slices.Clone(s))
 	<-ctx.Done()
 	return ctx.Err()
 }
 
-// checkMembers returns the members with their addresses as host:port, or what is wrong with them.
+// checkMembers validates a list of members, and returns a copy whose addresses are normalized to host:port.
 func checkMembers(members []Member) ([]Member, error) {
 	if len(members) > MaxMembers {
 		return nil, fmt.Errorf("%d members, at most %d", len(members), MaxMembers)

@@ -7,53 +7,67 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// maxSameRoute is how many queries in a row take the route that was chosen for the first of them.
-// More would leave other nodes idle while one answers a long pipeline.
+// maxSameRoute is the number of consecutive queries that may share one routing decision. With more, other nodes would
+// stay idle while one node works through a long pipeline.
 const maxSameRoute = 16
 
-// lastRoute is the route of a Forwarder's latest query. Like queries that are sent before the next
-// Flush take it too: they would choose among the same nodes by the same figures. They also leave
-// with one write then, instead of one for each node.
+// lastRoute caches the route of a Forwarder's latest query until the next Flush. Queries of the same kind reuse it,
+// since they would choose among the same nodes by the same statistics. They then also share one write to the socket,
+// instead of needing a write for each node.
 type lastRoute struct {
-	left  int // queries that may still take it
-	kind  routeKind
-	conn  *conn
-	cut   time.Time // of their calls
-	epoch uint32    // of the node's breaker
+	// usesLeft is the number of queries that may still reuse the route.
+	usesLeft int
+	kind     routeKind
+	conn     *conn
+	// attemptDeadline and breakerEpoch are copied to each call that reuses the route.
+	attemptDeadline time.Time
+	breakerEpoch    uint32
 }
 
-// routeKind has all that the choice of a route reads of a query for which any node will do.
+// routeKind holds every property of a query that routing depends on, provided that any node can serve the query.
 type routeKind struct {
-	op      protocol.Op
-	flags   protocol.Flags
-	index   uint64
-	numbers bool
+	op           protocol.Op
+	flags        protocol.Flags
+	minIndex     uint64
+	needsNumbers bool
 }
 
-// routeKind returns the kind of a short query for which any node will do, and false for other
-// requests. A bundle has enough queries for a route of its own.
+// routeKind returns the call's kind. ok is true only for a small, plain query that any node can serve. A bundle is
+// excluded, because it has enough queries to deserve its own routing decision.
 func (a *AsyncCall) routeKind() (_ routeKind, ok bool) {
-	ok = a.q.key == "" && a.q.needs == 0 && a.q.class == classQuick && a.q.prepared == nil && a.Flags&protocol.FlagBundle == 0
-	return routeKind{a.Op, a.Flags, a.MinIndex, a.q.numbers}, ok
+	suitsAnyNode := a.req.key == "" && a.req.needs == 0 && a.req.prepared == nil
+	ok = suitsAnyNode && a.req.class == classQuick && a.Flags&protocol.FlagBundle == 0
+	return routeKind{a.Op, a.Flags, a.MinIndex, a.req.needsNumbers}, ok
 }
 
-// note remembers the route that pickConn has chosen, unless each call must ask the node's breaker.
-func (l *lastRoute) note(a *AsyncCall) {
+// remember caches the route that pickConn has chosen for a query. It does so only if the node's circuit breaker is
+// closed, because in any other state the breaker must see each call.
+func (l *lastRoute) remember(a *AsyncCall) {
 	kind, ok := a.routeKind()
-	if ok && a.Op.Operation().Kind == protocol.KindQuery && a.past.node.health.breakers.of(a.Op).State() == breaker.Closed {
-		*l = lastRoute{left: maxSameRoute - 1, kind: kind, conn: a.past.conn, cut: a.call.cut, epoch: a.epoch}
+	if !ok || a.Op.Operation().Kind != protocol.KindQuery {
+		return
+	}
+	if a.past.node.health.breakers.of(a.Op).State() == breaker.Closed {
+		*l = lastRoute{
+			usesLeft: maxSameRoute - 1, kind: kind, conn: a.past.conn,
+			attemptDeadline: a.call.attemptDeadline, breakerEpoch: a.breakerEpoch,
+		}
 	}
 }
 
-// reuse is pickConn for a call that may take the route; nil = it may not. If the connection has
-// broken meanwhile, the call goes on as one does whose connection breaks before Flush.
+// reuse sets up the call as pickConn would, but from the cached route. It returns nil if the call cannot use that
+// route. It does not check the connection: if it has broken, the call fails at Flush and is retried as usual.
 func (l *lastRoute) reuse(a *AsyncCall) *conn {
-	if kind, ok := a.routeKind(); l.left == 0 || !ok || kind != l.kind {
+	if kind, ok := a.routeKind(); l.usesLeft == 0 || !ok || kind != l.kind {
 		return nil
 	}
-	l.left--
+	l.usesLeft--
 	past := &a.past
-	past.node, past.conn, past.nodes[0], past.repeatable = l.conn.node, l.conn, l.conn.node, true
-	a.call.numbers, a.call.cut, a.epoch = a.q.numbers, l.cut, l.epoch
+	past.node, past.conn = l.conn.node, l.conn
+	past.nodes[0] = l.conn.node
+	past.repeatable = true
+	a.call.needsNumbers = a.req.needsNumbers
+	a.call.attemptDeadline = l.attemptDeadline
+	a.breakerEpoch = l.breakerEpoch
 	return l.conn
 }

@@ -37,16 +37,16 @@ func (t *topology) find(addr string) *node {
 
 // single reports whether the client was given one address and no discovery: then it knows of no
 // other node, and any cluster will do.
-func (c *Client) single() bool { return c.o.Discovery == nil && len(c.o.Addresses) == 1 }
+func (c *Client) single() bool { return c.opts.Discovery == nil && len(c.opts.Addresses) == 1 }
 
 // start publishes the topology of the addresses, or begins to follow discovery.
 func (c *Client) start() error {
-	if c.o.Discovery != nil {
+	if c.opts.Discovery != nil {
 		c.spawn(c.follow)
 		return nil
 	}
-	members := make([]Member, len(c.o.Addresses))
-	for i, address := range c.o.Addresses {
+	members := make([]Member, len(c.opts.Addresses))
+	for i, address := range c.opts.Addresses {
 		members[i].Addr = address
 	}
 	return c.adopt(members)
@@ -54,9 +54,9 @@ func (c *Client) start() error {
 
 // follow adopts every list of Discovery until the client closes.
 func (c *Client) follow() {
-	pauses := backoff{c.o.Pool.Backoff, c.o.Pool.MaxBackoff}
+	pauses := backoff{c.opts.Pool.Backoff, c.opts.Pool.MaxBackoff}
 	for failures := 0; ; failures++ {
-		err := c.o.Discovery.Watch(c.ctx, func(members []Member) {
+		err := c.opts.Discovery.Watch(c.ctx, func(members []Member) {
 			failures = 0
 			if err := c.adopt(members); err != nil {
 				c.log.Warn("members", "keeping the last known members", "error", err)

@@ -14,72 +14,82 @@ import (
 	"github.com/kamaitachi/kamaitachi/protocol"
 )
 
-// watchConns are the connections that carry the watches of one node. One is dialed when all others
-// are full, and closed with its last watch.
+// watchConns holds the connections that carry the watches of one node. A new connection is dialed when all others are
+// full, and a connection is closed when its last watch ends.
 type watchConns struct {
-	dialing chan struct{} // of capacity 1: held by the goroutine that dials
+	// dialing is a semaphore of capacity 1, so that only one goroutine dials at a time.
+	dialing chan struct{}
 
 	mu  sync.Mutex
 	all []*watchConn
 }
 
-// watchConn is a connection for watches only. It uses the socket, limits and writer of a conn, but
-// not its table of calls: a watch has any number of responses, and is not in flight.
+// watchConn is a connection that carries only watches. It uses the socket, limits and writer of a conn, but not its
+// call table, because a watch has any number of responses and does not count as in flight.
 type watchConn struct {
 	*conn
-	event protocol.WatchEvent // into which its reader decodes
+	// event is the reader's reusable buffer for decoding.
+	event protocol.WatchEvent
 
-	// The lock of the node's watchConns guards these.
-	subs   map[uint64]*subscription
-	limit  int // of len(subs) for new ones
+	// The lock of the node's watchConns guards the remaining fields. subs has the subscriptions by request ID.
+	subs map[uint64]*subscription
+	// limit is the number of subscriptions at which the connection accepts no more.
+	limit  int
 	lastID uint64
 }
 
 // errUnused closes a connection whose last watch has ended.
 var errUnused = errors.New("the connection has no more watches")
 
-// place gives a subscription its connection and request ID.
-func (n *node) place(ctx context.Context, sub *subscription) error {
+// placeSubscription assigns a connection and a request ID to a subscription. It dials if no connection has room.
+func (n *node) placeSubscription(ctx context.Context, sub *subscription) error {
 	set := &n.watches
-	if set.place(sub, nil) {
+	if set.tryAdd(sub, nil) {
 		return nil
 	}
 	select {
 	case set.dialing <- struct{}{}:
 		defer func() { <-set.dialing }()
 	case <-ctx.Done():
-		return ended(ctx)
+		return connectContextError(ctx)
 	}
-	if set.place(sub, nil) {
+	// Another goroutine may have dialed in the meantime.
+	if set.tryAdd(sub, nil) {
 		return nil
 	}
 	c, err := n.dial(ctx)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	// All of them may wait for their first page at once, and are in flight until then.
+	// A watch counts as in flight until its first page, and all watches may wait for that page at the same time. The
+	// limit of calls in flight therefore limits the subscriptions too.
 	w := &watchConn{conn: c, subs: map[uint64]*subscription{}, limit: c.maxCalls, lastID: helloID}
-	if set.place(sub, w); !n.client.spawn(w.serve) {
+	set.tryAdd(sub, w)
+	started := n.client.spawn(w.serve)
+	if !started {
 		c.fail(ErrClosed)
 		return ErrClosed
 	}
 	return nil
 }
 
-// place adds a subscription to a new connection, or if that is nil to one with room. It reports
-// whether there was one.
-func (w *watchConns) place(sub *subscription, c *watchConn) bool {
+// tryAdd adds a subscription to the new connection c, which it also registers. If c is nil, it uses an existing
+// connection with room, and returns false if there is none.
+func (w *watchConns) tryAdd(sub *subscription, c *watchConn) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if c != nil {
 		w.all = append(w.all, c)
-	} else if i := slices.IndexFunc(w.all, func(c *watchConn) bool { return len(c.subs) < c.limit && !c.down.Load() }); i >= 0 {
-		c = w.all[i]
 	} else {
-		return false
+		i := slices.IndexFunc(w.all, func(c *watchConn) bool { return len(c.subs) < c.limit && !c.down.Load() })
+		if i < 0 {
+			return false
+		}
+		c = w.all[i]
 	}
 	c.lastID++
-	sub.conn, sub.id, sub.shared = c, c.lastID, len(c.subs) > 0
+	sub.conn, sub.id = c, c.lastID
+	sub.shared = len(c.subs) > 0
 	c.subs[sub.id] = sub
 	return true
 }
@@ -93,10 +103,11 @@ func (w *watchConn) drop(sub *subscription) {
 	if unused {
 		set.all = slices.DeleteFunc(set.all, func(c *watchConn) bool { return c == w })
 	} else {
-		// Under the lock, so that the node frees the place before a new watch takes it.
+		// Queue the UNWATCH under the lock, so that the node receives it before a new WATCH that takes the free place.
 		w.lastID++
 		unwatch := protocol.Unwatch{ID: sub.id}
-		_ = w.request(&protocol.RequestHeader{ID: w.lastID, Op: protocol.OpUnwatch}, unwatch.AppendTo(nil)) // it is not too large
+		header := protocol.RequestHeader{ID: w.lastID, Op: protocol.OpUnwatch}
+		_ = w.enqueue(&header, unwatch.AppendTo(nil)) // Only an oversized request fails, and this request is tiny.
 	}
 	set.mu.Unlock()
 	if unused {
@@ -104,8 +115,8 @@ func (w *watchConn) drop(sub *subscription) {
 	}
 }
 
-// full notes that the node has rejected one of the subscriptions for lack of room.
-func (w *watchConn) full() {
+// markFull lowers the connection's limit after the node has rejected one of its subscriptions for lack of room.
+func (w *watchConn) markFull() {
 	set := &w.node.watches
 	set.mu.Lock()
 	defer set.mu.Unlock()
@@ -115,14 +126,15 @@ func (w *watchConn) full() {
 // retire sends new watches to other connections, because this one may be dead.
 func (w *watchConn) retire() { w.down.Store(true) }
 
-// request queues a request. If the connection is lost, its reader reports that.
-func (w *watchConn) request(h *protocol.RequestHeader, payload []byte) error {
+// enqueue adds a request to the write buffer. It fails only if the request is too large. A lost connection is reported
+// by the reader instead.
+func (w *watchConn) enqueue(h *protocol.RequestHeader, payload []byte) error {
 	frame := protocol.FinishFrame(append(protocol.BeginRequest(nil, h), payload...), 0)
 	if size := len(frame) - protocol.FramePrefix; size > w.maxRequest {
 		return tooLarge(size, w.maxRequest)
 	}
 	w.mu.Lock()
-	defer w.unlock()
+	defer w.unlockAndWake()
 	if w.err == nil {
 		w.pending = append(w.pending, frame...)
 	}
@@ -136,7 +148,8 @@ func (w *watchConn) fault(stage Stage, err error) *Error {
 // serve runs the connection until it breaks, and then ends its subscriptions.
 func (w *watchConn) serve() {
 	n := w.node
-	defer context.AfterFunc(n.ctx, func() { w.fail(context.Cause(n.ctx)) })()
+	stop := context.AfterFunc(n.ctx, func() { w.fail(context.Cause(n.ctx)) })
+	defer stop()
 	n.client.wg.Go(w.write)
 	served := make(chan struct{})
 	defer close(served)
@@ -150,13 +163,14 @@ func (w *watchConn) serve() {
 		}
 	})
 	func() {
-		defer w.rescue()
+		defer w.failOnPanic()
 		w.fail(w.readEvents())
 	}()
 	cause := w.cause()
 	n.watches.mu.Lock()
 	defer n.watches.mu.Unlock()
-	for _, sub := range w.subs { // place adds no more, since the connection is down
+	// The connection is down, so tryAdd cannot add a subscription that this loop would miss.
+	for _, sub := range w.subs {
 		sub.end(w.fault(StageRead, cause))
 	}
 }
@@ -183,8 +197,8 @@ func (w *watchConn) readEvents() error {
 		w.node.watches.mu.Unlock()
 		switch {
 		case sub == nil && h.Code != protocol.CodeOK:
-			w.retire() // if an UNWATCH has failed, its watch ends only with the connection
-		case sub == nil:
+			w.retire() // An UNWATCH may have failed. Its watch then ends only when the connection closes.
+		case sub == nil: // The response belongs to an UNWATCH or to a dropped subscription.
 		case size > w.maxReply:
 			sub.end(w.fault(StageRead, w.errMaxReply(size)))
 		default:
@@ -193,25 +207,28 @@ func (w *watchConn) readEvents() error {
 	}
 }
 
-// readFrame reads the body of a frame and returns its size. Of one that exceeds MaxReply it keeps
-// only the header.
+// readFrame reads the next frame's body and returns its size. If the size exceeds MaxReply, it keeps only the header
+// and discards the rest.
 func (w *watchConn) readFrame(in *bufio.Reader, body *bytes.Buffer) (size int, err error) {
-	if body.Reset(); body.Cap() > keepBuffer {
+	body.Reset()
+	if body.Cap() > keepBuffer {
 		*body = bytes.Buffer{}
 	}
 	prefix, err := in.Peek(protocol.FramePrefix)
 	if err != nil {
 		return 0, readFault(err, len(prefix))
 	}
-	if size, err = protocol.FrameSize(prefix, math.MaxInt32); err != nil {
+	size, err = protocol.FrameSize(prefix, math.MaxInt32)
+	if err != nil {
 		return 0, malformed(err)
 	}
-	_, _ = in.Discard(protocol.FramePrefix) // they are buffered
+	_, _ = in.Discard(protocol.FramePrefix) // This cannot fail, because Peek has buffered the bytes.
 	keep := size
 	if size > w.maxReply {
 		keep = headerMost
 	}
-	if _, err = io.CopyN(body, in, int64(keep)); err == nil {
+	_, err = io.CopyN(body, in, int64(keep))
+	if err == nil {
 		_, err = in.Discard(size - keep)
 	}
 	if err != nil {

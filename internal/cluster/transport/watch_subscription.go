@@ -14,75 +14,88 @@ import (
 // subscription is one WATCH request of a Stream, on one connection.
 type subscription struct {
 	stream *Stream
-	conn   *watchConn // nil until it is sent
-	id     uint64
-	shared bool // the connection had other subscriptions when it was sent
+	// conn is nil until the subscription has been assigned to a connection.
+	conn *watchConn
+	id   uint64
+	// shared is set if the connection already had other subscriptions at that time.
+	shared bool
 
-	// Only the reader of the connection writes these.
-	heard     atomic.Int64  // time of the last event, as Client.now counts
-	begun     chan struct{} // closed at the first page
-	heartbeat time.Duration // the longest silence of the node; set before begun is closed
+	// Only the connection's reader writes the fields of this group. lastEventAt is on the clock of Client.now.
+	lastEventAt atomic.Int64
+	// firstPage is closed when the first page has arrived.
+	firstPage chan struct{}
+	// heartbeat is the longest time that the node lets pass between events. It is set before firstPage is closed.
+	heartbeat time.Duration
 
-	life context.Context
-	end  context.CancelCauseFunc // takes an *Error; only the first counts
+	// ctx is canceled when the subscription ends.
+	ctx context.Context
+	// end cancels ctx with an *Error as the cause. Only the first cause is kept.
+	end context.CancelCauseFunc
 }
 
-// subscribe is Client.exchange for a WATCH: it sends one to the node of an attempt, and waits for
-// the first page.
-func (s *Stream) subscribe(ctx context.Context, call *call, past *history) *Error {
-	c := s.c
-	if try := c.o.Timeouts.Try; try > 0 && past.retries < c.o.Retry.Max && c.others(call, past) {
+// subscribe implements Client.exchange for a WATCH. It sends the request to the attempt's node, and waits for the first
+// page. If the node allows no more watches on that connection, subscribe tries another connection to the same node.
+func (s *Stream) subscribe(ctx context.Context, call *call, past *attemptHistory) *Error {
+	c := s.client
+	if timeout := c.opts.Timeouts.Try; timeout > 0 && past.retries < c.opts.Retry.Max && c.hasAlternative(call, past) {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, try, fmt.Errorf("%w within Timeouts.Try of %v", errSlowTry, try))
+		cause := fmt.Errorf("%w within Timeouts.Try of %v", errSlowTry, timeout)
+		ctx, cancel = context.WithTimeoutCause(ctx, timeout, cause)
 		defer cancel()
 	}
 	for {
-		sub := &subscription{stream: s, begun: make(chan struct{})}
-		sub.life, sub.end = context.WithCancelCause(s.life)
+		sub := &subscription{stream: s, firstPage: make(chan struct{})}
+		sub.ctx, sub.end = context.WithCancelCause(s.ctx)
 		fault := sub.start(ctx, call, past)
 		if fault == nil {
 			call.header.Applied = s.Index()
 			return nil
 		}
-		rejected, ok := errors.AsType[*protocol.Error](fault.Err)
-		full := ok && rejected.Code == protocol.CodeOverloaded && rejected.Detail == protocol.WatchLimitConnection && sub.shared
+		rejection, ok := errors.AsType[*protocol.Error](fault.Err)
+		overloaded := ok && rejection.Code == protocol.CodeOverloaded
+		full := overloaded && rejection.Detail == protocol.WatchLimitConnection && sub.shared
 		if full {
-			sub.conn.full()
+			sub.conn.markFull()
 		}
-		if s.detach(); !full {
+		s.detach()
+		if !full {
 			return fault
 		}
 	}
 }
 
 // start sends the request and waits for the first page.
-func (s *subscription) start(ctx context.Context, call *call, past *history) *Error {
-	c := s.stream.c
-	index := max(call.index, s.stream.attach(s))
-	if err := past.node.place(ctx, s); err != nil {
+func (s *subscription) start(ctx context.Context, call *call, past *attemptHistory) *Error {
+	c := s.stream.client
+	streamIndex := s.stream.attach(s)
+	index := max(call.minIndex, streamIndex)
+	if err := past.node.placeSubscription(ctx, s); err != nil {
 		return past.fault(call, StageDial, err, true)
 	}
 	call.began = c.now()
 	h := protocol.RequestHeader{ID: s.id, Op: protocol.OpWatch, Flags: call.flags, Trace: call.trace, MinIndex: index}
-	if h.Deadline, _ = call.remaining(time.Now()); index > 0 {
+	h.Deadline, _ = call.remaining(time.Now())
+	if index > 0 {
 		h.Flags |= protocol.FlagAtLeast
 	}
-	// A node schedules watches by end user even if only the gateway has users.
-	if call.user != "" && (s.conn.audits || s.conn.features&protocol.FeatureSetOf(protocol.FeatureEndUsers) != 0) && len(call.user) <= protocol.MaxUser {
-		h.Flags, h.User = h.Flags|protocol.FlagUser, []byte(call.user)
+	// A node schedules watches by end user, so it needs the user even if only the gateway checks credentials.
+	wantsUser := s.conn.audits || s.conn.features&protocol.FeatureSetOf(protocol.FeatureEndUsers) != 0
+	if call.user != "" && wantsUser && len(call.user) <= protocol.MaxUser {
+		h.Flags |= protocol.FlagUser
+		h.User = []byte(call.user)
 	}
 	if s.stream.needs&^s.conn.features != 0 {
 		return past.fault(call, StageCheck, errTooOld(s.conn.conn, s.stream.needs), true)
 	}
-	if err := s.conn.request(&h, s.stream.payload); err != nil {
+	if err := s.conn.enqueue(&h, s.stream.payload); err != nil {
 		return past.fault(call, StageCheck, err, true)
 	}
 	select {
-	case <-s.begun:
+	case <-s.firstPage:
 		return nil
-	case <-s.life.Done():
-		if closed(s.begun) {
-			return nil // follow reports the fault, after the page
+	case <-s.ctx.Done():
+		if isClosed(s.firstPage) {
+			return nil // The first page did arrive. Stream.resumeOnFailure handles the failure that followed it.
 		}
 		return s.fault()
 	case <-c.closing:
@@ -92,77 +105,88 @@ func (s *subscription) start(ctx context.Context, call *call, past *history) *Er
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return past.fault(call, StageRead, ctx.Err(), false)
 	}
+	// The wait has timed out, so the connection may be dead.
 	s.conn.retire()
 	return past.fault(call, StageRead, context.Cause(ctx), false)
 }
 
-// monitor ends the subscription when its node falls silent, or is behind while another may serve
-// it.
+// monitor starts a timer that ends the subscription if its node misses a heartbeat. If movable is set, because another
+// node could serve the watch, the timer also ends it when the node is stale or lags.
 func (s *subscription) monitor(movable bool) (stop func() bool) {
-	c := s.stream.c
-	patience := s.heartbeat + c.o.Timeouts.Stall
+	c := s.stream.client
+	maxSilence := s.heartbeat + c.opts.Timeouts.Stall
+	// The callback uses t, so the timer is created with an infinite delay and started once t is assigned.
 	var t *time.Timer
 	t = time.AfterFunc(math.MaxInt64, func() {
-		switch silent, lag := time.Duration(c.now()-s.heard.Load()), c.o.MaxLag; {
-		case s.life.Err() != nil:
-		case silent >= patience:
+		silent := time.Duration(c.now() - s.lastEventAt.Load())
+		maxLag := c.opts.MaxLag
+		switch {
+		case s.ctx.Err() != nil: // The subscription has already ended.
+		case silent >= maxSilence:
 			s.conn.retire()
 			s.end(s.conn.fault(StageRead, errNoHeartbeat))
 		case movable && s.conn.node.superseded():
 			s.end(s.conn.fault(StageRead, errNotCurrent))
-		case movable && lag >= 0 && s.conn.node.health.lag.Load() > uint64(lag): // it may be cut off from its cluster
+		case movable && maxLag >= 0 && s.conn.node.health.lag.Load() > uint64(maxLag):
+			// The node may be cut off from its cluster.
 			s.end(s.conn.fault(StageRead, errLagging))
 		default:
-			t.Reset(patience - silent)
+			t.Reset(maxSilence - silent)
 		}
 	})
-	t.Reset(patience) // once t is set
+	t.Reset(maxSilence)
 	return t.Stop
 }
 
-// receive takes a response on the reader of the connection.
+// receive handles a response to the subscription. It runs on the connection's reader.
 func (s *subscription) receive(h *protocol.ReplyHeader, payload []byte) {
-	if s.life.Err() != nil {
+	if s.ctx.Err() != nil {
 		return
 	}
 	if h.Code != protocol.CodeOK {
 		s.end(s.conn.fault(StageNode, serverError(h.Code, payload)))
 		return
 	}
-	e, first := &s.conn.event, !closed(s.begun)
+	e := &s.conn.event
+	first := !isClosed(s.firstPage)
 	err := e.Decode(payload)
-	if e.Applied = h.Applied; err == nil && (first && e.Kind != protocol.WatchPage || e.Kind == protocol.WatchEnd) {
+	e.Applied = h.Applied
+	// The first event must be a full page, and WatchEnd may only follow an UNWATCH, which has not been sent.
+	unexpected := (first && e.Kind != protocol.WatchPage) || e.Kind == protocol.WatchEnd
+	if err == nil && unexpected {
 		err = protocol.Errorf(protocol.CodeProtocol, "unexpected watch event %q", e.Kind)
 	}
 	if err == nil {
-		err = s.stream.take(s, e)
+		err = s.stream.applyEvent(s, e)
 	}
 	if err != nil {
 		s.end(s.conn.fault(StageRead, malformed(err)))
 		return
 	}
-	if s.heard.Store(s.stream.c.now()); first {
+	s.lastEventAt.Store(s.stream.client.now())
+	if first {
 		s.heartbeat = time.Duration(e.Heartbeat) * time.Millisecond
-		close(s.begun)
+		close(s.firstPage)
 	}
 }
 
 // fault returns why the subscription has ended.
 func (s *subscription) fault() *Error {
-	if fault, ok := errors.AsType[*Error](context.Cause(s.life)); ok {
+	if fault, ok := errors.AsType[*Error](context.Cause(s.ctx)); ok {
 		return fault
 	}
 	return errStreamClosed()
 }
 
-// cancel takes the subscription off its connection.
+// cancel ends the subscription and removes it from its connection.
 func (s *subscription) cancel() {
-	if s.end(nil); s.conn != nil {
+	s.end(nil)
+	if s.conn != nil {
 		s.conn.drop(s)
 	}
 }
 
-func closed(c <-chan struct{}) bool {
+func isClosed(c <-chan struct{}) bool {
 	select {
 	case <-c:
 		return true

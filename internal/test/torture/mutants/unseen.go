@@ -34,7 +34,7 @@ var unseen = []mutant{
 	{"ranks a subject in a topic that it has left", correctness, "a slave is killed", "", []edit{{"server/engine/internal/write/changes.go",
 		"		t.subject(d.base, n) // it may be removed\n", "		if !mutated() {\n			t.subject(d.base, n) // it may be removed\n		}\n"}}},
 	{"asks a second node without the index of the read", correctness, "the ways between nodes are long", "", []edit{{"internal/cluster/transport/retry_hedge.go",
-		"	again.demand(&h.q.how, &h.raw)\n", "	if !mutated() {\n		again.demand(&h.q.how, &h.raw)\n	}\n"}}},
+		"	hedgeCall.applyOptions(&h.req.opts, &h.raw)\n", "	if !mutated() {\n		hedgeCall.applyOptions(&h.req.opts, &h.raw)\n	}\n"}}},
 	{"is ready as a gateway without a node", correctness, "all nodes are killed", "", []edit{{"gateway/operations.go",
 		"	if check.Err == nil && len(faults) == len(peers) {\n", "	if check.Err == nil && len(faults) == len(peers) && !mutated() {\n"}}},
 }
