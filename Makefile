@@ -57,7 +57,7 @@ export PATH := $(SERVERS):$(PATH):$(SEAWEED)/bin
 .DEFAULT_GOAL := help
 .PHONY: help build program man test docs-test python-test python-frames console console-test console-pictures slowest race invariants \
 	histories torture freshness replay soak upgrade torture-mutants simulation simulation-mutants fuzz lint lint-python lint-console vulncheck \
-	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-trading bench-research bench-past bench-all bench-application bench-day bench-steady bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
+	check-others vet-others deploy release ci-full bench bench-peers bench-floors bench-large bench-trading bench-research bench-past bench-all bench-application bench-day bench-library bench-steady bench-isolation bench-quick bench-scenarios microbench pictures demo cover clean clean-data \
 	race-concurrent lint-workflows demo-live demo-sharded nats-server seaweedfs windows-test arm-test
 
 help: ## list the targets
@@ -314,6 +314,11 @@ bench-application: program ## an application's requests against release 0.4.0 an
 bench-day: AGAINST ?= cca70887
 bench-day: ONLY ?= day
 bench-day: program ## the example's trading day against release 0.5.0 and the peers, in about 8 minutes (ONLY=day-screener tries one)
+	$(COMPARE)
+
+bench-library: AGAINST ?= cca70887
+bench-library: ONLY ?= library,app-import
+bench-library: program ## the library's figures after a tick, and an import with its checks, against release 0.5.0 (ONLY=library-rsi tries one)
 	$(COMPARE)
 
 bench-scenarios: ONLY ?= period,recent,ranking,as-of,period-http,recent-http,ranking-http,as-of-http

@@ -25,6 +25,7 @@ publish trading -only trading -time 2s # eight ticks in a round
 publish research -only research,panel-wide
 publish large -large-rows
 publish day -only day -against "$v5"
+publish library -only library,app-import -against "$v5"
 guard floors-0.2.0 -only trading-tick,trading-sse,trading-native -against "$v2"
 guard floors-0.3.0 -floors -time 1s -only screen-newest,screen-past,trading-latency,feed-idle-poll -against "$v3"
 guard floors-0.5.0 -floors -time 1s -only windows-past,research-panel,research-ranks -against "$v5"

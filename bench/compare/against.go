@@ -80,6 +80,8 @@ func (r *ratio) comparesBuilds() bool { return strings.HasSuffix(r.peers[0], oth
 // ratioTo selects the metric and the targets of the ratio to another build, which may be nil.
 func (b *benchmark) ratioTo(other *lab) ratio {
 	switch {
+	case b.laterBuilds.release != "" && other != nil && other.release == b.laterBuilds.release:
+		return b.laterBuilds
 	case b.builds.release != "" && (b.floor == 0 || other != nil && other.release == b.builds.release):
 		return b.builds
 	case b.floor != 0:

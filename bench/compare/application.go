@@ -92,11 +92,13 @@ var applicationSuite = []*benchmark{
 		ratios: []ratio{{key: "unadjusted", of: serverCPU, peers: []string{unadjustedLabel}, floor: 1.5, aim: 1.1}},
 	},
 	{
-		name: "app-import", what: "an import of a million daily bars, with the check of the catalog's claims",
+		name: "app-import", what: "an import of a million daily bars, with the checks that follow it",
 		rounds: 9, // the compactions of a round vary
 		cached: nothingCached,
 		sides:  []side{sideFunc{subject, openAppImport}},
 		builds: ratio{release: release040, of: totalCPU, floor: 1.1, aim: 1},
+		// The checks of the library's figures follow an import since release 0.6.0.
+		laterBuilds: ratio{release: release050, of: totalCPU, floor: 1.15, aim: 1},
 	},
 	{
 		name: "app-calendars-tick", what: "a tick of all stocks, with a calendar for each of three exchanges",

@@ -41,6 +41,7 @@ type appData struct {
 	guarded   *appNode // This node belongs to the running benchmark.
 	day       *dayNode
 	publicDay *appNode
+	library   *appNode
 	peers     map[*database]*shell
 }
 

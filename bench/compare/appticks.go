@@ -100,8 +100,21 @@ func (t *trial) firstAfter(ctx context.Context, n *appNode, write, request calle
 	}, repeat(ctx, 3, write.then(request))
 }
 
+// priceScreen returns a screen of most stocks, sorted by a formula.
+func priceScreen(formula string) appScreen {
+	return appScreen{columns: []string{formula}, fields: func(rnd *rand.Rand) string { return priceFields("close > "+upToTwice(rnd, 5), formula) }}
+}
+
+// checkAtFixedPrices is check after a tick that is the same for each side and build.
+func (a appScreen) checkAtFixedPrices(ctx context.Context, t *trial, n *appNode) error {
+	if err := n.quote(ctx, seededRand(1), n.data.live); err != nil {
+		return err
+	}
+	return a.check(ctx, t, n)
+}
+
 func screensAfterTicks(label, formula string) side {
-	screen := appScreen{columns: []string{formula}, fields: func(rnd *rand.Rand) string { return priceFields("close > "+upToTwice(rnd, 5), formula) }}
+	screen := priceScreen(formula)
 	return sideFunc{label, func(ctx context.Context, t *trial) (meter, error) {
 		n, err := t.sharedApp(ctx)
 		if err != nil {
@@ -111,10 +124,7 @@ func screensAfterTicks(label, formula string) side {
 		if err != nil || label != subject {
 			return m, err
 		}
-		if err := n.quote(ctx, seededRand(1), n.data.live); err != nil { // both builds get the same prices
-			return nil, err
-		}
-		return m, screen.check(ctx, t, n)
+		return m, screen.checkAtFixedPrices(ctx, t, n)
 	}}
 }
 

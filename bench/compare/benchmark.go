@@ -18,6 +18,8 @@ type benchmark struct {
 	floor float64
 	// builds is the ratio to a later release, without key and peers; zero = none.
 	builds ratio
+	// laterBuilds takes the place of builds if the other build is its release; zero = none.
+	laterBuilds ratio
 	// parts splits each round into this many shorter ones; 0 = 1. The speed of a shared machine
 	// changes within seconds, and short rounds in alternation are affected alike.
 	parts int

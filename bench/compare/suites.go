@@ -35,7 +35,7 @@ var largeSuite = slices.Concat(
 )
 
 // namedOnly are the benchmarks that only Options.Only selects.
-var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite, pastSuite, applicationSuite, daySuite)
+var namedOnly = slices.Concat(tradingSuite, []*benchmark{steadyBenchmark}, researchSuite, pastSuite, applicationSuite, daySuite, librarySuite)
 
 // IDs returns the names of all benchmarks.
 func IDs() []string { return names(slices.Concat(standardSuite, largeSuite, namedOnly)) }
@@ -104,6 +104,8 @@ func resolve(only, known []string) (wanted, notes []string, err error) {
 			wanted = append(wanted, names(applicationSuite)...)
 		case name == dayGroup:
 			wanted = append(wanted, names(daySuite)...)
+		case name == libraryGroup:
+			wanted = append(wanted, names(librarySuite)...)
 		case name == pastGroup:
 			wanted = append(wanted, pastNames...)
 		case successors[name] != nil:

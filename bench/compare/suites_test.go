@@ -113,6 +113,27 @@ func TestFloorsAgainstRelease050(t *testing.T) {
 	}
 }
 
+func TestFloorsOfTheLibrary(t *testing.T) {
+	o := Options{Only: []string{libraryGroup, "app-import"}}
+	run, _, err := o.selected(standardSuite, largeSuite)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for release, importFloor := range map[string]float64{release030: 0, release040: 1.1, release050: 1.15} {
+		got := map[string]float64{}
+		for _, b := range run {
+			for _, r := range b.planned(&lab{o: &o, other: &lab{release: release}}).ratios {
+				got[b.name+"/"+r.key] = r.floor
+			}
+		}
+		want := map[string]float64{"app-import/against": importFloor,
+			"library-pe/baseline": 1.15, "library-return/baseline": 1.15, "library-rsi/baseline": 1.15}
+		if !maps.Equal(got, want) {
+			t.Errorf("against %s: got %v, want %v", release, got, want)
+		}
+	}
+}
+
 func TestPastGroupNamesExistingBenchmarks(t *testing.T) {
 	o := Options{Only: []string{pastGroup}}
 	if run, _, err := o.selected(standardSuite, largeSuite); err != nil || len(run) != len(pastNames) {

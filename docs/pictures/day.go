@@ -34,16 +34,17 @@ var successors = map[string]string{
 	"app-watch": "day-live", "app-gateway-chart": "day-gateway",
 }
 
-// loadDay returns the report of the trading day, which has no benchmarks if there is no such file.
-func loadDay(repository fs.FS) (*compare.Report, error) {
-	r, err := loadReport(repository, dayReport)
+// loadOwnRun returns a report that is a run of its own. It has no benchmarks if there is no such
+// file.
+func loadOwnRun(repository fs.FS, path string) (*compare.Report, error) {
+	r, err := loadReport(repository, path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return new(compare.Report), nil
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w", dayReport, err)
+		return nil, fmt.Errorf("%s: %w", path, err)
 	case r.Subjects != headlineSubjects || r.Scale != 1 || isMerged(r):
-		return nil, fmt.Errorf("%s must be one run with the default -subjects and -scale", dayReport)
+		return nil, fmt.Errorf("%s must be one run with the default -subjects and -scale", path)
 	}
 	return r, checkPeersAreShown(r)
 }

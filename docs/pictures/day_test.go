@@ -41,8 +41,8 @@ func inventedDay() *compare.Report {
 	return r
 }
 
-// withDay returns the files that generate reads, with another report of the trading day or none.
-func withDay(t *testing.T, day *compare.Report) fs.FS {
+// withReport returns the files that generate reads, with another report at a path, or none.
+func withReport(t *testing.T, reportPath string, report *compare.Report) fs.FS {
 	t.Helper()
 	repository, files := os.DirFS("../.."), fstest.MapFS{}
 	reports, _ := fs.Glob(repository, reportPattern) // the pattern is valid
@@ -53,20 +53,20 @@ func withDay(t *testing.T, day *compare.Report) fs.FS {
 		}
 		files[path] = &fstest.MapFile{Data: data}
 	}
-	delete(files, dayReport)
-	if day != nil {
-		data, err := json.Marshal(day)
+	delete(files, reportPath)
+	if report != nil {
+		data, err := json.Marshal(report)
 		if err != nil {
 			t.Fatal(err)
 		}
-		files[dayReport] = &fstest.MapFile{Data: data}
+		files[reportPath] = &fstest.MapFile{Data: data}
 	}
 	return files
 }
 
 func TestTheTradingDayReplacesRowsOnceItIsMeasured(t *testing.T) {
 	for _, day := range []*compare.Report{nil, inventedDay()} {
-		files, err := generate(withDay(t, day))
+		files, err := generate(withReport(t, dayReport, day))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -98,7 +98,7 @@ func TestAnIncompleteTradingDayIsRejected(t *testing.T) {
 	} {
 		day := inventedDay()
 		spoil(day)
-		if _, err := generate(withDay(t, day)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := generate(withReport(t, dayReport, day)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

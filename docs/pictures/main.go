@@ -36,7 +36,7 @@ func generate(repository fs.FS) (files map[string]string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	day, err := loadDay(repository)
+	day, err := loadOwnRun(repository, dayReport)
 	if err != nil {
 		return nil, err
 	}
@@ -54,6 +54,9 @@ func generate(repository fs.FS) (files map[string]string, err error) {
 		return nil, err
 	}
 	if pages[benchmarksPage]["day"], pages[sizingPage]["screeners"], err = daySections(day); err != nil {
+		return nil, err
+	}
+	if pages[benchmarksPage]["library"], err = librarySection(repository); err != nil {
 		return nil, err
 	}
 	for path, lang := range map[string]language{"README.md": english, "README.zh.md": chinese} {

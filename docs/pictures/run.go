@@ -17,11 +17,11 @@ const (
 	maxRun = 90 * time.Minute
 )
 
-// loadRun joins the reports of `make bench-all`, except dayReport. They must be one run of one
-// clean commit.
+// loadRun joins the reports of `make bench-all`, except dayReport and libraryReport. They must be
+// one run of one clean commit.
 func loadRun(repository fs.FS) (run *compare.Report, _ error) {
 	paths, _ := fs.Glob(repository, reportPattern) // the pattern is valid
-	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return path == dayReport }) {
+	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return path == dayReport || path == libraryReport }) {
 		r, err := loadReport(repository, path)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)

@@ -32,7 +32,7 @@ const noEffect = "deprecated: has no effect"
 func (c *compareFlags) define(f *pflag.FlagSet) {
 	f.StringVar(&c.only, "only", "", "run only these `benchmarks`, comma separated: "+strings.Join(compare.IDs(), ", ")+
 		"; trading selects all trading-* except trading-steady, research all research-*, application all app-*, day all day-*, "+
-		"and past those of make bench-past")
+		"library all library-*, and past those of make bench-past")
 	f.BoolVar(&c.Quick, "quick", false, "run only the four scenarios and HTTP, with shorter rounds")
 	f.BoolVar(&c.Floors, "floors", false, "run only the benchmarks that have a floor, without peers; needs -against")
 	f.BoolVar(&c.LargeRows, "large-rows", false, fmt.Sprintf("run the large suite instead, with %d rounds by default",

@@ -92,6 +92,11 @@ func TestBenchCompareChecksThePagesOfTheExample(t *testing.T) {
 	requireAllSides(t, []string{"day-mix", "day-live-busy", "day-latency"})
 }
 
+func TestBenchCompareChecksTheFiguresOfTheLibrary(t *testing.T) {
+	t.Parallel()
+	requireAllSides(t, []string{"library-pe", "library-return", "library-rsi"})
+}
+
 func TestBenchCompareRunsEveryBenchmark(t *testing.T) {
 	t.Parallel()
 	requireAllSides(t, compare.IDs())
